@@ -48,7 +48,7 @@ export class ValueCalls {
     if (node?.host !== undefined && node.isServing && !node.isPaused) {
       const { replica } = node.host
       const seen = new Map(replica.coverage.versionVector.toEntries())
-      const [deferred, before] = [replica.counters.writesDeferred, ownWrites(replica)]
+      const before = ownWrites(replica)
       const options = { idempotencyKey: { client: 'values', request }, triedForMs }
       // Some answers get lost, so the next node may have seen the first attempt.
       const isLost = attempt === 1 && request % LOST_EVERY === 0
@@ -61,7 +61,8 @@ export class ValueCalls {
       const version = ownWrites(replica).find(
         ({ origin, time }) => time > (before.find((one) => one.origin === origin)?.time ?? 0),
       )
-      if (replica.counters.writesDeferred !== deferred) this.#ledger.unsure.add(key)
+      // The node defers the write until its origin is durable.
+      if (!replica.run.isDurable) this.#ledger.unsure.add(key)
       const ownWrite = (place: string): Entry | undefined => {
         const held = replica.store.held(place)
         return held !== undefined && held.renews === undefined && held.time > (seen.get(held.origin) ?? 0)

@@ -13,8 +13,8 @@ import type { VectorEntries } from '../model/version-vector.ts'
 import { readKey } from '../store/table/key-bytes.ts'
 import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from './expiry-order.ts'
 
-/** The moment at which a value has expired, HLC, and the `deletedAt` of that expiry. */
-export type End = readonly [at: number, deletedAt: number]
+/** The moment at which a value has expired, HLC, with `deletedAt` and `askedAt` of that expiry. Older versions write no `askedAt`. */
+export type End = readonly [at: number, deletedAt: number, askedAt?: number]
 export const NO_END: End = [0, 0]
 
 /** Only an expiry marker has an expiry. */
@@ -59,13 +59,13 @@ export class Markers {
     this.expiry = first && others.reduce(winningExpiry, first)
     this.hasEnded = (this.expiry?.expiresAt ?? NEVER_MS) <= nowMs
     // Before an end, another node may have prolonged the value, or deleted it and begun the next one.
-    const isCancelled = ([at, deletedAt]: End): boolean =>
-      expiries.some((one) => one.since[0] < at && at < endOf(one)) ||
+    const isCancelled = ([at, deletedAt, askedAt = 0]: End): boolean =>
+      expiries.some((one) => one.askedAt >= askedAt && one.since[0] < at && at < endOf(one)) ||
       deletes.some((one) => deletedAt < one.deletedAt && one.deletedAt < at)
     const ends = [...deletes, ...expiries].map(({ since }) => since)
     this.since = ends.filter((end) => !isCancelled(end)).reduce(laterEnd, NO_END)
     const ended = this.hasEnded && this.expiry !== undefined ? [this.expiry] : []
-    this.end = ended.map((one): End => [endOf(one), one.deletedAt]).reduce(laterEnd, this.since)
+    this.end = ended.map((one): End => [endOf(one), one.deletedAt, one.askedAt]).reduce(laterEnd, this.since)
     this.endedAt = this.end[0]
     for (const [origin, time] of [...deletes, ...ended].flatMap(({ seen }) => seen))
       this.deleted.set(origin, Math.max(time, this.deleted.get(origin) ?? 0))

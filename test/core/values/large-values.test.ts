@@ -187,6 +187,18 @@ describe('a large value', () => {
     expect(sizes(a, b)).toEqual([1_500, 1_500])
   })
 
+  it('stays ended after a later expiry, although the other side of a partition still has a longer, earlier one', () => {
+    const [a, b] = filled()
+    unlinkAll(a, b)
+    b.change(touch(600_000))
+    a.advance(50)
+    a.change(touch(3_000))
+    runAlone(5, a, b)
+    a.change(put('new'), touch(600_000))
+    heal(a, b)
+    expect(sizes(a, b)).toEqual([1, 1])
+  })
+
   it.each([
     ['a delete', [DELETE, put('new')], [['new', 1]]],
     ['a plain value', [{ kind: 'put', key, value: Buffer.from('1') } as const], []],
