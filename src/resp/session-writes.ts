@@ -1,11 +1,13 @@
 /**
  * The writes of one Redis client. Each is answered when the log holds it. Commands of one name in a row become one write
- * of the node if they are plain `SET`s, or additions to one counter: a write costs several times as much as its changes.
+ * of the node if each makes one change: a write costs several times as much as its changes. Additions to one counter
+ * become one change.
  * Each command still has a reply of its own. The node takes the row before it runs anything else for this client or
  * another one.
  */
 
-import { type Addition, type Change, changeSize, type Put, type Written } from '../core/model/write-request.ts'
+import { checkElement } from '../core/model/hidden-key.ts'
+import { type Addition, type Change, type ChangeResult, changeSize, type Written } from '../core/model/write-request.ts'
 import type { Timers } from '../core/ports.ts'
 import type { WriteDone } from '../host/host-api.ts'
 import type { Keyspace } from './keyspace.ts'
@@ -18,13 +20,15 @@ const ROW_COMMANDS_MAX = 256
 const ROW_BYTES_MAX = 64 * 1024
 
 export type WriteReply = (writer: ReplyWriter, written: Written) => void
+/** The reply to a command with one change. */
+export type ChangeReply = (writer: ReplyWriter, result: ChangeResult | undefined) => void
 
 /** The place of the replies to one write, with all that its answer needs. */
 class WriteSlot implements ReplySlot {
   bytes: Buffer | undefined = undefined
   readonly isMuted: boolean
   readonly version: 2 | 3
-  /** Writes the reply to one command, or those to all additions of a row. */
+  /** Writes the reply to one command, or those to all commands of a row. */
   readonly reply: WriteReply
   commands = 1
   /** Of the keys and values, bytes. */
@@ -41,27 +45,28 @@ class WriteSlot implements ReplySlot {
 class Row {
   readonly changes: Change[] = []
   readonly commandsMax: number
-  /** Those of plain values. A watch gets each value of a key, so a row has one of each. */
+  /** Those of plain values and counters. A watch gets each value of such a key, so a row has one change of each. */
   readonly keys = new Set<string>()
   readonly slot: WriteSlot
-  /** For each addition, the total of those up to it. */
+  /** If all commands add to one counter: for each, the total of the additions up to it. */
   readonly steps: number[] = []
-  /** The counter behind all additions, as its client finds it. */
+  /** That counter behind all additions, as its client finds it. */
   sum = 0
 
-  constructor(writer: ReplyWriter, commandsMax: number) {
-    this.slot = new WriteSlot(writer, (replies, written) => this.#reply(replies, written))
+  constructor(writer: ReplyWriter, commandsMax: number, reply: ChangeReply) {
+    this.slot = new WriteSlot(writer, (replies, { results = [] }) => this.#reply(replies, results, reply))
     this.commandsMax = commandsMax
   }
 
-  #reply(writer: ReplyWriter, { results: [sum] = [] }: Written): void {
-    const before = Number(sum) - (this.steps.at(-1) ?? 0)
-    for (const step of this.steps) writer.integer(before + step)
-    if (this.steps.length === 0) for (let at = 0; at < this.slot.commands; at++) writer.simple('OK')
+  #reply(writer: ReplyWriter, results: readonly ChangeResult[], reply: ChangeReply): void {
+    const { changes, steps } = this
+    if (steps.length <= 1) for (let at = 0; at < changes.length; at++) reply(writer, results[at])
+    else for (const step of steps) reply(writer, Number(results[0]) - (steps.at(-1) ?? 0) + step)
   }
 }
 
-const replyOk: WriteReply = (writer) => writer.simple('OK')
+export const replyOk = (writer: ReplyWriter): void => writer.simple('OK')
+const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 
 interface SessionWritesOptions {
   readonly notices: Pick<KeyNotices, 'areOn'>
@@ -98,30 +103,38 @@ export class SessionWrites {
     replies.place(slot)
   }
 
-  /** Puts a plain value. The write may wait for the next command. */
-  put(change: Put): void {
-    if (this.#row?.keys.has(change.key) === true) this.end()
-    const { changes, keys } = this.#join(change)
+  /** Makes the only change of a command, which may wait for the next command. All commands of one name have one `reply`. */
+  change(change: Change, reply: ChangeReply = replyOk): void {
+    const element = 'element' in change ? change.element : undefined
+    // A refusal of the node would hit all commands of the row.
+    if (element !== undefined) checkElement(change.key, element)
+    if (!element && this.#row?.keys.has(change.key) === true) this.end()
+    const { changes, keys } = this.#join(change, reply)
     changes.push(change)
-    keys.add(change.key)
+    if (!element) keys.add(change.key)
     if (this.#options.notices.areOn) this.end()
   }
 
-  /** The counter as the waiting additions leave it; `undefined`: none of them is to this one. */
+  /** The counter as the waiting additions leave it; `undefined`: the node has all additions to this one. */
   sumOf(key: string): number | undefined {
-    return this.#row?.changes[0]?.key === key ? this.#row.sum : undefined
+    if (this.#row?.keys.has(key) !== true) return undefined
+    if (this.#row.changes.length > 1) this.end()
+    return this.#row?.sum
   }
 
   /** Adds to a counter, which is `sum` then. The write may wait for the next command. */
   add(change: Addition, sum: number): void {
-    const joint = (this.#row?.steps.at(-1) ?? 0) + change.by
-    if (this.sumOf(change.key) === undefined || !Number.isSafeInteger(joint)) this.end()
-    const { changes, steps } = this.#join(change)
-    const by = (steps.at(-1) ?? 0) + change.by
-    steps.push(by)
-    changes[0] = steps.length === 1 ? change : { ...change, by }
+    const row = this.sumOf(change.key) === undefined ? undefined : this.#row
+    const by = (row?.steps.at(-1) ?? 0) + change.by
+    if (row !== undefined && Number.isSafeInteger(by) && this.#hasRoom(changeSize(change))) {
+      this.#join(change, replySum).steps.push(by)
+      row.changes[0] = { ...change, by }
+    } else {
+      if ((this.#row?.steps.length ?? 0) > 1) this.end()
+      this.change(change, replySum)
+      if (this.#row?.changes.length === 1) this.#row.steps.push(change.by)
+    }
     if (this.#row !== undefined) this.#row.sum = sum
-    if (this.#options.notices.areOn) this.end()
   }
 
   /** Gives the waiting commands to the node. */
@@ -138,21 +151,24 @@ export class SessionWrites {
     }
   }
 
+  /** Whether the waiting row can take a change of this size. */
+  #hasRoom(size: number): boolean {
+    if (this.#row === undefined) return false
+    const { slot, commandsMax } = this.#row
+    const { writer } = this.#options.replies
+    // An error in the writer stands behind the row.
+    const isNext = writer.length === 0 && slot.isMuted === writer.isMuted
+    return isNext && slot.commands < commandsMax && slot.size + size <= ROW_BYTES_MAX
+  }
+
   /** The row that takes the change, with the place of its reply. */
-  #join(change: Change): Row {
+  #join(change: Change, reply: ChangeReply): Row {
     const { keys, replies, hasTimesAhead } = this.#options
     keys().mustWrite(change.key)
     const size = changeSize(change)
-    const last = this.#row?.slot
-    const isOpen =
-      last !== undefined &&
-      last.commands < (this.#row?.commandsMax ?? 0) &&
-      last.size + size <= ROW_BYTES_MAX &&
-      last.isMuted === replies.writer.isMuted &&
-      // An error stands behind the row.
-      replies.writer.length === 0
+    const isOpen = this.#hasRoom(size)
     if (!isOpen) this.end()
-    const row = this.#row ?? new Row(replies.writer, hasTimesAhead() ? 1 : ROW_COMMANDS_MAX)
+    const row = this.#row ?? new Row(replies.writer, hasTimesAhead() ? 1 : ROW_COMMANDS_MAX, reply)
     if (isOpen) {
       row.slot.commands++
       this.joinedCommands++

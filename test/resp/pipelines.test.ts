@@ -35,11 +35,15 @@ describe('pipelined commands', () => {
       ...['SET a 1', 'SET a x', 'SET b 9007199254740990', 'SET b 2 EX 100', 'INCR a', 'INCR b', 'INCR c'],
       ...['INCRBY a -3', 'INCRBY b 4', 'INCRBY b x', 'GET a', 'GET b', 'DEL a', 'HSET c f v', 'SET a', 'MGET a b c'],
       ...['MULTI,INCR a,INCR a,EXEC', 'MULTI,SET b 1,SET b 2,GET b,EXEC', 'MULTI,SET b,EXEC'],
+      ...['INCR a,INCR b,INCR c,INCR a,INCR a,INCR b', 'HSET h f 1,HSET h g 2,HSET a f 1,HSET h f 3', 'HGETALL h'],
+      ...['SADD s x,SADD s y,SADD s x', `SADD s z,SADD s ${'x'.repeat(1_000)},SADD s z w,SADD s w`, 'SREM s x'],
+      ...['ZADD z 1 x,ZADD z 2 y,ZADD z 3 x,ZADD z XX 4 y', 'ZINCRBY z 0.5 x,ZINCRBY z 2 y,ZINCRBY z 1 x'],
+      ...['ZADD z 9007199254740990 x', 'ZINCRBY z inf y,ZINCRBY z 1 x,ZINCRBY z -inf y', 'ZRANGE z 0 -1 WITHSCORES'],
     )
     const steps = fc.array(fc.tuple(step, fc.integer({ min: 1, max: 4 })), { maxLength: 12 })
     await fc.assert(
       fc.asyncProperty(steps, async (given) => {
-        const all = ['DEL a b c', ...given.flatMap(([text, times]) => Array<string>(times).fill(text))]
+        const all = ['DEL a b c h s z', ...given.flatMap(([text, times]) => Array<string>(times).fill(text))]
         let expected = ''
         for (const one of all) expected += await alone(one.split(','))
         expect(await together(all.flatMap((one) => one.split(',')))).toBe(expected)
@@ -48,34 +52,35 @@ describe('pipelined commands', () => {
     )
   })
 
-  it('reach the node as one write if they put plain values, or add to one counter', () => {
+  it('reach the node as one write if each makes one change', () => {
     const { run, taken, sent } = session()
     run((writes) => {
-      for (const key of ['a', 'b', 'a']) writes.put({ kind: 'put', key, value: Buffer.from(key) })
+      for (const key of ['a', 'b', 'a']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
       writes.end()
       writes.add({ kind: 'add', key: 'n', element: '', by: 2 }, 12)
       expect(writes.sumOf('n')).toBe(12)
       writes.add({ kind: 'add', key: 'n', element: '', by: 3 }, 15)
       writes.add({ kind: 'add', key: 'm', element: '', by: 1 }, 1)
+      writes.add({ kind: 'add', key: 'o', element: '', by: 7 }, 7)
     })
     expect(taken.map(({ changes }) => changes.map((change) => `${change.key} ${byOf(change)}`))).toEqual([
       ['a undefined', 'b undefined'],
       ['a undefined'],
       ['n 5'],
-      ['m 1'],
+      ['m 1', 'o 7'],
     ])
     taken[0]?.answer({})
     taken[1]?.answer({})
     // Another client has added 100 since the first command looked.
     taken[2]?.answer({ results: [115] })
-    taken[3]?.answer({ results: [1] })
-    expect(sent()).toBe('+OK\r\n+OK\r\n+OK\r\n:112\r\n:115\r\n:1\r\n')
+    taken[3]?.answer({ results: [1, 7] })
+    expect(sent()).toBe('+OK\r\n+OK\r\n+OK\r\n:112\r\n:115\r\n:1\r\n:7\r\n')
   })
 
   it('stay apart if a clock far ahead has written to the store, or if their sum is no exact number', () => {
     const ahead = session(true)
     ahead.run((writes) => {
-      for (const key of ['a', 'b']) writes.put({ kind: 'put', key, value: Buffer.from(key) })
+      for (const key of ['a', 'b']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
     })
     expect(ahead.taken).toHaveLength(2)
     const { run, taken } = session()
@@ -104,7 +109,7 @@ describe('pipelined commands', () => {
   it('get an error each if the node refuses their common write', () => {
     const { run, taken, sent, writes } = session()
     run(() => {
-      for (const key of ['a', 'b']) writes.put({ kind: 'put', key, value: Buffer.from(key) })
+      for (const key of ['a', 'b']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
     })
     expect([writes.waitingBytes, writes.joinedCommands]).toEqual([4, 1])
     taken[0]?.answer(new HearsayError('ERR_OVERLOADED', 'too many writes'))

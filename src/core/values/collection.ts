@@ -18,14 +18,20 @@ export class Collection {
   readonly #value: ValueIndex
   readonly #index: ElementIndex
 
-  constructor(type: CollectionType, value: ValueIndex, index: ElementIndex) {
-    this.type = type
+  constructor(value: ValueIndex, index: ElementIndex) {
+    this.type = index.type
     this.#value = value
     this.#index = index
   }
 
   get size(): number {
     return this.#index.byName.size
+  }
+
+  /** Of the lowest and the highest score of a ranking, the one further from 0. */
+  get greatestMagnitude(): number {
+    const { first, last } = this.#index.byScore
+    return Math.max(-this.#index.scoreAt(first), this.#index.scoreAt(last))
   }
 
   get(name: string): Content | undefined {
@@ -110,7 +116,6 @@ export class Collection {
 
 /** `undefined`: readers find a plain value, a counter or nothing. */
 export function collectionOf(value: ValueIndex): Collection | undefined {
-  const { type = 'plain' } = value
-  const index = type === 'plain' ? undefined : value.collections[type]
-  return index && new Collection(type as CollectionType, value, index)
+  const index = value.collection(value.type ?? 'plain')
+  return index && new Collection(value, index)
 }

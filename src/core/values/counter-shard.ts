@@ -6,6 +6,7 @@
  * context is `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …]]`.
  */
 
+import { isNatural, readNaturals, writeNaturals } from '../model/json-text.ts'
 import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
 
 export interface CounterShard {
@@ -53,7 +54,9 @@ export interface Position extends Dot {
 }
 
 export function encodeShard({ since, at, count, context, aloneAt }: CounterShard): Uint8Array {
-  const fields: unknown[] = [since, at, count]
+  const dot = [since, at, count]
+  if (context === undefined && aloneAt === undefined && dot.every(isNatural)) return writeNaturals(dot)
+  const fields: unknown[] = dot
   if (context !== undefined) fields.push(packContext(context))
   if (aloneAt !== undefined) fields.push(aloneAt)
   return keyBytesOf(JSON.stringify(fields))
@@ -62,7 +65,8 @@ export function encodeShard({ since, at, count, context, aloneAt }: CounterShard
 /** The shard in these bytes, which a node has written. Other bytes count nothing, so that they stop no node. */
 export function decodeShard(bytes: Uint8Array): CounterShard {
   try {
-    const [since, at, count, context, aloneAt] = JSON.parse(readKey(bytes, 0, bytes.length)) as Packed
+    const [since, at, count, context, aloneAt] = (readNaturals(bytes) ??
+      JSON.parse(readKey(bytes, 0, bytes.length))) as Packed
     return { since, at, count, context: context && readContext(context), aloneAt }
   } catch {
     return { since: 0, at: 0, count: 0 }

@@ -100,9 +100,10 @@ export class MergedValues {
 /** Throws `ERR_INVALID_ARGUMENT` if the key holds a value of another type, which the element would hide. */
 function checkType(value: Transaction, element: string): void {
   const expected = typeOf(element)
-  const others = VALUE_TYPES.filter((type) => type !== expected && value.count(type) > 0)
-  const type =
-    others.length === 0 ? expected : others.length === 1 && value.count(expected) === 0 ? others[0] : value.index.type
+  const other = VALUE_TYPES.find((type) => type !== expected && value.count(type) > 0)
+  if (other === undefined) return
+  const isOnly = VALUE_TYPES.every((type) => type === other || value.count(type) === 0)
+  const type = isOnly ? other : value.index.type
   if (type !== expected)
     throw new HearsayError(
       'ERR_INVALID_ARGUMENT',

@@ -49,7 +49,7 @@ export class Transaction {
   readonly #unnoted: ComputedChange[] = []
   /** Those that the call has changed, and by how much that changes the number of each type. */
   #elements: Map<string, ElementEntries> | undefined
-  #counts: { [Type in keys.ValueType]?: number } = {}
+  #counts: Map<keys.ValueType, number> | undefined
   /** A delete marker of this call hides all that the index has. */
   #isCleared = false
 
@@ -90,7 +90,7 @@ export class Transaction {
 
   count(type: keys.ValueType): number {
     this.#changed()
-    return (this.#counts[type] ?? 0) + (this.#isCleared ? 0 : this.index.count(type))
+    return (this.#counts?.get(type) ?? 0) + (this.#isCleared ? 0 : this.index.count(type))
   }
 
   /** Whether readers find a value. */
@@ -158,7 +158,7 @@ export class Transaction {
     const { entry } = this.element('')
     const markers = [...(this.#elements ?? [])].filter(([element]) => isMarker(element))
     this.#elements = new Map([...markers, ['', { entry, shards: [] }]])
-    this.#counts = { plain: Number(entry !== undefined) }
+    this.#counts = new Map([['plain', Number(entry !== undefined)]])
     this.#isCleared = true
     this.deletedAt = Math.max(this.now, this.deletedAt + 1)
     this.putDeleteMarker(this.seen(), this.index.markers.end)
@@ -187,9 +187,11 @@ export class Transaction {
       : { entry: next, shards }
     this.#elements ??= new Map()
     this.#elements.set(element, after)
+    const added = isMarker(element) ? 0 : Number(isThere(after)) - Number(isThere(before))
+    if (added === 0) return
     const type = keys.typeOf(element)
-    if (!isMarker(element))
-      this.#counts[type] = (this.#counts[type] ?? 0) + Number(isThere(after)) - Number(isThere(before))
+    this.#counts ??= new Map()
+    this.#counts.set(type, (this.#counts.get(type) ?? 0) + added)
   }
 
   #entryAfter(change: ComputedChange, before: LiveEntry | undefined): LiveEntry | undefined {

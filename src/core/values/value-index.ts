@@ -6,7 +6,6 @@
 
 import { compareVersions, type Entry, isExpired, type LiveEntry, type Version } from '../model/entry.ts'
 import * as keys from '../model/hidden-key.ts'
-import { utf8Length } from '../model/key.ts'
 import type { OriginId } from '../model/origin.ts'
 import { ElementIndex, type RowScores } from '../store/indexes/element-index.ts'
 import { compareRows, compareRowWith } from '../store/indexes/key-sort.ts'
@@ -27,7 +26,8 @@ export class ValueIndex {
   markers: Markers = NO_MARKERS
   /** The authors of all entries, and perhaps of former ones. */
   readonly origins: Set<OriginId> = new Set()
-  readonly collections: { [Type in keys.CollectionType]?: ElementIndex } = {}
+  /** One for each type that the value has had: mostly one. */
+  #collections: readonly ElementIndex[] = []
   /** By row, those that have an expiry or a client's touch. The entries of a large value have none. */
   readonly expiries: Map<number, Expiry> = new Map()
   readonly #store: Store
@@ -143,6 +143,11 @@ export class ValueIndex {
     return { entry: isVisible ? entry : undefined, shards: this.#shardsOf(element) }
   }
 
+  collection(type: keys.ValueType): ElementIndex | undefined {
+    for (const index of this.#collections) if (index.type === type) return index
+    return undefined
+  }
+
   /** The row of the entry of an element, or that of its first shard; −1 if it has neither. */
   rowOf(element: string): number {
     const entry = this.#store.stored(this.prefix + element)
@@ -152,7 +157,7 @@ export class ValueIndex {
 
   /** The elements with an entry or a shard. Only what concerns a whole small value may read them. */
   elements(): Set<string> {
-    const orders = [this.#shards, ...Object.values(this.collections).map(({ byName }) => byName)]
+    const orders = [this.#shards, ...this.#collections.map(({ byName }) => byName)]
     return new Set(Array.from(each(orders.flatMap((rows) => rows.list())), (row) => this.elementAt(row)))
   }
 
@@ -162,24 +167,23 @@ export class ValueIndex {
 
   /** The number of elements of a type. A plain value or a counter is one. */
   count(type: keys.ValueType): number {
-    if (type !== 'plain') return this.collections[type]?.byName.size ?? 0
+    if (type !== 'plain') return this.collection(type)?.byName.size ?? 0
     const entry = this.#store.stored(this.key)
     return Number(this.#isCounted || (entry?.kind === 'live' && !isExpired(entry, this.#nowMs)))
   }
 
   /** The number of hidden entries that readers find. */
   get size(): number {
-    const { map, set, ranking } = this.collections
-    return this.#shards.size + (map?.entryCount ?? 0) + (set?.entryCount ?? 0) + (ranking?.entryCount ?? 0)
+    return this.#collections.reduce((sum, { entryCount }) => sum + entryCount, this.#shards.size)
   }
 
   /** `undefined`: readers find no value. If two nodes began the value with two types, the latest write tells. */
   get type(): keys.ValueType | undefined {
     let type: keys.ValueType | undefined = this.count('plain') > 0 ? 'plain' : undefined
-    for (const other of keys.COLLECTION_TYPES) {
-      if (this.count(other) === 0) continue
+    for (const other of this.#collections) {
+      if (other.byName.size === 0) continue
       if (type !== undefined) return this.#latestType()
-      type = other
+      type = other.type
     }
     return type
   }
@@ -220,9 +224,9 @@ export class ValueIndex {
     const content = contentOf(entries)
     const first = content === undefined ? undefined : (entries.entry ?? entries.shards[0])
     const present = first === undefined ? -1 : first.key === key ? row : this.#store.rowOf(first.key)
-    const scores = type === 'ranking' ? this.#scores : undefined
-    this.collections[type] ??= new ElementIndex(this.#store.records, utf8Length(this.prefix), scores)
-    this.collections[type].place(row, present, scores && content !== undefined ? scoreOf(content) : 0, isRenewed)
+    const index = this.collection(type) ?? new ElementIndex(type, this.#store.records, this.prefix, this.#scores)
+    if (!this.#collections.includes(index)) this.#collections = [...this.#collections, index]
+    index.place(row, present, type === 'ranking' && content !== undefined ? scoreOf(content) : 0, isRenewed)
   }
 
   /** Of the type with most elements, one that is later than all others is enough. So a stray element costs no look at a million. */
@@ -233,7 +237,7 @@ export class ValueIndex {
     let [element, latestAt] = ['', plainAt]
     const types = keys.COLLECTION_TYPES.toSorted((a, b) => this.count(a) - this.count(b))
     for (const type of types)
-      this.collections[type]?.byName.walk(0, false, (row) => {
+      this.collection(type)?.byName.walk(0, false, (row) => {
         const other = this.elementAt(row)
         if (timeOf(other) > latestAt) [element, latestAt] = [other, timeOf(other)]
         return type !== types.at(-1) || element !== other
@@ -245,18 +249,22 @@ export class ValueIndex {
   /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
   #shardsOf(element: string): readonly LiveEntry[] {
     if (this.#shards.size === 0) return NO_SHARDS
-    const prefix = keys.shardPrefixOf(this.key, element)
-    const shardKeys = this.#runs.length > RUNS_MAX ? this.#shardKeys(prefix) : this.#runs.map((run) => prefix + run)
-    return shardKeys.map((key) => this.#store.stored(key)).filter((entry) => this.#isVisible(entry))
+    const prefix = this.prefix + keys.shardsOf(element)
+    const shards: LiveEntry[] = []
+    for (const run of this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs) {
+      const entry = this.#store.stored(prefix + run)
+      if (this.#isVisible(entry)) shards.push(entry)
+    }
+    return shards
   }
 
-  #shardKeys(prefix: string): readonly string[] {
+  #runsOf(prefix: string): readonly string[] {
     const { records } = this.#store
     const found: string[] = []
     const start = this.#shards.seek(0, keyBytesOf(prefix), (row, bytes) => compareRowWith(records, row, bytes))
     this.#shards.walk(start, false, (row) => {
       const key = records.keyAt(row)
-      return key.startsWith(prefix) && found.push(key) > 0
+      return key.startsWith(prefix) && found.push(key.slice(prefix.length)) > 0
     })
     return found
   }

@@ -195,7 +195,7 @@ export class VisibleEntries {
   #walkElements(value: ValueIndex, range: KeyRange, reverse: boolean, visit: Visit): void {
     const first = keys.elementOf(range.gt ?? range.gte ?? '')
     const type = keys.typeOf(first)
-    const index = type === 'plain' ? undefined : value.collections[type]
+    const index = value.collection(type)
     if (index === undefined || index.byName.size === 0) return
     const { byName, compareWith } = index
     const last = keys.elementOf(range.lt ?? '')

@@ -6,7 +6,7 @@ import { floatText } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { NOT_A_FLOAT, NOT_AN_INTEGER, RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { at, floatAt, integerAt, toFloat, toInteger, writing } from './definition.ts'
+import { at, floatAt, integerAt, joining, toFloat, toInteger, writing } from './definition.ts'
 import { keyFor } from './elements.ts'
 
 /** The element of a merged value that is the counter itself. */
@@ -25,7 +25,7 @@ export const COUNTERS: CommandTable = {
 }
 
 function adding(arity: number, byOf: (args: Args) => number): CommandDefinition {
-  return { ...writing(arity, (session, args) => add(session, at(args, 1), byOf(args))), joins: true }
+  return joining(arity, (session, args) => add(session, at(args, 1), byOf(args)))
 }
 
 /** Adds a whole number to a counter, and replies with the sum. */

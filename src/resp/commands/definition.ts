@@ -18,6 +18,8 @@ export const PAIRS = [1, -1, 2] as const
 
 const EMPTY = Buffer.alloc(0)
 const SCAN_COUNT_DEFAULT = 10
+const ZERO = 0x30
+const SMALL_DIGITS_MAX = 15
 
 /** A command that reads the value of one key. */
 export function reading(arity: number, run: CommandDefinition['run']): CommandDefinition {
@@ -27,6 +29,11 @@ export function reading(arity: number, run: CommandDefinition['run']): CommandDe
 /** A command that writes to the value of one key. */
 export function writing(arity: number, run: CommandDefinition['run']): CommandDefinition {
   return { arity, flags: ['write', 'denyoom', 'fast'], keys: ONE_KEY, run }
+}
+
+/** The same for a command that may become one write with those of its name before and behind it. */
+export function joining(arity: number, run: CommandDefinition['run']): CommandDefinition {
+  return { ...writing(arity, run), joins: true }
 }
 
 /** A command whose write depends on what it has read. It is atomic only among the clients of one node. */
@@ -57,8 +64,25 @@ export function optionAt(args: Args, index: number): string {
   return at(args, index).toString('latin1').toLowerCase()
 }
 
+export function isDigit(byte = 0): boolean {
+  return byte >= ZERO && byte <= ZERO + 9
+}
+
+/** Most numbers are a few digits, which need no text and no pattern. */
+function smallInteger(arg: Buffer): number | undefined {
+  if (arg.length === 0 || arg.length > SMALL_DIGITS_MAX || (arg[0] === ZERO && arg.length > 1)) return undefined
+  let value = 0
+  for (const byte of arg) {
+    if (!isDigit(byte)) return undefined
+    value = 10 * value + byte - ZERO
+  }
+  return value
+}
+
 /** A whole number as Redis reads it; `undefined` for anything else. */
 export function toInteger(arg: Buffer): number | undefined {
+  const small = smallInteger(arg)
+  if (small !== undefined) return small
   const text = arg.toString('latin1')
   const value = Number(text)
   return /^-?(0|[1-9]\d{0,18})$/.test(text) && Math.abs(value) <= 2 ** 63 ? value : undefined
@@ -79,6 +103,8 @@ export function countAt(args: Args, index: number): number {
 
 /** A number as Redis reads it, also an infinite one; `undefined` for anything else. */
 export function toFloat(arg: Buffer): number | undefined {
+  const small = smallInteger(arg)
+  if (small !== undefined) return small
   const text = arg.toString('latin1')
   const value = /^[+-]?inf(inity)?$/i.test(text) ? Number(`${text[0] === '-' ? '-' : ''}Infinity`) : Number(text)
   return text === '' || /\s/.test(text) || Number.isNaN(value) ? undefined : value

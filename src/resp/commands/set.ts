@@ -25,7 +25,7 @@ interface Options {
 export function set(session: RespSession, args: Args): void {
   const { keys, shared, writer } = session
   if (args.length === 3) {
-    session.writes.put({ kind: 'put', key: keys.keyOf(at(args, 1)), value: copyOf(at(args, 2)) })
+    session.writes.change({ kind: 'put', key: keys.keyOf(at(args, 1)), value: copyOf(at(args, 2)) })
     return
   }
   const nowMs = shared.clock.wallMs()

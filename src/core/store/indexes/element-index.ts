@@ -3,8 +3,8 @@
  * element stands here by the row of its entry, or by that of a shard if it has no entry. So it costs no object and no text.
  */
 
-import { elementOf } from '../../model/hidden-key.ts'
-import { compareKeys } from '../../model/key.ts'
+import { type CollectionType, elementOf } from '../../model/hidden-key.ts'
+import { compareKeys, utf8Length } from '../../model/key.ts'
 import type { EntryRecords } from '../table/entry-records.ts'
 import { readKey } from '../table/key-bytes.ts'
 import { SortedRows } from './sorted-rows.ts'
@@ -29,6 +29,7 @@ export class RowScores {
 }
 
 export class ElementIndex {
+  readonly type: CollectionType
   readonly byName: SortedRows
   /** Empty unless this is a ranking. */
   readonly byScore: SortedRows
@@ -38,13 +39,14 @@ export class ElementIndex {
   readonly #prefixBytes: number
   readonly #scores: RowScores | undefined
 
-  /** `prefixBytes`: the length of the prefix that all hidden keys of the value have. */
-  constructor(records: EntryRecords, prefixBytes: number, scores: RowScores | undefined) {
+  /** `prefix`: that of all hidden keys of the value. */
+  constructor(type: CollectionType, records: EntryRecords, prefix: string, scores: RowScores) {
+    this.type = type
     this.#records = records
-    this.#prefixBytes = prefixBytes
-    this.#scores = scores
+    this.#prefixBytes = utf8Length(prefix)
+    this.#scores = type === 'ranking' ? scores : undefined
     this.byName = new SortedRows(() => 0, this.#compareNames)
-    this.byScore = new SortedRows(scores?.get ?? (() => 0), this.#compareNames)
+    this.byScore = new SortedRows(this.#scores?.get ?? (() => 0), this.#compareNames)
   }
 
   /**

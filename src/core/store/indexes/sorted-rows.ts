@@ -39,6 +39,16 @@ export class SortedRows {
     this.#compare = compare
   }
 
+  /** The first row, and the last; 0 if there is none. */
+  get first(): number {
+    return this.#blocks[0]?.rows[0] ?? 0
+  }
+
+  get last(): number {
+    const block = this.#blocks.at(-1)
+    return block?.rows[block.length - 1] ?? 0
+  }
+
   /** Adds a row with this number, in place of an equal one. Returns that one; −1 if there was none. */
   put(row: number, number = 0): number {
     const last = this.#blocks.at(-1)

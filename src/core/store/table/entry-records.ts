@@ -111,6 +111,7 @@ export class EntryRecords extends RecordReader {
       this.replace(row, entry)
       return
     }
+    this.#latestReference = -1
     putTime(words, at + 2, entry.time, keyBytes)
     words[at + 4] = length
     this.bytes[chunk]?.set(entry.value, 4 * keyWordOf(words, at) + keyBytes)

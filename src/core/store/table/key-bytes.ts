@@ -46,8 +46,28 @@ export function readKey(bytes: Uint8Array, start: number, length: number): strin
   if (units === undefined) return readLongKey(bytes, start, length)
   for (let i = 0; i < length; i++) {
     const byte = bytes[start + i] ?? 0
-    if (byte >= 0x80) return readLongKey(bytes, start, length)
+    if (byte >= 0x80)
+      return i === 0 && isHiddenAt(bytes, start, length)
+        ? readHiddenKey(bytes, start, length)
+        : readLongKey(bytes, start, length)
     units[i] = byte
+  }
+  return String.fromCharCode.apply(undefined, units)
+}
+
+/** Whether the bytes begin with U+10FFFF, as the keys of all elements and shards do. */
+function isHiddenAt(bytes: Uint8Array, at: number, length: number): boolean {
+  return length >= 4 && bytes[at] === 0xf4 && bytes[at + 1] === 0x8f && bytes[at + 2] === 0xbf && bytes[at + 3] === 0xbf
+}
+
+function readHiddenKey(bytes: Uint8Array, start: number, length: number): string {
+  const units = shortUnits[length - 2] ?? []
+  units[0] = 0xdbff
+  units[1] = 0xdfff
+  for (let i = 4; i < length; i++) {
+    const byte = bytes[start + i] ?? 0
+    if (byte >= 0x80) return readLongKey(bytes, start, length)
+    units[i - 2] = byte
   }
   return String.fromCharCode.apply(undefined, units)
 }
@@ -55,12 +75,14 @@ export function readKey(bytes: Uint8Array, start: number, length: number): strin
 /** Whether these bytes are this key. */
 export function isKeyAt(bytes: Uint8Array, start: number, length: number, key: string): boolean {
   if (length < key.length) return false
-  for (let i = 0; i < key.length; i++) {
+  // U+10FFFF has two units and four bytes.
+  const extra = key.charCodeAt(0) === 0xdbff && key.charCodeAt(1) === 0xdfff && isHiddenAt(bytes, start, length) ? 2 : 0
+  for (let i = extra; i < key.length; i++) {
     const unit = key.charCodeAt(i)
     if (unit >= 0x80) return writeKey(key, scratch, 0) === length && isScratchAt(bytes, start, length)
-    if (bytes[start + i] !== unit) return false
+    if (bytes[start + extra + i] !== unit) return false
   }
-  return length === key.length
+  return length === key.length + extra
 }
 
 function isScratchAt(bytes: Uint8Array, start: number, length: number): boolean {

@@ -111,6 +111,8 @@ export class RecordReader {
     const from = 4 * at
     const key = knownKey ?? readKey(bytes, from, keyBytes)
     if (head & TOMBSTONE) return tombstone(key, time, origin, prior, expiresAt)
+    if (length === 0 && !(head & HAS_LONG_VALUE))
+      return liveEntry(key, time, origin, NO_BYTES, prior, expiresAt, renews)
     words[wordOf(reference) + 1] = head | SHOWN
     const value =
       head & HAS_LONG_VALUE
