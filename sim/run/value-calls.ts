@@ -12,6 +12,7 @@ import type { SimNode } from '../cluster/sim-node.ts'
 import type { ValueOperation } from '../history/operation.ts'
 import { freshIndex } from '../oracle/fresh-index.ts'
 import type { ValueLedger } from '../oracle/value-ledger.ts'
+import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
 
 /** One in so many calls gets no answer. */
@@ -23,9 +24,12 @@ export class ValueCalls {
   readonly #world: World
   readonly #nodes: readonly SimNode[]
   readonly #ledger: ValueLedger
+  /** The keys that get an expiry. Only their checker needs the value before each call. */
+  readonly #ending: ReadonlySet<string>
   #calls = 0
 
-  constructor(world: World, nodes: readonly SimNode[], ledger: ValueLedger) {
+  constructor(world: World, nodes: readonly SimNode[], ledger: ValueLedger, { steps }: Plan) {
+    this.#ending = new Set(steps.flatMap((step) => (step.kind === 'change' && step.how === 'expire' ? step.key : [])))
     this.#world = world
     this.#nodes = nodes
     this.#ledger = ledger
@@ -54,9 +58,10 @@ export class ValueCalls {
       const isLost = attempt === 1 && request % LOST_EVERY === 0
       const parts = partsOf(operation)
       const { key, how } = operation
-      const value = freshIndex(replica, key, node.readMs())
-      const [begins, followsEnd] = [value.type === undefined, value.markers.endedAt > 0]
-      const found = how === 'expire' ? [...value.elements()].flatMap((one) => value.element(one).entry ?? []) : []
+      const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
+      const [begins, followsEnd] = [value?.type === undefined, (value?.markers.endedAt ?? 0) > 0]
+      const found =
+        value && how === 'expire' ? [...value.elements()].flatMap((one) => value.element(one).entry ?? []) : []
       node.host.write(parts.map(changeOf), () => (isAnswered = !isLost), options)
       const version = ownWrites(replica).find(
         ({ origin, time }) => time > (before.find((one) => one.origin === origin)?.time ?? 0),
