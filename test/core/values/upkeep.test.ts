@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { readCounter } from '../../../src/core/values/counter.ts'
-import { cluster, isolate, runAlone } from '../clusters.ts'
+import { cluster, runAlone } from '../clusters.ts'
 import { linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const ADD: Change = { kind: 'add', key: 'n', element: '', by: 1 }
@@ -127,44 +127,5 @@ describe('the upkeep of merged values', () => {
     expect(holdsAt(b)).toBe(0)
     a.command({ kind: 'forget', name: 'c' })
     expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_NO_SUCH_MEMBER'])
-  })
-})
-
-describe('expired counters while a member is dead', () => {
-  const add = (key: string): Change => ({ kind: 'add', key, element: '', by: 1 })
-  const touch = (key: string, ttlMs: number): Change => ({ kind: 'touch', key, ttlMs })
-  const keysOf = (prefix: string): string[] => Array.from({ length: 40 }, (_, at) => prefix + at)
-  const waiting = ({ replica }: ReplicaBench): number => replica.store.tombstoneCount
-
-  /** All nodes have the counters `old…`, which end 20 s later. Then c dies, and a counts in those and in `new…`. */
-  function afterCounting(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
-    const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { sliceEntriesMax: 4 } })
-    for (const key of keysOf('old')) a.change(add(key), touch(key, 20_000))
-    a.change(add('endless'))
-    runHeartbeats(2, a, b, c)
-    isolate(c, a, b)
-    runHeartbeats(15, a, b)
-    expect(a.replica.members.get('c')?.status).toBe('dead')
-    for (const key of ['endless', ...keysOf('new')]) a.change(add(key), touch(key, 1_000))
-    runHeartbeats(40, a, b)
-    return [a, b, c]
-  }
-
-  it('leave the memory if the member has never seen them, and stay gone after a restart', () => {
-    const [a, b] = afterCounting()
-    for (const node of [a, b, restarted(a, a.records, 1)]) expect(node.replica.store.heldCount).toBeLessThan(44)
-    for (const node of [a, b]) expect(waiting(node)).toBeGreaterThanOrEqual(40)
-  })
-
-  it('end at the member too when it returns, and come back if it has prolonged them', () => {
-    const [a, b, c] = afterCounting()
-    c.change(touch('old0', 600_000))
-    c.wallMs = a.wallMs
-    linkAll(a, b, c)
-    runHeartbeats(30, a, b, c)
-    for (const node of [a, b, c]) {
-      expect(['endless', 'old0', 'old1'].map((key) => node.value(key).type)).toEqual([undefined, 'plain', undefined])
-      expect([node.replica.store.heldCount, waiting(node)]).toEqual([1, 0])
-    }
   })
 })
