@@ -18,6 +18,7 @@ import { failure, type Reply, type ReplyWriter } from './reply-writer.ts'
 const ROW_COMMANDS_MAX = 256
 /** Keys and values of one row, bytes. */
 const ROW_BYTES_MAX = 64 * 1024
+const HUGE_ADDITION: number = 2 ** 40
 
 export type WriteReply = (writer: ReplyWriter, written: Written) => void
 /** The reply to a command with one change. */
@@ -47,6 +48,7 @@ class Row {
   readonly commandsMax: number
   /** Those of plain values and counters. A watch gets each value of such a key, so a row has one change of each. */
   readonly keys = new Set<string>()
+  readonly reply: ChangeReply
   readonly slot: WriteSlot
   /** If all commands add to one counter: for each, the total of the additions up to it. */
   readonly steps: number[] = []
@@ -54,12 +56,13 @@ class Row {
   sum = 0
 
   constructor(writer: ReplyWriter, commandsMax: number, reply: ChangeReply) {
-    this.slot = new WriteSlot(writer, (replies, { results = [] }) => this.#reply(replies, results, reply))
+    this.slot = new WriteSlot(writer, (replies, { results = [] }) => this.#reply(replies, results))
+    this.reply = reply
     this.commandsMax = commandsMax
   }
 
-  #reply(writer: ReplyWriter, results: readonly ChangeResult[], reply: ChangeReply): void {
-    const { changes, steps } = this
+  #reply(writer: ReplyWriter, results: readonly ChangeResult[]): void {
+    const { changes, steps, reply } = this
     if (steps.length <= 1) for (let at = 0; at < changes.length; at++) reply(writer, results[at])
     else for (const step of steps) reply(writer, Number(results[0]) - (steps.at(-1) ?? 0) + step)
   }
@@ -67,6 +70,11 @@ class Row {
 
 export const replyOk = (writer: ReplyWriter): void => writer.simple('OK')
 const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
+
+/** The node may refuse such an addition, since its own count would be no exact number. */
+export function isHuge(change: Change): boolean {
+  return change.kind === 'add' && Math.abs(change.by) >= HUGE_ADDITION
+}
 
 interface SessionWritesOptions {
   readonly notices: Pick<KeyNotices, 'areOn'>
@@ -103,16 +111,18 @@ export class SessionWrites {
     replies.place(slot)
   }
 
-  /** Makes the only change of a command, which may wait for the next command. All commands of one name have one `reply`. */
+  /** Makes the only change of a command, which may wait for the next command. */
   change(change: Change, reply: ChangeReply = replyOk): void {
     const element = 'element' in change ? change.element : undefined
     // A refusal of the node would hit all commands of the row.
     if (element !== undefined) checkElement(change.key, element)
     if (!element && this.#row?.keys.has(change.key) === true) this.end()
+    const isAlone = this.#options.notices.areOn || isHuge(change)
+    if (isAlone) this.end()
     const { changes, keys } = this.#join(change, reply)
     changes.push(change)
     if (!element) keys.add(change.key)
-    if (this.#options.notices.areOn) this.end()
+    if (isAlone) this.end()
   }
 
   /** The counter as the waiting additions leave it; `undefined`: the node has all additions to this one. */
@@ -126,7 +136,7 @@ export class SessionWrites {
   add(change: Addition, sum: number): void {
     const row = this.sumOf(change.key) === undefined ? undefined : this.#row
     const by = (row?.steps.at(-1) ?? 0) + change.by
-    if (row !== undefined && Number.isSafeInteger(by) && this.#hasRoom(changeSize(change))) {
+    if (row !== undefined && !isHuge(change) && this.#hasRoom(changeSize(change))) {
       this.#join(change, replySum).steps.push(by)
       row.changes[0] = { ...change, by }
     } else {
@@ -166,7 +176,7 @@ export class SessionWrites {
     const { keys, replies, hasTimesAhead } = this.#options
     keys().mustWrite(change.key)
     const size = changeSize(change)
-    const isOpen = this.#hasRoom(size)
+    const isOpen = this.#row?.reply === reply && this.#hasRoom(size)
     if (!isOpen) this.end()
     const row = this.#row ?? new Row(replies.writer, hasTimesAhead() ? 1 : ROW_COMMANDS_MAX, reply)
     if (isOpen) {

@@ -39,6 +39,8 @@ describe('pipelined commands', () => {
       ...['SADD s x,SADD s y,SADD s x', `SADD s z,SADD s ${'x'.repeat(1_000)},SADD s z w,SADD s w`, 'SREM s x'],
       ...['ZADD z 1 x,ZADD z 2 y,ZADD z 3 x,ZADD z XX 4 y', 'ZINCRBY z 0.5 x,ZINCRBY z 2 y,ZINCRBY z 1 x'],
       ...['ZADD z 9007199254740990 x', 'ZINCRBY z inf y,ZINCRBY z 1 x,ZINCRBY z -inf y', 'ZRANGE z 0 -1 WITHSCORES'],
+      'ZADD z INCR 5 m,ZADD z 1 x,ZADD z 2 x',
+      'SET a -9000000000000000,INCRBY a 9000000000000000,INCRBY c 1,INCRBY a 9000000000000000,INCRBY c 1',
     )
     const steps = fc.array(fc.tuple(step, fc.integer({ min: 1, max: 4 })), { maxLength: 12 })
     await fc.assert(
@@ -46,7 +48,7 @@ describe('pipelined commands', () => {
         const all = ['DEL a b c h s z', ...given.flatMap(([text, times]) => Array<string>(times).fill(text))]
         let expected = ''
         for (const one of all) expected += await alone(one.split(','))
-        expect(await together(all.flatMap((one) => one.split(',')))).toBe(expected)
+        expect(await together(all.flatMap((one) => one.split(',')))).toBe(expected.replaceAll('@db/1/', ''))
       }),
       { numRuns: 60 },
     )
