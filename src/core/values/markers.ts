@@ -98,7 +98,7 @@ export function endOf({ expiresAt }: Expiry): number {
 }
 
 function laterEnd(a: End, b: End): End {
-  return (a[0] - b[0] || a[1] - b[1]) < 0 ? b : a
+  return (a[0] - b[0] || a[1] - b[1] || (a[2] ?? 0) - (b[2] ?? 0)) < 0 ? b : a
 }
 
 function readMarker(entry: LiveEntry): Marker {

@@ -11,8 +11,8 @@ import { scoreOf } from '../../../src/core/values/counter.ts'
 import { expiryOf, winningExpiry } from '../../../src/core/values/expiry-order.ts'
 import { ValueIndex } from '../../../src/core/values/value-index.ts'
 import { depth } from '../../suites/depth.ts'
-import { cluster, runAlone } from '../clusters.ts'
-import { deliverAll, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { cluster, isolate, runAlone } from '../clusters.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const key = 'k'
 const NAMES = ['', 'a', 'a\0', 'a\0b', 'ab', 'b', 'é', '\uffff', '😀']
@@ -322,5 +322,42 @@ describe('a large value', () => {
     a.change(touch(5_000))
     a.change(DELETE)
     expect([sizes(a), a.replica.store.all().some((entry) => isMarkerKey(entry.key))]).toEqual([[0], false])
+  })
+})
+
+describe('a delete marker', () => {
+  const three = (valueVisitMs: number) =>
+    cluster(['a', 'b', 'c'] as const, { replica: { smallValueEntriesMax: 0, valueVisitMs } })
+
+  it('stays until every member has the writes that have replaced hidden entries', () => {
+    const [a, b, c] = three(60_000)
+    a.change(put('x'))
+    runHeartbeats(2, a, b, c)
+    a.change(DELETE)
+    runHeartbeats(10, a, b, c)
+    isolate(c, a, b)
+    b.change(put('x', 2))
+    runHeartbeats(100, a, b)
+    expect([a, b].map((node) => node.value(key).markers.entries.length)).toEqual([1, 1])
+    c.wallMs = a.wallMs
+    linkAll(a, b, c)
+    runHeartbeats(200, a, b, c)
+    for (const node of [a, b, c])
+      expect([node.value(key).markers.entries, membersOf(node.value(key))]).toEqual([[], [['x', 2]]])
+  })
+
+  it('brings back no count by hiding a reset of it that arrived before the count', () => {
+    const [a, b, c] = three(1_000)
+    a.change(put('other'))
+    deliverAll(a, b, c)
+    a.change(add('x', 5))
+    deliverOnce(a, b)
+    a.sent = []
+    b.change({ kind: 'removeElement', key, element: 'zx' })
+    deliverOnce(b, c)
+    c.change(DELETE)
+    a.change(add('x', 2))
+    runHeartbeats(5, a, b, c)
+    for (const node of [a, b, c]) expect(membersOf(node.value(key))).toEqual([['x', 2]])
   })
 })
