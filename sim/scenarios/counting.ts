@@ -46,7 +46,8 @@ export const counting: StoryFamily = {
     const [first = '', ...others] = shuffled(rng, nodeNames(NODES))
     const more: Fault[] = []
     const atMs = Math.round(between(rng, 5_000, 40_000))
-    if (rng() < LOSING) more.push({ kind: 'emptyDisk', atMs, forMs: 1_000, node: first })
+    const isLosing = rng() < LOSING
+    if (isLosing) more.push({ kind: 'emptyDisk', atMs, forMs: 1_000, node: first })
     if (rng() < RESTARTING) {
       for (let ms = pauseMs(rng, RESTART_EVERY_MS); ms < plan.lengthMs; ms += pauseMs(rng, RESTART_EVERY_MS))
         more.push({
@@ -62,8 +63,8 @@ export const counting: StoryFamily = {
     if (isForgetting) more.push({ kind: 'partition', atMs: 20_000, forMs: 25_000, parts })
     const later = plan.steps.filter(({ atMs }) => atMs >= FORMED_MS)
     const steps = [...later, ...more, ...operations, ...large].sort(byTime)
-    if (!isForgetting) return { ...plan, steps }
-    // Nodes that have forgotten each other meet at a seed, which a core may lack.
-    return { ...plan, forgetAfterMs: FORGET_AFTER_MS, core: { nodes: [], links: [] }, steps }
+    // Nodes that have forgotten each other, or have begun alone with an empty disk, meet at a seed. A core may lack one.
+    const core = isForgetting || isLosing ? { nodes: [], links: [] } : plan.core
+    return { ...plan, ...(isForgetting && { forgetAfterMs: FORGET_AFTER_MS }), core, steps }
   },
 }
