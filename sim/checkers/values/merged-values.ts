@@ -127,10 +127,11 @@ export class MergedValues extends SceneChecker implements Checker {
   }
 
   /** Rule 21. Without markers no entry is hidden. */
-  #checkSwept(node: SimNode, { key, markers }: ValueIndex): void {
+  #checkSwept(node: SimNode, { key, markers, version }: ValueIndex): void {
     if (this.scene.world.nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS) return
     const sinceMs = node.readMs() - SWEPT_MS
-    const times = [markers.endedAt, ...markers.entries.map(({ time }) => time)]
+    // A marker also waits until every member has the latest write of its value.
+    const times = [markers.endedAt, version?.time ?? 0, ...markers.entries.map(({ time }) => time)]
     if (times.some((time) => unixMsFromHlc(time) > sinceMs) || (markers.id === '' && markers.deletedAt === 0)) return
     throw this.broken(`${node.name} still has a marker that has deleted or ended ${key}`)
   }
