@@ -17,6 +17,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import type { MadeOperation } from '../../oracle/value-ledger.ts'
 import { DeletedCounts } from './deleted-counts.ts'
 import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
@@ -97,7 +98,11 @@ export class MergedValues extends SceneChecker implements Checker {
     const { ledger, valueLedger } = this.scene
     const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
     const value = freshIndex(replica, key, 1)
+    // A call that exceeds a push travels in several, and the rest may be with a node that is away.
+    const isPartial = ({ version, seen }: MadeOperation): boolean =>
+      !covers(version) && covers({ origin: version.origin, time: (seen.get(version.origin) ?? version.time) + 1 })
     for (const element of valueLedger.elementsOf(key)) {
+      if (valueLedger.resetsOf(key, element).some(isPartial)) continue
       const place = elementKeyOf(key, element)
       const held = ledger.isCornerCase(place) ? replica.store.held(place) : undefined
       const expected = valueLedger.expected(key, element, covers, held && valueVersionOf(held))
