@@ -1,8 +1,7 @@
 /** Unpacks the release that later versions must live with: `test/release/README.md`. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { connect } from '../../src/client/index.ts'
@@ -20,9 +19,9 @@ export interface Release {
 
 /** Needs the repository as its working directory, as npm and vitest set it. */
 export async function unpackRelease(): Promise<Release> {
-  // A killed run leaves the folder, and npm would pack parts of it below the repository.
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-release-'))
-  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'), 'junction')
+  // Here the release finds its dependencies, and npm packs nothing that a killed run leaves. A link to `node_modules`
+  // would not do: after the `stat` of a pipe or socket, Node.js 20 follows no links, and imports empty modules.
+  const folder = mkdtempSync(resolve('node_modules/.release-'))
   const remove = (): void => rmSync(folder, { recursive: true })
   execFileSync('tar', ['-xzf', PACKAGE, '-C', folder])
   const code = join(folder, 'package/dist/src')
