@@ -4,10 +4,11 @@
  * was set back, and entries from the future. Every record type occurs. The same seed gives the same records.
  */
 
+import { seededRng } from '../../sim/seeded-rng.ts'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import { formatOrigin, type OriginId } from '../../src/core/model/origin.ts'
-import { type Rng, seededRng } from '../../src/core/model/rng.ts'
+import type { Rng } from '../../src/core/model/rng.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 
 /** Time at which the log is read, Unix ms. It is after all records but those from the future. */

@@ -3,7 +3,7 @@
  * record and the offset of its bytes. The offsets are computed from the lengths alone, not by the code under test.
  */
 
-import { seededRng } from '../../src/core/model/rng.ts'
+import { seededRng } from '../../sim/seeded-rng.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import { fileNumber, segmentName } from '../../src/storage/format/segment.ts'
 import { isSame } from './equality.ts'

@@ -6,8 +6,9 @@
  */
 
 import { HearsayError } from '../../src/core/errors.ts'
-import { type Rng, seededRng } from '../../src/core/model/rng.ts'
+import type { Rng } from '../../src/core/model/rng.ts'
 import type { Disk } from '../../src/core/ports.ts'
+import { seededRng } from '../seeded-rng.ts'
 import { FileBytes } from './file-bytes.ts'
 import type { DiskClock } from './operation-queue.ts'
 import { SECTOR_BYTES } from './power-loss.ts'

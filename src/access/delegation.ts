@@ -3,7 +3,7 @@
  * below its own, no more rights, and no longer life.
  */
 
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { isWithin, notAllowed } from './rights.ts'
 import type { Secrets } from './secret.ts'
 import { AHEAD_SECONDS_MAX, checkToken, signToken, type Token } from './token.ts'
@@ -36,8 +36,9 @@ export function issueToken(
   if (secret === undefined) throw new HearsayError('ERR_NOT_ALLOWED', 'a cluster without a secret has no tokens')
   const { name, read, write, status, admin, ttl, ...others } = parsed(wish)
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw wrong(`there is no option ${unknown} of a token`)
-  if (ttl !== undefined && !(typeof ttl === 'number' && ttl > 0)) throw wrong('ttl must be a number of ms above 0')
+  if (unknown !== undefined) throw invalidArgument(`there is no option ${unknown} of a token`)
+  if (ttl !== undefined && !(typeof ttl === 'number' && ttl > 0))
+    throw invalidArgument('ttl must be a number of ms above 0')
   const endMs = nowMs + (ttl ?? TTL_MS_DEFAULT)
   // A revocation reaches into the future, and this token is newer.
   const issuedAt = Math.max(nowMs / 1_000, (revokedUntil?.(`${name}`) ?? 0) + STEP_SECONDS)
@@ -56,7 +57,7 @@ export function issueToken(
   const text = signToken(wanted as Token, cluster, secret)
   // The check of every node also finds options of a wrong type.
   const checked = checkToken(text, cluster, secrets, nowMs)
-  if ('refused' in checked) throw wrong(`no node would accept this token: ${checked.refused}`)
+  if ('refused' in checked) throw invalidArgument(`no node would accept this token: ${checked.refused}`)
   const { token } = checked
   if (holder === undefined) return text
   if (!token.name.startsWith(`${holder.name}/`)) throw notAllowed(`other names than ${holder.name}/…`)
@@ -68,10 +69,6 @@ function parsed(wish: string): Readonly<Record<string, unknown>> {
   try {
     return { ...JSON.parse(wish) }
   } catch {
-    throw wrong('the rights of a token must be JSON')
+    throw invalidArgument('the rights of a token must be JSON')
   }
-}
-
-function wrong(why: string): HearsayError {
-  return new HearsayError('ERR_INVALID_ARGUMENT', why)
 }

@@ -4,7 +4,7 @@
  */
 
 import { createHmac, randomBytes } from 'node:crypto'
-import { HearsayError } from '../core/errors.ts'
+import { invalidArgument } from '../core/errors.ts'
 
 const SECRET = /^[A-Za-z0-9_-]{32,1024}$/
 /** Stands for everybody, as without secrets, while a cluster gets its first one. */
@@ -87,14 +87,12 @@ export function readSecrets(text: string, option: string): Secrets {
   for (const [at, word] of words.entries()) {
     if (word === NONE) continue
     if (!SECRET.test(word))
-      throw new HearsayError(
-        'ERR_INVALID_ARGUMENT',
+      throw invalidArgument(
         `${option}: secret ${at + 1} must have 32 to 1,024 letters, digits, dashes or underscores; \`hearsay secret\` makes one`,
       )
     all.push(new Secret(word))
   }
-  if (words.length === 0) throw new HearsayError('ERR_INVALID_ARGUMENT', `${option} holds no secret`)
-  if (all.length > SECRETS_MAX)
-    throw new HearsayError('ERR_INVALID_ARGUMENT', `${option} holds more than ${SECRETS_MAX} secrets`)
+  if (words.length === 0) throw invalidArgument(`${option} holds no secret`)
+  if (all.length > SECRETS_MAX) throw invalidArgument(`${option} holds more than ${SECRETS_MAX} secrets`)
   return { all, acceptsNone: words.includes(NONE) }
 }

@@ -4,9 +4,8 @@
  * until a node answers again. A busy node or a slow disk is no outage, because such a node still answers a probe.
  */
 
-import { invalidArgument } from '../client/calls/call-options.ts'
 import type { Store } from '../client/store/store.ts'
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 
 /** Long enough for the restart of a node, and for the switch away from a frozen one. */
 const SILENCE_MS_DEFAULT = 3_000

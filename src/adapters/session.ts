@@ -10,10 +10,10 @@
 
 import type { SessionData } from 'express-session'
 import { Store as ExpressStore } from 'express-session'
-import { checkOptionNames, invalidArgument, isWhole } from '../client/calls/call-options.ts'
+import { checkOptionNames, isWhole } from '../client/calls/call-options.ts'
 import { json } from '../client/codecs/codec.ts'
 import type { BatchOperation, Store, StoreEntry } from '../client/store/store.ts'
-import type { HearsayError } from '../core/errors.ts'
+import { type HearsayError, invalidArgument } from '../core/errors.ts'
 import type { Ack } from '../core/model/write-request.ts'
 import { inParts } from './bulk.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'

@@ -9,7 +9,7 @@ import { Awareness, applyAwarenessUpdate, encodeAwarenessUpdate } from 'y-protoc
 import * as Y from 'yjs'
 import { bytes } from '../client/codecs/codec.ts'
 import type { BatchOperation, Mirror, Store } from '../client/store/store.ts'
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 import type { OfflineMirror } from '../offline/offline-options.ts'
 
 type Operation = BatchOperation<Uint8Array>
@@ -38,7 +38,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   /** `mirror` keeps the document on the device. It needs the prefix of `store`, and a client with the codec `bytes`. */
   constructor(store: Pick<Store<unknown>, 'sub'>, doc: Y.Doc, options: { mirror?: OfflineMirror<Uint8Array> } = {}) {
     super(doc, undefined)
-    if (!(doc instanceof Y.Doc)) throw new HearsayError('ERR_INVALID_ARGUMENT', 'doc is no Y.Doc of this copy of yjs')
+    if (!(doc instanceof Y.Doc)) throw invalidArgument('doc is no Y.Doc of this copy of yjs')
     const { signal } = this.#ended
     this.#store = store.sub('', bytes)
     this.#device = options.mirror

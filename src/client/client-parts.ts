@@ -3,9 +3,9 @@
  * they arrive, and the connection.
  */
 
+import { invalidArgument } from '../core/errors.ts'
 import type { Rng } from '../core/model/rng.ts'
 import type { Clock, Timers } from '../core/ports.ts'
-import { invalidArgument } from './calls/call-options.ts'
 import type { Codec } from './codecs/codec.ts'
 import type { ReconnectingLink } from './connection/reconnecting-link.ts'
 import type { ByteStore } from './store/byte-store.ts'

@@ -100,3 +100,7 @@ export class HearsayError extends Error {
 export function invariant(holds: boolean, rule: string): asserts holds {
   if (!holds) throw new HearsayError('ERR_INTERNAL', `invariant broken: ${rule}`)
 }
+
+export function invalidArgument(why: string): HearsayError {
+  return new HearsayError('ERR_INVALID_ARGUMENT', why)
+}

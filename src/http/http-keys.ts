@@ -11,7 +11,7 @@ import { textOf } from '../client/codecs/codec.ts'
 import { changesType, typeChangeWords } from '../client/merged-type.ts'
 import { entryLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import type { DeleteOptions, Scan, Store, StoreEntry, Written } from '../client/store/store.ts'
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 import type { Version } from '../core/model/entry.ts'
 import { parseJson } from '../core/model/json-text.ts'
 import { prefixRange } from '../core/model/key-range.ts'
@@ -118,7 +118,7 @@ async function changeElement(
 }
 
 function conflict(why: string): HttpAnswer {
-  return errorAnswer(new HearsayError('ERR_INVALID_ARGUMENT', why), 409)
+  return errorAnswer(invalidArgument(why), 409)
 }
 
 /** A misspelled parameter must not be ignored: a value without its `ttl` stays for ever. */

@@ -3,7 +3,7 @@
  * metrics, and the label `node` tells them apart. The registry asks at each scrape, so a node does no work in between.
  */
 
-import { HearsayError } from '../core/errors.ts'
+import { invalidArgument } from '../core/errors.ts'
 import type { DurationCounts } from '../host/reports/duration-histogram.ts'
 import { NODE_METRICS, type NodeMetric, type NodeReading, type Sample } from './metric-table.ts'
 
@@ -41,8 +41,7 @@ export function registerNode(registry: MetricsRegistry, node: MeteredNode): () =
   const shared: MetricsRegistry & { [NODES]?: Map<string, ValuesByMetric> } = registry
   shared[NODES] ??= new Map()
   const nodes = shared[NODES]
-  if (nodes.has(node.name))
-    throw new HearsayError('ERR_INVALID_ARGUMENT', `the registry of metrics has a node ${node.name} already`)
+  if (nodes.has(node.name)) throw invalidArgument(`the registry of metrics has a node ${node.name} already`)
   const unused = (): NodeMetric[] =>
     NODE_METRICS.filter(({ name }) => ![...nodes.values()].some((all) => all.has(name)))
   for (const metric of unused()) registry.registerMetric(registered(metric, nodes))

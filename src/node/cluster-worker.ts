@@ -5,7 +5,7 @@
 
 import cluster from 'node:cluster'
 import { createHash } from 'node:crypto'
-import { HearsayError } from '../core/errors.ts'
+import { type HearsayError, invalidArgument } from '../core/errors.ts'
 import { takeName } from '../platform/liveness-socket.ts'
 import type { NodeSettings } from './node-options.ts'
 
@@ -26,7 +26,7 @@ export async function takeWorkersNode({
   const free = await takeName(createHash('sha256').update(program).digest('hex'))
   if (free !== undefined) return free
   const text = `Another worker of this program runs a node, and without seeds the two would never meet. ${ADVICE}`
-  throw new HearsayError('ERR_INVALID_ARGUMENT', text)
+  throw invalidArgument(text)
 }
 
 /** Adds the way out to an error that a worker gets because another one runs a node with the same options. */

@@ -5,7 +5,7 @@
 
 import { isLoopback } from '../access/host-name.ts'
 import { type Access, OPEN, readSecrets, type Secrets } from '../access/secret.ts'
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 import type { Logger, Timers } from '../core/ports.ts'
 import { followText, readTextFile } from '../platform/text-file.ts'
 import { type Certificate, readCertificate } from '../transport/certificate.ts'
@@ -35,8 +35,7 @@ export class NodeAccess implements TlsOptions, Access {
   /** Rejects with `ERR_INVALID_ARGUMENT` that names the option. */
   static async open(options: AccessOptions, timers: Timers, logger: Logger): Promise<NodeAccess> {
     const { secret, secretFile, tlsCert, tlsKey } = options
-    if (secret !== undefined && secretFile !== undefined)
-      throw new HearsayError('ERR_INVALID_ARGUMENT', 'set secret or secretFile, not both')
+    if (secret !== undefined && secretFile !== undefined) throw invalidArgument('set secret or secretFile, not both')
     const takesTls = secret !== undefined || secretFile !== undefined || tlsCert !== undefined
     const access = new NodeAccess(takesTls, timers, logger)
     try {

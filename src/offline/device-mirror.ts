@@ -8,7 +8,6 @@ import {
   type CallOptions,
   checkCallOptions,
   closedError,
-  invalidArgument,
   onAbort,
   TIMEOUT_MS_DEFAULT,
   TIMEOUT_MS_MAX,
@@ -21,7 +20,7 @@ import { lenientDecode } from '../client/codecs/value-decoder.ts'
 import { toTtl } from '../client/store/batch-operations.ts'
 import { refuseAgree } from '../client/store/consistency-options.ts'
 import { MIRROR_BYTES_MAX } from '../client/store/live-mirror.ts'
-import { HearsayError } from '../core/errors.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { drawId } from '../core/model/rng.ts'
 import { baseOf, type Change, toSent, withSent } from './change.ts'
 import { FLIGHT_MS } from './change-sender.ts'

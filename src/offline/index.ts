@@ -5,8 +5,8 @@
  * @module hearsay/offline
  */
 
-import { invalidArgument } from '../client/calls/call-options.ts'
 import type { Client } from '../client/client.ts'
+import { invalidArgument } from '../core/errors.ts'
 import { openFolder, readFolder, removeEmptyFolder } from '../platform/disk.ts'
 import { hashesOf } from './change.ts'
 import { DeviceMirror } from './device-mirror.ts'

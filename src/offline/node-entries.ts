@@ -5,8 +5,7 @@
  * Entries are saved in the form in which nodes send them, in records that also say how far the watch has come.
  */
 
-import { invalidArgument } from '../client/calls/call-options.ts'
-import type { HearsayError } from '../core/errors.ts'
+import { type HearsayError, invalidArgument } from '../core/errors.ts'
 import {
   compareBytes,
   compareVersions,

@@ -1,8 +1,8 @@
 /** The types of `hearsay/offline`, and the checks of its options. */
 
-import { type CallOptions, checkOptionNames, invalidArgument } from '../client/calls/call-options.ts'
+import { type CallOptions, checkOptionNames } from '../client/calls/call-options.ts'
 import type { Mirror } from '../client/store/store.ts'
-import type { HearsayError } from '../core/errors.ts'
+import { type HearsayError, invalidArgument } from '../core/errors.ts'
 
 /** Options of `offline`. */
 export interface OfflineOptions<V = unknown> {

@@ -82,11 +82,8 @@ export function makeFolder(path: string): void {
   }
 }
 
-/**
- * Syncs the parent folder, because a power loss may otherwise remove the new folder with all its files. Windows does
- * this itself.
- */
-function syncFolderNow(path: string): void {
+/** A power loss may otherwise remove a new name in this folder, with all that it leads to. Windows does this itself. */
+export function syncFolderNow(path: string): void {
   if (process.platform === 'win32') return
   const fd = fs.openSync(path, 'r')
   try {

@@ -68,7 +68,7 @@ class Row {
   }
 }
 
-export const replyOk = (writer: ReplyWriter): void => writer.simple('OK')
+const replyOk = (writer: ReplyWriter): void => writer.simple('OK')
 const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 
 /** The node may refuse such an addition, since its own count would be no exact number. */

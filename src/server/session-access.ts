@@ -62,7 +62,7 @@ export class SessionAccess {
     this.namespace = ''
     this.#isEarly = api.notReady !== undefined
     // The secret allows everything, whatever token comes with it.
-    if (text === undefined || secrets.all.length === 0 || this.#hasSecret) {
+    if (text === undefined || secrets.all.length === 0 || this.#hasSecret()) {
       const refusal = this.#refusalWithoutToken()
       if (refusal === undefined) this.#rights = ALL_RIGHTS
       return refusal
@@ -117,7 +117,7 @@ export class SessionAccess {
   /** Makes a token for the client, which must have one or the secret. */
   issue(wish: string): string {
     const { api, clock } = this.#options
-    if (this.#token === undefined && !this.#hasSecret)
+    if (this.#token === undefined && !this.#hasSecret())
       throw new HearsayError('ERR_NOT_ALLOWED', 'only a client with a secret or a token gets tokens')
     return issueToken(wish, this.#token, {
       cluster: api.cluster,
@@ -147,14 +147,14 @@ export class SessionAccess {
     }
   }
 
-  get #hasSecret(): boolean {
+  #hasSecret(): boolean {
     const { api, link } = this.#options
     return link.secretId !== undefined && accepts(api.access.secrets(), link.secretId)
   }
 
   #refusalWithoutToken(): string | undefined {
     const { api, link, pageRule } = this.#options
-    if (this.#hasSecret) return undefined
+    if (this.#hasSecret()) return undefined
     if (!accepts(api.access.secrets(), link.secretId)) return 'this node needs a secret or a token'
     return link.page && refusalOfPage(link.page, pageRule)
   }

@@ -4,7 +4,8 @@
  */
 
 import type { DiskClock } from '../../sim/disk/operation-queue.ts'
-import { type Rng, seededRng } from '../../src/core/model/rng.ts'
+import { seededRng } from '../../sim/seeded-rng.ts'
+import type { Rng } from '../../src/core/model/rng.ts'
 import type { Clock, Timers } from '../../src/core/ports.ts'
 
 interface Timer {

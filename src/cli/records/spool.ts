@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto'
 import { appendFileSync, closeSync, createReadStream, openSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { HearsayError } from '../../core/errors.ts'
+import { invalidArgument } from '../../core/errors.ts'
 import { MODE_PRIVATE } from '../io/atomic-file.ts'
 import { reasonOf } from '../io/system-error.ts'
 
@@ -28,7 +28,7 @@ export class Spool {
       appendFileSync(this.#file, this.#waiting)
     } catch (error) {
       const why = `cannot keep a copy of the input in ${tmpdir()}: ${reasonOf(error as Error)}; set TMPDIR to another folder`
-      throw new HearsayError('ERR_INVALID_ARGUMENT', why)
+      throw invalidArgument(why)
     }
     this.#waiting = ''
   }

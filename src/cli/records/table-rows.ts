@@ -10,7 +10,7 @@
 import { pipeline } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
-import { HearsayError } from '../../core/errors.ts'
+import { invalidArgument } from '../../core/errors.ts'
 import { untypedJson } from '../terminal/value-form.ts'
 import type { RecordForm } from './import-record.ts'
 import { type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
@@ -150,15 +150,11 @@ function columnsOf(header: readonly string[], separator: string, form: RecordFor
   const { keyField, codec, textColumns = [] } = form
   const names = header.map((name) => fieldOf(name.trim(), keyField))
   const twice = names.find((name, at) => name !== '' && names.indexOf(name) !== at)
-  if (twice !== undefined)
-    throw new HearsayError('ERR_INVALID_ARGUMENT', `two columns have the name ${JSON.stringify(twice)}; rename one`)
+  if (twice !== undefined) throw invalidArgument(`two columns have the name ${JSON.stringify(twice)}; rename one`)
   const texts = textColumns.map((name) => fieldOf(name, keyField))
   const unknown = texts.find((name) => !names.includes(name))
   if (unknown !== undefined)
-    throw new HearsayError(
-      'ERR_INVALID_ARGUMENT',
-      `--text ${unknown} names no column; the table has ${names.join(', ')}`,
-    )
+    throw invalidArgument(`--text ${unknown} names no column; the table has ${names.join(', ')}`)
   const roleOf = (name: string): ColumnRole => {
     if (name === '' || name === 'key' || texts.includes(name) || codec === 'string' || codec === 'bytes') return 'text'
     if (keyField !== undefined) return name === keyField ? 'key' : 'field'

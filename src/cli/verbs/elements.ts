@@ -4,7 +4,7 @@
  */
 
 import { mergedTypeAt } from '../../client/merged-type.ts'
-import { HearsayError } from '../../core/errors.ts'
+import { invalidArgument } from '../../core/errors.ts'
 import { parseJson } from '../../core/model/json-text.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
@@ -68,7 +68,7 @@ export const drop: Verb = defineVerb({
     const type = await mergedTypeAt(client.admin, key)
     if (type === undefined && !(await client.has(key))) return io.missing(key)
     if (type === undefined || type === 'counter')
-      throw new HearsayError('ERR_INVALID_ARGUMENT', `${key} holds no map, set or ranking; \`hearsay del\` deletes it`)
+      throw invalidArgument(`${key} holds no map, set or ranking; \`hearsay del\` deletes it`)
     const wereThere = await Promise.all(names.map((name) => client[type](key).delete(name)))
     await io.result({ key, dropped: names.filter((_, at) => wereThere[at]) })
     return EXIT.ok

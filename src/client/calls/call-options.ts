@@ -3,7 +3,7 @@
  * before anything changes. The waiting itself is the job of each store.
  */
 
-import { HearsayError } from '../../core/errors.ts'
+import { HearsayError, invalidArgument } from '../../core/errors.ts'
 
 /** Options of every call. */
 export interface CallOptions {
@@ -87,8 +87,4 @@ export function closedError(maybeApplied = false): HearsayError {
 /** The same error after a part of the call, or an earlier attempt, may have been applied. */
 export function asMaybeApplied({ code, message, cause }: HearsayError): HearsayError {
   return new HearsayError(code, message, { maybeApplied: true, cause })
-}
-
-export function invalidArgument(why: string): HearsayError {
-  return new HearsayError('ERR_INVALID_ARGUMENT', why)
 }

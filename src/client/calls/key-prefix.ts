@@ -3,10 +3,9 @@
  * the prefix.
  */
 
-import { HearsayError } from '../../core/errors.ts'
-import { checkKey, KEY_BYTES_MAX, utf8Length } from '../../core/model/key.ts'
+import { HearsayError, invalidArgument } from '../../core/errors.ts'
+import { checkKey, fitsUtf8, KEY_BYTES_MAX } from '../../core/model/key.ts'
 import { checkRange, type KeyRange, prefixRange } from '../../core/model/key-range.ts'
-import { invalidArgument } from './call-options.ts'
 import { type RangeOptions, toRange } from './range-options.ts'
 
 type WatchedRange = RangeOptions & { readonly key?: string | undefined }
@@ -21,10 +20,8 @@ export class KeyPrefix {
   /** Returns the prefix of a sub-store. `ERR_INVALID_KEY` when no key can begin with the combined prefix. */
   below(prefix: string): KeyPrefix {
     if (typeof prefix !== 'string') throw invalidArgument('prefix must be a string')
-    const bytes = utf8Length(prefix)
-    if (bytes < 0 || bytes + utf8Length(this.prefix) >= KEY_BYTES_MAX) {
+    if (!fitsUtf8(this.prefix + prefix, KEY_BYTES_MAX - 1))
       throw new HearsayError('ERR_INVALID_KEY', 'no key can begin with this prefix')
-    }
     return new KeyPrefix(this.prefix + prefix)
   }
 

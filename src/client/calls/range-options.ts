@@ -3,10 +3,10 @@
  * node is asked. With a prefix and bounds, the range has the keys that satisfy both.
  */
 
-import { HearsayError } from '../../core/errors.ts'
-import { checkKey, compareKeys, KEY_BYTES_MAX, utf8Length } from '../../core/model/key.ts'
+import { HearsayError, invalidArgument } from '../../core/errors.ts'
+import { checkKey, compareKeys, fitsUtf8, KEY_BYTES_MAX } from '../../core/model/key.ts'
 import { checkRange, type KeyRange, prefixRange } from '../../core/model/key-range.ts'
-import { invalidArgument, isWhole } from './call-options.ts'
+import { isWhole } from './call-options.ts'
 
 /**
  * A range of keys, with the option names of abstract-level: at most one lower and one upper bound. Each bound is a
@@ -68,10 +68,7 @@ export function toRange(options: RangeOptions & { readonly key?: string | undefi
 /** The range ends before the first key behind the prefix. That bound may be a little longer than a key. */
 function wholePrefix(prefix: unknown): KeyRange {
   if (typeof prefix !== 'string') throw invalidArgument('prefix must be a string')
-  const bytes = utf8Length(prefix)
-  if (bytes < 0 || bytes > KEY_BYTES_MAX) {
-    throw new HearsayError('ERR_INVALID_KEY', 'no key can begin with this prefix')
-  }
+  if (!fitsUtf8(prefix, KEY_BYTES_MAX)) throw new HearsayError('ERR_INVALID_KEY', 'no key can begin with this prefix')
   return prefixRange(prefix)
 }
 

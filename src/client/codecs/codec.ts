@@ -5,7 +5,7 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
-import { utf8Length } from '../../core/model/key.ts'
+import { fitsUtf8 } from '../../core/model/key.ts'
 
 /**
  * Converts values to bytes and back: `json`, `string`, `bytes`, or a codec of your own. All readers and writers of a
@@ -89,7 +89,7 @@ export const string: Codec<string> = strictCodec({
   name: 'string',
   encode(value) {
     // The encoder would silently replace a lone surrogate by U+FFFD.
-    if (typeof value !== 'string' || utf8Length(value) < 0)
+    if (typeof value !== 'string' || !fitsUtf8(value, Number.POSITIVE_INFINITY))
       throw invalidValue('the codec string takes well-formed text')
     return encoder.encode(value)
   },

@@ -3,8 +3,7 @@
  * and names it, and a call for many leaves it out and reports it.
  */
 
-import { HearsayError } from '../../core/errors.ts'
-import { invalidArgument } from '../calls/call-options.ts'
+import { HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { Codec } from './codec.ts'
 
 /** Options of the calls that return many values. */

@@ -1,18 +1,10 @@
 /** `Elections` over any source of leases: the host of a node in this process, or a node behind a connection. */
 
 import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/election-ports.ts'
-import { type ErrorCode, HearsayError } from '../../core/errors.ts'
+import { type ErrorCode, HearsayError, invalidArgument } from '../../core/errors.ts'
 import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
-import {
-  abortedError,
-  checkCallOptions,
-  closedError,
-  invalidArgument,
-  isWhole,
-  onAbort,
-  TIMEOUT_MS_MAX,
-} from '../calls/call-options.ts'
+import { abortedError, checkCallOptions, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { HeldLease } from './held-lease.ts'

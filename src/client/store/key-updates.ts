@@ -6,7 +6,7 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
-import type { Version } from '../../core/model/entry.ts'
+import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import type { Timers } from '../../core/ports.ts'
 import { abortedError, type CallOptions, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import type { ByteStore } from './byte-store.ts'
@@ -110,7 +110,7 @@ async function repeat<V>(
     const former = entry
     if (value === undefined) {
       if (!isAgreed) entry = await read(bounds(true))
-      if (hasSameVersion(entry, former)) return outcome
+      if (isSameWrite(entry?.version, former?.version)) return outcome
       isAgreed = true
       continue
     }
@@ -121,13 +121,9 @@ async function repeat<V>(
       if (!hasCode(error, 'ERR_VERSION_CHANGED')) throw error
     }
     entry = await read(bounds(false))
-    isAgreed = hasSameVersion(entry, former)
+    isAgreed = isSameWrite(entry?.version, former?.version)
     if (isAgreed) entry = await read(bounds(true))
   }
-}
-
-function hasSameVersion(one: StoreEntry | undefined, other: StoreEntry | undefined): boolean {
-  return one?.version.time === other?.version.time && one?.version.origin === other?.version.origin
 }
 
 function hasCode(error: unknown, code: HearsayError['code']): error is HearsayError {

@@ -5,9 +5,9 @@
  * keys that did not come.
  */
 
-import type { HearsayError } from '../../core/errors.ts'
+import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { entrySize } from '../../core/model/entry.ts'
-import { closedError, invalidArgument } from '../calls/call-options.ts'
+import { closedError } from '../calls/call-options.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
 import type { Mirror } from './store.ts'

@@ -3,13 +3,12 @@
  * loss. Each call sends only its own change, and the node computes the value.
  */
 
-import type { HearsayError } from '../../core/errors.ts'
+import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { LiveEntry } from '../../core/model/entry.ts'
 import { checkElement, elementKeyOf, PRIOR_OF_SUMS, toElement } from '../../core/model/hidden-key.ts'
 import { prefixRange } from '../../core/model/key-range.ts'
 import type { Change, ChangeResult } from '../../core/model/write-request.ts'
 import type { Content, PartsQuery } from '../../core/values/reading.ts'
-import { invalidArgument } from '../calls/call-options.ts'
 import { KeyPrefix } from '../calls/key-prefix.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { type DecodeOptions, LEFT_OUT, reporterOf, undecodable } from '../codecs/value-decoder.ts'

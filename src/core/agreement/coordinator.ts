@@ -3,7 +3,7 @@
  * a majority has, and lets the voters confirm the last write. All calls that waited before an attempt share it.
  */
 
-import { compareVersions, type Entry, isSameEntry, type Version, valueVersionOf } from '../model/entry.ts'
+import { type Entry, isSameEntry, isSameWrite, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
@@ -208,8 +208,4 @@ export class Coordinator {
   #tellVoters(message: AgreementMessage): void {
     for (const { node } of this.#ports.election.seats.holders) this.#ports.send(node, message)
   }
-}
-
-function isSameWrite(one: Version | undefined, other: Version | undefined): boolean {
-  return one === undefined || other === undefined ? one === other : compareVersions(one, other) === 0
 }

@@ -97,8 +97,12 @@ export function lettersOf(id: OriginId): string {
   return id.slice(-RANDOM_LETTERS)
 }
 
+/** Entries of one origin come in long sequences. */
+let latest = { id: '', birth: Number.NaN }
+
 /** The birth in a valid origin string. */
 export function birthOf(id: OriginId): number {
   const end = id.length - RANDOM_LETTERS - 1
-  return Number.parseInt(id.slice(id.lastIndexOf('/', end - 1) + 1, end), 36)
+  if (id !== latest.id) latest = { id, birth: Number.parseInt(id.slice(id.lastIndexOf('/', end - 1) + 1, end), 36) }
+  return latest.birth
 }

@@ -20,7 +20,11 @@ interface Claim {
 
 export class VersionVector {
   readonly #claims = new Map<OriginId, Claim>()
-  readonly #sum = new SetHash()
+  /** Of all claims but the open one. */
+  readonly #closedSum = new SetHash()
+  /** The claim that rose last, and its origin. Writes of one origin come in long sequences. */
+  #open: Claim | undefined
+  #openOrigin: OriginId | undefined
 
   constructor(entries: VectorEntries = []) {
     this.union(entries)
@@ -41,17 +45,28 @@ export class VersionVector {
 
   /** Raises V[origin] to `time`; a lower time changes nothing. Returns whether it rose. */
   raise(origin: OriginId, time: number): boolean {
-    let claim = this.#claims.get(origin)
+    let claim = origin === this.#openOrigin ? this.#open : this.#claims.get(origin)
     // An entry at the birth claims nothing, but would give two equal vectors different hashes.
     if (time <= (claim?.time ?? birthOf(origin))) return false
     if (claim === undefined) {
       claim = { time, a: 0, b: 0 }
       hashString(origin, claim)
       this.#claims.set(origin, claim)
-    } else subtract(this.#sum, claim)
+    } else if (claim !== this.#open) subtract(this.#closedSum, claim)
+    if (claim !== this.#open) {
+      this.#sum()
+      this.#open = claim
+      this.#openOrigin = origin
+    }
     claim.time = time
-    this.#sum.add(mixNumber(claim.a, time), mixNumber(claim.b, time))
     return true
+  }
+
+  /** Closes the open claim, and returns the sum of all. */
+  #sum(): SetHash {
+    if (this.#open !== undefined) add(this.#closedSum, this.#open)
+    this.#open = this.#openOrigin = undefined
+    return this.#closedSum
   }
 
   /**
@@ -61,10 +76,10 @@ export class VersionVector {
   clamp(origin: OriginId, time: number): void {
     const claim = this.#claims.get(origin)
     if (claim === undefined || claim.time <= time) return
-    subtract(this.#sum, claim)
+    subtract(this.#sum(), claim)
     claim.time = time
     if (time <= birthOf(origin)) this.#claims.delete(origin)
-    else this.#sum.add(mixNumber(claim.a, time), mixNumber(claim.b, time))
+    else add(this.#closedSum, claim)
   }
 
   union(entries: VectorEntries): void {
@@ -100,7 +115,7 @@ export class VersionVector {
    */
   split(time: number, named: ReadonlySet<OriginId>): { readonly above: VectorEntries; readonly rest: string } {
     const above: (readonly [OriginId, number])[] = []
-    const sum = this.#sum.clone()
+    const sum = this.#sum().clone()
     for (const [origin, claim] of this.#claims) {
       if (claim.time <= time && !named.has(origin)) continue
       above.push([origin, claim.time])
@@ -111,18 +126,22 @@ export class VersionVector {
 
   /** Hash of all entries, 16 hex digits. Equal vectors have equal hashes. */
   hash(): string {
-    return this.#sum.toHex()
+    return this.#sum().toHex()
   }
 
   /** The hash of the vector without these origins, each given once. Takes time for the given origins only. */
   hashWithout(origins: Iterable<OriginId>): string {
-    const sum = this.#sum.clone()
+    const sum = this.#sum().clone()
     for (const origin of origins) {
       const claim = this.#claims.get(origin)
       if (claim !== undefined) subtract(sum, claim)
     }
     return sum.toHex()
   }
+}
+
+function add(sum: SetHash, { time, a, b }: Claim): void {
+  sum.add(mixNumber(a, time), mixNumber(b, time))
 }
 
 function subtract(sum: SetHash, { time, a, b }: Claim): void {

@@ -60,7 +60,7 @@ export class SalvagedEntries {
   }
 
   /** Adds entries that were staged before the damage. */
-  addStaged(entries: readonly Entry[]): void {
+  addStaged(entries: Iterable<Entry>): void {
     if (this.isPending) this.#add(entries)
   }
 
@@ -127,7 +127,7 @@ export class SalvagedEntries {
     return batch
   }
 
-  #add(entries: readonly WrittenEntry[]): void {
+  #add(entries: Iterable<WrittenEntry>): void {
     for (const entry of entries) {
       this.#entries.push(entry)
       this.origins.add(entry.origin)

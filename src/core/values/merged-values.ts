@@ -4,7 +4,7 @@
  * changes of a call, in the step that writes them. `README.md` in this folder explains the rules.
  */
 
-import { HearsayError } from '../errors.ts'
+import { invalidArgument } from '../errors.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { typeOf, VALUE_TYPES } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
@@ -105,8 +105,7 @@ function checkType(value: Transaction, element: string): void {
   const isOnly = VALUE_TYPES.every((type) => type === other || value.count(type) === 0)
   const type = isOnly ? other : value.index.type
   if (type !== expected)
-    throw new HearsayError(
-      'ERR_INVALID_ARGUMENT',
+    throw invalidArgument(
       `${value.index.key} holds a ${type === 'plain' ? 'plain value' : type}, not a ${expected === 'plain' ? 'counter' : expected}`,
     )
 }

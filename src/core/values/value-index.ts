@@ -36,13 +36,15 @@ export class ValueIndex {
   readonly #shards = new SortedRows(() => 0, this.#compareRows.bind(this))
   /** The runs that have written shards, in order, until there are too many. */
   #runs: readonly string[] = []
+  /** The element that was read last, and the keys of its shards for these runs. A new string is slow to look up. */
+  #keyed: { readonly element: string; readonly runs: readonly string[]; readonly keys: readonly string[] } | undefined
   /** The rows that the index has still to read. */
   #unread: Iterator<number> | undefined
   #nowMs: number
   /** No entry expires before, Unix ms. */
   #endsMs = NEVER_MS
-  /** Whether the shards of the empty element make a counter. */
-  #isCounted = false
+  /** Whether the shards of the empty element make a counter; `undefined` when the index must read them again. */
+  #isCounted: boolean | undefined = false
   /** The latest results; `undefined` when the index must compute them again. */
   #expiry: Expiry | undefined
   #newest: (Version & { readonly row: number }) | undefined
@@ -131,9 +133,9 @@ export class ValueIndex {
     if (latest !== undefined && (latest === element || keys.typeOf(latest) !== type)) this.#latest = undefined
     // A field or a member of a set that is written again keeps its place.
     if (isRenewed && !isShard && entry !== undefined && type !== 'ranking') return
-    const entries = isShard ? this.element(element) : { entry, shards: this.#shardsOf(element) }
-    if (type !== 'plain') this.#place(type, entries, row, key, isRenewed)
-    else if (element === '') this.#isCounted = isThere({ entry: undefined, shards: entries.shards })
+    if (element === '') this.#isCounted = undefined
+    if (type === 'plain') return
+    this.#place(type, isShard ? this.element(element) : { entry, shards: this.#shardsOf(element) }, row, key, isRenewed)
   }
 
   element(element: string): ElementEntries {
@@ -169,6 +171,7 @@ export class ValueIndex {
   count(type: keys.ValueType): number {
     if (type !== 'plain') return this.collection(type)?.byName.size ?? 0
     const entry = this.#store.stored(this.key)
+    this.#isCounted ??= isThere({ entry: undefined, shards: this.#shardsOf('') })
     return Number(this.#isCounted || (entry?.kind === 'live' && !isExpired(entry, this.#nowMs)))
   }
 
@@ -186,6 +189,11 @@ export class ValueIndex {
       type = other.type
     }
     return type
+  }
+
+  /** Whether readers find a value of another type. Two sides of a partition may have begun the value with two types. */
+  isOtherThan(type: keys.ValueType): boolean {
+    return (type !== 'plain' || this.#collections.length > 0) && (this.type ?? type) !== type
   }
 
   get expiry(): Expiry {
@@ -249,10 +257,14 @@ export class ValueIndex {
   /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
   #shardsOf(element: string): readonly LiveEntry[] {
     if (this.#shards.size === 0) return NO_SHARDS
-    const prefix = this.prefix + keys.shardsOf(element)
+    if (this.#keyed?.element !== element || this.#keyed.runs !== this.#runs) {
+      const prefix = this.prefix + keys.shardsOf(element)
+      const runs = this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs
+      this.#keyed = { element, runs, keys: runs.map((run) => prefix + run) }
+    }
     const shards: LiveEntry[] = []
-    for (const run of this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs) {
-      const entry = this.#store.stored(prefix + run)
+    for (const key of this.#keyed.keys) {
+      const entry = this.#store.stored(key)
       if (this.#isVisible(entry)) shards.push(entry)
     }
     return shards

@@ -3,7 +3,7 @@
 import type { JSX } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import { fromBase64 } from '../../client/connection/remote-leases.ts'
-import type { Version } from '../../core/model/entry.ts'
+import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { nameOf } from '../../core/model/origin.ts'
 import { Moment } from '../parts/moment.tsx'
@@ -38,7 +38,7 @@ export function KeyComparison({
           {nodes.map((node) => (
             <tr
               key={node.name}
-              class={node.entry !== undefined && !isSameVersion(node.entry?.version, version) ? 'differs' : ''}
+              class={node.entry !== undefined && !isSameWrite(node.entry?.version, version) ? 'differs' : ''}
             >
               <th scope="row">{node.name}</th>
               <td>
@@ -62,9 +62,4 @@ export function KeyComparison({
 function shown(entry: EntryAnswer | null | undefined): string {
   if (!entry) return 'no value'
   return entry.base64 === undefined ? beginning(JSON.stringify(entry.value)) : preview(fromBase64(entry.base64))
-}
-
-/** Without a version, the key has no value. */
-export function isSameVersion(a: Version | null | undefined, b: Version | null | undefined): boolean {
-  return a?.time === b?.time && a?.origin === b?.origin
 }

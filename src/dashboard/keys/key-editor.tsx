@@ -8,7 +8,7 @@ import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { toMs } from '../../client/calls/time-span.ts'
 import { changesType, mergedTypeAt, typeChangeWords } from '../../client/merged-type.ts'
 import { HearsayError } from '../../core/errors.ts'
-import type { Version } from '../../core/model/entry.ts'
+import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { nameOf } from '../../core/model/origin.ts'
 import { duration } from '../../diagnosis/words.ts'
@@ -16,7 +16,7 @@ import { Moment } from '../parts/moment.tsx'
 import { Fact, Shown } from '../parts/table.tsx'
 import { Access, type PageClient } from '../parts/use-client.ts'
 import { formOf, preview, toEdited, toStored, type ValueForm } from '../parts/value-text.ts'
-import { isSameVersion, KeyComparison } from './key-comparison.tsx'
+import { KeyComparison } from './key-comparison.tsx'
 import { ElementTable, isLarge, mergedWords } from './merged-value.tsx'
 import { type DeletedKey, type Outcome, type Present, useKeyValue, useWrites } from './use-key-value.ts'
 
@@ -80,7 +80,7 @@ function useEditor({ name, onWritten, onDeleted }: KeyEditorProps) {
   const field = useRef<HTMLTextAreaElement>(null)
   const base = present?.version ?? null
   // The own write arrives before its answer.
-  const isOutdated = !isBusy && present !== undefined && !isSameVersion(shown.base, base)
+  const isOutdated = !isBusy && present !== undefined && !isSameWrite(shown.base, base)
   const edit = (change: Partial<Draft>): void => {
     setOutcome(undefined)
     setDraft({ ...shown, ...change })

@@ -6,10 +6,9 @@
 import type { JSX } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { replacement } from '../../client/store/elements.ts'
-import type { Version } from '../../core/model/entry.ts'
+import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { Shown } from '../parts/table.tsx'
 import { Access } from '../parts/use-client.ts'
-import { isSameVersion } from './key-comparison.tsx'
 import { type DeletedKey, useWrites } from './use-key-value.ts'
 
 type Phase = 'deleted' | 'overwritten' | 'expired' | 'restored'
@@ -40,7 +39,7 @@ export function UndoDelete({
   useEffect(() => main.current?.focus({ preventScroll: true }), [])
   const undo = async (): Promise<void> => {
     const present = (await client.getEntry(key))?.version ?? null
-    if (present !== null && !isSameVersion(present, seen.current)) {
+    if (present !== null && !isSameWrite(present, seen.current)) {
       seen.current = present
       setPhase('overwritten')
       return

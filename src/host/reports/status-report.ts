@@ -112,11 +112,7 @@ function sideOf({ kind, origin, time, value, expiresAt }: Entry, size: number): 
     time,
     writtenMs: unixMsFromHlc(time),
     size,
-    value: kept ? base64(value) : undefined,
+    value: kept ? btoa(String.fromCharCode(...value)) : undefined,
     expiresAt: expiresAt ?? null,
   }
-}
-
-function base64(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes))
 }

@@ -26,8 +26,11 @@ export const ENTRIES: Field<readonly Entry[]> = {
 
 export function entriesBound(entries: readonly WrittenEntry[]): number {
   let bytes = VARINT_BYTES_MAX
+  let author = ''
   for (const entry of entries) {
-    bytes += ENTRY_BYTES_MAX + textBound(entry.key) + textBound(entry.origin) + VARINT_BYTES_MAX
+    bytes += ENTRY_BYTES_MAX + textBound(entry.key) + VARINT_BYTES_MAX
+    if (entry.origin !== author) bytes += textBound(entry.origin)
+    author = entry.origin
     if (entry.kind === 'live') bytes += entry.value.length
     if (entry.renews !== undefined) bytes += textBound(entry.renews.origin)
   }

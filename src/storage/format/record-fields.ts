@@ -40,7 +40,6 @@ const RESPONDER_STATE = { versionVector: VECTOR, latestWrites: VECTOR, floor: TI
 
 /** Nearly all records of all logs, so by hand. The author is the first origin of the table. */
 export const WRITE: Field<WriteRecord> = {
-  // Each entry counts the author again, so the bound is a little high.
   bound: ({ origin, entries }) => textBound(origin) + TIME_BYTES + entriesBound(entries),
   listOrigins: ({ origin, entries }, table) => {
     table.indexOf(origin)

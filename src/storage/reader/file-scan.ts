@@ -11,7 +11,7 @@ import { RecordDecoder } from '../format/record-decoder.ts'
 import { FRAME_BYTES, syncedBefore } from '../format/record-frame.ts'
 import { RECORD_TYPES } from '../format/record-type.ts'
 import { decodeHeader, HEADER_BYTES_MAX, type HeaderRead, type SegmentHeader } from '../format/segment.ts'
-import { placesBehind, type WalkVisitor, walkRecords } from './record-walk.ts'
+import { type Backpressure, placesBehind, type WalkVisitor, walkRecords } from './record-walk.ts'
 
 /** Invalid ranges that a scan lists; more are only counted. */
 const INVALID_RANGES_MAX = 100
@@ -54,7 +54,7 @@ export function headerOf(file: Pick<FileScan, 'header'> | undefined): SegmentHea
   return file?.header.kind === 'header' ? file.header.header : undefined
 }
 
-interface ScanOptions {
+interface ScanOptions extends Backpressure {
   /**
    * How much of each file the scan checks. `header`: no records. `frames`: the frames of records, not their fields.
    * `records`: everything. Unchecked parts count as valid, and an unchecked `through` as 0.
@@ -65,9 +65,7 @@ interface ScanOptions {
   /** Called for each valid record in order. `at`: index of its file in the list. */
   record?(record: LogRecord, at: number): void
   /** If given, called instead for a record that has only plain values. They are there until the call returns. */
-  values?(values: LoggedValues, at: number): void
-  /** Called before the scan reads on. Without it the scan reads on at once. */
-  pause?(goOn: () => void): void
+  readonly values?: ((values: LoggedValues, at: number) => void) | undefined
 }
 
 /** The parts of a file and of a disk that a scan needs. */
@@ -146,7 +144,7 @@ class Tally {
   }
 
   #visitor({ base, headerBytes }: SegmentHeader): WalkVisitor {
-    const { pause } = this.#options
+    const { pause, isBusy } = this.#options
     return {
       record: (offset, bytes, from, to) => {
         // The frame tells the synced position even if its record is invalid.
@@ -160,7 +158,8 @@ class Tally {
       zeros: (offset, end) => {
         this.found.roomBytes = end - offset
       },
-      ...(pause && { pause }),
+      pause,
+      isBusy,
     }
   }
 

@@ -23,7 +23,15 @@ interface RecordPlaces {
   mayBeRecord(bytes: Buffer, at: number, offset: number): boolean
 }
 
-export interface WalkVisitor {
+/** Lets the receiver of records slow a walk down. */
+export interface Backpressure {
+  /** Called before the walk reads on or ends. Without it the walk goes on at once. */
+  readonly pause?: ((goOn: () => void) => void) | undefined
+  /** Whether the walk must pause before the next record. */
+  readonly isBusy?: (() => boolean) | undefined
+}
+
+export interface WalkVisitor extends Backpressure {
   /**
    * Called for a valid frame at `offset`. Type and body lie in `bytes` from `from` to `to`, only until the call
    * returns.
@@ -33,8 +41,6 @@ export interface WalkVisitor {
   gap(offset: number, end: number): void
   /** Called for the zeros behind the last record and gap: the file was longer than its content. */
   zeros?(offset: number, end: number): void
-  /** Called before the walk reads on. Without it the walk reads on at once. */
-  pause?(goOn: () => void): void
 }
 
 /** Returns the places for the records behind this header. The frame of each record must name its position. */
@@ -59,16 +65,13 @@ export function walkRecords(
   /** End of the last byte in the gap that is not zero. */
   let gapEnd = -1
   let readAgainAt = -1
+  const { pause = (goOn) => goOn(), isBusy } = visitor
   const go = (): void => {
     readAhead(window, offset, places)
     while (offset < window.size) {
       const end = frameEnd(window, offset, places)
-      if (!window.holds(offset, end)) {
-        window.move(offset, end - offset, (error) => {
-          if (error !== undefined) done(error)
-          else if (visitor.pause === undefined) go()
-          else visitor.pause(go)
-        })
+      if (!window.holds(offset, end) || isBusy?.() === true) {
+        window.move(offset, end - offset, (error) => (error === undefined ? pause(go) : done(error)))
         return
       }
       const at = offset - window.start
@@ -92,7 +95,7 @@ export function walkRecords(
     }
     if (gapAt >= 0 && gapEnd > gapAt) visitor.gap(gapAt, gapEnd)
     if (gapAt >= 0 && gapEnd < window.size) visitor.zeros?.(gapEnd, window.size)
-    done(undefined)
+    pause(() => done(undefined))
   }
   go()
 }

@@ -6,19 +6,13 @@
  * ends in a `PeerError`. All results are copies, so they do not keep the frame in memory.
  */
 
+import { shortText } from '../../core/model/key.ts'
 import { ValueSlab } from '../../core/store/table/value-slab.ts'
 import { FRAME_BYTES_MAX } from './limits.ts'
 import { PeerError, type PeerErrorCode } from './peer-error.ts'
 
 // Fatal errors: two malformed spellings must not become one key. U+FEFF is a character like any other.
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-
-/** Up to this length, building a text from its units takes a fifth of the time of a decoder. */
-const SHORT_TEXT = 64
-/** One reusable array for each length of a short text. */
-const units: readonly number[][] = Array.from({ length: SHORT_TEXT + 1 }, (_, length) =>
-  new Array<number>(length).fill(0),
-)
 
 // One shared view. A view of each frame would cost more than all reads through it.
 const float = new DataView(new ArrayBuffer(8))
@@ -204,16 +198,4 @@ export class FrameReader {
   #cut(what: string): never {
     return this.fail(`more bytes: ${what}`)
   }
-}
-
-/** The text of these bytes; `undefined` if they are many or not all ASCII. */
-function shortText(bytes: Uint8Array, start: number, length: number): string | undefined {
-  const text = units[length]
-  if (text === undefined) return undefined
-  for (let i = 0; i < length; i++) {
-    const byte = bytes[start + i] ?? 0
-    if (byte >= 0x80) return undefined
-    text[i] = byte
-  }
-  return String.fromCharCode.apply(undefined, text)
 }

@@ -1,10 +1,10 @@
 /** Watches of merged values and of their elements go on at another node, although versions do not tell every change. */
 
 import { expect, it, onTestFinished } from 'vitest'
+import { seededRng } from '../../../sim/seeded-rng.ts'
 import { connectOver } from '../../../src/client/client.ts'
 import { json } from '../../../src/client/codecs/codec.ts'
 import type { Watch } from '../../../src/client/store/store.ts'
-import { seededRng } from '../../../src/core/model/rng.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { DiskStage } from '../../host/disk-stage.ts'
 import { startServer } from '../../suites/session-server.ts'

@@ -1,13 +1,13 @@
 /** A client with a token: it brings one to every connection, survives the end of each, and passes on a part of its rights. */
 
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { seededRng } from '../../../sim/seeded-rng.ts'
 import { REVOKED_PREFIX } from '../../../src/access/revocation.ts'
 import { readSecrets } from '../../../src/access/secret.ts'
 import { checkToken, signToken, type Token } from '../../../src/access/token.ts'
 import { type Client, type ConnectOptions, connectOver } from '../../../src/client/client.ts'
 import { string } from '../../../src/client/codecs/codec.ts'
 import { HLC_EPOCH_MS } from '../../../src/core/model/hybrid-clock.ts'
-import { seededRng } from '../../../src/core/model/rng.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { decodeClientFrame } from '../../../src/wire/client/codec.ts'
 import { cursorToText } from '../../../src/wire/client/cursor-codec.ts'

@@ -1,8 +1,8 @@
 /** The query for the disks of other members, on the side that asks. */
 
 import { describe, expect, it } from 'vitest'
+import { seededRng } from '../../../sim/seeded-rng.ts'
 import { Membership } from '../../../src/core/membership/membership.ts'
-import { seededRng } from '../../../src/core/model/rng.ts'
 import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
 import { Coverage } from '../../../src/core/state/coverage.ts'
 import { Effects } from '../../../src/core/state/effects.ts'

@@ -28,10 +28,9 @@ const SHORT_RUN_ROWS = 512
 const RETIRED_ROWS_MIN = 1_000
 /** When this share of all rows is retired or was skipped, `advance` merges all runs without the retired rows. */
 const RETIRED_SHARE = 1 / 4
-/** Rows that one step handles. */
-const STEP_ROWS = 16_384
-/** Rows that one step frees. Each may move other records out of a chunk of memory. */
-const FREED_ROWS = 4_096
+/** Rows that one step merges or frees. Each is read from another part of the memory. */
+const STEP_ROWS = 1_024
+const PART_ROWS_MAX = 16_384
 const PART_ROWS_MIN = 16
 
 export class KeyIndex {
@@ -59,7 +58,7 @@ export class KeyIndex {
   /** Adds a row whose key no other row in use has. */
   add(row: number): void {
     if (this.#free === 0) {
-      this.#free = Math.min(STEP_ROWS, Math.max(PART_ROWS_MIN, this.#unsorted))
+      this.#free = Math.min(PART_ROWS_MAX, Math.max(PART_ROWS_MIN, this.#unsorted))
       this.#parts.push(new Uint32Array(this.#free))
     }
     const part = this.#parts.at(-1)
@@ -140,7 +139,7 @@ export class KeyIndex {
     for (const part of parts) {
       rows.set(part, at)
       at += part.length
-      if (part.length === STEP_ROWS) yield
+      if (part.length === PART_ROWS_MAX) yield
     }
     yield* sortSteps(rows, this.#records)
     this.#runs.push(rows)
@@ -176,7 +175,7 @@ export class KeyIndex {
     this.#skipped = 0
     for (const [at, row] of dropped.entries()) {
       this.#records.free(row)
-      if (at % FREED_ROWS === FREED_ROWS - 1) yield
+      if (at % STEP_ROWS === STEP_ROWS - 1) yield
     }
   }
 
@@ -216,7 +215,7 @@ interface Rest {
 
 /**
  * Merges sorted runs into one sequence. A row costs one comparison while one run is much longer than the others, and
- * never more comparisons than there are runs.
+ * otherwise a binary search among the runs.
  */
 class MergeIterator {
   /** The runs with unread rows, ordered by their next key. */
@@ -244,10 +243,10 @@ class MergeIterator {
   #sink(first: Rest): void {
     const rests = this.#rests
     let to = 0
-    for (let next = rests[1]; next !== undefined; next = rests[to + 1]) {
-      if (this.#compare(next, first) >= 0) break
-      rests[to++] = next
-    }
+    for (let end = rests.length, middle = 1; middle > to; middle = (to + end) >>> 1)
+      if (this.#compare(rests[middle] ?? first, first) < 0) to = middle
+      else end = middle
+    for (let at = 0; at < to; at++) rests[at] = rests[at + 1] ?? first
     rests[to] = first
   }
 

@@ -10,7 +10,7 @@ import type { EntryRecords } from '../table/entry-records.ts'
 /** The largest partition that is sorted in one step. */
 const PART_ROWS_MAX = 1_024
 /** Rows that one step compares with their neighbours. */
-const COMPARED_ROWS = 16_384
+const COMPARED_ROWS = 4_096
 /** Rows that a partitioning step handles. With a million rows, each is read from another part of the memory. */
 const STEP_ROWS = 2_048
 /** With fewer rows comparisons are as fast. */
@@ -44,14 +44,14 @@ export function compareRowWith(
   return keyEnd - keyStart - (end - start)
 }
 
-/** Sorts `rows` in place. Between the steps the order is undefined. */
-export function* sortSteps(rows: Uint32Array, records: EntryRecords): Generator<void, void> {
+/** Sorts `rows` in place. Between the steps the order is undefined. `known`: all keys begin with so many equal bytes. */
+export function* sortSteps(rows: Uint32Array, records: EntryRecords, known = 0): Generator<void, void> {
   if (yield* areSorted(rows, records)) return
   if (rows.length <= PART_ROWS_MAX) {
-    sortPart(rows, records)
+    sortPart(rows, records, known)
     return
   }
-  const depth = yield* sharedBytes(rows, records)
+  const depth = yield* sharedBytes(rows, records, known)
   // Copying all rows in one step would take long, since the system has to provide the memory.
   const unsorted = new Uint32Array(rows.length)
   const parts = new Uint16Array(rows.length)
@@ -80,7 +80,7 @@ export function* sortSteps(rows: Uint32Array, records: EntryRecords): Generator<
   for (let part = 0; part < PARTS; part++) {
     const from = ends[part - 1] ?? 0
     const to = ends[part] ?? 0
-    if (to - from > 1) yield* sortSteps(rows.subarray(from, to), records)
+    if (to - from > 1) yield* sortSteps(rows.subarray(from, to), records, depth + 1)
     if (to - rested < PART_ROWS_MAX) continue
     yield
     rested = to
@@ -97,9 +97,9 @@ function* areSorted(rows: Uint32Array, records: EntryRecords): Generator<void, b
 }
 
 /** Length of the common prefix of all keys, in bytes. */
-function* sharedBytes(rows: Uint32Array, records: EntryRecords): Generator<void, number> {
+function* sharedBytes(rows: Uint32Array, records: EntryRecords, known: number): Generator<void, number> {
   let shared = Number.POSITIVE_INFINITY
-  for (let i = 0; i < rows.length; i++) {
+  for (let i = 0; i < rows.length && shared > known; i++) {
     if (i % STEP_ROWS === STEP_ROWS - 1) yield
     shared = sharedWith(records, rows[0] ?? 0, rows[i] ?? 0, shared)
   }
@@ -117,14 +117,14 @@ function sharedWith(records: EntryRecords, first: number, row: number, most: num
 }
 
 /** Sorts at most `PART_ROWS_MAX` rows. */
-function sortPart(rows: Uint32Array, records: EntryRecords): void {
+function sortPart(rows: Uint32Array, records: EntryRecords, known = 0): void {
   const { length } = rows
   if (length < PACKED_MIN) {
     rows.sort((a, b) => compareRows(records, a, b))
     return
   }
   let depth = Number.POSITIVE_INFINITY
-  for (const row of rows) depth = sharedWith(records, rows[0] ?? 0, row, depth)
+  for (let i = 0; i < length && depth > known; i++) depth = sharedWith(records, rows[0] ?? 0, rows[i] ?? 0, depth)
   const numbers = new Float64Array(length)
   for (let i = 0; i < length; i++) numbers[i] = packedKey(records, rows[i] ?? 0, depth) * PART_ROWS_MAX + i
   numbers.sort()

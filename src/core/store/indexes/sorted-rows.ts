@@ -33,6 +33,8 @@ export class SortedRows {
   readonly #blocks: Block[] = []
   /** The number of the first row of each block. A search reads these: each record would cost a cache miss. */
   readonly #starts: number[] = []
+  /** No row has a greater number. */
+  #greatest = Number.NEGATIVE_INFINITY
 
   constructor(numberOf: (row: number) => number, compare: Compare<number> = byRow) {
     this.#numberOf = numberOf
@@ -52,7 +54,13 @@ export class SortedRows {
   /** Adds a row with this number, in place of an equal one. Returns that one; −1 if there was none. */
   put(row: number, number = 0): number {
     const last = this.#blocks.at(-1)
-    if (last === undefined || this.#order(last.rows[last.length - 1] ?? 0, number, row, this.#compare) < 0) {
+    const isGreatest = number > this.#greatest
+    if (isGreatest) this.#greatest = number
+    if (
+      last === undefined ||
+      isGreatest ||
+      this.#order(last.rows[last.length - 1] ?? 0, number, row, this.#compare) < 0
+    ) {
       this.#append(row, number)
       return -1
     }

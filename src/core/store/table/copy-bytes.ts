@@ -1,10 +1,22 @@
 /** Up to this length a loop copies faster than `set`, bytes. */
 const COPIED_SINGLY_MAX = 24
+/** The same for a loop over words, and a `set` that needs a view first. */
+const COPIED_WORDS_MAX = 256
 
 /** Copies the bytes from `start` to `end` to the position `at` of `into`. */
 export function copyBytes(bytes: Uint8Array, start: number, end: number, into: Uint8Array, at: number): void {
   const length = end - start
-  if (length <= COPIED_SINGLY_MAX) for (let i = 0; i < length; i++) into[at + i] = bytes[start + i] ?? 0
-  else if (length === bytes.length) into.set(bytes, at)
+  if (length === bytes.length) into.set(bytes, at)
+  else if (length <= COPIED_SINGLY_MAX) for (let i = 0; i < length; i++) into[at + i] = bytes[start + i] ?? 0
   else into.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length), at)
+}
+
+/** The same between views that serve many copies. */
+export function copyWords(view: DataView, start: number, end: number, into: DataView, at: number): void {
+  if (end - start > COPIED_WORDS_MAX) {
+    new Uint8Array(into.buffer).set(new Uint8Array(view.buffer, view.byteOffset + start, end - start), at)
+    return
+  }
+  for (; start + 4 <= end; start += 4, at += 4) into.setInt32(at, view.getInt32(start, true), true)
+  while (start < end) into.setUint8(at++, view.getUint8(start++))
 }

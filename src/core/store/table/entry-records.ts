@@ -8,7 +8,8 @@
 import { HearsayError } from '../../errors.ts'
 import { type Entry, type LiveEntry, tombstone } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
-import { copyBytes } from './copy-bytes.ts'
+import { LoggedValues } from '../../protocol/logged-values.ts'
+import { copyWords } from './copy-bytes.ts'
 import { type EntryList, FrozenEntries } from './frozen-entries.ts'
 import { isKeyAt, writeKey } from './key-bytes.ts'
 import {
@@ -50,8 +51,8 @@ const EXAMINED_SHARE = 4
 /** A list of so few entries is an array: to freeze the reader would take longer. */
 const LISTED_MAX = 64
 
-/** An entry whose value, if it has one, may lie elsewhere. */
-export type EntryHead = Omit<Entry, 'value'> & { readonly value?: Uint8Array | undefined }
+/** An entry, or the present one of the values of a log record. */
+export type EntrySource = Entry | LoggedValues
 
 export class EntryRecords extends RecordReader {
   keyBytes: Uint8Array = NO_BYTES
@@ -78,22 +79,22 @@ export class EntryRecords extends RecordReader {
   #formerWords = 0
   /** The chunk that gets new records. */
   #chunk = -1
+  #view = new DataView(NO_BYTES.buffer)
   /** The chunk whose living records are moved out, and the position reached in it. */
   #leaving = -1
   #leavingAt = 0
 
-  /** Adds an entry and returns its row. The value lies in `bytes` from `from` to `to`. */
-  add(entry: EntryHead, bytes: Uint8Array = entry.value ?? NO_BYTES, from = 0, to: number = bytes.length): number {
+  /** Adds an entry and returns its row. */
+  add(entry: EntrySource): number {
     const row = this.#freeRows.pop() ?? this.#rows++
-    this.references.set(row, this.#write(row, entry, bytes, from, to))
+    this.references.set(row, this.#write(row, entry))
     return row
   }
 
   /** The row gets another entry of its key. */
   replace(row: number, entry: Entry): void {
     const former = this.references.get(row)
-    const value = entry.value ?? NO_BYTES
-    this.references.set(row, this.#write(row, entry, value, 0, value.length))
+    this.references.set(row, this.#write(row, entry))
     this.#leave(former)
   }
 
@@ -198,11 +199,14 @@ export class EntryRecords extends RecordReader {
     return new FrozenEntries(this.freeze(), rows)
   }
 
-  #write(row: number, entry: EntryHead, value: Uint8Array, start: number, end: number): number {
+  #write(row: number, entry: EntrySource): number {
     const { kind, key, time, origin, prior, expiresAt, renews } = entry
-    const isLong = end - start > VALUE_BYTES_MAX
-    const length = isLong ? 0 : end - start
-    const chunk = this.#chunkFor(HEAD_WORDS + 8 + ((3 * key.length + length) >>> 2))
+    const isLogged = entry instanceof LoggedValues
+    const valueBytes = isLogged ? entry.to - entry.from : (entry.value?.length ?? 0)
+    const isLong = valueBytes > VALUE_BYTES_MAX
+    const length = isLong ? 0 : valueBytes
+    let keyBytes = isLogged ? entry.keyTo - entry.keyFrom : 3 * key.length
+    const chunk = this.#chunkFor(HEAD_WORDS + 8 + ((keyBytes + length) >>> 2))
     const words = this.words[chunk] ?? NO_WORDS
     const bytes = this.bytes[chunk] ?? NO_BYTES
     const at = this.#used[chunk] ?? 0
@@ -225,13 +229,15 @@ export class EntryRecords extends RecordReader {
       next += 3
     }
     if (isLong) flags |= HAS_LONG_VALUE
-    const keyBytes = writeKey(key, bytes, 4 * next)
+    if (isLogged) copyWords(entry.view, entry.keyFrom, entry.keyTo, this.#view, 4 * next)
+    else keyBytes = writeKey(key, bytes, 4 * next)
     const to = 4 * next + keyBytes
-    if (!isLong) copyBytes(value, start, end, bytes, to)
+    if (isLogged) copyWords(entry.view, entry.from, entry.from + length, this.#view, to)
+    else if (length > 0) bytes.set(entry.value ?? NO_BYTES, to)
     words[at] = row
     words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags
     putTime(words, at + 2, time, keyBytes)
-    words[at + 4] = isLong ? this.#keepLong(value.subarray(start, end)) : length
+    words[at + 4] = isLong ? this.#keepLong((isLogged ? entry.entry : entry).value ?? NO_BYTES) : length
     const recordEnd = (to + length + 3) >>> 2
     this.#used[chunk] = recordEnd
     this.#usedWords += recordEnd - at
@@ -322,6 +328,7 @@ export class EntryRecords extends RecordReader {
     this.#used[chunk] = 0
     this.#former[chunk] = 0
     this.#chunk = chunk
+    this.#view = new DataView(buffer)
     return chunk
   }
 

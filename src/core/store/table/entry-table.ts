@@ -6,7 +6,7 @@
 
 import type { Entry } from '../../model/entry.ts'
 import { hashOf, type KeySeed, sketchKeyOf } from '../../sketch/key-hash.ts'
-import { type EntryHead, EntryRecords } from './entry-records.ts'
+import { EntryRecords, type EntrySource } from './entry-records.ts'
 import type { EntryList } from './frozen-entries.ts'
 
 /** Places of a segment, as powers of two. */
@@ -84,9 +84,12 @@ export class EntryTable {
     }
   }
 
-  /** The row of this key has changed. */
+  /** The row of this key has changed. An empty key may stand for any. */
   #moved(key: string, row: number): void {
-    if (key === this.#latestKey) this.#latestRow = row
+    if (key === '') {
+      this.#latestKey = this.#formerKey = ''
+      this.#latestRow = -1
+    } else if (key === this.#latestKey) this.#latestRow = row
     else if (key === this.#formerKey) this.#formerRow = row
   }
 
@@ -95,16 +98,23 @@ export class EntryTable {
     return row < 0 ? undefined : this.records.entryAt(row, key)
   }
 
-  /** Adds the entry of a key that the table does not have; see `EntryRecords.add`. Returns its row. */
-  add(entry: EntryHead, bytes?: Uint8Array, from?: number, to?: number): number {
-    const k = sketchKeyOf(hashOf(entry.key, this.#seed))
+  /** Whether a key of the table has this sketch key k. */
+  hasKeyOf(k: number): boolean {
+    const { places, placeBits } = this.#segmentOf(k)
+    for (let at = 2 * (k >>> (HASH_BITS - placeBits)); places[at + 1] !== 0; at = (at + 2) & (places.length - 1))
+      if (places[at] === k) return true
+    return false
+  }
+
+  /** Adds the entry of a key that the table does not have. Returns its row. */
+  add(entry: EntrySource, k: number = sketchKeyOf(hashOf(entry.key, this.#seed))): number {
     let segment = this.#segmentOf(k)
     while (segment.count + 1 > LOAD_MAX * (1 << segment.placeBits)) {
       if (segment.placeBits < PLACE_BITS_MAX) resize(segment, segment.placeBits + 1)
       else this.#split(segment, k)
       segment = this.#segmentOf(k)
     }
-    const row = this.records.add(entry, bytes, from, to)
+    const row = this.records.add(entry)
     put(segment, k, row + 1)
     this.#size++
     this.#moved(entry.key, row)

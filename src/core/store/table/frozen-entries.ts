@@ -6,7 +6,7 @@
 import type { Entry } from '../../model/entry.ts'
 import type { RecordReader } from './record-reader.ts'
 
-export type EntryList = Pick<readonly Entry[], 'length' | 'at' | 'slice'> & Iterable<Entry>
+export type EntryList = Pick<readonly Entry[], 'length' | 'at'> & Iterable<Entry>
 
 export class FrozenEntries implements EntryList {
   readonly length: number
@@ -34,16 +34,6 @@ export class FrozenEntries implements EntryList {
     while (index >= (this.#starts[this.#part + 1] ?? 0)) this.#part++
     const row = this.#rows[this.#part]?.[index - (this.#starts[this.#part] ?? 0)] ?? 0
     return this.#reader.entryAt(row)
-  }
-
-  slice(from = 0, to: number = this.length): Entry[] {
-    const entries: Entry[] = []
-    for (let index = from; index < to; index++) {
-      const entry = this.at(index)
-      if (entry === undefined) break
-      entries.push(entry)
-    }
-    return entries
   }
 
   *[Symbol.iterator](): IterableIterator<Entry> {

@@ -1,10 +1,6 @@
 /** Keys as UTF-8 bytes, whose order is the order of keys. The core has no text decoder, and short keys need none. */
 
-/** Up to this length a text is built from a reusable array of its units. */
-const SHORT_KEY = 64
-const shortUnits: readonly number[][] = Array.from({ length: SHORT_KEY + 1 }, (_, length) =>
-  new Array<number>(length).fill(0),
-)
+import { shortText, unitsFor } from '../../model/key.ts'
 
 /** Writes a well-formed key, which takes at most three bytes a unit. Returns the number of bytes. */
 export function writeKey(key: string, bytes: Uint8Array, start: number): number {
@@ -42,17 +38,8 @@ export function keyBytesOf(key: string): Uint8Array {
 
 /** The key that `writeKey` wrote. */
 export function readKey(bytes: Uint8Array, start: number, length: number): string {
-  const units = shortUnits[length]
-  if (units === undefined) return readLongKey(bytes, start, length)
-  for (let i = 0; i < length; i++) {
-    const byte = bytes[start + i] ?? 0
-    if (byte >= 0x80)
-      return i === 0 && isHiddenAt(bytes, start, length)
-        ? readHiddenKey(bytes, start, length)
-        : readLongKey(bytes, start, length)
-    units[i] = byte
-  }
-  return String.fromCharCode.apply(undefined, units)
+  const text = isHiddenAt(bytes, start, length) ? shortHiddenKey(bytes, start, length) : shortText(bytes, start, length)
+  return text ?? readLongKey(bytes, start, length)
 }
 
 /** Whether the bytes begin with U+10FFFF, as the keys of all elements and shards do. */
@@ -60,13 +47,14 @@ function isHiddenAt(bytes: Uint8Array, at: number, length: number): boolean {
   return length >= 4 && bytes[at] === 0xf4 && bytes[at + 1] === 0x8f && bytes[at + 2] === 0xbf && bytes[at + 3] === 0xbf
 }
 
-function readHiddenKey(bytes: Uint8Array, start: number, length: number): string {
-  const units = shortUnits[length - 2] ?? []
+function shortHiddenKey(bytes: Uint8Array, start: number, length: number): string | undefined {
+  const units = unitsFor(length - 2)
+  if (units === undefined) return undefined
   units[0] = 0xdbff
   units[1] = 0xdfff
   for (let i = 4; i < length; i++) {
     const byte = bytes[start + i] ?? 0
-    if (byte >= 0x80) return readLongKey(bytes, start, length)
+    if (byte >= 0x80) return undefined
     units[i - 2] = byte
   }
   return String.fromCharCode.apply(undefined, units)

@@ -12,21 +12,23 @@ const SLAB_BYTES = 1024
 const SHARED_BYTES_MAX = 256
 
 export class ValueSlab {
-  #slab: Uint8Array<ArrayBuffer> = new Uint8Array(0)
+  /** Asking an array for its buffer takes as long as copying a value. */
+  #buffer = new ArrayBuffer(0)
+  #slab = new Uint8Array(this.#buffer)
   #used = 0
 
   /** Copies `length` bytes from `at` on, which must lie within `bytes`. */
   copy(bytes: Uint8Array, at = 0, length: number = bytes.length): Uint8Array {
     if (length > SHARED_BYTES_MAX) return new Uint8Array(bytes.subarray(at, at + length))
     if (this.#used + length > this.#slab.length) {
-      this.#slab = new Uint8Array(SLAB_BYTES)
+      this.#buffer = new ArrayBuffer(SLAB_BYTES)
+      this.#slab = new Uint8Array(this.#buffer)
       this.#used = 0
     }
-    const slab = this.#slab
     const from = this.#used
     this.#used += length
-    copyBytes(bytes, at, at + length, slab, from)
-    return new Uint8Array(slab.buffer, from, length)
+    copyBytes(bytes, at, at + length, this.#slab, from)
+    return new Uint8Array(this.#buffer, from, length)
   }
 }
 
