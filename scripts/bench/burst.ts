@@ -14,7 +14,6 @@ import type { BenchOptions } from './options.ts'
 import { type Bench, duel, type Row, type Turns } from './rounds.ts'
 import { bytesOf, keysOf, textOf } from './samples.ts'
 
-const ROUNDS_MAX = 3
 /** The baseline pauses while its socket has more queued bytes than this. */
 const BARE_QUEUE_BYTES_MAX = 1024 * 1024
 
@@ -67,7 +66,7 @@ export async function race(options: BenchOptions & PairOptions, inBatches = fals
     batch: (keys) => Promise.all(keys.map((key) => redis.call('SET', key, text))),
   }
   return await duel({
-    rounds: Math.min(options.rounds, ROUNDS_MAX),
+    rounds: options.rounds,
     budgetMs: budgetMs / FSYNC_MODES.length,
     warmUp: true,
     ours: () => rate('ours', (keys) => write(keys, ours)),

@@ -18,7 +18,7 @@ const KEYS = 10_000
 const WARM_UP_CALLS = 5_000
 const CALLS = ['get', 'put'] as const
 /** Required ratio to the baseline: for one call in flight, and for several. */
-const GOALS = { get: [0.8, 3], put: [0.8, 2] } as const
+const GOALS = { get: [0.8, 3], put: [0.85, 2] } as const
 
 export const client: Bench = {
   name: 'client',

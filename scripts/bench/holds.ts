@@ -13,7 +13,7 @@ import type { BenchOptions } from './options.ts'
 import { childNode } from './remote-node.ts'
 import type { Bench, Row } from './rounds.ts'
 
-const OWN_MS_MAX = 10
+const OWN_MS_MAX = 8
 const GC_MS_MAX = 15
 const IDLE_MS = 1_000
 /** The keys are overwritten at most so many times until a checkpoint is written. */

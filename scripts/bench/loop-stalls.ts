@@ -37,15 +37,15 @@ export class LoopStalls {
   readonly #observer = new PerformanceObserver((list) => this.#collections.push(...list.getEntries()))
   readonly #fd = existsSync(SCHEDSTAT) ? openSync(SCHEDSTAT, 'r') : undefined
   readonly #text = Buffer.alloc(SCHEDSTAT_BYTES)
+  #last = this.#tick()
 
   constructor() {
     this.#observer.observe({ entryTypes: ['gc'] })
-    let last = this.#tick()
     setInterval(() => {
       const tick = this.#tick()
       // The interval of the timer itself is not a stall.
-      if (tick.nowMs - last.nowMs >= TIMER_MS + LEAST_MS) this.#stalls.push([last, tick])
-      last = tick
+      if (tick.nowMs - this.#last.nowMs >= TIMER_MS + LEAST_MS) this.#stalls.push([this.#last, tick])
+      this.#last = tick
     }, TIMER_MS)
   }
 
@@ -55,15 +55,19 @@ export class LoopStalls {
     for (let turn = 0; turn < 2; turn++) await nextTurn()
     const collections = [...this.#collections.splice(0), ...this.#observer.takeRecords()]
     const most = { ownMs: 0, gcMs: 0 }
+    let next = 0
     for (const [before, after] of this.#stalls.splice(0)) {
       const cpuMs = after.cpuMs - before.cpuMs
       let gcMs = 0
-      for (const { startTime, duration } of collections)
-        gcMs += Math.max(0, Math.min(startTime + duration, after.nowMs) - Math.max(startTime, before.nowMs + TIMER_MS))
+      // Both lists are in order of time, and a collection lies between two ticks.
+      for (let one = collections[next]; one !== undefined && one.startTime < after.nowMs; one = collections[++next])
+        gcMs += Math.max(0, one.startTime + one.duration - Math.max(one.startTime, before.nowMs + TIMER_MS))
       // A wait for a CPU may lie within the collection, so the figure may be too high, but never too low.
       most.ownMs = Math.max(most.ownMs, cpuMs - Math.max(0, gcMs - (after.waitMs - before.waitMs)))
       most.gcMs = Math.max(most.gcMs, Math.min(cpuMs, gcMs))
     }
+    // This call is no hold of the measured work.
+    this.#last = this.#tick()
     return most
   }
 

@@ -19,7 +19,9 @@ import { leases } from './leases.ts'
 import { LOG_PARTS, log } from './log/log.ts'
 import { FLAGS, numbersIn } from './options.ts'
 import { page } from './page.ts'
+import { resp } from './resp.ts'
 import { type Bench, report, table } from './rounds.ts'
+import { firstSync, recovery } from './scale.ts'
 import { spread } from './spread.ts'
 import { text } from './text.ts'
 import { visible } from './visible.ts'
@@ -27,12 +29,15 @@ import { visible } from './visible.ts'
 const BENCHES: readonly Bench[] = [
   log,
   holds,
+  firstSync,
+  recovery,
   visible,
   burst,
   spread,
   get,
   heap,
   client,
+  resp,
   http,
   leases,
   agreed,

@@ -38,6 +38,7 @@ export async function open(name: string, options: NodeOptions<Uint8Array> = {}):
 
 export const close = (): Promise<void> => node.close()
 export const status = (): StatusReport => node.status()
+export const peakBytes = (): number => process.resourceUsage().maxRSS * 1024
 export const members = (): readonly MemberReport[] => node.members()
 
 /** Puts so many keys in large batches. */
@@ -46,9 +47,9 @@ export function putBatches(keys: number): Promise<void> {
 }
 
 /** Puts the numbers from `from` to `to` in small batches. The key is the number modulo `keys`. */
-export function putSmallBatches(from: number, to: number, keys: number): Promise<void> {
+export function putSmallBatches(from: number, to: number, keys: number, valueBytes?: number): Promise<void> {
   const key = (at: number): string => keyOf((from + at) % keys)
-  return fill(node, to - from, key, (at) => bytesOf(from + at), SMALL_BATCH)
+  return fill(node, to - from, key, (at) => bytesOf(from + at, valueBytes), SMALL_BATCH)
 }
 
 /** Puts so many keys one by one. */

@@ -18,9 +18,10 @@ export const FLAGS = {
   samples: { type: 'number', default: 1_000, describe: 'visible, spread: puts in each round' },
   // V8 compiles the paths of a put during the first 10,000 or so; until then the slowest hundredth takes 3 to 10 times as long.
   'warm-up-puts': { type: 'number', default: 20_000, describe: 'visible, spread: puts before the first round' },
-  puts: { type: 'number', default: 200_000, describe: 'burst, spread: puts in each round' },
+  puts: { type: 'number', default: 200_000, describe: 'burst, spread, resp: puts in each round' },
   window: { type: 'number', default: 1_000, describe: 'burst, spread: puts in flight' },
-  keys: { type: 'number', default: 1_000_000, describe: 'get, heap, log, holds, page: keys in the store' },
+  keys: { type: 'number', default: 1_000_000, describe: 'keys in the store, where a benchmark fills one' },
+  'value-bytes': { type: 'number', default: 64, describe: 'sync, recovery: size of a value' },
   missed: { type: 'number', default: 500_000, describe: 'holds: keys that a node misses during a partition' },
   lookups: { type: 'number', default: 200_000, describe: 'get: reads in each round' },
   letters: { type: 'number', default: 100_000, describe: 'text: letters that an editor types one by one' },

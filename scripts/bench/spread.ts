@@ -10,6 +10,8 @@ import { redisVersion } from './redis-server.ts'
 import type { Bench, Row } from './rounds.ts'
 import { latencyRows } from './visible.ts'
 
+const BURST_GOALS = { never: 1.3, always: 1.8 } as const
+
 export const spread: Bench = {
   name: 'spread',
   about: 'a burst of puts, and single puts, until another process shows them; peer: a Redis primary and its replica',
@@ -25,7 +27,7 @@ export const spread: Bench = {
           what,
           unit: 'keys/s',
           ...(await race(pair, inBatches)),
-          goal: { ratioAtLeast: inBatches ? 3 : 1.3 },
+          goal: { ratioAtLeast: inBatches ? 3 : BURST_GOALS[fsync] },
         })
       }
       const [p50, p99] = await latencyRows(`fsync ${fsync}, single put`, pair)

@@ -19,6 +19,8 @@ const TINY = [
   ['--missed', '500', '--letters', '200'],
 ].flat()
 
+const costsOf = (work: string): string[] => ['peak memory', 'hold', 'GC pause'].map((cost) => `${work}, ${cost}`)
+
 const ROWS: Readonly<Record<string, readonly string[]>> = {
   log: ['puts, 1 writer', 'puts, 3 writers', 'start, load', 'start, spawn to ready'],
   holds: [
@@ -28,15 +30,28 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
     'start',
     'first scan',
   ].flatMap((work) => [`${work}, hold`, `${work}, GC pause`]),
+  sync: [
+    'until the new node has all',
+    ...['filling the old node', 'old node', 'new node'].flatMap(costsOf),
+    'next start of the new node',
+    ...costsOf('start'),
+  ],
+  recovery: ['log', 'start', ...costsOf('start')],
   visible: ['fsync never, p50', 'fsync never, p99', 'fsync always, p50', 'fsync always, p99'],
   burst: ['fsync never', 'fsync always'],
-  // `spread` has no baseline other than Redis.
+  // `spread` and `resp` have no baseline other than Redis.
   ...(redisVersion() === undefined
     ? {}
     : {
         spread: ['never', 'always'].flatMap((fsync) =>
           ['burst', 'burst in batches', 'single put, p50', 'single put, p99'].map((what) => `fsync ${fsync}, ${what}`),
         ),
+        resp: [
+          ...['SET of 1,000 keys', 'INCR of 1 counter; peer: SET', 'INCR of 1,000 counters'],
+          ...['HSET of 1,000 fields', 'SADD of 1,000 members', 'ZADD of 1,000 members'],
+        ]
+          .map((what) => `${what}, -P 16`)
+          .concat('SET, fsync always, -P 1', 'SET, fsync always, -P 16'),
       }),
   get: ['getSync, bytes', 'get, bytes', 'mirror get, bytes', 'getSync, json', 'get, json'],
   heap: ['resident set'],

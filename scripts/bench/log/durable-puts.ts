@@ -17,7 +17,7 @@ const BUSY_KEYS = 10_000
 const VALUE_BYTES = 100
 
 /** Required ratio to the baseline, by number of writers. */
-const RATIOS_LEAST: Readonly<Record<number, number>> = { 1: 0.85, 64: 0.7, 1024: 0.35 }
+const RATIOS_LEAST: Readonly<Record<number, number>> = { 1: 0.85, 64: 0.75, 1024: 0.4 }
 
 export async function durablePuts(options: BenchOptions, folder: string): Promise<readonly Row[]> {
   const { rounds, roundMs, budgetMs } = options
