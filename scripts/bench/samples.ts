@@ -25,7 +25,8 @@ export function keysOf(count: number, set = 0): string[] {
 
 export function bytesOf(number: number, length: number = VALUE_BYTES): Uint8Array {
   const value = new Uint8Array(length)
-  for (let at = 0; at < length; at++) value[at] = number >>> (at & 31)
+  for (let at = 0; at < Math.min(length, 64); at++) value[at] = number >>> (at & 31)
+  for (let at = 64; at < length; at *= 2) value.copyWithin(at, 0, at)
   return value
 }
 

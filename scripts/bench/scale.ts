@@ -1,7 +1,8 @@
 /**
  * The two works of a node that grow with all its data: the first sync of a new node, and the start from a log that is
  * about to get a checkpoint. Each runs once, and reports time, the peak of resident memory, and the greatest hold of the
- * event loop. The peer of the sync is a new replica of Redis; the baseline of the start only reads the same files.
+ * event loop. The peer of the sync is a new replica of Redis, which writes no log and so has less to do. The baseline of
+ * the start only reads the same files.
  */
 
 import { createReadStream, readdirSync, statSync } from 'node:fs'
@@ -52,6 +53,7 @@ export const recovery: Bench = {
       await writer.ask('close')
     }
     const files = readdirSync(dataDir).map((name) => join(dataDir, name))
+    if (files.some((file) => file.endsWith('.checkpoint'))) throw new Error('the node has written a checkpoint')
     const logMb = files.reduce((sum, file) => sum + statSync(file).size, 0) / MB
     const { ms, rows } = await restart('a', dataDir, options.keys)
     return [
@@ -67,7 +69,7 @@ async function putAll(node: ChildNode, puts: number, { keys, valueBytes }: Bench
     await node.ask('putSmallBatches', at, Math.min(at + SLICE, puts), keys, valueBytes)
 }
 
-/** Memory since the start of the process, and holds since the last call of `holds`. */
+/** The peak of memory since the start of the process, and holds since the last call of `holds`. */
 async function costsOf(node: ChildNode, what: string): Promise<Row[]> {
   const { ownMs, gcMs } = await node.ask('holds')
   return [

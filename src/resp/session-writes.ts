@@ -138,7 +138,7 @@ export class SessionWrites {
     const by = (row?.steps.at(-1) ?? 0) + change.by
     if (row !== undefined && !isHuge(change) && this.#hasRoom(changeSize(change))) {
       this.#join(change, replySum).steps.push(by)
-      row.changes[0] = { ...change, by }
+      row.changes[0] = { kind: 'add', key: change.key, element: change.element, by }
     } else {
       if ((this.#row?.steps.length ?? 0) > 1) this.end()
       this.change(change, replySum)

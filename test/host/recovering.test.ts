@@ -1,7 +1,10 @@
 /** While a node reads its log, it reports its progress and refuses all other requests. */
 
 import { describe, expect, it } from 'vitest'
-import { command, DiskStage, holdReads, put, textOf } from './disk-stage.ts'
+import type { Entry } from '../../src/core/model/entry.ts'
+import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import { appendAll, close, openWell, SELF, watchDisk, writes } from '../storage/log-fixture.ts'
+import { command, DiskStage, holdReads, put, testOptions, textOf } from './disk-stage.ts'
 
 /** Values too large for one window of the log reader. */
 const VALUE = 'v'.repeat(900_000)
@@ -31,6 +34,29 @@ async function withLog() {
 }
 
 describe('a node that reads its log', () => {
+  it('does not read again behind the commit of a short pull', async () => {
+    const stage = new DiskStage()
+    const on = { time: stage.time, disk: stage.disk() }
+    const { log } = openWell(on, { cluster: testOptions('a', {}).cluster, name: 'a' })
+    const pulls = writes(1, 200).flatMap(({ upTo: exchange, entries }): LogRecord[] => {
+      const versionVector = [[SELF, exchange] as const]
+      const commit = { kind: 'commit', exchange, versionVector, latestWrites: versionVector, floor: 0 } as const
+      const pulled = entries as readonly Entry[]
+      if (exchange % 2 === 0) return [{ ...commit, entries: pulled }]
+      return [
+        { kind: 'stage', exchange, entries: pulled },
+        { ...commit, entries: [] },
+      ]
+    })
+    appendAll(on, log, pulls)
+    close(on, log)
+    const verbs = watchDisk(on)
+    const { host } = stage.host('a', on.disk.mount())
+    await stage.time.advance(1_000)
+    expect(host.status().keys).toBe(200)
+    expect(verbs.filter((verb) => verb === 'read').length).toBeLessThan(20)
+  })
+
   it('shows its progress in its status, and no figures of an incomplete store', async () => {
     const { node, read } = await withLog()
     const { host } = node

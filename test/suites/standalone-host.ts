@@ -90,9 +90,9 @@ export class StandaloneHost extends Host {
     onTestFinished(() => this.close(() => {}))
   }
 
-  /** The number of subscriptions. */
+  /** The number of watches. */
   get listeners(): number {
-    return this.reads.subscriptions.size
+    return this.reads.subscriptions.watches
   }
 
   override get notReady(): HearsayError | undefined {

@@ -126,8 +126,7 @@ export class FrameWriter {
     const { length } = text
     this.#room(2 + length)
     const bytes = this.#bytes
-    const start = this.#at
-    let at = start
+    let at = this.#at
     if (length < 32) bytes[at++] = 0xa0 | length
     else {
       bytes[at++] = 0xd9

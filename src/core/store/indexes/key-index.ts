@@ -29,7 +29,7 @@ const RETIRED_ROWS_MIN = 1_000
 /** When this share of all rows is retired or was skipped, `advance` merges all runs without the retired rows. */
 const RETIRED_SHARE = 1 / 4
 /** Rows that one step merges or frees. Each is read from another part of the memory. */
-const STEP_ROWS = 1_024
+const STEP_ROWS = 2_048
 const PART_ROWS_MAX = 16_384
 const PART_ROWS_MIN = 16
 
@@ -75,8 +75,11 @@ export class KeyIndex {
   advance(isBurst = false): boolean {
     const isDropDue = this.#merging === undefined && this.#isDropDue
     const unsortedMax = isBurst ? BURST_ROWS_MAX : UNSORTED_ROWS_MAX
-    if (this.#sorting !== undefined || this.#unsorted > (isDropDue ? 0 : unsortedMax)) this.#sort()
-    else if (this.#merging !== undefined || isDropDue || this.#runs.length > RUNS_MAX) this.#merge()
+    if (this.#sorting !== undefined || this.#unsorted > (isDropDue ? 0 : unsortedMax)) {
+      this.#sort()
+      // Otherwise each new row would put the drop off again.
+      if (isDropDue && this.#sorting === undefined) this.#merging = this.#mergeRuns()
+    } else if (this.#merging !== undefined || isDropDue || this.#runs.length > RUNS_MAX) this.#merge()
     else return false
     return true
   }

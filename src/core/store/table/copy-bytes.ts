@@ -11,7 +11,7 @@ export function copyBytes(bytes: Uint8Array, start: number, end: number, into: U
   else into.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length), at)
 }
 
-/** The same between views that serve many copies. */
+/** The same between views that serve many copies. `into` begins where its buffer does. */
 export function copyWords(view: DataView, start: number, end: number, into: DataView, at: number): void {
   if (end - start > COPIED_WORDS_MAX) {
     new Uint8Array(into.buffer).set(new Uint8Array(view.buffer, view.byteOffset + start, end - start), at)

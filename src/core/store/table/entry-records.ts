@@ -186,11 +186,6 @@ export class EntryRecords extends RecordReader {
     return this.#used.length - this.#freeChunks.length > CHUNKS_MAX - CHUNKS_RESERVED
   }
 
-  /** Memory of all chunks. */
-  get chunkBytes(): number {
-    return this.bytes.reduce((sum, { length }) => sum + length, 0)
-  }
-
   /** The present entries of these rows. Nobody may change the arrays afterwards. */
   listOf(rows: readonly Uint32Array[]): EntryList {
     const length = rows.reduce((sum, part) => sum + part.length, 0)

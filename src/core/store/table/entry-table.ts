@@ -156,11 +156,6 @@ export class EntryTable {
     return undefined
   }
 
-  /** Rows that the cursor has not reached, free ones included. */
-  left(cursor: Cursor): number {
-    return this.records.rowsEnd - cursor.next
-  }
-
   /** All entries, in any order. */
   list(): EntryList {
     const rows = new Uint32Array(this.#size)
