@@ -51,7 +51,10 @@ it('holds the same entries, counts and digests whether it loads values from the 
         // The store remembers that it has not found a key.
         const { key = 'a' } = entries[0] ?? {}
         loaded.held(key)
-        loaded.load(values, () => {})
+        for (let at = 0; at < values.length; at++) {
+          values.move(at)
+          loaded.load(values)
+        }
         bytes.fill(0)
         for (const entry of entries) merged.apply(entry)
         expect(loaded.held(key)?.time).toBe(merged.held(key)?.time)
