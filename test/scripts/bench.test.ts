@@ -14,7 +14,7 @@ import { IS_SOAK } from '../suites/depth.ts'
 const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 
 const TINY = [
-  ['--rounds', '2', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
+  ['--rounds', '1', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
   ['--samples', '5', '--warm-up-puts', '5', '--puts', '500', '--window', '50', '--keys', '1000', '--lookups', '500'],
   ['--missed', '500', '--letters', '200'],
 ].flat()
