@@ -90,9 +90,9 @@ export class StandaloneHost extends Host {
     onTestFinished(() => this.close(() => {}))
   }
 
-  /** The number of watches. */
+  /** The number of subscriptions. */
   get listeners(): number {
-    return this.reads.subscriptions.watches
+    return this.reads.subscriptions.size
   }
 
   override get notReady(): HearsayError | undefined {
