@@ -54,7 +54,7 @@ export class VersionVector {
       this.#claims.set(origin, claim)
     } else if (claim !== this.#open) subtract(this.#closedSum, claim)
     if (claim !== this.#open) {
-      this.#sum()
+      this.#closeAndSum()
       this.#open = claim
       this.#openOrigin = origin
     }
@@ -63,7 +63,7 @@ export class VersionVector {
   }
 
   /** Closes the open claim, and returns the sum of all. */
-  #sum(): SetHash {
+  #closeAndSum(): SetHash {
     if (this.#open !== undefined) add(this.#closedSum, this.#open)
     this.#open = this.#openOrigin = undefined
     return this.#closedSum
@@ -76,7 +76,7 @@ export class VersionVector {
   clamp(origin: OriginId, time: number): void {
     const claim = this.#claims.get(origin)
     if (claim === undefined || claim.time <= time) return
-    subtract(this.#sum(), claim)
+    subtract(this.#closeAndSum(), claim)
     claim.time = time
     if (time <= birthOf(origin)) this.#claims.delete(origin)
     else add(this.#closedSum, claim)
@@ -115,7 +115,7 @@ export class VersionVector {
    */
   split(time: number, named: ReadonlySet<OriginId>): { readonly above: VectorEntries; readonly rest: string } {
     const above: (readonly [OriginId, number])[] = []
-    const sum = this.#sum().clone()
+    const sum = this.#closeAndSum().clone()
     for (const [origin, claim] of this.#claims) {
       if (claim.time <= time && !named.has(origin)) continue
       above.push([origin, claim.time])
@@ -126,12 +126,12 @@ export class VersionVector {
 
   /** Hash of all entries, 16 hex digits. Equal vectors have equal hashes. */
   hash(): string {
-    return this.#sum().toHex()
+    return this.#closeAndSum().toHex()
   }
 
   /** The hash of the vector without these origins, each given once. Takes time for the given origins only. */
   hashWithout(origins: Iterable<OriginId>): string {
-    const sum = this.#sum().clone()
+    const sum = this.#closeAndSum().clone()
     for (const origin of origins) {
       const claim = this.#claims.get(origin)
       if (claim !== undefined) subtract(sum, claim)

@@ -7,7 +7,7 @@ import type { JSX } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { toMs } from '../../client/calls/time-span.ts'
 import { changesType, mergedTypeAt, typeChangeWords } from '../../client/merged-type.ts'
-import { HearsayError } from '../../core/errors.ts'
+import { invalidArgument } from '../../core/errors.ts'
 import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { nameOf } from '../../core/model/origin.ts'
@@ -65,7 +65,7 @@ async function putDraft(client: PageClient, name: string, stored: Uint8Array, { 
   const type = await mergedTypeAt(client.admin, name)
   if (changesType(type, stored)) {
     const cure = type === 'counter' ? 'save a whole number' : 'change its elements on the command line'
-    throw new HearsayError('ERR_INVALID_ARGUMENT', typeChangeWords(name, type, cure))
+    throw invalidArgument(typeChangeWords(name, type, cure))
   }
   const { time, origin } = await client.put(name, stored, { ifVersion: base, ttl: life })
   return { time, origin }

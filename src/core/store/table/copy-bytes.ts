@@ -1,6 +1,6 @@
 /** Up to this length a loop copies faster than `set`, bytes. */
 const COPIED_SINGLY_MAX = 24
-/** The same for a loop over words, and a `set` that needs a view first. */
+/** Up to this length a loop over words copies faster than a `set` that needs a view first, bytes. */
 const COPIED_WORDS_MAX = 256
 
 /** Copies the bytes from `start` to `end` to the position `at` of `into`. */
