@@ -7,7 +7,7 @@ import type { Plan, Step } from '../plan/plan.ts'
 import { drawPlan, nodeNames, SWARM_DEFAULTS } from '../plan/swarm.ts'
 import { byTime } from '../plan/workload.ts'
 import { World } from '../time/world.ts'
-import type { StoryFamily } from './scenario.ts'
+import { planWith, type StoryFamily } from './scenario.ts'
 
 const SECONDS = 40
 const OPS_PER_SECOND = 8
@@ -30,11 +30,14 @@ const RESTART_MS = 150
 /** Before they lose power, their syncs take so much longer for so long. */
 const SLOW_SYNC_MS = 300
 const SLOW_MS = 1_000
+/** In one of this many seeds a voter is replaced while it returns. */
+const RETURN_EVERY = 8
 
 export const elections: StoryFamily = {
   name: 'elections',
-  text: 'Nodes compete for a lease under all usual faults, while a disk is lost or goes back in time. One node holds it at a time, with a greater token than all before it, and finds what they have saved.',
+  text: 'Nodes compete for a lease under all usual faults, while a disk is lost or goes back in time, or a voter is replaced while it restarts. One node holds it at a time, with a greater token than all before it, and finds what they have saved.',
   draw(seed) {
+    if (seed % RETURN_EVERY === 0) return replacedWhileReturning(seed)
     const nodes = 3 + (seed % 3)
     const names = nodeNames(nodes)
     const plan = drawPlan({ ...SWARM_DEFAULTS, seed, nodes, seconds: SECONDS, opsPerSecond: OPS_PER_SECOND })
@@ -51,6 +54,37 @@ export const elections: StoryFamily = {
     const orders = [...lost, ...restarts(rng, names, plan.fsync), ...lateAnswers(rng, names), step, ...changes]
     return { ...plan, core, steps: [...others, ...orders].sort(byTime) }
   },
+}
+
+/**
+ * A voter restarts after a clean shutdown and is paused while the answer of its witness is in flight. A spare node gets
+ * its seat, the network splits, and the voter resumes on the side of its witness. Independent random faults practically
+ * never do this: the pause must begin within one round trip of the restart.
+ */
+function replacedWhileReturning(seed: number): Plan {
+  const rng = new World(seed).rng('replaced while returning')
+  const [returning = '', witness = '', other = '', spare = ''] = shuffled(rng, nodeNames(4))
+  const leaseMs = Math.round(between(rng, 1_000, 2_000))
+  const stopMs = Math.round(between(rng, 4_000, 6_000))
+  const replaceMs = stopMs + 1_500
+  const splitMs = replaceMs + Math.round(between(rng, 500, 1_500))
+  const resumeMs = splitMs + Math.round(between(rng, 200, 2 * leaseMs))
+  const lengthMs = resumeMs + 5 * leaseMs
+  const until = (atMs: number, endMs: number): { atMs: number; forMs: number } => ({ atMs, forMs: endMs - atMs })
+  const restart = { order: [returning], everyMs: 0, downMs: 400, isOrderly: true }
+  const sides = [
+    [returning, witness],
+    [other, spare],
+  ]
+  const steps: readonly Step[] = [
+    { kind: 'leases', ...until(BEGIN_MS, lengthMs), voters: [returning, witness, other], leaseMs, heldMs: leaseMs },
+    { kind: 'rollingRestart', ...until(stopMs, replaceMs), ...restart },
+    { kind: 'partition', ...until(stopMs + 300, splitMs), parts: sides, bridge: witness },
+    { kind: 'pauseAtLink', ...until(stopMs + 300, resumeMs), node: returning },
+    { kind: 'seat', atMs: replaceMs, forMs: 0, seat: 0, node: spare },
+    { kind: 'partition', ...until(splitMs, lengthMs), parts: sides },
+  ]
+  return planWith({ seed, nodes: 4, lengthMs, steps })
 }
 
 /** A node that votes already is refused. */

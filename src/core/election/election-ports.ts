@@ -11,7 +11,7 @@ export interface ElectionPorts {
   readonly self: string
   readonly node: ReplicaContext
   /** Only `Election` changes the list, because other nodes and the disk must learn of each change. */
-  readonly voters: Pick<VoterList, 'seats' | 'state' | 'majority' | 'seatOf' | 'nomineeIn' | 'laterStamp'>
+  readonly voters: Pick<VoterList, 'seats' | 'state' | 'majority' | 'seatOf' | 'nomineeIn' | 'laterStamp' | 'nextStamp'>
   /** Logs the change, and returns the index of its record. */
   append(change: ElectionChange): number
   send(to: string, message: ElectionMessage): void

@@ -220,9 +220,12 @@ export class OwnSeat {
   #recover(seat: number, now: Now, witnesses?: readonly number[]): void {
     if (this.#voter !== undefined) this.#voter.isVoting = false
     const { self, node, voters } = this.#ports
-    const stamp = voters.laterStamp(seat, this.#ports.stamp(now))
+    const stampByClock = voters.laterStamp(seat, this.#ports.stamp(now))
+    // Rule 18: witnesses report no promises, so this stamp must lose against any node that got the seat since they answered.
+    const stamp = witnesses === undefined ? stampByClock : voters.nextStamp(seat)
     const disk = { hasPromises: this.#voter !== undefined, witnesses }
-    this.#recovery = new SeatRecovery(this.#ports, seat, stamp, disk)
+    const floor = Math.floor(stampByClock / HLC_PER_MS)
+    this.#recovery = new SeatRecovery(this.#ports, { seat, stamp, floor }, disk)
     this.#warnDueMs = now.monoMs + WARN_MS
     this.#ports.replaced(seat, { node: self, stamp }, now)
     if (node.linked.size > 0) this.#recovery.tick(now)

@@ -22,10 +22,19 @@ interface OwnDisk {
   readonly witnesses?: readonly number[] | undefined
 }
 
+/** The seat that this node takes. */
+interface Claim {
+  readonly seat: number
+  readonly stamp: number
+  /** New leases get at least this number, which is above all former ones even if every disk has gone back in time. */
+  readonly floor: number
+}
+
 export class SeatRecovery {
   readonly seat: number
   readonly stamp: number
   readonly #ports: ElectionPorts
+  readonly #floor: number
   readonly #disk: OwnDisk
   /** The latest answer of each seat. */
   readonly #answers = new Map<number, Recalled>()
@@ -33,10 +42,11 @@ export class SeatRecovery {
   #early: readonly Recalled[] = []
   #askDueMs = 0
 
-  constructor(ports: ElectionPorts, seat: number, stamp: number, disk: OwnDisk) {
+  constructor(ports: ElectionPorts, { seat, stamp, floor }: Claim, disk: OwnDisk) {
     this.#ports = ports
     this.seat = seat
     this.stamp = stamp
+    this.#floor = floor
     this.#disk = disk
   }
 
@@ -80,7 +90,7 @@ export class SeatRecovery {
     const { seats, majority } = this.#ports.voters
     const voters = seats.holders.length
     const { hasPromises, witnesses } = this.#disk
-    if (witnesses?.every((seat) => this.#answers.has(seat))) return { floor: 0, promised: [] }
+    if (witnesses?.every((seat) => this.#answers.has(seat))) return { floor: this.#floor, promised: [] }
     const answers = [...this.#answers.values()]
     const sure = answers.filter(({ seat }) => this.#isSure(seat))
     const disks = answers.filter(({ floor }) => floor !== undefined).length + Number(hasPromises)
@@ -89,7 +99,7 @@ export class SeatRecovery {
     const promised = new Map<string, Promised>()
     for (const each of answers)
       for (const one of each.promised) promised.set(one.name, joined(promised.get(one.name), one))
-    return { floor: Math.max(0, ...answers.map(({ floor = 0 }) => floor)), promised: [...promised.values()] }
+    return { floor: Math.max(this.#floor, ...answers.map(({ floor = 0 }) => floor)), promised: [...promised.values()] }
   }
 
   /** A voter whose seat has changed hands since does not know the promises of the latest holder. */

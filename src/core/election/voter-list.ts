@@ -3,10 +3,13 @@
  * founding replaces an earlier one, and in each seat a later holder replaces an earlier one.
  */
 
+import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type { ElectionChange, SeatHolder, Seats } from '../protocol/election-message.ts'
 
 /** Proposed voter lists that a node keeps until one takes effect. */
 const NOMINEES_MAX = 8
+/** Rule 18: clean restarts of a former holder add 1 each, and must not reach the stamp of its successor. */
+const STAMP_GAP = HLC_PER_MS
 
 /** A node that sends this list asks for the other's. */
 export const NO_SEATS: Seats = { founding: 0, holders: [] }
@@ -72,9 +75,18 @@ export class VoterList {
     return this.#nominees.find((one) => one.founding === founding && one.stamp === holders[seat]?.stamp)
   }
 
-  /** Returns a stamp for the next holder of the seat: `stamp`, or a greater one if the present holder has that. */
-  laterStamp(seat: number, stamp: number): number {
-    return Math.max(stamp, (this.#seats.holders[seat]?.stamp ?? 0) + 1)
+  /** Returns a stamp for a new holder of the seat: `clock`, but at least `STAMP_GAP` above that of the present holder. */
+  laterStamp(seat: number, clock: number): number {
+    return Math.max(clock, this.#stampOf(seat) + STAMP_GAP)
+  }
+
+  /** Returns the stamp with which the present holder of the seat continues after a clean restart. */
+  nextStamp(seat: number): number {
+    return this.#stampOf(seat) + 1
+  }
+
+  #stampOf(seat: number): number {
+    return this.#seats.holders[seat]?.stamp ?? 0
   }
 
   /** Takes in a change that the disk of this node holds. */

@@ -3,7 +3,6 @@
  * number of the name. An answer leaves when the disk holds everything in it.
  */
 
-import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import type {
   AttemptId,
   ElectionChange,
@@ -61,7 +60,7 @@ export class Voter {
   #stamp: number
   readonly #ports: ElectionPorts
   readonly #leases = new Map<string, Lease>()
-  /** The greatest number of the names that it has forgotten. */
+  /** No lease begins below this number: the ms since 2020 at which it took its seat, or that of a forgotten name. */
   #floor: number
   /** Until then the voter votes for no candidate, monotonic ms. */
   #silentUntilMs = NEVER
@@ -193,7 +192,7 @@ export class Voter {
         return
       }
       // A lease that begins gets a number above all former ones, even if the disks of all voters have gone back together.
-      const least = number > 0 ? number : Math.floor(this.#stamp / HLC_PER_MS)
+      const least = number > 0 ? number : this.#floor
       Object.assign(lease, { number: Math.max(lease.number + 1, least), attempt, leaseMs, isFree: false })
       lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs })
     } else if (number > lease.number) {
