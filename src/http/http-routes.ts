@@ -46,7 +46,7 @@ export function httpRoutes(options: HttpRoutesOptions): OnHttp {
 
 const METRICS_PATH = '/metrics'
 /** `OPTIONS *` asks about the whole server. */
-const WEB_SOCKET_PATHS: ReadonlySet<string> = new Set(['/', '/peer', '*'])
+export const WEB_SOCKET_PATHS: ReadonlySet<string> = new Set(['/', '/peer', '*'])
 
 function nothingAt(path: string): HttpAnswer {
   const paths = [`${KEY_PATH}KEY`, KEY_PATH, WATCH_PATH, ...VIEW_PATHS, METRICS_PATH, '/healthz', '/readyz']

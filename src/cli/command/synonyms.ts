@@ -6,7 +6,7 @@
 type Words = Readonly<Record<string, readonly string[]>>
 
 /** Each verb with the words that run it. */
-const SYNONYMS: Words = {
+export const SYNONYMS: Words = {
   put: ['set'],
   get: ['cat'],
   del: ['delete', 'remove', 'rm', 'unlink'],

@@ -27,7 +27,7 @@ const TEXT_BYTES_MAX = 16 * 1024
  * By the SHA-1 of the text. A test compares them with the installed libraries. The text of a PHP library is indented as its
  * source is, so there the SHA-1 is that of its words with one space between them.
  */
-const KNOWN: Readonly<Record<string, Script>> = {
+export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
   // rate-limit-redis: counts one call, and reads.
   '895b92e1712734e1b464999be23953485475357b'(session, key, args) {
     const ttlMs = integerAt(args, 0) || undefined
@@ -126,7 +126,7 @@ function findHash({ shared }: RespSession, arg: Buffer): Script | undefined {
 }
 
 function find(hash: string): Script | undefined {
-  return Object.hasOwn(KNOWN, hash) ? KNOWN[hash] : undefined
+  return Object.hasOwn(KNOWN_SCRIPTS, hash) ? KNOWN_SCRIPTS[hash] : undefined
 }
 
 function manage(session: RespSession, args: Args): void {
