@@ -1,13 +1,12 @@
 /**
  * Lists what programs rely on in a `hearsay` command: verbs, operands, flags, exit codes, fields of its JSON output, and
- * HTTP routes. `node dist/scripts/command-surface.js MAIN.js` prints the list for a built command. Two lists can be
- * compared field by field: the value of each field is a type, or a text that only an incompatible change alters.
+ * HTTP routes. `npm run release:keep` saves the list of a release. Two lists can be compared field by field: the value
+ * of each field is a type, or a text that only an incompatible change alters.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { say } from './part.ts'
 import { Subprocess, type Transcript } from './subprocess.ts'
 
 /** A command that has started. */
@@ -142,6 +141,3 @@ export function commandOf(main: string): StartCommand {
     }
   }
 }
-
-if (process.argv[1] === import.meta.filename)
-  say(JSON.stringify(await surfaceOf(commandOf(process.argv[2] ?? '')), null, 1))

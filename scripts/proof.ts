@@ -31,10 +31,10 @@ const PROOFS: Readonly<Record<string, Proof>> = {
   },
   text: { about: 'random edits of editors and devices under cuts, kills and folds, 2,000 a round', run: text },
   upgrade: {
-    about: 'three nodes of the release become nodes of this version under writes, one after the other',
+    about: 'three nodes of each release become nodes of this version under load, one after the other',
     run: upgrade,
   },
-  secrets: { about: 'three nodes of the release get a secret, and then another one, under writes', run: secrets },
+  secrets: { about: 'three nodes of the first release get a secret, and then another one, under writes', run: secrets },
 }
 
 const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(8)} ${about}`)
@@ -43,6 +43,7 @@ const argv = yargs(hideBin(process.argv))
   .usage(`$0 [names…]\n\n${list.join('\n')}`)
   .option('rounds', { type: 'number', describe: 'death, merged, pages, text: number of faults' })
   .option('seconds', { type: 'number', describe: 'upgrade, secrets: duration of the writes, s' })
+  .option('release', { type: 'string', describe: 'upgrade: the commit of one release, instead of all' })
   .strictOptions()
   .parseSync()
 

@@ -1,7 +1,7 @@
 /** Runs `hearsay serve`, in any version, as a child process with a client for it. */
 
 import { COMMAND_LINE, EXIT_WITH_PARENT_FLAGS } from '../src/cli/demo/spawn-node.ts'
-import { type Client, connect, type Store, string } from '../src/client/index.ts'
+import { type Client, type Codec, connect, type Store, string } from '../src/client/index.ts'
 import type { Scope } from './scope.ts'
 import { type Exit, Subprocess } from './subprocess.ts'
 
@@ -55,6 +55,13 @@ export class ServedNode extends Subprocess {
     await this.#client?.close()
     return super.stop(STOP_WAIT_MS)
   }
+}
+
+/** Reads any bytes as text, so that values of all codecs can be compared. */
+export const BASE64: Codec<string> = {
+  name: 'base64',
+  encode: (text) => Buffer.from(text, 'base64'),
+  decode: (bytes) => Buffer.from(bytes).toString('base64'),
 }
 
 /** Returns all keys and values that a store shows. */

@@ -1,32 +1,72 @@
-/** Unpacks the release that later versions must live with: `test/release/README.md`. */
+/** Lists the releases that later versions must stay compatible with, and loads their code: `test/release/README.md`. */
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import type { connect } from '../../src/client/index.ts'
-import type { createNode } from '../../src/index.ts'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { HearsayProvider } from '../../src/adapters/yjs.ts'
+import { connect } from '../../src/client/index.ts'
+import { createNode } from '../../src/index.ts'
+import { offline } from '../../src/offline/index.ts'
 
-const PACKAGE = 'test/release/hearsay-6be610f.tar.gz'
+/** Features that the first release lacks. `agreement` means leases, agreed writes and Redis locks. */
+export type Feature = 'merged values' | 'agreement' | 'devices' | 'Yjs'
 
 export interface Release {
+  /** Also the name of its folder in `test/release`. */
+  readonly commit: string
+  readonly features: readonly Feature[]
+}
+
+export const FIRST_RELEASE: Release = { commit: '6be610f', features: [] }
+
+/** Oldest first. */
+export const RELEASES: readonly Release[] = [
+  FIRST_RELEASE,
+  { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
+]
+
+export function releasesWith(feature: Feature): readonly Release[] {
+  return RELEASES.filter(({ features }) => features.includes(feature))
+}
+
+/** The folder with the files of a release, relative to the repository. */
+export function folderOf(commit: string): string {
+  return join('test/release', commit)
+}
+
+/** The code of one version of hearsay, with the types of the current one. A release lacks the parts of later features. */
+export interface Build {
+  /** For reports: a commit, or `current`. */
+  readonly name: string
   /** The file that Node.js runs as the command `hearsay`. */
   readonly main: string
   readonly connect: typeof connect
   readonly createNode: typeof createNode
+  readonly offline: typeof offline
+  readonly HearsayProvider: typeof HearsayProvider
+}
+
+/** The bundled command, which users run. */
+const PROGRAM = fileURLToPath(new URL('../../src/program/main.js', import.meta.url))
+
+export const CURRENT: Build = { name: 'current', main: PROGRAM, connect, createNode, offline, HearsayProvider }
+
+export interface UnpackedRelease extends Build {
   remove(): void
 }
 
 /** Needs the repository as its working directory, as npm and vitest set it. */
-export async function unpackRelease(): Promise<Release> {
+export async function unpackRelease({ commit, features }: Release): Promise<UnpackedRelease> {
   // Here the release finds its dependencies, and npm packs nothing that a killed run leaves. A link to `node_modules`
   // would not do: after the `stat` of a pipe or socket, Node.js 20 follows no links, and imports empty modules.
   const folder = mkdtempSync(resolve('node_modules/.release-'))
   const remove = (): void => rmSync(folder, { recursive: true })
-  execFileSync('tar', ['-xzf', PACKAGE, '-C', folder])
+  execFileSync('tar', ['-xzf', join(folderOf(commit), 'package.tar.gz'), '-C', folder])
   const code = join(folder, 'package/dist/src')
-  const load = (name: string): Promise<unknown> => import(pathToFileURL(join(code, name)).href)
-  const client = (await load('client.js')) as Pick<Release, 'connect'>
-  const node = (await load('index.js')) as Pick<Release, 'createNode'>
-  return { main: join(code, 'main.js'), connect: client.connect, createNode: node.createNode, remove }
+  const modules = ['index.js', 'client.js']
+  if (features.includes('devices')) modules.push('offline.js')
+  if (features.includes('Yjs')) modules.push('yjs.js')
+  const exports = await Promise.all(modules.map((name) => import(pathToFileURL(join(code, name)).href)))
+  return { ...Object.assign({}, ...exports), name: commit, main: join(code, 'main.js'), remove }
 }

@@ -1,5 +1,5 @@
 /**
- * Gives a cluster of the release its first secret, and then another one, while clients write, read and watch. Its nodes
+ * Gives a cluster of the first release its first secret, and then another one, while clients write, read and watch. Its nodes
  * become nodes of this version and get the secret file, one after the other. All further steps change that file only.
  */
 
@@ -11,6 +11,7 @@ import type { Client } from '../../src/client/index.ts'
 import type { Say } from '../part.ts'
 import type { Scope } from '../scope.ts'
 import { until } from '../until.ts'
+import { FIRST_RELEASE } from './release.ts'
 import { startReleaseCluster } from './release-cluster.ts'
 
 /** A node has read its changed file by then. */
@@ -19,7 +20,7 @@ const READ_MS = 30_000
 export async function secrets(say: Say, scope: Scope, { seconds = 50 }: { seconds?: number }): Promise<void> {
   const [first, second] = [drawSecret(), drawSecret()]
   const secret = `${first} ${second} none`
-  const { cluster, loads, closeOldClient } = await startReleaseCluster(scope, secret)
+  const { cluster, loads, closeOldClient } = await startReleaseCluster(scope, FIRST_RELEASE, { secret })
   const files = cluster.urls.map((_, at) => join(cluster.folder, `secret-${at + 1}`))
   const pauseMs = (1_000 * seconds) / (2 * files.length + 1)
   for (const at of files.keys()) {

@@ -4,11 +4,14 @@ import { join } from 'node:path'
 import { type Client, connect, string } from '../../src/client/index.ts'
 import { freePorts } from '../free-ports.ts'
 import type { Scope } from '../scope.ts'
-import { contentsOf, ServedNode, type ServeOptions } from '../served-node.ts'
+import { BASE64, contentsOf, ServedNode, type ServeOptions } from '../served-node.ts'
 import { until } from '../until.ts'
 
-const NODES = 3
+export const NODES = 3
 const SETTLE_MS = 30_000
+
+/** Flags that a node gets at each of its starts, by its index. */
+export type FlagsOf = (at: number) => readonly string[]
 
 export class ServedCluster {
   readonly urls: readonly string[]
@@ -17,16 +20,18 @@ export class ServedCluster {
   readonly nodes: ServedNode[] = []
   readonly #scope: Scope
   readonly #addresses: readonly string[]
+  readonly #flagsOf: FlagsOf
 
-  private constructor(scope: Scope, ports: readonly number[]) {
+  private constructor(scope: Scope, ports: readonly number[], flagsOf: FlagsOf) {
     this.#scope = scope
+    this.#flagsOf = flagsOf
     this.#addresses = ports.map((port) => `127.0.0.1:${port}`)
     this.urls = this.#addresses.map((address) => `ws://${address}`)
     this.folder = scope.folder('proof')
   }
 
-  static async start(scope: Scope, options: ServeOptions): Promise<ServedCluster> {
-    const cluster = new ServedCluster(scope, await freePorts(NODES))
+  static async start(scope: Scope, options: ServeOptions, flagsOf: FlagsOf = () => []): Promise<ServedCluster> {
+    const cluster = new ServedCluster(scope, await freePorts(NODES), flagsOf)
     await Promise.all(cluster.urls.map((_, at) => cluster.restart(at, options)))
     return cluster
   }
@@ -36,8 +41,17 @@ export class ServedCluster {
     await this.nodes[at]?.stop()
     const name = `n${at + 1}`
     const own = ['--name', name, '--listen', this.#addresses[at] ?? '', '--data-dir', join(this.folder, name)]
-    const flags = [...own, '--seeds', this.#addresses.join(), '--log-level', 'warn', ...(options.flags ?? [])]
+    const common = ['--seeds', this.#addresses.join(), '--log-level', 'warn']
+    const flags = [...own, ...common, ...this.#flagsOf(at), ...(options.flags ?? [])]
     this.nodes[at] = await ServedNode.start(this.#scope, { ...options, flags })
+  }
+
+  /** Resolves when every node has a link to all others. */
+  async untilLinked(): Promise<void> {
+    await until('all nodes are linked', SETTLE_MS, async () => {
+      const statuses = await this.atEach((client) => client.admin.status())
+      return statuses.every(({ links, members }) => links === NODES - 1 && members.alive === NODES)
+    })
   }
 
   /** Calls `use` with a client that talks to one node only. */
@@ -53,7 +67,7 @@ export class ServedCluster {
   /** Waits until the nodes show the same entries. Returns the number of keys that still differ. */
   async keysThatDiffer(secret?: string): Promise<number> {
     const differing = async (): Promise<number> => {
-      const all = await this.atEach(contentsOf, secret)
+      const all = await this.atEach((client) => contentsOf(client.sub('', BASE64)), secret)
       const keys = new Set(all.flatMap((entries) => [...entries.keys()]))
       return [...keys].filter((key) => new Set(all.map((entries) => entries.get(key))).size > 1).length
     }

@@ -1,77 +1,131 @@
 /**
- * Upgrades three nodes of the release to this version, one after the other, while a client of each version writes, reads
- * and watches. In between, both versions share the cluster, and the command of each version talks to nodes of the other.
- * The new nodes open the data folders of the release; one more opens its backup.
+ * For each release, upgrades three nodes to this version, one after the other, while a client of each version writes,
+ * reads and watches, and while the workloads in `upgrade/` use the other features of that release. In between, both
+ * versions share the cluster, and the command of each version talks to nodes of the other. The new nodes open the data
+ * folders of the release; one more opens its backup.
  */
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { COMMAND_LINE } from '../../src/cli/demo/spawn-node.ts'
-import { createNode } from '../../src/index.ts'
-import type { Say } from '../part.ts'
-import type { Scope } from '../scope.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { freePorts } from '../free-ports.ts'
+import { messageOf, type Say } from '../part.ts'
+import { Scope } from '../scope.ts'
+import { BASE64, contentsOf } from '../served-node.ts'
 import { Subprocess } from '../subprocess.ts'
+import type { FollowedLoad } from './followed-load.ts'
+import { type Build, CURRENT, RELEASES, type Release } from './release.ts'
 import { startReleaseCluster } from './release-cluster.ts'
+import { NODES, type ServedCluster } from './served-cluster.ts'
+import type { Workload } from './upgrade/workload.ts'
+import { startWorkloads } from './upgrade/workloads.ts'
 
-/** Each command runs these at a node of the other version. */
-const VERBS = [
-  'put command text --ack majority',
-  'get command',
-  'ls command --values',
-  'export command',
-  'status --all',
-  'members',
-  'sync',
-  'conflicts',
-  'doctor',
-  'del command',
-]
+/** The node that opens the backup of n1. The first release does not read these names from the data folder. */
+const RESTORED = { name: 'n1', cluster: 'copy', listen: '127.0.0.1:0', logLevel: 'silent' } as const
 
-export async function upgrade(say: Say, scope: Scope, { seconds = 30 }: { seconds?: number }): Promise<void> {
-  const { main, cluster, loads } = await startReleaseCluster(scope)
-  const [first = '', , last = ''] = cluster.urls
-  const phaseMs = (1_000 * seconds) / 4
-  const backup = join(cluster.folder, 'backup.log')
-  await sleep(phaseMs)
-  await run(main, ['backup', first, backup])
-  for (const at of cluster.urls.keys()) {
-    await cluster.restart(at)
-    if (at === 0) {
-      await run(main, ['repl', '--url', first], VERBS)
-      await run(COMMAND_LINE, ['repl', '--url', last], VERBS)
-    }
-    await sleep(phaseMs)
+interface UpgradeFlags {
+  /** The least duration of the load for each release. */
+  readonly seconds?: number
+  /** The commit of a release, to run only this one. */
+  readonly release?: string
+}
+
+export async function upgrade(say: Say, _: Scope, { seconds = 30, release }: UpgradeFlags): Promise<void> {
+  const chosen = RELEASES.filter(({ commit }) => release === undefined || commit === release)
+  if (chosen.length === 0) throw new Error(`the releases are ${RELEASES.map(({ commit }) => commit).join(', ')}`)
+  for (const one of chosen) {
+    say(`from ${one.commit}:`)
+    await using scope = new Scope()
+    await upgradeFrom(one, (line) => say(`  ${line}`), scope, (1_000 * seconds) / (NODES + 1))
   }
+}
+
+/** A phase is the time between two restarts. It lasts at least `phaseMs`, and until every workload has succeeded. */
+async function upgradeFrom(release: Release, say: Say, scope: Scope, phaseMs: number): Promise<void> {
+  const { features } = release
+  const redisPorts = await freePorts(NODES)
+  const flagsOf = (at: number): string[] =>
+    features.includes('agreement') ? ['--resp', `127.0.0.1:${redisPorts[at]}`] : []
+  const { released, cluster, loads } = await startReleaseCluster(scope, release, { flagsOf })
+  const { urls } = cluster
+  const [first = '', , last = ''] = urls
+  await cluster.untilLinked()
+  const workloads = await startWorkloads(scope, { released, features, urls, redisPorts })
+  const runPhase = async (upgraded: number): Promise<void> => {
+    await cluster.untilLinked()
+    const when = `with ${upgraded} of ${NODES} nodes upgraded`
+    const exercises = workloads.map((workload) => labelled(workload, when, workload.exercise()))
+    await Promise.all([sleep(phaseMs), ...exercises])
+  }
+
+  await runPhase(0)
+  const backup = join(cluster.folder, 'backup.log')
+  await run(released.main, ['backup', first, backup])
+  for (const at of urls.keys()) {
+    await cluster.restart(at, { main: CURRENT.main })
+    // After the first restart, the first node runs this version and the last one the release.
+    const commands = at === 0 ? [runVerbs(released, first), runVerbs(CURRENT, last)] : []
+    await Promise.all([runPhase(at + 1), ...commands])
+  }
+
   await Promise.all(loads.map((load) => load.stop()))
+  const summaries = workloads.map(async (workload) => {
+    const summary = await labelled(workload, 'after the upgrade', workload.judge())
+    return `${workload.name}: ${summary}`
+  })
+  for (const summary of await Promise.all(summaries)) say(summary)
+  await judgePlainKeys(say, cluster, loads)
+  await openBackup(say, released, backup, cluster.folder)
+}
+
+/** Adds the workload and the stage of the upgrade to the error of a check. */
+async function labelled<T>({ name }: Workload, when: string, check: Promise<T>): Promise<T> {
+  try {
+    return await check
+  } catch (error) {
+    throw new Error(`${name}, ${when}: ${messageOf(error)}`, { cause: error })
+  }
+}
+
+async function judgePlainKeys(say: Say, cluster: ServedCluster, loads: readonly FollowedLoad[]): Promise<void> {
   const differing = await cluster.keysThatDiffer()
   for (const [at, load] of loads.entries()) {
-    say(`client of ${at === 0 ? 'the release' : 'this version'}:`)
+    say(`plain keys, client of ${at === 0 ? 'the release' : 'this version'}:`)
     await load.judge((line) => say(`  ${line}`))
   }
   say(`keys that differ between the nodes: ${differing}`)
-  await openBackup(say, backup, cluster.folder)
   // A node of the release may close before it reads the last writes of a client. Nodes that started less than five
   // seconds ago cannot tell whether it applied them. The ledger has judged these writes.
   const refused = loads.reduce((sum, load) => sum + load.failed - load.unknown, 0)
   if (differing + refused > 0) throw new Error(`${refused} calls were refused, and ${differing} keys differ`)
 }
 
+/** Runs common verbs with the command of one version. */
+function runVerbs({ name, main }: Build, url: string): Promise<void> {
+  const key = `command/${name}`
+  const ofKey = [`put ${key} text --ack majority`, `get ${key}`, `ls ${key} --values`, `export ${key}`]
+  const ofCluster = ['status --all', 'members', 'sync', 'conflicts', 'doctor']
+  return run(main, ['repl', '--url', url], [...ofKey, ...ofCluster, `del ${key}`])
+}
+
 /** Runs a command to its end, with the verbs of its prompt as input. */
-async function run(main: string, argv: readonly string[], verbs: readonly string[] = []): Promise<string> {
+async function run(main: string, argv: readonly string[], verbs: readonly string[] = []): Promise<void> {
   const command = new Subprocess(process.execPath, [main, ...argv])
   command.child.stdin?.end(verbs.join('\n'))
   const { code } = await command.ended
   if (code !== 0) throw new Error(`hearsay ${argv.join(' ')}: exit code ${code}: ${command.stderr.text}`)
-  return command.stdout.text
 }
 
-/** Starts a node of this version with the entries of the backup, in a cluster of its own. */
-async function openBackup(say: Say, backup: string, folder: string): Promise<void> {
-  const dataDir = join(folder, 'restored')
-  const restored = await run(COMMAND_LINE, ['restore', backup, dataDir, '--cluster', 'copy', '--json'])
-  const { keys } = JSON.parse(restored) as { readonly keys: number }
-  await using node = await createNode({ dataDir, listen: '127.0.0.1:0', logLevel: 'silent' })
-  const opened = await node.count()
-  say(`backup of the release: ${opened} of ${keys} keys restored`)
-  if (keys === 0 || opened !== keys) throw new Error('the restored node lacks keys of the backup')
+/** Restores the backup with each version, in a cluster of its own. Both must find the same entries. */
+async function openBackup(say: Say, released: Build, backup: string, folder: string): Promise<void> {
+  const restoreWith = async ({ name, main, createNode }: Build): Promise<ReadonlyMap<string, string>> => {
+    const dataDir = join(folder, `restored-by-${name}`)
+    await run(main, ['restore', backup, dataDir, '--cluster', RESTORED.cluster])
+    await using node = await createNode({ ...RESTORED, dataDir, codec: BASE64 })
+    return await contentsOf(node)
+  }
+  const [expected, found] = await Promise.all([restoreWith(released), restoreWith(CURRENT)])
+  say(`backup of the release: ${found.size} of ${expected.size} keys restored`)
+  const isComplete = expected.size > 0 && isDeepStrictEqual(found, expected)
+  if (!isComplete) throw new Error('this version restores other entries from the backup than the release')
 }

@@ -39,6 +39,14 @@ export function packageEntries({ name, exports }: Manifest): readonly PackageEnt
   })
 }
 
+/** The entries whose types a release promises. Those of browsers repeat the others, and the simulator may change. */
+export function guardedEntries(manifest: Manifest): readonly PackageEntry[] {
+  const unguarded = ['hearsay/browser', 'hearsay/sim']
+  return packageEntries(manifest).filter(
+    ({ specifier, platform }) => platform === 'default' && !unguarded.includes(specifier),
+  )
+}
+
 /** Lists each chain of conditions that leads to a file, such as `require browser`. */
 export function conditionsOf(target: Target): readonly string[] {
   if (typeof target === 'string') return ['']

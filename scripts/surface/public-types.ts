@@ -50,6 +50,13 @@ export function readPublicTypes(root: string, entries: readonly PackageEntry[]):
   return { exports, text: [sortedLines(imports), ...texts].join('\n\n') }
 }
 
+/** The kind of each export, by the specifier of its entry and by its name. */
+export function exportsByEntry(exports: readonly PublicExport[]): Record<string, Record<string, string>> {
+  const byEntry: Record<string, Record<string, string>> = {}
+  for (const { entry, name, kind } of exports) byEntry[entry.specifier] = { ...byEntry[entry.specifier], [name]: kind }
+  return byEntry
+}
+
 /** Gives each declaration and each import of another package a name of its own. */
 class UniqueNames {
   readonly targets = new Map<string, Declaration | Import>()

@@ -1,99 +1,108 @@
-/** Nodes and clients of the release share a cluster with those of this version. `npm run proof -- upgrade` runs longer. */
+/** Nodes and clients of a release share a cluster with those of this version. `npm run proof -- upgrade` runs longer. */
 
-import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type Release, unpackRelease } from '../../scripts/proof/release.ts'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { type Build, FIRST_RELEASE, RELEASES } from '../../scripts/proof/release.ts'
 import { type Client, connect, type Store } from '../../src/client/index.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
 import { atEnd } from '../suites/cleanup.ts'
 import { QUIET, startNode } from '../suites/nodes.ts'
+import { useRelease } from './unpacked-release.ts'
 
-let release: Release
 let nodes: HearsayNode[]
 let clients: Client[]
 
-beforeAll(async () => {
-  release = await unpackRelease()
-  const old = await release.createNode({ ...QUIET, name: 'old' })
-  const present = await createNode({ ...QUIET, name: 'present', seeds: [old.url] })
-  nodes = [old, present]
-  clients = [release.connect(present.url, { discover: false }), connect(old.url, { discover: false })]
+/** Runs a node of each version during a `describe` block, and a client of the other version at each of them. */
+function useMixedCluster(released: () => Build): void {
+  beforeAll(async () => {
+    const old = await released().createNode({ ...QUIET, name: 'old' })
+    const present = await createNode({ ...QUIET, name: 'present', seeds: [old.url] })
+    nodes = [old, present]
+    clients = [released().connect(present.url, { discover: false }), connect(old.url, { discover: false })]
+  })
+  afterAll(async () => {
+    await Promise.all(clients.map((client) => client.close()))
+    await Promise.all(nodes.map((node) => node.close()))
+  })
+}
+
+describe.each(RELEASES)('a cluster with a node of $commit', (release) => {
+  useMixedCluster(useRelease(release))
+
+  it('brings each write to all nodes and clients, of either version', async () => {
+    const stores: readonly Store[] = [...nodes, ...clients]
+    for (const [at, writer] of stores.entries()) {
+      const key = `by/${at}`
+      const put = await writer.put(key, { at }, { ack: 'all', ttl: 60_000 })
+      expect(put.acks).toBe(2)
+      const entries = await Promise.all(stores.map((store) => store.getEntry(key, { after: put })))
+      expect(entries.map((entry) => entry?.value)).toEqual(stores.map(() => ({ at })))
+      expect(new Set(entries.map((entry) => entry?.expiresAt)).size).toBe(1)
+      const deleted = await writer.delete(key, { ifVersion: put })
+      expect(await Promise.all(stores.map((store) => store.get(key, { after: deleted })))).toEqual(
+        stores.map(() => undefined),
+      )
+    }
+  })
+
+  it('continues a watch of either version at a node of the other', async () => {
+    const [old, present] = nodes as [HearsayNode, HearsayNode]
+    for (const [first, second] of [
+      [old, present],
+      [present, old],
+    ] as const) {
+      const key = `watched/${first.name}`
+      const watch = first.watch({ key })
+      expect((await watch.next()).value).toMatchObject({ type: 'ready' })
+      const { cursor } = watch
+      await watch.return()
+      const put = await first.put(key, 1)
+      await second.get(key, { after: put })
+      const next = second.watch({ key, from: cursor })
+      expect((await next.next()).value).toMatchObject({ type: 'put', key, value: 1 })
+      await next.return()
+    }
+  })
 })
 
-afterAll(async () => {
-  await Promise.all(clients.map((client) => client.close()))
-  await Promise.all(nodes.map((node) => node.close()))
-  release.remove()
-})
+describe('a cluster with a node of the first release', () => {
+  const released = useRelease(FIRST_RELEASE)
+  useMixedCluster(released)
 
-it('brings each write to all nodes and clients, of either version', async () => {
-  const stores: readonly Store[] = [...nodes, ...clients]
-  for (const [at, writer] of stores.entries()) {
-    const key = `by/${at}`
-    const put = await writer.put(key, { at }, { ack: 'all', ttl: 60_000 })
-    expect(put.acks).toBe(2)
-    const entries = await Promise.all(stores.map((store) => store.getEntry(key, { after: put })))
-    expect(entries.map((entry) => entry?.value)).toEqual(stores.map(() => ({ at })))
-    expect(new Set(entries.map((entry) => entry?.expiresAt)).size).toBe(1)
-    const deleted = await writer.delete(key, { ifVersion: put })
-    expect(await Promise.all(stores.map((store) => store.get(key, { after: deleted })))).toEqual(
-      stores.map(() => undefined),
-    )
-  }
-})
+  it('stays whole while it gets a secret, and then refuses clients of the release', async () => {
+    const secret = 'S'.repeat(40)
+    const old = await released().createNode({ ...QUIET, name: 'old' })
+    atEnd(() => old.close())
+    const changing = await startNode({ name: 'changing', seeds: [old.url], secret: `${secret} none` })
+    const closed = await startNode({ name: 'closed', seeds: [changing.url], secret })
+    const program = released().connect(closed.url)
+    atEnd(() => program.close())
+    const after = await old.put('k', 1)
+    expect(await Promise.all([changing, closed].map((node) => node.get('k', { after })))).toEqual([1, 1])
+    await expect(program.get('k')).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
+  })
 
-it('share a cluster while it gets a secret, and are refused for good afterwards', async () => {
-  const secret = 'S'.repeat(40)
-  const old = await release.createNode({ ...QUIET, name: 'old' })
-  atEnd(() => old.close())
-  const changing = await startNode({ name: 'changing', seeds: [old.url], secret: `${secret} none` })
-  const closed = await startNode({ name: 'closed', seeds: [changing.url], secret })
-  const program = release.connect(closed.url)
-  atEnd(() => program.close())
-  const after = await old.put('k', 1)
-  expect(await Promise.all([changing, closed].map((node) => node.get('k', { after })))).toEqual([1, 1])
-  await expect(program.get('k')).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
-})
+  it('has no leases at a node of the release, and says so without breaking the link', async () => {
+    const [, client] = clients as [Client, Client]
+    const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('older version') }
+    await expect(client.admin.setVoters(['old'])).rejects.toMatchObject(refusal)
+    await expect(client.acquire('job', { timeout: 500 })).rejects.toMatchObject(refusal)
+    expect(client.status).toBe('open')
+    await client.put('after', 1)
+  })
 
-it('has no leases at a node of the release, and says so without breaking the link', async () => {
-  const [, client] = clients as [Client, Client]
-  const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('older version') }
-  await expect(client.admin.setVoters(['old'])).rejects.toMatchObject(refusal)
-  await expect(client.acquire('job', { timeout: 500 })).rejects.toMatchObject(refusal)
-  expect(client.status).toBe('open')
-  await client.put('after', 1)
-})
+  it('refuses agreed calls at a node of the release, and writes nothing', async () => {
+    const [, client] = clients as [Client, Client]
+    const refusal = { code: 'ERR_UNREACHABLE', maybeApplied: false, message: expect.stringContaining('not know agree') }
+    await expect(client.put('agreed', 1, { agree: true })).rejects.toMatchObject(refusal)
+    await expect(client.update('agreed', () => 1)).rejects.toMatchObject(refusal)
+    await expect(client.get('agreed', { agree: true })).rejects.toMatchObject(refusal)
+    expect(await client.has('agreed')).toBe(false)
+  })
 
-it('refuses agreed calls at a node of the release, and writes nothing', async () => {
-  const [, client] = clients as [Client, Client]
-  const refusal = { code: 'ERR_UNREACHABLE', maybeApplied: false, message: expect.stringContaining('not know agree') }
-  await expect(client.put('agreed', 1, { agree: true })).rejects.toMatchObject(refusal)
-  await expect(client.update('agreed', () => 1)).rejects.toMatchObject(refusal)
-  await expect(client.get('agreed', { agree: true })).rejects.toMatchObject(refusal)
-  expect(await client.has('agreed')).toBe(false)
-})
-
-it('fails a watch and a mirror of elements at a node of the release', async () => {
-  const [, client] = clients as [Client, Client]
-  const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('does not know elements') }
-  await expect(client.set('s').watch().next()).rejects.toMatchObject(refusal)
-  await expect(client.map('m').mirror().ready).rejects.toMatchObject(refusal)
-})
-
-it('continues a watch of either version at a node of the other', async () => {
-  const [old, present] = nodes as [HearsayNode, HearsayNode]
-  for (const [first, second] of [
-    [old, present],
-    [present, old],
-  ] as const) {
-    const key = `watched/${first.name}`
-    const watch = first.watch({ key })
-    expect((await watch.next()).value).toMatchObject({ type: 'ready' })
-    const { cursor } = watch
-    await watch.return()
-    const put = await first.put(key, 1)
-    await second.get(key, { after: put })
-    const next = second.watch({ key, from: cursor })
-    expect((await next.next()).value).toMatchObject({ type: 'put', key, value: 1 })
-    await next.return()
-  }
+  it('fails a watch and a mirror of elements at a node of the release', async () => {
+    const [, client] = clients as [Client, Client]
+    const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('does not know elements') }
+    await expect(client.set('s').watch().next()).rejects.toMatchObject(refusal)
+    await expect(client.map('m').mirror().ready).rejects.toMatchObject(refusal)
+  })
 })

@@ -1,5 +1,5 @@
 /**
- * The public types of commit 6be610f, without comments and private members. `README.md` tells how they were made.
+ * The public types of commit 6be610f, without comments and private members. `../README.md` tells how they were made.
  * `types.test.ts` compares them with the present types.
  */
 

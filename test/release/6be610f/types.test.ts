@@ -4,10 +4,10 @@
  */
 
 import { expectTypeOf, it } from 'vitest'
-import type * as keyv from '../../src/adapters/keyv.ts'
-import type * as level from '../../src/adapters/level.ts'
-import type * as client from '../../src/client/index.ts'
-import type * as node from '../../src/index.ts'
+import type * as keyv from '../../../src/adapters/keyv.ts'
+import type * as level from '../../../src/adapters/level.ts'
+import type * as client from '../../../src/client/index.ts'
+import type * as node from '../../../src/index.ts'
 import type * as released from './api.ts'
 
 interface V {

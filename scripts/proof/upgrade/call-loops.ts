@@ -1,0 +1,80 @@
+/**
+ * Repeats one step for each caller, and counts the outcomes. While nodes restart, a step may fail with an error that
+ * permits a retry. Any other error is a fault, and so is a broken guarantee, which the step throws.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { HearsayError } from '../../../src/client/index.ts'
+import { Counts } from '../../chaos/counts.ts'
+import { startLanes } from '../../lanes.ts'
+import { messageOf } from '../../part.ts'
+import { until } from '../../until.ts'
+import { PATIENCE_MS } from './workload.ts'
+
+/** Leaves processor time to the other workloads. */
+const PAUSE_MS = 100
+
+/** `retry`: the step has broken no rule, but has achieved nothing either, as when a lock is taken. */
+export type StepOutcome = 'ok' | 'retry'
+
+export class CallLoops<C extends { readonly name: string }> {
+  readonly #callers: readonly C[]
+  readonly #stops: readonly (() => Promise<void>)[]
+  readonly #outcomes = new Counts()
+  /** The callers without a successful step that began after the latest call of `exercise`. */
+  #waiting = new Set<C>()
+  #fault: string | undefined
+
+  /** `turn` counts the steps of one caller from 0. */
+  constructor(callers: readonly C[], step: (caller: C, turn: number) => Promise<StepOutcome>) {
+    this.#callers = callers
+    this.#stops = callers.map((caller) => startLanes(1, (turn) => this.#run(caller, () => step(caller, turn))))
+  }
+
+  /** Resolves when a new step of every caller has succeeded. Throws at the first fault. */
+  async exercise(): Promise<void> {
+    const waiting = new Set(this.#callers)
+    this.#waiting = waiting
+    const isOver = (): boolean => waiting.size === 0 || this.#fault !== undefined
+    await until('every caller succeeds', PATIENCE_MS, isOver).catch((error) => {
+      const names = [...waiting].map(({ name }) => name)
+      throw new Error(`${messageOf(error)}; waiting for ${names.join(', ')}; outcomes: ${this.#outcomes}`)
+    })
+    this.#throwFault()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#stops.map((stop) => stop()))
+  }
+
+  /** Stops the loops, and returns the counts of their outcomes. Throws the first fault. */
+  async finish(): Promise<string> {
+    await this.stop()
+    this.#throwFault()
+    return String(this.#outcomes)
+  }
+
+  async #run(caller: C, step: () => Promise<StepOutcome>): Promise<void> {
+    const waiting = this.#waiting
+    try {
+      const outcome = await step()
+      this.#outcomes.add(outcome)
+      if (outcome === 'ok') waiting.delete(caller)
+    } catch (error) {
+      if (isTransient(error)) this.#outcomes.add(error.code)
+      else this.#fault ??= `${caller.name}: ${messageOf(error)}`
+    }
+    await sleep(PAUSE_MS)
+  }
+
+  #throwFault(): void {
+    if (this.#fault !== undefined) throw new Error(this.#fault)
+  }
+}
+
+/** Whether a restart of a node explains this error. Clients of a release have an error class of their own. */
+export function isTransient(error: unknown): error is HearsayError {
+  if (!(error instanceof Error) || error.name !== 'HearsayError') return false
+  const { retryable, code } = error as HearsayError
+  return retryable || code === 'ERR_CLOSED' || code === 'ERR_LEASE_LOST'
+}

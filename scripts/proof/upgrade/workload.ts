@@ -1,0 +1,26 @@
+/** A workload uses one feature during a rolling upgrade, from clients of both versions at every node. */
+
+import type { Client } from '../../../src/client/index.ts'
+import type { Build } from '../release.ts'
+
+/** A client that stays at one node. Callers of both versions at all nodes cover every pair of versions. */
+export interface Caller {
+  /** Its version and its node: `current@n2`. */
+  readonly name: string
+  readonly build: Build
+  readonly client: Client
+}
+
+export interface Workload extends AsyncDisposable {
+  readonly name: string
+  /**
+   * Resolves when the feature has worked for every caller, with the nodes that run now. Without this check, a cluster
+   * that refused all calls would break no rule.
+   */
+  exercise(): Promise<void>
+  /** Stops the calls, and returns a summary. Throws if a guarantee was broken. */
+  judge(): Promise<string>
+}
+
+/** The longest wait for anything that must happen. A healthy cluster needs a few seconds at most. */
+export const PATIENCE_MS = 30_000

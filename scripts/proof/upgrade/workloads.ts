@@ -1,0 +1,39 @@
+/** Starts a workload for each feature of a release. */
+
+import type { Scope } from '../../scope.ts'
+import { type Build, CURRENT, type Feature } from '../release.ts'
+import { AgreedWorkload } from './agreed-workload.ts'
+import { LeaseWorkload } from './lease-workload.ts'
+import { LockWorkload } from './lock-workload.ts'
+import { MarkerWorkload } from './marker-workload.ts'
+import { MergedWorkload } from './merged-workload.ts'
+import { TextWorkload } from './text-workload.ts'
+import { type Caller, PATIENCE_MS, type Workload } from './workload.ts'
+
+interface Setting {
+  readonly released: Build
+  readonly features: readonly Feature[]
+  /** The addresses of the nodes n1, n2 and n3, which run the release. */
+  readonly urls: readonly string[]
+  readonly redisPorts: readonly number[]
+}
+
+export async function startWorkloads(scope: Scope, setting: Setting): Promise<readonly Workload[]> {
+  const { released, features, urls, redisPorts } = setting
+  if (features.length === 0) return []
+  const callers = [released, CURRENT].flatMap((build) =>
+    urls.map((url, at): Caller => {
+      const client = scope.keep(build.connect(url, { discover: false }))
+      return { name: `${build.name}@n${at + 1}`, build, client }
+    }),
+  )
+  const workloads: Workload[] = []
+  if (features.includes('agreement')) {
+    const voters = urls.map((_, at) => `n${at + 1}`)
+    await callers[0]?.client.admin.setVoters(voters, { timeout: PATIENCE_MS })
+    workloads.push(new AgreedWorkload(callers), new LeaseWorkload(callers), new LockWorkload(redisPorts))
+  }
+  if (features.includes('merged values')) workloads.push(new MergedWorkload(callers), new MarkerWorkload(callers))
+  if (features.includes('Yjs')) workloads.push(new TextWorkload(callers))
+  return workloads.map((workload) => scope.keep(workload))
+}

@@ -1,0 +1,87 @@
+/** A device keeps its data and its unsent changes when its program is upgraded, whichever version its node has. */
+
+import { describe, expect, it } from 'vitest'
+import { type Build, CURRENT, releasesWith } from '../../scripts/proof/release.ts'
+import type { Conflict, OfflineMirror } from '../../src/offline/index.ts'
+import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
+import { QUIET } from '../suites/nodes.ts'
+import { useRelease } from './unpacked-release.ts'
+
+const PREFIX = 'notes/'
+const DAY_MS = 86_400_000
+const SYNCED = { kept: 1, replaced: 1, deleted: 1 }
+const CHANGED = { kept: 1, replaced: 2, added: 'Grüße', expiring: 3 }
+
+describe.each(releasesWith('devices'))('a device store of $commit', (release) => {
+  const released = useRelease(release)
+
+  /** Leaves the store of a released program that has synced with a released node, and then has worked offline. */
+  async function storeWithUnsentChanges() {
+    const folder = scratchFolder()
+    const dataDir = scratchFolder()
+    const node = await startNode(released(), dataDir)
+    for (const [key, value] of Object.entries(SYNCED)) await node.put(PREFIX + key, value)
+    const { mirror, close } = await openDevice(released(), node.url, folder)
+    await mirror.sync()
+    await node.close()
+    await mirror.set('replaced', CHANGED.replaced)
+    await mirror.set('added', CHANGED.added)
+    await mirror.set('expiring', CHANGED.expiring, { ttl: DAY_MS })
+    await mirror.delete('deleted')
+    await close()
+    return { folder, dataDir, stoppedUrl: node.url }
+  }
+
+  it('opens without a connection, with its values and its unsent changes', async () => {
+    const { folder, stoppedUrl } = await storeWithUnsentChanges()
+    const { mirror } = await openDevice(CURRENT, stoppedUrl, folder)
+    expect(mirror.storageError).toBeUndefined()
+    expect(Object.fromEntries(mirror)).toEqual(CHANGED)
+    expect([...mirror.unsent].sort()).toEqual(['added', 'deleted', 'expiring', 'replaced'])
+  })
+
+  describeTogether('with a connection', () => {
+    it.each([
+      { device: 'current', node: 'current' },
+      { device: 'current', node: 'released' },
+      { device: 'released', node: 'current' },
+    ] as const)('sends its changes from a $device program to a $node node', async (versions) => {
+      const builds = { current: CURRENT, released: released() }
+      const { folder, dataDir } = await storeWithUnsentChanges()
+      const node = await startNode(builds[versions.node], dataDir)
+      const { mirror, problems } = await openDevice(builds[versions.device], node.url, folder)
+      await mirror.sync()
+      const entries = await node.sub(PREFIX).scan().toArray()
+      expect(Object.fromEntries(entries.map(({ key, value }) => [key, value]))).toEqual(CHANGED)
+      expect(entries.filter(({ expiresAt }) => expiresAt !== undefined).map(({ key }) => key)).toEqual(['expiring'])
+      expect(problems).toEqual([])
+    })
+  })
+})
+
+async function startNode({ createNode }: Build, dataDir: string) {
+  const node = await createNode({ ...QUIET, name: 'a', dataDir })
+  atEnd(() => node.close())
+  return node
+}
+
+interface Device {
+  readonly mirror: OfflineMirror
+  /** Its conflicts and errors. */
+  readonly problems: readonly (Conflict | Error)[]
+  close(): Promise<void>
+}
+
+async function openDevice({ connect, offline }: Build, url: string, folder: string): Promise<Device> {
+  const problems: (Conflict | Error)[] = []
+  const report = (problem: Conflict | Error): void => void problems.push(problem)
+  const client = connect(url)
+  const mirror = offline(client, { prefix: PREFIX, name: 'ada', folder, onConflict: report, onError: report })
+  const close = async (): Promise<void> => {
+    await mirror.close()
+    await client.close()
+  }
+  atEnd(close)
+  await mirror.ready
+  return { mirror, problems, close }
+}
