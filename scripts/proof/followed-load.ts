@@ -4,6 +4,7 @@
  * state of the store, the reads and the watch.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Store } from '../../src/client/index.ts'
 import { quantile } from '../bench/rounds.ts'
 import { Counts } from '../chaos/counts.ts'
@@ -34,10 +35,14 @@ export class FollowedLoad {
   readonly #tookMs: number[] = []
   readonly #beganMs = performance.now()
 
-  constructor(store: LoadedStore) {
+  /** `pauseMs`: the pause of a lane after each key. */
+  constructor(store: LoadedStore, pauseMs = 0) {
     this.#store = store
     void this.#copy.follow(store)
-    this.stop = startLanes(LANES, (at, lane) => this.#use(`${lane}/${at}`, at))
+    this.stop = startLanes(LANES, async (at, lane) => {
+      await this.#use(`${lane}/${at}`, at)
+      if (pauseMs > 0) await sleep(pauseMs)
+    })
   }
 
   [Symbol.asyncDispose](): Promise<void> {

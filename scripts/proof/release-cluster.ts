@@ -17,12 +17,14 @@ interface ReleaseClusterOptions {
   /** For the client of this version. */
   readonly secret?: string
   readonly flagsOf?: FlagsOf
+  /** The pause of each lane of the load after a key. Without one, the load uses all processor time. */
+  readonly pauseMs?: number
 }
 
 export async function startReleaseCluster(
   scope: Scope,
   release: Release,
-  { secret, flagsOf }: ReleaseClusterOptions,
+  { secret, flagsOf, pauseMs }: ReleaseClusterOptions,
 ): Promise<ReleaseCluster> {
   const released = await unpackRelease(release)
   scope.defer(released.remove)
@@ -31,6 +33,7 @@ export async function startReleaseCluster(
   const closeOldClient = (): Promise<void> => old.close()
   scope.defer(closeOldClient)
   const client = scope.keep(connect(cluster.urls, { codec: string, secret }))
-  const loads = [scope.keep(new FollowedLoad(old.sub('0/'))), scope.keep(new FollowedLoad(client.sub('1/')))] as const
-  return { released, cluster, loads, closeOldClient }
+  const oldLoad = scope.keep(new FollowedLoad(old.sub('0/'), pauseMs))
+  const newLoad = scope.keep(new FollowedLoad(client.sub('1/'), pauseMs))
+  return { released, cluster, loads: [oldLoad, newLoad], closeOldClient }
 }

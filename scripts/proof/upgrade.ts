@@ -20,8 +20,10 @@ import { NODES, type ServedCluster } from './served-cluster.ts'
 import type { Workload } from './upgrade/workload.ts'
 import { startWorkloads } from './upgrade/workloads.ts'
 
-/** The node that opens the backup of n1. The first release does not read these names from the data folder. */
-const RESTORED = { name: 'n1', cluster: 'copy', listen: '127.0.0.1:0', logLevel: 'silent' } as const
+/** Slows the load of plain keys down where other workloads need processor time too. */
+const SHARED_PAUSE_MS = 200
+/** The node that opens the backup of n3. The first release does not read these names from the data folder. */
+const RESTORED = { name: 'n3', cluster: 'copy', listen: '127.0.0.1:0', logLevel: 'silent' } as const
 
 interface UpgradeFlags {
   /** The least duration of the load for each release. */
@@ -46,7 +48,8 @@ async function upgradeFrom(release: Release, say: Say, scope: Scope, phaseMs: nu
   const redisPorts = await freePorts(NODES)
   const flagsOf = (at: number): string[] =>
     features.includes('agreement') ? ['--resp', `127.0.0.1:${redisPorts[at]}`] : []
-  const { released, cluster, loads } = await startReleaseCluster(scope, release, { flagsOf })
+  const pauseMs = features.length === 0 ? 0 : SHARED_PAUSE_MS
+  const { released, cluster, loads } = await startReleaseCluster(scope, release, { flagsOf, pauseMs })
   const { urls } = cluster
   const [first = '', , last = ''] = urls
   await cluster.untilLinked()
@@ -58,14 +61,16 @@ async function upgradeFrom(release: Release, say: Say, scope: Scope, phaseMs: nu
     await Promise.all([sleep(phaseMs), ...exercises])
   }
 
-  await runPhase(0)
+  const upgradeNode = (at: number): Promise<void> => cluster.restart(at, { main: CURRENT.main })
   const backup = join(cluster.folder, 'backup.log')
-  await run(released.main, ['backup', first, backup])
-  for (const at of urls.keys()) {
-    await cluster.restart(at, { main: CURRENT.main })
-    // After the first restart, the first node runs this version and the last one the release.
-    const commands = at === 0 ? [runVerbs(released, first), runVerbs(CURRENT, last)] : []
-    await Promise.all([runPhase(at + 1), ...commands])
+
+  await runPhase(0)
+  await Promise.all([upgradeNode(0), run(released.main, ['backup', last, backup])])
+  // Now the first node runs this version, and the last one the release.
+  await Promise.all([runPhase(1), runVerbs(released, first), runVerbs(CURRENT, last)])
+  for (let at = 1; at < NODES; at++) {
+    await upgradeNode(at)
+    await runPhase(at + 1)
   }
 
   await Promise.all(loads.map((load) => load.stop()))

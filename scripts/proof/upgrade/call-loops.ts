@@ -11,8 +11,8 @@ import { messageOf } from '../../part.ts'
 import { until } from '../../until.ts'
 import { PATIENCE_MS } from './workload.ts'
 
-/** Leaves processor time to the other workloads. */
-const PAUSE_MS = 100
+/** Leaves processor time to the other workloads. Each pause is random, so that no caller always finds a lock taken. */
+const PAUSE_MS_MAX = 1_000
 
 /** `retry`: the step has broken no rule, but has achieved nothing either, as when a lock is taken. */
 export type StepOutcome = 'ok' | 'retry'
@@ -64,7 +64,7 @@ export class CallLoops<C extends { readonly name: string }> {
       if (isTransient(error)) this.#outcomes.add(error.code)
       else this.#fault ??= `${caller.name}: ${messageOf(error)}`
     }
-    await sleep(PAUSE_MS)
+    await sleep(Math.random() * PAUSE_MS_MAX)
   }
 
   #throwFault(): void {

@@ -12,7 +12,8 @@ import type { Caller, Workload } from './workload.ts'
 /** The shortest time that a lease may have, so that a stopped node delays the next holder little. */
 const LEASE_MS = 2_000
 const WAIT_MS = 3_000
-const HOLD_MS = 20
+/** Long enough that others usually ask for the lease meanwhile. */
+const HOLD_MS = 150
 
 export class LeaseWorkload implements Workload {
   readonly name = 'leases'

@@ -5,9 +5,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
+import { CURRENT } from '../release.ts'
 import { type Caller, PATIENCE_MS, type Workload } from './workload.ts'
 
-const MEMBERS = Array.from({ length: 2 * REPLICA_DEFAULTS.smallValueEntriesMax }, (_, at) => `member ${at}`)
+/** Just enough for a large value. */
+const MEMBERS = Array.from({ length: REPLICA_DEFAULTS.smallValueEntriesMax + 10 }, (_, at) => `member ${at}`)
 const TTL_MS = 100
 const EVERYWHERE = { ack: 'all', timeout: PATIENCE_MS } as const
 
@@ -24,10 +26,12 @@ export class MarkerWorkload implements Workload {
 
   async exercise(): Promise<void> {
     const round = this.#rounds++
-    const changes = this.#callers.flatMap((caller) => [
-      this.#delete(caller, `large/${caller.name}/${round}/deleted`),
-      this.#expire(caller, `large/${caller.name}/${round}/expired`),
-    ])
+    // Of the two callers at a node, one deletes a set and the other lets one expire. They swap in each round.
+    const changes = this.#callers.map((caller) => {
+      const key = `large/${caller.name}/${round}`
+      const deletes = (caller.build === CURRENT) === (round % 2 === 0)
+      return deletes ? this.#delete(caller, `${key}/deleted`) : this.#expire(caller, `${key}/expired`)
+    })
     await Promise.all(changes)
   }
 
