@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { publint } from 'publint'
 import { expect, it } from 'vitest'
 import { describeTogether, scratchFolder } from './suites/cleanup.ts'
-import { IS_SOAK } from './suites/depth.ts'
+import { RUNS_SLOW_TESTS } from './suites/depth.ts'
 import { spawnProgram } from './suites/programs.ts'
 
 const ROOT = join(import.meta.dirname, '..')
@@ -62,7 +62,7 @@ describeTogether('the package', () => {
     expect(messages).toEqual([])
   })
 
-  it.runIf(IS_SOAK)('has types that compile in a browser project, which has no types of Node.js', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('has types that compile in a browser project, which has no types of Node.js', async () => {
     const folder = scratchFolder()
     mkdirSync(join(folder, 'node_modules'))
     symlinkSync(ROOT, join(folder, 'node_modules/hearsay'))
