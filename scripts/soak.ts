@@ -19,19 +19,16 @@ const argv = yargs(hideBin(process.argv))
   .usage('$0 [files…]\n\nRuns the tests that `npm test` samples on all their seeds, crash points and inputs.')
   .example('$0 storage/checkpoint', 'only the files whose path contains this text')
   .option('list', { type: 'boolean', default: false, describe: 'list the files without running them' })
-  .option('turn', { type: 'number', describe: 'run one file: that with this index, modulo the number of files' })
   .strictOptions()
   .parseSync()
 
 const wanted = argv._.map(String)
-const matching = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+const files = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.test.ts'))
   .map((name) => join('test', name))
   .filter((file) => /\/suites\/depth\.ts'/.test(readFileSync(join(root, file), 'utf8')))
   .filter((file) => wanted.length === 0 || wanted.some((part) => file.includes(part)))
   .sort()
-const { turn } = argv
-const files = turn === undefined ? matching : matching.filter((_, index) => index === turn % matching.length)
 
 if (argv.list) {
   for (const file of files) say(file)
@@ -43,7 +40,7 @@ if (argv.list) {
   const report = join(scope.folder('soak'), 'report.json')
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs')
   const flags = ['run', '--reporter=default', '--reporter=json', `--outputFile=${report}`]
-  const env = { ...process.env, HEARSAY_SOAK: '1' }
+  const env = { ...process.env, TEST_DEPTH: 'full' }
   const { status } = spawnSync(process.execPath, [vitest, ...flags, ...files], { cwd: root, env, stdio: 'inherit' })
   if (status === 0) say(`Running at full depth: ${files.join(', ')}`)
   else for (const failure of failuresIn(report)) say(`FAILED: ${failure}`)

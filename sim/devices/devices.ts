@@ -115,6 +115,7 @@ export class Devices implements DeviceEvents {
     if (error?.code === 'ERR_WRONG_CLUSTER' || error?.code === 'ERR_BEHIND') return
     if (error !== undefined && error.code !== 'ERR_NOT_ALLOWED')
       this.#findings.push(`${device.name} gives up ${mine} because of ${error.code}`)
+    this.#cluster.count('deviceConflicts')
     if (this.#servers !== 'lone') this.#truth.told(device.name, conflict, this.#hasCopies)
   }
 
@@ -138,6 +139,7 @@ export class Devices implements DeviceEvents {
         cluster.now(),
         (version) => cluster.has(tab.node, version) === false && isKept(version),
       )
+    cluster.count('deviceChangesSent')
     this.#rules.sent(device.name, change, this.#cluster.now(), !this.#disturbed.has(device) && !this.#hasCopies)
   }
 
@@ -295,6 +297,7 @@ export class Devices implements DeviceEvents {
   }
 
   #excuse(value: string): void {
+    this.#cluster.exemptions.grant('unsavedDeviceChange')
     this.#truth.excuse(value)
     this.#notes.delete(value)
   }
@@ -348,6 +351,7 @@ export class Devices implements DeviceEvents {
     this.#cluster.say(`the disk of ${device.name} ${hangs ? 'hangs' : 'is full'}`)
     this.#disturbed.add(device)
     this.#rules.unsure.add(device.name)
+    this.#cluster.exemptions.grant('failedDeviceDisk')
     this.#truth.forgets(device.name)
     if (hangs) disk.last = disk.last.then(() => over)
     disk.fault = 'ENOSPC'

@@ -3,6 +3,7 @@
 import type { SimNode } from '../cluster/sim-node.ts'
 import { Violation } from '../history/violation.ts'
 import type { Scene } from './checker.ts'
+import type { Exemption } from './exemptions.ts'
 
 export abstract class SceneChecker {
   abstract readonly id: string
@@ -15,6 +16,11 @@ export abstract class SceneChecker {
 
   protected nodeOf(name: string): SimNode | undefined {
     return this.scene.nodes.find((node) => node.name === name)
+  }
+
+  /** Returns whether the exemption applies, and records it if so. */
+  protected isExempt(exemption: Exemption, applies: boolean): boolean {
+    return this.scene.ledger.exemptions.grant(exemption, applies)
   }
 
   /** The error that ends the run with this finding. */

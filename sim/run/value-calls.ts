@@ -14,6 +14,7 @@ import { freshIndex } from '../oracle/fresh-index.ts'
 import type { ValueLedger } from '../oracle/value-ledger.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
+import type { Tally } from './tally.ts'
 
 /** One in so many calls gets no answer. */
 const LOST_EVERY = 10
@@ -24,15 +25,17 @@ export class ValueCalls {
   readonly #world: World
   readonly #nodes: readonly SimNode[]
   readonly #ledger: ValueLedger
+  readonly #tally: Tally
   /** The keys that get an expiry. Only their checker needs the value before each call. */
   readonly #ending: ReadonlySet<string>
   #calls = 0
 
-  constructor(world: World, nodes: readonly SimNode[], ledger: ValueLedger, { steps }: Plan) {
+  constructor(world: World, nodes: readonly SimNode[], ledger: ValueLedger, { steps }: Plan, tally: Tally) {
     this.#ending = new Set(steps.flatMap((step) => (step.kind === 'change' && step.how === 'expire' ? step.key : [])))
     this.#world = world
     this.#nodes = nodes
     this.#ledger = ledger
+    this.#tally = tally
   }
 
   perform(operation: ValueOperation, node: string): void {
@@ -84,6 +87,8 @@ export class ValueCalls {
           return { ...call, how, key, element, number, plain, version: (parts.length > 1 && plain) || version }
         })
         this.#ledger.made(made)
+        this.#tally.count('valuesChanged')
+        if (marker !== undefined) this.#tally.count('markersWritten')
       }
     }
     if (attempt === ATTEMPTS) return

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import { until } from '../scenarios/served.ts'
 import { HAS_CHROMIUM, startChromium } from '../suites/browser.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { DocPage, ROOT } from '../suites/doc-page.ts'
 import { startClient } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
@@ -62,7 +62,7 @@ describe('the first application', () => {
     expect((await program.ended).code).toBe(0)
   })
 
-  it.runIf(IS_SOAK && HAS_CHROMIUM)('lists a new note in a browser', async () => {
+  it.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('lists a new note in a browser', async () => {
     const { url } = await startApplication()
     // Preact has the same calls, and is at hand.
     const alias = { 'react-dom/client': 'preact/compat/client', react: 'preact/compat' }

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import { Subprocess } from '../../scripts/subprocess.ts'
 import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { DocPage } from '../suites/doc-page.ts'
 import { eventually } from '../suites/nodes.ts'
 import { PROGRAM, spawnOnTerminal, spawnProgram } from '../suites/programs.ts'
@@ -191,7 +191,7 @@ describeTogether('the demo', () => {
     },
   )
 
-  it.skipIf(!IS_SOAK)(
+  it.runIf(RUNS_SLOW_TESTS)(
     'shows a partition, a heal, a crash, a delete and new leaders on the tour',
     { concurrent: false },
     async () => {
@@ -238,7 +238,7 @@ describeTogether('the demo', () => {
     },
   )
 
-  it.runIf(IS_SOAK)(
+  it.runIf(RUNS_SLOW_TESTS)(
     'pauses after each step on a terminal; Ctrl-C ends the tour, and pressed twice it stops the nodes',
     { concurrent: false },
     async () => {

@@ -12,14 +12,14 @@ import { guardedEntries, readManifest } from '../../scripts/surface/package-entr
 import { exportsByEntry, readPublicTypes } from '../../scripts/surface/public-types.ts'
 import { EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
 import { start } from '../cli/command.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { ROOT } from '../suites/doc-page.ts'
 import { PROGRAM } from '../suites/programs.ts'
 
 let present: object
 
 beforeAll(async () => {
-  const ofCommand = await surfaceOf(IS_SOAK ? commandOf(PROGRAM) : (argv, stdin) => start(argv, { stdin }))
+  const ofCommand = await surfaceOf(RUNS_SLOW_TESTS ? commandOf(PROGRAM) : (argv, stdin) => start(argv, { stdin }))
   const { exports } = readPublicTypes(ROOT, guardedEntries(readManifest(ROOT)))
   present = { ...ofCommand, errors: EXIT_OF_ERROR, exports: exportsByEntry(exports) }
 })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { run } from '../cli/command.ts'
 import { newFolder } from '../platform/folders.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { KEYS, type Served, servedTrio, statuses, type Trio, until, untilEqual, untilOnDisk } from './served.ts'
 
 const OWN = 50
@@ -44,7 +44,7 @@ async function comeTogether(nodes: Trio): Promise<void> {
   }
 }
 
-describe.runIf(IS_SOAK)('a node that restarts from a backup', () => {
+describe.runIf(RUNS_SLOW_TESTS)('a node that restarts from a backup', () => {
   it('brings back no deleted key and loses no write when the backup was made during a partition and the deletes were collected since', async () => {
     const nodes = await servedTrio(QUICK_DEATH)
     const [n1, n2, n3] = nodes

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import { newFolder } from '../platform/folders.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { startClient } from '../suites/nodes.ts'
 import { KEYS, Served, servedTrio, statuses, until, untilEqual } from './served.ts'
 
@@ -53,7 +53,7 @@ describe('a node', () => {
   })
 })
 
-describe.runIf(IS_SOAK)('a node', () => {
+describe.runIf(RUNS_SLOW_TESTS)('a node', () => {
   it('with a folder that was set back to an older copy begins a new run, and loses nothing that other nodes have', async () => {
     const nodes = await servedTrio(PATIENT)
     const [n1, , n3] = nodes

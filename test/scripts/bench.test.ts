@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { redisVersion } from '../../scripts/bench/redis-server.ts'
 import { findChromium } from '../../scripts/chromium.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 
@@ -77,7 +77,7 @@ function runBench(...flags: string[]): { status: number | null; stdout: string; 
   return spawnSync(process.execPath, ['--expose-gc', MAIN, ...flags], { encoding: 'utf8' })
 }
 
-describe.runIf(IS_SOAK)('npm run bench', () => {
+describe.runIf(RUNS_SLOW_TESTS)('npm run bench', () => {
   let reports: readonly BenchReport[]
 
   beforeAll(() => {

@@ -11,7 +11,7 @@ import type { Subprocess } from '../../scripts/subprocess.ts'
 import { connect } from '../../src/client/connect.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
-import { IS_SOAK } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { startClient, startNode } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
 
@@ -143,22 +143,25 @@ describe('the example', () => {
     expect(outcomes).toEqual(['has seat 3 of 3', 'is too late: sold out', 'is too late: sold out'])
   })
 
-  it.skipIf(!IS_SOAK)('discovery drops a crashed instance at its expiry, and a stopped instance at once', async () => {
-    const [port1 = 0, port2 = 0] = await freePorts(2)
-    const env = { TTL_MS: '1500' }
-    const first = example('discovery', ['offer', port1, urls[0] ?? ''], env)
-    const second = example('discovery', ['offer', port2, urls[1] ?? ''], env)
-    const user = example('discovery', ['use', urls[1] ?? ''], env)
-    await Promise.all([port1, port2].map((port) => user.until(new RegExp(`Hello from ${port}\n`))))
-    await end(first, 'SIGKILL')
-    await user.until(new RegExp(`127.0.0.1:${port1} is gone: expire\n`))
-    expect(await end(second, 'SIGINT')).toBe(0)
-    await user.until(new RegExp(`127.0.0.1:${port2} is gone: delete\n`))
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'discovery drops a crashed instance at its expiry, and a stopped instance at once',
+    async () => {
+      const [port1 = 0, port2 = 0] = await freePorts(2)
+      const env = { TTL_MS: '1500' }
+      const first = example('discovery', ['offer', port1, urls[0] ?? ''], env)
+      const second = example('discovery', ['offer', port2, urls[1] ?? ''], env)
+      const user = example('discovery', ['use', urls[1] ?? ''], env)
+      await Promise.all([port1, port2].map((port) => user.until(new RegExp(`Hello from ${port}\n`))))
+      await end(first, 'SIGKILL')
+      await user.until(new RegExp(`127.0.0.1:${port1} is gone: expire\n`))
+      expect(await end(second, 'SIGINT')).toBe(0)
+      await user.until(new RegExp(`127.0.0.1:${port2} is gone: delete\n`))
+    },
+  )
 
   const chromium = findChromium()
 
-  it.runIf(IS_SOAK && chromium !== undefined)(
+  it.runIf(RUNS_SLOW_TESTS && chromium !== undefined)(
     'presence lists pages that are connected to different nodes',
     async () => {
       const presence = example('presence', urls, { PORT: '0' })
@@ -180,7 +183,7 @@ describe('the example', () => {
     },
   )
 
-  it.runIf(IS_SOAK && chromium !== undefined)(
+  it.runIf(RUNS_SLOW_TESTS && chromium !== undefined)(
     'presence makes a token for each visitor of nodes with a secret',
     async () => {
       const secret = 'S'.repeat(40)

@@ -61,7 +61,7 @@ describe('the README of the simulator', () => {
 
   it('names only existing flags', () => {
     const flags = new Set([...README.matchAll(/ --([a-z]+)/g)].map(([, name = '']) => name))
-    const known = [...Object.keys(sim.flags), 'help', 'words']
+    const known = [...Object.keys(sim.flags), 'help', 'words', 'update']
     expect([...flags].filter((flag) => !known.includes(flag))).toEqual([])
   })
 

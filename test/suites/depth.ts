@@ -1,10 +1,18 @@
 /**
- * Decides how many seeds, crash points or random inputs a test uses: a sample under `npm test`, and all under `npm run
- * soak`. The soak runs every test file that imports this one.
+ * How thoroughly the tests run, as `TEST_DEPTH` says:
+ *
+ * - `quick`, the default: samples of the seeds, crash points and random inputs, without the slow tests.
+ * - `ci`: all tests, with larger samples.
+ * - `full`: all tests with all their seeds, crash points and inputs. `npm run soak` runs every file that imports this one.
  */
 
-export const IS_SOAK: boolean = process.env.HEARSAY_SOAK === '1'
+const DEPTH = process.env.TEST_DEPTH ?? 'quick'
+if (!['quick', 'ci', 'full'].includes(DEPTH)) throw new Error(`TEST_DEPTH must be quick, ci or full: ${DEPTH}`)
 
-export function depth(sample: number, soak: number): number {
-  return IS_SOAK ? soak : sample
+export const RUNS_SLOW_TESTS: boolean = DEPTH !== 'quick'
+
+/** Chooses between the sample of a quick run and the full size. CI takes their geometric mean. */
+export function depth(sample: number, full: number): number {
+  if (DEPTH === 'quick') return sample
+  return DEPTH === 'full' ? full : Math.round(Math.sqrt(Math.max(1, sample) * full))
 }

@@ -50,10 +50,10 @@ export function acknowledgements({ nodes, ledger, duplicatedNames }: Scene): Che
           )
         // An `ack` of 1 depends on the fsync mode: I4 judges it.
         if (ack === 1) continue
-        const holders = nodes.filter(
-          ({ name }) => duplicatedNames.has(name) || (diskOf(name).seen.get(version.origin) ?? 0) >= version.time,
-        )
-        if (holders.length < acks)
+        const holders = nodes.filter(({ name }) => (diskOf(name).seen.get(version.origin) ?? 0) >= version.time)
+        const unread = nodes.filter((node) => duplicatedNames.has(node.name) && !holders.includes(node))
+        const isTooFew = holders.length < acks
+        if (isTooFew && !ledger.exemptions.grant('diskOfDuplicate', holders.length + unread.length >= acks))
           throw new Violation(
             checker,
             `${name} says that ${acks} disks hold version ${version.time} of ${version.origin}, but ${holders.length} disks hold it`,

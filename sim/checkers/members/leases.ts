@@ -64,6 +64,10 @@ export class Leases extends SceneChecker implements Checker {
     }
   }
 
+  #mayOverlap(): boolean {
+    return this.isExempt('leaseWithDriftingClock', !this.#hasRightSpeed)
+  }
+
   #heard(node: SimNode, candidate: Candidate, op: number, event: LeaseEvent): void {
     const { name } = candidate
     if (event.kind === 'held') this.#won(node, candidate, op, event)
@@ -74,7 +78,7 @@ export class Leases extends SceneChecker implements Checker {
       else {
         grant.deadlineMs = event.deadlineMs
         const later = this.#grants.findLast((one) => one.name === name)
-        if (this.#hasRightSpeed && later !== grant)
+        if (later !== grant && !this.#mayOverlap())
           throw this.broken(
             `${node.name} renews ${name} with ${grant.token} after ${later?.node.name} got ${later?.token}`,
           )
@@ -100,9 +104,9 @@ export class Leases extends SceneChecker implements Checker {
       if (other.name !== name) continue
       const who = `${node.name} gets ${name} with ${token}`
       if (other.token === token) throw this.broken(`${who}, as ${other.node.name} before`)
-      const isLater = this.#hasRightSpeed || other.wonMs < begunMs
-      if (isLater && other.token > token) throw this.broken(`${who} after ${other.node.name} got ${other.token}`)
-      if (this.#hasRightSpeed && believes(other))
+      const isLower = other.token > token && (other.wonMs < begunMs || !this.#mayOverlap())
+      if (isLower) throw this.broken(`${who} after ${other.node.name} got ${other.token}`)
+      if (believes(other) && !this.#mayOverlap())
         throw this.broken(`${who} while ${other.node.name} holds it with ${other.token}`)
     }
     const count = countIn(state)

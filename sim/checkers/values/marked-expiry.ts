@@ -73,12 +73,11 @@ function hasOutlived(
 ): boolean {
   const version = valueVersionOf(entry)
   if (unixMsFromHlc(version.time) >= endOf(ask) - ROUNDING_MS) return false
-  // The marker goes without the word of forgotten members.
-  if (plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)) return false
   const hasSeenEnd = ({ seen, version: { time } }: MadeOperation): boolean =>
     isSeen(seen, ask.version) && isSeen(seen, version) && unixMsFromHlc(time) > endOf(ask) + ROUNDING_MS
-  return (
-    others.every((one) => (one.how !== 'delete' && one.version.time < ask.version.time) || hasSeenEnd(one)) &&
-    !ledger.isCornerCase(entry.key)
-  )
+  const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && one.version.time < ask.version.time
+  if (!others.every((one) => hasLost(one) || hasSeenEnd(one))) return false
+  // The marker goes without the word of forgotten members.
+  const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)
+  return !ledger.exemptions.grant('expiryOfForgottenMember', mayBeForgotten) && !ledger.isCornerCase(entry.key)
 }

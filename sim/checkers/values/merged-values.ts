@@ -63,7 +63,7 @@ export class MergedValues extends SceneChecker implements Checker {
       for (const key of valueLedger.keys)
         if (replica.store.families.endedOf(key) !== undefined) this.#removalsMs.set(key, world.nowMs)
     for (const key of valueLedger.ending)
-      for (const { node, replica } of valueLedger.unsure.has(key) ? [] : serving(nodes)) {
+      for (const { node, replica } of this.#isUnsure(key) ? [] : serving(nodes)) {
         const fault = replica.store.isApplying ? undefined : expiryFault(this.scene, replica, key, node.readMs())
         if (fault !== undefined) throw this.broken(`at ${node.name}, ${fault}`)
       }
@@ -79,7 +79,7 @@ export class MergedValues extends SceneChecker implements Checker {
       )
     for (const { node, replica } of serving(among))
       for (const key of valueLedger.keys)
-        if (!valueLedger.unsure.has(key) && !valueLedger.ending.has(key)) this.#checkNumbers(node, replica, key, among)
+        if (!valueLedger.ending.has(key) && !this.#isUnsure(key)) this.#checkNumbers(node, replica, key, among)
   }
 
   finish(): void {
@@ -94,6 +94,10 @@ export class MergedValues extends SceneChecker implements Checker {
       }
   }
 
+  #isUnsure(key: string): boolean {
+    return this.isExempt('unrecordedValueCall', this.scene.valueLedger.unsure.has(key))
+  }
+
   #checkNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {
     const { ledger, valueLedger } = this.scene
     const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
@@ -102,15 +106,16 @@ export class MergedValues extends SceneChecker implements Checker {
     const isPartial = ({ version, seen }: MadeOperation): boolean =>
       !covers(version) && covers({ origin: version.origin, time: (seen.get(version.origin) ?? version.time) + 1 })
     for (const element of valueLedger.elementsOf(key)) {
-      if (valueLedger.resetsOf(key, element).some(isPartial)) continue
+      const found = contentOf(value.element(element))
+      const number = found instanceof Uint8Array ? Number(Buffer.from(found).toString()) : found
+      if (number === valueLedger.expected(key, element, covers)) continue
+      if (this.isExempt('partlyReceivedDelete', valueLedger.resetsOf(key, element).some(isPartial))) continue
       const place = elementKeyOf(key, element)
       const held = ledger.isCornerCase(place) ? replica.store.held(place) : undefined
       const expected = valueLedger.expected(key, element, covers, held && valueVersionOf(held))
-      const found = contentOf(value.element(element))
-      const number = found instanceof Uint8Array ? Number(Buffer.from(found).toString()) : found
       if (number === expected) continue
-      if (number !== undefined && this.#deletedCounts.mayStay(key, element, among).has(number - (expected ?? 0)))
-        continue
+      const surplus = (number ?? Number.NaN) - (expected ?? 0)
+      if (this.isExempt('deletedCountStays', this.#deletedCounts.mayStay(key, element, among).has(surplus))) continue
       throw this.broken(`${node.name} finds ${number} in ${key}${element} instead of ${expected}`)
     }
   }
@@ -133,11 +138,13 @@ export class MergedValues extends SceneChecker implements Checker {
 
   /** Rule 21. Without markers no entry is hidden. */
   #checkSwept(node: SimNode, { key, markers, version }: ValueIndex): void {
-    if (this.scene.world.nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS) return
+    if (markers.id === '' && markers.deletedAt === 0) return
+    const awaitsRemovals = this.scene.world.nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS
     const sinceMs = node.readMs() - SWEPT_MS
     // A marker also waits until every member has the latest write of its value.
     const times = [markers.endedAt, version?.time ?? 0, ...markers.entries.map(({ time }) => time)]
-    if (times.some((time) => unixMsFromHlc(time) > sinceMs) || (markers.id === '' && markers.deletedAt === 0)) return
+    const isRecent = times.some((time) => unixMsFromHlc(time) > sinceMs)
+    if (this.isExempt('markerWaits', awaitsRemovals || isRecent)) return
     throw this.broken(`${node.name} still has a marker that has deleted or ended ${key}`)
   }
 }

@@ -71,6 +71,14 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   },
   {
     ...LEASES,
+    id: 'replaced-voter-returns',
+    text: 'A voter that returns with its witnesses draws its stamp from the clock, and outranks its successor.',
+    file: 'src/core/election/own-seat.ts',
+    find: 'voters.nextStamp(seat)',
+    replace: 'stampByClock',
+  },
+  {
+    ...LEASES,
     id: 'state-forgotten',
     text: 'A new holder does not find the newest state.',
     file: 'src/core/election/candidate.ts',

@@ -3,6 +3,7 @@
 import { AGREEMENT_BUGS } from './agreement-bugs.ts'
 import { AWAY_BUGS } from './away-bugs.ts'
 import { CLAIMS_BUGS } from './claims-bugs.ts'
+import { COLLECTION_BUGS } from './collection-bugs.ts'
 import { DEVICE_BUGS } from './device-bugs.ts'
 import { DISK_BUGS } from './disk-bugs.ts'
 import { ELECTION_BUGS } from './election-bugs.ts'
@@ -17,20 +18,23 @@ import { VALUE_BUGS } from './value-bugs.ts'
 import { WATCH_BUGS } from './watch-bugs.ts'
 import { WRITING_BUGS } from './writing-bugs.ts'
 
-export const MUTANTS: readonly Mutant[] = [
-  ...EXCHANGE_BUGS,
-  ...CLAIMS_BUGS,
-  ...ORDER_BUGS,
-  ...TOUCH_BUGS,
-  ...ELECTION_BUGS,
-  ...AGREEMENT_BUGS,
-  ...DISK_BUGS,
-  ...SERVING_BUGS,
-  ...AWAY_BUGS,
-  ...PRESENCE_BUGS,
-  ...SESSION_BUGS,
-  ...WATCH_BUGS,
-  ...WRITING_BUGS,
-  ...VALUE_BUGS,
-  ...DEVICE_BUGS,
-]
+export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
+  agreement: AGREEMENT_BUGS,
+  election: ELECTION_BUGS,
+  collection: COLLECTION_BUGS,
+  pulls: EXCHANGE_BUGS,
+  'pushes and stable time': CLAIMS_BUGS,
+  'order and clocks': ORDER_BUGS,
+  touches: TOUCH_BUGS,
+  'log and encodings': DISK_BUGS,
+  serving: SERVING_BUGS,
+  absences: AWAY_BUGS,
+  membership: PRESENCE_BUGS,
+  sessions: SESSION_BUGS,
+  watches: WATCH_BUGS,
+  writes: WRITING_BUGS,
+  'merged values': VALUE_BUGS,
+  devices: DEVICE_BUGS,
+}
+
+export const MUTANTS: readonly Mutant[] = Object.values(MUTANTS_BY_AREA).flat()

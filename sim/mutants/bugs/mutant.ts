@@ -14,7 +14,7 @@ export interface Patch {
 }
 
 export interface Mutant extends Patch {
-  /** Also the name of the folder for its copy. */
+  /** Also the name of its stored plan in `../plans`. */
   readonly id: string
   /** The checker that must find it, such as `I7`. */
   readonly checker: string

@@ -1,0 +1,59 @@
+/**
+ * `npm run sim:sweep` runs seeds of every scenario of the simulator with all checkers. It fails if an invariant breaks,
+ * if the runs no longer reach the situations that they are meant to test, or if an exemption of a checker has grown.
+ */
+
+import { availableParallelism } from 'node:os'
+import yargs from 'yargs'
+import { hideBin } from 'yargs/helpers'
+import { SWARM_DEFAULTS } from '../sim/plan/swarm.ts'
+import { type SeedReport, soak } from '../sim/soak/soak.ts'
+import { SoakTally } from '../sim/soak/soak-tally.ts'
+import { say } from './part.ts'
+import { TARGETS, type Target } from './sweep/targets.ts'
+import { grownExemptions, missedCounters, missedFaults } from './sweep/verdict.ts'
+
+const argv = yargs(hideBin(process.argv))
+  .scriptName('npm run sim:sweep --')
+  .usage('$0\n\nRuns seeds of every scenario, and checks that they reach what they are meant to test.')
+  .option('from', { type: 'number', default: 1, describe: 'the first seed of each scenario' })
+  .option('times', { type: 'number', default: 1, describe: 'run this many times the usual number of seeds' })
+  .option('jobs', { type: 'number', default: availableParallelism(), describe: 'number of threads' })
+  .option('counts', { type: 'boolean', default: false, describe: 'print the mean of every counter' })
+  .strict()
+  .parseSync()
+
+const total = new SoakTally()
+const failures: string[] = []
+
+async function sweep(target: Target): Promise<void> {
+  const { scenario } = target
+  const tally = new SoakTally()
+  const startedMs = performance.now()
+  const report = (one: SeedReport): boolean => {
+    tally.add(one)
+    total.add(one)
+    return true
+  }
+  const seeds = target.seeds * argv.times
+  await soak({ shape: { ...SWARM_DEFAULTS, scenario }, from: argv.from, seeds, jobs: argv.jobs, report })
+  const seconds = Math.round((performance.now() - startedMs) / 1_000)
+  const meanOf = (name: string): string => `${name} ${((tally.counts[name] ?? 0) / tally.ran).toFixed(1)}`
+  const means = Object.keys(argv.counts ? tally.counts : target.reaches).map(meanOf)
+  say(
+    `${scenario ?? 'random'}: ${seeds} seeds, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`,
+  )
+  const flag = scenario === undefined ? '' : ` --scenario ${scenario}`
+  for (const { seed, violation } of tally.failed)
+    failures.push(`${violation?.id} is broken: ${violation?.finding}\n  npm run sim -- replay ${seed}${flag}`)
+  failures.push(...missedCounters(target, tally))
+}
+
+for (const target of TARGETS) await sweep(target)
+failures.push(...missedFaults(total), ...grownExemptions(total))
+
+say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
+for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)
+say(`\n${total.ran} runs from seed ${argv.from}, trace ${total.trace}`)
+for (const failure of failures) say(`FAILED: ${failure}`)
+process.exitCode = failures.length === 0 ? 0 : 1

@@ -1,0 +1,71 @@
+/** How many seeds of each scenario the sweep runs, and which situations these runs must reach. */
+
+export interface Target {
+  /** `undefined`: the random runs with the usual faults. */
+  readonly scenario: string | undefined
+  readonly seeds: number
+  /** Counter → its least mean per run. A lower value means that the scenario no longer tests what it is meant to. */
+  readonly reaches: Readonly<Record<string, number>>
+}
+
+const FIXED_SEEDS = 2
+
+/** A scenario whose seed draws the faults. */
+function drawn(scenario: string | undefined, seeds: number, reaches: Target['reaches']): Target {
+  return { scenario, seeds, reaches }
+}
+
+/** A scenario whose seed only varies the timing. */
+function fixed(scenario: string, reaches: Target['reaches']): Target {
+  return { scenario, seeds: FIXED_SEEDS, reaches }
+}
+
+export const TARGETS: readonly Target[] = [
+  drawn(undefined, 60, {
+    crashes: 2,
+    'strikes of powerLoss': 0.3,
+    acknowledgedUnderCut: 100,
+    deepPullsCommitted: 4,
+    tombstonesCollected: 50,
+    checkpointsRead: 1,
+    valuesChanged: 10,
+    leasesGranted: 2,
+  }),
+  drawn('away', 40, {
+    membersForgotten: 4,
+    rowsRefused: 3,
+    runsRedrawn: 0.8,
+    pullsUnsafe: 2,
+    keysRemoved: 1,
+    tombstonesCollected: 30,
+    disksReplaced: 0.7,
+  }),
+  drawn('damaged-pair', 20, { logsDamaged: 1, entriesSalvaged: 25 }),
+  drawn('coming-and-going', 12, { membersForgotten: 0.5, membersReturned: 6, 'strikes of relocate': 0.5 }),
+  drawn('brief-meetings', 6, { piecesStaged: 100, pullsRetried: 0.5, acknowledgedUnderCut: 500 }),
+  drawn('scale-out', 10, { membersJoined: 40, pushGaps: 20 }),
+  drawn('twins', 8, { runsRedrawn: 10, linksContested: 10 }),
+  drawn('moving-watches', 8, { watchesResumed: 35, crashes: 2 }),
+  drawn('elections', 40, { leasesGranted: 4, crashes: 8, disksReplaced: 0.5, 'strikes of powerLoss': 2 }),
+  drawn('agreed', 100, { agreedCallsDone: 20, crashes: 0.7, held: 15 }),
+  drawn('late-touches', 20, { entriesExpired: 8, tombstonesCollected: 6, held: 35 }),
+  drawn('counting', 20, { valuesChanged: 200, markersWritten: 15, crashes: 4, membersForgotten: 1 }),
+  drawn('devices', 24, { deviceChangesSent: 90, deviceConflicts: 20 }),
+  fixed('calm', { callsOk: 1_000 }),
+  fixed('split-brain', { acknowledgedUnderCut: 100, linksSilent: 12, cutOff: 50 }),
+  fixed('bridge-node', { acknowledgedUnderCut: 100, coresSettled: 1, cutOff: 50, entriesPulled: 500 }),
+  fixed('one-way', { cutOff: 100, linksSilent: 8 }),
+  fixed('flapping', { pushGaps: 50, cutOff: 100, pullsCommitted: 100 }),
+  fixed('starts-alone', { dialsTimedOut: 1 }),
+  fixed('region-cut', { acknowledgedUnderCut: 500, linksSilent: 16, cutOff: 100 }),
+  fixed('reconnect-storm', { resets: 200, halfOpened: 1, watchesLost: 1 }),
+  fixed('rolling-restart', { crashes: 5, membersReturned: 20, recordsRecovered: 100 }),
+  fixed('lost-tail', { crashes: 9, membersReturned: 18, recordsRecovered: 1_000 }),
+  fixed('pause', { pausesForgiven: 1, linksSilent: 4 }),
+  fixed('slow-node', { queued: 100 }),
+  fixed('clock-jump', { writesStampedAhead: 5 }),
+  fixed('reused-address', { linksRefused: 1, dialsRefused: 1, membersReturned: 2 }),
+  fixed('large', { pushesRelayed: 1_000, linksPruned: 100, linksGrafted: 1, membersDied: 5, crashes: 5 }),
+  fixed('disk-full', { callsFailed: 100, contentsShed: 50 }),
+  fixed('disk-dead', { callsFailed: 100, contentsShed: 50, crashes: 1, pullsCommitted: 1 }),
+]

@@ -1,0 +1,41 @@
+/** Judges the counters of a sweep: what its runs did not reach, and which exemptions of checkers have grown. */
+
+import { FAULT_FAMILIES } from '../../sim/faults/index.ts'
+import type { Exemption } from '../../sim/oracle/exemptions.ts'
+import type { SoakTally } from '../../sim/soak/soak-tally.ts'
+import type { Target } from './targets.ts'
+
+type Counted = Pick<SoakTally, 'ran' | 'counts'>
+
+/** No node survives a disk that lies about its syncs. The tests check that its scenario fails. */
+const FATAL_FAULTS: readonly string[] = ['lyingSync']
+
+/** The greatest share of all runs that may need an exemption. Raise a limit only when you know why it has grown. */
+const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
+  refusalAfterWrongClock: 0.05,
+  failedDeviceDisk: 0.05,
+  unsavedDeviceChange: 0.04,
+  writeOfUnknownRun: 0.04,
+  diskOfDuplicate: 0.03,
+}
+const RARE_EXEMPT_SHARE_MAX = 0.02
+
+export function missedCounters({ scenario = 'random', reaches }: Target, { ran, counts }: Counted): string[] {
+  return Object.entries(reaches).flatMap(([name, least]) => {
+    const mean = (counts[name] ?? 0) / ran
+    return mean >= least ? [] : [`${scenario} reaches ${name} ${mean.toFixed(2)} times a run, and must reach ${least}`]
+  })
+}
+
+export function missedFaults({ counts }: Counted): string[] {
+  return FAULT_FAMILIES.map(({ kind }) => kind)
+    .filter((kind) => !FATAL_FAULTS.includes(kind) && counts[`strikes of ${kind}`] === undefined)
+    .map((kind) => `no run had the fault ${kind}`)
+}
+
+export function grownExemptions(tally: Pick<SoakTally, 'ran' | 'exemptions'>): string[] {
+  return tally.exemptions().flatMap(({ name, runs }) => {
+    const runsMax = Math.floor(tally.ran * (EXEMPT_SHARE_MAX[name as Exemption] ?? RARE_EXEMPT_SHARE_MAX))
+    return runs <= runsMax ? [] : [`${runs} runs needed the exemption ${name}, and the limit is ${runsMax}`]
+  })
+}

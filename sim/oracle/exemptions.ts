@@ -1,0 +1,57 @@
+/**
+ * The situations in which a checker accepts a broken rule or skips a check. Every such place asks here, so that runs
+ * can report which exemptions they needed. An exemption that becomes frequent hides bugs.
+ */
+
+const TEXTS = {
+  deleteOnLostDisks: 'an older value shows, because every disk with its delete was lost',
+  writeOfUnknownRun: 'a value outlives a delete, whose tombstone was collected by a node that did not know its author',
+  touchOfUnknownRun: 'a value expires despite a touch, at a node that did not know the author of the touch',
+  writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
+  writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
+  coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',
+  answerOfStoppedProcess: 'a stale read is not judged, because the process that answered has stopped since',
+  diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
+  refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
+  eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
+  expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
+  leaseWithDriftingClock: 'two nodes may hold a lease together, because a clock runs at the wrong speed',
+  votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
+  agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
+  unrecordedValueCall: 'a merged value is not judged, because the simulator cannot tell which writes a call made',
+  partlyReceivedDelete: 'an element is not judged at a node that has received only a part of its delete',
+  deletedCountStays: 'a deleted count remains, because the deleting node crashed or lost its disk before the reset',
+  markerWaits: 'a marker is still there at the end, because its value has changed in the last seconds',
+  expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
+  unsavedDeviceChange: 'a change of a device is not judged, because its page or disk was lost before it was saved',
+  failedDeviceDisk: 'the conflicts of a device are not judged, because its disk has failed',
+} as const
+
+export type Exemption = keyof typeof TEXTS
+
+export const EXEMPTIONS: Readonly<Record<Exemption, string>> = TEXTS
+
+const COUNTER_PREFIX = 'exempt: '
+
+/** The counter of a run that is 1 if the run needed this exemption. */
+export function counterOf(exemption: string): string {
+  return COUNTER_PREFIX + exemption
+}
+
+export function isExemptionCounter(name: string): boolean {
+  return name.startsWith(COUNTER_PREFIX)
+}
+
+export class Exemptions {
+  readonly #used = new Set<Exemption>()
+
+  /** Records the exemption as used if it applies, and returns whether it does. Ask only when it decides a verdict. */
+  grant(exemption: Exemption, applies = true): boolean {
+    if (applies) this.#used.add(exemption)
+    return applies
+  }
+
+  counts(): Readonly<Record<string, number>> {
+    return Object.fromEntries(Array.from(this.#used, (exemption) => [counterOf(exemption), 1]))
+  }
+}
