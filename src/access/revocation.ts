@@ -3,7 +3,7 @@
  * Unix seconds. It ends the tokens of that name, and of all names below it, that were issued up to then.
  */
 
-import { RESERVED_PREFIX } from './rights.ts'
+import { RESERVED_PREFIX } from '../core/model/key.ts'
 import { AHEAD_SECONDS_MAX, TOKEN_SECONDS_MAX, type Token } from './token.ts'
 
 export const REVOKED_PREFIX: string = `${RESERVED_PREFIX}revoked/`

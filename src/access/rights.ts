@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../core/errors.ts'
 import { collectionKeyOf } from '../core/model/hidden-key.ts'
-import { compareKeys } from '../core/model/key.ts'
+import { compareKeys, RESERVED_PREFIX } from '../core/model/key.ts'
 import { type KeyRange, prefixRange } from '../core/model/key-range.ts'
 
 export interface Rights {
@@ -20,9 +20,6 @@ export interface Rights {
 export const ALL_RIGHTS: Rights = { read: [''], write: [''], status: true, admin: true }
 
 export const NO_RIGHTS: Rights = { read: [], write: [], status: false, admin: false }
-
-/** Only administrators write keys that begin with this. They hold what the nodes themselves go by. */
-export const RESERVED_PREFIX = 'hearsay/'
 
 export function mayRead({ read, write, admin }: Rights, key: string): boolean {
   return admin || [...read, ...write].some((prefix) => key.startsWith(prefix))

@@ -41,6 +41,7 @@ export const ERROR_CODES = [
   'ERR_LOG_FOREIGN',
   'ERR_DISK_FULL',
   'ERR_DISK_FAILED',
+  'ERR_MEMORY_FULL',
   'ERR_WATCH_OVERFLOW',
   'ERR_INTERNAL',
 ] as const
@@ -66,6 +67,7 @@ const RETRYABLE: readonly ErrorCode[] = [
   'ERR_CLOCK_SKEW',
   'ERR_OVERLOADED',
   'ERR_DISK_FULL',
+  'ERR_MEMORY_FULL',
   'ERR_UNREACHABLE',
   'ERR_WATCH_OVERFLOW',
 ]

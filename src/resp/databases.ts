@@ -3,7 +3,7 @@
  * `@db/1/page`, behind the prefix of the port. So database 0 shows and takes no key below `@db/`.
  */
 
-import { RESERVED_PREFIX } from '../access/rights.ts'
+import { RESERVED_PREFIX } from '../core/model/key.ts'
 import { prefixRange, rangeBehind } from '../core/model/key-range.ts'
 import type { Clock, Timers } from '../core/ports.ts'
 import type { HostApi } from '../host/host-api.ts'

@@ -3,6 +3,7 @@
 import type { Election } from '../election/election.ts'
 import type { Refusal } from '../errors.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { MemoryGuard } from '../memory/memory-guard.ts'
 import type { AgreementMessage } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
@@ -12,6 +13,7 @@ export interface AgreementPorts {
   readonly node: ReplicaContext
   readonly election: Election
   readonly writes: Pick<LocalWrites, 'writeWithin'>
+  readonly memory: Pick<MemoryGuard, 'refusalOf'>
   readonly antiEntropy: Pick<AntiEntropy, 'pullFrom'>
   /** Why this node cannot serve an agreed call of the key. */
   refusalOf(key: string, now: Now): Refusal | undefined

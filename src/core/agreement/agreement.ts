@@ -59,7 +59,10 @@ export class Agreement {
   call(input: AgreeInput, now: Now): void {
     const { key, op, withinMs } = input
     const coordinator = this.#coordinators.get(key) ?? new Coordinator(key, this.#ports)
-    const refusal = coordinator.calls.waiting.size >= CALLS_MAX ? OVERLOADED : this.#ports.refusalOf(key, now)
+    const isOverloaded = coordinator.calls.waiting.size >= CALLS_MAX
+    const refusal = isOverloaded
+      ? OVERLOADED
+      : (this.#ports.refusalOf(key, now) ?? this.#ports.memory.refusalOf(input.changes))
     if (refusal !== undefined) {
       this.#parts.node.effects.refuse(op, refusal.code, refusal.reason)
       return

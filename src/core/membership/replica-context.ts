@@ -8,6 +8,7 @@ import { OwnRun } from '../state/own-run.ts'
 import { PendingRecords } from '../state/pending-records.ts'
 import { ReplicaState } from '../state/replica-state.ts'
 import { SalvagedEntries } from '../state/salvaged-entries.ts'
+import { FeatureSupport } from './feature-support.ts'
 import { GossipSchedule } from './gossip-schedule.ts'
 import { Membership } from './membership.ts'
 
@@ -22,6 +23,7 @@ export class ReplicaContext {
   readonly pendingRecords: PendingRecords = new PendingRecords()
   readonly effects: Effects = new Effects(this.pendingRecords)
   readonly salvagedEntries: SalvagedEntries = new SalvagedEntries()
+  readonly featureSupport: FeatureSupport = new FeatureSupport()
   /** The peers with an open link. Only the replica changes the set. */
   protected readonly links: Set<string> = new Set()
   readonly linked: ReadonlySet<string> = this.links
@@ -33,6 +35,13 @@ export class ReplicaContext {
     this.run = new OwnRun(options, this.state, this.effects)
     this.membership = new Membership(options, this.state.coverage, this.effects, this.linked)
     this.schedule = new GossipSchedule(options.rng, monoMs)
+  }
+
+  /** The stable time, HLC: every write of every member up to it is on every member's disk. `undefined` while unknown. */
+  stableTime(): number | undefined {
+    const { isPending } = this.salvagedEntries
+    if (isPending || this.run.isJoining || this.membership.isAlone) return undefined
+    return this.membership.members.stableTime(this.effects.heartbeat)
   }
 
   /** Whether an origin is the present run of a member or of this node. */

@@ -28,6 +28,18 @@ export interface ReplicaOptions {
   readonly refusedMs: number
   /** A member silent for this long is forgotten for good, ms; 0: never. */
   readonly forgetAfterMs: number
+  /** The memory for entries at which clients can add no more data, bytes; 0: no limit. The smallest of all members counts. */
+  readonly memoryBytesMax: number
+  /** The memory at which the node takes no more values from peers either, since the process would be killed; 0: none. */
+  readonly memoryCeilingBytes: number
+  /** The budget for garbage that waits for lagging members, bytes; 0: no limit; `undefined`: a quarter of the memory limit. */
+  readonly backlogBytesMax: number | undefined
+  /** Above that budget, the node keeps garbage only for this long, ms. */
+  readonly backlogKeepMs: number
+  /** A member may have received writes for this long after this node last heard it, ms. */
+  readonly backlogSlackMs: number
+  /** Near the memory limit, the node deletes the oldest keys with these prefixes. */
+  readonly evictPrefixes: readonly string[]
   /** A joining node that finds no source for this long begins alone, ms. */
   readonly joinTimeoutMs: number
   /** A node that began alone counts as ready after this time, also without a member, ms. */

@@ -1,13 +1,13 @@
 /**
- * The requester of one reconciliation. It finds the keys that differ from the responder's snapshot, and fetches the
- * responder's entries of these keys. It first compares sketches, whose size follows the number of differences. If there
- * are too many, or the sums do not come out, it splits ranges of keys.
+ * The requester of one reconciliation. It finds the keys that differ from the responder's snapshot, fetches the
+ * responder's entries of these keys, and passes them on as they arrive. It first compares sketches, whose size follows
+ * the number of differences. If there are too many, or the sums do not come out, it splits ranges of keys.
  *
- * The result counts only if the responder's hash of its whole snapshot proves that no difference is missing. The work
- * is done in slices; a request without an answer is repeated.
+ * The comparison is complete only if the responder's hash of its whole snapshot proves that no difference is missing.
+ * The work is done in slices; a request without an answer is repeated.
  */
 
-import { type Entry, encodedSize, mergeEntry } from '../model/entry.ts'
+import { encodedSize } from '../model/entry.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { SetHash } from '../model/set-hash.ts'
 import type { PullClaim } from '../protocol/message.ts'
@@ -18,36 +18,35 @@ import type {
   ComparisonReply,
   EntriesReply,
   EntriesRequest,
+  LeanEntriesReply,
   ReconcileBody,
   SketchSummary,
   SumsReply,
   VersionsReply,
 } from '../protocol/reconcile-message.ts'
 import { CELLS_MAX } from '../sketch/cell-mapping.ts'
-import { cellsFromBytes, differenceOf } from '../sketch/cells.ts'
+import { type Cells, cellsFromBytes, differenceOf } from '../sketch/cells.ts'
 import { Decoder } from '../sketch/decoder.ts'
 import { estimateOf } from '../sketch/difference-estimator.ts'
 import type { ReconcileSnapshot } from '../store/reconcile-snapshot.ts'
 import type { Store } from '../store/store.ts'
+import type { SnapshotEntries } from '../store/store-snapshot.ts'
 import { RangeSearch } from './range-search.ts'
+import { type Answers, greatestOf } from './resolution.ts'
 
 export type ExchangeTimes = Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'exchangeRetriesMax' | 'pieceWindow'>
 
-export interface Finding {
-  readonly peer: string
-  readonly exchange: number
-  readonly summary: SketchSummary
-  /** Key hash → the responder's entries, for each hash that differs. */
-  readonly answers: ReadonlyMap<number, readonly Entry[]>
-  /** Bytes of both directions, roughly. */
-  readonly bytes: number
+export interface ReconcileOutcome {
+  /** `complete`: the answers so far are all differences. */
+  readonly kind: 'on' | 'complete' | 'failed'
+  readonly send?: readonly ReconcileBody[]
+  /** Whether the requester needs background work. */
+  readonly isBusy?: boolean
+  /** Set when the requester has just taken its own snapshot: the summary of the responder's. */
+  readonly remote?: SketchSummary
+  /** The responder's entries of some more keys that differ. */
+  readonly answers?: Answers
 }
-
-export type ReconcileOutcome =
-  | { readonly kind: 'on'; readonly send: readonly ReconcileBody[]; readonly isBusy: boolean }
-  | { readonly kind: 'found'; readonly finding: Finding }
-  /** Nothing has changed. */
-  | { readonly kind: 'failed' }
 
 /** Cells in the first request, if the last comparison gives no estimate. */
 const CELLS_FIRST_MIN = 8
@@ -60,7 +59,7 @@ const SLICE_WORK = 4_000
 /** Keys that one slice of a range search examines. */
 const SLICE_KEYS = 4_000
 
-const IDLE: ReconcileOutcome = { kind: 'on', send: [], isBusy: false }
+const IDLE: ReconcileOutcome = { kind: 'on' }
 const FAILED: ReconcileOutcome = { kind: 'failed' }
 
 /** The requesters of a node share these figures. */
@@ -84,10 +83,12 @@ interface Snapshots {
   readonly proof: SetHash
 }
 
-/** After the outcome `found` or `failed`, and after `end`, the requester takes no further call. */
+/** After the outcome `complete` or `failed`, and after `end`, the requester takes no further call. */
 export class ReconcileRequester {
   readonly peer: string
   readonly exchange: number
+  /** Bytes of both directions, roughly. Other classes only read it. */
+  bytes = 0
   readonly #times: ExchangeTimes
   readonly #store: Store
   readonly #figures: ReconcileFigures
@@ -101,12 +102,13 @@ export class ReconcileRequester {
   #wanted: number[] = []
   readonly #asked = new Map<number, readonly number[]>()
   #nextBatch = 0
-  readonly #answers = new Map<number, Entry[]>()
+  /** The key hashes that the sketch has revealed. A search that follows finds them again. */
+  #decoded: ReadonlySet<number> = new Set()
+  #answeredCount = 0
   /** The latest request, repeated if no answer comes. */
   #request: ReconcileBody | undefined
   #progressMs = 0
   #retries = 0
-  #bytes = 0
 
   constructor(peer: string, exchange: number, times: ExchangeTimes, store: Store, figures: ReconcileFigures) {
     this.peer = peer
@@ -129,19 +131,18 @@ export class ReconcileRequester {
     if (body.exchange !== this.exchange) return IDLE
     this.#responder ??= body.responder
     const snapshots = this.#snapshots
-    if (this.#responder !== body.responder || snapshots?.own.isOverrun === true) return this.#fail()
+    if (this.#responder !== body.responder) return this.#fail()
     this.#progressMs = nowMs
     this.#retries = 0
     if (body.kind === 'cellsReply') return this.#receiveCells(body)
     if (snapshots === undefined) return IDLE
-    return body.kind === 'entriesReply' ? this.#receiveEntries(snapshots, body) : this.#receiveRanges(snapshots, body)
+    return 'batch' in body ? this.#receiveEntries(snapshots, body) : this.#receiveRanges(snapshots, body)
   }
 
   /** Does the next slice of work. */
   runBackgroundWork(nowMs: number): ReconcileOutcome {
     const snapshots = this.#snapshots
     if (snapshots === undefined) return IDLE
-    if (snapshots.own.isOverrun) return this.#fail()
     // While this side works, no answer is due.
     if (this.#isDecoding || (this.#request === undefined && this.#asked.size === 0)) this.#progressMs = nowMs
     if (this.#isDecoding && this.#decoder !== undefined) return this.#decode(snapshots, this.#decoder)
@@ -167,9 +168,9 @@ export class ReconcileRequester {
     )
   }
 
-  /** Ends the exchange without an effect. */
+  /** Ends the exchange. */
   end(): void {
-    if (this.#snapshots !== undefined) this.#store.summary.release(this.#snapshots.own)
+    if (this.#snapshots !== undefined) this.#store.release(this.#snapshots.own.entries)
   }
 
   #fail(): ReconcileOutcome {
@@ -179,7 +180,7 @@ export class ReconcileRequester {
   }
 
   #continue(send: readonly ReconcileBody[]): ReconcileOutcome {
-    for (const body of send) this.#bytes += 16 + (body.kind === 'entriesRequest' ? 4 * body.keyHashes.length : 0)
+    for (const body of send) this.bytes += 16 + (body.kind === 'entriesRequest' ? 4 * body.keyHashes.length : 0)
     const isBusy = this.#isDecoding || (this.#search !== undefined && this.#request === undefined)
     return { kind: 'on', send, isBusy: isBusy && this.#asked.size === 0 }
   }
@@ -191,15 +192,18 @@ export class ReconcileRequester {
     if (this.#request?.kind !== 'cellsRequest' || this.#request.from !== from || this.#isDecoding) return IDLE
     const remoteCells = cellsFromBytes(bytes, from)
     if (remoteCells === undefined || (from === 0) !== (summary !== undefined)) return this.#fail()
-    this.#bytes += bytes.length + 100
+    this.bytes += bytes.length + 100
     this.#request = undefined
-    if (summary !== undefined) {
-      const own = this.#store.takeSnapshot()
-      this.#snapshots = { remote: summary, own, proof: own.sumCopy() }
-      if (own.sum === summary.sum && own.count === summary.count) return this.#finish(summary)
-    }
+    if (summary === undefined) return this.#compareCells(remoteCells)
+    const own = this.#store.takeReconcileSnapshot(() => true)
+    this.#snapshots = { remote: summary, own, proof: own.sum.clone() }
+    const isEqual = own.sum.toHex() === summary.sum && own.entries.size === summary.count
+    return { ...(isEqual ? this.#finish() : this.#compareCells(remoteCells)), remote: summary }
+  }
+
+  #compareCells(remoteCells: Cells): ReconcileOutcome {
     if (this.#snapshots === undefined) return this.#fail()
-    const difference = differenceOf(remoteCells, this.#snapshots.own.cells.copy(remoteCells.count, from))
+    const difference = differenceOf(remoteCells, this.#snapshots.own.cells.copy(remoteCells.count, remoteCells.first))
     if (this.#decoder === undefined) this.#decoder = new Decoder(difference)
     else this.#decoder.extend(difference)
     return this.#decode(this.#snapshots, this.#decoder)
@@ -211,6 +215,7 @@ export class ReconcileRequester {
     if (state === 'working') return this.#continue([])
     if (state === 'stuck') return this.#askMoreCells(snapshots, decoder.count)
     this.#wanted = decoder.differences.map(({ k }) => k)
+    this.#decoded = new Set(this.#wanted)
     return this.#sendRequests(snapshots)
   }
 
@@ -232,7 +237,7 @@ export class ReconcileRequester {
     if (this.#search !== undefined) return this.#fail()
     this.#figures.searched++
     this.#decoder = undefined
-    this.#search = new RangeSearch(own, this.#store.summary)
+    this.#search = new RangeSearch(own.entries, this.#store.summary)
     return this.#continue([])
   }
 
@@ -240,7 +245,7 @@ export class ReconcileRequester {
     if (!search.run(SLICE_KEYS)) return this.#continue([])
     this.#request = search.next(this.exchange)
     if (this.#request !== undefined) return this.#continue([this.#request])
-    this.#wanted = search.differing.filter((k) => !this.#answers.has(k))
+    this.#wanted = search.differing.filter((k) => !this.#decoded.has(k))
     search.finish()
     return this.#sendRequests(snapshots)
   }
@@ -249,7 +254,7 @@ export class ReconcileRequester {
     const search = this.#search
     const isAsked = this.#request?.kind === (body.kind === 'sumsReply' ? 'sumsRequest' : 'versionsRequest')
     if (search === undefined || !isAsked) return IDLE
-    this.#bytes += 40 + (body.kind === 'sumsReply' ? body.sums.byteLength : body.pairs.byteLength)
+    this.bytes += 40 + (body.kind === 'sumsReply' ? body.sums.byteLength : body.pairs.byteLength)
     const isRight = body.kind === 'sumsReply' ? search.receiveSums(body) : search.receiveVersions(body)
     // A duplicate answer to an earlier request.
     if (!isRight) return IDLE
@@ -262,50 +267,47 @@ export class ReconcileRequester {
   #sendRequests({ remote, own, proof }: Snapshots): ReconcileOutcome {
     const send: EntriesRequest[] = []
     while (this.#wanted.length > 0 && this.#asked.size < this.#times.pieceWindow) {
-      const keyHashes = this.#wanted.splice(0, BATCH_KEYS)
+      const keyHashes = this.#wanted.splice(-BATCH_KEYS)
       const batch = this.#nextBatch++
       this.#asked.set(batch, keyHashes)
       send.push({ kind: 'entriesRequest', exchange: this.exchange, batch, keyHashes })
     }
     if (this.#asked.size > 0) return this.#continue(send)
-    return proof.toHex() === remote.sum ? this.#finish(remote) : this.#beginSearch(own)
+    return proof.toHex() === remote.sum ? this.#finish() : this.#beginSearch(own)
   }
 
-  #receiveEntries(snapshots: Snapshots, { batch, answered, entries }: EntriesReply): ReconcileOutcome {
-    const keyHashes = this.#asked.get(batch)
+  #receiveEntries(snapshots: Snapshots, reply: EntriesReply | LeanEntriesReply): ReconcileOutcome {
+    const keyHashes = this.#asked.get(reply.batch)
     if (keyHashes === undefined) return IDLE
-    this.#asked.delete(batch)
-    const byK = new Map<number, Entry[]>()
-    for (const k of keyHashes.slice(0, answered)) byK.set(k, [])
-    for (const entry of entries) {
-      this.#bytes += encodedSize(entry)
-      byK.get(this.#store.summary.kOf(entry.key))?.push(entry)
+    if (reply.answered === 0) return this.#fail()
+    this.#asked.delete(reply.batch)
+    const answers = new Map<number, SnapshotEntries>()
+    for (const k of keyHashes.slice(0, reply.answered)) answers.set(k, { entries: [], omitted: [] })
+    for (const k of keyHashes.slice(reply.answered)) this.#wanted.push(k)
+    const lists = { entries: reply.entries, omitted: reply.kind === 'leanEntriesReply' ? reply.omitted : [] }
+    for (const list of ['entries', 'omitted'] as const) {
+      for (const entry of lists[list]) {
+        this.bytes += encodedSize(entry)
+        answers.get(this.#store.summary.kOf(entry.key))?.[list].push(entry)
+      }
     }
-    for (const [k, found] of byK) this.#replaceInProof(snapshots, k, found)
-    for (const k of keyHashes.slice(answered)) this.#wanted.push(k)
-    return answered === 0 ? this.#fail() : this.#sendRequests(snapshots)
+    for (const [k, found] of answers) this.#replaceInProof(snapshots, k, found)
+    this.#answeredCount += answers.size
+    return { ...this.#sendRequests(snapshots), answers }
   }
 
   /** Replaces the own entries under k by the responder's in the proof. At the end the sums must be equal. */
-  #replaceInProof({ own, proof }: Snapshots, k: number, entries: Entry[]): void {
-    if (this.#answers.has(k)) return
+  #replaceInProof({ own, proof }: Snapshots, k: number, { entries, omitted }: SnapshotEntries): void {
     const { summary } = this.#store
-    for (const entry of own.entriesOf(k)) summary.addTo(proof, entry, -1)
-    for (const entry of heldOf(entries)) summary.addTo(proof, entry, 1)
-    this.#answers.set(k, entries)
+    const former = own.entries.entriesOf(k)
+    for (const entry of [...former.entries, ...former.omitted]) summary.addTo(proof, entry, -1)
+    const held = entries.filter((entry) => entry === greatestOf(entries, entry.key))
+    for (const entry of [...held, ...omitted]) summary.addTo(proof, entry, 1)
   }
 
-  #finish(summary: SketchSummary): ReconcileOutcome {
-    const { peer, exchange } = this
-    this.#figures.recent = this.#answers.size
+  #finish(): ReconcileOutcome {
+    this.#figures.recent = this.#answeredCount
     this.end()
-    return { kind: 'found', finding: { peer, exchange, summary, answers: this.#answers, bytes: this.#bytes } }
+    return { kind: 'complete' }
   }
-}
-
-/** The greatest entry of each key. Earlier versions also send the one that they show until the time of a later one. */
-function heldOf(entries: readonly Entry[]): Iterable<Entry> {
-  const byKey = new Map<string, Entry>()
-  for (const entry of entries) byKey.set(entry.key, mergeEntry(byKey.get(entry.key), entry))
-  return byKey.values()
 }

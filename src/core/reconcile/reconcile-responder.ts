@@ -1,7 +1,7 @@
 /**
  * The responder of a reconciliation. It takes a snapshot when an exchange begins and answers all requests from it:
  * cells of the sketch, sums of ranges, entries. Answers change nothing, so a request may be repeated. If the exchange
- * is unknown, or writes have overrun its snapshot, the answer is `exchangeEnded`.
+ * is unknown, the answer is `exchangeEnded`.
  */
 
 import { type Entry, encodedSize } from '../model/entry.ts'
@@ -14,6 +14,7 @@ import type {
   ComparisonRequest,
   EntriesReply,
   EntriesRequest,
+  LeanEntriesReply,
   RangeRequest,
   ReconcileBody,
   SumsReply,
@@ -27,12 +28,20 @@ import { PART_WORDS, RangeSums } from './range-sums.ts'
 
 /** Snapshots at a time, about 1 MB each plus the entries that change under them. */
 const SNAPSHOTS_MAX = 4
-/** A requester does not say when it is done. A snapshot without a request for this long makes room for another, ms. */
+/** A snapshot without a request for this long makes room for another, ms. Older requesters do not say when they are done. */
 const SNAPSHOT_IDLE_MS = 1_000
 /** Keys that one slice of work examines. */
 const SLICE_KEYS = 4_000
 
 export type ReconcileLimits = Pick<ReplicaOptions, 'pieceBytesMax' | 'snapshotTimeoutMs'>
+
+/** What a new exchange begins with. */
+export interface Opening {
+  /** The vectors and the floor of this instant. */
+  readonly state: ResponderState
+  /** Whether the requester gets this entry without its value. */
+  omitsValue(entry: Entry): boolean
+}
 
 interface ServedExchange {
   readonly exchange: number
@@ -57,24 +66,19 @@ export class ReconcileResponder {
     this.#store = store
   }
 
-  /**
-   * `state` is called for a new exchange. It returns the vectors and the floor of this instant, or `undefined` if the
-   * exchange may not begin.
-   */
+  /** `open` is called for a new exchange, and returns `undefined` if the exchange may not begin. */
   answer(
     peer: string,
     request: ComparisonRequest,
     self: OriginId,
     nowMs: number,
-    state: () => ResponderState | undefined,
+    open: () => Opening | undefined,
   ): ReconcileBody | ExchangeEnded | undefined {
     let served = this.#served.get(peer)
     if (served?.exchange !== request.exchange && request.kind === 'cellsRequest' && request.from === 0) {
-      served = this.#begin(peer, request.exchange, nowMs, state)
+      served = this.#begin(peer, request.exchange, nowMs, open)
     }
-    if (served?.exchange !== request.exchange || served.snapshot.isOverrun) {
-      return { kind: 'exchangeEnded', exchange: request.exchange }
-    }
+    if (served?.exchange !== request.exchange) return { kind: 'exchangeEnded', exchange: request.exchange }
     served.requestedMs = nowMs
     switch (request.kind) {
       case 'cellsRequest':
@@ -83,7 +87,7 @@ export class ReconcileResponder {
         return this.#entriesOf(served, request, self)
       case 'sumsRequest':
       case 'versionsRequest':
-        served.rangeSums ??= new RangeSums(served.snapshot, this.#store.summary)
+        served.rangeSums ??= new RangeSums(served.snapshot.entries, this.#store.summary)
         served.waiting = request
         return undefined
     }
@@ -107,31 +111,32 @@ export class ReconcileResponder {
     return []
   }
 
+  /** The requester needs the snapshot of this exchange no longer. */
+  release(peer: string, exchange: number): void {
+    if (this.#served.get(peer)?.exchange === exchange) this.forgetPeer(peer)
+  }
+
   forgetPeer(peer: string): void {
     const served = this.#served.get(peer)
     if (served === undefined) return
-    this.#store.summary.release(served.snapshot)
+    this.#store.release(served.snapshot.entries)
     this.#served.delete(peer)
   }
 
   tick(nowMs: number): void {
-    for (const [peer, { requestedMs, snapshot }] of this.#served) {
-      if (nowMs - requestedMs > this.#limits.snapshotTimeoutMs || snapshot.isOverrun) this.forgetPeer(peer)
+    for (const [peer, { requestedMs, waiting }] of this.#served) {
+      if (waiting === undefined && nowMs - requestedMs > this.#limits.snapshotTimeoutMs) this.forgetPeer(peer)
     }
   }
 
-  #begin(
-    peer: string,
-    exchange: number,
-    nowMs: number,
-    state: () => ResponderState | undefined,
-  ): ServedExchange | undefined {
-    const newState = this.#makeRoom(peer, nowMs) ? state() : undefined
+  #begin(peer: string, exchange: number, nowMs: number, open: () => Opening | undefined): ServedExchange | undefined {
+    const opening = this.#makeRoom(peer, nowMs) ? open() : undefined
     // This is a late copy of an old request, so the present exchange continues.
-    if (newState === undefined) return undefined
+    if (opening === undefined) return undefined
     this.count++
     this.forgetPeer(peer)
-    const served = { exchange, snapshot: this.#store.takeSnapshot(), state: newState, requestedMs: nowMs }
+    const snapshot = this.#store.takeReconcileSnapshot(opening.omitsValue)
+    const served = { exchange, snapshot, state: opening.state, requestedMs: nowMs }
     this.#served.set(peer, served)
     return served
   }
@@ -152,16 +157,18 @@ export class ReconcileResponder {
     { snapshot }: ServedExchange,
     { exchange, batch, keyHashes }: EntriesRequest,
     responder: OriginId,
-  ): EntriesReply {
+  ): EntriesReply | LeanEntriesReply {
     const entries: Entry[] = []
+    const omitted: Entry[] = []
     let answered = 0
     for (let bytes = 0; answered < keyHashes.length && bytes < this.#limits.pieceBytesMax; answered++) {
-      for (const held of snapshot.entriesOf(keyHashes[answered] ?? 0)) {
-        entries.push(held)
-        bytes += encodedSize(held)
-      }
+      const found = snapshot.entries.entriesOf(keyHashes[answered] ?? 0)
+      entries.push(...found.entries)
+      omitted.push(...found.omitted)
+      for (const entry of [...found.entries, ...found.omitted]) bytes += encodedSize(entry)
     }
-    return { kind: 'entriesReply', exchange, responder, batch, answered, entries }
+    const reply = { exchange, responder, batch, answered, entries }
+    return omitted.length === 0 ? { kind: 'entriesReply', ...reply } : { kind: 'leanEntriesReply', ...reply, omitted }
   }
 }
 
@@ -172,14 +179,14 @@ function cellsOf(
 ): CellsReply {
   const end = Math.min(to, CELLS_MAX)
   const cells = snapshot.cells.copy(Math.max(0, end - from), Math.min(from, end)).toBytes()
-  const { count, sum, estimator } = snapshot
+  const { entries, sum, estimator } = snapshot
   return {
     kind: 'cellsReply',
     exchange,
     responder,
     from,
     cells,
-    summary: from > 0 ? undefined : { ...state, count, sum, estimator },
+    summary: from > 0 ? undefined : { ...state, count: entries.size, sum: sum.toHex(), estimator },
   }
 }
 

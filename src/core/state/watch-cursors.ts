@@ -127,7 +127,7 @@ export class WatchCursors {
       changes.set(entry.key, isExpired(entry, nowMs) ? removalEvent(entry, entry.expiresAt) : shownEntry(entry))
     }
     for (const entry of fresh) take(entry)
-    for (const entry of store.lapsed()) if ((entry.expiresAt ?? 0) > cursorMs) take(entry)
+    for (const entry of store.lapsedAfter(cursorMs)) take(entry)
     return this.#visible([...changes.values()]).toSorted((a, b) => compareKeys(a.key, b.key))
   }
 

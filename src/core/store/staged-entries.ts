@@ -1,11 +1,18 @@
 /**
- * The entries that a pull brings, found by key. They are no part of the store before their commit. From then on readers
- * find them here, until the store has merged them in slices.
+ * The entries that a pull or a reconciliation brings, found by key. They are no part of the store before their commit. From then on readers
+ * find them here, until the store has merged them in slices. Each entry leaves as it is taken, so a first sync needs
+ * little more memory than its data.
  */
 
 import { compareEntries, type Entry } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
+
+/** A pull or reconciliation that is not committed yet. */
+export interface UnfinishedExchange {
+  readonly exchange: number
+  readonly entries: StagedEntries
+}
 
 export class StagedEntries {
   /** HLC; 0 without any entry. */
@@ -46,6 +53,7 @@ export class StagedEntries {
     while (entries.length < max) {
       const entry = this.#table.next(this.#taken)
       if (entry === undefined) break
+      this.#table.discard(this.#taken.next - 1, entry.key)
       if (this.#isNew(entry)) entries.push(entry)
     }
     this.takenCount += entries.length
@@ -54,11 +62,15 @@ export class StagedEntries {
 
   /** The entry of this key, unless `take` has passed it. Later calls do not find it. */
   takeKey(key: string): Entry | undefined {
-    const entry = this.#table.rowOf(key) < this.#taken.next ? undefined : this.get(key)
+    const entry = this.get(key)
     if (entry === undefined) return undefined
-    this.#table.delete(key)
+    this.#table.discard(this.#table.rowOf(key), key)
     this.takenCount++
     return entry
+  }
+
+  get memoryBytes(): number {
+    return this.#table.memoryBytes
   }
 
   keys(): Iterable<string> {

@@ -1,11 +1,12 @@
 /**
  * Backups of a running node. A backup holds every entry of the store, plus all records that go to the log while a
- * client reads it. So at its end it is as complete as the log, without duplicates. The backup freezes and copies
- * nothing but the records logged since the client's last read. That backlog is bounded: if the client reads too slowly,
- * its backup fails.
+ * client reads it. So at its end it is as complete as the log, without duplicates, and nothing has to be copied. If
+ * records pile up faster than the client reads them, the backup is frozen: it ends with the state of that instant, and
+ * the store copies the entries that change before the backup has reached them.
  */
 
 import { HearsayError } from '../../core/errors.ts'
+import type { Checkpoint } from '../../core/lifecycle/checkpoint-records.ts'
 import type { Rng } from '../../core/model/rng.ts'
 import type { Clock } from '../../core/ports.ts'
 import type { LogRecord } from '../../core/protocol/log-record.ts'
@@ -15,7 +16,7 @@ import type { Owner } from '../../storage/format/segment.ts'
 
 /** Backups at one time. One more fails with `ERR_OVERLOADED`. */
 export const BACKUPS_MAX = 4
-/** Backlog of one backup, in bytes (estimated). With more, the backup fails with `ERR_OVERLOADED`. */
+/** Logged records that wait for one backup, in bytes (estimated). With more, the next tick freezes the backup. */
 export const BACKUP_WAITING_BYTES_MAX: number = 32 * 1024 * 1024
 /** Idle timeout: a backup fails when its client has not read for this time, ms. */
 export const BACKUP_IDLE_MS = 60_000
@@ -38,9 +39,13 @@ export interface BackupsOptions {
   readonly rng: Rng
   readonly clock: Pick<Clock, 'monoMs'>
   /** Records that rebuild the store; `undefined` while a joining node has no complete one. */
-  snapshot(): Iterator<LogRecord> | undefined
+  snapshot(): Checkpoint | undefined
   /** Logs all visible writes of this turn, so that the backup receives their records. */
   endTurn(): void
+  /** Merges all entries of a committed pull into the store. */
+  endApplying(): void
+  /** Whether copies of this size take more memory than a transfer may. */
+  isOutgrownBy(bytes: number): boolean
 }
 
 export class Backups {
@@ -73,13 +78,7 @@ export class Backups {
   }
 
   tick(nowMs: number): void {
-    for (const backup of [...this.#open]) {
-      if (nowMs - backup.readMs > BACKUP_IDLE_MS) {
-        backup.fail(
-          new HearsayError('ERR_CLOSED', `the client has not read the backup for ${BACKUP_IDLE_MS / 1_000} s`),
-        )
-      }
-    }
+    for (const backup of [...this.#open]) backup.tick(nowMs)
   }
 
   failAll(error: HearsayError): void {
@@ -89,30 +88,32 @@ export class Backups {
 
 class OpenBackup implements Backup {
   /** When the client last read. */
-  readMs: number
+  #readMs: number
   readonly #encoder: BackupEncoder
   readonly #options: BackupsOptions
   readonly #ended: () => void
   /** Records of the store that are not encoded yet; `undefined` after the last. */
-  #state: Iterator<LogRecord> | undefined
-  /** The backlog: logged records that are not encoded yet. */
+  #state: Checkpoint | undefined
+  /** Logged records that are not encoded yet. */
   #waiting: LogRecord[] = []
-  /** The part of the backlog that is being encoded, in reverse order. */
+  /** The part of them that is being encoded, in reverse order. */
   #batch: LogRecord[] = []
   #waitingBytes = 0
+  /** A frozen backup takes no further records. */
+  #isFrozen = false
   #isEnded = false
   #failure: HearsayError | undefined
 
-  constructor(options: BackupsOptions, state: Iterator<LogRecord>, ended: () => void) {
+  constructor(options: BackupsOptions, state: Checkpoint, ended: () => void) {
     this.#encoder = new BackupEncoder(options.owner, Math.floor(options.rng() * 0x1_0000_0000))
     this.#state = state
     this.#options = options
     this.#ended = ended
-    this.readMs = options.clock.monoMs()
+    this.#readMs = options.clock.monoMs()
   }
 
   next(bytesMax: number): Uint8Array | undefined {
-    this.readMs = this.#options.clock.monoMs()
+    this.#readMs = this.#options.clock.monoMs()
     while (this.#failure === undefined && !this.#isEnded && this.#encoder.bytes < bytesMax) this.#encodeNext()
     if (this.#failure !== undefined) throw this.#failure
     return this.#encoder.bytes === 0 ? undefined : this.#encoder.take(bytesMax)
@@ -125,6 +126,7 @@ class OpenBackup implements Backup {
   fail(error: HearsayError): void {
     if (this.#isEnded) return
     this.#failure ??= error
+    this.#state?.close()
     this.#state = undefined
     this.#waiting = []
     this.#batch = []
@@ -132,13 +134,29 @@ class OpenBackup implements Backup {
   }
 
   recordAppended(record: LogRecord): void {
+    if (this.#isFrozen) return
     this.#waiting.push(record)
     this.#waitingBytes += waitingBytesOf(record)
-    if (this.#waitingBytes <= BACKUP_WAITING_BYTES_MAX) return
-    this.fail(new HearsayError('ERR_OVERLOADED', 'clients write to the node faster than this client reads its backup'))
   }
 
-  /** Encodes one record only: a long backlog would block the event loop. */
+  tick(nowMs: number): void {
+    if (nowMs - this.#readMs > BACKUP_IDLE_MS) {
+      this.fail(new HearsayError('ERR_CLOSED', `the client has not read the backup for ${BACKUP_IDLE_MS / 1_000} s`))
+    } else if (this.#options.isOutgrownBy(this.#state?.memoryBytes ?? 0)) {
+      const reason = 'the node has no memory left for the entries that changed before this client read them'
+      this.fail(new HearsayError('ERR_OVERLOADED', reason))
+    } else if (!this.#isFrozen && this.#waitingBytes > BACKUP_WAITING_BYTES_MAX) this.#freeze()
+  }
+
+  /** At this instant, the store must hold exactly what the records so far describe. */
+  #freeze(): void {
+    this.#options.endApplying()
+    this.#options.endTurn()
+    this.#isFrozen = true
+    this.#state?.freeze()
+  }
+
+  /** Encodes one record only: many would block the event loop. */
   #encodeNext(): void {
     if (this.#batch.length === 0 && this.#waiting.length > 0) {
       this.#batch = this.#waiting.reverse()

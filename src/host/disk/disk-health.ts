@@ -15,7 +15,12 @@ import type { Room } from '../../storage/log/disk-space.ts'
 import type { SlowCause } from './slow-disk.ts'
 
 /** Messages whose entries go to the disk. */
-const CONTENT_MESSAGES: ReadonlySet<Body['kind']> = new Set(['push', 'piece', 'entriesReply'] as const)
+const CONTENT_MESSAGES: ReadonlySet<Body['kind']> = new Set([
+  'push',
+  'piece',
+  'entriesReply',
+  'leanEntriesReply',
+] as const)
 /** Messages that request such entries from a peer. */
 const REQUEST_MESSAGES: ReadonlySet<Body['kind']> = new Set([
   'pull',

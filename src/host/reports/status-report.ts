@@ -12,7 +12,8 @@ import type { LostUpdate } from '../../core/state/lost-updates.ts'
 
 type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'floorMs' | 'conflicts' | 'fingerprint'
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
-type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | 'origin' | 'parked' | 'salvage' | 'members'>
+type OtherFacts = 'origin' | 'parked' | 'salvage' | 'members' | 'memory' | 'outOfSync'
+type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | OtherFacts>
 
 /**
  * A younger stable time waits for no member: heartbeats come every second, and describe the disk of a moment before.
@@ -43,6 +44,8 @@ export const RECOVERING_STATUS: ReplicaStatus = {
   stalenessMs: undefined,
   stableTimeAwaits: [],
   members: { alive: 0, suspect: 0, dead: 0, left: 0 },
+  memory: undefined,
+  outOfSync: [],
 }
 
 /** The part of a status that comes from the replica. */
@@ -78,6 +81,8 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
         ? []
         : members.blockingStableTime(expectedStableTime, replica.heartbeat, replica.coverage.versionVector),
     members: counts,
+    memory: replica.memory.report,
+    outOfSync: members.outOfSync(replica.state.earlyFloor, replica.coverage.versionVector),
   }
 }
 

@@ -5,9 +5,9 @@
  * after each write of this port.
  */
 
-import { RESERVED_PREFIX } from '../../access/rights.ts'
 import type { Entry, LiveEntry } from '../../core/model/entry.ts'
 import type { ValueType } from '../../core/model/hidden-key.ts'
+import { RESERVED_PREFIX } from '../../core/model/key.ts'
 import { prefixRange } from '../../core/model/key-range.ts'
 import type { Change, WriteRequestOptions } from '../../core/model/write-request.ts'
 import type { HostApi, WriteDone } from '../../host/host-api.ts'

@@ -2,14 +2,12 @@
 
 import type { OriginId } from '../../core/model/origin.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
-import type { LogRecord, WriteRecord } from '../../core/protocol/log-record.ts'
+import type { WriteRecord } from '../../core/protocol/log-record.ts'
 import { ELECTION_CHANGE } from './election-change.ts'
 import { ENTRIES, entriesBound, listAuthors, putEntries, readEntry, readKey } from './entry-fields.ts'
 import { type Field, list, putTime, putVarint, structs, TEXT, TIME, textBound, VARINT_BYTES_MAX } from './field.ts'
 import { TIME_BYTES } from './record-type.ts'
-
-/** A log names founders in a vector whose times are all 0. Versions without founders read that as no change. */
-export type StoredRecord = Exclude<LogRecord, { kind: 'founders' }>
+import type { StoredRecord } from './stored-record.ts'
 
 /** The only origin of the table. */
 const RUN: Field<OriginId> = {

@@ -3,8 +3,17 @@
  * heartbeat`. Within one wire version, a number never changes its meaning.
  */
 
+import { MEMBERS_MAX } from '../../core/membership/member-table.ts'
 import { AGREEMENT_MESSAGES_MAX } from '../../core/protocol/agreement-message.ts'
-import type { Body, Cutoff, MemberStatus, MemberUpdate, PullScope } from '../../core/protocol/message.ts'
+import type {
+  Body,
+  Cutoff,
+  MemberStatus,
+  MemberUpdate,
+  MemoryLimit,
+  PullScope,
+  Silence,
+} from '../../core/protocol/message.ts'
 import { skipNils } from '../encoding/checked-fields.ts'
 import {
   type AnyFields,
@@ -90,6 +99,11 @@ const CELLS: Field<Uint8Array> = {
   read: (reader, _, { from }) => readCellsFrom(reader, Number(from)),
 }
 const ANSWERED = integer(1, KEY_HASHES_MAX)
+const ENTRIES_REPLY = { exchange: EXCHANGE, responder: ORIGIN, batch: INDEX, answered: ANSWERED, entries: ENTRIES }
+
+const AMOUNT = integer(0, 2 ** 52)
+const MEMORY_LIMIT = struct<MemoryLimit>({ run: ORIGIN, sequence: AMOUNT, bytes: AMOUNT })
+const SILENCE = struct<Silence>({ run: ORIGIN, silenceMs: AMOUNT })
 
 // A range of the last depth has no parts, and the list of all key hashes would be too long.
 const SPLIT_DEPTH = integer(0, DEPTH_MAX - 1)
@@ -142,7 +156,7 @@ const BODIES: Rows = {
   versionsRequest: [15, { exchange: EXCHANGE, depth: LIST_DEPTH, ranges: RANGES }],
   versionsReply: [16, { exchange: EXCHANGE, responder: ORIGIN, depth: LIST_DEPTH, ranges: RANGES, pairs: PAIRS }],
   entriesRequest: [17, { exchange: EXCHANGE, batch: INDEX, keyHashes: KEY_HASHES }],
-  entriesReply: [18, { exchange: EXCHANGE, responder: ORIGIN, batch: INDEX, answered: ANSWERED, entries: ENTRIES }],
+  entriesReply: [18, ENTRIES_REPLY],
   probe: [19, { number: PROBE_NUMBER, member: NODE_NAME }],
   probeAck: [20, { number: PROBE_NUMBER, isReachable: BOOLEAN }],
   ihave: [21, { latestWrites: VECTOR }],
@@ -152,6 +166,9 @@ const BODIES: Rows = {
   durabilityReply: [25, { number: QUERY_NUMBER }],
   election: [27, { message: ELECTION_MESSAGE }],
   agreement: [28, { clock: TIME, seats: SEATS, messages: list(AGREEMENT_MESSAGE, AGREEMENT_MESSAGES_MAX) }],
+  memoryLimits: [29, { limits: list(MEMORY_LIMIT, MEMBERS_MAX + 1) }],
+  silences: [30, { silences: list(SILENCE, MEMBERS_MAX) }],
+  leanEntriesReply: [31, { ...ENTRIES_REPLY, omitted: ENTRIES }],
 }
 
 /** Returns the number of the message, and its packed fields. */

@@ -63,6 +63,22 @@ export class OriginIndex {
     return this.#records.listOf(parts.flat())
   }
 
+  /** The origins of all held entries. */
+  get origins(): Iterable<OriginId> {
+    return this.#entriesByOrigin.keys()
+  }
+
+  /** The row of the author's first entry above `time`; −1 if there is none. */
+  firstAbove(origin: OriginId, time: number): number {
+    const rows = this.#entriesByOrigin.get(origin)
+    let first = -1
+    rows?.walk(rows.seekAbove(time), false, (row) => {
+      first = row
+      return false
+    })
+    return first
+  }
+
   /** The rows of an author's entries above `time`. Later changes leave these arrays as they are. */
   rowsAbove(origin: OriginId, time: number): Uint32Array[] {
     const rows = this.#entriesByOrigin.get(origin)

@@ -1,14 +1,14 @@
 /**
  * The memory of all held entries. A row is the number of a key for as long as the store holds it; the row finds the
  * present record of the key. A new version gets a new record if lists and values that were read before may still use the
- * former one, which stays as it was. When a third of the memory is former records, each change moves the
- * next few living records out of the chunk with the fewest of them, until the chunk can go.
+ * former one, which stays as dead space. When too much of the memory is dead, each change moves the next few living
+ * records out of the chunk with the fewest of them, until the chunk can go.
  */
 
-import { HearsayError } from '../../errors.ts'
 import { type Entry, type LiveEntry, tombstone } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import { LoggedValues } from '../../protocol/logged-values.ts'
+import { Chunks } from './chunks.ts'
 import { copyWords } from './copy-bytes.ts'
 import { type EntryList, FrozenEntries } from './frozen-entries.ts'
 import { isKeyAt, writeKey } from './key-bytes.ts'
@@ -36,20 +36,20 @@ import {
 } from './record-reader.ts'
 
 const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
-/** References have 32 bits. */
-const CHUNKS_MAX = 2 ** (32 - CHUNK_BITS)
-/** The last chunks are for deletes and for writes of other nodes: an entry without room would break a store. */
-const CHUNKS_RESERVED = 256
-/** Small stores take little memory: simulations have thousands. */
-const CHUNK_WORDS_MIN = 256
-/** Longer values stay outside the records, bytes. */
-const VALUE_BYTES_MAX = 4_096
-/** Above this share of former records their memory is reclaimed. */
-const FORMER_SHARE_MAX = 1 / 3
-/** Words of records that a change examines for each word that it leaves behind. More than 1 / `FORMER_SHARE_MAX`. */
-const EXAMINED_SHARE = 4
+/** Longer values stay outside the records, bytes. Inside, their memory returns to the system when they are deleted. */
+const VALUE_BYTES_MAX = 1024 * 1024
+/** The same in a store of several GiB, which needs the room in its chunks for short values. */
+const SHORT_VALUE_BYTES_MAX = 4_096
+/** Above this share of dead space, chunks are emptied: usually, and near the memory limit. */
+const DEAD_SHARE_MAX = 1 / 3
+const TIGHT_DEAD_SHARE_MAX = 1 / 8
+/** Less dead space is left to later writes, words. */
+const IDLE_DEAD_WORDS_MIN = 2 ** 18
+/** Words of records that one slice of `compact` examines. */
+const SLICE_WORDS = 2 ** 16
 /** A list of so few entries is an array: to freeze the reader would take longer. */
 const LISTED_MAX = 64
+const NO_ENTRY = tombstone('', 0, '')
 
 /** An entry, or the present one of the values of a log record. */
 export type EntrySource = Entry | LoggedValues
@@ -65,29 +65,39 @@ export class EntryRecords extends RecordReader {
   /** Rows below it have been used. */
   #rows = 0
   readonly #freeRows: number[] = []
-  /** Words that the records of each chunk take, and how many of them belong to former records. */
-  readonly #used: number[] = []
-  readonly #former: number[] = []
+  readonly #chunks = new Chunks()
   /** Lists may refer to the records below this position of each chunk. */
   #listed: readonly number[] = []
-  readonly #freeChunks: number[] = []
   readonly #freeLongValues: number[] = []
   /** The entry that was read last: a write reads the one that it replaces several times. */
-  #latest: Entry = tombstone('', 0, '')
+  #latest: Entry = NO_ENTRY
   #latestReference = 0
-  #usedWords = 0
-  #formerWords = 0
-  /** The chunk that gets new records. */
-  #chunk = -1
-  #view = new DataView(NO_BYTES.buffer)
+  /** Words of the records that only keep the key of a retired row. */
+  #retiredWords = 0
+  #longValueBytes = 0
   /** The chunk whose living records are moved out, and the position reached in it. */
   #leaving = -1
   #leavingAt = 0
+  /** Memory is short, so the table tolerates less dead space, and writes take longer. */
+  isTight = false
+
+  constructor() {
+    super()
+    this.words = this.#chunks.words
+    this.bytes = this.#chunks.bytes
+  }
+
+  /** The bytes of the records of all entries, without dead space. */
+  get liveBytes(): number {
+    const { usedWords, deadWords } = this.#chunks
+    return 4 * (usedWords - deadWords - this.#retiredWords) + this.#longValueBytes
+  }
 
   /** Adds an entry and returns its row. */
   add(entry: EntrySource): number {
     const row = this.#freeRows.pop() ?? this.#rows++
     this.references.set(row, this.#write(row, entry))
+    if (this.#chunks.areScarce) this.#reclaim(SLICE_WORDS / 64)
     return row
   }
 
@@ -108,7 +118,7 @@ export class EntryRecords extends RecordReader {
     const { length } = entry.value
     const hasRoom = (keyBytes + length + 3) >>> 2 === (keyBytes + (words[at + 4] ?? 0) + 3) >>> 2
     const isKnown = ((words[at + 1] ?? 0) & SHOWN) !== 0 || at < (this.#listed[chunk] ?? 0)
-    if (isKnown || !hasRoom || length > VALUE_BYTES_MAX || entry.prior !== this.plainPriorAt(row)) {
+    if (isKnown || !hasRoom || entry.prior !== this.plainPriorAt(row)) {
       this.replace(row, entry)
       return
     }
@@ -125,11 +135,13 @@ export class EntryRecords extends RecordReader {
     const reference = this.references.get(row)
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
     words[wordOf(reference) + 1] = (words[wordOf(reference) + 1] ?? 0) | RETIRED
+    this.#retiredWords += sizeAt(words, wordOf(reference))
   }
 
-  /** A retired row may get another key. */
+  /** The row may get another key. No index may have it any more. */
   free(row: number): void {
     const former = this.references.get(row)
+    if (!this.isUsed(row)) this.#retiredWords -= sizeAt(this.words[chunkOf(former)] ?? NO_WORDS, wordOf(former))
     this.references.set(row, 0)
     this.#freeRows.push(row)
     this.#leave(former)
@@ -183,14 +195,27 @@ export class EntryRecords extends RecordReader {
 
   /** Whether clients may add no more values. */
   get isFull(): boolean {
-    return this.#used.length - this.#freeChunks.length > CHUNKS_MAX - CHUNKS_RESERVED
+    return this.#chunks.areExhausted
+  }
+
+  /** Empties a slice of a chunk, so that memory returns also without further writes. Returns whether there was work. */
+  compact(): boolean {
+    if (this.#chunks.deadWords < IDLE_DEAD_WORDS_MIN) return false
+    return (this.#leaving >= 0 || this.#hasTooMuchDeadSpace) && this.#reclaim(SLICE_WORDS)
+  }
+
+  /** The bytes of the buffers that only these lists still keep. */
+  bytesPinnedBy(lists: Iterable<EntryList>): number {
+    const buffers = new Set<Uint8Array>()
+    for (const list of lists) if (list instanceof FrozenEntries) list.reader.collectReleased(this, buffers)
+    return [...buffers].reduce((sum, { length }) => sum + length, 0)
   }
 
   /** The present entries of these rows. Nobody may change the arrays afterwards. */
   listOf(rows: readonly Uint32Array[]): EntryList {
     const length = rows.reduce((sum, part) => sum + part.length, 0)
     if (length <= LISTED_MAX) return rows.flatMap((part) => Array.from(part, (row) => this.entryAt(row)))
-    this.#listed = this.#used.slice()
+    this.#listed = this.#chunks.used.slice()
     return new FrozenEntries(this.freeze(), rows)
   }
 
@@ -198,13 +223,14 @@ export class EntryRecords extends RecordReader {
     const { kind, key, time, origin, prior, expiresAt, renews } = entry
     const isLogged = entry instanceof LoggedValues
     const valueBytes = isLogged ? entry.to - entry.from : (entry.value?.length ?? 0)
-    const isLong = valueBytes > VALUE_BYTES_MAX
+    const chunks = this.#chunks
+    const isLong = valueBytes > SHORT_VALUE_BYTES_MAX && (valueBytes > VALUE_BYTES_MAX || !chunks.arePlentiful)
     const length = isLong ? 0 : valueBytes
     let keyBytes = isLogged ? entry.keyTo - entry.keyFrom : 3 * key.length
-    const chunk = this.#chunkFor(HEAD_WORDS + 8 + ((keyBytes + length) >>> 2))
+    const chunk = chunks.withRoomFor(HEAD_WORDS + 8 + ((keyBytes + length) >>> 2))
     const words = this.words[chunk] ?? NO_WORDS
     const bytes = this.bytes[chunk] ?? NO_BYTES
-    const at = this.#used[chunk] ?? 0
+    const at = chunks.used[chunk] ?? 0
     let flags = kind === 'tombstone' ? TOMBSTONE : 0
     let next = at + HEAD_WORDS
     if (prior !== 0) {
@@ -224,18 +250,16 @@ export class EntryRecords extends RecordReader {
       next += 3
     }
     if (isLong) flags |= HAS_LONG_VALUE
-    if (isLogged) copyWords(entry.view, entry.keyFrom, entry.keyTo, this.#view, 4 * next)
+    if (isLogged) copyWords(entry.view, entry.keyFrom, entry.keyTo, chunks.view, 4 * next)
     else keyBytes = writeKey(key, bytes, 4 * next)
     const to = 4 * next + keyBytes
-    if (isLogged) copyWords(entry.view, entry.from, entry.from + length, this.#view, to)
+    if (isLogged) copyWords(entry.view, entry.from, entry.from + length, chunks.view, to)
     else if (length > 0) bytes.set(entry.value ?? NO_BYTES, to)
     words[at] = row
     words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags
     putTime(words, at + 2, time, keyBytes)
     words[at + 4] = isLong ? this.#keepLong((isLogged ? entry.entry : entry).value ?? NO_BYTES) : length
-    const recordEnd = (to + length + 3) >>> 2
-    this.#used[chunk] = recordEnd
-    this.#usedWords += recordEnd - at
+    chunks.append(chunk, ((to + length + 3) >>> 2) - at)
     return chunk * CHUNK_WORDS_MAX + at + 1
   }
 
@@ -246,91 +270,64 @@ export class EntryRecords extends RecordReader {
     const at = wordOf(reference)
     if ((words[at + 1] ?? 0) & HAS_LONG_VALUE) {
       const number = words[at + 4] ?? 0
+      this.#longValueBytes -= this.longValues[number]?.length ?? 0
       this.longValues[number] = NO_BYTES
       this.#freeLongValues.push(number)
     }
     const size = sizeAt(words, at)
-    this.#former[chunk] = (this.#former[chunk] ?? 0) + size
-    this.#formerWords += size
-    if (this.#formerWords > FORMER_SHARE_MAX * this.#usedWords) this.#reclaim(EXAMINED_SHARE * size)
+    if (this.#chunks.kill(chunk, size)) this.#released(chunk)
+    // To keep pace, a change must examine more words than it leaves behind, divided by the share of dead space.
+    if (this.#hasTooMuchDeadSpace) this.#reclaim(size + size / this.#deadShareMax)
   }
 
-  /** Moves living records until records of this size in all have been examined. */
-  #reclaim(examined: number): void {
-    for (let left = examined; left > 0; ) {
-      if (this.#leaving < 0 && !this.#chooseLeaving()) return
-      const chunk = this.#leaving
-      const words = this.words[chunk] ?? NO_WORDS
+  get #deadShareMax(): number {
+    return this.isTight ? TIGHT_DEAD_SHARE_MAX : DEAD_SHARE_MAX
+  }
+
+  get #hasTooMuchDeadSpace(): boolean {
+    return this.#chunks.deadWords > this.#deadShareMax * this.#chunks.usedWords
+  }
+
+  /** Moves living records until it has examined this many words. Returns false if no chunk is worth the work. */
+  #reclaim(examined: number): boolean {
+    const chunks = this.#chunks
+    if (this.#leaving < 0) {
+      this.#leaving = chunks.chooseToEmpty(this.#deadShareMax / 2)
+      this.#leavingAt = 0
+    }
+    const chunk = this.#leaving
+    if (chunk < 0) return false
+    if (chunks.releaseIfDead(chunk)) this.#released(chunk)
+    const words = this.words[chunk] ?? NO_WORDS
+    for (let left = examined; left > 0 && this.#leaving === chunk; ) {
       const at = this.#leavingAt
-      if (this.#former[chunk] === this.#used[chunk]) {
-        this.#drop(chunk)
-        return
-      }
       const size = sizeAt(words, at)
       const row = words[at] ?? 0
-      if (this.references.get(row) === chunk * CHUNK_WORDS_MAX + at + 1) {
-        const to = this.#chunkFor(size)
-        const toAt = this.#used[to] ?? 0
-        this.words[to]?.set(words.subarray(at, at + size), toAt)
-        this.#used[to] = toAt + size
-        this.#usedWords += size
-        this.references.set(row, to * CHUNK_WORDS_MAX + toAt + 1)
-        this.#former[chunk] = (this.#former[chunk] ?? 0) + size
-        this.#formerWords += size
-      }
       this.#leavingAt = at + size
       left -= size
+      if (this.references.get(row) !== chunk * CHUNK_WORDS_MAX + at + 1) continue
+      const to = chunks.withRoomFor(size)
+      const toAt = chunks.used[to] ?? 0
+      this.words[to]?.set(words.subarray(at, at + size), toAt)
+      chunks.append(to, size)
+      this.references.set(row, to * CHUNK_WORDS_MAX + toAt + 1)
+      if (chunks.kill(chunk, size)) this.#released(chunk)
     }
+    return true
   }
 
-  /** Chooses the chunk with the greatest share of former records, if one is worth the work. */
-  #chooseLeaving(): boolean {
-    let greatest = FORMER_SHARE_MAX / 2
-    for (let chunk = 0; chunk < this.#used.length; chunk++) {
-      const share = (this.#former[chunk] ?? 0) / (this.#used[chunk] || 1)
-      if (chunk === this.#chunk || share <= greatest) continue
-      greatest = share
-      this.#leaving = chunk
-    }
-    this.#leavingAt = 0
-    return this.#leaving >= 0
-  }
-
-  #drop(chunk: number): void {
-    this.#usedWords -= this.#used[chunk] ?? 0
-    this.#formerWords -= this.#former[chunk] ?? 0
-    this.#used[chunk] = 0
-    this.#former[chunk] = 0
-    this.words[chunk] = NO_WORDS
-    this.bytes[chunk] = NO_BYTES
-    this.#freeChunks.push(chunk)
-    // Other records will get these references.
+  #released(chunk: number): void {
+    // Other records will get the references of this chunk.
     this.#latestReference = 0
-    this.#leaving = -1
-  }
-
-  /** The chunk for a record of at most so many words. */
-  #chunkFor(words: number): number {
-    const { length } = this.words[this.#chunk] ?? NO_WORDS
-    if ((this.#used[this.#chunk] ?? 0) + words <= length) return this.#chunk
-    const chunk = this.#freeChunks.pop() ?? this.#used.length
-    if (chunk >= CHUNKS_MAX)
-      throw new HearsayError('ERR_OVERLOADED', 'a node holds at most 16 GiB of keys and values up to 4 KiB')
-    const size = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * words, this.#usedWords))
-    const buffer = new ArrayBuffer(4 * size)
-    this.words[chunk] = new Int32Array(buffer)
-    this.bytes[chunk] = new Uint8Array(buffer)
-    this.#used[chunk] = 0
-    this.#former[chunk] = 0
-    this.#chunk = chunk
-    this.#view = new DataView(buffer)
-    return chunk
+    this.#latest = NO_ENTRY
+    if (chunk === this.#leaving) this.#leaving = -1
   }
 
   #keepLong(value: Uint8Array): number {
     const number = this.#freeLongValues.pop() ?? this.longValues.length
     // A view would keep all of its memory, and so would a slice of a Buffer.
     const isView = value.length < value.buffer.byteLength
+    this.#longValueBytes += value.length
     this.longValues[number] = isView ? new Uint8Array(value) : value
     return number
   }

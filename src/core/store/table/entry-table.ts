@@ -7,7 +7,6 @@
 import type { Entry } from '../../model/entry.ts'
 import { hashOf, type KeySeed, sketchKeyOf } from '../../sketch/key-hash.ts'
 import { EntryRecords, type EntrySource } from './entry-records.ts'
-import type { EntryList } from './frozen-entries.ts'
 
 /** Places of a segment, as powers of two. */
 const PLACE_BITS_MIN = 4
@@ -20,6 +19,8 @@ const LOAD_MAX = 0.75
  * again.
  */
 const LOAD_MIN = 0.15
+/** A place at a usual load, and the reference of the row. */
+const PLACE_BYTES = 20
 
 /** The position of an iteration over the table. */
 export interface Cursor {
@@ -136,14 +137,29 @@ export class EntryTable {
     if (placeBits > PLACE_BITS_MIN && segment.count < LOAD_MIN * 2 ** placeBits) resize(segment, placeBits - 1)
   }
 
-  /** The keys with this sketch key k. */
-  keysOf(k: number): string[] {
-    const keys: string[] = []
+  /**
+   * Frees the record of a row at once, for a table that is read once and gets no further keys. The place of the key
+   * stays, and a search passes over it, since the row has no key any more.
+   */
+  discard(row: number, key: string): void {
+    this.#moved(key, -1)
+    this.records.free(row)
+    this.#size--
+  }
+
+  /** The rows of the keys with this sketch key k. */
+  rowsOf(k: number): number[] {
+    const rows: number[] = []
     const { places, placeBits } = this.#segmentOf(k)
     const mask = places.length - 1
     for (let at = 2 * (k >>> (HASH_BITS - placeBits)); places[at + 1] !== 0; at = (at + 2) & mask)
-      if (places[at] === k) keys.push(this.records.keyAt((places[at + 1] ?? 0) - 1))
-    return keys
+      if (places[at] === k) rows.push((places[at + 1] ?? 0) - 1)
+    return rows
+  }
+
+  /** The approximate memory of the entries, with their places in this table. */
+  get memoryBytes(): number {
+    return this.records.liveBytes + PLACE_BYTES * this.#size
   }
 
   /** The next entry; `undefined` while there is none. An iteration meets every key that stays. */
@@ -154,17 +170,6 @@ export class EntryTable {
       if (records.isUsed(row)) return records.entryAt(row)
     }
     return undefined
-  }
-
-  /** All entries, in any order. */
-  list(): EntryList {
-    const rows = new Uint32Array(this.#size)
-    let length = 0
-    for (const [number, { places, depth }] of this.#segments.entries()) {
-      if (number >= 2 ** depth) continue
-      for (let at = 1; at < places.length; at += 2) if (places[at] !== 0) rows[length++] = (places[at] ?? 0) - 1
-    }
-    return this.records.listOf([rows])
   }
 
   *values(): Generator<Entry, void> {

@@ -10,7 +10,7 @@ export type EntryList = Pick<readonly Entry[], 'length' | 'at'> & Iterable<Entry
 
 export class FrozenEntries implements EntryList {
   readonly length: number
-  readonly #reader: RecordReader
+  readonly reader: RecordReader
   readonly #rows: readonly Uint32Array[]
   /** The index of the first entry of each part of the rows, and `length`. */
   readonly #starts: number[] = [0]
@@ -18,7 +18,7 @@ export class FrozenEntries implements EntryList {
   #part = 0
 
   constructor(reader: RecordReader, rows: readonly Uint32Array[]) {
-    this.#reader = reader
+    this.reader = reader
     this.#rows = rows
     let length = 0
     for (const part of rows) {
@@ -33,10 +33,10 @@ export class FrozenEntries implements EntryList {
     while (index < (this.#starts[this.#part] ?? 0)) this.#part--
     while (index >= (this.#starts[this.#part + 1] ?? 0)) this.#part++
     const row = this.#rows[this.#part]?.[index - (this.#starts[this.#part] ?? 0)] ?? 0
-    return this.#reader.entryAt(row)
+    return this.reader.entryAt(row)
   }
 
   *[Symbol.iterator](): IterableIterator<Entry> {
-    for (const part of this.#rows) for (const row of part) yield this.#reader.entryAt(row)
+    for (const part of this.#rows) for (const row of part) yield this.reader.entryAt(row)
   }
 }

@@ -14,8 +14,8 @@ import type { OriginId } from '../../model/origin.ts'
 import { readKey } from './key-bytes.ts'
 import { RowReferences } from './row-references.ts'
 
-/** Words of the largest chunk, 1 MiB, as a power of two. */
-export const CHUNK_BITS = 18
+/** Words of the largest chunk, 32 MiB, as a power of two. */
+export const CHUNK_BITS = 23
 const WORD_MASK: number = (1 << CHUNK_BITS) - 1
 export const HEAD_WORDS = 5
 /** Above it, three words of a time and 11 bits for the length of the key. */
@@ -163,6 +163,12 @@ export class RecordReader {
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
     const at = wordOf(reference)
     return ((words[at + 2] ?? 0) >>> 0) + ((words[at + 3] ?? 0) & TIME_HIGH_MASK) * TWO_32
+  }
+
+  /** Adds the buffers that this reader keeps although `present` has released them. */
+  collectReleased(present: RecordReader, buffers: Set<Uint8Array>): void {
+    for (const [chunk, bytes] of this.bytes.entries()) if (bytes !== present.bytes[chunk]) buffers.add(bytes)
+    for (const [at, value] of this.longValues.entries()) if (value !== present.longValues[at]) buffers.add(value)
   }
 
   /** The reader of the records as they are now. */

@@ -1,0 +1,141 @@
+/**
+ * Bounds the backlog: the tombstones and expired values that wait for the stable time. Above its budget, a node collects
+ * the garbage that it has kept for `backlogKeepMs` without waiting for the members. Each node decides alone, and neither
+ * the membership nor the stable time changes. `README.md` in this folder has the rules.
+ */
+
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import { type Collection, isDue } from '../model/collection.ts'
+import { collectableFrom, type Entry } from '../model/entry.ts'
+import { HLC_PER_MS } from '../model/hybrid-clock.ts'
+import { nameOf, type OriginId } from '../model/origin.ts'
+import type { VersionVector } from '../model/version-vector.ts'
+import { HEARTBEAT_INTERVAL_MS } from '../protocol/message.ts'
+import type { Now } from '../protocol/step.ts'
+import type { MemoryLimits } from './memory-limits.ts'
+
+/** The default budget, as a share of the memory limit. */
+export const BACKLOG_SHARE = 0.25
+/** Memory is short when data and backlog together exceed this share of the limit. */
+const SHORT_SHARE = 0.97
+/** A smaller backlog is not worth giving up a guarantee for, however full the store is. */
+const BACKLOG_SHARE_MIN = 1 / 64
+/** A longer time between two heartbeats is a pause of this process, ms. */
+const PAUSE_MS = 2 * HEARTBEAT_INTERVAL_MS
+/** The clock of a member counts if it was heard within this time, ms. */
+const HEARD_MS = 3 * HEARTBEAT_INTERVAL_MS
+/** The number of samples that span `backlogKeepMs`, at most. */
+const SAMPLES_MAX = 60
+
+/** The run of a member, and the time up to which this node has its writes. */
+type Cut = readonly [run: OriginId, time: number]
+
+interface Sample {
+  /** The running time of this process, without its pauses, ms. */
+  readonly runMs: number
+  /** The time of the cluster, HLC. */
+  readonly time: number
+  readonly cuts: readonly Cut[]
+}
+
+export class Backlog {
+  readonly #context: ReplicaContext
+  readonly #limits: MemoryLimits
+  readonly #slack: number
+  /** Oldest first. Once the process has run for `backlogKeepMs`, the first one is the latest that is so old. */
+  readonly #samples: Sample[] = []
+  #latest: Sample | undefined
+  #monoMs = 0
+
+  constructor(context: ReplicaContext, limits: MemoryLimits) {
+    this.#context = context
+    this.#limits = limits
+    this.#slack = context.options.backlogSlackMs * HLC_PER_MS
+  }
+
+  /** The rule `budget`, bytes; `Infinity` if the node never collects early. */
+  get budgetBytes(): number {
+    const { backlogBytesMax } = this.#context.options
+    if (backlogBytesMax === 0) return Number.POSITIVE_INFINITY
+    return Math.min(backlogBytesMax ?? BACKLOG_SHARE * this.#limits.smallest.bytes, this.#roomBytes)
+  }
+
+  /** The memory that the data leaves for the backlog. */
+  get #roomBytes(): number {
+    const { memoryBytes, backlogBytes } = this.#context.state.store
+    const limit = this.#limits.smallest.bytes
+    return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - (memoryBytes - backlogBytes))
+  }
+
+  /** With each heartbeat. */
+  sample({ monoMs }: Now): void {
+    const { state, membership, options } = this.#context
+    const passedMs = monoMs - this.#monoMs
+    this.#monoMs = monoMs
+    const members = [...membership.members.values()]
+    const heard = members.filter(({ heartbeat, heardMs }) => heartbeat.sequence > 0 && monoMs - heardMs < HEARD_MS)
+    const former = this.#latest
+    // The rule `clocks`: the clock of this node may be ahead, so its peers limit the time, or else the monotonic clock.
+    const byOwnCount = former === undefined ? [] : [former.time + Math.round(passedMs * HLC_PER_MS)]
+    const limits = heard.length > 0 ? heard.map(({ heartbeat }) => heartbeat.closedTime) : byOwnCount
+    // The rule `keep`: a pause does not count, since the writes of members could not arrive meanwhile.
+    const runMs = former === undefined ? 0 : former.runMs + Math.min(passedMs, PAUSE_MS)
+    const cuts = members.map(({ heartbeat: { origin } }): Cut => [origin, state.coverage.versionVector.get(origin)])
+    this.#latest = { runMs, time: Math.min(state.clock.last, ...limits), cuts }
+    const sinceSampleMs = runMs - (this.#samples.at(-1)?.runMs ?? Number.NEGATIVE_INFINITY)
+    if (sinceSampleMs >= options.backlogKeepMs / SAMPLES_MAX) this.#samples.push(this.#latest)
+    while ((this.#samples[1]?.runMs ?? runMs) <= runMs - options.backlogKeepMs) this.#samples.shift()
+  }
+
+  /** The collection that is due ahead of the stable time; `undefined` within the budget. */
+  earlyCollection(): Collection | undefined {
+    const { state, options, salvagedEntries } = this.#context
+    const { backlogBytes } = state.store
+    const [oldest] = this.#samples
+    if (backlogBytes <= this.budgetBytes || oldest === undefined || this.#latest === undefined) return undefined
+    if (this.#latest.runMs - oldest.runMs < options.backlogKeepMs) return undefined
+    const floor = Math.min(oldest.time, this.#latest.time)
+    if (floor <= (this.#context.stableTime() ?? 0)) return undefined
+    // The rule `short`: rather than refuse writes for days, the node gives up the spared keys too.
+    const isShort = backlogBytes > this.#roomBytes
+    // Salvaged entries may still turn out to be older values of the keys that are deleted here.
+    if (salvagedEntries.isPending && !isShort) return undefined
+    const cuts = isShort ? [] : this.#cuts().map(([, time]) => time)
+    return { floor, cuts: cuts.filter((cut) => cut < floor), slack: this.#slack }
+  }
+
+  /**
+   * The rule `omit`: which expired values a reconciliation need not send to `peer`, whose version vector is `seen`.
+   * There are none unless this node has collected ahead of the stable time.
+   */
+  omissionFor(peer: string, seen: Pick<VersionVector, 'get'>): (entry: Entry) => boolean {
+    const { state, featureSupport } = this.#context
+    const isAhead = state.earlyFloor > (this.#context.stableTime() ?? 0)
+    if (!isAhead || this.#latest === undefined || !featureSupport.has(peer, 'memory')) return () => false
+    // After its commit the peer has the writes of both sides.
+    const others = this.#cuts().filter(([run]) => nameOf(run) !== peer)
+    const cuts = others.map(([run, time]) => Math.max(time, seen.get(run)))
+    const present = cuts.filter((cut) => cut >= state.earlyFloor)
+    const floor = Math.min(this.#latest.time, ...present) - this.#slack
+    const omission = { floor, cuts: cuts.filter((cut) => cut < state.earlyFloor), slack: this.#slack }
+    return (entry) =>
+      entry.expiresAt !== undefined && isDue(omission, collectableFrom(entry), state.store.heldSince(entry.key))
+  }
+
+  /**
+   * For a checkpoint: a value that is older than this tells by itself that every member may know its key. For a newer
+   * one, the checkpoint must record since when the key is held.
+   */
+  get knownToAllUpTo(): number {
+    const { state, membership } = this.#context
+    const present = Array.from(membership.members.values(), ({ heartbeat }) => heartbeat.origin)
+    const times = present.map((run) => state.coverage.versionVector.get(run))
+    return Math.min(...times, ...this.#cuts().map(([, time]) => time)) + this.#slack
+  }
+
+  /** The runs are those of `backlogKeepMs` ago, so that the writes of a member's former run have time to arrive. */
+  #cuts(): readonly Cut[] {
+    const { versionVector } = this.#context.state.coverage
+    return (this.#samples[0]?.cuts ?? []).map(([run, time]) => [run, Math.max(time, versionVector.get(run))])
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Keeps a node within its memory limit. At the limit it refuses the writes of clients that add data. Replication
+ * continues up to the ceiling, beyond which the process would be killed. `README.md` in this folder has the rules.
+ */
+
+import type { Refusal } from '../errors.ts'
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import { elementKeyOf, shardPrefixOf } from '../model/hidden-key.ts'
+import { RESERVED_PREFIX } from '../model/key.ts'
+import { lettersOf } from '../model/origin.ts'
+import { type Change, changeSize, newValueOf } from '../model/write-request.ts'
+import type { Body } from '../protocol/message.ts'
+import type { MemoryReport } from '../protocol/report.ts'
+import type { Now } from '../protocol/step.ts'
+import { Backlog } from './backlog.ts'
+import { MemoryLimits } from './memory-limits.ts'
+
+/** Transfers may exceed the limit by this share. A cache is always nearly full, and must be able to serve a new node. */
+const TRANSFER_SHARE = 1 / 4
+/** Above this share of the limit the store tolerates less dead space. */
+const TIGHT_SHARE = 2 / 3
+/** The reserve of a full node is this share of the limit, and is renewed after this time, ms. */
+const RESERVE_SHARE = 1 / 16
+const RESERVE_RENEWED_MS = 60_000
+/** The memory of a small entry beside its key and value, bytes. */
+const ENTRY_BYTES = 110
+/** The log tells of a change of the state at most this often, ms. */
+const LOGGED_EVERY_MS = 10_000
+
+/** `reserve`: the change needs a new entry, but must work at the limit. */
+type Growth = 'none' | 'reserve' | 'data'
+
+const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
+  ok: 'The node is below its memory limit again, and accepts all writes',
+  full: 'The memory limit is reached: the node refuses writes that add data. Delete keys, or raise the limit',
+  exhausted:
+    'Memory is exhausted: the node takes no more values from other nodes, and falls behind. Delete keys, or give it more memory',
+}
+
+export class MemoryGuard {
+  readonly counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
+  readonly limits: MemoryLimits
+  readonly backlog: Backlog
+  readonly #context: ReplicaContext
+  /** As of the latest tick. */
+  #transferBytes = 0
+  #reserveUsedBytes = 0
+  #reserveRenewedMs = 0
+  #loggedState: MemoryReport['state'] = 'ok'
+  #loggedMs = Number.NEGATIVE_INFINITY
+
+  constructor(context: ReplicaContext) {
+    this.#context = context
+    this.limits = new MemoryLimits(context)
+    this.backlog = new Backlog(context, this.limits)
+  }
+
+  get #isFull(): boolean {
+    const limit = this.limits.smallest.bytes
+    const { memoryBytes } = this.#context.state.store
+    return memoryBytes >= limit || memoryBytes + this.#transferBytes >= (1 + TRANSFER_SHARE) * limit
+  }
+
+  get #isExhausted(): boolean {
+    const { options, state } = this.#context
+    if (options.memoryCeilingBytes === 0) return false
+    const ceiling = Math.max(options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
+    return state.store.memoryBytes + this.#transferBytes >= ceiling
+  }
+
+  get report(): MemoryReport {
+    const { options, state } = this.#context
+    const { bytes, member } = this.limits.smallest
+    return {
+      usedBytes: state.store.memoryBytes,
+      transferBytes: this.#transferBytes,
+      limitBytes: finite(bytes),
+      limitedBy: member,
+      ownLimitBytes: this.limits.ownBytes || undefined,
+      state: this.#state,
+      backlogBytes: state.store.backlogBytes,
+      backlogBudgetBytes: finite(this.backlog.budgetBytes),
+      evictPrefixes: options.evictPrefixes,
+    }
+  }
+
+  get #state(): MemoryReport['state'] {
+    if (this.#isExhausted) return 'exhausted'
+    return this.#isFull ? 'full' : 'ok'
+  }
+
+  /** The rule `refuse`: why a client cannot make these changes now; `undefined` if it can. */
+  refusalOf(changes: readonly Change[]): Refusal | undefined {
+    if (!this.#isFull) return undefined
+    let reserveBytes = 0
+    for (const change of changes) {
+      const growth = this.#growthOf(change)
+      if (growth === 'data') return this.#refusal()
+      if (growth === 'reserve') reserveBytes += ENTRY_BYTES + changeSize(change)
+    }
+    const isReserveLeft = this.#reserveUsedBytes < RESERVE_SHARE * this.limits.smallest.bytes
+    if (reserveBytes > 0 && !isReserveLeft) return this.#refusal()
+    this.#reserveUsedBytes += reserveBytes
+    return undefined
+  }
+
+  /** The rule `room`: whether the store and these staged entries exceed the limit together. */
+  lacksRoomFor(stagedBytes: number): boolean {
+    return this.#context.state.store.memoryBytes + stagedBytes > this.limits.smallest.bytes
+  }
+
+  /** Whether the staged entries of a pull take more than transfers may. */
+  isOutgrownBy(stagedBytes: number): boolean {
+    const shareBytes = TRANSFER_SHARE * this.limits.smallest.bytes
+    return stagedBytes > shareBytes && this.lacksRoomFor(stagedBytes - shareBytes)
+  }
+
+  /** The rule `ceiling`: whether the node drops this message of a peer. A later pull brings its entries. */
+  sheds(body: Body): boolean {
+    if (!('entries' in body) || !this.#isExhausted) return false
+    if (!body.entries.some(({ kind }) => kind === 'live')) return false
+    this.counters.contentsShedForMemory++
+    return true
+  }
+
+  /** `exchangeBytes`: the memory of the pulls and reconciliations under way, without snapshots of the store. */
+  tick(exchangeBytes: number, { monoMs }: Now): void {
+    const { state, effects } = this.#context
+    const { store } = state
+    this.#transferBytes = exchangeBytes + store.snapshotBytes
+    store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
+    if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
+      this.#reserveRenewedMs = monoMs
+      this.#reserveUsedBytes = 0
+    }
+    if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return
+    this.#loggedState = this.#state
+    this.#loggedMs = monoMs
+    const { usedBytes, limitBytes, limitedBy } = this.report
+    const level = this.#loggedState === 'ok' ? 'info' : 'warn'
+    effects.log(level, { usedBytes, limitBytes, limitedBy }, STATE_TEXTS[this.#loggedState])
+  }
+
+  #growthOf(change: Change): Growth {
+    const { state, run } = this.#context
+    const { store } = state
+    const { key } = change
+    switch (change.kind) {
+      case 'touch':
+      case 'removeElement':
+        return 'none'
+      case 'delete':
+        return store.held(key) !== undefined || store.families.has(key) ? 'none' : 'reserve'
+      case 'add':
+        return store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))?.kind === 'live' ? 'none' : 'data'
+      case 'put':
+      case 'putElement': {
+        const held = store.held(change.kind === 'put' ? key : elementKeyOf(key, change.element))
+        if ((newValueOf(change)?.length ?? 0) <= (held?.value?.length ?? -1)) return 'none'
+        return key.startsWith(RESERVED_PREFIX) ? 'reserve' : 'data'
+      }
+    }
+  }
+
+  #refusal(): Refusal {
+    this.counters.writesRefusedForMemory++
+    const { options, state } = this.#context
+    const { bytes, member } = this.limits.smallest
+    const owner = member === options.name ? 'this node' : `the member ${member}`
+    const used = `entries take ${inMiB(state.store.memoryBytes + this.#transferBytes)}`
+    const backlog = `${inMiB(state.store.backlogBytes)} of them deleted or expired`
+    const reason = `the memory limit of ${owner} (${inMiB(bytes)}) is reached: ${used}, ${backlog}`
+    return { code: 'ERR_MEMORY_FULL', reason }
+  }
+}
+
+function finite(bytes: number): number | undefined {
+  return Number.isFinite(bytes) ? Math.round(bytes) : undefined
+}
+
+function inMiB(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
+}

@@ -1,0 +1,134 @@
+/**
+ * The memory limits of all members. The rule `smallest`: every node holds all data, so the smallest limit applies to
+ * all, also while its member is down. Each run announces its own limit, and nodes pass on what is new to them.
+ */
+
+import { isAbove } from '../membership/forgotten-runs.ts'
+import { MEMBERS_MAX } from '../membership/member-table.ts'
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import { nameOf } from '../model/origin.ts'
+import type { MemberNotesRecord } from '../protocol/log-record.ts'
+import type { MemoryLimit } from '../protocol/message.ts'
+
+/** After this many heartbeats one peer gets all limits again, in case a message was lost. */
+const REPEAT_HEARTBEATS = 20
+
+export interface SmallestLimit {
+  /** `Infinity` if no member has a limit. */
+  readonly bytes: number
+  readonly member: string | undefined
+}
+
+const NO_LIMIT: SmallestLimit = { bytes: Number.POSITIVE_INFINITY, member: undefined }
+
+export class MemoryLimits {
+  readonly #context: ReplicaContext
+  #own: MemoryLimit
+  /** The latest announcement of each other name. It applies while its run is that of the member. */
+  readonly #announced = new Map<string, MemoryLimit>()
+  /** The announcements that the log has. */
+  readonly #logged = new WeakSet<MemoryLimit>()
+  #smallest = NO_LIMIT
+  /** The version of the member table for which `#smallest` was computed; −1 after a new announcement. */
+  #membershipVersion = -1
+
+  constructor(context: ReplicaContext) {
+    this.#context = context
+    this.#own = { run: '', sequence: 1, bytes: context.options.memoryBytesMax }
+  }
+
+  /** The limit of this node, bytes; 0: none. */
+  get ownBytes(): number {
+    return this.#own.bytes
+  }
+
+  get smallest(): SmallestLimit {
+    const { membership, options } = this.#context
+    if (this.#membershipVersion === membership.members.membershipVersion) return this.#smallest
+    this.#membershipVersion = membership.members.membershipVersion
+    this.#smallest = this.#own.bytes === 0 ? NO_LIMIT : { bytes: this.#own.bytes, member: options.name }
+    for (const { run, bytes } of this.#applying())
+      if (bytes > 0 && bytes < this.#smallest.bytes) this.#smallest = { bytes, member: nameOf(run) }
+    return this.#smallest
+  }
+
+  setOwn(bytes: number): void {
+    this.#own = { run: this.#context.run.origin, sequence: this.#own.sequence + 1, bytes }
+    this.#membershipVersion = -1
+    this.#send([...this.#context.linked], [this.#own])
+  }
+
+  recover({ notes }: MemberNotesRecord): void {
+    for (const [name, bytes] of notes) {
+      const run = this.#context.membership.members.get(name)?.heartbeat.origin
+      if (run === undefined) continue
+      // Any announcement of this run is at least as recent as the log.
+      const limit = { run, sequence: 0, bytes }
+      this.#announced.set(name, limit)
+      this.#logged.add(limit)
+    }
+    this.#membershipVersion = -1
+  }
+
+  /** For a checkpoint. */
+  records(): readonly MemberNotesRecord[] {
+    return recordsOf(this.#applying())
+  }
+
+  /** Tells a peer all limits. */
+  tell(peer: string): void {
+    this.#send([peer], [...this.#ownAnnouncements(), ...this.#applying()])
+  }
+
+  receive(from: string, limits: readonly MemoryLimit[]): void {
+    const news = limits.filter((limit) => this.#isNews(limit))
+    for (const limit of news) this.#announced.set(nameOf(limit.run), limit)
+    if (news.length > 0) this.#membershipVersion = -1
+    const others = [...this.#context.linked].filter((peer) => peer !== from)
+    this.#send(others, news)
+  }
+
+  /** With each heartbeat: announces a new run of this node, and logs the limits of members. */
+  renew(): void {
+    const { run, effects, membership, linked } = this.#context
+    if (this.#own.run !== run.origin) this.#send([...linked], this.#ownAnnouncements())
+    this.#own = { ...this.#own, run: run.origin }
+    for (const [name, limit] of this.#announced)
+      if (membership.forgottenRuns.covers(limit.run)) this.#announced.delete(name)
+    const unlogged = this.#applying().filter((limit) => !this.#logged.has(limit))
+    for (const limit of unlogged) this.#logged.add(limit)
+    for (const record of recordsOf(unlogged)) effects.append(record)
+    const round = effects.heartbeat.sequence / (REPEAT_HEARTBEATS * membership.heartbeatsPerRelay)
+    const peer = Number.isInteger(round) ? [...linked][round % linked.size] : undefined
+    if (peer !== undefined) this.tell(peer)
+  }
+
+  /** A run that never had a limit has nothing to announce. */
+  #ownAnnouncements(): readonly MemoryLimit[] {
+    const hasHadLimit = this.#own.bytes > 0 || this.#own.sequence > 1
+    return hasHadLimit ? [{ ...this.#own, run: this.#context.run.origin }] : []
+  }
+
+  #applying(): MemoryLimit[] {
+    return [...this.#announced.values()].filter(({ run }) => this.#context.membership.members.isCurrent(run))
+  }
+
+  #isNews({ run, sequence }: MemoryLimit): boolean {
+    const { options, membership } = this.#context
+    if (nameOf(run) === options.name || membership.forgottenRuns.covers(run)) return false
+    const known = this.#announced.get(nameOf(run))
+    if (known === undefined) return this.#announced.size < MEMBERS_MAX
+    return known.run === run ? sequence > known.sequence : isAbove(run, known.run)
+  }
+
+  #send(peers: readonly string[], limits: readonly MemoryLimit[]): void {
+    const { effects, featureSupport } = this.#context
+    const able = peers.filter((peer) => featureSupport.has(peer, 'memory'))
+    if (limits.length > 0 && able.length > 0) effects.send(able, { kind: 'memoryLimits', limits })
+  }
+}
+
+function recordsOf(limits: readonly MemoryLimit[]): readonly MemberNotesRecord[] {
+  const notes = limits.map(({ run, bytes }) => [nameOf(run), bytes] as const)
+  return notes.length === 0 ? [] : [{ kind: 'memberNotes', topic: 'memoryBytesMax', notes }]
+}

@@ -1,0 +1,27 @@
+/** One round of garbage collection: which tombstones and expired values it drops. All times are HLC. */
+
+export interface Collection {
+  /** Garbage that ended at or before this time is due. */
+  readonly floor: number
+  /** For each absent member whose keys are spared, the time up to which this node has its writes. */
+  readonly cuts: readonly number[]
+  /** A member may have received writes for this long after its cut. */
+  readonly slack: number
+}
+
+/** A collection up to a stable time, which spares nothing. */
+export function collectionUpTo(floor: number): Collection {
+  return { floor, cuts: [], slack: 0 }
+}
+
+/**
+ * The rule `spare`: an absent member may have touched or replaced the value of a key that existed when it fell silent.
+ * `heldSince`: the time of the oldest value that the key has had.
+ */
+export function isSpared({ cuts, slack }: Collection, endedAt: number, heldSince: number): boolean {
+  return cuts.some((cut) => heldSince <= cut + slack && endedAt > cut)
+}
+
+export function isDue(collection: Collection, endedAt: number, heldSince: number): boolean {
+  return endedAt <= collection.floor && !isSpared(collection, endedAt, heldSince)
+}

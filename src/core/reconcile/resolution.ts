@@ -1,0 +1,180 @@
+/**
+ * Applies the answers of one reconciliation as they arrive, so that no step handles more than one message. What a pull
+ * could have brought is staged, and becomes visible with the commit of the responder's vectors. The rest cannot be
+ * expressed by a merge, and is applied at once: it is mostly the removal of values that the responder has seen deleted.
+ * Each such step leaves a valid state, because it raises the collection floor.
+ */
+
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import {
+  collectableFrom,
+  type Entry,
+  isSameEntry,
+  isSameWrite,
+  mergeEntry,
+  type Version,
+  valueVersionOf,
+} from '../model/entry.ts'
+import { completedVector, VersionVector } from '../model/version-vector.ts'
+import { batchesOf } from '../protocol/log-record.ts'
+import type { Comparison } from '../protocol/report.ts'
+import type { ResponderState } from '../protocol/responder-state.ts'
+import type { Now } from '../protocol/step.ts'
+import type { StagedEntries } from '../store/staged-entries.ts'
+import type { SnapshotEntries } from '../store/store-snapshot.ts'
+import { resolveKey } from './resolve-key.ts'
+
+/** Key hash → the responder's entries. */
+export type Answers = ReadonlyMap<number, SnapshotEntries>
+
+export interface ResolutionOrder {
+  readonly exchange: number
+  readonly remote: ResponderState
+  /** The part of the responder's version vector that its answer leaves out, since this node has the same. */
+  readonly rest: VersionVector | undefined
+  /** Whether the node lacks the memory to keep a value beside the staged entry that will replace it. */
+  lacksRoom(stagedBytes: number): boolean
+}
+
+/** The changes that one answer causes. */
+interface Changes {
+  readonly removed: string[]
+  readonly overriding: Entry[]
+  readonly staged: Entry[]
+}
+
+export class Resolution {
+  readonly staged: StagedEntries
+  readonly counts: { -readonly [K in 'unexplained' | 'differed' | 'taken' | 'removed']: Comparison[K] } = {
+    unexplained: 0,
+    differed: 0,
+    taken: 0,
+    removed: 0,
+  }
+  readonly #context: ReplicaContext
+  readonly #order: ResolutionOrder
+  /** This node's version vector at the instant of its snapshot. */
+  readonly #seenBefore: VersionVector
+  readonly #remoteVector: Pick<VersionVector, 'get'>
+  /** Up to this time the node lacks entries that it will cover: the responder has collected or omitted them. */
+  #floor: number
+  readonly #ownCovers = (version: Version): boolean => this.#context.state.coverage.versionVector.covers(version)
+  readonly #remoteCovers = ({ origin, time }: Version): boolean => this.#remoteVector.get(origin) >= time
+
+  /** Call it in the step that takes this node's snapshot. */
+  constructor(context: ReplicaContext, order: ResolutionOrder) {
+    this.#context = context
+    this.#order = order
+    this.staged = context.state.store.stage()
+    this.#seenBefore = new VersionVector(context.state.coverage.versionVector.toEntries())
+    this.#remoteVector = completedVector(order.remote.versionVector, order.rest)
+    this.#floor = order.remote.floor
+  }
+
+  get exchange(): number {
+    return this.#order.exchange
+  }
+
+  take(answers: Answers, now: Now): void {
+    const { store } = this.#context.state
+    const changes: Changes = { removed: [], overriding: [], staged: [] }
+    const lacksRoom = this.#order.lacksRoom(this.staged.memoryBytes)
+    for (const [k, { entries, omitted }] of answers) {
+      const keys = new Set([...store.summary.keysOf(k), ...[...entries, ...omitted].map(({ key }) => key)])
+      for (const key of keys) {
+        const expired = omitted.find((entry) => entry.key === key)
+        if (expired !== undefined) this.#resolveOmitted(expired, changes)
+        else this.#resolve(key, greatestOf(entries, key), lacksRoom, changes)
+      }
+    }
+    this.counts.differed += answers.size
+    this.#apply(changes, now)
+  }
+
+  /**
+   * Ends the comparison, and returns what the commit claims. Pushes may have brought values since the snapshot that the
+   * responder has already seen deleted. Their keys were equal on both sides, so no answer has mentioned them.
+   */
+  finish(now: Now): ResponderState {
+    const { originIndex, records } = this.#context.state.store
+    const removed: string[] = []
+    for (const [origin, remoteTime] of this.#order.remote.versionVector) {
+      let row = originIndex.firstAbove(origin, this.#seenBefore.get(origin))
+      for (; row >= 0 && records.timeAt(row) <= remoteTime; row = originIndex.firstAbove(origin, records.timeAt(row))) {
+        const own = records.entryAt(row)
+        if (own.kind === 'live' && !this.#isReplacedOrKept(own)) removed.push(own.key)
+      }
+    }
+    this.#apply({ removed, overriding: [], staged: [] }, now)
+    const { versionVector, latestWrites } = this.#order.remote
+    return { versionVector, latestWrites, floor: this.#floor }
+  }
+
+  #isReplacedOrKept(own: Entry): boolean {
+    const remote = this.staged.get(own.key)
+    if (remote === undefined) return false
+    return hasSameValue(own, remote) || mergeEntry(own, remote) !== own
+  }
+
+  #resolve(key: string, remote: Entry | undefined, lacksRoom: boolean, changes: Changes): void {
+    const own = this.#context.state.store.held(key)
+    const resolved = resolveKey(own, remote, this.#ownCovers, this.#remoteCovers)
+    const greatest = remote === undefined ? own : mergeEntry(own, remote)
+    // One side alone may have collected a tombstone or an expired value.
+    const isPermanent = greatest?.kind === 'live' && greatest.expiresAt === undefined
+    if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
+    // `finish` needs the entries that a push has brought meanwhile too.
+    const isRemoteKept = remote !== undefined && isSameEntry(resolved, remote)
+    if (isRemoteKept && !this.#seenBefore.covers(remote)) changes.staged.push(remote)
+    if (resolved === own) return
+    if (resolved !== undefined) this.counts.taken++
+    if (resolved !== undefined && this.#ownCovers(resolved)) changes.overriding.push(resolved)
+    else if (own === undefined) return
+    else if (!isSameEntry(resolved, greatest)) changes.removed.push(key)
+    else if (lacksRoom && own.kind === 'live' && !hasSameValue(own, greatest)) {
+      // The rule `room`. Until the commit, the value counts as collected.
+      this.#raiseFloor(own.time)
+      changes.removed.push(key)
+    }
+  }
+
+  /** The rule `omit`: the entry counts as merged and collected at once. */
+  #resolveOmitted(expired: Entry, changes: Changes): void {
+    const own = this.#context.state.store.held(expired.key)
+    const isHeld = isSameWrite(own, expired)
+    if (isHeld) return
+    this.#raiseFloor(collectableFrom(expired))
+    const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
+    if (own?.kind === 'live' && resolved !== own) changes.removed.push(expired.key)
+  }
+
+  /** A floor in the future would make every pull unsafe until then. */
+  #raiseFloor(time: number): void {
+    this.#floor = Math.max(this.#floor, Math.min(time, this.#context.state.clock.last))
+  }
+
+  #apply({ removed, overriding, staged }: Changes, now: Now): void {
+    const { options, state, effects } = this.#context
+    for (const entry of staged) this.staged.push(entry)
+    if (staged.length > 0) effects.append({ kind: 'stage', exchange: this.exchange, entries: staged })
+    if (removed.length + overriding.length === 0) return
+    // Exchange 0 leaves the staged entries alone.
+    const record = { kind: 'reconciled', exchange: 0, versionVector: [], latestWrites: [], floor: this.#floor } as const
+    for (const keys of batchesOf(removed, (key) => key.length, options.pieceBytesMax))
+      if (keys.length > 0) effects.append({ ...record, removed: keys, entries: [] })
+    if (overriding.length > 0) effects.append({ ...record, removed: [], entries: overriding })
+    effects.notify(state.override(removed, overriding, now))
+    state.adoptFloor(this.#floor)
+    this.counts.removed += removed.length
+  }
+}
+
+/** Whether two entries differ at most by a touch. The commit drops a touch unless this node still holds its value. */
+function hasSameValue(own: Entry, other: Entry | undefined): boolean {
+  return other !== undefined && isSameWrite(valueVersionOf(own), valueVersionOf(other))
+}
+
+/** Earlier versions also send the entry that they show until the time of a later one. */
+export function greatestOf(entries: readonly Entry[], key: string): Entry | undefined {
+  return entries.filter((entry) => entry.key === key).reduce<Entry | undefined>(mergeEntry, undefined)
+}

@@ -1,0 +1,116 @@
+/**
+ * The rows of tombstones and expiring values, by the time from which they may be collected. A collection takes effect
+ * at once for merges, and hands out its rows in slices. What it drops depends only on the `Collection` and on the
+ * entries at its start, so a replay of the log drops the same.
+ */
+
+import { invariant } from '../errors.ts'
+import { type Collection, isDue, isSpared } from '../model/collection.ts'
+import { DeadlineHeap } from './indexes/deadline-heap.ts'
+
+export interface QueuedRows {
+  /** Whether the row still holds an entry that ends at this time. Items of the queue may be stale. */
+  endsAt(row: number, at: number): boolean
+  heldSince(row: number): number
+}
+
+export class CollectionQueue {
+  readonly #rows: QueuedRows
+  readonly #waiting = new DeadlineHeap<number>()
+  /** The heaps that a collection reads: `#waiting`, and rows that former collections have spared for other reasons. */
+  #sources: DeadlineHeap<number>[] = [this.#waiting]
+  /** Rows that were due, and that `#sparedFor` has kept. */
+  #spared = new DeadlineHeap<number>()
+  #sparedFor: readonly number[] = []
+  /** Rows with an entry that ends. */
+  #count = 0
+  #running: Collection | undefined
+  /** Rows that got a due entry after the start of the running collection. It leaves them alone. */
+  readonly #arrivedSince = new Set<number>()
+  #skipped: (readonly [at: number, row: number])[] = []
+
+  constructor(rows: QueuedRows) {
+    this.#rows = rows
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined
+  }
+
+  /** The least floor at which an entry may be collected. */
+  get oldest(): number {
+    return Math.min(this.#earliestSource.peekAt(), this.#spared.peekAt())
+  }
+
+  /** Whether this collection has rows to look at. */
+  hasWorkFor(collection: Collection): boolean {
+    const oldest = this.#sparesLess(collection) ? this.oldest : this.#earliestSource.peekAt()
+    return oldest <= collection.floor
+  }
+
+  /** The row has got an entry that ends at `at`. `hasItem`: its former entry ended at the same time. */
+  add(row: number, at: number, hasItem: boolean): void {
+    this.#count++
+    if (at <= (this.#running?.floor ?? -1)) this.#arrivedSince.add(row)
+    if (!hasItem) this.#waiting.add(at, row)
+  }
+
+  /** The row is about to lose an entry that ends. */
+  remove(row: number): void {
+    this.#count--
+    this.#arrivedSince.delete(row)
+    this.#waiting.prune(this.#count, this.#rows.endsAt)
+  }
+
+  start(collection: Collection): void {
+    invariant(this.#running === undefined, 'a collection starts when the former one is done')
+    if (this.#sparesLess(collection) && this.#spared.size > 0) {
+      this.#sources.push(this.#spared)
+      this.#spared = new DeadlineHeap()
+    }
+    this.#sparedFor = collection.cuts
+    if (this.hasWorkFor(collection)) this.#running = collection
+  }
+
+  /** Whether the running collection will drop the entry of this row, which ends at `at`. */
+  willDrop(row: number, at: number): boolean {
+    if (this.#running === undefined || at > this.#running.floor || this.#arrivedSince.has(row)) return false
+    return isDue(this.#running, at, this.#rows.heldSince(row))
+  }
+
+  /** Looks at up to `max` rows of the running collection, and passes those that are due to `drop`. */
+  advance(max: number, drop: (row: number) => void): void {
+    for (let taken = 0; taken < max && this.#running !== undefined; taken++) {
+      const source = this.#earliestSource
+      const at = source.peekAt()
+      const row = at <= this.#running.floor ? source.take() : undefined
+      if (row === undefined) this.#finish()
+      else if (!this.#rows.endsAt(row, at)) continue
+      else if (this.#arrivedSince.has(row)) this.#skipped.push([at, row])
+      else if (isSpared(this.#running, at, this.#rows.heldSince(row))) this.#spared.add(at, row)
+      else drop(row)
+    }
+  }
+
+  #finish(): void {
+    this.#running = undefined
+    this.#arrivedSince.clear()
+    for (const [at, row] of this.#skipped) this.#waiting.add(at, row)
+    this.#skipped = []
+    this.#sources = this.#sources.filter((heap) => heap === this.#waiting || heap.size > 0)
+  }
+
+  #sparesLess({ cuts }: Collection): boolean {
+    return this.#sparedFor.some((cut) => !cuts.includes(cut))
+  }
+
+  get #earliestSource(): DeadlineHeap<number> {
+    let earliest = this.#waiting
+    for (const heap of this.#sources) if (heap.peekAt() < earliest.peekAt()) earliest = heap
+    return earliest
+  }
+}

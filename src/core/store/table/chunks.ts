@@ -1,0 +1,134 @@
+/**
+ * The buffers that hold the records of one table. New records go to the end of the current chunk, and a replaced record
+ * stays where it is as dead space. This class allocates chunks, counts their dead space, and chooses which one to empty.
+ */
+
+import { HearsayError } from '../../errors.ts'
+import { CHUNK_BITS, NO_BYTES, NO_WORDS } from './record-reader.ts'
+
+const MIB_WORDS = 2 ** 18
+const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
+/** References have 32 bits. */
+const CHUNKS_MAX = 2 ** (32 - CHUNK_BITS)
+/** The last chunks are for deletes and for writes of other nodes: an entry without room would break a store. */
+const CHUNKS_RESERVED = 8
+/** With fewer free chunk numbers, short chunks are emptied so that their numbers serve chunks of full size. */
+const CHUNKS_SCARCE = 64
+/** Small stores take little memory: simulations have thousands. */
+const CHUNK_WORDS_MIN = 256
+/** From this size on, a store uses large chunks. */
+const LARGE_STORE_WORDS = 32 * MIB_WORDS
+const LARGE_CHUNK_WORDS_MIN = 8 * MIB_WORDS
+/** A large chunk is at most this share of the store, because a few of them may be mostly dead or await the engine. */
+const LARGE_CHUNK_SHARE = 1 / 16
+
+export class Chunks {
+  /** Two views of each chunk. */
+  readonly words: Int32Array[] = []
+  readonly bytes: Uint8Array[] = []
+  /** Words that the records of each chunk take, dead ones included. Other classes only read it. */
+  readonly used: number[] = []
+  /** Invariant: `deadWords` ≤ `usedWords`, and both are sums over all chunks. */
+  usedWords = 0
+  deadWords = 0
+  /** A view of the chunk that `withRoomFor` returned last. */
+  view: DataView = new DataView(NO_BYTES.buffer)
+  readonly #dead: number[] = []
+  readonly #freeNumbers: number[] = []
+  /** The chunk that gets new records; −1 if the next record needs a new one. */
+  #current = -1
+
+  /** Whether only the reserve is left. */
+  get areExhausted(): boolean {
+    return this.#freeCount < CHUNKS_RESERVED
+  }
+
+  get areScarce(): boolean {
+    return this.#freeCount < CHUNKS_SCARCE
+  }
+
+  /** Whether at most a quarter of all chunks is in use. */
+  get arePlentiful(): boolean {
+    return this.#freeCount >= 0.75 * CHUNKS_MAX
+  }
+
+  get #freeCount(): number {
+    return CHUNKS_MAX - this.used.length + this.#freeNumbers.length
+  }
+
+  /** Returns a chunk with room for a record of this many words at `used[chunk]`. */
+  withRoomFor(words: number): number {
+    const { length } = this.words[this.#current] ?? NO_WORDS
+    if ((this.used[this.#current] ?? 0) + words > length) this.#current = this.#allocate(words)
+    return this.#current
+  }
+
+  /** A record of this size has been written to the end of the chunk. */
+  append(chunk: number, words: number): void {
+    this.used[chunk] = (this.used[chunk] ?? 0) + words
+    this.usedWords += words
+  }
+
+  /** A record of this size is dead. Returns whether it was the last one of its chunk, which is then released. */
+  kill(chunk: number, words: number): boolean {
+    this.#dead[chunk] = (this.#dead[chunk] ?? 0) + words
+    this.deadWords += words
+    return chunk !== this.#current && this.releaseIfDead(chunk)
+  }
+
+  /** Releases a chunk without living records. Readers that still have views of it keep its memory. */
+  releaseIfDead(chunk: number): boolean {
+    const used = this.used[chunk] ?? 0
+    if (this.#dead[chunk] !== used) return false
+    this.usedWords -= used
+    this.deadWords -= used
+    this.used[chunk] = 0
+    this.#dead[chunk] = 0
+    this.words[chunk] = NO_WORDS
+    this.bytes[chunk] = NO_BYTES
+    this.#freeNumbers.push(chunk)
+    return true
+  }
+
+  /** Returns the chunk with the greatest share of wasted space above `shareMin`, or −1. It gets no further records. */
+  chooseToEmpty(shareMin: number): number {
+    let chosen = -1
+    let greatest = shareMin
+    for (let chunk = 0; chunk < this.used.length; chunk++) {
+      const share = this.#wastedShareOf(chunk)
+      if (share <= greatest) continue
+      greatest = share
+      chosen = chunk
+    }
+    if (chosen === this.#current) this.#current = -1
+    return chosen
+  }
+
+  #wastedShareOf(chunk: number): number {
+    const used = this.used[chunk] ?? 0
+    const dead = this.#dead[chunk] ?? 0
+    if (used === 0) return 0
+    // Otherwise a small store with a busy key would allocate a chunk for every few writes.
+    if (chunk === this.#current) return dead > MIB_WORDS && 2 * dead > used ? dead / used : 0
+    return this.areScarce ? 1 - (used - dead) / CHUNK_WORDS_MAX : dead / used
+  }
+
+  #allocate(recordWords: number): number {
+    const chunk = this.#freeNumbers.pop() ?? this.used.length
+    if (chunk >= CHUNKS_MAX)
+      throw new HearsayError('ERR_OVERLOADED', 'a node holds at most 16 GiB of keys and values up to 4 KiB')
+    const liveWords = this.usedWords - this.deadWords
+    const isLarge = liveWords >= LARGE_STORE_WORDS
+    const share = Math.max(LARGE_CHUNK_WORDS_MIN, Math.floor(liveWords * LARGE_CHUNK_SHARE))
+    const wanted = isLarge ? Math.min(CHUNK_WORDS_MAX, share) : Math.min(MIB_WORDS, this.usedWords)
+    const length = Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted)
+    // glibc returns a freed buffer to the system only if it has 32 MiB or more. Untouched pages cost no memory.
+    const buffer = new ArrayBuffer(4 * (isLarge ? CHUNK_WORDS_MAX : length))
+    this.words[chunk] = new Int32Array(buffer, 0, length)
+    this.bytes[chunk] = new Uint8Array(buffer, 0, 4 * length)
+    this.used[chunk] = 0
+    this.#dead[chunk] = 0
+    this.view = new DataView(buffer)
+    return chunk
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Records that have no type number of their own. Each is stored as a record of an older type, in a form that older
+ * versions read as harmless, so that a node can be downgraded. FORMAT.md defines these forms.
+ */
+
+import { formatOrigin, lettersOf, nameOf, type OriginId } from '../../core/model/origin.ts'
+import type { VectorEntries } from '../../core/model/version-vector.ts'
+import type { CommitRecord, LogRecord, MemberNotesRecord } from '../../core/protocol/log-record.ts'
+
+export type StoredRecord = Exclude<LogRecord, { kind: 'founders' | 'memberNotes' | 'earlyFloor' }>
+
+/**
+ * A note is a number in the place of a vector's time. Its origin is born after every possible time, so it raises no
+ * vector. The random letters of the origin say what the number means.
+ */
+const NOTE_BIRTH = Number.MAX_SAFE_INTEGER
+const NOTE_BIRTH_TEXT = `/${NOTE_BIRTH.toString(36)}/`
+const NOTE_LETTERS = {
+  silenceMs: 'silence000',
+  memoryBytesMax: 'memorymax0',
+  slack: 'slack00000',
+  cut: 'cut0000000',
+} as const
+
+type NoteTopic = keyof typeof NOTE_LETTERS
+type Notes = MemberNotesRecord['notes']
+
+export function toStored(record: LogRecord): StoredRecord {
+  switch (record.kind) {
+    case 'founders':
+      return { kind: 'vector', versionVector: record.runs.map((run) => [run, 0]) }
+    case 'memberNotes':
+      return { kind: 'vector', versionVector: vectorOf(record.topic, record.notes) }
+    case 'earlyFloor': {
+      const cuts = record.cuts.map((cut, index) => [`${index}`, cut] as const)
+      const versionVector = [...vectorOf('slack', [['0', record.slack]]), ...vectorOf('cut', cuts)]
+      return { kind: 'commit', exchange: 0, entries: [], versionVector, latestWrites: [], floor: record.floor }
+    }
+    default:
+      return record
+  }
+}
+
+export function fromStored(record: StoredRecord): LogRecord {
+  if (record.kind === 'vector') return foundersOf(record.versionVector) ?? memberNotesOf(record.versionVector) ?? record
+  if (record.kind === 'commit' && record.exchange === 0) return earlyFloorOf(record) ?? record
+  return record
+}
+
+function foundersOf(vector: VectorEntries): LogRecord | undefined {
+  const namesFounders = vector.length > 0 && vector.every(([, time]) => time === 0)
+  return namesFounders ? { kind: 'founders', runs: vector.map(([founder]) => founder) } : undefined
+}
+
+function memberNotesOf(vector: VectorEntries): LogRecord | undefined {
+  for (const topic of ['silenceMs', 'memoryBytesMax'] as const) {
+    const notes = notesOf(topic, vector)
+    if (notes.length > 0) return { kind: 'memberNotes', topic, notes }
+  }
+  return undefined
+}
+
+function earlyFloorOf({ versionVector, floor }: CommitRecord): LogRecord | undefined {
+  const slack = notesOf('slack', versionVector)[0]?.[1]
+  if (slack === undefined) return undefined
+  return { kind: 'earlyFloor', floor, cuts: notesOf('cut', versionVector).map(([, cut]) => cut), slack }
+}
+
+/** The stored number is the value plus 1, since a vector of zeros names founders. */
+function vectorOf(topic: NoteTopic, notes: Notes): VectorEntries {
+  const originOf = (name: string): OriginId =>
+    formatOrigin({ name, run: 1, birth: NOTE_BIRTH, random: NOTE_LETTERS[topic] })
+  return notes.map(([name, value]) => [originOf(name), value + 1])
+}
+
+function notesOf(topic: NoteTopic, vector: VectorEntries): Notes {
+  const isNote = (origin: OriginId): boolean =>
+    lettersOf(origin) === NOTE_LETTERS[topic] && origin.includes(NOTE_BIRTH_TEXT)
+  return vector.filter(([origin]) => isNote(origin)).map(([origin, time]) => [nameOf(origin), time - 1])
+}
