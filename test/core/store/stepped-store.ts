@@ -1,17 +1,20 @@
 /** Random steps that change a store in every possible way. Few keys and times, so that the steps interact. */
 
 import fc from 'fast-check'
+import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { HLC_EPOCH_MS, hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { OriginId } from '../../../src/core/model/origin.ts'
 import { seedOf } from '../../../src/core/sketch/key-hash.ts'
 import { Store } from '../../../src/core/store/store.ts'
+import type { SnapshotOptions } from '../../../src/core/store/store-snapshot.ts'
 import { anOrigin, ORIGINS } from '../arbitraries.ts'
 
 export const SEED = seedOf('tests')
 /** Start of the steps, Unix ms. A moment is the number of ms after it. */
 export const BEGIN_MS: number = HLC_EPOCH_MS + 1_000_000
 export const KEYS: readonly string[] = ['a', 'b', 'c', 'd', 'e']
+export const WITH_VALUES: SnapshotOptions = { omitsValue: () => false }
 
 export type StoreStep =
   | { readonly kind: 'apply'; readonly entry: Entry }
@@ -85,7 +88,7 @@ export class SteppedStore {
         store.lapse(BEGIN_MS + this.moment - step.backMs, step.max)
         break
       case 'collect':
-        store.startCollecting(hlcAt(this.moment - step.backMs))
+        if (!store.isCollecting) store.startCollecting(collectionUpTo(hlcAt(this.moment - step.backMs)))
         store.collect(step.max)
         break
       case 'clear':

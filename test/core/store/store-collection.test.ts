@@ -5,6 +5,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { type Entry, isExpired, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { KeyRange } from '../../../src/core/model/key-range.ts'
@@ -25,11 +26,10 @@ function graveOf(entry: Entry): number {
 
 function drained(store: Store, floor: number, max: number): number {
   let count = 0
-  store.startCollecting(floor)
+  store.startCollecting(collectionUpTo(floor))
   for (let slice = 0; slice < 1_000; slice++) {
-    const { collected, isDone } = store.collect(max)
-    count += collected
-    if (isDone) return count
+    count += store.collect(max)
+    if (!store.isCollecting) return count
   }
   throw new Error('collecting never ends')
 }
@@ -47,6 +47,7 @@ describe('collecting', () => {
           const counts = [store.liveCount, store.tombstoneCount, store.heldCount, store.all().length]
           expect(counts).toEqual([live, held.length - live, held.length, held.length])
         }
+        store.collect(Number.POSITIVE_INFINITY)
         const floor = hlcAt(moment)
         const before = heldOf(store)
         const stay = before.filter((entry) => graveOf(entry) > floor)
@@ -61,22 +62,22 @@ describe('collecting', () => {
   it('drops no more than one slice per call, and reports whether entries are left', () => {
     const { store } = new SteppedStore()
     for (let i = 0; i < 100; i++) store.apply(tombstone(`k${i}`, hlcAt(i), ORIGIN))
-    store.startCollecting(hlcAt(49))
-    expect(store.collect(20)).toEqual({ collected: 20, isDone: false })
+    store.startCollecting(collectionUpTo(hlcAt(49)))
+    expect([store.collect(20), store.isCollecting]).toEqual([20, true])
     expect([store.oldestCollectable, store.heldCount]).toEqual([hlcAt(20), 80])
-    expect(store.collect(1_000)).toEqual({ collected: 30, isDone: true })
+    expect([store.collect(1_000), store.isCollecting]).toEqual([30, false])
     expect(store.oldestCollectable).toBe(hlcAt(50))
   })
 
   it('applies to every merge at once, although slices take a while, and spares entries that arrive later', () => {
     const { store } = new SteppedStore()
     for (let i = 10; i < 20; i++) store.apply(tombstone(`k${i}`, hlcAt(i), ORIGIN))
-    store.startCollecting(hlcAt(30))
+    store.startCollecting(collectionUpTo(hlcAt(30)))
     const older = liveEntry('k12', hlcAt(5), ORIGIN, Uint8Array.of(1))
     const late = tombstone('k13', hlcAt(25), ORIGIN)
     store.apply(older)
     store.apply(late)
-    expect(store.collect(1_000)).toEqual({ collected: 8, isDone: true })
+    expect([store.collect(1_000), store.isCollecting]).toEqual([8, false])
     expect(store.all()).toEqual([older, late])
   })
 
@@ -96,8 +97,8 @@ describe('collecting', () => {
         expect(store.summary.sum.toHex()).toBe(fresh.summary.sum.toHex())
         expect(store.fingerprint()).toBe(fresh.fingerprint())
         expect(store.lapse(Number.MAX_SAFE_INTEGER, 1_000)).toEqual([])
-        store.startCollecting(Number.MAX_SAFE_INTEGER)
-        expect(store.collect(1_000).collected).toBe(0)
+        expect(store.collect(1_000)).toBe(0)
+        expect(drained(store, Number.MAX_SAFE_INTEGER, 1_000)).toBe(0)
       }),
     )
   })
