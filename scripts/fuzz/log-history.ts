@@ -1,13 +1,14 @@
 /**
  * Generates the records that a long-running node writes to its log: its own writes and replicated ones, deletes,
- * expiring values, pulls in pieces, reconciliations, members, forgotten runs, collection floors, new runs, a clock that
- * was set back, and entries from the future. Every record type occurs. The same seed gives the same records.
+ * expiring values, pulls in pieces, reconciliations, members with their silences and memory limits, forgotten runs,
+ * stable and early collection floors, new runs, a clock that was set back, and entries from the future. Every record type
+ * occurs. The same seed gives the same records.
  */
 
 import { seededRng } from '../../sim/seeded-rng.ts'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
-import { formatOrigin, type OriginId } from '../../src/core/model/origin.ts'
+import { birthOf, formatOrigin, type OriginId } from '../../src/core/model/origin.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 
@@ -29,6 +30,8 @@ export class LogHistory {
   readonly #options: LogHistoryOptions
   readonly #rng: Rng
   readonly #written = new Map<OriginId, number>()
+  /** The times up to which the vector has risen without a write. */
+  readonly #closed = new Map<OriginId, number>()
   #run: OriginId
   #peers: readonly OriginId[]
   #runs = 0
@@ -57,10 +60,12 @@ export class LogHistory {
   #make(): LogRecord {
     const draw = this.#rng()
     if (draw < 0.45) return this.#write(this.#run, 1 + this.#below(2))
-    if (draw < 0.7) return this.#write(this.#peer(), this.#below(4))
+    if (draw < 0.64) return this.#write(this.#peer(), this.#below(4))
+    if (draw < 0.67) return this.#earlyFloor()
+    if (draw < 0.7) return this.#memberNotes()
     if (draw < 0.78) return this.#pull()
     if (draw < 0.82) return this.#reconciliation()
-    if (draw < 0.87) return { kind: 'vector', versionVector: [[this.#peer(), this.#time], ...this.#own()] }
+    if (draw < 0.87) return this.#vector()
     if (draw < 0.9) return { kind: 'floor', floor: this.#time - this.#below(HOUR_MS) * 4_096 }
     if (draw < 0.93) return this.#newRunOf(this.#below(PEERS.length))
     if (draw < 0.95) return { kind: 'forgottenRuns', runs: [this.#draw('lost'), this.#draw(`lost-${this.#runs}`)] }
@@ -87,7 +92,34 @@ export class LogHistory {
     const exchange = ++this.#exchange
     const origin = this.#peer()
     const removed = Array.from({ length: this.#below(3) }, () => this.#key())
-    return { kind: 'reconciled', exchange, entries: this.#some(origin, 3), removed, ...this.#state(origin), floor: 0 }
+    const entries = this.#some(origin, 3)
+    // Earlier versions logged a reconciliation as one record.
+    if (this.#rng() < 0.5) return { kind: 'reconciled', exchange, entries, removed, ...this.#state(origin), floor: 0 }
+    this.#queued.push(
+      { kind: 'reconciled', exchange: 0, entries: [], removed, versionVector: [], latestWrites: [], floor: 0 },
+      { kind: 'commit', exchange, entries: [], ...this.#state(origin), floor: 0 },
+    )
+    return { kind: 'stage', exchange, entries }
+  }
+
+  #vector(): LogRecord {
+    const origin = this.#peer()
+    this.#closed.set(origin, this.#time)
+    return { kind: 'vector', versionVector: [[origin, this.#time], ...this.#own()] }
+  }
+
+  #earlyFloor(): LogRecord {
+    const floor = this.#time - this.#below(30_000) * 4_096
+    // As on a real node, a cut is not below the vector's entry of its member. Checkpoints rely on that.
+    const cutOf = (run: OriginId): number =>
+      Math.max(this.#written.get(run) ?? 0, this.#closed.get(run) ?? birthOf(run))
+    const cuts = this.#peers.slice(this.#below(PEERS.length + 1)).map(cutOf)
+    return { kind: 'earlyFloor', floor, cuts, slack: 5_000 * 4_096 }
+  }
+
+  #memberNotes(): LogRecord {
+    const notes = PEERS.slice(this.#below(PEERS.length)).map((name) => [name, this.#below(2 ** 33)] as const)
+    return { kind: 'memberNotes', topic: this.#rng() < 0.5 ? 'silenceMs' : 'memoryBytesMax', notes }
   }
 
   #newRunOf(index: number): LogRecord {
@@ -120,6 +152,7 @@ export class LogHistory {
 
   #state(origin: OriginId): { versionVector: [OriginId, number][]; latestWrites: [OriginId, number][] } {
     const time = this.#written.get(origin) ?? this.#time
+    this.#closed.set(origin, Math.max(time, this.#closed.get(origin) ?? 0))
     return { versionVector: [[origin, time], ...this.#own()], latestWrites: [[origin, time]] }
   }
 

@@ -97,10 +97,14 @@ class Body {
         return { kind: 'write', origin: this.#table[0] ?? '', upTo: this.#time(), entries: this.#entries() }
       case 3:
         return { kind: 'stage', exchange: this.#time(), entries: this.#entries() }
-      case 4:
-        return { kind: 'commit', exchange: this.#time(), entries: this.#entries(), ...this.#state() }
-      case 5:
-        return founders(this.#vector())
+      case 4: {
+        const commit = { kind: 'commit', exchange: this.#time(), entries: this.#entries(), ...this.#state() }
+        return (commit.exchange === 0 && earlyFloor(commit.versionVector, commit.floor)) || commit
+      }
+      case 5: {
+        const vector = this.#vector()
+        return memberNotes(vector) ?? founders(vector)
+      }
       case 6:
         return { kind: 'member', origin: this.#only(), address: this.#text() }
       case 7: {
@@ -176,7 +180,7 @@ class Body {
     return { number, count, value: Uint8Array.from(this.#take(this.#varint())) }
   }
 
-  #state(): object {
+  #state(): { versionVector: Vector; latestWrites: Vector; floor: number } {
     return { versionVector: this.#vector(), latestWrites: this.#vector(), floor: this.#time() }
   }
 
@@ -196,7 +200,7 @@ class Body {
     })
   }
 
-  #vector(): [string, number][] {
+  #vector(): Vector {
     return this.#list(() => [this.#origin(), this.#time()])
   }
 
@@ -248,8 +252,30 @@ function must(is: boolean, what: string): void {
   if (!is) throw new Error(`not as FORMAT.md says: ${what}`)
 }
 
+type Vector = readonly [origin: string, time: number][]
+
+/** The notes with these letters, each as its name and number. */
+function notes(vector: Vector, letters: string): [string, number][] {
+  const ending = `/1/2gosa7pa2gv/${letters}`
+  return vector
+    .filter(([origin]) => origin.endsWith(ending))
+    .map(([origin, time]) => [origin.slice(0, -ending.length), time - 1])
+}
+
+function memberNotes(vector: Vector): object | undefined {
+  const [silences, limits] = [notes(vector, 'silence000'), notes(vector, 'memorymax0')]
+  if (silences.length > 0) return { kind: 'memberNotes', topic: 'silenceMs', notes: silences }
+  return limits.length > 0 ? { kind: 'memberNotes', topic: 'memoryBytesMax', notes: limits } : undefined
+}
+
+function earlyFloor(vector: Vector, floor: number): object | undefined {
+  const [slack] = notes(vector, 'slack00000')
+  const cuts = notes(vector, 'cut0000000').map(([, cut]) => cut)
+  return slack && { kind: 'earlyFloor', floor, cuts, slack: slack[1] }
+}
+
 /** A vector whose times are all 0 names founders. */
-function founders(versionVector: readonly [string, number][]): object {
+function founders(versionVector: Vector): object {
   const isZero = versionVector.length > 0 && versionVector.every(([, time]) => time === 0)
   return isZero ? { kind: 'founders', runs: versionVector.map(([run]) => run) } : { kind: 'vector', versionVector }
 }
