@@ -1,0 +1,56 @@
+/** The default memory limit leaves room for the process, in a container and on a machine. */
+
+import { totalmem } from 'node:os'
+import fc from 'fast-check'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { availableMemoryBytes, memoryBounds } from '../../src/platform/memory.ts'
+
+const MIB = 2 ** 20
+const someAvailable = fc.integer({ min: 64 * MIB, max: 2 ** 44 })
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+describe('the available memory', () => {
+  it('is the limit of the container', () => {
+    vi.spyOn(process, 'constrainedMemory').mockReturnValue(100 * MIB)
+    expect(availableMemoryBytes()).toBe(100 * MIB)
+  })
+
+  it.each([0, undefined, 2 ** 64])('is that of the machine if Node.js reports a container limit of %s', (reported) => {
+    vi.spyOn(process, 'constrainedMemory').mockReturnValue(reported as number)
+    expect(availableMemoryBytes()).toBe(totalmem())
+  })
+})
+
+describe('the memory bounds', () => {
+  it('are whole bytes, with the limit below the ceiling and the ceiling below the available memory', () => {
+    fc.assert(
+      fc.property(someAvailable, (availableBytes) => {
+        const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, availableBytes)
+        expect([memoryBytesMax, memoryCeilingBytes].every(Number.isInteger)).toBe(true)
+        expect(memoryBytesMax).toBeGreaterThan(16 * MIB)
+        expect(memoryCeilingBytes).toBeGreaterThan(memoryBytesMax)
+        expect(memoryCeilingBytes).toBeLessThan(availableBytes)
+      }),
+    )
+  })
+
+  it('give the entries 70 % of what the process leaves', () => {
+    expect(memoryBounds(undefined, (1_000 + 128) * MIB).memoryBytesMax).toBeCloseTo(700 * MIB, -1)
+  })
+
+  it('keep a given limit, which does not move the ceiling', () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 2 ** 50 }), someAvailable, (memoryBytesMax, availableBytes) => {
+        const byDefault = memoryBounds(undefined, availableBytes)
+        expect(memoryBounds(memoryBytesMax, availableBytes)).toEqual({ ...byDefault, memoryBytesMax })
+      }),
+    )
+  })
+
+  it('are both off with a limit of 0', () => {
+    expect(memoryBounds(0, 512 * MIB)).toEqual({ memoryBytesMax: 0, memoryCeilingBytes: 0 })
+  })
+})
