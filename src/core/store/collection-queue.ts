@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../errors.ts'
-import { type Collection, isDue, isSpared } from '../model/collection.ts'
+import { type Collection, collectionUpTo, isDue, isSpared } from '../model/collection.ts'
 import { DeadlineHeap } from './indexes/deadline-heap.ts'
 
 export interface QueuedRows {
@@ -21,7 +21,7 @@ export class CollectionQueue {
   #sources: DeadlineHeap<number>[] = [this.#waiting]
   /** Rows that were due, and that `#sparedFor` has kept. */
   #spared = new DeadlineHeap<number>()
-  #sparedFor: readonly number[] = []
+  #sparedFor = collectionUpTo(0)
   /** Rows with an entry that ends. */
   #count = 0
   #running: Collection | undefined
@@ -63,7 +63,9 @@ export class CollectionQueue {
   remove(row: number): void {
     this.#count--
     this.#arrivedSince.delete(row)
-    this.#waiting.prune(this.#count, this.#rows.endsAt)
+    for (const heap of this.#sources) heap.prune(this.#count, this.#rows.endsAt)
+    // A spared key may end again and again while its member stays absent.
+    this.#spared.prune(this.#count, this.#rows.endsAt)
   }
 
   start(collection: Collection): void {
@@ -72,7 +74,7 @@ export class CollectionQueue {
       this.#sources.push(this.#spared)
       this.#spared = new DeadlineHeap()
     }
-    this.#sparedFor = collection.cuts
+    this.#sparedFor = collection
     if (this.hasWorkFor(collection)) this.#running = collection
   }
 
@@ -104,8 +106,9 @@ export class CollectionQueue {
     this.#sources = this.#sources.filter((heap) => heap === this.#waiting || heap.size > 0)
   }
 
-  #sparesLess({ cuts }: Collection): boolean {
-    return this.#sparedFor.some((cut) => !cuts.includes(cut))
+  #sparesLess({ cuts, slack }: Collection): boolean {
+    const former = this.#sparedFor
+    return former.cuts.some((cut) => !cuts.includes(cut) || slack < former.slack)
   }
 
   get #earliestSource(): DeadlineHeap<number> {
