@@ -24,7 +24,7 @@ const someSteps = fc.array(
   { maxLength: 60, size: 'max' },
 )
 
-function afterEach(check: (store: Store) => void): void {
+function afterEveryStep(check: (store: Store) => void): void {
   fc.assert(
     fc.property(someSteps, (steps) => {
       const bench = new SteppedStore()
@@ -49,14 +49,14 @@ function elementAt(moment: number, valueBytes: number): Entry {
 
 describe('the memory of a store', () => {
   it('counts exactly the tombstones and the expired values as backlog', () => {
-    afterEach((store) => {
+    afterEveryStep((store) => {
       const garbage = store.all().filter((entry) => entry.kind === 'tombstone' || store.isLapsed(entry))
       expect(store.backlogBytes).toBe(garbage.reduce((sum, entry) => sum + GARBAGE_BYTES + entrySize(entry), 0))
     })
   })
 
   it('equals that of a new store with the same entries', () => {
-    afterEach((store) => {
+    afterEveryStep((store) => {
       const fresh = newStore()
       for (const entry of store.all()) {
         fresh.apply(entry)
