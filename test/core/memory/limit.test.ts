@@ -1,0 +1,242 @@
+/** The rules of the memory limit in `src/core/memory/README.md`. */
+
+import { describe, expect, it } from 'vitest'
+import { toElement } from '../../../src/core/model/hidden-key.ts'
+import type { Change } from '../../../src/core/model/write-request.ts'
+import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { checkpointOf, clusterWith, fill, heldKeysOf, keysOf, put, refusalOf, restarted } from './short-memory.ts'
+
+const LIMIT = 50_000
+const LIMITED = { replica: { memoryBytesMax: LIMIT } }
+const FULL = 'ERR_MEMORY_FULL'
+
+const limitOf = ({ replica }: ReplicaBench): unknown[] => {
+  const { limitBytes, limitedBy } = replica.memory.report
+  return [limitBytes, limitedBy]
+}
+
+describe('the rule `smallest`', () => {
+  const unequal = () => clusterWith({ a: {}, b: { memoryBytesMax: 2 * LIMIT }, c: LIMITED.replica })
+
+  it('applies the smallest limit at every node', () => {
+    const { a, b, c } = unequal()
+    expect([a, b, c].map(limitOf)).toEqual(new Array(3).fill([LIMIT, 'c']))
+    expect(fill(a).length).toBeLessThan(LIMIT / 1_000)
+  })
+
+  it('applies it while its member is down, also after a restart from the log or from a checkpoint', () => {
+    const { a, b, c } = unequal()
+    isolate(c, a, b)
+    runHeartbeats(10, a, b)
+    const nodes = [a, restarted(a, a.records), restarted(a, checkpointOf(a))]
+    expect(nodes.map(limitOf)).toEqual(new Array(3).fill([LIMIT, 'c']))
+  })
+
+  it('tells it to a node that has never met its member', () => {
+    const { a, b, c } = unequal()
+    isolate(c, a, b)
+    const d = ReplicaBench.ready('d')
+    linkAll(a, d)
+    deliverAll(a, b, d)
+    expect(limitOf(d)).toEqual([LIMIT, 'c'])
+  })
+
+  it('ends it when the member is forgotten', () => {
+    const { a, b, c } = unequal()
+    isolate(c, a, b)
+    a.command({ kind: 'forget', name: 'c' })
+    expect([a, restarted(a, a.records)].map(limitOf)).toEqual(new Array(2).fill([2 * LIMIT, 'b']))
+  })
+
+  it('ends it when the member restarts without a limit', () => {
+    const { a, c } = clusterWith({ a: {}, c: LIMITED.replica })
+    unlinkAll(a, c)
+    const again = ReplicaBench.ready('c', { log: c.records, wallMs: c.wallMs })
+    linkAll(a, again)
+    runHeartbeats(1, a, again)
+    expect([a, again, restarted(a, a.records)].map(limitOf)).toEqual(new Array(3).fill([undefined, undefined]))
+  })
+
+  it('follows a limit that changes at run time, also if the announcement is lost', () => {
+    const { a, c } = clusterWith({ a: {}, c: LIMITED.replica })
+    c.step({ kind: 'setMemoryLimit', bytes: 3 * LIMIT })
+    deliverAll(a, c)
+    expect(limitOf(a)).toEqual([3 * LIMIT, 'c'])
+    c.step({ kind: 'setMemoryLimit', bytes: 0 })
+    c.sent = []
+    runHeartbeats(20, a, c)
+    expect([a, restarted(a, a.records)].map(limitOf)).toEqual(new Array(2).fill([undefined, undefined]))
+  })
+
+  it('sends no message about memory to a peer without the feature', () => {
+    const [a, old] = [ReplicaBench.ready('a', LIMITED), ReplicaBench.ready('old')]
+    a.step({ kind: 'linkUp', peer: 'old', heartbeat: old.replica.heartbeat, features: ['touch', 'values'] })
+    a.step({ kind: 'setMemoryLimit', bytes: 2 * LIMIT })
+    a.advance(1_200)
+    expect(a.bodies('memoryLimits')).toEqual([])
+  })
+})
+
+describe('the rule `refuse`', () => {
+  const ADD: Change = { kind: 'add', key: 'counter', element: '', by: 1 }
+
+  function fullNode(): ReplicaBench {
+    const node = ReplicaBench.ready('a', LIMITED)
+    node.writeAll([ADD])
+    fill(node)
+    return node
+  }
+
+  it('stops a node within one write of its limit', () => {
+    const { usedBytes, state } = fullNode().replica.memory.report
+    expect([usedBytes >= LIMIT, usedBytes < LIMIT + 1_100, state]).toEqual([true, true, 'full'])
+  })
+
+  it.each<[string, Change, string | undefined]>([
+    ['a new key', put('new', 1), FULL],
+    ['a longer value', put('k0000', 1_001), FULL],
+    ['a new counter', { ...ADD, key: 'other' }, FULL],
+    ['a value of the same length', put('k0000'), undefined],
+    ['a touch', { kind: 'touch', key: 'k0000', ttlMs: 1_000 }, undefined],
+    ['a delete', { kind: 'delete', key: 'k0000' }, undefined],
+    ['an addition to a counter', ADD, undefined],
+    ['a key of the cluster', put('hearsay/revoked/x', 10), undefined],
+  ])('decides on %s at the limit', (_, change, code) => {
+    expect(refusalOf(fullNode(), change)).toBe(code)
+  })
+
+  it('refuses a write as a whole', () => {
+    const node = fullNode()
+    expect(refusalOf(node, { kind: 'delete', key: 'k0000' }, put('new'))).toBe(FULL)
+    expect(node.read('k0000')).toBeDefined()
+  })
+
+  it('refuses an agreed write, but no agreed read', () => {
+    const node = fullNode()
+    const write = node.agree('new', { kind: 'put', key: 'new', value: Uint8Array.of(1) })
+    const read = node.agree('k0000')
+    expect(node.refusals.filter(({ op }) => op === write || op === read)).toEqual([{ op: write, code: FULL }])
+  })
+
+  it('gives deletes of unknown keys a bounded reserve', () => {
+    const node = fullNode()
+    const codes = keysOf('unknown', 200).map((key) => refusalOf(node, { kind: 'delete', key }))
+    expect([codes[0], codes.at(-1)]).toEqual([undefined, FULL])
+    expect(node.replica.store.memoryBytes).toBeLessThan(1.1 * LIMIT)
+  })
+
+  it('accepts writes again as soon as deletes have made room', () => {
+    const node = fullNode()
+    node.writeAll(keysOf('k', 3).map((key) => ({ kind: 'delete', key })))
+    expect(refusalOf(node, put('new'))).toBeUndefined()
+  })
+
+  it('lets replication continue at the limit', () => {
+    const [a, b] = cluster(['a', 'b'] as const, LIMITED)
+    const keys = [...fill(a, 'a'), ...fill(b, 'b')]
+    deliverAll(a, b)
+    expect([heldKeysOf(a), heldKeysOf(b)]).toEqual([keys, keys])
+  })
+
+  it('finds the same memory after a restart', () => {
+    const node = fullNode()
+    for (const log of [node.records, checkpointOf(node)])
+      expect(restarted(node, log).replica.store.memoryBytes).toBe(node.replica.store.memoryBytes)
+  })
+})
+
+describe('the rule `evict`', () => {
+  const CACHE = { replica: { memoryBytesMax: LIMIT, evictPrefixes: ['cache/'] } }
+  const shownOf = (node: ReplicaBench, keys: readonly string[]): string[] =>
+    keys.filter((key) => node.read(key) !== undefined)
+
+  it('deletes the least recently written keys of the prefixes, in the whole cluster, and refuses nothing', () => {
+    const [a, b] = cluster(['a', 'b'] as const, CACHE)
+    const [kept, cached] = [keysOf('kept/', 10), keysOf('cache/', 120)]
+    a.writeAll(kept.map((key) => put(key)))
+    for (const [n, key] of cached.entries()) {
+      const writer = n % 2 === 0 ? a : b
+      expect(refusalOf(writer, put(key))).toBeUndefined()
+      deliverAll(a, b)
+      if (n % 10 === 0) runHeartbeats(1, a, b)
+    }
+    const left = shownOf(a, cached)
+    expect(left.length).toBeGreaterThan(25)
+    expect([shownOf(a, kept), left]).toEqual([kept, cached.slice(-left.length)])
+    expect(contentHash(b)).toBe(contentHash(a))
+  })
+
+  it('counts a touch as a write', () => {
+    const node = ReplicaBench.ready('a', CACHE)
+    for (const key of keysOf('cache/', 60)) {
+      node.writeAll([put(key)])
+      node.write('cache/0000', undefined, 60_000)
+    }
+    expect(shownOf(node, keysOf('cache/', 2))).toEqual(['cache/0000'])
+  })
+
+  it('deletes a merged value as a whole, by the time of its latest change', () => {
+    const node = ReplicaBench.ready('a', CACHE)
+    const field = (key: string, name: string): Change => {
+      return { kind: 'putElement', key, element: toElement('map', name), value: new Uint8Array(100) }
+    }
+    node.change(field('cache/idle', 'x'), field('cache/idle', 'y'), field('cache/busy', 'x'))
+    for (const key of keysOf('cache/', 60)) node.change(put(key), field('cache/busy', 'y'))
+    expect([node.value('cache/idle').type, node.value('cache/busy').count('map')]).toEqual([undefined, 2])
+  })
+
+  it('never deletes other keys or those of the cluster, and refuses instead', () => {
+    const node = ReplicaBench.ready('a', { replica: { memoryBytesMax: LIMIT, evictPrefixes: ['h'] } })
+    node.writeAll([put('hearsay/revoked/x')])
+    const keys = ['hearsay/revoked/x', ...fill(node)]
+    runHeartbeats(2, node)
+    expect(shownOf(node, keys)).toEqual(keys)
+  })
+
+  it('makes room without a write when replication has filled the node', () => {
+    const [a, b] = cluster(['a', 'b'] as const, CACHE)
+    for (const node of [a, b]) for (const key of keysOf(`cache/${node.name}`, 40)) node.writeAll([put(key)])
+    deliverAll(a, b)
+    for (const node of [a, b, a, b]) node.advance(100)
+    expect([a, b].map(({ replica }) => replica.memory.report.state)).toEqual(['ok', 'ok'])
+  })
+})
+
+describe('the rule `room`', () => {
+  it('lets a member catch up with a store whose keys were all overwritten, without twice the memory', () => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: LIMIT, pieceBytesMax: 1_000 } })
+    const keys = keysOf('k', 45)
+    a.writeAll(keys.map((key) => put(key)))
+    runHeartbeats(2, a, b)
+    unlinkAll(a, b)
+    a.writeAll(keys.map((key) => put(key, 999)))
+    linkAll(a, b)
+    let peakBytes = 0
+    while (deliverOnce(a, b)) {
+      b.advance(0)
+      const { usedBytes, transferBytes } = b.replica.memory.report
+      peakBytes = Math.max(peakBytes, usedBytes + transferBytes)
+    }
+    expect([contentHash(b), b.replica.counters.pullsOutgrown]).toEqual([contentHash(a), 1])
+    expect(peakBytes).toBeLessThan(1.3 * LIMIT)
+  })
+})
+
+describe('the rule `ceiling`', () => {
+  it('drops the values of peers until deletes have made room, and then catches up', () => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: LIMIT, memoryCeilingBytes: 1.5 * LIMIT } })
+    const own = fill(a, 'a')
+    fill(b, 'b')
+    deliverAll(a, b)
+    expect(a.replica.memory.report.state).toBe('exhausted')
+    expect(a.replica.store.memoryBytes).toBeLessThan(1.5 * LIMIT + 1_100)
+    a.writeAll(own.map((key) => ({ kind: 'delete', key })))
+    unlinkAll(a, b)
+    runAlone(1, a, b)
+    b.writeAll(own.map((key) => ({ kind: 'delete', key })))
+    linkAll(a, b)
+    runHeartbeats(3, a, b)
+    expect(contentHash(a)).toBe(contentHash(b))
+  })
+})
