@@ -1,0 +1,222 @@
+/** The rules of the backlog in `src/core/memory/README.md`. */
+
+import { describe, expect, it } from 'vitest'
+import type { Body } from '../../../src/core/protocol/message.ts'
+import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
+import { deliverAll, deliverOnce, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import {
+  absentMember,
+  bringBack,
+  checkpointOf,
+  heldKeysOf,
+  KEEP_HEARTBEATS,
+  keysOf,
+  put,
+  refusalOf,
+  restarted,
+  SLACK_HEARTBEATS,
+  TINY_BACKLOG,
+} from './short-memory.ts'
+
+const outOfSyncAt = ({ replica }: ReplicaBench): string[] =>
+  replica.members.outOfSync(replica.state.earlyFloor, replica.coverage.versionVector)
+
+/** Makes a tombstone and an expiring value of keys that an absent member cannot know. */
+function litter(node: ReplicaBench): void {
+  node.writeAll([put('deleted'), put('expired', 1_000, 100)])
+  node.write('deleted')
+}
+
+describe('the rule `budget`', () => {
+  it.each([
+    ['below the budget', 2_000],
+    ['with a budget of 0, which is none', 0],
+  ])('keeps all garbage for an absent member %s', (_, backlogBytesMax) => {
+    const [a, b] = absentMember({ backlogBytesMax })
+    litter(a)
+    runHeartbeats(2 * KEEP_HEARTBEATS, a, b)
+    expect([heldKeysOf(a), a.replica.floor, outOfSyncAt(a)]).toEqual([['deleted', 'expired', 'known'], 0, []])
+  })
+
+  it('collects above the budget, at each node', () => {
+    const [a, b] = absentMember()
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    expect([a, b].map(heldKeysOf)).toEqual([['known'], ['known']])
+  })
+
+  it('is a quarter of the limit by default, and at most what the data leaves free', () => {
+    const [a] = cluster(['a'] as const, { replica: { memoryBytesMax: 100_000 } })
+    expect(a.replica.memory.report.backlogBudgetBytes).toBe(25_000)
+    a.writeAll([put('large', 90_000)])
+    expect(a.replica.memory.report.backlogBudgetBytes).toBeLessThan(10_000)
+  })
+
+  it('leaves the absent node a member, which counts for `ack`, and the stable time where it was', () => {
+    const [a, b] = absentMember()
+    const stableTime = a.replica.stableTime()
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    const op = a.writeAll([put('acknowledged')], { ack: 'all', withinMs: 4_000 })
+    runHeartbeats(5, a, b)
+    expect(a.replies.find((reply) => reply.op === op)).toMatchObject({ acks: 2, isEnough: false })
+    expect(a.replica.stableTime()).toBe(stableTime)
+  })
+
+  it('reports the member as out of sync, also after a restart, until it has caught up', () => {
+    const [a, b, c] = absentMember()
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    expect([a, restarted(a, a.records), restarted(a, checkpointOf(a))].map(outOfSyncAt)).toEqual([['c'], ['c'], ['c']])
+    bringBack(c, a, b)
+    runHeartbeats(4, a, b, c)
+    expect([outOfSyncAt(a), contentHash(c)]).toEqual([[], contentHash(a)])
+  })
+
+  it('also collects beside a member that is heard, but whose disk takes nothing', () => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: TINY_BACKLOG })
+    litter(a)
+    for (let n = 0; n < KEEP_HEARTBEATS; n++) {
+      for (const node of [a, b]) node.advance(1_200)
+      deliverAll(a, b)
+      a.sync()
+    }
+    expect([heldKeysOf(a), outOfSyncAt(a)]).toEqual([[], ['b']])
+  })
+})
+
+describe('the rule `keep`', () => {
+  it('keeps garbage for its time, so that a short absence needs no reconciliation', () => {
+    const [a, b, c] = absentMember()
+    litter(a)
+    runHeartbeats(3, a, b)
+    expect(heldKeysOf(a)).toEqual(['deleted', 'expired', 'known'])
+    bringBack(c, a, b)
+    deliverAll(a, b, c)
+    expect([contentHash(c), c.replica.counters.deepPullsCommitted]).toEqual([contentHash(a), 0])
+  })
+
+  it('counts neither a pause nor the time before a restart', () => {
+    const [a, b] = absentMember()
+    litter(a)
+    runHeartbeats(1, a, b)
+    const again = restarted(a, a.records, 3_600_000)
+    a.advance(3_600_000)
+    for (const node of [a, again]) {
+      runAlone(1, node)
+      expect(heldKeysOf(node)).toEqual(['deleted', 'expired', 'known'])
+    }
+  })
+})
+
+describe('the rule `clocks`', () => {
+  it.each([
+    ['that hears a member', true],
+    ['that hears nobody', false],
+  ])('keeps live values at a node %s when its clock jumps ahead', (_, isLinked) => {
+    const [a, b] = absentMember()
+    a.writeAll([put('session', 1_000, 600_000)])
+    litter(a)
+    runHeartbeats(1, a, b)
+    if (!isLinked) isolate(a, b)
+    a.wallMs += 3_600_000
+    runHeartbeats(2 * KEEP_HEARTBEATS, ...(isLinked ? [a, b] : [a]))
+    expect(heldKeysOf(a)).toEqual(['known', 'session'])
+  })
+})
+
+describe('the rule `spare`', () => {
+  it('keeps the tombstone of a key that the absent member knows, also after overwrites', () => {
+    const [a, b] = absentMember()
+    a.write('known', 'overwritten')
+    a.write('known')
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    expect([a, b].map(heldKeysOf)).toEqual([['known'], ['known']])
+  })
+
+  it('lets a later delete win over the write of the absent member', () => {
+    const [a, b, c] = absentMember()
+    c.write('known', 'written alone')
+    a.write('known')
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    bringBack(c, a, b)
+    runHeartbeats(4, a, b, c)
+    expect([a, b, c].map((node) => node.read('known'))).toEqual([undefined, undefined, undefined])
+  })
+
+  it('keeps a value that the absent member has prolonged', () => {
+    const [a, b, c] = absentMember({}, [put('session', 1, 9_000)])
+    c.write('session', undefined, 600_000)
+    litter(a)
+    runHeartbeats(2 * KEEP_HEARTBEATS, a, b)
+    bringBack(c, a, b)
+    runHeartbeats(4, a, b, c)
+    expect([a, b, c].map((node) => node.read('session'))).toEqual(['x', 'x', 'x'])
+  })
+
+  it('ends when the member is back, and the memory returns to 0', () => {
+    const [a, b, c] = absentMember()
+    a.write('known')
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    bringBack(c, a, b)
+    runHeartbeats(6, a, b, c)
+    const reports = [a, b, c].map(({ replica }) => replica.memory.report)
+    expect(reports).toMatchObject(new Array(3).fill({ usedBytes: 0, backlogBytes: 0, transferBytes: 0 }))
+  })
+})
+
+describe('the rule `short`', () => {
+  it('gives up the spared keys rather than refuse writes', () => {
+    const sessions = keysOf('session', 48).map((key) => put(key, 1_000, 1_200 * (2 + SLACK_HEARTBEATS)))
+    const [a, b] = absentMember({ memoryBytesMax: 50_000 }, sessions)
+    expect(refusalOf(a, put('new'))).toBe('ERR_MEMORY_FULL')
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    expect([heldKeysOf(a), refusalOf(a, put('new'))]).toEqual([[], undefined])
+  })
+})
+
+describe('the rule `omit`', () => {
+  /** Node a has collected early, and holds 20 more values that have expired since. Returns all that it sends to c. */
+  function reconcile(a: ReplicaBench, b: ReplicaBench, c: ReplicaBench, link: () => void): Body[] {
+    litter(a)
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    a.writeAll([put('live', 1_000, 600_000), ...keysOf('ended', 20).map((key) => put(key, 1_000, 100))])
+    runHeartbeats(3, a, b)
+    link()
+    const bodies: Body[] = []
+    do bodies.push(...a.sent.filter(({ to }) => to.includes('c')).map(({ message }) => message.body))
+    while (deliverOnce(a, c))
+    return bodies
+  }
+
+  const valueBytesIn = (bodies: readonly Body[]): number =>
+    bodies
+      .flatMap((body) => [...('entries' in body ? body.entries : []), ...('omitted' in body ? body.omitted : [])])
+      .reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
+
+  it('sends no bytes of expired values, and the requester treats them as collected', () => {
+    const [a, b, c] = absentMember()
+    expect(valueBytesIn(reconcile(a, b, c, () => bringBack(c, a)))).toBe(1_000)
+    expect([heldKeysOf(c), contentHash(c)]).toEqual([['known', 'live'], contentHash(a)])
+    expect(c.replica.floor).toBeGreaterThan(a.replica.store.held('ended0019')?.time ?? Number.POSITIVE_INFINITY)
+  })
+
+  it('removes the older value of the requester that an omitted value has replaced', () => {
+    const [a, b, c] = absentMember()
+    c.write('ended0000', 'older')
+    reconcile(a, b, c, () => bringBack(c, a))
+    expect([c.read('ended0000'), restarted(c, c.records).read('ended0000')]).toEqual([undefined, undefined])
+  })
+
+  it('sends all values to a requester without the feature', () => {
+    const [a, b, c] = absentMember()
+    const bodies = reconcile(a, b, c, () => {
+      bringBack(c, a)
+      a.step({ kind: 'linkUp', peer: 'c', heartbeat: c.replica.heartbeat, features: ['touch', 'values'] })
+    })
+    expect([valueBytesIn(bodies), bodies.some(({ kind }) => kind === 'leanEntriesReply')]).toEqual([21_000, false])
+  })
+})
