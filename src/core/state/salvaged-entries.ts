@@ -55,8 +55,11 @@ export class SalvagedEntries {
 
   add(record: LogRecord): void {
     if ('versionVector' in record) for (const [origin] of record.versionVector) this.origins.add(origin)
+    // A tombstone directly before an entry of its key only tells since when the key is held. Its version may be that of a
+    // real write, which it would displace here.
+    if (record.kind === 'held') this.#add(record.entries.filter(({ key }, at) => key !== record.entries[at + 1]?.key))
     // This includes staged entries, since their commit record may be lost.
-    if ('entries' in record) this.#add(record.entries)
+    else if ('entries' in record) this.#add(record.entries)
   }
 
   /** Adds entries that were staged before the damage. */
