@@ -1,0 +1,240 @@
+/** Checkpoints and backups restore the entries of a replica, and the keys that early collection spares. */
+
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import type { Checkpoint } from '../../../src/core/lifecycle/checkpoint-records.ts'
+import { isSpared } from '../../../src/core/model/collection.ts'
+import { HLC_MAX, HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
+import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
+import { depth } from '../../suites/depth.ts'
+import { cluster } from '../clusters.ts'
+import { absentMember, checkpointOf, entriesOf, keysOf, put, TINY_BACKLOG } from '../memory/short-memory.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+
+const KEYS = keysOf('k', 8)
+/** Each record of a checkpoint has one key. */
+const SMALL_RECORDS = { pieceBytesMax: 2 }
+
+const anAction = fc.oneof(
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      side: fc.nat(1),
+      key: fc.constantFrom(...KEYS),
+      text: fc.constantFrom('x', undefined),
+      ttlMs: fc.constantFrom(undefined, undefined, 500),
+    }),
+  },
+  fc.record({ heartbeats: fc.constantFrom(1, 6) }),
+)
+type Action = typeof anAction extends fc.Arbitrary<infer T> ? T : never
+const someActions = fc.array(anAction, { maxLength: 16, size: 'max' })
+/** Each action is followed by the reading of so many records. */
+const someReads = fc.array(fc.tuple(anAction, fc.nat(4)), { maxLength: 12, size: 'max' })
+
+/** Two nodes that collect early, and an absent member that knows half of the keys. */
+class Story {
+  readonly #nodes = absentMember(
+    SMALL_RECORDS,
+    KEYS.slice(4).map((key) => put(key, 1)),
+  )
+  readonly node = this.#nodes[0]
+
+  constructor(actions: readonly Action[]) {
+    for (const action of actions) this.act(action)
+  }
+
+  act(action: Action): void {
+    const [a, b] = this.#nodes
+    if ('heartbeats' in action) runHeartbeats(action.heartbeats, a, b)
+    else this.#nodes[action.side]?.write(action.key, action.text, action.ttlMs)
+    deliverAll(a, b)
+  }
+
+  /** The keys whose garbage this node would keep for the absent member. */
+  sparedAt({ replica: { store, coverage } }: ReplicaBench): string[] {
+    const cuts = [coverage.versionVector.get(this.#nodes[2].origin)]
+    const collection = { floor: HLC_MAX, cuts, slack: TINY_BACKLOG.backlogSlackMs * HLC_PER_MS }
+    return KEYS.filter((key) => isSpared(collection, HLC_MAX, store.heldSince(key)))
+  }
+}
+
+/** Reads a checkpoint while its node continues. */
+class Reader {
+  /** The records of the checkpoint alone. */
+  readonly own: LogRecord[] = []
+  /** As in a backup: records of the log come first whenever there are some. */
+  readonly mixed: LogRecord[] = []
+  readonly checkpoint: Checkpoint
+  readonly #node: ReplicaBench
+  readonly #base: number
+  #logged: number
+  #isFrozen = false
+
+  constructor(node: ReplicaBench) {
+    const checkpoint = node.replica.snapshot()
+    if (checkpoint === undefined) throw new Error('a joining node has no checkpoint')
+    this.checkpoint = checkpoint
+    this.#node = node
+    this.#base = node.records.length
+    this.#logged = this.#base
+  }
+
+  /** As in a data folder: the checkpoint, then the log behind it. */
+  get folder(): LogRecord[] {
+    return [...this.own, ...this.#node.records.slice(this.#base)]
+  }
+
+  read(count = Number.POSITIVE_INFINITY): void {
+    if (!this.#isFrozen) this.mixed.push(...this.#node.records.slice(this.#logged))
+    this.#logged = this.#node.records.length
+    for (let left = count; left > 0; left--) {
+      const next = this.checkpoint.next()
+      if (next.done === true) return
+      this.own.push(next.value)
+      this.mixed.push(next.value)
+    }
+  }
+
+  readUntil(kind: LogRecord['kind']): void {
+    while (this.own.at(-1)?.kind !== kind) this.read(1)
+  }
+
+  freeze(): void {
+    this.read(0)
+    this.#isFrozen = true
+    this.checkpoint.freeze()
+  }
+}
+
+function replayed({ name, wallMs }: ReplicaBench, log: readonly LogRecord[]): ReplicaBench {
+  return new ReplicaBench(name, { log, wallMs })
+}
+
+describe('a checkpoint', () => {
+  it('restores the same entries and spared keys as the whole log, while writes and early collections continue', () => {
+    fc.assert(
+      fc.property(someActions, someReads, (before, reads) => {
+        const story = new Story(before)
+        const { node } = story
+        const reader = new Reader(node)
+        reader.readUntil('vector')
+        for (const [action, count] of reads) {
+          story.act(action)
+          reader.read(count)
+        }
+        reader.read()
+        for (const log of [node.records, reader.folder]) {
+          const again = replayed(node, log)
+          expect(entriesOf(again)).toEqual(entriesOf(node))
+          expect(story.sparedAt(again)).toEqual(story.sparedAt(node))
+          expect([again.replica.floor, again.replica.conflicts.count]).toEqual([node.replica.floor, 0])
+        }
+      }),
+      { numRuns: depth(20, 1_000) },
+    )
+  })
+
+  it('records since when a key is held directly before its entry, for tools that take the last entry of a key', () => {
+    const { node } = new Story([{ side: 0, key: 'k0007', text: 'x', ttlMs: undefined }])
+    const records = checkpointOf(node).filter((record) => record.kind === 'held')
+    const kinds = records.map(({ entries }) => entries.filter(({ key }) => key === 'k0007').map(({ kind }) => kind))
+    expect(kinds.filter(({ length }) => length > 0)).toEqual([['tombstone', 'live']])
+  })
+
+  it('offers only real writes for salvage', () => {
+    const { node } = new Story([{ side: 0, key: 'k0007', text: 'x', ttlMs: undefined }])
+    const damaged = new ReplicaBench('a', { log: [], salvage: checkpointOf(node), wallMs: node.wallMs })
+    expect(new Set(damaged.replica.salvagedEntries.toSend())).toEqual(new Set(entriesOf(node)))
+  })
+
+  it('adds nothing to the entries while all members are heard', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    for (const text of ['first', 'second']) {
+      runHeartbeats(2, a, b)
+      a.write('k', text)
+    }
+    expect(checkpointOf(a).flatMap((record) => (record.kind === 'held' ? record.entries : []))).toEqual(entriesOf(a))
+  })
+})
+
+describe('a frozen checkpoint', () => {
+  it('restores the entries of the instant of its freeze, together with the records logged until then', () => {
+    fc.assert(
+      fc.property(someActions, someReads, someReads, (before, reads, frozenReads) => {
+        const story = new Story(before)
+        const { node } = story
+        const reader = new Reader(node)
+        const readAlong = (steps: typeof reads): void => {
+          for (const [action, count] of steps) {
+            story.act(action)
+            reader.read(count)
+          }
+        }
+        readAlong(reads)
+        reader.freeze()
+        const expected = entriesOf(node)
+        readAlong(frozenReads)
+        reader.read()
+        const { replica } = replayed(node, reader.mixed)
+        expect(entriesOf(replayed(node, reader.mixed))).toEqual(expected)
+        expect(expected.filter((entry) => !replica.coverage.versionVector.covers(entry))).toEqual([])
+        expect(node.replica.store.snapshotBytes).toBe(0)
+      }),
+      { numRuns: depth(20, 1_000) },
+    )
+  })
+
+  it('frees its copies when it is closed early', () => {
+    const { node } = new Story([])
+    const { checkpoint } = new Reader(node)
+    checkpoint.freeze()
+    node.write('k0007', 'changed')
+    expect(checkpoint.memoryBytes).toBeGreaterThan(0)
+    checkpoint.close()
+    expect([checkpoint.memoryBytes, node.replica.store.snapshotBytes]).toEqual([0, 0])
+  })
+})
+
+describe('a checkpoint that begins during a pull', () => {
+  /** Node a has staged the first pieces of b's overwrites. */
+  function pulling(): readonly [ReplicaBench, ReplicaBench] {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { ...SMALL_RECORDS, pieceWindow: 2 } })
+    b.writeAll(KEYS.map((key) => put(key, 1)))
+    runHeartbeats(1, a, b)
+    unlinkAll(a, b)
+    b.writeAll(KEYS.map((key) => put(key, 2)))
+    linkAll(a, b)
+    deliverUntilStaged(3, a, b)
+    return [a, b]
+  }
+
+  function deliverUntilStaged(pieces: number, node: ReplicaBench, peer: ReplicaBench): void {
+    const wanted = (node.replica.counters.piecesStaged ?? 0) + pieces
+    while ((node.replica.counters.piecesStaged ?? 0) < wanted)
+      if (!deliverOnce(node, peer)) throw new Error('the pull has ended')
+  }
+
+  it.each([0, 1, 2, 5])('is complete if the pull is merged after %i more of its records', (count) => {
+    const [a, b] = pulling()
+    const reader = new Reader(a)
+    reader.readUntil('vector')
+    reader.read(count)
+    deliverAll(a, b)
+    reader.read()
+    for (const log of [reader.folder, reader.mixed]) expect(entriesOf(replayed(a, log))).toEqual(entriesOf(b))
+  })
+
+  it('does not let the entries of an abandoned pull displace those of the next one in a backup', () => {
+    const [a, b] = pulling()
+    const reader = new Reader(a)
+    reader.readUntil('stage')
+    unlinkAll(a, b)
+    linkAll(a, b)
+    deliverUntilStaged(3, a, b)
+    reader.read()
+    deliverAll(a, b)
+    reader.read()
+    expect(entriesOf(replayed(a, reader.mixed))).toEqual(entriesOf(b))
+  })
+})
