@@ -23,6 +23,8 @@ import type { MemoryLimits } from './memory-limits.ts'
  */
 const WRITER_SHARE = 0.94
 const IDLE_SHARE = 0.96
+/** Garbage up to this share of the limit fits between those shares and the limit. */
+const FREE_BACKLOG_SHARE = 0.035
 /** The memory of an entry beside its key and value, bytes. */
 const ENTRY_BYTES = 70
 
@@ -94,18 +96,23 @@ export class Eviction {
       const key = this.#evictableKeyOf(entry)
       if (key === undefined || keys.has(key)) continue
       keys.add(key)
-      wantedBytes -= ENTRY_BYTES + entrySize(entry)
+      const entryCount = store.families.has(key) ? Math.max(1, this.#parts.values.at(key).size) : 1
+      wantedBytes -= entryCount * (ENTRY_BYTES + entrySize(entry))
     }
     this.#hasMore = wantedBytes > 0 && oldest.size > 0
     this.counters.keysEvicted += keys.size
     return [...keys]
   }
 
-  /** Garbage counts only up to its usual budget. Otherwise the tombstones of evicted keys would evict further ones. */
+  /**
+   * Garbage counts only beyond its free share and up to its usual budget. The tombstone of a short value is larger than
+   * the value, so otherwise each eviction would cause further ones.
+   */
   #excessBytes(share: number): number {
     const { memoryBytes, backlogBytes } = this.#context.state.store
     const limit = this.#parts.limits.smallest.bytes
-    return memoryBytes - backlogBytes + Math.min(backlogBytes, BACKLOG_SHARE * limit) - share * limit
+    const countedBytes = Math.max(0, Math.min(backlogBytes, BACKLOG_SHARE * limit) - FREE_BACKLOG_SHARE * limit)
+    return memoryBytes - backlogBytes + countedBytes - share * limit
   }
 
   /** The key of the entry's value, if that may be evicted and the entry is its latest change. */
