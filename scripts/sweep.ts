@@ -27,7 +27,7 @@ const total = new SoakTally()
 const failures: string[] = []
 
 async function sweep(target: Target): Promise<void> {
-  const { scenario } = target
+  const { scenario, shortMemory } = target
   const tally = new SoakTally()
   const startedMs = performance.now()
   const report = (one: SeedReport): boolean => {
@@ -36,14 +36,13 @@ async function sweep(target: Target): Promise<void> {
     return true
   }
   const seeds = target.seeds * argv.times
-  await soak({ shape: { ...SWARM_DEFAULTS, scenario }, from: argv.from, seeds, jobs: argv.jobs, report })
+  await soak({ shape: { ...SWARM_DEFAULTS, scenario, shortMemory }, from: argv.from, seeds, jobs: argv.jobs, report })
   const seconds = Math.round((performance.now() - startedMs) / 1_000)
   const meanOf = (name: string): string => `${name} ${((tally.counts[name] ?? 0) / tally.ran).toFixed(1)}`
   const means = Object.keys(argv.counts ? tally.counts : target.reaches).map(meanOf)
-  say(
-    `${scenario ?? 'random'}: ${seeds} seeds, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`,
-  )
-  const flag = scenario === undefined ? '' : ` --scenario ${scenario}`
+  const name = `${scenario ?? 'random'}${shortMemory ? ' with short memory' : ''}`
+  say(`${name}: ${seeds} seeds, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`)
+  const flag = (scenario === undefined ? '' : ` --scenario ${scenario}`) + (shortMemory ? ' --short-memory' : '')
   for (const { seed, violation } of tally.failed)
     failures.push(`${violation?.id} is broken: ${violation?.finding}\n  npm run sim -- replay ${seed}${flag}`)
   failures.push(...missedCounters(target, tally))

@@ -4,6 +4,8 @@ export interface Target {
   /** `undefined`: the random runs with the usual faults. */
   readonly scenario: string | undefined
   readonly seeds: number
+  /** Gives the nodes a tiny backlog budget and tiny memory limits. */
+  readonly shortMemory?: true
   /** Counter → its least mean per run. A lower value means that the scenario no longer tests what it is meant to. */
   readonly reaches: Readonly<Record<string, number>>
 }
@@ -51,6 +53,16 @@ export const TARGETS: readonly Target[] = [
   drawn('late-touches', 20, { entriesExpired: 8, tombstonesCollected: 6, held: 35 }),
   drawn('counting', 20, { valuesChanged: 200, markersWritten: 15, crashes: 4, membersForgotten: 1 }),
   drawn('devices', 24, { deviceChangesSent: 90, deviceConflicts: 20 }),
+  drawn('sessions', 20, {
+    floorsRaisedEarly: 8,
+    writesRefusedForMemory: 30,
+    keysEvicted: 4,
+    pullsOutgrown: 0.3,
+    contentsShedForMemory: 1,
+  }),
+  { ...drawn(undefined, 12, { floorsRaisedEarly: 30, writesRefusedForMemory: 10 }), shortMemory: true },
+  { ...drawn('agreed', 30, { floorsRaisedEarly: 0.2 }), shortMemory: true },
+  { ...drawn('counting', 6, { floorsRaisedEarly: 15 }), shortMemory: true },
   fixed('calm', { callsOk: 1_000 }),
   fixed('split-brain', { acknowledgedUnderCut: 100, linksSilent: 12, cutOff: 50 }),
   fixed('bridge-node', { acknowledgedUnderCut: 100, coresSettled: 1, cutOff: 50, entriesPulled: 500 }),

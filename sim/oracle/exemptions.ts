@@ -7,6 +7,11 @@ const TEXTS = {
   deleteOnLostDisks: 'an older value shows, because every disk with its delete was lost',
   writeOfUnknownRun: 'a value outlives a delete, whose tombstone was collected by a node that did not know its author',
   touchOfUnknownRun: 'a value expires despite a touch, at a node that did not know the author of the touch',
+  writeOfLaggingMember:
+    'a value outlives a delete, whose tombstone a node above its budget collected before the value arrived',
+  touchOfLaggingMember: 'a value expires despite a touch, at a node above its budget that did not have to spare it',
+  removedBeforeCommit:
+    'a value is missing, because a reconciliation has removed it and has not yet committed the newer write',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',

@@ -1,12 +1,16 @@
 /**
  * Remembers each rise of a collection floor, with the members that the node knew at that moment by its own log. A value
- * from an isolated run may outlive its delete only if no node that collected the tombstone knew that run.
+ * from an isolated run may outlive its delete only if no node that collected the tombstone knew that run, or if
+ * a node collected it ahead of the stable time.
  */
 
-import type { Version } from '../../src/core/model/entry.ts'
+import { type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
+import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
 import { compareRuns, nameOf, type OriginId, parseOrigin } from '../../src/core/model/origin.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import type { Replica } from '../../src/core/replica.ts'
+import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 
 interface Raise {
@@ -15,7 +19,13 @@ interface Raise {
   readonly members: ReadonlyMap<string, OriginId>
   /** The version vector of the node at that moment. */
   readonly seen: VersionVector
+  /** `early`: the node did not wait for the stable time. `short`: for lack of memory it spared no keys either. */
+  readonly kind: 'stable' | 'early' | 'short'
 }
+
+/** A node gives up its spared keys above this share of its limit, of which its first slice has freed a little. */
+const SHORT_SHARE = 0.6
+const SPARED_WITHIN = REPLICA_DEFAULTS.backlogSlackMs * HLC_PER_MS
 
 export class FloorsRaised {
   /** In the order of time. */
@@ -23,13 +33,15 @@ export class FloorsRaised {
   /** Node → the members according to its log. */
   readonly #members = new Map<string, Map<string, OriginId>>()
 
-  logged(node: string, record: LogRecord, seen: VersionVector | undefined): void {
+  logged(node: string, record: LogRecord, replica: Replica | undefined): void {
     const members = this.#membersOf(node)
     note(members, record)
-    if (record.kind !== 'floor' || seen === undefined) return
-    const then = new VersionVector()
-    then.union(seen.toEntries())
-    this.#raises.push({ floor: record.floor, members: new Map(members), seen: then })
+    if ((record.kind !== 'floor' && record.kind !== 'earlyFloor') || replica === undefined) return
+    const seen = new VersionVector(replica.coverage.versionVector.toEntries())
+    const isShort = replica.store.memoryBytes > SHORT_SHARE * replica.memory.limits.smallest.bytes
+    const earlyKind = isShort ? 'short' : 'early'
+    const kind = record.kind === 'floor' ? 'stable' : earlyKind
+    this.#raises.push({ floor: record.floor, members: new Map(members), seen, kind })
   }
 
   /** After recovery the log of a node holds only these records. */
@@ -55,6 +67,28 @@ export class FloorsRaised {
    */
   mayEndBefore(touch: Version, former: Version, grave: number): boolean {
     return this.#raises.some((raise) => hasCollected(raise, former, grave) && isUnknownTo(raise, touch, false))
+  }
+
+  /** Whether a node collected `death` early, without having seen the older `write` of its key. */
+  isCollectedAheadOf(write: Version, death: Version, grave: number): boolean {
+    return this.#earlyRaisesWithout(write, death, grave).length > 0
+  }
+
+  /**
+   * Whether a node collected the value `former` early without having seen its `touch`, and did not have to spare it: the
+   * value is younger than the silence of the touch's author, that run has been replaced, or memory was short.
+   */
+  isCollectedUntouched(touch: Version, former: Entry, grave: number): boolean {
+    return this.#earlyRaisesWithout(touch, former, grave).some(({ kind, seen, members }) => {
+      const isPresentRun = members.get(nameOf(touch.origin)) === touch.origin
+      const isKnownToAuthor = valueVersionOf(former).time <= seen.get(touch.origin) + SPARED_WITHIN
+      return kind === 'short' || !isPresentRun || !isKnownToAuthor
+    })
+  }
+
+  #earlyRaisesWithout(write: Version, death: Version, grave: number): readonly Raise[] {
+    const early = this.#raises.filter(({ kind }) => kind !== 'stable')
+    return early.filter((raise) => hasCollected(raise, death, grave) && !raise.seen.covers(write))
   }
 
   #membersOf(node: string): Map<string, OriginId> {

@@ -31,8 +31,13 @@ export function idempotency({ ledger }: Scene): Checker {
       const latest = notices.at(-1)?.entries.at(-1)
       // A refused write may have found that a value of this node has expired.
       const isEnd = latest?.kind === 'tombstone' && Boolean(latest.expiresAt)
+      // A node that evicts keys before a write logs these deletes at once.
+      const isEviction = effects.findLast(({ kind }) => kind === 'notify' || kind === 'append')?.kind === 'append'
       const isOwn =
-        input.kind === 'write' && !isEnd && lettersOf(latest?.origin ?? '') === lettersOf(host.replica.origin)
+        input.kind === 'write' &&
+        !isEnd &&
+        !isEviction &&
+        lettersOf(latest?.origin ?? '') === lettersOf(host.replica.origin)
       const own = isOwn && !input.changes.every(({ kind }) => kind === 'touch') ? notices.pop() : undefined
       for (const { entries } of notices) for (const entry of entries) found.set(entry.key, entry)
       const last = own?.entries.at(-1)

@@ -38,9 +38,9 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     checker: 'I7',
     text: "After a reconciliation the requester does not take over the responder's collection floor, so it does not know which tombstones it may lack.",
     scenario: AWAY,
-    file: 'src/core/reconcile/reconciliation.ts',
-    find: 'state.adoptFloor(claims.floor);',
-    replace: '',
+    file: 'src/core/reconcile/resolution.ts',
+    find: 'this.#floor = order.remote.floor;',
+    replace: 'this.#floor = 0;',
   },
   {
     id: 'floor-not-logged',
@@ -112,7 +112,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     checker: 'I18',
     text: 'Tombstones stay after all members have seen them.',
     file: 'src/core/state/garbage-collector.ts',
-    find: 'store.startCollecting(floor);',
+    find: 'this.#state.store.startCollecting(collection);',
     replace: '',
   },
   {

@@ -8,6 +8,7 @@ import { DEVICE_BUGS } from './device-bugs.ts'
 import { DISK_BUGS } from './disk-bugs.ts'
 import { ELECTION_BUGS } from './election-bugs.ts'
 import { EXCHANGE_BUGS } from './exchange-bugs.ts'
+import { MEMORY_BUGS } from './memory-bugs.ts'
 import type { Mutant } from './mutant.ts'
 import { ORDER_BUGS } from './order-bugs.ts'
 import { PRESENCE_BUGS } from './presence-bugs.ts'
@@ -22,6 +23,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   agreement: AGREEMENT_BUGS,
   election: ELECTION_BUGS,
   collection: COLLECTION_BUGS,
+  memory: MEMORY_BUGS,
   pulls: EXCHANGE_BUGS,
   'pushes and stable time': CLAIMS_BUGS,
   'order and clocks': ORDER_BUGS,

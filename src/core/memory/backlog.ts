@@ -100,7 +100,7 @@ export class Backlog {
     const isShort = backlogBytes > this.#roomBytes
     // Salvaged entries may still turn out to be older values of the keys that are deleted here.
     if (salvagedEntries.isPending && !isShort) return undefined
-    const cuts = isShort ? [] : this.#cuts().map(([, time]) => time)
+    const cuts = isShort ? [] : this.#laggingSince()
     return { floor, cuts: cuts.filter((cut) => cut < floor), slack: this.#slack }
   }
 
@@ -130,7 +130,14 @@ export class Backlog {
     const { state, membership } = this.#context
     const present = Array.from(membership.members.values(), ({ heartbeat }) => heartbeat.origin)
     const times = present.map((run) => state.coverage.versionVector.get(run))
-    return Math.min(...times, ...this.#cuts().map(([, time]) => time)) + this.#slack
+    return Math.min(...times, ...this.#laggingSince()) + this.#slack
+  }
+
+  /** The rule `spare`: for each member, the times up to which this node has its writes, and it has those of all. */
+  #laggingSince(): number[] {
+    const members = [...this.#context.membership.members.values()]
+    const received = members.map(({ heartbeat }) => heartbeat.localStableTime).filter((time) => time >= 0)
+    return [...new Set([...this.#cuts().map(([, time]) => time), ...received])]
   }
 
   /** The runs are those of `backlogKeepMs` ago, so that the writes of a member's former run have time to arrive. */

@@ -17,6 +17,8 @@ import { MemoryLimits } from './memory-limits.ts'
 
 /** Transfers may exceed the limit by this share. A cache is always nearly full, and must be able to serve a new node. */
 const TRANSFER_SHARE = 1 / 4
+/** Smaller snapshots stay even at the ceiling, since an exchange may bring the deletes that end the shortage. */
+const SNAPSHOT_SHARE_MIN = 1 / 16
 /** Above this share of the limit the store tolerates less dead space. */
 const TIGHT_SHARE = 2 / 3
 /** The reserve of a full node is this share of the limit, and is renewed after this time, ms. */
@@ -37,26 +39,44 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
     'Memory is exhausted: the node takes no more values from other nodes, and falls behind. Delete keys, or give it more memory',
 }
 
+/** The memory of the pulls and reconciliations under way, bytes. */
+interface Transfers {
+  stagedBytes(): number
+  /** The parts of the store that only the pulls of peers still need. */
+  pinnedBytes(): number
+}
+
 export class MemoryGuard {
   readonly counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
   readonly limits: MemoryLimits
   readonly backlog: Backlog
   readonly #context: ReplicaContext
+  readonly #transfers: Transfers
   /** As of the latest tick. */
-  #transferBytes = 0
+  #pinnedBytes = 0
   #reserveUsedBytes = 0
   #reserveRenewedMs = 0
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
 
-  constructor(context: ReplicaContext) {
+  constructor(context: ReplicaContext, transfers: Transfers) {
     this.#context = context
+    this.#transfers = transfers
     this.limits = new MemoryLimits(context)
     this.backlog = new Backlog(context, this.limits)
   }
 
+  get #snapshotBytes(): number {
+    return this.#pinnedBytes + this.#context.state.store.snapshotBytes
+  }
+
+  get #transferBytes(): number {
+    return this.#snapshotBytes + this.#transfers.stagedBytes()
+  }
+
   get #isFull(): boolean {
     const limit = this.limits.smallest.bytes
+    if (limit === Number.POSITIVE_INFINITY) return false
     const { memoryBytes } = this.#context.state.store
     return memoryBytes >= limit || memoryBytes + this.#transferBytes >= (1 + TRANSFER_SHARE) * limit
   }
@@ -123,11 +143,15 @@ export class MemoryGuard {
     return true
   }
 
-  /** `exchangeBytes`: the memory of the pulls and reconciliations under way, without snapshots of the store. */
-  tick(exchangeBytes: number, { monoMs }: Now): void {
+  /** The rule `ceiling`: whether the exchanges that keep snapshots must end. */
+  get hasNoRoomForSnapshots(): boolean {
+    return this.#snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.#isExhausted
+  }
+
+  tick({ monoMs }: Now): void {
     const { state, effects } = this.#context
     const { store } = state
-    this.#transferBytes = exchangeBytes + store.snapshotBytes
+    this.#pinnedBytes = this.#transfers.pinnedBytes()
     store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
     if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
       this.#reserveRenewedMs = monoMs

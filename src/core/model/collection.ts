@@ -3,7 +3,7 @@
 export interface Collection {
   /** Garbage that ended at or before this time is due. */
   readonly floor: number
-  /** For each absent member whose keys are spared, the time up to which this node has its writes. */
+  /** The times since which members lag: this node lacks their writes, or they lack those of others. */
   readonly cuts: readonly number[]
   /** A member may have received writes for this long after its cut. */
   readonly slack: number

@@ -6,6 +6,7 @@
 
 import { compareEntries, type Entry } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
+import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 /** A pull or reconciliation that is not committed yet. */
@@ -22,6 +23,8 @@ export class StagedEntries {
   readonly #taken: Cursor = { next: 0 }
   /** Entries that `take` and `takeKey` have returned. */
   takenCount = 0
+  /** The memory that the store's indexes will take for the entries that are left. */
+  #indexBytes = 0
   #isNew: (entry: Entry) => boolean = () => true
 
   constructor(seed: KeySeed) {
@@ -30,10 +33,12 @@ export class StagedEntries {
 
   push(entry: Entry): void {
     const row = this.#table.rowOf(entry.key)
-    if (row < 0) this.#table.add(entry)
+    const former = row < 0 ? undefined : this.#table.records.entryAt(row, entry.key)
     // Nodes of earlier versions send two entries of some keys.
-    else if (compareEntries(this.#table.records.entryAt(row, entry.key), entry) < 0)
-      this.#table.records.replace(row, entry)
+    if (former !== undefined && compareEntries(former, entry) >= 0) return
+    if (former === undefined) this.#table.add(entry)
+    else this.#table.records.replace(row, entry)
+    this.#indexBytes += indexBytesOf(entry) - indexBytesOf(former)
     this.newestTime = Math.max(this.newestTime, entry.time)
   }
 
@@ -54,6 +59,7 @@ export class StagedEntries {
       const entry = this.#table.next(this.#taken)
       if (entry === undefined) break
       this.#table.discard(this.#taken.next - 1, entry.key)
+      this.#indexBytes -= indexBytesOf(entry)
       if (this.#isNew(entry)) entries.push(entry)
     }
     this.takenCount += entries.length
@@ -65,12 +71,14 @@ export class StagedEntries {
     const entry = this.get(key)
     if (entry === undefined) return undefined
     this.#table.discard(this.#table.rowOf(key), key)
+    this.#indexBytes -= indexBytesOf(entry)
     this.takenCount++
     return entry
   }
 
+  /** The memory that the entries will take in the store. */
   get memoryBytes(): number {
-    return this.#table.memoryBytes
+    return this.#table.memoryBytes + this.#indexBytes
   }
 
   keys(): Iterable<string> {
@@ -81,4 +89,9 @@ export class StagedEntries {
   [Symbol.iterator](): Iterator<Entry> {
     return this.#table.values()
   }
+}
+
+function indexBytesOf(entry: Entry | undefined): number {
+  if (entry === undefined) return 0
+  return INDEXED_BYTES + (entry.kind === 'tombstone' || entry.expiresAt !== undefined ? QUEUED_BYTES : 0)
 }
