@@ -12,6 +12,8 @@ const TEXTS = {
   touchOfLaggingMember: 'a value expires despite a touch, at a node above its budget that did not have to spare it',
   removedBeforeCommit:
     'a value is missing, because a reconciliation has removed it and has not yet committed the newer write',
+  appliedAheadOfCommit:
+    'a node at its memory limit shows an entry of a reconciliation before its version vector covers it',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',

@@ -18,6 +18,8 @@ const AWAY_MS = [20_000, 26_000] as const
 /** Clients continue for this long after its return. */
 const AFTER_MS = 6_000
 const KEEP_MS = 3_000
+/** Long enough that a reconciliation meets expired values which it may omit. */
+const LONG_KEEP_MS = 9_000
 const LIMIT_BYTES = 40_000
 /** A value with its key and its share of the indexes takes about 270 bytes, so 148 fill a node. */
 const VALUE_LENGTH = 200
@@ -57,7 +59,8 @@ const deadMember: Tell = (rng, backMs) => {
   ])
   const visitors = visits(rng, 'c1', backMs + AFTER_MS)
   const steps = [...puts('c1', 'kept/', 20, BEGIN_MS, 60_000), ...visitors, crash(backMs), trouble]
-  return { memory: { backlogBytesMax: anyOf(rng, [2_000, 2_000, 1_000_000]) }, steps }
+  const backlogBytesMax = anyOf(rng, [2_000, 2_000, 1_000_000])
+  return { memory: { backlogBytesMax, backlogKeepMs: anyOf(rng, [KEEP_MS, LONG_KEEP_MS]) }, steps }
 }
 
 /** Both sides of a partition collect early. The smaller side prolongs values that expire on the other side. */

@@ -53,13 +53,13 @@ const BUGS: readonly Mutant[] = [
     replace: 'if (false)',
   },
   {
-    id: 'room-without-floor',
+    id: 'reconciliation-of-any-size',
     rule: 'room',
-    checker: 'I7',
-    text: 'A reconciliation drops an old value to make room, and the floor does not show that it is missing.',
+    checker: 'I33',
+    text: 'A reconciliation stages a second copy of the whole store.',
     file: RESOLUTION,
-    find: 'this.#raiseFloor(own.time);',
-    replace: '',
+    find: "lacksRoom && own?.kind === 'live'",
+    replace: 'false',
   },
   {
     id: 'no-ceiling',

@@ -22,6 +22,7 @@ import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
 import type { StagedEntries } from '../store/staged-entries.ts'
 import type { SnapshotEntries } from '../store/store-snapshot.ts'
+import { RowSet } from '../store/table/row-set.ts'
 import { resolveKey } from './resolve-key.ts'
 
 /** Key hash → the responder's entries. */
@@ -32,7 +33,7 @@ export interface ResolutionOrder {
   readonly remote: ResponderState
   /** The part of the responder's version vector that its answer leaves out, since this node has the same. */
   readonly rest: VersionVector | undefined
-  /** Whether the node lacks the memory to keep a value beside the staged entry that will replace it. */
+  /** Whether the node lacks the memory to keep a value beside a staged entry that will replace it. */
   lacksRoom(stagedBytes: number): boolean
 }
 
@@ -56,6 +57,8 @@ export class Resolution {
   /** This node's version vector at the instant of its snapshot. */
   readonly #seenBefore: VersionVector
   readonly #remoteVector: Pick<VersionVector, 'get'>
+  /** The rows that have got an entry of the responder without the commit. */
+  readonly #overriddenRows = new RowSet()
   /** Up to this time the node lacks entries that it will cover: the responder has collected or omitted them. */
   #floor: number
   readonly #ownCovers = (version: Version): boolean => this.#context.state.coverage.versionVector.covers(version)
@@ -96,13 +99,16 @@ export class Resolution {
    * responder has already seen deleted. Their keys were equal on both sides, so no answer has mentioned them.
    */
   finish(now: Now): ResponderState {
-    const { originIndex, records } = this.#context.state.store
+    const { store, coverage } = this.#context.state
+    const { originIndex, records } = store
     const removed: string[] = []
     for (const [origin, remoteTime] of this.#order.remote.versionVector) {
+      const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
       let row = originIndex.firstAbove(origin, this.#seenBefore.get(origin))
-      for (; row >= 0 && records.timeAt(row) <= remoteTime; row = originIndex.firstAbove(origin, records.timeAt(row))) {
+      for (; row >= 0 && records.timeAt(row) <= upTo; row = originIndex.firstAbove(origin, records.timeAt(row))) {
         const own = records.entryAt(row)
-        if (own.kind === 'live' && !this.#isReplacedOrKept(own)) removed.push(own.key)
+        const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
+        if (own.kind === 'live' && !isAnswered) removed.push(own.key)
       }
     }
     this.#apply({ removed, overriding: [], staged: [] }, now)
@@ -113,7 +119,7 @@ export class Resolution {
   #isReplacedOrKept(own: Entry): boolean {
     const remote = this.staged.get(own.key)
     if (remote === undefined) return false
-    return hasSameValue(own, remote) || mergeEntry(own, remote) !== own
+    return isSameWrite(valueVersionOf(own), valueVersionOf(remote)) || mergeEntry(own, remote) !== own
   }
 
   #resolve(key: string, remote: Entry | undefined, lacksRoom: boolean, changes: Changes): void {
@@ -123,19 +129,19 @@ export class Resolution {
     // One side alone may have collected a tombstone or an expired value.
     const isPermanent = greatest?.kind === 'live' && greatest.expiresAt === undefined
     if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
+    if (resolved !== own && resolved !== undefined) this.counts.taken++
+    // The rule `room`.
+    const needsRoom = lacksRoom && own?.kind === 'live'
+    if (resolved !== own && resolved !== undefined && (needsRoom || this.#ownCovers(resolved))) {
+      changes.overriding.push(resolved)
+      return
+    }
     // `finish` needs the entries that a push has brought meanwhile too.
     const isRemoteKept = remote !== undefined && isSameEntry(resolved, remote)
     if (isRemoteKept && !this.#seenBefore.covers(remote)) changes.staged.push(remote)
-    if (resolved === own) return
-    if (resolved !== undefined) this.counts.taken++
-    if (resolved !== undefined && this.#ownCovers(resolved)) changes.overriding.push(resolved)
-    else if (own === undefined) return
-    else if (!isSameEntry(resolved, greatest)) changes.removed.push(key)
-    else if (lacksRoom && own.kind === 'live' && !hasSameValue(own, greatest)) {
-      // The rule `room`. Until the commit, the value counts as collected.
-      this.#raiseFloor(own.time)
-      changes.removed.push(key)
-    }
+    // The commit replaces a value by a greater entry, and by nothing else.
+    const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
+    if (!isReplaced) changes.removed.push(key)
   }
 
   /** The rule `omit`: the entry counts as merged and collected at once. */
@@ -165,13 +171,9 @@ export class Resolution {
     if (overriding.length > 0) effects.append({ ...record, removed: [], entries: overriding })
     effects.notify(state.override(removed, overriding, now))
     state.adoptFloor(this.#floor)
+    for (const { key } of overriding) this.#overriddenRows.add(state.store.rowOf(key))
     this.counts.removed += removed.length
   }
-}
-
-/** Whether two entries differ at most by a touch. The commit drops a touch unless this node still holds its value. */
-function hasSameValue(own: Entry, other: Entry | undefined): boolean {
-  return other !== undefined && isSameWrite(valueVersionOf(own), valueVersionOf(other))
 }
 
 /** Earlier versions also send the entry that they show until the time of a later one. */

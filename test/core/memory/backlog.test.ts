@@ -75,12 +75,16 @@ describe('the rule `budget`', () => {
 
   it('also collects beside a member that is heard, but whose disk takes nothing', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: TINY_BACKLOG })
-    litter(a)
-    for (let n = 0; n < KEEP_HEARTBEATS; n++) {
-      for (const node of [a, b]) node.advance(1_200)
-      deliverAll(a, b)
-      a.sync()
+    const runWithoutDiskOfB = (heartbeats: number): void => {
+      for (let n = 0; n < heartbeats; n++) {
+        for (const node of [a, b]) node.advance(1_200)
+        deliverAll(a, b)
+        a.sync()
+      }
     }
+    runWithoutDiskOfB(SLACK_HEARTBEATS)
+    litter(a)
+    runWithoutDiskOfB(KEEP_HEARTBEATS)
     expect([heldKeysOf(a), outOfSyncAt(a)]).toEqual([[], ['b']])
   })
 })

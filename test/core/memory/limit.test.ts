@@ -236,6 +236,7 @@ describe('the rule `room`', () => {
       b.advance(0)
       const { usedBytes, transferBytes } = b.replica.memory.report
       peakBytes = Math.max(peakBytes, usedBytes + transferBytes)
+      expect(keys.filter((key) => b.replica.store.held(key) === undefined)).toEqual([])
     }
     expect([contentHash(b), b.replica.counters.pullsOutgrown]).toEqual([contentHash(a), 1])
     expect(peakBytes).toBeLessThan(1.3 * LIMIT)
