@@ -119,7 +119,7 @@ export class SessionStore extends ExpressStore {
 
   /** Ends a session on all nodes. Its id cannot be used again. */
   override destroy(id: string, done?: SessionCallback): void {
-    this.#answer(done, async () => this.#spread(this.#endOf(id, (await this.#find(this.#keyOf(id)))?.value.session)))
+    this.#answer(done, async () => this.#end(this.#endOf(id, (await this.#find(this.#keyOf(id)))?.value.session)))
   }
 
   /** Finds all sessions, by their ids. */
@@ -136,7 +136,7 @@ export class SessionStore extends ExpressStore {
   override clear(done?: SessionCallback): void {
     this.#answer(done, async () => {
       await inParts(await this.#list(), async (part) => [
-        await this.#spread(part.flatMap(({ id, session }) => this.#endOf(id, session))),
+        await this.#end(part.flatMap(({ id, session }) => this.#endOf(id, session))),
       ])
     })
   }
@@ -148,6 +148,18 @@ export class SessionStore extends ExpressStore {
       (result) => process.nextTick(tell, null, result),
       (error: unknown) => process.nextTick(tell, error),
     )
+  }
+
+  /** A full store refuses the markers, but a logout must still delete its session. */
+  async #end(operations: readonly BatchOperation[]): Promise<void> {
+    try {
+      await this.#spread(operations)
+    } catch (error) {
+      if (!hasCode(error, 'ERR_MEMORY_FULL')) throw error
+      await this.#spread(operations.filter(({ type }) => type === 'del'))
+      const markers = operations.filter(({ type }) => type === 'put')
+      await this.#spread(markers).catch(ignore('ERR_MEMORY_FULL'))
+    }
   }
 
   /** Writes, and waits a short time for all members, because the next request may reach any of them. */

@@ -26,6 +26,7 @@ const STATUSES: { readonly [K in ErrorCode]?: number } = {
   ERR_NOT_ACKNOWLEDGED: 504,
   ERR_TIMEOUT: 504,
   ERR_DISK_FULL: 507,
+  ERR_MEMORY_FULL: 507,
 }
 
 /** Browsers neither guess a type for these answers nor show them within another page. */
