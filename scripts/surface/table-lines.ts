@@ -117,6 +117,7 @@ function traitsOf(flag: Flag): readonly Trait[] {
   return [
     flag.choices?.join('|') ?? flag.type,
     flag.isSpan === true && 'duration',
+    flag.isSize === true && 'size',
     flag.least !== undefined && `min ${flag.least}`,
     flag.most !== undefined && `max ${flag.most}`,
     flag.default !== undefined && defaultText(flag.default),

@@ -36,6 +36,16 @@ export function duration(ms: number): string {
   return `${Math.round(ms / 86_400_000)} days`
 }
 
+const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB']
+
+/** `512 bytes`, `1.5 KiB`, `256 MiB` */
+export function size(bytes: number): string {
+  if (bytes < 1_024) return count(Math.round(bytes), 'byte')
+  const power = Math.min(Math.floor(Math.log2(bytes) / 10), SIZE_UNITS.length)
+  const amount = bytes / 1_024 ** power
+  return `${Number(amount.toFixed(amount < 100 ? 1 : 0))} ${SIZE_UNITS[power - 1]}`
+}
+
 /** `+3 ms`, `−1 min` */
 export function signed(ms: number): string {
   return `${ms < 0 ? '−' : '+'}${duration(Math.abs(ms))}`
