@@ -1,0 +1,227 @@
+/**
+ * Counts the visible keys of a few groups, such as the databases of a Redis port, without walking them.
+ *
+ * Invariant: once nothing is pending, each visible key is represented by exactly one row of the store. That is the row of
+ * its plain value if it has one, and otherwise one row of its merged value. A plain value is counted when it changes.
+ * Whether a merged value is visible takes longer to tell, so it is only marked, and examined at the next `catchUp`.
+ */
+
+import type { Entry } from '../core/model/entry.ts'
+import { isHiddenKey, ownerOf } from '../core/model/hidden-key.ts'
+import type { Replica } from '../core/replica.ts'
+import { NO_CLASS, RowClasses } from '../core/store/indexes/row-classes.ts'
+import { RowSet } from '../core/store/table/row-set.ts'
+
+/** Rows that one slice examines: some 10 ms of work if each is a merged value. */
+const SLICE_ROWS = 1_000
+/** Keys from which the average expiry is estimated. */
+const EXPIRY_SAMPLES = 64
+/** Multiples of this number spread evenly over the ranks, and follow no pattern that the keys could have too. */
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2
+const NO_ROW = -1
+
+export interface KeyGroups {
+  /** At most 127. */
+  readonly count: number
+  /** A number below `count`; `undefined` if the key belongs to no group. */
+  groupOf(key: string): number | undefined
+}
+
+export interface GroupCount {
+  readonly keys: number
+  /** Those of the keys that have an expiry. */
+  readonly expiring: number
+}
+
+interface CensusPorts {
+  readonly replica: Pick<Replica, 'store' | 'visible'>
+  /** Does a slice of the work that must precede reads of merged values. Returns whether more is left. */
+  isPreparing(): boolean
+  /** Finishes that work at once, and expires a slice of the values that are due. Returns whether none is left. */
+  settle(): boolean
+}
+
+export class KeyCensus {
+  readonly #ports: CensusPorts
+  readonly #groups: KeyGroups
+  /** Two classes for each group: keys without an expiry, and keys with one. */
+  readonly #classes: RowClasses
+  /** The rows below this one are older than the census, and not examined yet. */
+  #unexaminedRows: number
+  /** The rows of small merged values that have changed. */
+  readonly #changedRows = new RowSet()
+  #changedRowCursor: Iterator<number, undefined> = this.#changedRows[Symbol.iterator]()
+  /** Large merged values have too many rows to mark, so they are listed by key. */
+  readonly #changedLarge = new Set<string>()
+  readonly #rowOfLarge = new Map<string, number>()
+
+  /** A store has at most one census. */
+  constructor(ports: CensusPorts, groups: KeyGroups) {
+    const { store } = ports.replica
+    this.#ports = ports
+    this.#groups = groups
+    this.#classes = new RowClasses(2 * groups.count)
+    this.#unexaminedRows = store.records.rowsEnd
+    store.onRowChange = (row, key, shown) => this.#rowChanged(row, key, shown)
+  }
+
+  /**
+   * Brings the counts up to date, and yields between slices. The other methods are exact from its end until the next
+   * write. Each slice also examines what has changed since the previous one, so it ends while writes continue.
+   */
+  *catchUp(): Generator<void, void> {
+    while (this.#ports.isPreparing()) yield
+    for (let targetRows = this.#pendingRows - SLICE_ROWS; ; targetRows -= SLICE_ROWS) {
+      const isSettled = this.#ports.settle()
+      while (this.#pendingRows > Math.max(0, targetRows)) this.#examineNext()
+      if (this.#pendingRows === 0 && isSettled) return
+      yield
+    }
+  }
+
+  countOf(group: number): GroupCount {
+    const expiring = this.#classes.countOf(classOf(group, true))
+    return { keys: this.#classes.countOf(classOf(group, false)) + expiring, expiring }
+  }
+
+  /** Each rank below the number of keys in the group stands for another one of them, in no particular order. */
+  keyAt(group: number, rank: number): string {
+    const lasting = this.#classes.countOf(classOf(group, false))
+    return rank < lasting ? this.#keyIn(classOf(group, false), rank) : this.#keyIn(classOf(group, true), rank - lasting)
+  }
+
+  /** The average expiry of the expiring keys, or of a sample if they are many, Unix ms; `undefined` without any. */
+  averageExpiryOf(group: number): number | undefined {
+    const { store, visible } = this.#ports.replica
+    const { expiring } = this.countOf(group)
+    const samples = Math.min(expiring, EXPIRY_SAMPLES)
+    let sum = 0
+    for (let at = 0; at < samples; at++) {
+      const rank = samples === expiring ? at : Math.floor(((at * GOLDEN_RATIO) % 1) * expiring)
+      const key = this.#keyIn(classOf(group, true), rank)
+      sum += visible.merged(key)?.expiresAt ?? store.held(key)?.expiresAt ?? 0
+    }
+    return samples === 0 ? undefined : sum / samples
+  }
+
+  get #pendingRows(): number {
+    return this.#unexaminedRows + this.#changedRows.size + this.#changedLarge.size
+  }
+
+  #keyIn(rowClass: number, rank: number): string {
+    const key = this.#ports.replica.store.records.keyAt(this.#classes.rowAt(rowClass, rank))
+    return isHiddenKey(key) ? ownerOf(key) : key
+  }
+
+  #rowChanged(row: number, key: string, shown: Entry | undefined): void {
+    if (isHiddenKey(key)) {
+      this.#classes.set(row, NO_CLASS)
+      this.#markValue(ownerOf(key))
+      return
+    }
+    this.#classes.set(row, this.#classOf(shown))
+    if (this.#ports.replica.store.families.has(key)) this.#markValue(key)
+  }
+
+  /** Takes a merged value out of the counts until it is examined. */
+  #markValue(key: string): void {
+    if (this.#isLarge(key)) {
+      this.#uncountLarge(key)
+      this.#changedLarge.add(key)
+      return
+    }
+    this.#rowOfLarge.delete(key)
+    this.#changedLarge.delete(key)
+    for (const part of this.#ports.replica.store.families.rowsOf(key)) {
+      for (const row of part) {
+        this.#classes.set(row, NO_CLASS)
+        this.#changedRows.add(row)
+      }
+    }
+  }
+
+  #uncountLarge(key: string): void {
+    const counted = this.#rowOfLarge.get(key)
+    // A value that has just become large is still counted by one of its rows.
+    const parts = counted === undefined ? this.#ports.replica.store.families.rowsOf(key) : [[counted]]
+    for (const part of parts) for (const row of part) if (row !== NO_ROW) this.#classes.set(row, NO_CLASS)
+    this.#rowOfLarge.set(key, NO_ROW)
+  }
+
+  #examineNext(): void {
+    if (this.#unexaminedRows > 0) {
+      this.#unexaminedRows--
+      this.#examineRow(this.#unexaminedRows)
+      return
+    }
+    if (this.#changedRows.size > 0) {
+      this.#examineRow(this.#takeChangedRow())
+      return
+    }
+    const [key = ''] = this.#changedLarge
+    this.#changedLarge.delete(key)
+    this.#examineValue(key)
+  }
+
+  #takeChangedRow(): number {
+    while (true) {
+      const { value: row } = this.#changedRowCursor.next()
+      if (row === undefined) this.#changedRowCursor = this.#changedRows[Symbol.iterator]()
+      else if (this.#changedRows.delete(row)) return row
+    }
+  }
+
+  #examineRow(row: number): void {
+    const { store } = this.#ports.replica
+    if (!store.records.isUsed(row)) return
+    const entry = store.records.entryAt(row)
+    if (!isHiddenKey(entry.key)) {
+      const isShown = entry.kind === 'live' && (entry.expiresAt === undefined || !store.isLapsed(entry))
+      this.#classes.set(row, this.#classOf(isShown ? entry : undefined))
+      return
+    }
+    const key = ownerOf(entry.key)
+    if (!this.#isLarge(key)) this.#examineValue(key)
+    else if (!this.#rowOfLarge.has(key)) this.#markValue(key)
+  }
+
+  #examineValue(key: string): void {
+    const { store, visible } = this.#ports.replica
+    const isLarge = this.#isLarge(key)
+    if (!isLarge) {
+      for (const row of this.#rowsOf(key)) {
+        this.#classes.set(row, NO_CLASS)
+        this.#changedRows.delete(row)
+      }
+    }
+    const [row] = this.#rowsOf(key)
+    const plain = store.stored(key)
+    const isCountedAsPlain = plain?.kind === 'live' && !store.isLapsed(plain)
+    // The cluster keeps entries of its own under the empty key.
+    if (row === undefined || isCountedAsPlain || key === '') return
+    const value = visible.merged(key)
+    if (value?.kind !== 'live') return
+    this.#classes.set(row, this.#classOf(value))
+    if (isLarge) this.#rowOfLarge.set(key, row)
+  }
+
+  #isLarge(key: string): boolean {
+    const { families } = this.#ports.replica.store
+    return families.sizeOf(key) > 0 || families.markersOf(key).length > 0
+  }
+
+  /** The living rows of a merged value. The index may also list those of another value with the same hash. */
+  *#rowsOf(key: string): Generator<number, void> {
+    const { families, records } = this.#ports.replica.store
+    for (const part of families.rowsOf(key)) for (const row of part) if (ownerOf(records.keyAt(row)) === key) yield row
+  }
+
+  #classOf(shown: Entry | undefined): number {
+    const group = shown && this.#groups.groupOf(shown.key)
+    return group === undefined ? NO_CLASS : classOf(group, shown?.expiresAt !== undefined)
+  }
+}
+
+function classOf(group: number, isExpiring: boolean): number {
+  return 1 + 2 * group + Number(isExpiring)
+}

@@ -1,0 +1,171 @@
+/**
+ * Adds up the memory of all entries by key prefix. The keys of one prefix are neighbours in key order, so the walk needs
+ * one running sum and the list of the largest prefixes, however many there are. It runs in slices while writes continue.
+ */
+
+import { HearsayError } from '../core/errors.ts'
+import { type Entry, isExpired } from '../core/model/entry.ts'
+import { HIDDEN, hiddenStartOf, isHiddenKey, ownerOf } from '../core/model/hidden-key.ts'
+import { compareKeys } from '../core/model/key.ts'
+import { type KeyRange, prefixRange, rangeBehind } from '../core/model/key-range.ts'
+import type { Timers } from '../core/ports.ts'
+import type { PrefixMemory, PrefixMemoryReport } from '../core/protocol/report.ts'
+import { entryMemoryBytes, type Store } from '../core/store/store.ts'
+import type { OperationDone, PrefixQuery } from './host-api.ts'
+
+/** Entries that one slice reads: a few ms of work. */
+const SLICE_ENTRIES = 2_000
+/** Reports of one node that run at one time. One more fails with `ERR_OVERLOADED`. */
+export const USAGE_REPORTS_MAX = 4
+const SEPARATOR = /[/:]/
+
+interface UsagePorts {
+  store(): Store
+  /** The time by which entries count as expired, Unix ms. */
+  nowMs(): number
+  /** Does a slice of the work that must precede a walk. Returns whether more is left. */
+  isPreparing(): boolean
+  /** Why the node does not serve now. */
+  refusal(): HearsayError | undefined
+  readonly timers: Pick<Timers, 'afterTurn'>
+}
+
+/** One entry, under the key of the value that it belongs to. */
+interface Part {
+  readonly key: string
+  readonly bytes: number
+  readonly isGarbage: boolean
+}
+
+type Sum = { -readonly [K in keyof PrefixMemory]: PrefixMemory[K] }
+
+export class PrefixUsage {
+  readonly #ports: UsagePorts
+  #running = 0
+
+  constructor(ports: UsagePorts) {
+    this.#ports = ports
+  }
+
+  /** Calls back in a later turn, unless the caller calls the returned function first. Throws `ERR_OVERLOADED`. */
+  report(query: PrefixQuery, done: OperationDone<PrefixMemoryReport>): () => void {
+    const { timers, refusal, isPreparing } = this.#ports
+    if (this.#running >= USAGE_REPORTS_MAX)
+      throw new HearsayError('ERR_OVERLOADED', `${USAGE_REPORTS_MAX} memory reports of this node are running already`)
+    this.#running++
+    const slices = this.#measure(query)
+    let isCancelled = false
+    const advance = (): void => {
+      const error = refusal()
+      const mustStop = isCancelled || error !== undefined
+      const report = mustStop || isPreparing() ? undefined : slices.next().value
+      if (!mustStop && report === undefined) {
+        timers.afterTurn(advance)
+        return
+      }
+      this.#running--
+      if (!isCancelled) done(error, report)
+    }
+    timers.afterTurn(advance)
+    return () => {
+      isCancelled = true
+    }
+  }
+
+  *#measure({ prefix, limit }: PrefixQuery): Generator<undefined, PrefixMemoryReport> {
+    const total = emptySum(prefix)
+    const largest: Sum[] = []
+    let group: Sum | undefined
+    let countedKey: string | undefined
+    let prefixCount = 0
+    for (const part of this.#partsBelow(prefix)) {
+      if (part === undefined) {
+        yield
+        continue
+      }
+      const name = groupOf(part.key, prefix)
+      if (name !== group?.prefix) {
+        if (group !== undefined) keepIfLarge(largest, group, limit)
+        group = emptySum(name)
+        prefixCount++
+      }
+      const isNewKey = !part.isGarbage && part.key !== countedKey
+      if (isNewKey) countedKey = part.key
+      add(group, part, isNewKey)
+      add(total, part, isNewKey)
+    }
+    if (group !== undefined) keepIfLarge(largest, group, limit)
+    return { ...total, prefixCount, largest }
+  }
+
+  /** Merges the plain entries and the hidden ones, which the store keeps apart. `undefined` ends a slice. */
+  *#partsBelow(prefix: string): Generator<Part | undefined, void> {
+    const isAllPlain = prefix === '' && !this.#ports.store().hasLastKeys
+    const plainParts = this.#partsIn(isAllPlain ? { lt: HIDDEN } : prefixRange(prefix), false)
+    const hiddenParts = this.#partsIn(prefixRange(hiddenStartOf(prefix)), true)
+    let plain = plainParts.next()
+    let hidden = hiddenParts.next()
+    while (!plain.done || !hidden.done) {
+      const isPlainNext = hidden.done || (!plain.done && isBefore(plain.value, hidden.value))
+      yield (isPlainNext ? plain.value : hidden.value) ?? undefined
+      if (isPlainNext) plain = plainParts.next()
+      else hidden = hiddenParts.next()
+    }
+  }
+
+  /** The hidden entries of a range, or all others. `undefined` ends a slice. */
+  *#partsIn(range: KeyRange, wantsHidden: boolean): Generator<Part | undefined, void> {
+    let rest = range
+    while (true) {
+      const nowMs = this.#ports.nowMs()
+      const parts: Part[] = []
+      let visited = 0
+      let last = ''
+      this.#ports.store().walk(rest, false, (entry) => {
+        if (isHiddenKey(entry.key) === wantsHidden) parts.push(partOf(entry, nowMs))
+        last = entry.key
+        visited++
+        return visited < SLICE_ENTRIES
+      })
+      // The cluster keeps entries of its own under the empty key.
+      yield* parts.filter(({ key }) => key !== '')
+      if (visited < SLICE_ENTRIES) return
+      rest = rangeBehind(rest, last, false)
+      yield
+    }
+  }
+}
+
+/** The end of a slice comes first, since the key behind it is not known yet. */
+function isBefore(one: Part | undefined, other: Part | undefined): boolean {
+  return one === undefined || (other !== undefined && compareKeys(one.key, other.key) <= 0)
+}
+
+function partOf(entry: Entry, nowMs: number): Part {
+  const key = isHiddenKey(entry.key) ? ownerOf(entry.key) : entry.key
+  return { key, bytes: entryMemoryBytes(entry), isGarbage: entry.kind === 'tombstone' || isExpired(entry, nowMs) }
+}
+
+/** The key up to its first separator behind `prefix`, or the whole key if it has none. */
+function groupOf(key: string, prefix: string): string {
+  const at = key.slice(prefix.length).search(SEPARATOR)
+  return at < 0 ? key : key.slice(0, prefix.length + at + 1)
+}
+
+function emptySum(prefix: string): Sum {
+  return { prefix, keys: 0, bytes: 0, backlogBytes: 0 }
+}
+
+function add(sum: Sum, { bytes, isGarbage }: Part, isNewKey: boolean): void {
+  sum.bytes += bytes
+  if (isGarbage) sum.backlogBytes += bytes
+  if (isNewKey) sum.keys++
+}
+
+/** `largest` is sorted, the largest first, and has at most `limit` items. */
+function keepIfLarge(largest: Sum[], group: Sum, limit: number): void {
+  const at = largest.findLastIndex(({ bytes }) => bytes >= group.bytes) + 1
+  if (at === limit) return
+  largest.splice(at, 0, group)
+  if (largest.length > limit) largest.pop()
+}
