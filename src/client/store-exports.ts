@@ -12,12 +12,15 @@ export type {
   LeaseToken,
   LeaseVote,
   MemberReport,
+  MemoryReport,
+  PrefixMemory,
+  PrefixMemoryReport,
   Quantiles,
   SampleReport,
   StatusReport,
   SyncReport,
 } from '../core/protocol/report.ts'
-export type { ConflictsOptions, HistoryOptions } from './admin.ts'
+export type { ConflictsOptions, HistoryOptions, PrefixMemoryOptions } from './admin.ts'
 export type { CallOptions } from './calls/call-options.ts'
 export type { RangeOptions } from './calls/range-options.ts'
 export { bytes, type Codec, type JsonCodec, json, string } from './codecs/codec.ts'

@@ -11,6 +11,7 @@ import type { HttpAnswer, HttpRequest, OnHttp } from '../transport/http-requests
 import { type Admitted, checkStatusRight, type HttpAccessOptions, httpAccess } from './http-access.ts'
 import { errorAnswer, READ_METHODS, SAFE_HEADERS, wrongMethod } from './http-error.ts'
 import { answerKey, KEY_PATH } from './http-keys.ts'
+import { answerMemory, MEMORY_PATH } from './http-memory.ts'
 import { type DashboardPage, pageAnswer, wantsPage } from './http-page.ts'
 import { answerView, VIEW_PATHS, type ViewPath, type Views } from './http-views.ts'
 import { answerWatch, brokenWatch, WATCH_PATH } from './http-watch.ts'
@@ -49,15 +50,25 @@ const METRICS_PATH = '/metrics'
 export const WEB_SOCKET_PATHS: ReadonlySet<string> = new Set(['/', '/peer', '*'])
 
 function nothingAt(path: string): HttpAnswer {
-  const paths = [`${KEY_PATH}KEY`, KEY_PATH, WATCH_PATH, ...VIEW_PATHS, METRICS_PATH, '/healthz', '/readyz']
+  const paths = [
+    `${KEY_PATH}KEY`,
+    KEY_PATH,
+    WATCH_PATH,
+    ...VIEW_PATHS,
+    MEMORY_PATH,
+    METRICS_PATH,
+    '/healthz',
+    '/readyz',
+  ]
   return errorAnswer(new HearsayError('ERR_USAGE', `nothing is at ${path}: the paths are ${paths.join(', ')}`), 404)
 }
 
-type Route = 'key' | 'watch' | 'metrics' | ViewPath
+type Route = 'key' | 'watch' | 'memory' | 'metrics' | ViewPath
 
 function routeOf(path: string): Route | undefined {
   if (path.startsWith(KEY_PATH)) return 'key'
   if (path === WATCH_PATH) return 'watch'
+  if (path === MEMORY_PATH) return 'memory'
   if (path === METRICS_PATH) return 'metrics'
   // The dashboard asks below its own path, which a proxy may pass on.
   return VIEW_PATHS.find((view) => path.endsWith(view))
@@ -76,6 +87,7 @@ async function serve(
     if (route === 'key') return await answerKey(request, client, store, api)
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
     if (route === 'watch') return answerWatch(request, client, store, options.timers)
+    if (route === 'memory') return await answerMemory(request, client.rights, api)
     if (route !== 'metrics') return await answerView(route, request, client.rights, views)
     checkStatusRight(client.rights)
     const { contentType, text } = exposeMetrics(metered, request.headers.accept)

@@ -39,6 +39,7 @@ const RELATED: Words = {
   voters: ['voter', 'vote'],
   status: ['endpoint', 'ping'],
   doctor: ['health'],
+  memory: ['du', 'bigkeys', 'memkeys'],
   backup: ['snapshot', 'save', 'bgsave'],
   elect: ['lead', 'leader', 'leaders', 'leadership', 'leases', 'election', 'elections', 'campaign', 'acquire'].concat([
     'lock',
@@ -71,6 +72,7 @@ const RELATED_FLAGS: ReadonlyMap<string, readonly string[]> = new Map([
   ['data', ['data-dir']],
   ['dir', ['data-dir']],
   ['expire', ['ttl']],
+  ['maxmemory', ['memory-bytes-max']],
 ])
 
 /** Returns the name of the verb that a typed word means. Redis users type verbs in upper case. */
