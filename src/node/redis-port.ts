@@ -7,7 +7,7 @@ import type { Logger } from '../core/ports.ts'
 import type { Host } from '../host/host.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
 import { programVersion } from '../platform/program-version.ts'
-import { createRespSessions } from '../resp/resp-port.ts'
+import { prepareRespPort } from '../resp/resp-port.ts'
 import type { RespOptions } from '../resp/resp-shared.ts'
 import { listenTcp } from '../transport/tcp-listener.ts'
 import type { TlsOptions } from '../transport/tls-port.ts'
@@ -24,19 +24,20 @@ export async function openRedisPort(
   tls: TlsOptions | undefined,
 ): Promise<Listening | undefined> {
   const { resp, respPrefix, respAllow } = settings
-  const options = {
+  const options: RespOptions = {
     prefix: respPrefix ?? '',
     allowsLocal: respAllow.includes('local'),
     allowsFlush: respAllow.includes('flush'),
     clientsMax: CONNECTIONS_MAX,
     version: programVersion(),
     system: `${type()} ${release()} ${arch()}`,
+    architectureBits: /64|s390x/.test(arch()) ? 64 : 32,
     processId: process.pid,
     sha1Of: (text: Uint8Array) => createHash('sha1').update(text).digest('hex'),
     usage,
   }
   // Without a port of its own too, the node tells the others how many subscribers it has: none.
-  const onConnection = createRespSessions({
+  const createSessions = prepareRespPort({
     api: host,
     signals: host.signals,
     clock: systemClock,
@@ -48,7 +49,7 @@ export async function openRedisPort(
   const listening = await listenTcp({
     ...parseListen(resp),
     connectionsMax: CONNECTIONS_MAX,
-    onConnection,
+    onConnection: createSessions(),
     tls,
     logger,
   })
@@ -64,5 +65,5 @@ export async function openRedisPort(
 
 function usage(): ReturnType<RespOptions['usage']> {
   const { user, system } = process.cpuUsage()
-  return { memoryBytes: process.memoryUsage.rss(), userSeconds: user / 1e6, systemSeconds: system / 1e6 }
+  return { residentBytes: process.memoryUsage.rss(), userSeconds: user / 1e6, systemSeconds: system / 1e6 }
 }

@@ -4,19 +4,17 @@
  */
 
 import type { Timers } from '../core/ports.ts'
-import { ReplyWriter } from './reply-writer.ts'
+import { BUFFER_BYTES, ReplyWriter } from './reply-writer.ts'
 
 /** Replies that are ready, or the place of one that is not. */
 export interface ReplySlot {
-  bytes: Buffer | undefined
+  bytes: readonly Buffer[] | undefined
   /** The client wants no reply to this command. */
   readonly isMuted: boolean
 }
 
-const EMPTY = Buffer.alloc(0)
-
 export class OrderedReplies {
-  readonly writer: ReplyWriter = new ReplyWriter()
+  readonly writer: ReplyWriter
   readonly #send: (bytes: Buffer) => void
   readonly #timers: Pick<Timers, 'afterTurn'>
   /** Before the replies in the writer. */
@@ -26,7 +24,9 @@ export class OrderedReplies {
   #missing = 0
   #isFlushDue = false
 
-  constructor(timers: Pick<Timers, 'afterTurn'>, send: (bytes: Buffer) => void) {
+  /** `checkGrowth`: as for a `ReplyWriter`. */
+  constructor(timers: Pick<Timers, 'afterTurn'>, send: (bytes: Buffer) => void, checkGrowth?: () => void) {
+    this.writer = new ReplyWriter(checkGrowth)
     this.#timers = timers
     this.#send = send
   }
@@ -49,9 +49,9 @@ export class OrderedReplies {
     this.#missing++
   }
 
-  fill(slot: ReplySlot, reply: Buffer): void {
-    slot.bytes = slot.isMuted ? EMPTY : reply
-    this.#slotBytes += slot.bytes.length
+  fill(slot: ReplySlot, reply: readonly Buffer[]): void {
+    slot.bytes = slot.isMuted ? [] : reply
+    for (const { length } of slot.bytes) this.#slotBytes += length
     this.#missing--
     // One commit of the log answers many writes, one after the other. The last of them sends all replies.
     if (this.#missing === 0) this.flush()
@@ -69,15 +69,34 @@ export class OrderedReplies {
   flush(): void {
     this.#isFlushDue = false
     const buffers: Buffer[] = []
+    let ready = 0
     for (const { bytes } of this.#slots) {
       if (bytes === undefined) break
-      buffers.push(bytes)
-      this.#slotBytes -= bytes.length
+      ready++
+      for (const buffer of bytes) buffers.push(buffer)
     }
-    this.#slots = buffers.length === this.#slots.length ? [] : this.#slots.slice(buffers.length)
-    if (this.#slots.length === 0 && this.writer.length > 0) buffers.push(this.writer.take())
-    const [only = EMPTY, second] = buffers
-    const whole = second === undefined ? only : Buffer.concat(buffers)
-    if (whole.length > 0) this.#send(whole)
+    for (const { length } of buffers) this.#slotBytes -= length
+    if (ready > 0) this.#slots = this.#slots.slice(ready)
+    if (this.#slots.length === 0 && this.writer.length > 0)
+      for (const buffer of this.writer.take()) buffers.push(buffer)
+    this.#sendAll(buffers)
+  }
+
+  /** Short buffers share one write to the socket. To join long ones would need their memory twice. */
+  #sendAll(buffers: readonly Buffer[]): void {
+    let short: Buffer[] = []
+    for (const buffer of buffers) {
+      if (buffer.length >= BUFFER_BYTES / 2) {
+        this.#sendJoined(short)
+        short = []
+        this.#send(buffer)
+      } else if (buffer.length > 0) short.push(buffer)
+    }
+    this.#sendJoined(short)
+  }
+
+  #sendJoined(buffers: readonly Buffer[]): void {
+    const [first] = buffers
+    if (first !== undefined) this.#send(buffers.length === 1 ? first : Buffer.concat(buffers))
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../core/ports.ts'
 
-interface CommandCounts {
+export interface CommandCounts {
   calls: number
   /** Refused before they ran. */
   rejected: number
@@ -16,6 +16,8 @@ export class PortCounts {
   /** Reads of one key that found a value, and those that did not. */
   hits = 0
   misses = 0
+  /** The node's count of evicted keys at the latest `CONFIG RESETSTAT`. */
+  evictedBefore = 0
   readonly #clock: Clock
   readonly #commands = new Map<string, CommandCounts>()
   readonly #errors = new Map<string, number>()

@@ -6,6 +6,8 @@ const WORDS: Partial<Record<ErrorCode, string>> = {
   ERR_NOT_READY: 'LOADING',
   ERR_CLOSED: 'LOADING',
   ERR_DISK_FULL: 'MISCONF',
+  // Some libraries compare the whole sentence of Redis.
+  ERR_MEMORY_FULL: "OOM command not allowed when used memory > 'maxmemory'. Reason:",
   ERR_CLOCK_SKEW: 'MISCONF',
   ERR_DISK_FAILED: 'READONLY',
   ERR_NO_MAJORITY: 'NOREPLICAS',

@@ -2,9 +2,9 @@
 
 import type { LinkEvents } from '../core/ports.ts'
 import type { Signals } from '../host/messages/signals.ts'
+import { ReplyMemory } from '../server/reply-memory.ts'
 import { COMMANDS } from './commands/table.ts'
-import { databaseSizes } from './databases.ts'
-import { MemoryLimit } from './memory-limit.ts'
+import { DatabaseSizes } from './database-sizes.ts'
 import { PortCounts } from './port-counts.ts'
 import { Channels } from './pubsub/channels.ts'
 import { KeyNotices } from './pubsub/key-notices.ts'
@@ -16,20 +16,29 @@ type RespPortOptions = Pick<RespShared, 'api' | 'clock' | 'timers' | 'logger' | 
   readonly signals: Signals
 }
 
-/** Returns a function that serves the client behind a connection. */
-export function createRespSessions(port: RespPortOptions): (link: RespLink) => LinkEvents {
-  const { api, signals, clock, timers, options } = port
-  const channels = new Channels(api.messages, signals, timers, options.prefix)
-  const notices = new KeyNotices(api, channels, options.prefix)
+/** Serves the client behind a connection. */
+type OnConnection = (link: RespLink) => LinkEvents
+
+/**
+ * Begins to answer other nodes about subscribers. A node that has a port also calls the returned function, once: from then
+ * on it counts the keys of the databases, which costs each write a little.
+ */
+export function prepareRespPort(port: RespPortOptions): () => OnConnection {
+  const channels = new Channels(port.api.messages, port.signals, port.timers, port.options.prefix)
+  return () => createSessions(port, channels)
+}
+
+function createSessions(port: RespPortOptions, channels: Channels): OnConnection {
+  const { api, clock, timers, options } = port
   const shared: RespShared = {
     ...port,
     channels,
     spellings: new Map(),
-    notices,
+    notices: new KeyNotices(api, channels, options.prefix),
     counts: new PortCounts(clock),
-    readSizes: databaseSizes(api, clock, timers, options.prefix),
+    sizes: new DatabaseSizes(api.reads, timers, options.prefix),
     startedMs: clock.monoMs(),
-    memoryLimit: new MemoryLimit(clock, options.usage),
+    replyMemory: new ReplyMemory(api, clock),
     cursors: new ScanCursors(api.reads),
   }
   const all = new Set<RespSession>()

@@ -4,7 +4,9 @@
  * it.
  */
 
+import type { Rights } from '../access/rights.ts'
 import type { Change } from '../core/model/write-request.ts'
+import { FREE_REPLY_BYTES, type ReplyHolder } from '../server/reply-memory.ts'
 import { incrementedKey, isCreation, writesZero } from './counter-start.ts'
 import { Keyspace } from './keyspace.ts'
 import { OrderedReplies, type ReplySlot } from './ordered-replies.ts'
@@ -26,6 +28,8 @@ const UNREAD_BYTES_MAX = 4 * 1024 * 1024
 const REPLY_BYTES_MAX = 64 * 1024 * 1024
 /** The same as above for messages, which the node cannot hold back. Above it, the session ends. */
 const MESSAGE_BYTES_MAX = 32 * 1024 * 1024
+/** A command that computes with all elements of a value needs about this much heap for each, bytes. */
+const ELEMENT_HEAP_BYTES = 200
 /** Of an unknown command and of its arguments, in the error. */
 const SHOWN_CHARS_MAX = 128
 const ALLOWED_LOCALLY = 'Allowed for one node with respAllow: local'
@@ -59,7 +63,7 @@ export interface CommandDefinition {
 
 export type CommandTable = Readonly<Record<string, CommandDefinition>>
 
-export class RespSession implements Subscriber {
+export class RespSession implements Subscriber, ReplyHolder {
   readonly id: number
   readonly shared: RespShared
   readonly link: RespLink
@@ -86,6 +90,12 @@ export class RespSession implements Subscriber {
   /** Commands that block and have no reply yet. */
   #blocks = 0
   #isRunning = false
+  /** The replies that were unsent when the running command began, bytes. */
+  #earlierBytes = 0
+  /** The heap that the running command needs beside its reply, bytes. */
+  #workBytes = 0
+  /** The items of a reply that is built in slices. */
+  #items: ReplyWriter | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
   /** The name of the latest command. The parser repeats the object of an equal one. */
@@ -107,9 +117,13 @@ export class RespSession implements Subscriber {
     this.all = all
     this.#commands = commands
     this.access = new RespAccess(shared, link.remote, () => link.cut())
-    this.keys = new Keyspace(shared, () => this.access.rights)
+    this.keys = new Keyspace(shared, this)
     this.subscriptions = new Subscriptions(shared.channels, this)
-    this.#replies = new OrderedReplies(shared.timers, (bytes) => link.send(bytes))
+    this.#replies = new OrderedReplies(
+      shared.timers,
+      (bytes) => link.send(bytes),
+      () => this.#checkMemory(this.#isRunning ? this.#replies.bytes - this.#earlierBytes : 0),
+    )
     this.writes = new SessionWrites({
       ...shared,
       replies: this.#replies,
@@ -129,6 +143,52 @@ export class RespSession implements Subscriber {
     return this.#incremented !== undefined
   }
 
+  get rights(): Rights {
+    return this.access.rights
+  }
+
+  /** Whether a command waits, for example for other nodes. */
+  get isBlocked(): boolean {
+    return this.#blocks > 0
+  }
+
+  get unsentBytes(): number {
+    return this.#replies.bytes + this.link.queuedBytes + this.#workBytes + (this.#items?.length ?? 0)
+  }
+
+  disconnectStalled(): void {
+    this.#disconnect('Closed a Redis client that does not read its replies, because other clients need the memory')
+  }
+
+  #disconnect(reason: string): void {
+    this.shared.logger.warn({ client: this.link.remote }, reason)
+    this.#isClosing = true
+    this.link.cut()
+  }
+
+  /** A writer for the items of a reply that is built in slices. It throws when there is no memory for more. */
+  beginItems(): ReplyWriter {
+    const items: ReplyWriter = new ReplyWriter(() => this.#checkMemory(items.length))
+    this.#items = items
+    return items
+  }
+
+  /** Throws unless the running command has the memory to compute with this many further elements at once. */
+  reserveElements(count: number): void {
+    this.#workBytes += count * ELEMENT_HEAP_BYTES
+    this.#checkMemory(this.#workBytes)
+  }
+
+  /** `commandBytes`: the memory of one command. A single value is never refused. */
+  #checkMemory(commandBytes: number): void {
+    const { api, replyMemory } = this.shared
+    if (commandBytes <= api.valueBytesMax + FREE_REPLY_BYTES || !replyMemory.isShortFor(this)) return
+    const budget = `${Math.round(replyMemory.budgetBytes / 2 ** 20)} MiB`
+    throw new RespError(
+      `ERR the reply needs too much memory: the unread replies of all clients may take ${budget}. Read in parts, as with SCAN, HSCAN, SSCAN or ZSCAN`,
+    )
+  }
+
   frame(chunk: Buffer): void {
     if (this.#isClosing) return
     this.#parser.push(chunk)
@@ -137,6 +197,7 @@ export class RespSession implements Subscriber {
 
   closed(): void {
     this.#isClosing = true
+    this.shared.replyMemory.release(this)
     this.access.close()
     this.subscriptions.keep(() => false)
   }
@@ -147,14 +208,18 @@ export class RespSession implements Subscriber {
       const parsed = this.#mustWait() ? undefined : this.#parser.next()
       if (parsed === undefined) break
       this.#receive(parsed)
-      if (this.#replies.bytes > UNREAD_BYTES_MAX) this.#replies.flush()
-      if (this.#isBusy(1)) this.#isPaused = true
-      if (this.#isPaused) this.link.pause()
+      if (this.#replies.bytes > FREE_REPLY_BYTES) this.#replies.flush()
+      this.#pauseIfBusy()
     }
     this.writes.end()
     this.shared.counts.measure(undefined)
     this.#replies.flush()
     this.#endIfAnswered()
+  }
+
+  #pauseIfBusy(): void {
+    if (this.#isBusy(1)) this.#isPaused = true
+    if (this.#isPaused) this.link.pause()
   }
 
   /** Whether the next command needs the index of a large value that the node still makes. Then it runs in a later turn. */
@@ -181,11 +246,13 @@ export class RespSession implements Subscriber {
   #isBusy(part: number): boolean {
     const { waitingBytes, joinedCommands } = this.writes
     const bytes = this.#replies.bytes + this.link.queuedBytes + waitingBytes
-    return this.#replies.waiting + joinedCommands > part * WAITING_MAX || bytes > part * UNREAD_BYTES_MAX
+    const hasTooMany = this.#replies.waiting + joinedCommands > part * WAITING_MAX
+    return this.shared.replyMemory.isShortFor(this) || hasTooMany || bytes > part * UNREAD_BYTES_MAX
   }
 
   /** Reads on once the client has read enough of its replies. */
   resume(): void {
+    if (this.link.queuedBytes === 0) this.shared.replyMemory.release(this)
     if (!this.#isPaused || this.#isClosing || this.#isBusy(0.5)) return
     this.#isPaused = false
     this.#continue()
@@ -200,6 +267,7 @@ export class RespSession implements Subscriber {
       this.writer.isMuted = this.silence !== 'none'
       if (this.silence === 'next') this.silence = 'none'
       this.#isRunning = true
+      this.#earlierBytes = this.#replies.bytes
       this.#command(parsed.args, parsed.isTooLong)
       this.#isRunning = false
       if (this.#messages.length > 0) for (const write of this.#messages.splice(0)) write()
@@ -227,6 +295,7 @@ export class RespSession implements Subscriber {
       if (!this.transaction.isOpen || definition.isImmediate === true) {
         isAccepted = true
         this.shared.counts.measure(counts)
+        this.writes.runningCounts = counts
         if (counts !== undefined) counts.calls++
         definition.run(this, args)
       } else {
@@ -239,6 +308,8 @@ export class RespSession implements Subscriber {
       this.writer.cut(length)
       this.#writeError(this.writer, error)
     }
+    this.#workBytes = 0
+    if (!this.isBlocked) this.#items = undefined
   }
 
   #writeError(writer: ReplyWriter, error: unknown): void {
@@ -266,8 +337,7 @@ export class RespSession implements Subscriber {
       if (notReady !== undefined) throw notReady
       if (!this.hasDatabase) throw new RespError('ERR DB index is out of range')
       this.hasUsedKeys = true
-      if (this.shared.memoryLimit.isExceeded && flags.includes('denyoom'))
-        throw new RespError("OOM command not allowed when used memory > 'maxmemory'.")
+      if (this.transaction.isOpen && flags.includes('denyoom')) this.#mustHaveRoom()
     }
     if ((needs === 'flush' || needs === 'flushOfShared') && this.transaction.isOpen)
       throw new RespError(`ERR ${name.toUpperCase()} inside MULTI is not allowed`)
@@ -276,6 +346,16 @@ export class RespSession implements Subscriber {
         `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       )
     return definition
+  }
+
+  /** At the memory limit a transaction is refused as a whole, since it might otherwise delete a value that it cannot replace. */
+  #mustHaveRoom(): void {
+    const refusal = this.shared.api.refusalOfGrowth()
+    if (refusal !== undefined) throw refusal
+  }
+
+  #mayAddData([name]: Args): boolean {
+    return this.#commands.get(String(name).toLowerCase())?.flags?.includes('denyoom') === true
   }
 
   /** Throws unless the node allows commands that are atomic among its own clients only. */
@@ -302,9 +382,15 @@ export class RespSession implements Subscriber {
     this.#incremented = new Set(commands?.map(incrementedKey))
     try {
       if (commands?.some((args) => this.#needsVoters(args))) throw new RespError(`EXECABORT ${NO_VOTE}`)
+      const mayGrow = this.shared.api.memory.state !== 'ok' && commands?.some((args) => this.#mayAddData(args))
+      const refusal = mayGrow ? this.shared.api.refusalOfGrowth() : undefined
+      if (refusal !== undefined)
+        throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(refusal)}`)
       if (commands === undefined) this.writer.nullArray()
       else this.writer.array(commands.length)
       for (const args of commands ?? []) this.#command(args, false)
+      // The last commands may still wait for others to join them, and belong to the transaction too.
+      this.writes.end()
     } finally {
       this.#incremented = undefined
     }
@@ -346,10 +432,8 @@ export class RespSession implements Subscriber {
       writer.bulk(payload)
     })
     this.#replies.flushSoon()
-    if (this.#replies.bytes + this.link.queuedBytes <= MESSAGE_BYTES_MAX) return
-    this.shared.logger.warn({ client: this.link.remote }, 'Closed a Redis client that does not read its messages')
-    this.#isClosing = true
-    this.link.cut()
+    const bytesMax = this.shared.replyMemory.isShortFor(this) ? UNREAD_BYTES_MAX + payload.length : MESSAGE_BYTES_MAX
+    if (this.unsentBytes > bytesMax) this.#disconnect('Closed a Redis client that does not read its messages')
   }
 
   /** Writes something that the client gets even if it wants no replies. */
@@ -393,7 +477,9 @@ export class RespSession implements Subscriber {
     this.link.pause()
     return (reply) => {
       fill(reply)
+      this.#items = undefined
       this.#blocks--
+      this.#pauseIfBusy()
       this.#continue()
     }
   }

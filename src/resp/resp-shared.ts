@@ -2,7 +2,8 @@
 
 import type { Clock, Logger, Timers } from '../core/ports.ts'
 import type { HostApi } from '../host/host-api.ts'
-import type { MemoryLimit } from './memory-limit.ts'
+import type { ReplyMemory } from '../server/reply-memory.ts'
+import type { DatabaseSizes } from './database-sizes.ts'
 import type { PortCounts } from './port-counts.ts'
 import type { Channels } from './pubsub/channels.ts'
 import type { KeyNotices } from './pubsub/key-notices.ts'
@@ -20,11 +21,12 @@ export interface RespOptions {
   readonly version: string
   /** The operating system. */
   readonly system: string
+  readonly architectureBits: 32 | 64
   readonly processId: number
   /** The SHA-1 of a script, in hexadecimal digits. */
   sha1Of(text: Uint8Array): string
-  /** The process has used so much memory and time of the processor. */
-  usage(): { readonly memoryBytes: number; readonly userSeconds: number; readonly systemSeconds: number }
+  /** The resident memory of the process, and the processor time that it has used. */
+  usage(): { readonly residentBytes: number; readonly userSeconds: number; readonly systemSeconds: number }
 }
 
 export interface RespShared {
@@ -39,11 +41,10 @@ export interface RespShared {
   readonly spellings: Map<string, string>
   readonly notices: KeyNotices
   readonly counts: PortCounts
-  /** The number of keys in each database. */
-  readonly readSizes: () => readonly number[]
+  readonly sizes: DatabaseSizes
   /** When the port began to serve, monotonic ms. */
   readonly startedMs: number
-  readonly memoryLimit: MemoryLimit
+  readonly replyMemory: ReplyMemory
 }
 
 export interface RespLink {

@@ -12,6 +12,7 @@ import type { Timers } from '../core/ports.ts'
 import type { WriteDone } from '../host/host-api.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { OrderedReplies, ReplySlot } from './ordered-replies.ts'
+import type { CommandCounts } from './port-counts.ts'
 import type { KeyNotices } from './pubsub/key-notices.ts'
 import { failure, type Reply, type ReplyWriter } from './reply-writer.ts'
 
@@ -26,12 +27,14 @@ export type ChangeReply = (writer: ReplyWriter, result: ChangeResult | undefined
 
 /** The place of the replies to one write, with all that its answer needs. */
 class WriteSlot implements ReplySlot {
-  bytes: Buffer | undefined = undefined
+  bytes: readonly Buffer[] | undefined = undefined
   readonly isMuted: boolean
   readonly version: 2 | 3
   /** Writes the reply to one command, or those to all commands of a row. */
   readonly reply: WriteReply
   commands = 1
+  /** The statistics of the command, which count a refusal. */
+  counts: CommandCounts | undefined = undefined
   /** Of the keys and values, bytes. */
   size = 0
 
@@ -93,6 +96,8 @@ export class SessionWrites {
   waitingBytes = 0
   /** Commands that wait for the log, without the first of each row. */
   joinedCommands = 0
+  /** The statistics of the running command. */
+  runningCounts: CommandCounts | undefined
   readonly #options: SessionWritesOptions
   #row: Row | undefined
 
@@ -104,6 +109,7 @@ export class SessionWrites {
   write(changes: readonly Change[], reply: WriteReply = replyOk): void {
     const { keys, replies } = this.#options
     const slot = new WriteSlot(replies.writer, reply)
+    slot.counts = this.runningCounts
     for (const change of changes) slot.size += changeSize(change)
     // The node calls back after this turn, so the slot has its place by then. A refusal is thrown before.
     keys().write(changes, this.#written, undefined, slot)
@@ -183,6 +189,7 @@ export class SessionWrites {
       row.slot.commands++
       this.joinedCommands++
     } else replies.place(row.slot)
+    row.slot.counts = this.runningCounts
     row.slot.size += size
     this.waitingBytes += size
     this.#row = row
@@ -191,6 +198,7 @@ export class SessionWrites {
 
   readonly #written: WriteDone<WriteSlot> = (error, written, slot) =>
     this.#answer(slot, (writer) => {
+      if (error !== undefined && slot.counts !== undefined) slot.counts.failed += slot.commands
       if (error !== undefined) throw error
       if (written !== undefined) slot.reply(writer, written)
     })

@@ -15,8 +15,14 @@ const WRITE_BYTES_MAX = 4 * 1024 * 1024
 /** A command holds the node for all its parts, and the log takes 64 MiB in one turn. */
 export const COMMAND_CHANGES_MAX = 250_000
 const COMMAND_MIB_MAX = 48
+const TOO_LARGE = `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`
 
 const sizeOf = (change: Change): number => changeSize(change) + ('element' in change ? change.element.length : 0)
+
+/** Throws for too many elements, before a command spends memory on reading them. */
+export function checkChangeCount(elements: number): void {
+  if (elements > COMMAND_CHANGES_MAX) throw new RespError(TOO_LARGE)
+}
 
 /** `undefined`: the changes make one write. Throws if the node would refuse a part. */
 export function partsOf(changes: readonly Change[]): readonly (readonly Change[])[] | undefined {
@@ -26,9 +32,7 @@ export function partsOf(changes: readonly Change[]): readonly (readonly Change[]
   const isTooLarge = changes.length > WRITE_CHANGES_MAX || bytes > WRITE_BYTES_MAX
   if (!areDeletes && !(isTooLarge && changes.some((change) => 'element' in change))) return undefined
   if (!areDeletes && (changes.length > COMMAND_CHANGES_MAX || bytes > COMMAND_MIB_MAX * 1024 * 1024))
-    throw new RespError(
-      `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`,
-    )
+    throw new RespError(TOO_LARGE)
   const parts: Change[][] = [[]]
   let partBytes = 0
   for (const change of changes) {

@@ -55,16 +55,17 @@ describeTogether('a Redis client', () => {
   it('gets an error for values above maxmemory, and may still delete', async () => {
     const client = redis((await startRedisNode()).redisUrl)
     await client.set('k', 'v')
+    await client.set('large', 'x'.repeat(2 ** 20))
     expect(await client.config('SET', 'maxmemory', '1mb')).toBe('OK')
     expect(await client.config('GET', 'maxmemory')).toEqual(['maxmemory', '1048576'])
-    await expect(client.set('k', 'w')).rejects.toThrow(/^OOM /)
+    await expect(client.set('k', 'longer')).rejects.toThrow(/^OOM /)
     expect([await client.get('k'), await client.del('k')]).toEqual(['v', 1])
     await expect(client.config('SET', 'maxmemory', 'much')).rejects.toThrow('a number of bytes')
     await client.config('SET', 'maxmemory', '0')
     expect(await client.set('k', 'w')).toBe('OK')
     await expect(client.lpush('k', 'f')).rejects.toThrow('LPUSH is refused')
     const info = await client.info('commandstats', 'errorstats')
-    expect(info).toMatch(/^cmdstat_set:calls=2,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=1,failed_calls=0\r$/m)
+    expect(info).toMatch(/^cmdstat_set:calls=4,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=0,failed_calls=1\r$/m)
     expect(info).toContain('cmdstat_lpush:calls=0,usec=0,usec_per_call=0.00,rejected_calls=1,failed_calls=0\r\n')
     expect(info).toContain('errorstat_OOM:count=1\r\n')
   })
@@ -343,7 +344,8 @@ describeTogether('a Redis client', () => {
   })
 
   it('may send anything, and still gets one reply for each command', async () => {
-    const { ask } = await redisSocket((await startRedisNode({ respAllow: ['local', 'flush'] })).redisUrl)
+    const { redisUrl } = await startRedisNode({ respAllow: ['local', 'flush'], memoryBytesMax: 0 })
+    const { ask } = await redisSocket(redisUrl)
     const lines = [
       ['CLIENT __proto__', "-ERR unknown subcommand '__proto__'. Try CLIENT HELP."],
       ['CLIENT constructor', "-ERR unknown subcommand 'constructor'. Try CLIENT HELP."],

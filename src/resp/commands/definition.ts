@@ -176,6 +176,14 @@ export function inSlices(
   timers.afterTurn(slice)
 }
 
+/** Replies as soon as the counts of the keys are exact. That is at once, unless many merged values have changed. */
+export function whenCounted(session: RespSession, reply: Reply): void {
+  const slices = session.shared.sizes.census.catchUp()
+  const isBehind = (): boolean => slices.next().done !== true
+  if (isBehind()) inSlices(session, isBehind, reply)
+  else reply(session.writer)
+}
+
 /**
  * Writes what `next` returns, each time after the log has the former write, and replies when it returns `undefined`. Other
  * clients go on in between, and later commands of this one wait.

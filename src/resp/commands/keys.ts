@@ -10,11 +10,11 @@ import type { Change } from '../../core/model/write-request.ts'
 import { DATABASES } from '../databases.ts'
 import { parseGlob } from '../glob.ts'
 import type { Keyspace } from '../keyspace.ts'
-import type { Reply } from '../reply-writer.ts'
+import type { Reply, ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
-import type { CommandTable, RespSession } from '../resp-session.ts'
-import { at, inSlices, inWrites, scanAt } from './definition.ts'
+import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
+import { at, inSlices, inWrites, scanAt, whenCounted } from './definition.ts'
 import { typeNameOf } from './elements.ts'
 
 /** Entries that one slice reads. */
@@ -27,37 +27,30 @@ export const KEYS: CommandTable = {
     flags: ['readonly'],
     run(session, args) {
       const glob = parseGlob(at(args, 1).toString())
-      const found: string[] = []
+      const range = session.keys.range(glob.prefix)
+      const items = session.beginItems()
+      let count = 0
       const take = ({ key }: LiveEntry): void => {
         const short = session.keys.shortOf(key)
-        if (glob.matches(short)) found.push(short)
-      }
-      visitAll(session, session.keys.range(glob.prefix), take, (writer) => writer.texts(found))
-    },
-  },
-  randomkey: {
-    arity: 1,
-    flags: ['readonly'],
-    run(session) {
-      let [count, chosen] = [0, '']
-      const take = ({ key }: LiveEntry): void => {
-        count++
-        if (Math.random() * count < 1) chosen = session.keys.shortOf(key)
-      }
-      visitAll(session, session.keys.range(), take, (writer) => (count === 0 ? writer.null() : writer.text(chosen)))
-    },
-  },
-  dbsize: {
-    arity: 1,
-    flags: ['readonly', 'fast'],
-    run(session) {
-      let count = 0
-      const take = (): void => {
+        if (!glob.matches(short)) return
+        items.text(short)
         count++
       }
-      visitAll(session, session.keys.range(), take, (writer) => writer.integer(count))
+      visitAll(session, range, take, (writer) => {
+        writer.array(count)
+        writer.append(items)
+      })
     },
   },
+  randomkey: counting(['readonly'], ({ keys, shared }, writer) => {
+    const { census } = shared.sizes
+    const count = census.countOf(keys.database).keys
+    if (count === 0) writer.null()
+    else writer.text(keys.shortOf(census.keyAt(keys.database, Math.floor(Math.random() * count))))
+  }),
+  dbsize: counting(['readonly', 'fast'], ({ keys, shared }, writer) =>
+    writer.integer(shared.sizes.census.countOf(keys.database).keys),
+  ),
   flushdb: { arity: -1, needs: 'flushOfShared', flags: ['write'], run: (session) => flush(session, [session.keys]) },
   flushall: {
     arity: -1,
@@ -69,6 +62,22 @@ export const KEYS: CommandTable = {
         Array.from({ length: DATABASES }, (_, database) => session.keys.in(database)),
       ),
   },
+}
+
+/** A command that the counts of the keys answer. */
+function counting(
+  flags: readonly string[],
+  reply: (session: RespSession, writer: ReplyWriter) => void,
+): CommandDefinition {
+  return {
+    arity: 1,
+    flags,
+    run(session) {
+      // Throws unless the client may read the whole database.
+      session.keys.range()
+      whenCounted(session, (writer) => reply(session, writer))
+    },
+  }
 }
 
 function scan(session: RespSession, args: Args): void {

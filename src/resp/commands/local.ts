@@ -10,6 +10,7 @@ import type { Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
+import { checkChangeCount } from '../write-parts.ts'
 import { at, databaseAt, integerAt, local, optionAt, PAIRS } from './definition.ts'
 import { set } from './set.ts'
 import { pairsOf } from './strings.ts'
@@ -96,6 +97,7 @@ function copyTo(session: RespSession, entry: LiveEntry, key: string): readonly C
   const ttlMs = ttlOf(session, entry)
   const found = session.shared.api.reads.collection(entry.key)
   if (found === undefined) return [{ kind: 'put', key, value: entry.value, ttlMs }]
+  checkChangeCount(found.size)
   const puts = found.byName(0, found.size).map(([name, content]): Change => {
     const element = toElement(found.type, name)
     // The text of a score may have fewer digits than the score.

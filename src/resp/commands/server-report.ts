@@ -1,8 +1,19 @@
-/** `INFO`, with the fields that clients and tools read. */
+/** `INFO`, with the fields that clients and tools read. A figure that the node does not know is left out. */
 
+import type { StatusReport } from '../../core/protocol/report.ts'
+import type { DatabaseSize } from '../database-sizes.ts'
+import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import type { RespSession } from '../resp-session.ts'
 import { REDIS_VERSION } from './connection.ts'
+import { whenCounted } from './definition.ts'
+import { evictionPolicy } from './memory-settings.ts'
+
+/** The reports that take some work. Only the sections that need them ask. */
+interface Reports {
+  status(): StatusReport
+  sizes(): readonly DatabaseSize[]
+}
 
 type Section = readonly (readonly [field: string, value: string | number] | string)[]
 
@@ -16,14 +27,33 @@ export function info(session: RespSession, args: Args): void {
   const shown = Object.entries(SECTIONS).filter(
     ([name]) => isAll || wanted.has(name.toLowerCase()) || (isDefault && !EXTRA_SECTIONS.includes(name)),
   )
-  const texts = shown.map(([name, section]) => {
-    const lines = section(session).map((line) => (typeof line === 'string' ? line : line.join(':')))
-    return [`# ${name}`, ...lines, ''].join('\r\n')
-  })
-  session.writer.verbatim(texts.join('\r\n'))
+  const { api, sizes } = session.shared
+  const showsKeys = api.notReady === undefined && session.access.seesStatus
+  // Clients send a plain `INFO` at each connect, so only a request for the section itself waits for exact counts.
+  const waitsForCounts = showsKeys && wanted.has('keyspace')
+  let status: StatusReport | undefined
+  const reports: Reports = {
+    status() {
+      status ??= api.status()
+      return status
+    },
+    sizes() {
+      if (!showsKeys) return []
+      return waitsForCounts ? sizes.present() : sizes.latest()
+    },
+  }
+  const reply = (writer: ReplyWriter): void => {
+    const texts = shown.map(([name, section]) => {
+      const lines = section(session, reports).map((line) => (typeof line === 'string' ? line : line.join(':')))
+      return [`# ${name}`, ...lines, ''].join('\r\n')
+    })
+    writer.verbatim(texts.join('\r\n'))
+  }
+  if (waitsForCounts) whenCounted(session, reply)
+  else reply(session.writer)
 }
 
-const SECTIONS: Readonly<Record<string, (session: RespSession) => Section>> = {
+const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports) => Section>> = {
   Server: ({ shared }) => {
     const { api, options, clock, startedMs } = shared
     const seconds = Math.floor((clock.monoMs() - startedMs) / 1_000)
@@ -31,7 +61,7 @@ const SECTIONS: Readonly<Record<string, (session: RespSession) => Section>> = {
       ['redis_version', REDIS_VERSION],
       ['redis_mode', 'standalone'],
       ['os', options.system],
-      ['arch_bits', 64],
+      ['arch_bits', options.architectureBits],
       ['process_id', options.processId],
       ['uptime_in_seconds', seconds],
       ['uptime_in_days', Math.floor(seconds / 86_400)],
@@ -42,34 +72,37 @@ const SECTIONS: Readonly<Record<string, (session: RespSession) => Section>> = {
   Clients: ({ all, shared }) => [
     ['connected_clients', all.size],
     ['maxclients', shared.options.clientsMax],
-    ['blocked_clients', 0],
+    ['blocked_clients', [...all].filter(({ isBlocked }) => isBlocked).length],
   ],
   Memory: ({ shared }) => {
-    const { memoryBytes } = shared.options.usage()
-    const maxBytes = Number(shared.memoryLimit.setting)
+    const { residentBytes } = shared.options.usage()
+    const { usedBytes, backlogBytes, limitBytes = 0, state } = shared.api.memory
     return [
-      ['used_memory', memoryBytes],
-      ['used_memory_human', humanBytes(memoryBytes)],
-      ['used_memory_rss', memoryBytes],
-      ['maxmemory', maxBytes],
-      ['maxmemory_human', humanBytes(maxBytes)],
-      ['maxmemory_policy', 'noeviction'],
-      ['mem_fragmentation_ratio', '1.00'],
+      ['used_memory', usedBytes],
+      ['used_memory_human', humanBytes(usedBytes)],
+      ['used_memory_rss', residentBytes],
+      ['used_memory_rss_human', humanBytes(residentBytes)],
+      ['maxmemory', limitBytes],
+      ['maxmemory_human', humanBytes(limitBytes)],
+      ['maxmemory_policy', evictionPolicy(shared)],
+      ['mem_fragmentation_ratio', (residentBytes / Math.max(1, usedBytes)).toFixed(2)],
+      ['hearsay_memory_state', state],
+      ['hearsay_backlog_bytes', backlogBytes],
     ]
   },
-  Persistence: ({ shared }) => [
-    ['loading', shared.api.notReady === undefined ? 0 : 1],
+  Persistence: ({ shared: { api } }, { status }) => [
+    ['loading', Number(api.notReady !== undefined)],
     ['rdb_bgsave_in_progress', 0],
-    ['aof_enabled', 1],
-    ['aof_rewrite_in_progress', 0],
-    ['aof_last_write_status', shared.api.isReadOnly ? 'err' : 'ok'],
+    ['aof_enabled', Number(status().dataDir !== undefined)],
+    ['aof_rewrite_in_progress', Number(api.isWritingCheckpoint)],
+    ['aof_last_write_status', api.isReadOnly || status().disk === 'full' ? 'err' : 'ok'],
   ],
-  Stats: ({ shared }) => {
+  Stats: ({ shared }, { status }) => {
     const { channels, counts } = shared
     return [
       ['total_connections_received', counts.connections],
       ['total_commands_processed', counts.calls],
-      ['evicted_keys', 0],
+      ['evicted_keys', (status().counters.keysEvicted ?? 0) - counts.evictedBefore],
       ['keyspace_hits', counts.hits],
       ['keyspace_misses', counts.misses],
       ['pubsub_channels', channels.names(false).length],
@@ -78,6 +111,7 @@ const SECTIONS: Readonly<Record<string, (session: RespSession) => Section>> = {
       ['total_error_replies', counts.errors],
     ]
   },
+  // These describe the replication of Redis. No Redis server can replicate from a node.
   Replication: () => [
     ['role', 'master'],
     ['connected_slaves', 0],
@@ -93,11 +127,12 @@ const SECTIONS: Readonly<Record<string, (session: RespSession) => Section>> = {
   Commandstats: ({ shared }) => shared.counts.commandLines(),
   Errorstats: ({ shared }) => shared.counts.errorLines(),
   Cluster: () => [['cluster_enabled', 0]],
-  Keyspace: ({ access, shared }) => {
-    if (shared.api.notReady !== undefined || !access.seesStatus) return []
-    return shared
-      .readSizes()
-      .flatMap((keys, database) => (keys > 0 ? `db${database}:keys=${keys},expires=0,avg_ttl=0` : []))
+  Keyspace: ({ shared }, { sizes }) => {
+    const nowMs = shared.clock.wallMs()
+    return sizes().map(({ database, keys, expiring, averageExpiry = nowMs }) => {
+      const averageTtlMs = Math.max(0, Math.round(averageExpiry - nowMs))
+      return `db${database}:keys=${keys},expires=${expiring},avg_ttl=${averageTtlMs}`
+    })
   },
 }
 

@@ -11,6 +11,7 @@ import type { CommandDefinition, CommandTable, RespSession } from '../resp-sessi
 import { unknownSubcommand } from './connection.ts'
 import { at, integerAt, optionAt } from './definition.ts'
 import { bytesOf } from './elements.ts'
+import { evictionPolicy, toMemoryBytes } from './memory-settings.ts'
 import { info } from './server-report.ts'
 
 /** An entry takes about so much memory beside its key and value, bytes. */
@@ -138,7 +139,6 @@ function noCluster(): void {
 const FIXED: Readonly<Record<string, string>> = {
   appendonly: 'yes',
   databases: String(DATABASES),
-  'maxmemory-policy': 'noeviction',
   save: '',
   'slowlog-log-slower-than': '-1',
   'slowlog-max-len': '0',
@@ -146,9 +146,11 @@ const FIXED: Readonly<Record<string, string>> = {
 }
 const NOTICES = 'notify-keyspace-events'
 const MEMORY = 'maxmemory'
+const POLICY = 'maxmemory-policy'
+const POLICY_REFUSAL = `ERR CONFIG SET ${POLICY} is refused: set the option evictPrefixes of the node, and start it again`
 
 export function config({ access, writer, shared }: RespSession, args: Args): void {
-  const { notices, memoryLimit } = shared
+  const { api, notices } = shared
   const verb = optionAt(args, 1)
   if (verb === 'get') {
     if (args.length === 2) throw new RespError("ERR wrong number of arguments for 'config|get' command")
@@ -156,7 +158,9 @@ export function config({ access, writer, shared }: RespSession, args: Args): voi
       ...FIXED,
       maxclients: String(shared.options.clientsMax),
       'proto-max-bulk-len': String(shared.api.valueBytesMax),
-      [MEMORY]: memoryLimit.setting,
+      appendonly: api.status().dataDir === undefined ? 'no' : 'yes',
+      [MEMORY]: String(api.memory.ownLimitBytes ?? 0),
+      [POLICY]: evictionPolicy(shared),
       [NOTICES]: notices.setting,
     }
     const found = new Map<string, string>()
@@ -177,12 +181,15 @@ export function config({ access, writer, shared }: RespSession, args: Args): voi
     const value = at(args, 3).toString('latin1')
     // All clients of the node share the notifications, so only an administrator takes some away.
     if (args.length === 4 && name === NOTICES) notices.setting = access.rights.admin ? value : notices.setting + value
-    else if (args.length === 4 && name === MEMORY && access.rights.admin) memoryLimit.setting = value
-    else if (args.length !== 4 || FIXED[name] !== value)
+    else if (args.length === 4 && name === MEMORY && access.rights.admin) api.setMemoryLimit(toMemoryBytes(value))
+    else if (args.length === 4 && name === POLICY) {
+      if (value !== evictionPolicy(shared)) throw new RespError(POLICY_REFUSAL)
+    } else if (args.length !== 4 || FIXED[name] !== value)
       throw new RespError(`ERR CONFIG SET ${name} is refused: set the options of the node, and start it again`)
     writer.simple('OK')
   } else if (verb === 'resetstat') {
     shared.counts.reset()
+    shared.counts.evictedBefore = api.status().counters.keysEvicted ?? 0
     writer.simple('OK')
   } else throw unknownSubcommand('CONFIG', at(args, 1))
 }

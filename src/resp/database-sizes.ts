@@ -1,0 +1,57 @@
+/** The number of keys in each database of a port, for `DBSIZE`, `RANDOMKEY` and `INFO`. No call walks the keys. */
+
+import { RESERVED_PREFIX } from '../core/model/key.ts'
+import type { Timers } from '../core/ports.ts'
+import type { HostReads } from '../host/host-api.ts'
+import type { GroupCount, KeyCensus } from '../host/key-census.ts'
+import { DATABASES, locate, OTHER_DATABASES } from './databases.ts'
+
+export interface DatabaseSize extends GroupCount {
+  readonly database: number
+  /** Unix ms; `undefined` if no key expires. */
+  readonly averageExpiry: number | undefined
+}
+
+export class DatabaseSizes {
+  /** Its groups are the databases. */
+  readonly census: KeyCensus
+  readonly #timers: Pick<Timers, 'afterTurn'>
+  #latest: readonly DatabaseSize[] = []
+  #isCatchingUp = false
+
+  /** `prefix`: that of the port. */
+  constructor(reads: Pick<HostReads, 'census'>, timers: Pick<Timers, 'afterTurn'>, prefix: string) {
+    this.census = reads.census({ count: DATABASES, groupOf: (key) => databaseOf(key, prefix) })
+    this.#timers = timers
+  }
+
+  /** The databases with keys. The census must have caught up. */
+  present(): readonly DatabaseSize[] {
+    const { census } = this
+    const all = Array.from({ length: DATABASES }, (_, database) => ({
+      database,
+      ...census.countOf(database),
+      averageExpiry: census.averageExpiryOf(database),
+    }))
+    this.#latest = all.filter(({ keys }) => keys > 0)
+    return this.#latest
+  }
+
+  /** The same without waiting. While the census catches up in the background, this is the previous result. */
+  latest(): readonly DatabaseSize[] {
+    if (!this.#isCatchingUp) this.#advance(this.census.catchUp())
+    return this.#latest
+  }
+
+  #advance(slices: Iterator<void, void>): void {
+    this.#isCatchingUp = slices.next().done !== true
+    if (this.#isCatchingUp) this.#timers.afterTurn(() => this.#advance(slices))
+    else this.present()
+  }
+}
+
+/** The database that shows this key of the store; `undefined` if none does. */
+function databaseOf(key: string, prefix: string): number | undefined {
+  if (!key.startsWith(prefix) || key.startsWith(RESERVED_PREFIX)) return undefined
+  return key.startsWith(OTHER_DATABASES, prefix.length) ? locate(key.slice(prefix.length))?.database : 0
+}
