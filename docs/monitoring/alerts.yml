@@ -23,7 +23,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Dead members: {{ $value }}'
-          description: Tombstones stay until the member returns. If it never will, run `hearsay forget NAME`. `hearsay status --all` shows the name.
+          description: Tombstones stay until the member returns, or until they exceed the budget of the backlog. If it never will, run `hearsay forget NAME`. `hearsay status --all` shows the name.
       - alert: HearsayDisk
         expr: label_replace(hearsay_disk_state{state="ok"} == 0, "node", "$1", "exported_node", "(.+)")
         for: 1m
@@ -52,6 +52,35 @@ groups:
         annotations:
           summary: 'One in a hundred writes at node {{ $labels.node }} takes more than a second'
           description: Compare with the syncs of the log, the delay of the event loop, and writes that wait for other members.
+      # A node that evicts keys is always nearly full, and needs no warning for that.
+      - alert: HearsayMemoryHigh
+        expr: label_replace((hearsay_memory_used_bytes / hearsay_memory_limit_bytes > 0.8) unless on (job) (hearsay_evicted_keys_total > 0), "node", "$1", "exported_node", "(.+)")
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Node {{ $labels.node }} uses {{ $value | humanizePercentage }} of the memory limit'
+          description: At the limit, writes that add data are refused. Run `hearsay memory` to see which prefixes use it, and delete keys or raise the limit.
+      - alert: HearsayMemoryFull
+        expr: label_replace(hearsay_memory_state{state="ok"} == 0 or ignoring (state) increase(hearsay_memory_refused_writes_total[2m]) > 0, "node", "$1", "exported_node", "(.+)")
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Node {{ $labels.node }} has reached the memory limit'
+          description: Writes that add data are refused. Delete keys, or raise memoryBytesMax. `hearsay status` shows which member has the smallest limit.
+      - alert: HearsayBacklogHigh
+        expr: label_replace(hearsay_backlog_bytes / hearsay_backlog_budget_bytes > 0.8 and hearsay_stable_time_lag_seconds > 30 and hearsay_members_out_of_sync == 0, "node", "$1", "exported_node", "(.+)")
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backlog of node {{ $labels.node }} takes {{ $value | humanizePercentage }} of its budget'
+          description: The node will soon stop keeping deleted and expired entries for a lagging member. `hearsay status` shows which one.
+      - alert: HearsayMemberOutOfSync
+        expr: label_replace(hearsay_members_out_of_sync > 0, "node", "$1", "exported_node", "(.+)")
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Members that node {{ $labels.node }} reports as out of sync: {{ $value }}'
+          description: A member catches up by itself once it is reachable and has disk space. If it is gone for good, run `hearsay forget NAME`. `hearsay status` shows the name.
       - alert: HearsayHeap
         expr: label_replace(hearsay_heap_used_ratio > 0.85, "node", "$1", "exported_node", "(.+)")
         for: 5m

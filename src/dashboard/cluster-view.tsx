@@ -6,6 +6,7 @@ import { type NodeView, sidesOf } from '../diagnosis/node-inspection.ts'
 import { heldLeases, votersIn } from '../diagnosis/voters.ts'
 import { duration, listWords, NAMES_MAX, namesOrCount, signed, statusWord } from '../diagnosis/words.ts'
 import { ClusterPicture } from './cluster-picture.tsx'
+import { MemoryView } from './memory-view.tsx'
 import { type Answered, type ClusterAnswer, type History, type NodeAnswer, usePolled } from './parts/server-call.ts'
 import { Fact, Shown, Table } from './parts/table.tsx'
 import { Access } from './parts/use-client.ts'
@@ -44,6 +45,9 @@ export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.E
       {history !== undefined && <Timeline events={history.events} />}
       {history !== undefined && <Plots nodes={history.nodes.toSorted(byName)} />}
       <Views all={all} nodes={nodes} />
+      <Foldable title="Memory" length={nodes.length}>
+        <MemoryView statuses={nodes.map(({ status }) => status)} />
+      </Foldable>
       <Nodes nodes={all} />
       <Leases nodes={nodes} />
     </>

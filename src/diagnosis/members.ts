@@ -1,7 +1,7 @@
-/** Checks the cluster as the answering nodes report it: missing members, staleness, disks and memory. */
+/** Checks the cluster as the answering nodes report it: missing members, staleness and disks. */
 
 import type { MemberStatus } from '../core/protocol/message.ts'
-import { HEAP_SHARE_HIGH, type MemberReport, type StatusReport } from '../core/protocol/report.ts'
+import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import { type NodeInspection, sidesOf } from './node-inspection.ts'
 import { duration, listWords, namesOrCount, statusWord } from './words.ts'
@@ -125,12 +125,4 @@ function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Fin
   if (salvage === undefined) return undefined
   const what = `${name} holds back ${salvage.entries} entries salvaged from its damaged log`
   return found('warn', `${what} until it has asked ${listWords(salvage.awaits)}`, 'start these members, or forget them')
-}
-
-export function checkMemory(inspections: readonly NodeInspection[]): readonly Finding[] {
-  return inspections.flatMap(({ status: { name, heapShare = 0 } }) => {
-    if (heapShare <= HEAP_SHARE_HIGH) return []
-    const what = `${name} uses ${Math.round(heapShare * 100)} % of its heap limit, and ends when it reaches it`
-    return findingsOf('memory')('warn', what, 'start it with NODE_OPTIONS=--max-old-space-size=MIB')
-  })
 }

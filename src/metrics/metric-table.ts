@@ -73,6 +73,53 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   gauge('hearsay_store_bytes', 'Approximate size of all entries in memory, with their keys.', ({ status, activity }) =>
     ifRead(status, activity.entryBytes),
   ),
+  states(
+    'hearsay_memory_state',
+    'State of the memory: 1 for the present state, 0 for all others.',
+    ['ok', 'full', 'exhausted'],
+    (status) => status.memory?.state,
+  ),
+  gauge(
+    'hearsay_memory_used_bytes',
+    'Memory that counts towards the limit: all entries with their indexes, the backlog included.',
+    ({ status }) => status.memory?.usedBytes,
+  ),
+  gauge(
+    'hearsay_memory_transfer_bytes',
+    'Further memory for pulls, reconciliations and backups under way.',
+    ({ status }) => status.memory?.transferBytes,
+  ),
+  gauge(
+    'hearsay_memory_limit_bytes',
+    'Memory limit in force, which is the smallest of all members.',
+    ({ status }) => status.memory?.limitBytes,
+  ),
+  gauge('hearsay_memory_own_limit_bytes', 'Memory limit of this node.', ({ status }) => status.memory?.ownLimitBytes),
+  counter(
+    'hearsay_memory_refused_writes_total',
+    'Writes that this node has refused at the memory limit. Redis commands that arrive together may share a write.',
+    ({ status }) => status.counters.writesRefusedForMemory,
+  ),
+  counter(
+    'hearsay_evicted_keys_total',
+    'Keys that this node has deleted to make room.',
+    ({ status }) => status.counters.keysEvicted,
+  ),
+  gauge(
+    'hearsay_backlog_bytes',
+    'Memory of the tombstones and expired values that wait for their collection.',
+    ({ status }) => status.memory?.backlogBytes,
+  ),
+  gauge(
+    'hearsay_backlog_budget_bytes',
+    'Backlog above which the node stops waiting for lagging members.',
+    ({ status }) => status.memory?.backlogBudgetBytes,
+  ),
+  gauge(
+    'hearsay_members_out_of_sync',
+    'Members that must catch up by a reconciliation, because this node has collected its backlog without them.',
+    ({ status }) => ifRead(status, status.outOfSync?.length),
+  ),
   gauge('hearsay_members', 'Members of the cluster by status, this node included.', ({ status }) =>
     status.recovery === undefined ? labelled('status', status.members) : [],
   ),

@@ -6,7 +6,8 @@ import type { Chromium } from '../../scripts/chromium.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { dashboardFiles } from '../../src/node/node-port.ts'
 import { HAS_CHROMIUM, startChromium, untilShown } from '../suites/browser.ts'
-import { eventually, QUIET, startClient } from '../suites/nodes.ts'
+import { fill, SMALL } from '../suites/full-store.ts'
+import { eventually, QUIET, startClient, startNode } from '../suites/nodes.ts'
 
 const GZIPPED_BYTES_MAX = 100_000
 const ODD_KEY = 'odd/<img src=x onerror=document.title=1>\u202e'
@@ -101,6 +102,24 @@ describe.skipIf(!HAS_CHROMIUM)('in Chromium', () => {
     await a.set('notes/one').add('ada')
     await until('.editor', /made this key a set.*long work/s)
     await click('Discard changes')
+  })
+
+  it('shows a full node, the prefixes that fill it, and the reason for a refused edit', async () => {
+    const full = await startNode(SMALL)
+    await fill(full)
+    const page = full.url.replace('ws:', 'http:')
+    await browser.open(page)
+    await until('main', /writes that add data are refused at a.*of 256 KiB \(10\d %\), full/s)
+    await click('Show the largest prefixes')
+    await until('main', /filler\/\s+2\d\s/)
+    await browser.open(`${page}/?edit#/keys?in=&key=new`)
+    await until('.editor', /no value/)
+    await type('#value', '1')
+    await browser.evaluate("document.querySelector('.editor form').requestSubmit()")
+    await until('.editor', /the memory limit of this node/)
+    // The page must neither hold an unsaved edit nor outlive its node, or the browser complains.
+    await click('Discard changes')
+    await open()
   })
 
   it('replaces a counter only by a whole number', async () => {

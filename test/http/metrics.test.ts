@@ -11,6 +11,7 @@ import { type MeteredNode, registerNode } from '../../src/metrics/metrics-regist
 import type { createNode, HearsayNode } from '../../src/node/create-node.ts'
 import { newFolder } from '../platform/folders.ts'
 import { DocPage, ROOT } from '../suites/doc-page.ts'
+import { fill, SMALL } from '../suites/full-store.ts'
 import { startNode } from '../suites/nodes.ts'
 
 const SECRET = 'S'.repeat(40)
@@ -62,6 +63,16 @@ describe('GET /metrics', () => {
     expect(values.get('hearsay_log_sync_duration_seconds_count{node="a"}')).toBeGreaterThan(20)
     expect(values.get('hearsay_log_size_bytes{node="a"}')).toBeGreaterThan(500)
     await watch.return()
+  })
+
+  it('shows the memory against its limit, and the refusals', async () => {
+    const node = await startNode(SMALL)
+    await fill(node)
+    const text = await (await scrape(node)).text()
+    expect(text).toContain(`hearsay_memory_used_bytes{node="a"} ${node.status().memory?.usedBytes}\n`)
+    expect(text).toContain(`hearsay_memory_limit_bytes{node="a"} ${SMALL.memoryBytesMax}\n`)
+    expect(text).toContain('hearsay_memory_state{node="a",state="full"} 1\n')
+    expect(text).toContain('hearsay_memory_refused_writes_total{node="a"} 1\n')
   })
 
   it('serves the same series as OpenMetrics', async () => {
@@ -120,20 +131,30 @@ if (!hasPromtool) process.stderr.write('No promtool here: the alerts are not tri
 
 it.skipIf(!hasPromtool)('the alerts name the node, also where Prometheus has a label `node` of its own', () => {
   const folder = newFolder()
+  const alerts = ['HearsayHeap', 'HearsaySlowWrites', 'HearsayMemoryHigh', 'HearsayMemoryFull', 'HearsayBacklogHigh']
   const renamed = { node: 'machine-7', exported_node: 'n1' }
   const tests = [{ node: 'n1' }, renamed].map((labels) => ({
     interval: '1m',
     input_series: [
       ['hearsay_heap_used_ratio', '0.9x20'],
+      ['hearsay_memory_used_bytes', '100x20'],
+      ['hearsay_memory_limit_bytes', '100x20'],
+      ['hearsay_evicted_keys_total', '0x20'],
+      ['hearsay_memory_state', '0x20', 'state="ok"'],
+      ['hearsay_memory_refused_writes_total', '0+5x20'],
+      ['hearsay_backlog_bytes', '9x20'],
+      ['hearsay_backlog_budget_bytes', '10x20'],
+      ['hearsay_stable_time_lag_seconds', '60x20'],
+      ['hearsay_members_out_of_sync', '0x20'],
       ['hearsay_write_duration_seconds_bucket', '0x20', 'le="10"'],
       ['hearsay_write_duration_seconds_bucket', '0+9x20', 'le="+Inf"'],
     ].map(([name, values, more]) => ({
       series: `${name}{${[...Object.entries(labels).map(([label, value]) => `${label}="${value}"`), more ?? ''].join(',')}}`,
       values,
     })),
-    promql_expr_test: ['HearsayHeap', 'HearsaySlowWrites'].map((alertname) => ({
+    promql_expr_test: alerts.map((alertname) => ({
       expr: `count by (node) (ALERTS{alertname="${alertname}",alertstate="firing"})`,
-      eval_time: '9m',
+      eval_time: '15m',
       exp_samples: [{ labels: '{node="n1"}', value: 1 }],
     })),
   }))

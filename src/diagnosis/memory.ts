@@ -1,0 +1,150 @@
+/** Checks the memory of the answering nodes: their limit, their backlog, members that are out of sync, and the heap. */
+
+import { HEAP_SHARE_HIGH, type MemoryReport, type StatusReport } from '../core/protocol/report.ts'
+import { type Finding, findingsOf } from './finding.ts'
+import type { NodeView } from './node-inspection.ts'
+import { count, listWords, namesOrCount, size } from './words.ts'
+
+/** Above this share of the limit or of the backlog's budget, an operator should act. */
+export const MEMORY_SHARE_HIGH = 0.8
+/** Eviction keeps a node below this share of the limit, unless too few keys may be evicted. */
+const EVICTING_SHARE_HIGH = 0.98
+
+const found = findingsOf('memory')
+
+/** Nodes of older versions, and nodes that read their log, report no memory. */
+type Reporting = StatusReport & { readonly memory: MemoryReport }
+
+export function checkMemory(views: readonly NodeView[]): readonly Finding[] {
+  const statuses = views.map(({ status }) => status)
+  const reporting = statuses.filter((status): status is Reporting => status.memory !== undefined)
+  return [
+    ...checkLimits(reporting),
+    ...checkBacklogs(reporting),
+    ...checkOutOfSync(reporting),
+    ...checkEvictPrefixes(reporting),
+    ...statuses.flatMap(checkHeap),
+  ]
+}
+
+/** `210 MiB of 256 MiB (82 %)` */
+export function usageWords({ usedBytes, limitBytes }: MemoryReport): string {
+  if (limitBytes === undefined) return `${size(usedBytes)}, no limit`
+  return `${size(usedBytes)} of ${size(limitBytes)} (${Math.floor((100 * usedBytes) / limitBytes)} %)`
+}
+
+/** `12 MiB of 64 MiB` */
+export function backlogWords({ backlogBytes, backlogBudgetBytes }: MemoryReport): string {
+  return `${size(backlogBytes)}${backlogBudgetBytes === undefined ? ', no budget' : ` of ${size(backlogBudgetBytes)}`}`
+}
+
+export function isNearLimit({
+  usedBytes,
+  limitBytes = Number.POSITIVE_INFINITY,
+  evictPrefixes,
+}: MemoryReport): boolean {
+  return usedBytes > (evictPrefixes.length > 0 ? EVICTING_SHARE_HIGH : MEMORY_SHARE_HIGH) * limitBytes
+}
+
+export function isNearBudget({ backlogBytes, backlogBudgetBytes = Number.POSITIVE_INFINITY }: MemoryReport): boolean {
+  return backlogBytes > MEMORY_SHARE_HIGH * backlogBudgetBytes
+}
+
+/** All nodes hold the same data under the same limit, so one finding stands for all that are in one state. */
+function checkLimits(all: readonly Reporting[]): readonly Finding[] {
+  const inState = (state: MemoryReport['state']): readonly Reporting[] =>
+    all.filter(({ memory }) => memory.state === state)
+  const nearlyFull = inState('ok').filter(({ memory }) => isNearLimit(memory))
+  const problems = [
+    ...aboutFullest(inState('exhausted'), (names, memory) =>
+      found(
+        'fail',
+        `memory is exhausted at ${names}, so values from other nodes are dropped: ${limitWords(memory)}`,
+        'give the container or machine more memory, or delete keys; replication then resumes by itself',
+      ),
+    ),
+    ...aboutFullest(inState('full'), (names, memory) => {
+      const refused = count(sumOf(all, 'writesRefusedForMemory'), 'write')
+      const what = `writes that add data are refused at ${names}: ${limitWords(memory)}; ${refused} refused so far`
+      return found('fail', what, limitAdvice(memory))
+    }),
+    ...aboutFullest(nearlyFull, (names, memory) =>
+      found('warn', `memory is nearly full at ${names}: ${limitWords(memory)}`, limitAdvice(memory)),
+    ),
+  ]
+  if (problems.length > 0) return problems
+  const evicted = sumOf(all, 'keysEvicted')
+  const evictions = evicted === 0 ? '' : `; ${count(evicted, 'key')} evicted`
+  return aboutFullest(all, (_, memory) => found('ok', `${limitWords(memory)}${evictions}`))
+}
+
+/** One finding about these nodes, with the report of the one that uses most memory. */
+function aboutFullest(
+  nodes: readonly Reporting[],
+  describe: (names: string, memory: MemoryReport) => Finding,
+): readonly Finding[] {
+  const [fullest] = nodes.toSorted((a, b) => b.memory.usedBytes - a.memory.usedBytes)
+  return fullest === undefined ? [] : [describe(namesOrCount(nodes.map(({ name }) => name)), fullest.memory)]
+}
+
+function limitWords(memory: MemoryReport): string {
+  return `entries take ${usageWords(memory)}${memory.limitedBy === undefined ? '' : `, the limit of ${memory.limitedBy}`}`
+}
+
+function limitAdvice({ limitedBy, usedBytes, backlogBytes, evictPrefixes }: MemoryReport): string {
+  const remedies = [
+    ...(4 * backlogBytes > usedBytes ? [`${size(backlogBytes)} are deleted or expired, and await collection`] : []),
+    ...(evictPrefixes.length > 0 ? [`eviction frees only keys below ${listWords(evictPrefixes)}`] : []),
+    `delete keys, or raise memoryBytesMax of ${limitedBy}`,
+    '`hearsay memory` shows which prefixes use the memory',
+  ]
+  return remedies.join('; ')
+}
+
+/** Without a member that holds it back, a backlog is collected within seconds. */
+function checkBacklogs(all: readonly Reporting[]): readonly Finding[] {
+  const waiting = all.filter(
+    ({ memory, tombstonesAwait, outOfSync = [] }) =>
+      isNearBudget(memory) && tombstonesAwait.some((name) => !outOfSync.includes(name)),
+  )
+  const awaited = namesOrCount([...new Set(waiting.flatMap(({ tombstonesAwait }) => tombstonesAwait))])
+  return aboutFullest(waiting, (names, memory) =>
+    found(
+      'warn',
+      `the backlog of deleted and expired entries at ${names} waits for ${awaited}, and takes ${backlogWords(memory)}`,
+      `bring ${awaited} back soon, or raise backlogBytesMax: above this budget, nodes collect the backlog without waiting`,
+    ),
+  )
+}
+
+function checkOutOfSync(all: readonly Reporting[]): readonly Finding[] {
+  const reporters = all.filter(({ outOfSync = [] }) => outOfSync.length > 0)
+  const members = [...new Set(reporters.flatMap(({ outOfSync = [] }) => outOfSync))].sort()
+  if (members.length === 0) return []
+  const what = `${namesOrCount(members)} ${members.length === 1 ? 'is' : 'are'} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
+  const advice =
+    'a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is gone for good, run: hearsay forget NAME'
+  return [found('warn', what, advice)]
+}
+
+function checkEvictPrefixes(all: readonly Reporting[]): readonly Finding[] {
+  const settingOf = ({ memory }: Reporting): string => listWords(memory.evictPrefixes.toSorted()) || 'none'
+  const settings = [...new Set(all.map(settingOf))]
+  if (settings.length < 2) return []
+  const groups = settings.map((setting) => {
+    const names = all.filter((node) => settingOf(node) === setting).map(({ name }) => name)
+    return `${setting} at ${namesOrCount(names)}`
+  })
+  const advice = 'give all nodes the same evictPrefixes: a key that one node evicts is deleted on all'
+  return [found('warn', `the nodes evict different prefixes: ${groups.join('; ')}`, advice)]
+}
+
+function checkHeap({ name, heapShare = 0 }: StatusReport): readonly Finding[] {
+  if (heapShare <= HEAP_SHARE_HIGH) return []
+  const what = `${name} uses ${Math.round(heapShare * 100)} % of its heap limit, and ends when it reaches it`
+  return [found('warn', what, 'start it with NODE_OPTIONS=--max-old-space-size=MIB')]
+}
+
+function sumOf(nodes: readonly StatusReport[], counter: string): number {
+  return nodes.reduce((sum, { counters }) => sum + (counters[counter] ?? 0), 0)
+}
