@@ -12,7 +12,8 @@ import type { Store } from '../../src/client/store/store.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
-import { listen, startClient, startCluster } from '../suites/nodes.ts'
+import { fill, SMALL } from '../suites/full-store.ts'
+import { listen, startClient, startCluster, startNode } from '../suites/nodes.ts'
 import { ODD_KEYS } from './odd-keys.ts'
 
 let a: HearsayNode<unknown>
@@ -53,6 +54,15 @@ function sessionOf(user: string, expires: Date | null = null): SessionData {
 }
 
 describe('hearsay/session', () => {
+  it('lets a user log out of a store that has reached its memory limit', async () => {
+    const full = await startNode(SMALL)
+    const sessions = open(full)
+    await sessions.set('id', sessionOf('ada'))
+    await fill(full)
+    await sessions.destroy('id')
+    expect(await full.has('session/live/id')).toBe(false)
+  })
+
   it('shows a login, a change and a logout to the next request at another server', async () => {
     const [one, two] = [await serve(a), await serve(client)]
     // As a browser that follows a redirect, this does not wait for the end of the response.
