@@ -276,7 +276,7 @@ describe('status and members', () => {
     const node = await startNode({ name: 'alpha', dataDir: newFolder() })
     await node.put('k', 1)
     const short = (await run(['status', '--url', node.url])).stdout.trimEnd().split('\n')
-    expect(short.map((line) => line.split(' ')[0]).join()).toBe('node,state,address,keys,members,staleness')
+    expect(short.map((line) => line.split(' ')[0]).join()).toBe('node,state,address,keys,memory,members,staleness')
     const text = (await run(['status', '--verbose', '--url', node.url])).stdout
     expect(text).toMatch(/^node +alpha of cluster hearsay$/m)
     expect(text).toMatch(/^keys +1$/m)
