@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import { HearsayError } from '../core/errors.ts'
 import type { PrefixMemoryReport, StatusReport } from '../core/protocol/report.ts'
-import { backlogWords, isNearLimit, usageWords } from '../diagnosis/memory.ts'
+import { backlogWords, isNearLimit, transferWords, usageWords } from '../diagnosis/memory.ts'
 import { count, namesOrCount, size } from '../diagnosis/words.ts'
 import { Shown, Table } from './parts/table.tsx'
 import { Access } from './parts/use-client.ts'
@@ -50,6 +50,7 @@ function NodeRow({ status }: { readonly status: StatusReport }): JSX.Element {
       <td>
         {usageWords(memory)}
         {state !== 'ok' && <strong>, {state}</strong>}
+        {transferWords(memory)}
         {limitBytes !== undefined && <progress class={verdict} aria-hidden="true" max={limitBytes} value={usedBytes} />}
       </td>
       <td>{limitedBy ?? 'nobody'}</td>

@@ -33,6 +33,11 @@ export function usageWords({ usedBytes, limitBytes }: MemoryReport): string {
   return `${size(usedBytes)} of ${size(limitBytes)} (${Math.floor((100 * usedBytes) / limitBytes)} %)`
 }
 
+/** `; 12 MiB more for transfers`, if there are any. They explain why a node below its limit can be full. */
+export function transferWords({ transferBytes }: MemoryReport): string {
+  return transferBytes === 0 ? '' : `; ${size(transferBytes)} more for transfers`
+}
+
 /** `12 MiB of 64 MiB` */
 export function backlogWords({ backlogBytes, backlogBudgetBytes }: MemoryReport): string {
   return `${size(backlogBytes)}${backlogBudgetBytes === undefined ? ', no budget' : ` of ${size(backlogBudgetBytes)}`}`
@@ -88,7 +93,8 @@ function aboutFullest(
 }
 
 function limitWords(memory: MemoryReport): string {
-  return `entries take ${usageWords(memory)}${memory.limitedBy === undefined ? '' : `, the limit of ${memory.limitedBy}`}`
+  const owner = memory.limitedBy === undefined ? '' : `, the limit of ${memory.limitedBy}`
+  return `entries take ${usageWords(memory)}${owner}${transferWords(memory)}`
 }
 
 function limitAdvice({ limitedBy, usedBytes, backlogBytes, evictPrefixes }: MemoryReport): string {
@@ -122,8 +128,8 @@ function checkOutOfSync(all: readonly Reporting[]): readonly Finding[] {
   const members = [...new Set(reporters.flatMap(({ outOfSync = [] }) => outOfSync))].sort()
   if (members.length === 0) return []
   const what = `${namesOrCount(members)} ${members.length === 1 ? 'is' : 'are'} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
-  const advice =
-    'a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is gone for good, run: hearsay forget NAME'
+  const name = members.length === 1 ? members[0] : 'NAME'
+  const advice = `a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is gone for good, run: hearsay forget ${name}`
   return [found('warn', what, advice)]
 }
 

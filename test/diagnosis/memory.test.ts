@@ -49,6 +49,11 @@ it('fails for nodes that are full or exhausted', () => {
   ])
 })
 
+it('names the transfers that fill a node below its limit', () => {
+  const [finding] = findings(node('a', { state: 'full', transferBytes: 80 * MIB }))
+  expect(finding).toContain('80 MiB more for transfers')
+})
+
 it('warns of a backlog near its budget only if a member holds it back', () => {
   const backlog = { backlogBytes: 24 * MIB }
   expect(findings(node('a', backlog))).toHaveLength(1)
