@@ -26,6 +26,8 @@ const RESERVE_SHARE = 1 / 16
 const RESERVE_RENEWED_MS = 60_000
 /** The memory of a small entry beside its key and value, bytes. */
 const ENTRY_BYTES = 110
+/** Even an empty store exceeds a limit of a few bytes, which clients set to test their handling of a full one. */
+const EMPTY_STORE_BYTES = 100
 /** The log tells of a change of the state at most this often, ms. */
 const LOGGED_EVERY_MS = 10_000
 
@@ -77,13 +79,13 @@ export class MemoryGuard {
   get #isFull(): boolean {
     const limit = this.limits.smallest.bytes
     if (limit === Number.POSITIVE_INFINITY) return false
-    const { memoryBytes } = this.#context.state.store
+    const memoryBytes = Math.max(this.#context.state.store.memoryBytes, EMPTY_STORE_BYTES)
     return memoryBytes >= limit || memoryBytes + this.#transferBytes >= (1 + TRANSFER_SHARE) * limit
   }
 
   get #isExhausted(): boolean {
     const { options, state } = this.#context
-    if (options.memoryCeilingBytes === 0) return false
+    if (options.memoryCeilingBytes === 0 || this.limits.ownBytes === 0) return false
     const ceiling = Math.max(options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
     return state.store.memoryBytes + this.#transferBytes >= ceiling
   }
@@ -122,6 +124,11 @@ export class MemoryGuard {
     if (reserveBytes > 0 && !isReserveLeft) return this.#refusal()
     this.#reserveUsedBytes += reserveBytes
     return undefined
+  }
+
+  /** Why a client cannot add data now; `undefined` if it can. */
+  refusalOfGrowth(): Refusal | undefined {
+    return this.#isFull ? this.#refusal() : undefined
   }
 
   /** The rule `room`: whether the store and these staged entries exceed the limit together. */
@@ -175,8 +182,12 @@ export class MemoryGuard {
         return 'none'
       case 'delete':
         return store.held(key) !== undefined || store.families.has(key) ? 'none' : 'reserve'
-      case 'add':
-        return store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))?.kind === 'live' ? 'none' : 'data'
+      case 'add': {
+        const ownShard = store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))
+        if (ownShard?.kind === 'live') return 'none'
+        // The first addition of this run to a counter that exists.
+        return change.element === '' && store.families.has(key) ? 'reserve' : 'data'
+      }
       case 'put':
       case 'putElement': {
         const held = store.held(change.kind === 'put' ? key : elementKeyOf(key, change.element))

@@ -10,7 +10,7 @@ import type { OriginId } from '../../model/origin.ts'
 import { LoggedValues } from '../../protocol/logged-values.ts'
 import { Chunks } from './chunks.ts'
 import { copyWords } from './copy-bytes.ts'
-import { type EntryList, FrozenEntries } from './frozen-entries.ts'
+import { type EntryList, FrozenEntries, LISTED_MAX } from './frozen-entries.ts'
 import { isKeyAt, writeKey } from './key-bytes.ts'
 import {
   CHUNK_BITS,
@@ -47,8 +47,6 @@ const TIGHT_DEAD_SHARE_MAX = 1 / 8
 const IDLE_DEAD_WORDS_MIN = 2 ** 18
 /** Words of records that one slice of `compact` examines. */
 const SLICE_WORDS = 2 ** 16
-/** A list of so few entries is an array: to freeze the reader would take longer. */
-const LISTED_MAX = 64
 const NO_ENTRY = tombstone('', 0, '')
 
 /** An entry, or the present one of the values of a log record. */

@@ -6,6 +6,9 @@
 import type { Entry } from '../../model/entry.ts'
 import type { RecordReader } from './record-reader.ts'
 
+/** A list of so few entries is an array: to freeze the reader would take longer. */
+export const LISTED_MAX = 64
+
 export type EntryList = Pick<readonly Entry[], 'length' | 'at'> & Iterable<Entry>
 
 export class FrozenEntries implements EntryList {
