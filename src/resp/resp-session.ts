@@ -17,8 +17,9 @@ import { type Args, type Parsed, RequestParser } from './request-parser.ts'
 import { RespAccess } from './resp-access.ts'
 import { errorText, RespError } from './resp-error.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
-import { SessionWrites, type WriteReply } from './session-writes.ts'
+import { SessionWrites } from './session-writes.ts'
 import { Transaction } from './transaction.ts'
+import type { WriteReply } from './write-batch.ts'
 
 /** Replies that may wait for writes. Above it, the session reads no more commands. */
 const WAITING_MAX = 16_384
