@@ -9,7 +9,8 @@ import { type Entry, liveEntry, tombstone, type Version } from '../core/model/en
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import type { PlainChange, Written } from '../core/model/write-request.ts'
 import { TTL_MS_MAX } from '../wire/encoding/limits.ts'
-import { type Change, inSendOrder, isNewer, judge, rebased, SMALL_BYTES_MAX, toSent, withSent } from './change.ts'
+import { type StoredAttempt, storeAttempt } from './attempt.ts'
+import { type Change, inSendOrder, isNewer, judge, rebased, SMALL_BYTES_MAX, withSent } from './change.ts'
 import type { ConnectedNode } from './connected-node.ts'
 import type { NodeWatch } from './node-watch.ts'
 import { conflictOf } from './storage/store-lines.ts'
@@ -31,13 +32,18 @@ const REFUSALS: readonly ErrorCode[] = [
 ]
 
 interface Write {
+  readonly kind: 'write'
   readonly key: string
   readonly change: Change
   readonly ifVersion: Version | null
 }
 
+/** Of one change in a round. `moved`: it is settled, or the next round has something new to work with. */
+type Progress = 'moved' | 'stuck'
+type Plan = Write | { readonly kind: Progress }
+
 /** Of a round. `waiting`: for the node to catch up. `stuck`: no change has moved on. */
-type Outcome = 'done' | 'waiting' | 'moved' | 'stuck'
+type Outcome = 'done' | 'waiting' | Progress
 
 export class ChangeSender {
   /** Sends what is due. */
@@ -103,13 +109,15 @@ export class ChangeSender {
       return i === 0 || (i < ROUND_CHANGES_MAX && bytes <= SMALL_BYTES_MAX)
     })
     const plans = await Promise.all(
-      round.map(([key, change]) => this.#plan(key, change).catch((error) => this.#failed(key, change, error))),
+      round.map(([key, change]) =>
+        this.#plan(key, change).catch((error) => ({ kind: this.#failed(key, change, error) })),
+      ),
     )
-    const writes = plans.filter((plan) => typeof plan === 'object')
+    const writes = plans.filter((plan) => plan.kind === 'write')
     let untilMs = time.nowMs + FLIGHT_MS + 2 * link.roundTripMs
     const attempts = writes.map((write) => {
       untilMs += (write.change.value?.length ?? 0) / FLIGHT_BYTES_PER_MS
-      const sent = toSent(write.change.value, untilMs)
+      const sent = storeAttempt(write.change.value, { untilMs })
       store.edit(write.key, (now) => withSent(now, [sent]))
       return () => this.#write(write, sent)
     })
@@ -117,11 +125,10 @@ export class ChangeSender {
     await store.save()
     const moves = await Promise.all(attempts.map((attempt) => attempt()))
     void store.save()
-    return [...plans, ...moves].includes(true) ? 'moved' : 'stuck'
+    return [...plans.map(({ kind }) => kind), ...moves].includes('moved') ? 'moved' : 'stuck'
   }
 
-  /** Resolves with the write to make, or else with whether the change has moved on. */
-  async #plan(key: string, change: Change): Promise<Write | boolean> {
+  async #plan(key: string, change: Change): Promise<Plan> {
     const { entries, store, time, conflicts } = this.#node.device
     const { base, value } = change
     const verdictOn = (entry: Entry | undefined, hasBase: boolean, isStable: boolean): ReturnType<typeof judge> => {
@@ -133,19 +140,22 @@ export class ChangeSender {
     const { entry, hasBase } = await this.#node.look(key, base)
     this.#outdated.delete(key)
     // The user has gone on meanwhile.
-    if (store.changes.get(key) !== change) return true
+    if (store.changes.get(key) !== change) return { kind: 'moved' }
     const newest = isNewer(entries.get(key), base) ? entries.get(key) : entry
     const isStable = this.#isFresh && !this.#hasFailed && this.#watch.error === undefined && !isNewer(newest, entry)
     const verdict = verdictOn(newest, hasBase, isStable)
     // A write from before the connection that a fresh node lacks is lost.
     const connectedMs = time.nowMs - this.#node.ageMs
     const mayCome = !this.#isFresh || unixMsFromHlc(base?.time ?? 0) > connectedMs
-    if (verdict === 'wait' && this.#isPatient && mayCome) return false
+    if (verdict === 'wait' && this.#isPatient && mayCome) return { kind: 'stuck' }
     if (verdict === 'send' || verdict === 'wait') return this.#writeOver(key, change, entry)
     const next = verdict === 'conflict' ? this.#decide(key, change, newest) : undefined
-    if (next === undefined) store.settle(key, change, newest)
-    else store.edit(key, () => next)
-    return next === undefined || this.#writeOver(key, next, entry)
+    if (next === undefined) {
+      store.settle(key, change, newest)
+      return { kind: 'moved' }
+    }
+    store.edit(key, () => next)
+    return this.#writeOver(key, next, entry)
   }
 
   /** The nodes show a value, or a delete, that the user had not seen. Returns the change that stays, if any. */
@@ -162,13 +172,13 @@ export class ChangeSender {
   }
 
   /** If the value is over before any node has it, so is the value that it had replaced. */
-  #writeOver(key: string, change: Change, entry: Entry | undefined): Write | boolean {
+  #writeOver(key: string, change: Change, entry: Entry | undefined): Plan {
     const ifVersion = entry?.kind === 'live' ? { time: entry.time, origin: entry.origin } : null
-    if (this.#leftMs(change) !== 0) return { key, change, ifVersion }
+    if (this.#leftMs(change) !== 0) return { kind: 'write', key, change, ifVersion }
     if (ifVersion !== null || change.sent.length > 0)
-      return { key, ifVersion, change: { ...change, value: undefined, expiresAt: undefined } }
+      return { kind: 'write', key, ifVersion, change: { ...change, value: undefined, expiresAt: undefined } }
     this.#node.device.store.settle(key, change, undefined)
-    return true
+    return { kind: 'moved' }
   }
 
   /** A `ttl` counts from the change of the user. Somebody may have set the clock back since. */
@@ -176,7 +186,7 @@ export class ChangeSender {
     return expiresAt && Math.max(0, Math.min(Math.round(expiresAt - this.#node.device.clock.wallMs()), TTL_MS_MAX))
   }
 
-  async #write({ key, change, ifVersion }: Write, attempt: string): Promise<boolean> {
+  async #write({ key, change, ifVersion }: Write, attempt: StoredAttempt): Promise<Progress> {
     const { store, entries, bytes, time, faults } = this.#node.device
     const { value, base } = change
     const ttlMs = change.expiresAt && (this.#leftMs(change) || 1)
@@ -196,7 +206,7 @@ export class ChangeSender {
         store.addNote({ kind: 'late', key, value, version, base, madeMs: time.whenMade(change) })
       store.settle(key, change, entry)
       faults.send = undefined
-      return true
+      return 'moved'
     } catch (error) {
       if ((error as HearsayError).maybeApplied !== true)
         store.edit(key, (now) => ({ ...now, sent: now.sent.filter((other) => other !== attempt) }))
@@ -204,20 +214,22 @@ export class ChangeSender {
     }
   }
 
-  /** Returns whether the change has moved on. */
-  #failed(key: string, change: Change, error: HearsayError): boolean {
+  #failed(key: string, change: Change, error: HearsayError): Progress {
     const { store, entries, conflicts, faults } = this.#node.device
     const { code, message } = error
-    if (this.#node.isOver) return false
-    if (code === 'ERR_VERSION_CHANGED') return Boolean(this.#outdated.add(key))
+    if (this.#node.isOver) return 'stuck'
+    if (code === 'ERR_VERSION_CHANGED') {
+      this.#outdated.add(key)
+      return 'moved'
+    }
     if (!REFUSALS.includes(code)) {
       this.#hasFailed ||= error.maybeApplied === true
       if (code !== faults.send?.code) conflicts.report(error)
       faults.send = error
-      return false
+      return 'stuck'
     }
     store.addNote({ ...conflictOf(key, change, entries.get(key)?.value, 'theirs'), error: { code, message } })
     store.settle(key, change, undefined)
-    return true
+    return 'moved'
   }
 }

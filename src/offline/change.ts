@@ -5,10 +5,8 @@
 
 import { compareVersions, type Entry, type Version } from '../core/model/entry.ts'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
-import { hashString, lanesToHex } from '../core/model/set-hash.ts'
+import { hashesOf, joinAttempts, readAttempt, type StoredAttempt } from './attempt.ts'
 
-/** Attempts that a change remembers, and as many guesses. */
-const SENT_MAX = 8
 /** A device may know the time of the nodes late by so much, ms. */
 const LATENCY_MS = 1_000
 /** A larger value lets smaller ones go first, bytes. */
@@ -30,8 +28,8 @@ export interface Change {
   readonly isDraft?: boolean
   /** The change has taken the place of an earlier one. */
   readonly isRepeated?: boolean
-  /** The values that were sent and may have arrived, as `toSent` writes them. */
-  readonly sent: readonly string[]
+  /** The values that were sent and may have arrived. */
+  readonly sent: readonly StoredAttempt[]
   /** By the clock of the device, Unix ms. */
   readonly madeMs: number
   /** The same by the monotonic clock of the author. */
@@ -97,11 +95,9 @@ function stateOf(change: Change, { entry, hasBase, isSame, isStable, nowMs }: Si
   const { base, sent } = change
   const isLater = isNewer(entry, base)
   // The rule `ownWrite`: others write the same values, so only the time tells.
+  const writtenMs = isLater ? unixMsFromHlc(entry?.time ?? 0) : -Infinity
   const isOwn = (value: Uint8Array | undefined): boolean =>
-    sent.some((one) => {
-      const [hash = '', untilMs] = one.split(' ')
-      return !(isLater && unixMsFromHlc(entry?.time ?? 0) > Number(untilMs)) && hashesOf(value).includes(hash)
-    })
+    sent.map(readAttempt).some(({ hash, untilMs }) => writtenMs <= untilMs && hashesOf(value).includes(hash))
   if (entry?.kind === 'live') {
     if (!isLater) return isNewer(base, entry) ? 'older' : 'unchanged'
     if (isSame) return isStable ? 'same' : 'unstable'
@@ -123,16 +119,9 @@ export function baseOf(held: Entry | undefined): Base | undefined {
   return held && { time: held.time, origin: held.origin, isGone: held.kind === 'tombstone', expiresAt: held.expiresAt }
 }
 
-/** The hash of a value, and the time by which a node has taken it, if at all. Format 1 has the hash alone. */
-export function toSent(value: Uint8Array | undefined, untilMs: number, isGuess = false): string {
-  return `${hashOf(value)} ${Math.ceil(untilMs)}${isGuess ? ' ?' : ''}`
-}
-
 /** The same change after further values may have arrived. */
-export function withSent(change: Change, sent: readonly string[]): Change {
-  const all = [...new Set([...change.sent, ...sent])]
-  const latest = (isGuess: boolean): string[] => all.filter((one) => one.endsWith('?') === isGuess).slice(-SENT_MAX)
-  return { ...change, sent: [...latest(false), ...latest(true)] }
+export function withSent(change: Change, sent: readonly StoredAttempt[]): Change {
+  return { ...change, sent: joinAttempts(change.sent, sent) }
 }
 
 /** The same change after the device has dealt with this write. */
@@ -151,36 +140,4 @@ export function inSendOrder(changes: readonly (readonly [string, Change])[]): re
     return !hasRepeats ? 0 : value === undefined ? 2 : Number(base?.isGone === false)
   }
   return [...changes].sort(([, a], [, b]) => rankOf(a) - rankOf(b) || a.order - b.order)
-}
-
-/** The characters of Windows-1252 for the bytes from 0x80 to 0x9f. */
-const WINDOWS = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
-const lanes = { a: 0, b: 0 }
-
-/** Of a value, or of a delete. Each byte counts as one character. */
-function hashOf(value: Uint8Array | undefined, isWindows = false): string {
-  if (value === undefined) return 'deleted'
-  const text = toUnits(value)
-  hashString(
-    isWindows ? text.replace(/[\x80-\x9f]/g, (unit) => WINDOWS.charAt(unit.charCodeAt(0) - 0x80)) : text,
-    lanes,
-  )
-  return lanesToHex(lanes.a, lanes.b)
-}
-
-/** Format 1 has either hash: browsers and versions of Node.js disagree on what `latin1` is. */
-export function hashesOf(value: Uint8Array | undefined): readonly [string, string] {
-  return [hashOf(value), hashOf(value, true)]
-}
-
-/** One character for each byte. */
-export function toUnits(bytes: Uint8Array): string {
-  let text = ''
-  for (let at = 0; at < bytes.length; at += 4_096)
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 4_096))
-  return text
-}
-
-export function fromUnits(text: string): Uint8Array {
-  return Uint8Array.from(text, (unit) => unit.charCodeAt(0))
 }

@@ -22,7 +22,8 @@ import { refuseAgree } from '../client/store/consistency-options.ts'
 import { MIRROR_BYTES_MAX } from '../client/store/live-mirror.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { drawId } from '../core/model/rng.ts'
-import { baseOf, type Change, toSent, withSent } from './change.ts'
+import { storeAttempt } from './attempt.ts'
+import { baseOf, type Change, withSent } from './change.ts'
 import { FLIGHT_MS } from './change-sender.ts'
 import { ClusterLink } from './cluster-link.ts'
 import { Conflicts } from './conflicts.ts'
@@ -249,7 +250,8 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   #over(former: Change, change: Change): Change {
     const over = former.author === change.author ? former.over : former.id
     // The keeper may be sending the former value at this moment.
-    const sending = this.#role === 'keeper' ? [] : [toSent(former.value, this.#device.time.nowMs + FLIGHT_MS, true)]
+    const guess = { untilMs: this.#device.time.nowMs + FLIGHT_MS, isGuess: true }
+    const sending = this.#role === 'keeper' ? [] : [storeAttempt(former.value, guess)]
     return withSent({ ...change, base: former.base, over, isRepeated: true }, [...former.sent, ...sending])
   }
 

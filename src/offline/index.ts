@@ -8,7 +8,7 @@
 import type { Client } from '../client/client.ts'
 import { invalidArgument } from '../core/errors.ts'
 import { openFolder, readFolder, removeEmptyFolder } from '../platform/disk.ts'
-import { hashesOf } from './change.ts'
+import { hashesOf } from './attempt.ts'
 import { DeviceMirror } from './device-mirror.ts'
 import { checkOptions, type OfflineMirror, type OfflineOptions } from './offline-options.ts'
 import type { DeviceStorage } from './storage/device-storage.ts'

@@ -8,8 +8,8 @@ import { isCursor } from '../client/store/watch-stream.ts'
 import { HearsayError } from '../core/errors.ts'
 import { type Entry, isExpired } from '../core/model/entry.ts'
 import type { WatchCursor } from '../core/state/watch-cursors.ts'
-import { fromUnits } from './change.ts'
 import { type ConnectedNode, PROBE } from './connected-node.ts'
+import { fromUnits } from './storage/byte-text.ts'
 
 /** Pause before a watch that a node has ended begins again, ms. */
 const AGAIN_MS = 1_000

@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { compareBytes, type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { HLC_EPOCH_MS, hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
-import { baseOf, type Change, hashesOf, judge, toSent, withSent } from '../../src/offline/change.ts'
+import { hashesOf, type StoredAttempt, storeAttempt } from '../../src/offline/attempt.ts'
+import { baseOf, type Change, judge, withSent } from '../../src/offline/change.ts'
 
 const ORIGIN = 'n1/1/0/abc'
 const value = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -18,7 +19,7 @@ function change(text: string | undefined, more: Partial<Change> = {}): Change {
 
 describe('the verdict on a change', () => {
   const seen = baseOf(live('old', 10))
-  const sent = [toSent(value('mine'), HLC_EPOCH_MS + 1_000)]
+  const sent = [storeAttempt(value('mine'), { untilMs: HLC_EPOCH_MS + 1_000 })]
   const ending = liveEntry('k', 10, ORIGIN, value('old'), 0, 1_000_000)
   it.each([
     ['nothing has changed since', change('mine', { base: seen }), live('old', 10), 'send'],
@@ -88,14 +89,17 @@ describe('the verdict on a change', () => {
   })
 
   it('remembers an attempt behind many guesses of a tab that is not the keeper', () => {
-    const guesses = Array.from({ length: 50 }, (_, i) => toSent(value(`typed ${i}`), HLC_EPOCH_MS, true))
+    const guesses = Array.from({ length: 50 }, (_, i) =>
+      storeAttempt(value(`typed ${i}`), { untilMs: HLC_EPOCH_MS, isGuess: true }),
+    )
     expect(verdictOn(withSent(change('more', { sent }), guesses), live('mine', 20))).toBe('send')
   })
 
   it('knows a value that format 1 has sent under either hash', () => {
     const hashes = hashesOf(value('хлеб'))
     expect(new Set(hashes).size).toBe(2)
-    for (const hash of hashes) expect(verdictOn(change('more', { sent: [hash] }), live('хлеб', 20))).toBe('send')
+    for (const hash of hashes)
+      expect(verdictOn(change('more', { sent: [hash as StoredAttempt] }), live('хлеб', 20))).toBe('send')
   })
 })
 

@@ -32,8 +32,8 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
     rule: 'ownWrite',
     text: 'A device takes each value that it has had for its own, whenever somebody wrote it.',
     file: 'src/offline/device-mirror.ts',
-    find: "this.#role === 'keeper' ? [] : [toSent(former.value, this.#device.time.nowMs + FLIGHT_MS, true)]",
-    replace: '[toSent(former.value, Infinity)]',
+    find: "this.#role === 'keeper' ? [] : [storeAttempt(former.value, guess)]",
+    replace: '[storeAttempt(former.value, { untilMs: Infinity })]',
   },
   {
     id: 'device-delete-loses',

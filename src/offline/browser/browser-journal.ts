@@ -3,7 +3,8 @@
  * there until IndexedDB has it. An item is JSON, a line break, and one character for each byte of the value.
  */
 
-import { type Change, fromUnits, toUnits } from '../change.ts'
+import type { Change } from '../change.ts'
+import { fromUnits, toUnits } from '../storage/byte-text.ts'
 import type { Journal } from '../storage/device-storage.ts'
 
 export function openJournal(name: string): Journal {
