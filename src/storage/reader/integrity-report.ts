@@ -7,7 +7,7 @@ import type { ErrorCode } from '../../core/errors.ts'
 import { encodeHeader, fileName, fileNumber, type Owner, type SegmentHeader } from '../format/segment.ts'
 import { type FileScan, headerOf, type InvalidRange } from './file-scan.ts'
 
-interface LogFileName {
+export interface LogFileName {
   readonly name: string
   /** The kind that the file name tells. */
   readonly kind: 'checkpoint' | 'segment'
