@@ -62,7 +62,7 @@ export class ValueCalls {
       const parts = partsOf(operation)
       const { key, how } = operation
       const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
-      const [begins, followsEnd] = [value?.type === undefined, (value?.markers.endedAt ?? 0) > 0]
+      const [begins, followsEnd] = [value?.type === undefined, (value?.markers.end.at ?? 0) > 0]
       const found =
         value && how === 'expire' ? [...value.elements()].flatMap((one) => value.element(one).entry ?? []) : []
       node.host.write(parts.map(changeOf), () => (isAnswered = !isLost), options)

@@ -6,10 +6,10 @@
  * Whether a merged value is visible takes longer to tell, so it is only marked, and examined at the next `catchUp`.
  */
 
-import type { Entry } from '../core/model/entry.ts'
 import { isHiddenKey, ownerOf } from '../core/model/hidden-key.ts'
 import type { Replica } from '../core/replica.ts'
 import { NO_CLASS, RowClasses } from '../core/store/indexes/row-classes.ts'
+import type { RowState } from '../core/store/row-observer.ts'
 import { RowSet } from '../core/store/table/row-set.ts'
 
 /** Rows that one slice examines: some 10 ms of work if each is a merged value. */
@@ -34,7 +34,7 @@ export interface GroupCount {
 }
 
 interface CensusPorts {
-  readonly replica: Pick<Replica, 'store' | 'visible'>
+  readonly replica: Pick<Replica, 'store' | 'values' | 'visible'>
   /** Does a slice of the work that must precede reads of merged values. Returns whether more is left. */
   isPreparing(): boolean
   /** Finishes that work at once, and expires a slice of the values that are due. Returns whether none is left. */
@@ -62,7 +62,7 @@ export class KeyCensus {
     this.#groups = groups
     this.#classes = new RowClasses(2 * groups.count)
     this.#unexaminedRows = store.records.rowsEnd
-    store.onRowChange = (row, key, shown) => this.#rowChanged(row, key, shown)
+    store.observe({ rowChanged: (row, _, is) => this.#rowChanged(row, is) })
   }
 
   /**
@@ -113,14 +113,16 @@ export class KeyCensus {
     return isHiddenKey(key) ? ownerOf(key) : key
   }
 
-  #rowChanged(row: number, key: string, shown: Entry | undefined): void {
+  #rowChanged(row: number, is: RowState): void {
+    const { records } = this.#ports.replica.store
+    const key = records.keyAt(row)
     if (isHiddenKey(key)) {
       this.#classes.set(row, NO_CLASS)
       this.#markValue(ownerOf(key))
       return
     }
-    this.#classes.set(row, this.#classOf(shown))
-    if (this.#ports.replica.store.families.has(key)) this.#markValue(key)
+    this.#classes.set(row, is === 'living' ? this.#classOf(key, Number.isFinite(records.expiryAt(row))) : NO_CLASS)
+    if (this.#ports.replica.values.families.has(key)) this.#markValue(key)
   }
 
   /** Takes a merged value out of the counts until it is examined. */
@@ -132,7 +134,7 @@ export class KeyCensus {
     }
     this.#rowOfLarge.delete(key)
     this.#changedLarge.delete(key)
-    for (const part of this.#ports.replica.store.families.rowsOf(key)) {
+    for (const part of this.#ports.replica.values.families.rowsOf(key)) {
       for (const row of part) {
         this.#classes.set(row, NO_CLASS)
         this.#changedRows.add(row)
@@ -143,7 +145,7 @@ export class KeyCensus {
   #uncountLarge(key: string): void {
     const counted = this.#rowOfLarge.get(key)
     // A value that has just become large is still counted by one of its rows.
-    const parts = counted === undefined ? this.#ports.replica.store.families.rowsOf(key) : [[counted]]
+    const parts = counted === undefined ? this.#ports.replica.values.families.rowsOf(key) : [[counted]]
     for (const part of parts) for (const row of part) if (row !== NO_ROW) this.#classes.set(row, NO_CLASS)
     this.#rowOfLarge.set(key, NO_ROW)
   }
@@ -174,13 +176,13 @@ export class KeyCensus {
   #examineRow(row: number): void {
     const { store } = this.#ports.replica
     if (!store.records.isUsed(row)) return
-    const entry = store.records.entryAt(row)
-    if (!isHiddenKey(entry.key)) {
-      const isShown = entry.kind === 'live' && (entry.expiresAt === undefined || !store.isLapsed(entry))
-      this.#classes.set(row, this.#classOf(isShown ? entry : undefined))
+    const storedKey = store.records.keyAt(row)
+    if (!isHiddenKey(storedKey)) {
+      const isExpiring = Number.isFinite(store.records.expiryAt(row))
+      this.#classes.set(row, store.stateOf(row) === 'living' ? this.#classOf(storedKey, isExpiring) : NO_CLASS)
       return
     }
-    const key = ownerOf(entry.key)
+    const key = ownerOf(storedKey)
     if (!this.#isLarge(key)) this.#examineValue(key)
     else if (!this.#rowOfLarge.has(key)) this.#markValue(key)
   }
@@ -201,24 +203,22 @@ export class KeyCensus {
     if (row === undefined || isCountedAsPlain || key === '') return
     const value = visible.merged(key)
     if (value?.kind !== 'live') return
-    this.#classes.set(row, this.#classOf(value))
+    this.#classes.set(row, this.#classOf(key, value.expiresAt !== undefined))
     if (isLarge) this.#rowOfLarge.set(key, row)
   }
 
   #isLarge(key: string): boolean {
-    const { families } = this.#ports.replica.store
-    return families.sizeOf(key) > 0 || families.markersOf(key).length > 0
+    return this.#ports.replica.values.families.indexedOf(key) !== undefined
   }
 
-  /** The living rows of a merged value. The index may also list those of another value with the same hash. */
+  /** The living rows of a merged value. */
   *#rowsOf(key: string): Generator<number, void> {
-    const { families, records } = this.#ports.replica.store
-    for (const part of families.rowsOf(key)) for (const row of part) if (ownerOf(records.keyAt(row)) === key) yield row
+    for (const part of this.#ports.replica.values.families.rowsOf(key)) yield* part
   }
 
-  #classOf(shown: Entry | undefined): number {
-    const group = shown && this.#groups.groupOf(shown.key)
-    return group === undefined ? NO_CLASS : classOf(group, shown?.expiresAt !== undefined)
+  #classOf(key: string, isExpiring: boolean): number {
+    const group = this.#groups.groupOf(key)
+    return group === undefined ? NO_CLASS : classOf(group, isExpiring)
   }
 }
 

@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../core/errors.ts'
 import { type Entry, isExpired } from '../core/model/entry.ts'
-import { HIDDEN, hiddenStartOf, isHiddenKey, ownerOf } from '../core/model/hidden-key.ts'
+import { HIDDEN, hiddenStartOf, isHiddenKey, shownKeyOf } from '../core/model/hidden-key.ts'
 import { compareKeys } from '../core/model/key.ts'
 import { type KeyRange, prefixRange, rangeBehind } from '../core/model/key-range.ts'
 import type { Timers } from '../core/ports.ts'
@@ -21,6 +21,8 @@ const SEPARATOR = /[/:]/
 
 interface UsagePorts {
   store(): Store
+  /** Whether a key of a client may stand among the hidden ones. */
+  hasLastKeys(): boolean
   /** The time by which entries count as expired, Unix ms. */
   nowMs(): number
   /** Does a slice of the work that must precede a walk. Returns whether more is left. */
@@ -100,7 +102,7 @@ export class PrefixUsage {
 
   /** Merges the plain entries and the hidden ones, which the store keeps apart. `undefined` ends a slice. */
   *#partsBelow(prefix: string): Generator<Part | undefined, void> {
-    const isAllPlain = prefix === '' && !this.#ports.store().hasLastKeys
+    const isAllPlain = prefix === '' && !this.#ports.hasLastKeys()
     const plainParts = this.#partsIn(isAllPlain ? { lt: HIDDEN } : prefixRange(prefix), false)
     const hiddenParts = this.#partsIn(prefixRange(hiddenStartOf(prefix)), true)
     let plain = plainParts.next()
@@ -142,7 +144,7 @@ function isBefore(one: Part | undefined, other: Part | undefined): boolean {
 }
 
 function partOf(entry: Entry, nowMs: number): Part {
-  const key = isHiddenKey(entry.key) ? ownerOf(entry.key) : entry.key
+  const key = shownKeyOf(entry.key)
   return { key, bytes: entryMemoryBytes(entry), isGarbage: entry.kind === 'tombstone' || isExpired(entry, nowMs) }
 }
 

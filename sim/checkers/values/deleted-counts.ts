@@ -1,5 +1,5 @@
 /**
- * The documented gap of rule 19, for I30. A run goes on counting in a shard that a delete marker hides, and the deleting
+ * The documented gap of the rule `recount`, for I30. A run goes on counting in a shard that a delete marker hides, and the deleting
  * node must reset the deleted count. The count may stay only if that node could not do so: it has lost its disk, it has
  * crashed between the record of the shard and that of the reset, or it has not met the run yet.
  */

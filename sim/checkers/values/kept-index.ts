@@ -2,14 +2,13 @@
 
 import { COLLECTION_TYPES } from '../../../src/core/model/hidden-key.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
-import { collectionOf } from '../../../src/core/values/collection.ts'
 import { scoreOf } from '../../../src/core/values/counter.ts'
-import type { ValueIndex } from '../../../src/core/values/value-index.ts'
+import { collectionOf, type Value } from '../../../src/core/values/value.ts'
 
 const ALL = Number.POSITIVE_INFINITY
 
 /** The first difference in words; `undefined` without one. */
-export function indexFault(kept: ValueIndex, fresh: ValueIndex): string | undefined {
+export function indexFault(kept: Value, fresh: Value): string | undefined {
   const [found, right] = [factsOf(kept), { ...factsOf(fresh), ...ordersOf(fresh) }]
   for (const [name, fact] of Object.entries(found)) {
     const [is, expected] = [JSON.stringify(fact), JSON.stringify(right[name])]
@@ -18,7 +17,7 @@ export function indexFault(kept: ValueIndex, fresh: ValueIndex): string | undefi
   return undefined
 }
 
-function factsOf(value: ValueIndex): Readonly<Record<string, unknown>> {
+function factsOf(value: Value): Readonly<Record<string, unknown>> {
   const collection = collectionOf(value)
   return {
     type: value.type,
@@ -31,7 +30,7 @@ function factsOf(value: ValueIndex): Readonly<Record<string, unknown>> {
 }
 
 /** Sorted without the index, since a fresh one would repeat a mistake in an order. */
-function ordersOf(value: ValueIndex): Readonly<Record<string, unknown>> {
+function ordersOf(value: Value): Readonly<Record<string, unknown>> {
   const collection = collectionOf(value)
   const elements = collection?.byName(0, ALL).sort(([a], [b]) => compareKeys(a, b))
   const members = collection?.type === 'ranking' ? elements : elements && []

@@ -1,5 +1,5 @@
 /**
- * A part of I30, rule 20: a value with an expiry marker keeps its elements until the latest expiry that a client asked for.
+ * A part of I30, the rule `ending`: a value with an expiry marker keeps its elements until the latest expiry that a client asked for.
  * From then on readers find none of them, unless a later call had not seen the end.
  */
 
@@ -7,7 +7,7 @@ import { compareVersions, type Entry, isExpired, type Version, valueVersionOf } 
 import { elementOf } from '../../../src/core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Replica } from '../../../src/core/replica.ts'
-import type { ValueIndex } from '../../../src/core/values/value-index.ts'
+import type { Value } from '../../../src/core/values/value.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
@@ -51,7 +51,7 @@ function isOverruled(call: MadeOperation, ask: MadeOperation): boolean {
 }
 
 /** Whether an element is missing, although no client has removed it and none of its entries has expired by itself. */
-function isLost({ ledger, valueLedger, plan }: Scene, value: ValueIndex, entry: Entry, nowMs: number): boolean {
+function isLost({ ledger, valueLedger, plan }: Scene, value: Value, entry: Entry, nowMs: number): boolean {
   const element = elementOf(entry.key)
   if (value.element(element).entry !== undefined) return false
   const version = valueVersionOf(entry)

@@ -1,7 +1,7 @@
 /**
  * I30: a merged value loses nothing but what a reset or a removal had seen, and counts nothing twice. In the documented
  * corner case of `Ledger.isCornerCase`, an older content may stay that no reset or removal had seen. The index that a node
- * keeps is right, a value ends as a whole and on time, and markers go in the end. The rules have their numbers from
+ * keeps is right, a value ends as a whole and on time, and markers go in the end. The rules have their names from
  * `src/core/values/README.md`.
  */
 
@@ -12,7 +12,7 @@ import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
 import { NEVER_MS } from '../../../src/core/values/expiry-order.ts'
-import type { ValueIndex } from '../../../src/core/values/value-index.ts'
+import type { Value } from '../../../src/core/values/value.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
@@ -61,7 +61,7 @@ export class MergedValues extends SceneChecker implements Checker {
     const { valueLedger, nodes, world } = this.scene
     for (const { replica } of serving(nodes))
       for (const key of valueLedger.keys)
-        if (replica.store.families.endedOf(key) !== undefined) this.#removalsMs.set(key, world.nowMs)
+        if (replica.values.families.endedRowOf(key) >= 0) this.#removalsMs.set(key, world.nowMs)
     for (const key of valueLedger.ending)
       for (const { node, replica } of this.#isUnsure(key) ? [] : serving(nodes)) {
         const fault = replica.store.isApplying ? undefined : expiryFault(this.scene, replica, key, node.readMs())
@@ -127,8 +127,8 @@ export class MergedValues extends SceneChecker implements Checker {
     if (fault !== undefined) throw this.broken(`the index of ${key} at ${node.name} ${fault}`)
   }
 
-  /** Rule 13. An expiry marker stands for the entries that have no expiry. */
-  #checkEnds(node: SimNode, value: ValueIndex): void {
+  /** The rule `together`. An expiry marker stands for the entries that have no expiry. */
+  #checkEnds(node: SimNode, value: Value): void {
     const entries = [...value.elements()].flatMap((element) => Object.values(value.element(element)).flat())
     const end = value.markers.pending.expiresAt ?? NEVER_MS
     const ends = entries.filter(Boolean).map(({ expiresAt = end }) => Math.min(expiresAt, end))
@@ -136,13 +136,13 @@ export class MergedValues extends SceneChecker implements Checker {
       throw this.broken(`${value.key} ends in parts at ${node.name}: ${ends.join(', ')}`)
   }
 
-  /** Rule 21. Without markers no entry is hidden. */
-  #checkSwept(node: SimNode, { key, markers, version }: ValueIndex): void {
-    if (markers.id === '' && markers.deletedAt === 0) return
+  /** The rule `sweep`. Without markers no entry is hidden. */
+  #checkSwept(node: SimNode, { key, markers, version }: Value): void {
+    if (markers.hidingId === '' && markers.deletedAt === 0) return
     const awaitsRemovals = this.scene.world.nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS
     const sinceMs = node.readMs() - SWEPT_MS
     // A marker also waits until every member has the latest write of its value.
-    const times = [markers.endedAt, version?.time ?? 0, ...markers.entries.map(({ time }) => time)]
+    const times = [markers.end.at, version?.time ?? 0, ...markers.entries.map(({ time }) => time)]
     const isRecent = times.some((time) => unixMsFromHlc(time) > sinceMs)
     if (this.isExempt('markerWaits', awaitsRemovals || isRecent)) return
     throw this.broken(`${node.name} still has a marker that has deleted or ended ${key}`)

@@ -5,8 +5,9 @@
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { LiveEntry } from '../../core/model/entry.ts'
-import { checkElement, elementKeyOf, PRIOR_OF_SUMS, toElement } from '../../core/model/hidden-key.ts'
+import { checkElement, elementKeyOf, toElement } from '../../core/model/hidden-key.ts'
 import { prefixRange } from '../../core/model/key-range.ts'
+import { isSum } from '../../core/model/watch-event.ts'
 import type { Change, ChangeResult } from '../../core/model/write-request.ts'
 import type { Content, PartsQuery } from '../../core/values/reading.ts'
 import { KeyPrefix } from '../calls/key-prefix.ts'
@@ -127,8 +128,8 @@ abstract class Collection<V> extends MergedValue {
   #followed(options: DecodeOptions): Followed<V> {
     const keys = new KeyPrefix(elementKeyOf(this.key, this.elementOf('')))
     const decodeOrReport = this.lenient(options)
-    const decode = ({ key, value, prior }: LiveEntry): V | typeof LEFT_OUT =>
-      decodeOrReport(keys.shorten(key), prior === PRIOR_OF_SUMS ? numberOf(value) : value)
+    const decode = (entry: LiveEntry): V | typeof LEFT_OUT =>
+      decodeOrReport(keys.shorten(entry.key), isSum(entry) ? numberOf(entry.value) : entry.value)
     return { range: prefixRange(keys.prefix), keys, decode }
   }
 

@@ -89,13 +89,18 @@ export class Backlog {
 
   /** The collection that is due ahead of the stable time; `undefined` within the budget. */
   earlyCollection(): Collection | undefined {
+    const overdue = this.overdueGarbage()
+    return overdue !== undefined && overdue.floor > (this.#context.stableTime() ?? 0) ? overdue : undefined
+  }
+
+  /** The garbage that has waited for long enough; `undefined` within the budget. */
+  overdueGarbage(): Collection | undefined {
     const { state, options, salvagedEntries } = this.#context
     const { backlogBytes } = state.store
     const [oldest] = this.#samples
     if (backlogBytes <= this.budgetBytes || oldest === undefined || this.#latest === undefined) return undefined
     if (this.#latest.runMs - oldest.runMs < options.backlogKeepMs) return undefined
     const floor = Math.min(oldest.time, this.#latest.time)
-    if (floor <= (this.#context.stableTime() ?? 0)) return undefined
     // The rule `short`: rather than refuse writes for days, the node gives up the spared keys too.
     const isShort = backlogBytes > this.#roomBytes
     // Salvaged entries may still turn out to be older values of the keys that are deleted here.

@@ -80,7 +80,7 @@ export class Eviction {
   /** Returns the keys to delete next, after examining at most `entriesMax` entries. */
   #choose(entriesMax: number): readonly string[] {
     const { store } = this.#context.state
-    const oldest = new DeadlineHeap<number>()
+    const oldest = new DeadlineHeap()
     const queueNext = (origin: OriginId): void => {
       const row = store.originIndex.firstAbove(origin, this.#examinedUpTo.get(origin) ?? -1)
       if (row >= 0) oldest.add(store.records.timeAt(row), row)
@@ -96,7 +96,7 @@ export class Eviction {
       const key = this.#evictableKeyOf(entry)
       if (key === undefined || keys.has(key)) continue
       keys.add(key)
-      const entryCount = store.families.has(key) ? Math.max(1, this.#parts.values.at(key).size) : 1
+      const entryCount = this.#parts.values.families.has(key) ? Math.max(1, this.#parts.values.at(key).size) : 1
       wantedBytes -= entryCount * (ENTRY_BYTES + entrySize(entry))
     }
     this.#hasMore = wantedBytes > 0 && oldest.size > 0
@@ -122,7 +122,7 @@ export class Eviction {
     const isCached = options.evictPrefixes.some((prefix) => key.startsWith(prefix))
     if (!isCached || key === '' || key.startsWith(RESERVED_PREFIX)) return undefined
     if (entry.kind === 'tombstone' || state.store.isLapsed(entry)) return undefined
-    if (!state.store.families.has(key)) return key
+    if (!this.#parts.values.families.has(key)) return key
     const { type, version } = this.#parts.values.at(key)
     return type !== undefined && (version?.time ?? 0) <= entry.time ? key : undefined
   }

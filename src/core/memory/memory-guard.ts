@@ -41,8 +41,9 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
     'Memory is exhausted: the node takes no more values from other nodes, and falls behind. Delete keys, or give it more memory',
 }
 
-/** The memory of the pulls and reconciliations under way, bytes. */
-interface Transfers {
+interface Parts {
+  hasMergedValue(key: string): boolean
+  /** The memory of the pull or reconciliation that this node receives, bytes. */
   stagedBytes(): number
   /** The parts of the store that only the pulls of peers still need. */
   pinnedBytes(): number
@@ -53,7 +54,7 @@ export class MemoryGuard {
   readonly limits: MemoryLimits
   readonly backlog: Backlog
   readonly #context: ReplicaContext
-  readonly #transfers: Transfers
+  readonly #parts: Parts
   /** As of the latest tick. */
   #pinnedBytes = 0
   #reserveUsedBytes = 0
@@ -61,9 +62,9 @@ export class MemoryGuard {
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
 
-  constructor(context: ReplicaContext, transfers: Transfers) {
+  constructor(context: ReplicaContext, parts: Parts) {
     this.#context = context
-    this.#transfers = transfers
+    this.#parts = parts
     this.limits = new MemoryLimits(context)
     this.backlog = new Backlog(context, this.limits)
   }
@@ -73,7 +74,7 @@ export class MemoryGuard {
   }
 
   get #transferBytes(): number {
-    return this.#snapshotBytes + this.#transfers.stagedBytes()
+    return this.#snapshotBytes + this.#parts.stagedBytes()
   }
 
   get #isFull(): boolean {
@@ -158,7 +159,7 @@ export class MemoryGuard {
   tick({ monoMs }: Now): void {
     const { state, effects } = this.#context
     const { store } = state
-    this.#pinnedBytes = this.#transfers.pinnedBytes()
+    this.#pinnedBytes = this.#parts.pinnedBytes()
     store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
     if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
       this.#reserveRenewedMs = monoMs
@@ -181,12 +182,12 @@ export class MemoryGuard {
       case 'removeElement':
         return 'none'
       case 'delete':
-        return store.held(key) !== undefined || store.families.has(key) ? 'none' : 'reserve'
+        return store.held(key) !== undefined || this.#parts.hasMergedValue(key) ? 'none' : 'reserve'
       case 'add': {
         const ownShard = store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))
         if (ownShard?.kind === 'live') return 'none'
         // The first addition of this run to a counter that exists.
-        return change.element === '' && store.families.has(key) ? 'reserve' : 'data'
+        return change.element === '' && this.#parts.hasMergedValue(key) ? 'reserve' : 'data'
       }
       case 'put':
       case 'putElement': {

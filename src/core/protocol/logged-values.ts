@@ -19,8 +19,8 @@ export class LoggedValues {
   readonly kind = 'live'
   readonly expiresAt: undefined
   readonly renews: undefined
-  /** Empty if `shortText` can read the key. */
-  key = ''
+  /** `undefined` if `shortText` can read the key from `bytes`. */
+  keyText: string | undefined
   time = 0
   origin: OriginId = ''
   prior = 0
@@ -31,7 +31,7 @@ export class LoggedValues {
   to = 0
 
   /** Of each value: key and origin; time and prior; the four places. */
-  readonly #texts: string[] = []
+  readonly #texts: (string | undefined)[] = []
   readonly #times: number[] = []
   readonly #places: number[] = []
 
@@ -44,7 +44,7 @@ export class LoggedValues {
     this.length = 0
   }
 
-  add(key: string, time: number, origin: OriginId, prior: number): void {
+  add(key: string | undefined, time: number, origin: OriginId, prior: number): void {
     const at = 2 * this.length++
     this.#texts[at] = key
     this.#texts[at + 1] = origin
@@ -63,7 +63,7 @@ export class LoggedValues {
 
   /** From now on the fields are those of this value. */
   move(at: number): void {
-    this.key = this.#texts[2 * at] ?? ''
+    this.keyText = this.#texts[2 * at]
     this.origin = this.#texts[2 * at + 1] ?? ''
     this.time = this.#times[2 * at] ?? 0
     this.prior = this.#times[2 * at + 1] ?? 0
@@ -75,7 +75,7 @@ export class LoggedValues {
 
   /** The value as an entry, for all that needs an object. It is a view of `bytes`. */
   get entry(): LiveEntry {
-    const key = this.key || (shortText(this.bytes, this.keyFrom, this.keyTo - this.keyFrom) ?? '')
+    const key = this.keyText ?? shortText(this.bytes, this.keyFrom, this.keyTo - this.keyFrom) ?? ''
     return liveEntry(key, this.time, this.origin, this.bytes.subarray(this.from, this.to), this.prior)
   }
 }

@@ -14,6 +14,7 @@ import { compareKeys } from '../model/key.ts'
 import { inRange, type KeyRange } from '../model/key-range.ts'
 import { birthOf, type OriginId } from '../model/origin.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
+import type { WatchEvent } from '../model/watch-event.ts'
 import type { ReplicaState } from './replica-state.ts'
 
 export interface WatchCursor {
@@ -44,7 +45,7 @@ export interface Progress extends Place {
  * `behind`: this node lacks writes that the watcher has seen, and may get them soon. `lost`: this node cannot determine
  * the changes.
  */
-export type Changes = readonly Entry[] | 'behind' | 'lost'
+export type Changes = readonly WatchEvent[] | 'behind' | 'lost'
 
 /** A cursor lists up to this many runs in full. */
 const WHOLE_MAX = 64
@@ -58,15 +59,17 @@ const CHANGES_MAX = 32_768
 export class WatchCursors {
   readonly #state: ReplicaState
   readonly #presentRuns: () => readonly OriginId[]
-  readonly #visible: (entries: readonly Entry[]) => readonly Entry[]
+  readonly #visible: (entries: readonly Entry[]) => readonly WatchEvent[]
   /** The last result by key, with the cursor and the state that it belongs to. */
-  #lastResult: { readonly cursor: WatchCursor; readonly state: string; readonly changes: readonly Entry[] } | undefined
+  #lastResult:
+    | { readonly cursor: WatchCursor; readonly state: string; readonly changes: readonly WatchEvent[] }
+    | undefined
 
   /** `presentRuns`: the present runs of all members, this node included. `visible`: changed entries as readers see them. */
   constructor(
     state: ReplicaState,
     presentRuns: () => readonly OriginId[],
-    visible: (entries: readonly Entry[]) => readonly Entry[],
+    visible: (entries: readonly Entry[]) => readonly WatchEvent[],
   ) {
     this.#state = state
     this.#presentRuns = presentRuns
@@ -152,7 +155,7 @@ function isSame(a: WatchCursor, b: WatchCursor): boolean {
 }
 
 /** The entries in the range, of a list sorted by key. */
-function within(entries: readonly Entry[], range: KeyRange): readonly Entry[] {
+function within(entries: readonly WatchEvent[], range: KeyRange): readonly WatchEvent[] {
   const from = range.gte ?? range.gt ?? ''
   const to = range.lte ?? range.lt
   const start = firstFrom(entries, from)
@@ -162,7 +165,7 @@ function within(entries: readonly Entry[], range: KeyRange): readonly Entry[] {
 }
 
 /** Index of the first entry whose key is `key` or later. */
-function firstFrom(entries: readonly Entry[], key: string): number {
+function firstFrom(entries: readonly WatchEvent[], key: string): number {
   let [low, high] = [0, entries.length]
   while (low < high) {
     const middle = (low + high) >>> 1

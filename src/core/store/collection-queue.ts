@@ -16,11 +16,11 @@ export interface QueuedRows {
 
 export class CollectionQueue {
   readonly #rows: QueuedRows
-  readonly #waiting = new DeadlineHeap<number>()
+  readonly #waiting = new DeadlineHeap()
   /** The heaps that a collection reads: `#waiting`, and rows that former collections have spared for other reasons. */
-  #sources: DeadlineHeap<number>[] = [this.#waiting]
+  #sources: DeadlineHeap[] = [this.#waiting]
   /** Rows that were due, and that `#sparedFor` has kept. */
-  #spared = new DeadlineHeap<number>()
+  #spared = new DeadlineHeap()
   #sparedFor = collectionUpTo(0)
   /** Rows with an entry that ends. */
   #count = 0
@@ -111,7 +111,7 @@ export class CollectionQueue {
     return former.cuts.some((cut) => !cuts.includes(cut) || slack < former.slack)
   }
 
-  get #earliestSource(): DeadlineHeap<number> {
+  get #earliestSource(): DeadlineHeap {
     let earliest = this.#waiting
     for (const heap of this.#sources) if (heap.peekAt() < earliest.peekAt()) earliest = heap
     return earliest

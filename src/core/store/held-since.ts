@@ -4,33 +4,28 @@
  */
 
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
+import { RowNumbers } from './table/row-numbers.ts'
 
-const PART_BITS = 10
-const PART_MASK = 2 ** PART_BITS - 1
 /** Times are rounded down to whole seconds, so that they fit in 32 bits. That spares a few keys more, never fewer. */
 const HLC_PER_SECOND = 1_000 * HLC_PER_MS
 
 export class HeldSince {
   /** Seconds since 2020 plus 1; 0 while the row has had only its present value. */
-  readonly #parts: (Uint32Array | undefined)[] = []
+  readonly #seconds = new RowNumbers(Uint32Array)
 
   /** HLC; `Infinity` while the row has had only its present value. */
   get(row: number): number {
-    const seconds = this.#parts[row >>> PART_BITS]?.[row & PART_MASK] ?? 0
+    const seconds = this.#seconds.get(row)
     return seconds === 0 ? Number.POSITIVE_INFINITY : (seconds - 1) * HLC_PER_SECOND
   }
 
   /** The key of this row has had a value of this time. */
   note(row: number, time: number): void {
-    if (this.get(row) <= time) return
-    const part = this.#parts[row >>> PART_BITS] ?? new Uint32Array(PART_MASK + 1)
-    this.#parts[row >>> PART_BITS] = part
-    part[row & PART_MASK] = Math.floor(time / HLC_PER_SECOND) + 1
+    if (time < this.get(row)) this.#seconds.set(row, Math.floor(time / HLC_PER_SECOND) + 1)
   }
 
   /** The row has lost its key. */
   forget(row: number): void {
-    const part = this.#parts[row >>> PART_BITS]
-    if (part !== undefined) part[row & PART_MASK] = 0
+    this.#seconds.set(row, 0)
   }
 }

@@ -58,7 +58,7 @@ export class StagedEntries {
     while (entries.length < max) {
       const entry = this.#table.next(this.#taken)
       if (entry === undefined) break
-      this.#table.discard(this.#taken.next - 1, entry.key)
+      this.#table.discard(this.#taken.next - 1)
       this.#indexBytes -= indexBytesOf(entry)
       if (this.#isNew(entry)) entries.push(entry)
     }
@@ -70,7 +70,7 @@ export class StagedEntries {
   takeKey(key: string): Entry | undefined {
     const entry = this.get(key)
     if (entry === undefined) return undefined
-    this.#table.discard(this.#table.rowOf(key), key)
+    this.#table.discard(this.#table.rowOf(key))
     this.#indexBytes -= indexBytesOf(entry)
     this.takenCount++
     return entry

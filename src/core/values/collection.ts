@@ -1,37 +1,48 @@
 /**
- * A map, a set or a ranking, read in parts. A call costs as much as it returns, whatever the size of the value. Read a
- * collection before the next write.
+ * A map, a set or a ranking, read in parts. With an index, a call costs as much as it returns, whatever the size of the
+ * value. Read a collection before the next write.
  */
 
 import { type CollectionType, toElement } from '../model/hidden-key.ts'
-import type { ElementIndex } from '../store/indexes/element-index.ts'
-import type { SortedRows } from '../store/indexes/sorted-rows.ts'
-import { type Content, contentOf } from './counter.ts'
-import type { ValueIndex } from './value-index.ts'
+import { compareKeys } from '../model/key.ts'
+import { type Content, contentOf, type ElementEntries, scoreOf } from './counter.ts'
 
 export type Element<T = Content> = readonly [name: string, content: T]
 
-const NO_BYTES = new Uint8Array(0)
+/** The value to which a collection belongs. */
+export interface Elements {
+  element(element: string): ElementEntries
+}
 
-export class Collection {
+export abstract class Collection {
   readonly type: CollectionType
-  readonly #value: ValueIndex
-  readonly #index: ElementIndex
+  readonly #value: Elements
 
-  constructor(value: ValueIndex, index: ElementIndex) {
-    this.type = index.type
+  constructor(value: Elements, type: CollectionType) {
+    this.type = type
     this.#value = value
-    this.#index = index
   }
 
-  get size(): number {
-    return this.#index.byName.size
-  }
+  abstract readonly size: number
+  /** Visits the names from this rank on, in their order or in reverse, until `visit` returns false. */
+  abstract walkNames(rank: number, reverse: boolean, visit: (name: string) => boolean): void
+  /** The elements from this rank on, in the order of their names. */
+  abstract byName(rank: number, limit: number, reverse?: boolean): Element[]
+  /** The members of a ranking from this rank on, by score and then by name. */
+  abstract byScore(rank: number, limit: number, reverse?: boolean): Element<number>[]
+  /** The number of members of a ranking before this one; `undefined` if it is not there. */
+  abstract rankOf(name: string): number | undefined
+  /** The number of names before this one. No name lies between a name and the same with U+0000 behind it. */
+  abstract rankOfName(name: string): number
+  /** The number of members with a lower score, or with this score and a name before `name`. */
+  abstract rankOfScore(score: number, name?: string): number
+  /** The number of members with at most this score. */
+  abstract rankAbove(score: number): number
 
   /** Of the lowest and the highest score of a ranking, the one further from 0. */
   get greatestMagnitude(): number {
-    const { first, last } = this.#index.byScore
-    return Math.max(-this.#index.scoreAt(first), this.#index.scoreAt(last))
+    const scoreAt = (rank: number): number => this.byScore(rank, 1)[0]?.[1] ?? 0
+    return Math.max(-scoreAt(0), scoreAt(this.size - 1))
   }
 
   get(name: string): Content | undefined {
@@ -42,42 +53,6 @@ export class Collection {
   entryKeyOf(name: string): string | undefined {
     const { entry, shards } = this.#value.element(toElement(this.type, name))
     return (entry ?? shards[0])?.key
-  }
-
-  /** The number of members of a ranking before this one; `undefined` if it is not there. */
-  rankOf(name: string): number | undefined {
-    const row = this.#value.rowOf(toElement(this.type, name))
-    const position = row < 0 ? -1 : this.#index.byScore.find(row, this.#index.scoreAt(row))
-    return position < 0 ? undefined : this.#index.byScore.rankAt(position)
-  }
-
-  /** The elements from this rank on, in the order of their names. */
-  byName(rank: number, limit: number, reverse = false): Element[] {
-    const contentAt = (_: number, name: string): Content =>
-      this.type === 'set' ? NO_BYTES : (this.get(name) ?? NO_BYTES)
-    return this.#read(this.#index.byName, rank, limit, reverse, contentAt)
-  }
-
-  /** The members of a ranking from this rank on, by score and then by name. */
-  byScore(rank: number, limit: number, reverse = false): Element<number>[] {
-    return this.#read(this.#index.byScore, rank, limit, reverse, (row) => this.#index.scoreAt(row))
-  }
-
-  /** The number of names before this one. No name lies between a name and the same with U+0000 behind it. */
-  rankOfName(name: string): number {
-    const { byName, compareWith } = this.#index
-    return byName.rankAt(byName.seek(0, name, compareWith))
-  }
-
-  /** The number of members with a lower score, or with this score and a name before `name`. */
-  rankOfScore(score: number, name = ''): number {
-    const { byScore, compareWith } = this.#index
-    return byScore.rankAt(byScore.seek(score, name, name === '' ? () => 1 : compareWith))
-  }
-
-  /** The number of members with at most this score. */
-  rankAbove(score: number): number {
-    return this.#index.byScore.rankAt(this.#index.byScore.seekAbove(score))
   }
 
   /**
@@ -96,26 +71,72 @@ export class Collection {
     const last = this.byScore(this.rankOfScore(lowest), falling.length - higher.length)
     return [...first, ...higher.sort(([, a], [, b]) => b - a), ...last]
   }
+}
 
-  #read<T>(
-    rows: SortedRows,
-    rank: number,
-    limit: number,
-    reverse: boolean,
-    contentAt: (row: number, name: string) => T,
-  ): Element<T>[] {
-    const elements: Element<T>[] = []
-    if (rank < 0 || rank >= rows.size || limit <= 0) return elements
-    rows.walk(rows.seekRank(rank), reverse, (row) => {
-      const name = this.#index.nameAt(row)
-      return elements.push([name, contentAt(row, name)]) < limit
-    })
-    return elements
+/** The collection of a small value. It reads all elements as soon as a call needs their order. */
+export class ListedCollection extends Collection {
+  readonly size: number
+  readonly #read: () => readonly Element[]
+  #named: readonly Element[] | undefined
+  #scored: readonly Element<number>[] | undefined
+
+  /** `read` returns the elements in the order of their names. */
+  constructor(value: Elements, type: CollectionType, size: number, read: () => readonly Element[]) {
+    super(value, type)
+    this.size = size
+    this.#read = read
+  }
+
+  walkNames(rank: number, reverse: boolean, visit: (name: string) => boolean): void {
+    for (const [name] of this.byName(rank, this.size, reverse)) if (!visit(name)) return
+  }
+
+  byName(rank: number, limit: number, reverse = false): Element[] {
+    return partOf(this.#byName, rank, limit, reverse)
+  }
+
+  byScore(rank: number, limit: number, reverse = false): Element<number>[] {
+    return partOf(this.#byScore, rank, limit, reverse)
+  }
+
+  rankOf(name: string): number | undefined {
+    const rank = this.#byScore.findIndex(([other]) => other === name)
+    return rank < 0 ? undefined : rank
+  }
+
+  rankOfName(name: string): number {
+    return countWhile(this.#byName, ([other]) => compareKeys(other, name) < 0)
+  }
+
+  rankOfScore(score: number, name = ''): number {
+    return countWhile(this.#byScore, ([other, own]) => (own === score ? compareKeys(other, name) < 0 : own < score))
+  }
+
+  rankAbove(score: number): number {
+    return countWhile(this.#byScore, ([, own]) => own <= score)
+  }
+
+  get #byName(): readonly Element[] {
+    this.#named ??= this.#read()
+    return this.#named
+  }
+
+  /** The sort is stable, so members of one score stay in the order of their names. */
+  get #byScore(): readonly Element<number>[] {
+    if (this.type !== 'ranking') return []
+    this.#scored ??= this.#byName
+      .map(([name, content]): Element<number> => [name, scoreOf(content)])
+      .sort(([, a], [, b]) => Number(a > b) - Number(a < b))
+    return this.#scored
   }
 }
 
-/** `undefined`: readers find a plain value, a counter or nothing. */
-export function collectionOf(value: ValueIndex): Collection | undefined {
-  const index = value.collection(value.type ?? 'plain')
-  return index && new Collection(value, index)
+function partOf<T>(all: readonly T[], rank: number, limit: number, reverse: boolean): T[] {
+  if (rank < 0 || rank >= all.length || limit <= 0) return []
+  return reverse ? all.slice(Math.max(0, rank + 1 - limit), rank + 1).reverse() : all.slice(rank, rank + limit)
+}
+
+function countWhile<T>(all: readonly T[], isBefore: (item: T) => boolean): number {
+  const count = all.findIndex((item) => !isBefore(item))
+  return count < 0 ? all.length : count
 }

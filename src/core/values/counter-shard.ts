@@ -73,6 +73,17 @@ export function decodeShard(bytes: Uint8Array): CounterShard {
   }
 }
 
+/** Three numbers take at most so many bytes. Only a context or a marker has a string. */
+const BARE_COUNT_BYTES_MAX = 64
+const QUOTE = '"'.charCodeAt(0)
+
+/** Whether these bytes are a shard with a count and nothing else. */
+export function isBareCount(bytes: Uint8Array, from: number, to: number): boolean {
+  if (to - from > BARE_COUNT_BYTES_MAX) return false
+  for (let at = from; at < to; at++) if (bytes[at] === QUOTE) return false
+  return true
+}
+
 type Packed = [since: number, at: number, count: number, context?: PackedContext, aloneAt?: number]
 type PackedContext = [
   time: number,

@@ -3,7 +3,7 @@
  * does: even milliseconds if a client asked for the expiry, odd ones if a node corrected it.
  */
 
-import type { Entry } from '../model/entry.ts'
+import type { EntryHead } from '../model/entry.ts'
 
 export interface Expiry {
   /** HLC at which a client asked for it by a touch; 0: no client did. */
@@ -24,7 +24,7 @@ export function correctedExpiry(ms: number): number {
   return askedExpiry(ms) + 1
 }
 
-export function expiryOf({ time, renews, expiresAt }: Entry): Expiry {
+export function expiryOf({ time, renews, expiresAt }: EntryHead): Expiry {
   const askedAt = renews !== undefined && (expiresAt ?? 0) % 2 === 0 ? time : 0
   return askedAt === 0 && (expiresAt ?? NEVER_MS) >= NEVER_MS ? NO_EXPIRY : { askedAt, expiresAt }
 }

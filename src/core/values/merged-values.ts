@@ -14,15 +14,16 @@ import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
 import { readCounter } from './counter.ts'
-import { expire } from './expiry.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
-import { add, deleteAll, leaveEmptyShard, put, remove, set } from './operations.ts'
+import { add, deleteAll, expire, put, set } from './operations.ts'
+import { leaveEmptyShard, removeElement } from './removals.ts'
+import type { Families } from './rows/families.ts'
+import { ValueIndexes } from './rows/value-indexes.ts'
 import { Transaction, type Writer } from './transaction.ts'
-import type { ValueIndex } from './value-index.ts'
-import { ValueIndexes } from './value-indexes.ts'
+import type { Value } from './value.ts'
 
-/** Older versions ignore markers. While a member has one, only values that it would not take get them. */
+/** The rule `older`: such versions ignore markers. While a member has one, only values that it would not take get them. */
 const OLDER_ELEMENTS_MAX = 10_000
 
 export interface ComputedChanges {
@@ -32,6 +33,7 @@ export interface ComputedChanges {
 
 export class MergedValues {
   readonly indexes: ValueIndexes
+  readonly families: Families
   readonly joinedAdditions: JoinedAdditions = new JoinedAdditions()
   readonly #state: ReplicaState
   readonly #run: OwnRun
@@ -41,6 +43,7 @@ export class MergedValues {
     this.#state = state
     this.#run = run
     this.indexes = new ValueIndexes(state.store, smallMax)
+    this.families = this.indexes.families
     this.#node = {
       isLarge: (entries) => entries > smallMax && (entries > OLDER_ELEMENTS_MAX || !hasOlderMember()),
       hasOlderMember,
@@ -48,8 +51,13 @@ export class MergedValues {
     }
   }
 
+  /** The keys whose value readers find. A merged value counts until its last entry has gone. */
+  get keyCount(): number {
+    return this.#state.store.liveCount - this.families.livingRows + this.families.livingCount
+  }
+
   /** The value at a key, as of the time that the clock last had. The store must not be merging a pull. */
-  at(key: string): ValueIndex {
+  at(key: string): Value {
     return this.indexes.of(key, unixMsFromHlc(this.#state.clock.last))
   }
 
@@ -64,11 +72,11 @@ export class MergedValues {
 
   /** Whether no change belongs to a merged value. A plain change at the key of one applies to the whole value. */
   arePlain(changes: readonly Change[]): changes is readonly PlainChange[] {
-    return !changes.some((change) => 'element' in change || this.#state.store.families.has(change.key))
+    return !changes.some((change) => 'element' in change || this.families.has(change.key))
   }
 
   /**
-   * Computes the changes of a write and their results. Throws, before anything changes, `ERR_INVALID_ARGUMENT` if one adds
+   * The rule `step`: computes the changes of a write and their results. Throws, before anything changes, `ERR_INVALID_ARGUMENT` if one adds
    * to something that is no number.
    */
   compute(changes: readonly Change[], now: Now): ComputedChanges {
@@ -89,7 +97,7 @@ export class MergedValues {
     return { changes: writer.changes, results }
   }
 
-  /** The results of a write that an earlier attempt has made: the present sums, and `true` for other changes. */
+  /** The rule `once`: the results of a write that an earlier attempt has made: the present sums, and `true` for other changes. */
   repeated(changes: readonly Change[], now: Now): readonly ChangeResult[] | undefined {
     if (!changes.some((change) => 'element' in change)) return undefined
     this.#state.clock.now(now.wallMs)
@@ -103,10 +111,10 @@ function checkType(value: Transaction, element: string): void {
   const other = VALUE_TYPES.find((type) => type !== expected && value.count(type) > 0)
   if (other === undefined) return
   const isOnly = VALUE_TYPES.every((type) => type === other || value.count(type) === 0)
-  const type = isOnly ? other : value.index.type
+  const type = isOnly ? other : value.stored.type
   if (type !== expected)
     throw invalidArgument(
-      `${value.index.key} holds a ${type === 'plain' ? 'plain value' : type}, not a ${expected === 'plain' ? 'counter' : expected}`,
+      `${value.key} holds a ${type === 'plain' ? 'plain value' : type}, not a ${expected === 'plain' ? 'counter' : expected}`,
     )
 }
 
@@ -115,11 +123,11 @@ function take(value: Transaction, change: Change): ChangeResult {
   if (change.kind === 'add' || change.kind === 'putElement') checkType(value, change.element)
   if (change.kind === 'add') return add(value, change.element, change.by, expiryAfter(value, change.ttlMs))
   if (change.kind === 'putElement') return put(value, change.element, change.value)
-  if (change.kind === 'removeElement') return remove(value, change.element)
+  if (change.kind === 'removeElement') return removeElement(value, change.element)
   const wasThere = value.exists
   if (change.kind === 'put') set(value, change.value, expiryAfter(value, change.ttlMs))
   else if (change.kind === 'delete') deleteAll(value)
-  else if (wasThere) expire(value, expiryAfter(value, change.ttlMs))
+  else expire(value, expiryAfter(value, change.ttlMs))
   return wasThere
 }
 

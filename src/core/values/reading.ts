@@ -1,9 +1,8 @@
 /** Reads one value for a client: its type, and some of its elements. */
 
 import type { ValueType } from '../model/hidden-key.ts'
-import { collectionOf } from './collection.ts'
 import { type Content, contentOf } from './counter.ts'
-import type { ValueIndex } from './value-index.ts'
+import { collectionOf, type Value } from './value.ts'
 import { bytesOf } from './value-json.ts'
 
 export type { Content }
@@ -35,7 +34,7 @@ export interface Parts {
 }
 
 /** `bytesMax`: names and contents of all but a single element have at most so many bytes. */
-export function readParts(value: ValueIndex, { element, after, scores, limit }: PartsQuery, bytesMax: number): Parts {
+export function readParts(value: Value, { element, after, scores, limit }: PartsQuery, bytesMax: number): Parts {
   const collection = collectionOf(value)
   const type = collection?.type ?? 'plain'
   const head = { type, size: value.count(type), expiresAt: value.expiry.expiresAt } as const
@@ -65,7 +64,7 @@ export function readParts(value: ValueIndex, { element, after, scores, limit }: 
 }
 
 /** The type of a merged value; `undefined`: the key holds a plain value or none. */
-export function mergedTypeOf(value: ValueIndex): MergedType | undefined {
+export function mergedTypeOf(value: Value): MergedType | undefined {
   const { type = 'plain' } = value
   if (type !== 'plain') return type
   return typeof contentOf(value.element('')) === 'number' ? 'counter' : undefined

@@ -3,16 +3,16 @@
  * node makes all changes together.
  */
 
+import { invariant } from '../errors.ts'
 import { type LiveEntry, liveEntry, valueVersionOf } from '../model/entry.ts'
 import type { ComputedChange } from '../model/entry-change.ts'
 import * as keys from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
-import { keyBytesOf } from '../store/table/key-bytes.ts'
 import { type Counter, type ElementEntries, isThere, type RunShard } from './counter.ts'
 import { type CounterShard, encodeShard } from './counter-shard.ts'
-import { type End, type Marker, NO_END } from './markers.ts'
-import type { ValueIndex } from './value-index.ts'
+import { type End, encodeMarker, type Marker, NO_END } from './markers.ts'
+import type { Value } from './value.ts'
 
 /** The node that makes a call. */
 export interface Writer {
@@ -37,7 +37,9 @@ export class Transaction {
   readonly run: string
   readonly now: number
   readonly node: Writer['node']
-  readonly index: ValueIndex
+  readonly key: string
+  /** The value before the call. */
+  readonly stored: Value
   /** Unix ms at which the value ends. */
   expiresAt: number | undefined
   /** Whether a marker tells that, so that the hidden entries need no expiry. */
@@ -50,17 +52,18 @@ export class Transaction {
   /** Those that the call has changed, and by how much that changes the number of each type. */
   #elements: Map<string, ElementEntries> | undefined
   #counts: Map<keys.ValueType, number> | undefined
-  /** A delete marker of this call hides all that the index has. */
+  /** A delete marker of this call hides all stored entries. */
   #isCleared = false
 
-  constructor(index: ValueIndex, writer: Writer) {
+  constructor(stored: Value, writer: Writer) {
     this.run = writer.run
     this.now = writer.now
     this.node = writer.node
-    this.index = index
-    this.expiresAt = index.expiry.expiresAt
-    this.hasExpiryMarker = index.markers.expiry !== undefined
-    this.deletedAt = index.markers.deletedAt
+    this.key = stored.key
+    this.stored = stored
+    this.expiresAt = stored.expiry.expiresAt
+    this.hasExpiryMarker = stored.markers.expiry !== undefined
+    this.deletedAt = stored.markers.deletedAt
     this.#changes = writer.changes
   }
 
@@ -68,29 +71,41 @@ export class Transaction {
     return this.#changed()?.get(element) ?? this.#former(element)
   }
 
-  /** The elements with an entry or a shard. Only a small value may list them all. */
-  elements(former?: Iterable<string>): readonly string[] {
-    const all = new Set([
-      '',
-      ...(this.#isCleared ? [] : (former ?? this.index.elements())),
-      ...(this.#changed()?.keys() ?? []),
-    ])
+  /** The elements with an entry or a shard, and the empty one. */
+  allElements(): readonly string[] {
+    invariant(this.#isCleared || !this.node.isLarge(this.stored.size), 'no call lists all elements of a large value')
+    return this.#withChanged(this.#isCleared ? [] : this.stored.elements())
+  }
+
+  /** The entries of all these elements. */
+  allEntries(): readonly LiveEntry[] {
+    const isNew = this.stored.size === 0 && this.#changed() === undefined
+    return this.#entriesOf(isNew ? [''] : this.allElements())
+  }
+
+  /** The plain entry, and all hidden ones that may have an expiry. A large value has few of these. */
+  expiringEntries(): readonly LiveEntry[] {
+    return this.#entriesOf(this.#withChanged(this.stored.expiringElements()))
+  }
+
+  #withChanged(stored: Iterable<string>): readonly string[] {
+    const all = new Set(['', ...(this.#isCleared ? [] : stored), ...(this.#changed()?.keys() ?? [])])
     return [...all].filter((element) => !isMarker(element))
   }
 
-  /** The entries of a small value. Those of a large one that may have an expiry. */
-  entries(isLarge: boolean): readonly LiveEntry[] {
-    const { index } = this
-    const former = isLarge ? Array.from(index.expiries.keys(), (row) => index.elementAt(row)) : undefined
-    return this.elements(former).flatMap((element) => {
+  #entriesOf(elements: readonly string[]): readonly LiveEntry[] {
+    const entries: LiveEntry[] = []
+    for (const element of elements) {
       const { entry, shards } = this.element(element)
-      return entry === undefined ? shards : [entry, ...shards]
-    })
+      if (entry !== undefined) entries.push(entry)
+      entries.push(...shards)
+    }
+    return entries
   }
 
   count(type: keys.ValueType): number {
     this.#changed()
-    return (this.#counts?.get(type) ?? 0) + (this.#isCleared ? 0 : this.index.count(type))
+    return (this.#counts?.get(type) ?? 0) + (this.#isCleared ? 0 : this.stored.count(type))
   }
 
   /** Whether readers find a value. */
@@ -100,7 +115,7 @@ export class Transaction {
 
   get isLarge(): boolean {
     const elements = keys.COLLECTION_TYPES.reduce((sum, type) => sum + this.count(type), 0)
-    return this.node.isLarge(Math.max(elements, this.#isCleared ? 0 : this.index.size))
+    return this.node.isLarge(Math.max(elements, this.#isCleared ? 0 : this.stored.size))
   }
 
   make(change: ComputedChange): void {
@@ -109,21 +124,25 @@ export class Transaction {
   }
 
   /** Ends the version that the node has seen. */
-  remove({ key }: Pick<LiveEntry, 'key'>): void {
+  remove(key: string): void {
     this.make({ kind: 'removeVersion', key })
+  }
+
+  touch(key: string, expiresAt: number | undefined): void {
+    this.make({ kind: 'touchUntil', key, expiresAt })
   }
 
   /** Writes an entry that ends with the value. */
   put(key: string, value: Uint8Array): void {
-    const expiresAt = this.hasExpiryMarker && key !== this.index.key ? undefined : this.expiresAt
+    const expiresAt = this.hasExpiryMarker && key !== this.key ? undefined : this.expiresAt
     this.make({ kind: 'putUntil', key, value, expiresAt })
   }
 
   /** The shard in which this run counts. */
   ownShard(element: string, { shards }: Counter): RunShard {
-    const { run, now, index } = this
+    const { run, now } = this
     const own = shards.find((one) => one.run === run)
-    return own ?? { key: keys.shardPrefixOf(index.key, element) + run, run, shard: { since: now, at: 0, count: 0 } }
+    return own ?? { key: keys.shardPrefixOf(this.key, element) + run, run, shard: { since: now, at: 0, count: 0 } }
   }
 
   /** Writes that shard again, with these fields changed. */
@@ -133,40 +152,41 @@ export class Transaction {
   }
 
   putMarker(element: string, marker: Partial<Marker>, run: string = this.run, expiresAt?: number): void {
-    const value = keyBytesOf(JSON.stringify(marker))
-    this.make({ kind: 'putUntil', key: keys.shardPrefixOf(this.index.key, element) + run, value, expiresAt })
+    const value = encodeMarker(marker)
+    this.make({ kind: 'putUntil', key: keys.shardPrefixOf(this.key, element) + run, value, expiresAt })
   }
 
   /** The writes that the node has seen, of all authors of the value. */
   seen(): VectorEntries {
-    return Array.from(this.index.origins, (origin) => [origin, this.node.seenOf(origin)])
+    return Array.from(this.stored.origins, (origin) => [origin, this.node.seenOf(origin)])
   }
 
   /** The marker hides these writes, and all that other markers have deleted. */
-  putDeleteMarker(seen: VectorEntries, since: End = NO_END): void {
-    const all = new Map(this.index.markers.deleted)
+  putDeleteMarker(seen: VectorEntries, formerEnd: End = NO_END): void {
+    const all = new Map(this.stored.markers.deleted)
     for (const [origin, time] of seen) all.set(origin, Math.max(time, all.get(origin) ?? 0))
-    this.putMarker(keys.DELETE_MARKER, { seen: [...all], since, deletedAt: this.deletedAt })
+    this.putMarker(keys.DELETE_MARKER, { seen: [...all], formerEnd, deletedAt: this.deletedAt })
   }
 
   /** Hides all that the node has seen of the value, but for the plain entry. */
   hide(): void {
     // The entries of this call are in no version vector yet, so each needs a removal.
-    for (const [element, { entry, shards }] of [...(this.#changed() ?? [])])
-      for (const one of isMarker(element) ? [] : [entry, ...shards])
-        if (one?.origin === this.run && one.key !== this.index.key) this.remove(one)
+    const changed = this.#entriesOf([...(this.#changed()?.keys() ?? [])].filter((element) => !isMarker(element)))
+    for (const { key, origin } of changed) if (origin === this.run && key !== this.key) this.remove(key)
     const { entry } = this.element('')
     const markers = [...(this.#elements ?? [])].filter(([element]) => isMarker(element))
     this.#elements = new Map([...markers, ['', { entry, shards: [] }]])
     this.#counts = new Map([['plain', Number(entry !== undefined)]])
     this.#isCleared = true
     this.deletedAt = Math.max(this.now, this.deletedAt + 1)
-    this.putDeleteMarker(this.seen(), this.index.markers.end)
+    this.putDeleteMarker(this.seen(), this.stored.markers.end)
   }
 
   #former(element: string): ElementEntries {
-    if (!isMarker(element)) return this.#isCleared ? NOTHING : this.index.element(element)
-    return { entry: undefined, shards: this.index.markers.entries.filter(({ key }) => keys.elementOf(key) === element) }
+    if (!isMarker(element)) return this.#isCleared ? NOTHING : this.stored.element(element)
+    const { entries } = this.stored.markers
+    if (entries.length === 0) return NOTHING
+    return { entry: undefined, shards: entries.filter(({ key }) => keys.elementOf(key) === element) }
   }
 
   #changed(): ReadonlyMap<string, ElementEntries> | undefined {
@@ -176,10 +196,10 @@ export class Transaction {
 
   #note(change: ComputedChange): void {
     const { key } = change
-    const element = key === this.index.key ? '' : keys.elementOf(key)
+    const element = key === this.key ? '' : keys.elementOf(key)
     const before = this.#elements?.get(element) ?? this.#former(element)
     const { entry, shards } = before
-    const isShard = key !== this.index.key && keys.isShardKey(key)
+    const isShard = key !== this.key && keys.isShardKey(key)
     const next = this.#entryAfter(change, isShard ? shards.find((one) => one.key === key) : entry)
     const others = (): LiveEntry[] => shards.filter((one) => one.key !== key)
     const after = isShard

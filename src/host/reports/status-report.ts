@@ -59,7 +59,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
   const expectedStableTime = hlcFromUnixMs(now.wallMs - STABLE_TIME_LAG_MS)
   return {
     origin: replica.origin,
-    keys: store.liveCount,
+    keys: replica.values.keyCount,
     isMerging: store.isApplying,
     tombstones: store.tombstoneCount,
     tombstonesAwait:

@@ -9,6 +9,7 @@ import type { Entry, LiveEntry } from '../../core/model/entry.ts'
 import type { ValueType } from '../../core/model/hidden-key.ts'
 import { RESERVED_PREFIX } from '../../core/model/key.ts'
 import { prefixRange } from '../../core/model/key-range.ts'
+import { isEntryEvent } from '../../core/model/watch-event.ts'
 import type { Change, WriteRequestOptions } from '../../core/model/write-request.ts'
 import type { HostApi, WriteDone } from '../../host/host-api.ts'
 import { locate } from '../databases.ts'
@@ -69,7 +70,10 @@ export class KeyNotices {
       throw new RespError('ERR CONFIG SET failed: Invalid event class character. Use A, K, E, g, $, h, s, z, x and n')
     this.#letters = new Set(letters)
     const isWanted = this.#letters.has('K') || this.#letters.has('E')
-    if (isWanted) this.#stop ??= this.#api.reads.subscribe(prefixRange(this.#prefix), (entries) => this.#tell(entries))
+    if (isWanted)
+      this.#stop ??= this.#api.reads.subscribe(prefixRange(this.#prefix), (events) =>
+        this.#tell(events.filter(isEntryEvent)),
+      )
     else {
       this.#stop?.()
       this.#stop = undefined

@@ -6,6 +6,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Entry } from '../../../src/core/model/entry.ts'
+import { isEntryEvent } from '../../../src/core/model/watch-event.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { WatchCursor } from '../../../src/core/state/watch-cursors.ts'
 import { depth } from '../../suites/depth.ts'
@@ -66,7 +67,7 @@ class Watcher {
       this.#begin(node)
       return
     }
-    for (const entry of changes) {
+    for (const entry of changes.filter(isEntryEvent)) {
       const before = lastEvents.get(entry.key)
       const isAgain = before?.time === entry.time && before.origin === entry.origin && before.kind === entry.kind
       // A node cannot tell whether the watcher saw a touched value expire before the touch.

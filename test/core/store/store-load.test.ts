@@ -32,11 +32,11 @@ const anEntry = fc
   )
 
 function factsOf(store: Store): unknown {
-  const { liveCount, heldCount, hasLastKeys, hasHeld, newestTime, summary, originIndex } = store
+  const { liveCount, heldCount, newestTime, summary, originIndex } = store
   const walked: unknown[] = []
   store.walk({}, false, (entry) => walked.push(entry, store.held(entry.key)) > 0)
   const digests = [summary.fingerprint(), summary.sum.toHex(), summary.sketch.prefix(16)]
-  return { walked, digests, liveCount, heldCount, hasLastKeys, hasHeld, newestTime, bytes: originIndex.bytes }
+  return { walked, digests, liveCount, heldCount, newestTime, bytes: originIndex.bytes }
 }
 
 it('holds the same entries, counts and digests whether it loads values from the log or merges them', () => {

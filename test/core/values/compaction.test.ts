@@ -7,8 +7,8 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
-import { compact } from '../../../src/core/values/compaction.ts'
 import { add, deleteAll, set } from '../../../src/core/values/operations.ts'
+import { compact } from '../../../src/core/values/upkeep/compaction.ts'
 import { depth } from '../../suites/depth.ts'
 import { MemoryNode } from './memory-node.ts'
 
@@ -110,7 +110,7 @@ it('finds the right number at every moment', () => {
                 ? node.write(set, new Uint8Array(Buffer.from(`${number}`)))
                 : what === 'delete'
                   ? node.write(deleteAll)
-                  : node.write(compact, '', { stable, hasEnded }, 0)
+                  : node.write(compact, '', { stable, isHeld: false, early: undefined, hasEnded }, 0)
           // The shards of a reset tell its node what the former ones had seen.
           const told = [...known].filter(isReset).flatMap((one) => [...one.seen])
           const seen = new Set([...known, ...told])
@@ -138,7 +138,12 @@ it('keeps gone what a reset had ended, when a compaction behind it loses to a re
   const latter = other.write(deleteAll)
   first.now = stable
   first.take(old)
-  const compacted = first.write(compact, '', { stable, hasEnded: (run) => run === 'r0' }, 0)
+  const compacted = first.write(
+    compact,
+    '',
+    { stable, isHeld: false, early: undefined, hasEnded: (run) => run === 'r0' },
+    0,
+  )
   expect(compacted).toHaveLength(1)
   for (const node of [first, other]) {
     node.take([...former, ...compacted, ...latter])

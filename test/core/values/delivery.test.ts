@@ -3,8 +3,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
-import { add, deleteAll, put, remove, set } from '../../../src/core/values/operations.ts'
+import { add, deleteAll, put, set } from '../../../src/core/values/operations.ts'
 import { readParts } from '../../../src/core/values/reading.ts'
+import { removeElement } from '../../../src/core/values/removals.ts'
 import { MemoryNode } from './memory-node.ts'
 
 const RUNS = ['a', 'b', 'c'] as const
@@ -92,7 +93,7 @@ describe('a merged value', () => {
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const { operations, nodes } = run(steps, (node, kind, number) => {
           const field = `f${number}`
-          return kind === 'remove' ? node.write(remove, field) : node.write(put, field, bytes(number))
+          return kind === 'remove' ? node.write(removeElement, field) : node.write(put, field, bytes(number))
         })
         for (const node of nodes) node.take(operations.flatMap((one) => one.entries))
         const fields = new Set(operations.map(({ number }) => number))

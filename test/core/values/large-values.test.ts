@@ -2,14 +2,13 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { freshIndex } from '../../../sim/oracle/fresh-index.ts'
 import { isMarkerKey } from '../../../src/core/model/hidden-key.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { RowScores } from '../../../src/core/store/indexes/element-index.ts'
-import { collectionOf } from '../../../src/core/values/collection.ts'
 import { scoreOf } from '../../../src/core/values/counter.ts'
 import { expiryOf, winningExpiry } from '../../../src/core/values/expiry-order.ts'
-import { ValueIndex } from '../../../src/core/values/value-index.ts'
+import { collectionOf, type Value } from '../../../src/core/values/value.ts'
 import { depth } from '../../suites/depth.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
@@ -52,22 +51,18 @@ function pair(smallValueEntriesMax: number): readonly [ReplicaBench, ReplicaBenc
   return cluster(['a', 'b'] as const, { replica: { smallValueEntriesMax, valueVisitMs: 1_000 } })
 }
 
-function membersOf(value: ValueIndex): readonly (readonly [string, number])[] {
+function membersOf(value: Value): readonly (readonly [string, number])[] {
   return collectionOf(value)?.byScore(0, Number.POSITIVE_INFINITY) ?? []
 }
 
 /** Compares the index of a node with a new one, and its orders with the contents of all names. */
 function checkedMembers(node: ReplicaBench): unknown {
   const value = node.value(key)
-  const fresh = new ValueIndex(key, node.replica.store, new RowScores(), node.wallMs)
+  const fresh = freshIndex(node.replica, key, node.wallMs)
   fresh.build(Number.POSITIVE_INFINITY)
   // A new index knows only the latest entry that has ended, so versions agree once the node has collected these.
   const isCollected = node.replica.store.tombstoneCount === 0
-  const factsOf = ({ size, expiry, version }: ValueIndex): unknown => [
-    size,
-    expiry.expiresAt,
-    isCollected && version?.time,
-  ]
+  const factsOf = ({ size, expiry, version }: Value): unknown => [size, expiry.expiresAt, isCollected && version?.time]
   expect(factsOf(value)).toEqual(factsOf(fresh))
   const collection = collectionOf(value)
   const scores = NAMES.toSorted(compareKeys).flatMap((one) => {
@@ -156,7 +151,7 @@ describe('a large value', () => {
     b.shown.length = 0
     runHeartbeats(3, a, b)
     expect(sizes(a, b)).toEqual([0, 0])
-    expect(b.replica.visible.changed(b.shown, (one) => one === key)).toMatchObject([
+    expect(b.replica.events.ofStep(b.shown, (one) => one === key)).toMatchObject([
       { kind: 'tombstone', expiresAt: expect.any(Number) },
     ])
     runHeartbeats(40, a, b)
@@ -287,7 +282,7 @@ describe('a large value', () => {
     const { expiresAt } = a.value(key).expiry
     runHeartbeats(2, a, b)
     for (const node of [a, b])
-      expect([node.value(key).expiry.expiresAt, node.value(key).expiries.size]).toEqual([expiresAt, 0])
+      expect([node.value(key).expiry.expiresAt, [...node.value(key).expiringElements()].length]).toEqual([expiresAt, 0])
     runHeartbeats(20, a, b)
     expect(sizes(a, b)).toEqual([0, 0])
   })

@@ -9,7 +9,7 @@ import { linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-benc
 const ADD: Change = { kind: 'add', key: 'n', element: '', by: 1 }
 
 const counterAt = (node: ReplicaBench): ReturnType<typeof readCounter> => readCounter(node.value('n').element(''))
-const holdsAt = ({ replica }: ReplicaBench): number => replica.store.families.rowsOf('').flat().length
+const holdsAt = ({ replica }: ReplicaBench): number => replica.values.families.rowsOf('').flat().length
 
 /** The node starts again, with all that its log has. */
 function restarted(node: ReplicaBench, log: readonly (typeof node.records)[number][], seed: number): ReplicaBench {

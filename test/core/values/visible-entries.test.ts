@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type Entry, tombstone } from '../../../src/core/model/entry.ts'
-import { elementKeyOf, PRIOR_OF_SUMS } from '../../../src/core/model/hidden-key.ts'
+import { elementKeyOf, shownKeyOf } from '../../../src/core/model/hidden-key.ts'
 import { prefixRange } from '../../../src/core/model/key-range.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { fieldJson } from '../../../src/core/values/value-json.ts'
@@ -34,15 +34,15 @@ it('tell a sum from a field with the same bytes, in the range of their elements'
   node.change(add('m', 'fa'), { kind: 'putElement', key: 'm', element: 'fb', value: Buffer.from('1') })
   const priors: number[] = []
   node.replica.visible.walk(prefixRange(elementKeyOf('m', 'f')), false, ({ prior }) => priors.push(prior) > 0)
-  expect(priors).toEqual([PRIOR_OF_SUMS, 0])
+  expect(priors).toEqual([1, 0])
 })
 
 it('tell watchers of elements that a removed element has not expired', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('m', 'fa'))
-  const { origin, visible } = node.replica
+  const { origin, events } = node.replica
   const key = elementKeyOf('m', 'fb')
-  expect(visible.changed([tombstone(key, 5, origin, 0, 0)], (wanted) => wanted !== 'm')).toEqual([
+  expect(events.ofStep([tombstone(key, 5, origin, 0, 0)], (wanted) => wanted !== 'm')).toEqual([
     tombstone(key, 5, origin),
   ])
 })
@@ -51,7 +51,13 @@ it('stay in an open scan as they were, also a number to which somebody adds', ()
   const node = ReplicaBench.ready('a')
   for (const key of ['a', 'b', 'c']) node.write(key, '7')
   const { store, visible } = node.replica
-  const view = { range: {}, reverse: false, tombstones: false, atMs: 0, merged: visible.merged }
+  const view = {
+    range: {},
+    reverse: false,
+    tombstones: false,
+    atMs: 0,
+    view: { shownKeyOf, composedAt: visible.merged },
+  }
   const scan = store.scanSnapshots.open((range, visit) => visible.walk(range, false, visit), view)
   const limits = { limit: 1, bytesMax: 1_000 }
   scan.next(limits, 0)
@@ -66,9 +72,9 @@ it('stay in an open scan as they were, also a number to which somebody adds', ()
 it('tell watchers of the end of a value whose last part has gone already', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('c'))
-  const { origin, visible } = node.replica
+  const { origin, events } = node.replica
   const isKey = (key: string): boolean => key.length === 1
-  expect(visible.changed([tombstone(elementKeyOf('m', 'fx'), 5, origin)], isKey)).toMatchObject([
+  expect(events.ofStep([tombstone(elementKeyOf('m', 'fx'), 5, origin)], isKey)).toMatchObject([
     { kind: 'tombstone', key: 'm' },
   ])
 })
@@ -77,10 +83,10 @@ it('do not change the events of plain keys, also if a later write has followed i
   const node = ReplicaBench.ready('a')
   node.change(add('c'))
   node.write('k', 'later')
-  const { origin, visible } = node.replica
+  const { origin, events } = node.replica
   const former = tombstone('k', 5, origin)
-  expect(visible.changed([former])).toEqual([former])
-  expect(visible.changed([tombstone(elementKeyOf('k', 'fx'), 5, origin)], (key) => key === 'k')).toMatchObject([
+  expect(events.sinceCursor([former])).toEqual([former])
+  expect(events.ofStep([tombstone(elementKeyOf('k', 'fx'), 5, origin)], (key) => key === 'k')).toMatchObject([
     { kind: 'live', key: 'k' },
   ])
 })

@@ -3,7 +3,6 @@
  * proportional to their number and not to the store.
  */
 
-import { type Entry, entrySize } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import type { VersionVector } from '../../model/version-vector.ts'
 import type { EntryRecords } from '../table/entry-records.ts'
@@ -41,20 +40,12 @@ export class OriginIndex {
     this.bytes += ENTRY_BYTES + size
   }
 
-  /** A row is about to lose this entry. */
-  remove(row: number, entry: Entry): void {
-    const originEntries = this.#entriesByOrigin.get(entry.origin)
-    this.bytes -= ENTRY_BYTES + entrySize(entry)
-    originEntries?.remove(row, entry.time)
-    if (originEntries?.size === 0) this.#entriesByOrigin.delete(entry.origin)
-  }
-
-  /** A row is about to get a later entry of the same author. `by`: how much longer the new value is, bytes. */
-  move(row: number, { origin, time }: Entry, former: number, by: number): void {
+  /** A row is about to lose the entry that `add` was told of. */
+  remove(row: number, origin: OriginId, time: number, size: number): void {
     const originEntries = this.#entriesByOrigin.get(origin)
-    originEntries?.remove(row, former)
-    originEntries?.put(row, time)
-    this.bytes += by
+    this.bytes -= ENTRY_BYTES + size
+    originEntries?.remove(row, time)
+    if (originEntries?.size === 0) this.#entriesByOrigin.delete(origin)
   }
 
   /** A list of all entries that `seen` does not cover, those of one origin by rising time. It never changes. */

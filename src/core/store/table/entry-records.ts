@@ -5,7 +5,7 @@
  * records out of the chunk with the fewest of them, until the chunk can go.
  */
 
-import { type Entry, type LiveEntry, tombstone } from '../../model/entry.ts'
+import { type Entry, type EntryHead, tombstone } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import { LoggedValues } from '../../protocol/logged-values.ts'
 import { Chunks } from './chunks.ts'
@@ -24,7 +24,6 @@ import {
   keyWordOf,
   NO_BYTES,
   NO_WORDS,
-  NOT_PLAIN,
   putFloat,
   putTime,
   RENEWS,
@@ -47,7 +46,8 @@ const TIGHT_DEAD_SHARE_MAX = 1 / 8
 const IDLE_DEAD_WORDS_MIN = 2 ** 18
 /** Words of records that one slice of `compact` examines. */
 const SLICE_WORDS = 2 ** 16
-const NO_ENTRY = tombstone('', 0, '')
+/** The flags that decide where the parts of a record lie. */
+const LAYOUT = TOMBSTONE | HAS_PRIOR | HAS_EXPIRY | RENEWS
 
 /** An entry, or the present one of the values of a log record. */
 export type EntrySource = Entry | LoggedValues
@@ -67,9 +67,6 @@ export class EntryRecords extends RecordReader {
   /** Lists may refer to the records below this position of each chunk. */
   #listed: readonly number[] = []
   readonly #freeLongValues: number[] = []
-  /** The entry that was read last: a write reads the one that it replaces several times. */
-  #latest: Entry = NO_ENTRY
-  #latestReference = 0
   /** Words of the records that only keep the key of a retired row. */
   #retiredWords = 0
   #longValueBytes = 0
@@ -100,36 +97,35 @@ export class EntryRecords extends RecordReader {
   }
 
   /** The row gets another entry of its key. */
-  replace(row: number, entry: Entry): void {
+  replace(row: number, entry: EntrySource): void {
     const former = this.references.get(row)
+    if (!(entry instanceof LoggedValues) && this.#overwrite(former, entry)) return
     this.references.set(row, this.#write(row, entry))
     this.#leave(former)
   }
 
-  /** A plain value in this row gets a later one of the same origin: in place, if nobody can know its record. */
-  overwrite(row: number, entry: LiveEntry): void {
-    const reference = this.references.get(row)
+  /** Writes the entry over a record of the same size that nobody can know. Returns false if this is not one. */
+  #overwrite(reference: number, entry: Entry): boolean {
     const chunk = chunkOf(reference)
     const words = this.words[chunk] ?? NO_WORDS
     const at = wordOf(reference)
+    const layout = layoutOf(entry)
+    const isKnown = at < (this.#listed[chunk] ?? 0) || ((words[at + 1] ?? 0) & SHOWN) !== 0
+    if (isKnown || ((words[at + 1] ?? 0) & (LAYOUT | HAS_LONG_VALUE)) !== layout) return false
     const keyBytes = keyBytesAt(words, at)
-    const { length } = entry.value
-    const hasRoom = (keyBytes + length + 3) >>> 2 === (keyBytes + (words[at + 4] ?? 0) + 3) >>> 2
-    const isKnown = ((words[at + 1] ?? 0) & SHOWN) !== 0 || at < (this.#listed[chunk] ?? 0)
-    if (isKnown || !hasRoom || entry.prior !== this.plainPriorAt(row)) {
-      this.replace(row, entry)
-      return
-    }
-    this.#latestReference = -1
+    const { length } = entry.value ?? NO_BYTES
+    if ((keyBytes + length + 3) >>> 2 !== (keyBytes + (words[at + 4] ?? 0) + 3) >>> 2) return false
+    const keyWord = this.#putOptions(words, at, entry, layout)
     putTime(words, at + 2, entry.time, keyBytes)
     words[at + 4] = length
-    this.bytes[chunk]?.set(entry.value, 4 * keyWordOf(words, at) + keyBytes)
+    this.bytes[chunk]?.set(entry.value ?? NO_BYTES, 4 * keyWord + keyBytes)
+    return true
   }
 
   /** The store drops the entry. The row keeps its key until `free`. */
-  retire(row: number, key: string): void {
-    const { kind, time, origin } = this.entryAt(row, key)
-    if (kind === 'live') this.replace(row, tombstone(key, time, origin))
+  retire(row: number): void {
+    const { kind, time, origin } = this.headAt(row)
+    if (kind === 'live') this.replace(row, tombstone(this.keyAt(row), time, origin))
     const reference = this.references.get(row)
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
     words[wordOf(reference) + 1] = (words[wordOf(reference) + 1] ?? 0) | RETIRED
@@ -145,24 +141,6 @@ export class EntryRecords extends RecordReader {
     this.#leave(former)
   }
 
-  /** The entry of this row. A caller that knows the key, or does not need it, saves the time to read it. */
-  override entryAt(row: number, knownKey?: string): Entry {
-    const reference = this.references.get(row)
-    if (knownKey === '') return this.entryOf(reference, knownKey)
-    if (reference !== this.#latestReference) {
-      this.#latestReference = reference
-      this.#latest = this.entryOf(reference, knownKey)
-    }
-    return this.#latest
-  }
-
-  /** The time of the value in this row if `origin` wrote it and the value is plain; −1 for all else. */
-  plainTimeAt(row: number, origin: OriginId): number {
-    const head = this.headAt(this.references.get(row))
-    if (head >> FLAG_BITS !== this.#numberOf(origin) || (head & NOT_PLAIN) !== 0) return -1
-    return this.timeAt(row)
-  }
-
   isKey(row: number, key: string): boolean {
     this.locateKey(row)
     return isKeyAt(this.keyBytes, this.keyStart, this.keyEnd - this.keyStart, key)
@@ -172,7 +150,7 @@ export class EntryRecords extends RecordReader {
   isUsed(row: number): boolean {
     const reference = this.references.get(row)
     if (reference === 0) return false
-    return (this.headAt(reference) & RETIRED) === 0
+    return (this.flagsOf(reference) & RETIRED) === 0
   }
 
   /** Finds the key of a row: until the next call `keyBytes` has it from `keyStart` to `keyEnd`. */
@@ -218,47 +196,47 @@ export class EntryRecords extends RecordReader {
   }
 
   #write(row: number, entry: EntrySource): number {
-    const { kind, key, time, origin, prior, expiresAt, renews } = entry
     const isLogged = entry instanceof LoggedValues
     const valueBytes = isLogged ? entry.to - entry.from : (entry.value?.length ?? 0)
     const chunks = this.#chunks
     const isLong = valueBytes > SHORT_VALUE_BYTES_MAX && (valueBytes > VALUE_BYTES_MAX || !chunks.arePlentiful)
     const length = isLong ? 0 : valueBytes
-    let keyBytes = isLogged ? entry.keyTo - entry.keyFrom : 3 * key.length
+    let keyBytes = isLogged ? entry.keyTo - entry.keyFrom : 3 * entry.key.length
     const chunk = chunks.withRoomFor(HEAD_WORDS + 8 + ((keyBytes + length) >>> 2))
     const words = this.words[chunk] ?? NO_WORDS
     const bytes = this.bytes[chunk] ?? NO_BYTES
     const at = chunks.used[chunk] ?? 0
-    let flags = kind === 'tombstone' ? TOMBSTONE : 0
-    let next = at + HEAD_WORDS
-    if (prior !== 0) {
-      flags |= HAS_PRIOR
-      putFloat(words, next, prior)
-      next += 2
-    }
-    if (expiresAt !== undefined) {
-      flags |= HAS_EXPIRY
-      putFloat(words, next, expiresAt)
-      next += 2
-    }
-    if (renews !== undefined) {
-      flags |= RENEWS
-      putFloat(words, next, renews.time)
-      words[next + 2] = this.#numberOf(renews.origin)
-      next += 3
-    }
-    if (isLong) flags |= HAS_LONG_VALUE
+    const next = this.#putOptions(words, at, entry, layoutOf(entry) | (isLong ? HAS_LONG_VALUE : 0))
     if (isLogged) copyWords(entry.view, entry.keyFrom, entry.keyTo, chunks.view, 4 * next)
-    else keyBytes = writeKey(key, bytes, 4 * next)
+    else keyBytes = writeKey(entry.key, bytes, 4 * next)
     const to = 4 * next + keyBytes
     if (isLogged) copyWords(entry.view, entry.from, entry.from + length, chunks.view, to)
     else if (length > 0) bytes.set(entry.value ?? NO_BYTES, to)
     words[at] = row
-    words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags
-    putTime(words, at + 2, time, keyBytes)
+    putTime(words, at + 2, entry.time, keyBytes)
     words[at + 4] = isLong ? this.#keepLong((isLogged ? entry.entry : entry).value ?? NO_BYTES) : length
     chunks.append(chunk, ((to + length + 3) >>> 2) - at)
     return chunk * CHUNK_WORDS_MAX + at + 1
+  }
+
+  /** Writes the origin, the flags and the optional fields of the record at `at`. Returns the word at which its key begins. */
+  #putOptions(words: Int32Array, at: number, { origin, prior, expiresAt, renews }: EntryHead, flags: number): number {
+    words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags
+    let next = at + HEAD_WORDS
+    if (prior !== 0) {
+      putFloat(words, next, prior)
+      next += 2
+    }
+    if (expiresAt !== undefined) {
+      putFloat(words, next, expiresAt)
+      next += 2
+    }
+    if (renews !== undefined) {
+      putFloat(words, next, renews.time)
+      words[next + 2] = this.#numberOf(renews.origin)
+      next += 3
+    }
+    return next
   }
 
   /** The record has no row any more. */
@@ -315,9 +293,6 @@ export class EntryRecords extends RecordReader {
   }
 
   #released(chunk: number): void {
-    // Other records will get the references of this chunk.
-    this.#latestReference = 0
-    this.#latest = NO_ENTRY
     if (chunk === this.#leaving) this.#leaving = -1
   }
 
@@ -342,6 +317,11 @@ export class EntryRecords extends RecordReader {
     this.#lastNumber = number
     return number
   }
+}
+
+function layoutOf({ kind, prior, expiresAt, renews }: EntryHead): number {
+  const options = (prior === 0 ? 0 : HAS_PRIOR) | (expiresAt === undefined ? 0 : HAS_EXPIRY)
+  return options | (kind === 'tombstone' ? TOMBSTONE : 0) | (renews === undefined ? 0 : RENEWS)
 }
 
 /** Words of the record at this position. */

@@ -42,8 +42,11 @@ export function readKey(bytes: Uint8Array, start: number, length: number): strin
   return text ?? readLongKey(bytes, start, length)
 }
 
+/** The bytes of U+10FFFF. */
+export const HIDDEN_BYTES = 4
+
 /** Whether the bytes begin with U+10FFFF, as the keys of all elements and shards do. */
-function isHiddenAt(bytes: Uint8Array, at: number, length: number): boolean {
+export function isHiddenAt(bytes: Uint8Array, at: number, length: number): boolean {
   return length >= 4 && bytes[at] === 0xf4 && bytes[at + 1] === 0x8f && bytes[at + 2] === 0xbf && bytes[at + 3] === 0xbf
 }
 

@@ -9,7 +9,7 @@
  * this reader still finds the records of its time, whatever happens to the store.
  */
 
-import { type Entry, liveEntry, tombstone, type Version } from '../../model/entry.ts'
+import { type Entry, type EntryHead, liveEntry, tombstone, type Version } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import { readKey } from './key-bytes.ts'
 import { RowReferences } from './row-references.ts'
@@ -33,8 +33,6 @@ export const RETIRED = 32
 /** An entry, or what a codec has made of the value, may still refer to these bytes. */
 export const SHOWN = 64
 export const FLAG_BITS = 7
-/** A plain value has none of these flags: it is short, does not expire, and no touch has renewed it. */
-export const NOT_PLAIN: number = TOMBSTONE | HAS_EXPIRY | HAS_LONG_VALUE | RETIRED | RENEWS
 
 const float = new Float64Array(1)
 const halves = new Int32Array(float.buffer)
@@ -77,48 +75,51 @@ export class RecordReader {
   /** 0 for a free row. */
   protected references: RowReferences = new RowReferences()
 
-  /** The entry of a row. Its value is a view, which keeps a whole chunk: copy the value to keep it for long. */
-  entryAt(row: number): Entry {
-    return this.entryOf(this.references.get(row))
+  /**
+   * The entry of a row. Its value is a view, which keeps a whole chunk: copy the value to keep it for long. A caller that
+   * knows the key saves the time to read it.
+   */
+  entryAt(row: number, key: string = this.keyAt(row)): Entry {
+    const reference = this.references.get(row)
+    return this.#entryOf(reference, key, this.#valueOf(reference))
   }
 
-  protected entryOf(reference: number, knownKey?: string): Entry {
+  headAt(row: number): EntryHead {
+    return this.#entryOf(this.references.get(row), '', NO_BYTES)
+  }
+
+  #entryOf(reference: number, key: string, value: Uint8Array): Entry {
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
-    const bytes = this.bytes[chunkOf(reference)] ?? NO_BYTES
     let at = wordOf(reference)
-    const head = words[at + 1] ?? 0
-    const high = words[at + 3] ?? 0
-    const time = ((words[at + 2] ?? 0) >>> 0) + (high & TIME_HIGH_MASK) * TWO_32
-    const keyBytes = high >>> TIME_HIGH_BITS
-    const length = words[at + 4] ?? 0
-    const origin = this.origins[head >> FLAG_BITS] ?? ''
+    const flags = words[at + 1] ?? 0
+    const time = ((words[at + 2] ?? 0) >>> 0) + ((words[at + 3] ?? 0) & TIME_HIGH_MASK) * TWO_32
+    const origin = this.origins[flags >> FLAG_BITS] ?? ''
     at += HEAD_WORDS
     let prior = 0
-    if (head & HAS_PRIOR) {
+    if (flags & HAS_PRIOR) {
       prior = floatAt(words, at)
       at += 2
     }
     let expiresAt: number | undefined
-    if (head & HAS_EXPIRY) {
+    if (flags & HAS_EXPIRY) {
       expiresAt = floatAt(words, at)
       at += 2
     }
+    if (flags & TOMBSTONE) return tombstone(key, time, origin, prior, expiresAt)
     let renews: Version | undefined
-    if (head & RENEWS) {
-      renews = { time: floatAt(words, at), origin: this.origins[words[at + 2] ?? 0] ?? '' }
-      at += 3
-    }
-    const from = 4 * at
-    const key = knownKey ?? readKey(bytes, from, keyBytes)
-    if (head & TOMBSTONE) return tombstone(key, time, origin, prior, expiresAt)
-    if (length === 0 && !(head & HAS_LONG_VALUE))
-      return liveEntry(key, time, origin, NO_BYTES, prior, expiresAt, renews)
-    words[wordOf(reference) + 1] = head | SHOWN
-    const value =
-      head & HAS_LONG_VALUE
-        ? (this.longValues[length] ?? NO_BYTES)
-        : new Uint8Array(bytes.buffer, from + keyBytes, length)
+    if (flags & RENEWS) renews = { time: floatAt(words, at), origin: this.origins[words[at + 2] ?? 0] ?? '' }
     return liveEntry(key, time, origin, value, prior, expiresAt, renews)
+  }
+
+  #valueOf(reference: number): Uint8Array {
+    const words = this.words[chunkOf(reference)] ?? NO_WORDS
+    const at = wordOf(reference)
+    const flags = words[at + 1] ?? 0
+    const length = words[at + 4] ?? 0
+    if (flags & HAS_LONG_VALUE) return this.longValues[length] ?? NO_BYTES
+    if (length === 0) return NO_BYTES
+    words[at + 1] = flags | SHOWN
+    return new Uint8Array(words.buffer, 4 * keyWordOf(words, at) + keyBytesAt(words, at), length)
   }
 
   /** Passes the value of a row to `read`, without an object for its entry; `undefined` if it may expire, is long, or is none. */
@@ -134,28 +135,42 @@ export class RecordReader {
   }
 
   keyAt(row: number): string {
+    return this.keyFrom(row, 0)
+  }
+
+  /** The key of a row without its first bytes. */
+  keyFrom(row: number, skipped: number): string {
     const reference = this.references.get(row)
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
     const at = wordOf(reference)
-    return readKey(this.bytes[chunkOf(reference)] ?? NO_BYTES, 4 * keyWordOf(words, at), keyBytesAt(words, at))
+    const bytes = this.bytes[chunkOf(reference)] ?? NO_BYTES
+    return readKey(bytes, 4 * keyWordOf(words, at) + skipped, keyBytesAt(words, at) - skipped)
   }
 
   /** The number of the origin, and the flags below it. */
-  protected headAt(reference: number): number {
+  protected flagsOf(reference: number): number {
     return (this.words[chunkOf(reference)] ?? NO_WORDS)[wordOf(reference) + 1] ?? 0
   }
 
-  /** The `prior` of a plain value. */
-  plainPriorAt(row: number): number {
+  /** The length of the value of a row; 0 for a tombstone. */
+  valueLengthAt(row: number): number {
     const reference = this.references.get(row)
-    if ((this.headAt(reference) & HAS_PRIOR) === 0) return 0
-    return floatAt(this.words[chunkOf(reference)] ?? NO_WORDS, wordOf(reference) + HEAD_WORDS)
+    const length = (this.words[chunkOf(reference)] ?? NO_WORDS)[wordOf(reference) + 4] ?? 0
+    return this.flagsOf(reference) & HAS_LONG_VALUE ? (this.longValues[length]?.length ?? 0) : length
   }
 
-  /** The length of a plain value. */
-  plainLengthAt(row: number): number {
+  /** Unix ms; `Infinity` if the entry never expires. */
+  expiryAt(row: number): number {
     const reference = this.references.get(row)
-    return (this.words[chunkOf(reference)] ?? NO_WORDS)[wordOf(reference) + 4] ?? 0
+    const words = this.words[chunkOf(reference)] ?? NO_WORDS
+    const at = wordOf(reference)
+    const flags = words[at + 1] ?? 0
+    if ((flags & HAS_EXPIRY) === 0) return Number.POSITIVE_INFINITY
+    return floatAt(words, at + HEAD_WORDS + (flags & HAS_PRIOR ? 2 : 0))
+  }
+
+  isTouchAt(row: number): boolean {
+    return (this.flagsOf(this.references.get(row)) & RENEWS) !== 0
   }
 
   timeAt(row: number): number {

@@ -31,6 +31,20 @@ export class RowSet {
     return true
   }
 
+  /** Removes and returns the first row from this one on; −1 if there is none. */
+  takeFrom(first: number): number {
+    let mask = -1 << first
+    for (let at = first >>> 5; at < this.#words.length && this.size > 0; at++) {
+      const bits = (this.#words[at] ?? 0) & mask
+      mask = -1
+      if (bits === 0) continue
+      const row = 32 * at + 31 - Math.clz32(bits & -bits)
+      this.delete(row)
+      return row
+    }
+    return -1
+  }
+
   /** The rows in rising order. The caller may delete the present row meanwhile. */
   *[Symbol.iterator](): IterableIterator<number> {
     for (let at = 0; at < this.#words.length; at++)

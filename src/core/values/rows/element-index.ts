@@ -5,28 +5,12 @@
 
 import { type CollectionType, elementOf } from '../../model/hidden-key.ts'
 import { compareKeys, utf8Length } from '../../model/key.ts'
-import type { EntryRecords } from '../table/entry-records.ts'
-import { readKey } from '../table/key-bytes.ts'
-import { SortedRows } from './sorted-rows.ts'
+import { SortedRows } from '../../store/indexes/sorted-rows.ts'
+import type { EntryRecords } from '../../store/table/entry-records.ts'
+import type { RowNumbers } from '../../store/table/row-numbers.ts'
 
 /** The first byte behind the prefix of a shard. */
 const SHARD = '+'.charCodeAt(0)
-const PAGE_BITS = 10
-const PAGE_MASK: number = 2 ** PAGE_BITS - 1
-
-/** The score of each row by which a member stands in a ranking. Only pages with such a row take memory. */
-export class RowScores {
-  readonly #pages: (Float64Array | undefined)[] = []
-
-  readonly get = (row: number): number => this.#pages[row >>> PAGE_BITS]?.[row & PAGE_MASK] ?? 0
-
-  set(row: number, score: number): void {
-    while (this.#pages.length <= row >>> PAGE_BITS) this.#pages.push(undefined)
-    const page = this.#pages[row >>> PAGE_BITS] ?? new Float64Array(2 ** PAGE_BITS)
-    page[row & PAGE_MASK] = score
-    this.#pages[row >>> PAGE_BITS] = page
-  }
-}
 
 export class ElementIndex {
   readonly type: CollectionType
@@ -37,16 +21,16 @@ export class ElementIndex {
   entryCount = 0
   readonly #records: EntryRecords
   readonly #prefixBytes: number
-  readonly #scores: RowScores | undefined
+  readonly #scores: RowNumbers | undefined
 
   /** `prefix`: that of all hidden keys of the value. */
-  constructor(type: CollectionType, records: EntryRecords, prefix: string, scores: RowScores) {
+  constructor(type: CollectionType, records: EntryRecords, prefix: string, scores: RowNumbers) {
     this.type = type
     this.#records = records
     this.#prefixBytes = utf8Length(prefix)
     this.#scores = type === 'ranking' ? scores : undefined
     this.byName = new SortedRows(() => 0, this.#compareNames)
-    this.byScore = new SortedRows(this.#scores?.get ?? (() => 0), this.#compareNames)
+    this.byScore = new SortedRows((row) => this.scoreAt(row), this.#compareNames)
   }
 
   /**
@@ -55,7 +39,9 @@ export class ElementIndex {
    */
   place(row: number, present: number, score: number, isLikelyThere: boolean): void {
     const isThere = isLikelyThere && present >= 0 && this.byScore.find(present, this.scoreAt(present)) >= 0
-    const former = isThere ? present : present < 0 ? this.byName.remove(row) : this.byName.put(present)
+    let former = present
+    if (present < 0) former = this.byName.remove(row)
+    else if (!isThere) former = this.byName.put(present)
     if (former !== present) this.entryCount += Number(this.#isEntry(present)) - Number(this.#isEntry(former))
     const scores = this.#scores
     if (scores === undefined || (former === present && (former < 0 || scores.get(former) === score))) return
@@ -71,9 +57,7 @@ export class ElementIndex {
 
   nameAt(row: number): string {
     if (!this.#isEntry(row)) return elementOf(this.#records.keyAt(row)).slice(1)
-    const { keyBytes, keyStart, keyEnd } = this.#records
-    const from = keyStart + this.#prefixBytes + 1
-    return readKey(keyBytes, from, keyEnd - from)
+    return this.#records.keyFrom(row, this.#prefixBytes + 1)
   }
 
   /** Orders the element in a row and a name. */

@@ -1,0 +1,29 @@
+/** Sizes the slices of a background job whose work comes from writes, so that it keeps pace with them at any rate. */
+
+import type { Store } from '../store/store.ts'
+
+/** After a turn with many writes, a slice may be this many times as long as usual. */
+const SLICE_FACTOR_MAX = 32
+
+export class SlicePace {
+  readonly #store: Store
+  readonly #usual: number
+  #changesBefore = 0
+
+  /** `usual`: the entries of a slice while few writes arrive. */
+  constructor(store: Store, usual: number) {
+    this.#store = store
+    this.#usual = usual
+  }
+
+  /** The entries of the next slice: twice the changes since `restart`, within the limits. */
+  get entriesMax(): number {
+    const written = this.#store.changes - this.#changesBefore
+    return Math.min(Math.max(this.#usual, 2 * written), SLICE_FACTOR_MAX * this.#usual)
+  }
+
+  /** Call it after each slice, and when the job begins. */
+  restart(): void {
+    this.#changesBefore = this.#store.changes
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * The life of a merged value. Nothing stores its state: `lifeOf` derives it from the value's rows, together with the changes
+ * that the present call has made so far. `WRITES` says what each call writes in each state.
+ */
+
+import { EXPIRY_MARKER } from '../model/hidden-key.ts'
+import { expireByMarker, expireEachEntry, mendEachEntry, mendMarker, unmark } from './expiry.ts'
+import { removeEachElement } from './removals.ts'
+import type { Transaction } from './transaction.ts'
+
+export type Life =
+  /** Readers find nothing. Shards of a deleted counter, or entries that a delete marker hides, may be left. */
+  | 'absent'
+  /** Readers find the value, and each of its entries has its expiry. */
+  | 'small'
+  /** Readers find the value, and markers delete and expire it: it has many entries, or has had them when it got an expiry. */
+  | 'large'
+  /** A large value whose last element was removed. */
+  | 'emptied'
+  /** A large value whose expiry marker has passed its time. */
+  | 'expired'
+
+export interface LifeFacts {
+  /** Whether readers find any element. */
+  readonly exists: boolean
+  /** Whether the value has too many entries to write one for each, or has an expiry marker. */
+  readonly needsMarkers: boolean
+  /** Whether the time of its expiry marker has passed, and no later entry has another expiry. */
+  readonly hasEnded: boolean
+}
+
+export function lifeOf({ exists, needsMarkers, hasEnded }: LifeFacts): Life {
+  if (!needsMarkers) return exists ? 'small' : 'absent'
+  if (exists) return 'large'
+  return hasEnded ? 'expired' : 'emptied'
+}
+
+/** `expiresAt`: Unix ms; `undefined`: never. */
+interface Writes {
+  /** Precedes the write of a new element. `expiresAt` counts only if that element begins the value. */
+  join(value: Transaction, expiresAt: number | undefined): void
+  /** A client asks for an expiry. */
+  expire(value: Transaction, expiresAt: number | undefined): void
+  /** A client deletes the value, or replaces it by a plain one. */
+  clear(value: Transaction): void
+  /** The upkeep corrects entries whose authors had not seen the latest expiry. */
+  mend(value: Transaction): void
+}
+
+const WRITES: Readonly<Record<Life, Writes>> = {
+  absent: { join: expireEachEntry, expire: nothing, clear: removeEachElement, mend: mendEachEntry },
+  small: { join: nothing, expire: expireEachEntry, clear: removeEachElement, mend: mendEachEntry },
+  large: { join: nothing, expire: expireByMarker, clear: hideAll, mend: mendMarker },
+  emptied: { join: expireByMarker, expire: nothing, clear: hideAll, mend: mendMarker },
+  expired: { join: keepEnd, expire: nothing, clear: hideAll, mend: mendMarker },
+}
+
+/** The row of the table for the present state of this value. */
+export function writesFor(value: Transaction): Writes {
+  // Other nodes may write expiry markers at the same time, and only a delete marker cancels those.
+  const hasExpiryMarker = value.element(EXPIRY_MARKER).shards.length > 0
+  const hasEnded = value.stored.markers.hasEnded && value.expiresAt === undefined
+  return WRITES[lifeOf({ exists: value.exists, needsMarkers: hasExpiryMarker || value.isLarge, hasEnded })]
+}
+
+/** The rule `inherit`: an entry that joins a value takes over its expiry, which `Transaction.put` sees to. */
+function nothing(): void {}
+
+/** The rule `hiding`. */
+function hideAll(value: Transaction): void {
+  value.hide()
+  unmark(value)
+}
+
+/** The marker of a value that has ended stays, since another node may have prolonged the value. */
+function keepEnd(value: Transaction, expiresAt: number | undefined): void {
+  if (expiresAt !== undefined) expireByMarker(value, expiresAt)
+}

@@ -1,0 +1,361 @@
+/**
+ * Groups the rows of the store by merged value. A *family* has the living hidden entries of a value, so removed and expired
+ * ones cost readers nothing. Of those it keeps only the latest, which may be the version of the value.
+ *
+ * The rule `small`: a family of a few rows without markers is a linked list, first its ended row and then the living ones in
+ * key order. It takes no room in the heap. Every other family has an object, and its value gets an index.
+ */
+
+import { invariant } from '../../errors.ts'
+import type { Entry } from '../../model/entry.ts'
+import { isMarkerKey, ownerOf } from '../../model/hidden-key.ts'
+import { compareRows } from '../../store/indexes/key-sort.ts'
+import { SortedRows } from '../../store/indexes/sorted-rows.ts'
+import type { RowObserver, RowState } from '../../store/row-observer.ts'
+import type { Store } from '../../store/store.ts'
+import type { EntryRecords } from '../../store/table/entry-records.ts'
+import { RowNumbers } from '../../store/table/row-numbers.ts'
+import { RowSet } from '../../store/table/row-set.ts'
+import { isBareCount } from '../counter-shard.ts'
+import { FamilyTable, FIRST_OBJECT, NO_FAMILY, nameEndOf } from './family-table.ts'
+
+/** Each call on a listed value reads all its rows, as Redis reads a listpack. */
+export const LISTED_ROWS_MAX = 64
+export const NO_ROW = -1
+/** The memory of a family in the table, of a row in its family, and of an object with its index, bytes. */
+const FAMILY_BYTES = 16
+const ROW_BYTES = 8
+const OBJECT_BYTES = 2_500
+/** The memory of a row in the store, beside its key and value. */
+const STORED_ROW_BYTES = 70
+const SHARD = '+'.charCodeAt(0)
+const MARKER_LETTERS: readonly number[] = ['d'.charCodeAt(0), 'e'.charCodeAt(0)]
+const NO_NAME = new Uint8Array(0)
+
+export interface IndexedFamily {
+  readonly key: string
+  /** The living rows without the markers, in any order. */
+  readonly rows: SortedRows
+  markers: readonly number[]
+  endedRow: number
+  /** The memory of all living rows, bytes. */
+  bytes: number
+  /** No row has changed by a later write since the family got this object, HLC. */
+  latestAt: number
+}
+
+/** A row of an indexed family has got another entry, has lost it, or its entry has expired. */
+export interface FamilyChange {
+  readonly family: IndexedFamily
+  readonly row: number
+  readonly key: string
+  /** The entry that the row had before, if the family has a marker. */
+  readonly former: Entry | undefined
+  /** A living entry of a family without markers has got other bytes, and nothing else. */
+  readonly isRenewed: boolean
+}
+
+export class Families implements RowObserver {
+  /** The rows whose values may need upkeep. The upkeep takes them. */
+  readonly changedRows: RowSet = new RowSet()
+  /** The families with living rows, and the number of these rows. Other classes only read them. */
+  livingCount = 0
+  livingRows = 0
+  /** Whether the store has ever held a hidden entry, and a key of a client that begins as hidden ones do. */
+  hasEverHeld = false
+  hasLastKeys = false
+  readonly #records: EntryRecords
+  readonly #table: FamilyTable
+  /** For each row in a list, the next row plus 2. So 1 ends a list, and 0 marks a row that is in none. */
+  readonly #links = new RowNumbers(Uint32Array)
+  /** The listed rows that have ended. Each is the first of its list. */
+  readonly #endedRows = new RowSet()
+  readonly #objects = new Map<number, IndexedFamily & { readonly name: Uint8Array }>()
+  readonly #freeNumbers: number[] = []
+  /** `undefined` until the first `takeChanges`, so that a start keeps none. */
+  #changes: FamilyChange[] | undefined
+  /** Facts of the row that is about to change. */
+  #formerExpiry = 0
+  #formerBytes = 0
+  #formerEntry: Entry | undefined
+
+  constructor(store: Store) {
+    this.#records = store.records
+    this.#table = new FamilyTable(store.summary.seed, store.records, (at) => this.#objects.get(at)?.name ?? NO_NAME)
+    store.observe(this)
+  }
+
+  get memoryBytes(): number {
+    return FAMILY_BYTES * this.#table.size + ROW_BYTES * this.livingRows + OBJECT_BYTES * this.#objects.size
+  }
+
+  /** Whether the store holds hidden entries of a value with this key. */
+  has(key: string): boolean {
+    return this.#numberOf(key) !== NO_FAMILY
+  }
+
+  /** The object of a value's family, or else the first row of its list; `NO_ROW` without a family. */
+  find(key: string): IndexedFamily | number {
+    const number = this.#numberOf(key)
+    return number >= FIRST_OBJECT ? this.#objectOf(number) : number
+  }
+
+  indexedOf(key: string): IndexedFamily | undefined {
+    const found = this.#objects.size === 0 ? NO_ROW : this.find(key)
+    return typeof found === 'number' ? undefined : found
+  }
+
+  indexed(): Iterable<IndexedFamily> {
+    return this.#objects.values()
+  }
+
+  /** The first living row of the list that begins at `head`, or `NO_ROW`. */
+  firstLivingOf(head: number): number {
+    return head !== NO_ROW && this.#endedRows.has(head) ? this.nextOf(head) : head
+  }
+
+  nextOf(row: number): number {
+    return this.#links.get(row) - 2
+  }
+
+  /** The living rows of a value without its markers, in parts. Later changes leave these arrays as they are. */
+  rowsOf(key: string): readonly (Uint32Array | readonly number[])[] {
+    const found = this.find(key)
+    return typeof found === 'number' ? [this.#livingRowsFrom(found)] : found.rows.list()
+  }
+
+  /** The row of the latest entry that has ended, or `NO_ROW`. */
+  endedRowOf(key: string): number {
+    const found = this.find(key)
+    if (typeof found !== 'number') return found.endedRow
+    return this.firstLivingOf(found) === found ? NO_ROW : found
+  }
+
+  /** The changes of indexed families since the last call. Take them before `Store.advance`, which gives rows to other keys. */
+  takeChanges(): readonly FamilyChange[] {
+    const changes = this.#changes ?? []
+    if (changes.length > 0 || this.#changes === undefined) this.#changes = []
+    return changes
+  }
+
+  /** Turns a family back into a list if it has shrunk well below the limit. Returns whether it has no object any more. */
+  listIfSmall(family: IndexedFamily): boolean {
+    if (family.markers.length > 0 || family.rows.size > LISTED_ROWS_MAX / 2) return false
+    const number = this.#numberOf(family.key)
+    if (this.#objects.get(number) !== family) return true
+    let head = NO_ROW
+    for (const rows of family.rows.list()) for (const row of rows) head = this.#withLiving(head, row)
+    if (family.endedRow !== NO_ROW) head = this.#withEnded(head, family.endedRow)
+    this.#table.set(number, head)
+    this.#objects.delete(number)
+    this.#freeNumbers.push(number)
+    return true
+  }
+
+  /** Marks the row as changed if it holds a shard. */
+  markIfShard(row: number): void {
+    const isHidden = this.#records.isUsed(row) && this.#table.kindOfKeyAt(row) === 'hidden'
+    if (isHidden && this.#letterAt(row, 0) === SHARD) this.changedRows.add(row)
+  }
+
+  rowWillChange(row: number): void {
+    if (this.#table.size === 0) return
+    this.#formerExpiry = this.#records.isTouchAt(row) ? Number.NaN : this.#records.expiryAt(row)
+    if (this.#links.get(row) !== 0 || this.#objects.size === 0 || this.#table.kindOfKeyAt(row) !== 'hidden') return
+    this.#formerBytes = this.#bytesAt(row)
+    this.#table.selectOwnerOf(row)
+    const hasMarkers = (this.#objects.get(this.#table.find())?.markers.length ?? 0) > 0
+    this.#formerEntry = hasMarkers ? this.#records.entryAt(row) : undefined
+  }
+
+  rowChanged(row: number, was: RowState, is: RowState): void {
+    const isListed = this.#links.get(row) !== 0
+    const kind = isListed ? 'hidden' : this.#table.kindOfKeyAt(row)
+    if (kind !== 'hidden') {
+      this.hasLastKeys ||= kind === 'last'
+      if (this.#table.size > 0) this.#plainChanged(row, is)
+      return
+    }
+    this.hasEverHeld = true
+    const staysLiving = was === 'living' && is === 'living'
+    const isRenewed = staysLiving && this.#hasOnlyNewBytes(row)
+    if (is !== 'empty' && !(isRenewed && this.#needsNoUpkeep(row))) this.changedRows.add(row)
+    if (isListed && staysLiving) return
+    this.livingRows += Number(is === 'living') - Number(was === 'living')
+    this.#table.selectOwnerOf(row)
+    const number = this.#table.find()
+    const family = number >= FIRST_OBJECT ? this.#objectOf(number) : this.#changeList(number, row, is)
+    if (family !== undefined) this.#changeObject(family, row, was, is, isRenewed)
+    if (was === 'living' && is === 'empty') this.#markSelected()
+  }
+
+  /** The plain entry at the key of a merged value is a part of that value. */
+  #plainChanged(row: number, is: RowState): void {
+    this.#table.selectKeyAt(row)
+    if (is === 'empty') this.#markSelected()
+    else if (this.#table.find() !== NO_FAMILY) this.changedRows.add(row)
+  }
+
+  /** An empty row may get another key before the upkeep looks at it, so another row of its family stands for it. */
+  #markSelected(): void {
+    const number = this.#table.find()
+    const { rows, markers } = this.#objects.get(number) ?? {}
+    const ofObject = rows !== undefined && rows.size > 0 ? rows.first : (markers?.[0] ?? NO_ROW)
+    const row = number >= FIRST_OBJECT ? ofObject : this.firstLivingOf(number)
+    if (row !== NO_ROW) this.changedRows.add(row)
+  }
+
+  /** Changes the list that begins at `head`. If the row does not fit into a list, returns a new object without that row. */
+  #changeList(head: number, row: number, is: RowState): IndexedFamily | undefined {
+    const wasLiving = this.firstLivingOf(head) !== NO_ROW
+    let next = this.#without(head, row)
+    const needsObject = is === 'living' && (this.#isMarker(row) || this.#lengthOf(next) >= LISTED_ROWS_MAX)
+    if (is === 'living' && !needsObject) next = this.#withLiving(next, row)
+    if (is === 'ended') next = this.#withEnded(next, row)
+    this.livingCount += Number(this.firstLivingOf(next) !== NO_ROW) - Number(wasLiving)
+    if (needsObject) return this.#replaceList(head, next, row)
+    this.#table.set(head, next)
+    return undefined
+  }
+
+  /** `number`: that of the family in the table. `head`: the first row of its list now. */
+  #replaceList(number: number, head: number, row: number): IndexedFamily {
+    const living = this.#livingRowsFrom(head)
+    const endedRow = this.firstLivingOf(head) === head ? NO_ROW : head
+    const rows = new SortedRows((one) => one)
+    for (const one of living) rows.put(one, one)
+    for (const one of endedRow === NO_ROW ? living : [endedRow, ...living]) this.#unlink(one)
+    const bytes = living.reduce((sum, one) => sum + this.#bytesAt(one), 0)
+    const key = ownerOf(this.#records.keyAt(row))
+    const family = { key, name: this.#table.name, rows, markers: [], endedRow, bytes, latestAt: 0 }
+    const next = this.#freeNumbers.pop() ?? FIRST_OBJECT + this.#objects.size
+    this.#objects.set(next, family)
+    this.#table.set(number, next)
+    return family
+  }
+
+  #changeObject(family: IndexedFamily, row: number, was: RowState, is: RowState, isRenewed: boolean): void {
+    const records = this.#records
+    const key = records.keyAt(row)
+    const livingBefore = family.rows.size + family.markers.length
+    const former = was === 'empty' || family.markers.length === 0 ? undefined : this.#formerEntry
+    this.#formerEntry = undefined
+    this.#changes?.push({ family, row, key, former, isRenewed: isRenewed && family.markers.length === 0 })
+    family.latestAt = Math.max(family.latestAt, records.timeAt(row))
+    family.bytes += (is === 'living' ? this.#bytesAt(row) : 0) - (was === 'living' ? this.#formerBytes : 0)
+    if (family.endedRow === row) family.endedRow = NO_ROW
+    if (is === 'ended' && this.#isLaterEnd(row, family.endedRow)) family.endedRow = row
+    if ((was === 'living') === (is === 'living')) return
+    if (isMarkerKey(key)) family.markers = is === 'living' ? [...family.markers, row] : without(family.markers, row)
+    else if (is === 'living') family.rows.put(row, row)
+    else family.rows.remove(row, row)
+    this.livingCount += Number(family.rows.size + family.markers.length > 0) - Number(livingBefore > 0)
+  }
+
+  // The operations on a list return its new head.
+
+  #without(head: number, row: number): number {
+    if (this.#links.get(row) === 0) return head
+    const behind = this.nextOf(row)
+    this.#unlink(row)
+    if (head === row) return behind
+    let before = head
+    while (this.nextOf(before) !== row) {
+      before = this.nextOf(before)
+      invariant(before >= 0, 'a linked row is in the list of its family')
+    }
+    this.#link(before, behind)
+    return head
+  }
+
+  #withLiving(head: number, row: number): number {
+    let behind = this.firstLivingOf(head)
+    let before = behind === head ? NO_ROW : head
+    while (behind !== NO_ROW && compareRows(this.#records, behind, row) < 0) {
+      before = behind
+      behind = this.nextOf(behind)
+    }
+    this.#link(row, behind)
+    if (before === NO_ROW) return row
+    this.#link(before, row)
+    return head
+  }
+
+  #withEnded(head: number, row: number): number {
+    const first = this.firstLivingOf(head)
+    const endedRow = first === head ? NO_ROW : head
+    if (!this.#isLaterEnd(row, endedRow)) return head
+    if (endedRow !== NO_ROW) this.#unlink(endedRow)
+    this.#link(row, first)
+    this.#endedRows.add(row)
+    return row
+  }
+
+  #link(row: number, next: number): void {
+    this.#links.set(row, next + 2)
+  }
+
+  #unlink(row: number): void {
+    this.#links.set(row, 0)
+    this.#endedRows.delete(row)
+  }
+
+  #livingRowsFrom(head: number): number[] {
+    const rows: number[] = []
+    for (let row = this.firstLivingOf(head); row !== NO_ROW; row = this.nextOf(row)) rows.push(row)
+    return rows
+  }
+
+  #lengthOf(head: number): number {
+    let length = 0
+    for (let row = this.firstLivingOf(head); row !== NO_ROW; row = this.nextOf(row)) length++
+    return length
+  }
+
+  #isLaterEnd(row: number, endedRow: number): boolean {
+    return endedRow === NO_ROW || this.#records.timeAt(endedRow) <= this.#records.timeAt(row)
+  }
+
+  #hasOnlyNewBytes(row: number): boolean {
+    return !this.#records.isTouchAt(row) && this.#records.expiryAt(row) === this.#formerExpiry
+  }
+
+  /** Another content of an element needs none, and neither does another addition. A reset does. */
+  #needsNoUpkeep(row: number): boolean {
+    if (this.#letterAt(row, 0) !== SHARD) return true
+    const { keyBytes, keyEnd } = this.#records
+    return isBareCount(keyBytes, keyEnd, keyEnd + this.#records.valueLengthAt(row))
+  }
+
+  #isMarker(row: number): boolean {
+    return this.#letterAt(row, 0) === SHARD && MARKER_LETTERS.includes(this.#letterAt(row, 1))
+  }
+
+  /** A byte of a hidden key behind the prefix of its value. The key is located afterwards. */
+  #letterAt(row: number, offset: number): number {
+    this.#records.locateKey(row)
+    return this.#records.keyBytes[nameEndOf(this.#records) + 2 + offset] ?? 0
+  }
+
+  #bytesAt(row: number): number {
+    const records = this.#records
+    records.locateKey(row)
+    return STORED_ROW_BYTES + records.keyEnd - records.keyStart + records.valueLengthAt(row)
+  }
+
+  #numberOf(key: string): number {
+    if (this.#table.size === 0) return NO_FAMILY
+    this.#table.selectKey(key)
+    return this.#table.find()
+  }
+
+  #objectOf(number: number): IndexedFamily {
+    const family = this.#objects.get(number)
+    invariant(family !== undefined, 'the table has only numbers of present objects')
+    return family
+  }
+}
+
+function without(rows: readonly number[], row: number): readonly number[] {
+  return rows.filter((other) => other !== row)
+}

@@ -1,0 +1,303 @@
+/**
+ * The index of a value with many entries or with markers. It spares each call the look at all other elements: it has their
+ * order and number, their shards and their expiry. It learns of a row by `update`, which reads what the row holds now. So an
+ * update may come twice, and the index can be made in slices while the value changes.
+ */
+
+import { invariant } from '../../errors.ts'
+import { type Entry, isExpired, type LiveEntry, type Version } from '../../model/entry.ts'
+import * as keys from '../../model/hidden-key.ts'
+import type { OriginId } from '../../model/origin.ts'
+import { compareRows, compareRowWith } from '../../store/indexes/key-sort.ts'
+import { SortedRows } from '../../store/indexes/sorted-rows.ts'
+import type { Store } from '../../store/store.ts'
+import { keyBytesOf } from '../../store/table/key-bytes.ts'
+import type { RowNumbers } from '../../store/table/row-numbers.ts'
+import type { Collection } from '../collection.ts'
+import { contentOf, type ElementEntries, isThere, scoreOf } from '../counter.ts'
+import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
+import { hides, isUpkeep, type Markers, readMarkers } from '../markers.ts'
+import { laterOf, latestElementOf, timeOfElement, typeByCounts, type Value } from '../value.ts'
+import { ElementIndex } from './element-index.ts'
+import { ExpiryIndex } from './expiry-index.ts'
+import { type Families, NO_ROW } from './families.ts'
+import { IndexedCollection } from './indexed-collection.ts'
+import { VersionIndex } from './version-index.ts'
+
+/** With more runs, a search among all shards is quicker than a look at the key of each run. */
+const RUNS_MAX = 4
+const NO_SHARDS: readonly LiveEntry[] = []
+
+export interface IndexSources {
+  readonly store: Store
+  readonly families: Families
+  /** The score of each row by which a member stands in a ranking. */
+  readonly scores: RowNumbers
+}
+
+/** `unread`: the index has not seen the row yet. `renewed`: readers found it before too, and only its bytes are new. */
+export type RowNews = 'changed' | 'unread' | 'renewed'
+
+export class ValueIndex implements Value {
+  readonly key: string
+  readonly prefix: string
+  markers: Markers
+  readonly #sources: IndexSources
+  readonly #store: Store
+  /** One for each type that the value has had: mostly one. */
+  #orders: readonly ElementIndex[] = []
+  readonly #expiries = new ExpiryIndex()
+  readonly #versions: VersionIndex
+  /** In key order. */
+  readonly #shards: SortedRows
+  /** The runs that have written shards, in order, until there are too many. */
+  #runs: readonly string[] = []
+  /** The rows that the index has still to read. */
+  #unread: Iterator<number> | undefined
+  #nowMs: number
+  /** Whether the shards of the empty element make a counter; `undefined` when the index must read them again. */
+  #isCounted: boolean | undefined = false
+  /** With several types: an element of the latest one, and the time of the plain value when it was found. */
+  #latest: { readonly element: string; readonly plainAt: number } | undefined
+
+  /** `former`: the index that this one replaces. */
+  constructor(key: string, sources: IndexSources, nowMs: number, former?: ValueIndex) {
+    this.key = key
+    this.prefix = keys.hiddenPrefixOf(key)
+    this.#sources = sources
+    this.#store = sources.store
+    this.#nowMs = nowMs
+    this.#shards = new SortedRows(
+      () => 0,
+      (row, other) => compareRows(sources.store.records, row, other),
+    )
+    this.markers = this.#readMarkers()
+    const predecessor = former?.isComplete && this.markers.hidingId !== '' ? former : undefined
+    this.#versions = new VersionIndex(predecessor === undefined ? undefined : predecessor.#versions)
+    this.#unread = eachRow((predecessor && this.#rowsLeftBy(predecessor)) ?? sources.families.rowsOf(key))
+  }
+
+  /** The rows that the markers may leave visible, if these are fewer than the family has. So a delete costs no look at all. */
+  #rowsLeftBy(former: ValueIndex): readonly Iterable<number>[] | undefined {
+    const { deleted, end } = this.markers
+    const hiddenUpTo = (origin: OriginId): number => Math.max(end.at - 1, deleted.get(origin) ?? 0)
+    const rows = [...this.origins].flatMap((origin) => this.#store.originIndex.rowsAbove(origin, hiddenUpTo(origin)))
+    const count = rows.reduce((sum, { length }) => sum + length, 0)
+    return count < this.#livingCount ? [...rows, [...former.#expiries.rows]] : undefined
+  }
+
+  get isComplete(): boolean {
+    return this.#unread === undefined
+  }
+
+  /** Reads up to `max` further rows. Only a complete index answers readers. */
+  build(max: number): void {
+    const { records } = this.#store
+    for (let left = max; left > 0 && this.#unread !== undefined; left--) {
+      const { done, value: row } = this.#unread.next()
+      if (done === true) this.#unread = undefined
+      else if (records.isUsed(row)) {
+        // The row may belong to another key.
+        const key = records.keyAt(row)
+        if (key.startsWith(this.prefix) && !keys.isMarkerKey(key)) this.update(row, key, 'unread')
+      }
+    }
+  }
+
+  /** Moves on to this time, Unix ms. Returns false if a new index must take over: other markers, or an earlier time, may show or hide any entry. */
+  advanceTo(nowMs: number, haveMarkersChanged: boolean): boolean {
+    if (nowMs < this.#nowMs) return false
+    this.#nowMs = nowMs
+    if (haveMarkersChanged || nowMs >= (this.markers.pending.expiresAt ?? NEVER_MS)) {
+      const markers = this.#readMarkers()
+      const hidesOthers = markers.hidingId !== this.markers.hidingId
+      const hasNothingToShow = markers.hidingId === '' && this.isComplete && this.hiddenCount === 0
+      if (hidesOthers && !hasNothingToShow) return false
+      this.markers = markers
+    }
+    for (const row of this.#expiries.takeExpired(nowMs)) this.update(row, this.#store.records.keyAt(row), 'changed')
+    return true
+  }
+
+  /** The row of this hidden key, which is no marker, may have changed. */
+  update(row: number, key: string, news: RowNews): void {
+    const { records } = this.#store
+    const held = records.entryAt(row, key)
+    const entry = this.#isVisible(held) ? held : undefined
+    this.#versions.note(row, held, records.isUsed(row) && !isUpkeep(held, this.markers))
+    if (entry === undefined && news === 'unread') return
+    this.#expiries.set(row, entry === undefined ? NO_EXPIRY : expiryOf(entry))
+    const isShard = keys.isShardKey(key)
+    const isRenewed = news === 'renewed' && this.isComplete
+    if (isShard && entry === undefined) this.#shards.remove(row)
+    else if (isShard && !isRenewed) this.#addShard(row, keys.runOf(key))
+    const element = keys.elementOf(key)
+    const type = keys.typeOf(element)
+    this.#forgetLatest(element)
+    if (element === '') this.#isCounted = undefined
+    // A field or a member of a set that is written again keeps its place.
+    const keepsPlace = isRenewed && !isShard && entry !== undefined && type !== 'ranking'
+    if (type === 'plain' || keepsPlace) return
+    this.#place(type, isShard ? this.element(element) : { entry, shards: this.#shardsOf(element) }, row, key, isRenewed)
+  }
+
+  get size(): number {
+    return this.#orders.reduce((sum, { entryCount }) => sum + entryCount, this.#shards.size)
+  }
+
+  /** The living rows that readers do not find. */
+  get hiddenCount(): number {
+    return this.#livingCount - this.size
+  }
+
+  get #livingCount(): number {
+    return this.#sources.families.indexedOf(this.key)?.rows.size ?? 0
+  }
+
+  get hasShards(): boolean {
+    return this.#shards.size > 0
+  }
+
+  get origins(): Iterable<OriginId> {
+    return this.#versions.origins
+  }
+
+  get type(): keys.ValueType | undefined {
+    const type = typeByCounts(this)
+    if (type !== 'several') return type
+    const plainAt = timeOfElement(this, '')
+    if (this.#latest?.plainAt !== plainAt) this.#latest = { element: latestElementOf(this), plainAt }
+    return keys.typeOf(this.#latest.element)
+  }
+
+  get expiry(): Expiry {
+    const ofHidden = winningExpiry(this.#expiries.winner, this.markers.pending)
+    const plain = this.#plainEntry()
+    return plain === undefined ? ofHidden : winningExpiry(ofHidden, expiryOf(plain))
+  }
+
+  get version(): Version | undefined {
+    const { families } = this.#sources
+    const { records } = this.#store
+    const newest = this.#versions.newest(records, () => families.rowsOf(this.key))
+    const endedRow = families.endedRowOf(this.key)
+    const ended = endedRow === NO_ROW ? undefined : records.entryAt(endedRow)
+    const counted = ended === undefined || isUpkeep(ended, this.markers) ? [] : [ended]
+    const hidden = [...counted, ...this.markers.entries].reduce(laterOf, newest)
+    return hidden && laterOf(hidden, this.#store.stored(this.key))
+  }
+
+  element(element: string): ElementEntries {
+    if (element === '') return { entry: this.#plainEntry(), shards: this.#shardsOf(element) }
+    const entry = this.#store.stored(this.prefix + element)
+    return { entry: this.#isVisible(entry) ? entry : undefined, shards: this.#shardsOf(element) }
+  }
+
+  elements(): Iterable<string> {
+    const orders = [this.#shards, ...this.#orders.map(({ byName }) => byName)]
+    return new Set(Array.from(eachRow(orders.flatMap((rows) => rows.list())), (row) => this.#elementAt(row)))
+  }
+
+  expiringElements(): Iterable<string> {
+    return Array.from(this.#expiries.rows, (row) => this.#elementAt(row))
+  }
+
+  endsNear(endMs: number, distanceMs: number): boolean {
+    const haveAllAnExpiry = endMs === NEVER_MS || this.#expiries.size === this.size
+    return haveAllAnExpiry && this.#expiries.areAllNear(endMs, distanceMs)
+  }
+
+  count(type: keys.ValueType): number {
+    invariant(this.isComplete, 'only a complete index answers readers')
+    if (type !== 'plain') return this.#orderOf(type)?.byName.size ?? 0
+    this.#isCounted ??= isThere({ entry: undefined, shards: this.#shardsOf('') })
+    return Number(this.#isCounted || this.#plainEntry() !== undefined)
+  }
+
+  collection(type: keys.CollectionType): Collection | undefined {
+    const order = this.#orderOf(type)
+    return order === undefined || order.byName.size === 0 ? undefined : new IndexedCollection(this, order)
+  }
+
+  /** The row of the entry of an element, or that of its first shard; −1 if it has neither. */
+  rowOf(element: string): number {
+    const { entry, shards } = this.element(element)
+    const first = entry ?? shards[0]
+    return first === undefined ? -1 : this.#store.rowOf(first.key)
+  }
+
+  #orderOf(type: keys.CollectionType): ElementIndex | undefined {
+    for (const order of this.#orders) if (order.type === type) return order
+    return undefined
+  }
+
+  #elementAt(row: number): string {
+    return keys.elementOf(this.#store.records.keyAt(row))
+  }
+
+  /** Only a write of another element of the latest type cannot change which type that is. */
+  #forgetLatest(changed: string): void {
+    if (this.#latest === undefined) return
+    const { element } = this.#latest
+    if (element === changed || keys.typeOf(element) !== keys.typeOf(changed)) this.#latest = undefined
+  }
+
+  #place(type: keys.CollectionType, entries: ElementEntries, row: number, key: string, isRenewed: boolean): void {
+    const content = contentOf(entries)
+    const first = content === undefined ? undefined : (entries.entry ?? entries.shards[0])
+    let present = -1
+    if (first !== undefined) present = first.key === key ? row : this.#store.rowOf(first.key)
+    const order = this.#orderOf(type) ?? new ElementIndex(type, this.#store.records, this.prefix, this.#sources.scores)
+    if (!this.#orders.includes(order)) this.#orders = [...this.#orders, order]
+    order.place(row, present, type === 'ranking' && content !== undefined ? scoreOf(content) : 0, isRenewed)
+  }
+
+  #addShard(row: number, run: string): void {
+    this.#shards.put(row)
+    if (this.#runs.length <= RUNS_MAX && !this.#runs.includes(run)) this.#runs = [...this.#runs, run].sort()
+  }
+
+  /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
+  #shardsOf(element: string): readonly LiveEntry[] {
+    if (this.#shards.size === 0) return NO_SHARDS
+    const prefix = this.prefix + keys.shardsOf(element)
+    const shards: LiveEntry[] = []
+    for (const run of this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs) {
+      const entry = this.#store.stored(prefix + run)
+      if (this.#isVisible(entry)) shards.push(entry)
+    }
+    return shards
+  }
+
+  #runsOf(prefix: string): readonly string[] {
+    const { records } = this.#store
+    const found: string[] = []
+    const start = this.#shards.seek(0, keyBytesOf(prefix), (row, bytes) => compareRowWith(records, row, bytes))
+    this.#shards.walk(start, false, (row) => {
+      const key = records.keyAt(row)
+      if (key.startsWith(prefix)) found.push(key.slice(prefix.length))
+      return key.startsWith(prefix)
+    })
+    return found
+  }
+
+  /** No marker hides it. */
+  #plainEntry(): LiveEntry | undefined {
+    const entry = this.#store.stored(this.key)
+    return entry?.kind === 'live' && !isExpired(entry, this.#nowMs) ? entry : undefined
+  }
+
+  #isVisible(entry: Entry | undefined): entry is LiveEntry {
+    return entry?.kind === 'live' && !isExpired(entry, this.#nowMs) && !hides(this.markers, entry)
+  }
+
+  #readMarkers(): Markers {
+    const rows = this.#sources.families.indexedOf(this.key)?.markers ?? []
+    const entries = rows.map((row) => this.#store.records.entryAt(row) as LiveEntry)
+    return readMarkers(entries, this.#nowMs)
+  }
+}
+
+export function* eachRow(parts: readonly Iterable<number>[]): Generator<number, void> {
+  for (const part of parts) yield* part
+}

@@ -1,0 +1,163 @@
+/**
+ * Gives each key its `Value`, and keeps the indexes of the families that have an object. An index follows every change of
+ * its family, whatever node wrote it. That of a large value grows with the value; after a start or a delete the node makes
+ * it in slices. Any other value gets its index at the first look.
+ */
+
+import type { Entry } from '../../model/entry.ts'
+import { isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
+import type { Store } from '../../store/store.ts'
+import { RowNumbers } from '../../store/table/row-numbers.ts'
+import type { Value } from '../value.ts'
+import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
+import { SmallValue } from './small-value.ts'
+import { type IndexSources, ValueIndex } from './value-index.ts'
+
+/** Rows that one slice reads: some 5 ms. */
+const SLICE_ROWS = 2_000
+/** Shards that wait for the rule `recount`. Beyond that, a deleted count may stay unless another node resets it. */
+const ARRIVED_MAX = 65_536
+
+/** A shard that has arrived for a value with a delete marker, and the entry that it has replaced. */
+export interface ArrivedShard {
+  readonly key: string
+  readonly former: Entry | undefined
+}
+
+export class ValueIndexes {
+  readonly families: Families
+  /** The upkeep takes them. */
+  readonly arrived: ArrivedShard[] = []
+  /** The memory of the living entries that markers hide. Other classes only read it. */
+  hiddenBytes = 0
+  readonly #sources: IndexSources
+  readonly #smallMax: number
+  readonly #indexes = new Map<IndexedFamily, ValueIndex>()
+  readonly #incomplete = new Set<IndexedFamily>()
+  readonly #hiddenBytesOf = new Map<IndexedFamily, number>()
+  /** The keys of the values whose markers have hidden or shown elements. */
+  readonly #reset = new Set<string>()
+  /** The family for which a caller waits. */
+  #awaited: IndexedFamily | undefined
+  #hasBegun = false
+
+  /** `smallMax`: a value with more entries is large. */
+  constructor(store: Store, smallMax: number) {
+    this.families = new Families(store)
+    this.#sources = { store, families: this.families, scores: new RowNumbers(Float64Array) }
+    this.#smallMax = smallMax
+  }
+
+  /** The value at a key as of this time, Unix ms. */
+  of(key: string, nowMs: number): Value {
+    this.update(nowMs)
+    const found = this.families.find(key)
+    if (typeof found === 'number') return new SmallValue(key, found, this.#sources.store, this.families, nowMs)
+    return this.indexOf(found, nowMs)
+  }
+
+  /** The complete index of a family. Call `update` before. */
+  indexOf(family: IndexedFamily, nowMs: number): ValueIndex {
+    const index = this.#current(family, nowMs, false) ?? this.#begin(family, nowMs)
+    if (!index.isComplete) this.#build(family, Number.POSITIVE_INFINITY)
+    return index
+  }
+
+  /** Whether `build` has work to do. */
+  get isBuilding(): boolean {
+    return this.#incomplete.size > 0
+  }
+
+  /** Whether `of` would first do long work for this key. `build` then takes it first. */
+  isPreparing(key: string): boolean {
+    const family = this.isBuilding ? this.families.indexedOf(key) : undefined
+    if (family === undefined || !this.#incomplete.has(family) || family.rows.size <= SLICE_ROWS) return false
+    this.#awaited = family
+    return true
+  }
+
+  /** Does a slice of the work for the indexes of large values. */
+  build(): void {
+    const [first] = this.#incomplete
+    const family = this.#awaited !== undefined && this.#incomplete.has(this.#awaited) ? this.#awaited : first
+    if (family !== undefined) this.#build(family, SLICE_ROWS)
+  }
+
+  /** The keys of the values whose markers have hidden or shown elements since the last call. */
+  takeReset(): readonly string[] {
+    const keys = [...this.#reset]
+    if (keys.length > 0) this.#reset.clear()
+    return keys
+  }
+
+  /** Takes the changes of the store. */
+  update(nowMs: number): void {
+    if (!this.#hasBegun) this.#beginAll(nowMs)
+    const changes = this.families.takeChanges()
+    if (changes.length === 0) return
+    for (const change of changes) this.#follow(change, nowMs)
+    for (const family of new Set(changes.map((change) => change.family))) {
+      if (this.families.listIfSmall(family)) this.#forget(family)
+      else this.#weigh(family)
+    }
+  }
+
+  #beginAll(nowMs: number): void {
+    this.#hasBegun = true
+    for (const family of [...this.families.indexed()])
+      if (!this.families.listIfSmall(family) && this.#isLarge(family)) this.#begin(family, nowMs)
+  }
+
+  #follow({ family, row, key, former, isRenewed }: FamilyChange, nowMs: number): void {
+    const isMarker = isMarkerKey(key)
+    const index = this.#current(family, nowMs, isMarker)
+    if (index === undefined || isMarker) return
+    index.update(row, key, isRenewed ? 'renewed' : 'changed')
+    const mayRecount = index.markers.deleted.size > 0 && isShardKey(key)
+    if (mayRecount && this.arrived.length < ARRIVED_MAX) this.arrived.push({ key, former })
+  }
+
+  /** The index of a family, or a new one if that is no longer right. `undefined`: it has none and needs none yet. */
+  #current(family: IndexedFamily, nowMs: number, haveMarkersChanged: boolean): ValueIndex | undefined {
+    const former = this.#indexes.get(family)
+    if (former?.advanceTo(nowMs, haveMarkersChanged)) return former
+    if (former === undefined && !this.#isLarge(family)) return undefined
+    const index = this.#begin(family, nowMs, former)
+    if (index.markers.hidingId !== (former?.markers.hidingId ?? '')) this.#reset.add(family.key)
+    return index
+  }
+
+  #isLarge({ rows, markers }: IndexedFamily): boolean {
+    return rows.size > this.#smallMax || markers.length > 0
+  }
+
+  #begin(family: IndexedFamily, nowMs: number, former?: ValueIndex): ValueIndex {
+    const index = new ValueIndex(family.key, this.#sources, nowMs, former)
+    this.#indexes.set(family, index)
+    this.#incomplete.add(family)
+    return index
+  }
+
+  #build(family: IndexedFamily, rowsMax: number): void {
+    const index = this.#indexes.get(family)
+    index?.build(rowsMax)
+    if (index?.isComplete !== false) this.#incomplete.delete(family)
+    this.#weigh(family)
+  }
+
+  #forget(family: IndexedFamily): void {
+    this.#indexes.delete(family)
+    this.#incomplete.delete(family)
+    this.#weigh(family)
+  }
+
+  /** Estimates the memory of a family's hidden entries from their number. */
+  #weigh(family: IndexedFamily): void {
+    const index = this.#indexes.get(family)
+    const hiddenCount = index === undefined || index.markers.hidingId === '' ? 0 : index.hiddenCount
+    const bytes = hiddenCount <= 0 ? 0 : Math.round((family.bytes * hiddenCount) / family.rows.size)
+    this.hiddenBytes += bytes - (this.#hiddenBytesOf.get(family) ?? 0)
+    if (bytes > 0) this.#hiddenBytesOf.set(family, bytes)
+    else this.#hiddenBytesOf.delete(family)
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * The rule `recount`: a run that had not seen a delete marker has gone on counting, or has compacted. Its new shard would
+ * bring the deleted count back, so a reset ends that count.
+ */
+
+import type { Entry } from '../../model/entry.ts'
+import { elementOf, shardPrefixOf } from '../../model/hidden-key.ts'
+import { lettersOf } from '../../model/origin.ts'
+import type { Store } from '../../store/store.ts'
+import { type Counter, readCounter } from '../counter.ts'
+import type { Dot } from '../counter-shard.ts'
+import { isDeleted } from '../markers.ts'
+import { resetUpTo } from '../removals.ts'
+import type { ArrivedShard } from '../rows/value-indexes.ts'
+import type { Transaction } from '../transaction.ts'
+
+export function resetDeletedCount(value: Transaction, { key, former }: ArrivedShard, store: Store): void {
+  const element = elementOf(key)
+  const counter = readCounter(value.element(element))
+  const arrived = counter.shards.find((one) => one.key === key)
+  if (arrived === undefined) return
+  const { run, shard } = arrived
+  const deleted = deletedCounter(value, element, (one) => (one === key ? former : store.stored(one)))
+  // The hidden shard of the run itself, and the resets in other hidden shards, which may name more than the delete had seen.
+  const dots = [deleted.shards.find((one) => one.key === key)?.shard, deleted.seen.get(run)]
+  const isStillCounted = (dot: Dot | undefined): dot is Dot =>
+    dot !== undefined && dot.at >= shard.since && dot.at > (counter.resets.get(run)?.at ?? 0)
+  const counted = dots.filter(isStillCounted).map((dot) => [run, dot] as const)
+  const hasCompacted = (shard.context?.compactedAt ?? 0) > 0
+  if (counted.length > 0 || hasCompacted) resetUpTo(value, element, counter, [...counted, ...counter.resets])
+}
+
+/** The shards of an element that delete markers hide. */
+function deletedCounter(value: Transaction, element: string, entryOf: (key: string) => Entry | undefined): Counter {
+  const { markers } = value.stored
+  const runs = new Set(Array.from(markers.deleted.keys(), lettersOf))
+  const held = Array.from(runs, (run) => entryOf(shardPrefixOf(value.key, element) + run))
+  const shards = held.filter((one) => one?.kind === 'live').filter((one) => isDeleted(markers, one))
+  return readCounter({ entry: undefined, shards })
+}

@@ -1,0 +1,116 @@
+/**
+ * The rule `sweep`, for one value with markers. When every member has the markers, the sweep removes the entries that they
+ * hide, in slices. When every member has these removals, and the writes that have replaced hidden entries, it removes the
+ * markers.
+ */
+
+import { type Collection, isSpared } from '../../model/collection.ts'
+import { DELETE_MARKER, isMarkerKey, isShardKey, runOf } from '../../model/hidden-key.ts'
+import type { Store } from '../../store/store.ts'
+import { mark, unmark } from '../expiry.ts'
+import { hides, type Markers, NO_END } from '../markers.ts'
+import { leaveEmptyShard } from '../removals.ts'
+import type { IndexedFamily } from '../rows/families.ts'
+import { eachRow } from '../rows/value-index.ts'
+import type { Transaction } from '../transaction.ts'
+import { type Horizon, STAMP_SLACK, waitedUpTo } from './horizon.ts'
+
+/** One look at all rows of the value. */
+interface Pass {
+  readonly rows: Iterator<number>
+  /** Markers that wait no longer. The value may have got newer ones since. */
+  readonly markers: Markers
+  /** Set if a member may lack these markers. */
+  readonly early: Collection | undefined
+}
+
+export class Sweep {
+  readonly family: IndexedFamily
+  readonly #store: Store
+  #pass: Pass | undefined
+  /** The oldest markers that still wait. Without them, a value that gets new markers all the time would never be swept. */
+  #waiting: Markers | undefined
+  /** Describes the latest pass. Another one under the same conditions would find nothing. */
+  #latestConditions = ''
+  /** Since `at`, HLC, the markers with this id have hidden nothing here. */
+  #clean: { readonly hidingId: string; readonly at: number } | undefined
+
+  constructor(family: IndexedFamily, store: Store) {
+    this.family = family
+    this.#store = store
+  }
+
+  get isUnderWay(): boolean {
+    return this.#pass !== undefined
+  }
+
+  /** Looks at up to `max` rows, and returns their number. `hiddenCount`: the living rows that readers do not find. */
+  advance(value: Transaction, hiddenCount: number, horizon: Horizon, max: number): number {
+    if (value.stored.markers.hidingId === '' || hiddenCount <= 0) {
+      this.#pass = undefined
+      this.#removeMarkers(value, horizon)
+      return 1
+    }
+    this.#clean = undefined
+    this.#pass ??= this.#begin(value.stored.markers, hiddenCount, horizon)
+    let read = 1
+    for (; this.#pass !== undefined && read <= max; read++) {
+      const { done, value: row } = this.#pass.rows.next()
+      if (done === true) this.#pass = undefined
+      else this.#removeIfHidden(value, row, this.#pass, horizon)
+    }
+    return read
+  }
+
+  #begin(present: Markers, hiddenCount: number, horizon: Horizon): Pass | undefined {
+    const isRipe = (markers: Markers): boolean => timeOf(markers) <= waitedUpTo(horizon)
+    const markers = isRipe(present) ? present : (this.#waiting ?? present)
+    if (!isRipe(markers)) {
+      this.#waiting = markers
+      return undefined
+    }
+    this.#waiting = markers === present ? undefined : present
+    const early = timeOf(markers) <= horizon.stable ? undefined : horizon.early
+    const conditions = `${markers.hidingId} ${hiddenCount} ${this.family.latestAt} ${horizon.isHeld} ${horizon.early?.cuts}`
+    if (conditions === this.#latestConditions) return undefined
+    this.#latestConditions = conditions
+    return { rows: eachRow(this.family.rows.list()), markers, early }
+  }
+
+  #removeIfHidden(value: Transaction, row: number, { markers, early }: Pass, horizon: Horizon): void {
+    const { records } = this.#store
+    if (this.#store.stateOf(row) !== 'living') return
+    const head = records.headAt(row)
+    if (!hides(markers, head) || !hides(value.stored.markers, head)) return
+    // The row may belong to another key by now.
+    const key = records.keyAt(row)
+    if (!key.startsWith(value.stored.prefix) || isMarkerKey(key)) return
+    // The rule `recount` needs the hidden shard of a run that may go on counting.
+    const isOwn = horizon.early !== undefined && runOf(key) === value.run
+    if (horizon.isHeld && isShardKey(key) && !isOwn) return
+    // The rule `backlog`: a lagging member may prolong the value, or go on counting, if it knows this entry.
+    if (early !== undefined && isSpared(early, timeOf(markers), this.#store.heldSince(key))) return
+    value.remove(key)
+  }
+
+  #removeMarkers(value: Transaction, horizon: Horizon): void {
+    const { markers, version } = value.stored
+    const upTo = waitedUpTo(horizon)
+    if (this.#clean?.hidingId !== markers.hidingId)
+      this.#clean = { hidingId: markers.hidingId, at: Math.max(value.now, this.family.latestAt) }
+    if (Math.max(this.#clean.at, timeOf(markers)) > upTo) return
+    if (markers.pending.expiresAt !== undefined) {
+      // The expiry is still to come. Its marker stays, but need not repeat the past any longer.
+      if (markers.hidingId === '' && markers.deletedAt === 0) return
+      mark(value, markers.pending, NO_END)
+    } else if (markers.entries.every(({ time }) => time <= upTo)) unmark(value)
+    else return
+    for (const { key } of value.element(DELETE_MARKER).shards) value.remove(key)
+    if (markers.entries.some(({ time }) => time === version?.time)) leaveEmptyShard(value)
+  }
+}
+
+/** HLC: a member that has all writes up to it has these markers, and its clock has passed their end. */
+function timeOf({ deletedAt, end }: Markers): number {
+  return Math.max(deletedAt, end.at) + STAMP_SLACK
+}

@@ -1,0 +1,130 @@
+/** Turns the stored entries that have changed into the events that watchers get: of whole values, and of their elements. */
+
+import { type Entry, type LiveEntry, tombstone } from '../model/entry.ts'
+import * as keys from '../model/hidden-key.ts'
+import { type ElementChange, elementEntryOf, type WatchEvent } from '../model/watch-event.ts'
+import type { Store } from '../store/store.ts'
+import { isThere } from './counter.ts'
+import { isUpkeep } from './markers.ts'
+import type { MergedValues } from './merged-values.ts'
+import { HOLDS_KEY } from './upkeep/holds.ts'
+import type { Value } from './value.ts'
+import { elementEntry, type VisibleEntries } from './visible-entries.ts'
+
+/** Whether anybody watches this key, or the elements that begin with it. */
+type IsWanted = (key: string) => boolean
+
+export class ValueEvents {
+  readonly #store: Store
+  readonly #values: MergedValues
+  readonly #visible: VisibleEntries
+
+  constructor(store: Store, values: MergedValues, visible: VisibleEntries) {
+    this.#store = store
+    this.#values = values
+    this.#visible = visible
+  }
+
+  /** The events of the entries that one step has changed. */
+  ofStep(entries: readonly Entry[], isWanted: IsWanted): readonly WatchEvent[] {
+    if (!this.#values.families.hasEverHeld) return entries
+    const events = this.#eventsOf(entries, isWanted)
+    return [...events, ...resetsOf(this.#values.indexes.takeReset(), isWanted)]
+  }
+
+  /** The events of all entries that have changed since a cursor. Any marker among them may have hidden or shown elements. */
+  readonly sinceCursor = (entries: readonly Entry[]): readonly WatchEvent[] => {
+    if (!this.#values.families.hasEverHeld) return entries
+    const markers = entries.filter(({ key, expiresAt }) => isMarker(key) && expiresAt !== 0)
+    const marked = markers.map(({ key }) => keys.ownerOf(key))
+    return [...this.#eventsOf(entries, () => true), ...resetsOf(marked, () => true)]
+  }
+
+  #eventsOf(entries: readonly Entry[], isWanted: IsWanted): readonly Entry[] {
+    const byValue = new Map<string, Entry[]>()
+    for (const entry of entries) {
+      const key = keys.shownKeyOf(entry.key)
+      const others = byValue.get(key)
+      if (others === undefined) byValue.set(key, [entry])
+      else others.push(entry)
+    }
+    byValue.delete(HOLDS_KEY)
+    return [...byValue].flatMap(([key, changed]) => this.#eventsOfValue(key, changed, isWanted))
+  }
+
+  #eventsOfValue(key: string, changed: readonly Entry[], isWanted: IsWanted): readonly Entry[] {
+    const isPlain = changed.every((entry) => entry.key === key)
+    if (isPlain) return isWanted(key) ? this.#wholeEvents(key, changed) : []
+    const prefixes = elementPrefixesOf(key).filter(isWanted)
+    if (!isWanted(key) && prefixes.length === 0) return []
+    const value = this.#values.at(key)
+    const shown = changed.filter((entry) => entry.key === key || !isUpkeep(entry, value.markers))
+    return [...(isWanted(key) ? this.#wholeEvents(key, shown) : []), ...elementEvents(value, shown, prefixes)]
+  }
+
+  /** The event for watchers of the key itself, unless they would notice nothing. */
+  #wholeEvents(key: string, changed: readonly Entry[]): readonly Entry[] {
+    const [first] = changed
+    if (first === undefined) return []
+    const merged = this.#visible.merged(key)
+    // The last entry of a merged value may be gone already.
+    if (merged === undefined) {
+      const plain = changed.findLast((entry) => entry.key === key) ?? this.#lastingPlainValue(key)
+      return [plain ?? tombstone(key, first.time, first.origin)]
+    }
+    const expired = changed.filter(isExpiry)
+    if (merged.kind === 'live' || expired.length === 0) return [merged]
+    if (!this.#wasThere(key, expired)) return []
+    const expiresAt = expired.reduce((earliest, one) => Math.min(earliest, one.expiresAt), Number.POSITIVE_INFINITY)
+    return [tombstone(key, merged.time, merged.origin, 0, expiresAt)]
+  }
+
+  /** The counts of a deleted value expire later than it, which changes nothing for readers. */
+  #wasThere(key: string, expired: readonly Entry[]): boolean {
+    const isCount = (entry: Entry): boolean => entry.key !== key && keys.isShardKey(entry.key) && !isMarker(entry.key)
+    if (!expired.every(isCount)) return true
+    const shardsOf = (element: string): readonly LiveEntry[] =>
+      expired
+        .filter((one) => keys.elementOf(one.key) === element)
+        .map((one) => this.#store.stored(one.key))
+        .filter((one) => one?.kind === 'live')
+    return expired.some((one) => isThere({ entry: undefined, shards: shardsOf(keys.elementOf(one.key)) }))
+  }
+
+  /** The plain value that shows when the merged value of its key has gone. */
+  #lastingPlainValue(key: string): Entry | undefined {
+    const held = this.#store.held(key)
+    return held?.kind === 'live' && held.expiresAt === undefined ? held : undefined
+  }
+}
+
+/** One event for each changed element whose key has one of these prefixes. */
+function elementEvents(value: Value, changed: readonly Entry[], prefixes: readonly string[]): readonly Entry[] {
+  const events = new Map<string, Entry>()
+  for (const entry of prefixes.length === 0 ? [] : changed) {
+    const element = entry.key === value.key ? '' : keys.elementOf(entry.key)
+    const key = value.prefix + element
+    if (!prefixes.some((prefix) => key.startsWith(prefix))) continue
+    const end: ElementChange = isExpiry(entry) ? { kind: 'expire', expiresAt: entry.expiresAt } : { kind: 'delete' }
+    events.set(key, elementEntry(value, element) ?? elementEntryOf(key, entry, end))
+  }
+  return [...events.values()]
+}
+
+function resetsOf(valueKeys: readonly string[], isWanted: IsWanted): readonly WatchEvent[] {
+  const prefixes = valueKeys.flatMap(elementPrefixesOf).filter(isWanted)
+  return prefixes.map((key) => ({ kind: 'reset', key }))
+}
+
+function elementPrefixesOf(key: string): readonly string[] {
+  return keys.COLLECTION_TYPES.map((type) => keys.elementKeyOf(key, keys.toElement(type, '')))
+}
+
+/** A removed element has the expiry 0, and has not expired. */
+function isExpiry(event: Entry): event is Entry & { readonly expiresAt: number } {
+  return event.kind === 'tombstone' && event.expiresAt !== undefined && event.expiresAt !== 0
+}
+
+function isMarker(key: string): boolean {
+  return keys.isHiddenKey(key) && keys.isMarkerKey(key)
+}
