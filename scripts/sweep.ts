@@ -11,7 +11,7 @@ import { type SeedReport, soak } from '../sim/soak/soak.ts'
 import { SoakTally } from '../sim/soak/soak-tally.ts'
 import { say } from './part.ts'
 import { TARGETS, type Target } from './sweep/targets.ts'
-import { grownExemptions, missedCounters, missedFaults } from './sweep/verdict.ts'
+import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './sweep/verdict.ts'
 
 const argv = yargs(hideBin(process.argv))
   .scriptName('npm run sim:sweep --')
@@ -49,7 +49,7 @@ async function sweep(target: Target): Promise<void> {
 }
 
 for (const target of TARGETS) await sweep(target)
-failures.push(...missedFaults(total), ...grownExemptions(total))
+failures.push(...wrongKeys(total), ...missedFaults(total), ...grownExemptions(total))
 
 say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)

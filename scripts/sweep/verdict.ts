@@ -27,6 +27,13 @@ export function missedCounters({ scenario = 'random', reaches }: Target, { ran, 
   })
 }
 
+/** The final judgement of a run counts these keys, apart from the documented exceptions. */
+export function wrongKeys({ counts }: Counted): string[] {
+  return ['resurrections', 'lostNewest', 'divergence']
+    .filter((name) => (counts[name] ?? 0) > 0)
+    .map((name) => `the runs ended with ${counts[name]} keys that count as ${name}`)
+}
+
 export function missedFaults({ counts }: Counted): string[] {
   return FAULT_FAMILIES.map(({ kind }) => kind)
     .filter((kind) => !FATAL_FAULTS.includes(kind) && counts[`strikes of ${kind}`] === undefined)

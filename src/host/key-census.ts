@@ -191,6 +191,7 @@ export class KeyCensus {
     const { store, visible } = this.#ports.replica
     const isLarge = this.#isLarge(key)
     if (!isLarge) {
+      this.#rowOfLarge.delete(key)
       for (const row of this.#rowsOf(key)) {
         this.#classes.set(row, NO_CLASS)
         this.#changedRows.delete(row)

@@ -7,6 +7,7 @@
 import type { Rights } from '../access/rights.ts'
 import type { Change } from '../core/model/write-request.ts'
 import { FREE_REPLY_BYTES, type ReplyHolder } from '../server/reply-memory.ts'
+import type { WriteReply } from './command-batch.ts'
 import { incrementedKey, isCreation, writesZero } from './counter-start.ts'
 import { Keyspace } from './keyspace.ts'
 import { OrderedReplies, type ReplySlot } from './ordered-replies.ts'
@@ -19,7 +20,6 @@ import { errorText, RespError } from './resp-error.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { Transaction } from './transaction.ts'
-import type { WriteReply } from './write-batch.ts'
 
 /** Replies that may wait for writes. Above it, the session reads no more commands. */
 const WAITING_MAX = 16_384

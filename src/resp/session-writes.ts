@@ -7,12 +7,12 @@ import { checkElement } from '../core/model/hidden-key.ts'
 import { type Addition, type Change, changeSize } from '../core/model/write-request.ts'
 import type { Timers } from '../core/ports.ts'
 import type { WriteDone } from '../host/host-api.ts'
+import { BATCH_COMMANDS_MAX, type ChangeReply, CommandBatch, type WriteReply, WriteSlot } from './command-batch.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { OrderedReplies, ReplySlot } from './ordered-replies.ts'
 import type { CommandCounts } from './port-counts.ts'
 import type { KeyNotices } from './pubsub/key-notices.ts'
 import { failure, type Reply, type ReplyWriter } from './reply-writer.ts'
-import { BATCH_COMMANDS_MAX, type ChangeReply, WriteBatch, type WriteReply, WriteSlot } from './write-batch.ts'
 
 const HUGE_ADDITION: number = 2 ** 40
 
@@ -44,7 +44,7 @@ export class SessionWrites {
   /** The statistics of the running command. */
   runningCounts: CommandCounts | undefined
   readonly #options: SessionWritesOptions
-  #batch: WriteBatch | undefined
+  #batch: CommandBatch | undefined
 
   constructor(options: SessionWritesOptions) {
     this.#options = options
@@ -109,7 +109,7 @@ export class SessionWrites {
   }
 
   /** The batch that takes the change, with the place of its reply. */
-  #join(change: Change, reply: ChangeReply): WriteBatch {
+  #join(change: Change, reply: ChangeReply): CommandBatch {
     this.#options.keys().mustWrite(change.key)
     const size = changeSize(change)
     let batch = this.#batch
@@ -131,10 +131,10 @@ export class SessionWrites {
     return writer.length === 0 && slot.isMuted === writer.isMuted
   }
 
-  #beginBatch(reply: ChangeReply): WriteBatch {
+  #beginBatch(reply: ChangeReply): CommandBatch {
     const { replies, hasTimesAhead } = this.#options
     this.end()
-    this.#batch = new WriteBatch(replies.writer, hasTimesAhead() ? 1 : BATCH_COMMANDS_MAX, reply)
+    this.#batch = new CommandBatch(replies.writer, hasTimesAhead() ? 1 : BATCH_COMMANDS_MAX, reply)
     replies.place(this.#batch.slot)
     return this.#batch
   }

@@ -37,6 +37,30 @@ describe.each(RELEASES)('$commit', (release) => {
   })
 })
 
+describe.each(RELEASES)('an absent node of $commit', (release) => {
+  const released = useRelease(release)
+
+  it('catches up after the others have collected its missing deletes', async () => {
+    const present = await startNode({ ...SMALL, name: 'present', backlogBytesMax: 1, backlogKeepMs: 1_000 })
+    const options = { ...QUIET, name: 'old', dataDir: scratchFolder(), seeds: [present.url] }
+    const before = await released().createNode(options)
+    await present.put('kept', 1, { ack: 2 })
+    await present.put('deleted', 1, { ack: 2 })
+    await before.close()
+    const { admin } = startClient(present.url)
+    // The full store makes the node give up even the keys that the absent member knows.
+    await present.delete('deleted')
+    await present.put('expired', 1, { ttl: 1 })
+    await fill(present)
+    await eventually(async () => (await admin.status()).outOfSync?.includes('old'))
+    const after = await released().createNode(options)
+    atEnd(() => after.close())
+    await eventually(async () => (await after.count()) === (await present.count()))
+    expect(await after.getMany(['kept', 'deleted', 'expired'])).toEqual([1, undefined, undefined])
+    expect(await present.has('deleted')).toBe(false)
+  })
+})
+
 function itLosesNoChange(build: () => Build): void {
   it('keeps a refused change of a device, and sends it once there is room', async () => {
     const node = await startNode(SMALL)

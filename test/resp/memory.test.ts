@@ -41,6 +41,16 @@ describe('at the memory limit', () => {
     },
   )
 
+  it('a command that the node writes in parts is refused as a whole', async () => {
+    const { client } = await start({})
+    const members = Array.from({ length: 12_000 }, (_, at) => `m${at}`)
+    await client.sadd('source', members)
+    await client.config('SET', 'maxmemory', '1000')
+    await expect(client.rename('source', 'target')).rejects.toThrow(OOM)
+    await expect(client.sadd('other', members)).rejects.toThrow(OOM)
+    expect([await client.scard('source'), await client.exists('target', 'other')]).toEqual([12_000, 0])
+  })
+
   it('a script is refused with OOM', async () => {
     const { client } = await startFull()
     await expect(client.evalsha(COUNT_SCRIPT, 1, 'calls', 1_000)).rejects.toThrow(OOM)

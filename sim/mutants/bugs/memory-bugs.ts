@@ -67,7 +67,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'A node takes the values of its peers until its process is killed.',
     file: GUARD,
-    find: "if (!('entries' in body) || !this.#isExhausted)",
+    find: 'if (!this.isExhausted)',
     replace: 'if (true)',
   },
   {

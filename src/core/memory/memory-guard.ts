@@ -9,7 +9,6 @@ import { elementKeyOf, shardPrefixOf } from '../model/hidden-key.ts'
 import { RESERVED_PREFIX } from '../model/key.ts'
 import { lettersOf } from '../model/origin.ts'
 import { type Change, changeSize, newValueOf } from '../model/write-request.ts'
-import type { Body } from '../protocol/message.ts'
 import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
 import { Backlog } from './backlog.ts'
@@ -24,6 +23,8 @@ const TIGHT_SHARE = 2 / 3
 /** The reserve of a full node is this share of the limit, and is renewed after this time, ms. */
 const RESERVE_SHARE = 1 / 16
 const RESERVE_RENEWED_MS = 60_000
+/** A larger entry below `hearsay/` counts as data, bytes. */
+const CLUSTER_ENTRY_BYTES_MAX = 4_096
 /** The memory of a small entry beside its key and value, bytes. */
 const ENTRY_BYTES = 110
 /** Even an empty store exceeds a limit of a few bytes, which clients set to test their handling of a full one. */
@@ -84,7 +85,7 @@ export class MemoryGuard {
     return memoryBytes >= limit || memoryBytes + this.#transferBytes >= (1 + TRANSFER_SHARE) * limit
   }
 
-  get #isExhausted(): boolean {
+  get isExhausted(): boolean {
     const { options, state } = this.#context
     if (options.memoryCeilingBytes === 0 || this.limits.ownBytes === 0) return false
     const ceiling = Math.max(options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
@@ -108,7 +109,7 @@ export class MemoryGuard {
   }
 
   get #state(): MemoryReport['state'] {
-    if (this.#isExhausted) return 'exhausted'
+    if (this.isExhausted) return 'exhausted'
     return this.#isFull ? 'full' : 'ok'
   }
 
@@ -143,17 +144,17 @@ export class MemoryGuard {
     return stagedBytes > shareBytes && this.lacksRoomFor(stagedBytes - shareBytes)
   }
 
-  /** The rule `ceiling`: whether the node drops this message of a peer. A later pull brings its entries. */
-  sheds(body: Body): boolean {
-    if (!('entries' in body) || !this.#isExhausted) return false
-    if (!body.entries.some(({ kind }) => kind === 'live')) return false
+  /** The rule `ceiling`: whether the node drops a push or a piece with these entries. A later pull brings them. */
+  sheds(entries: readonly { readonly kind: string }[]): boolean {
+    if (!this.isExhausted) return false
+    if (!entries.some(({ kind }) => kind === 'live')) return false
     this.counters.contentsShedForMemory++
     return true
   }
 
   /** The rule `ceiling`: whether the exchanges that keep snapshots must end. */
   get hasNoRoomForSnapshots(): boolean {
-    return this.#snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.#isExhausted
+    return this.#snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.isExhausted
   }
 
   tick({ monoMs }: Now): void {
@@ -193,9 +194,15 @@ export class MemoryGuard {
       case 'putElement': {
         const held = store.held(change.kind === 'put' ? key : elementKeyOf(key, change.element))
         if ((newValueOf(change)?.length ?? 0) <= (held?.value?.length ?? -1)) return 'none'
-        return key.startsWith(RESERVED_PREFIX) ? 'reserve' : 'data'
+        return key.startsWith(RESERVED_PREFIX) && this.#hasRoomForClusterKey(change) ? 'reserve' : 'data'
       }
     }
+  }
+
+  /** These entries may stay for ever, so the renewed reserve alone would not bound them. */
+  #hasRoomForClusterKey(change: Change): boolean {
+    const excessBytes = this.#context.state.store.memoryBytes - (1 + TRANSFER_SHARE) * this.limits.smallest.bytes
+    return changeSize(change) <= CLUSTER_ENTRY_BYTES_MAX && excessBytes < 0
   }
 
   #refusal(): Refusal {

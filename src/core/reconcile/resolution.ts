@@ -15,6 +15,7 @@ import {
   type Version,
   valueVersionOf,
 } from '../model/entry.ts'
+import type { OriginId } from '../model/origin.ts'
 import { completedVector, VersionVector } from '../model/version-vector.ts'
 import { batchesOf } from '../protocol/log-record.ts'
 import type { Comparison } from '../protocol/report.ts'
@@ -35,6 +36,8 @@ export interface ResolutionOrder {
   readonly rest: VersionVector | undefined
   /** Whether the node lacks the memory to keep a value beside a staged entry that will replace it. */
   lacksRoom(stagedBytes: number): boolean
+  /** Whether the node must not take more values at all. */
+  isExhausted(): boolean
 }
 
 /** The changes that one answer causes. */
@@ -52,10 +55,14 @@ export class Resolution {
     taken: 0,
     removed: 0,
   }
+  /** The rule `ceiling`: the node has left out values, so it must not commit. */
+  isPartial = false
   readonly #context: ReplicaContext
   readonly #order: ResolutionOrder
   /** This node's version vector at the instant of its snapshot. */
   readonly #seenBefore: VersionVector
+  /** Origin → the times of the entries that the snapshot held above that vector. Only the rule `room` leaves such entries. */
+  readonly #heldAhead = new Map<OriginId, Set<number>>()
   readonly #remoteVector: Pick<VersionVector, 'get'>
   /** The rows that have got an entry of the responder without the commit. */
   readonly #overriddenRows = new RowSet()
@@ -72,6 +79,10 @@ export class Resolution {
     this.#seenBefore = new VersionVector(context.state.coverage.versionVector.toEntries())
     this.#remoteVector = completedVector(order.remote.versionVector, order.rest)
     this.#floor = order.remote.floor
+    for (const origin of context.state.store.originIndex.origins) {
+      const times = Array.from(this.#rowsAboveSeen(origin), (row) => context.state.store.records.timeAt(row))
+      if (times.length > 0) this.#heldAhead.set(origin, new Set(times))
+    }
   }
 
   get exchange(): number {
@@ -81,7 +92,8 @@ export class Resolution {
   take(answers: Answers, now: Now): void {
     const { store } = this.#context.state
     const changes: Changes = { removed: [], overriding: [], staged: [] }
-    const lacksRoom = this.#order.lacksRoom(this.staged.memoryBytes)
+    this.isPartial ||= this.#order.isExhausted()
+    const lacksRoom = this.isPartial || this.#order.lacksRoom(this.staged.memoryBytes)
     for (const [k, { entries, omitted }] of answers) {
       const keys = new Set([...store.summary.keysOf(k), ...[...entries, ...omitted].map(({ key }) => key)])
       for (const key of keys) {
@@ -91,7 +103,14 @@ export class Resolution {
       }
     }
     this.counts.differed += answers.size
-    this.#apply(changes, now)
+    this.#apply(this.isPartial ? this.#withoutGrowth(changes) : changes, now)
+  }
+
+  #withoutGrowth({ removed, overriding }: Changes): Changes {
+    const { store } = this.#context.state
+    const isNoLarger = ({ key, value }: Entry): boolean =>
+      (value?.length ?? 0) <= (store.held(key)?.value?.length ?? -1)
+    return { removed, overriding: overriding.filter(isNoLarger), staged: [] }
   }
 
   /**
@@ -100,12 +119,14 @@ export class Resolution {
    */
   finish(now: Now): ResponderState {
     const { store, coverage } = this.#context.state
-    const { originIndex, records } = store
+    const { records } = store
     const removed: string[] = []
     for (const [origin, remoteTime] of this.#order.remote.versionVector) {
       const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
-      let row = originIndex.firstAbove(origin, this.#seenBefore.get(origin))
-      for (; row >= 0 && records.timeAt(row) <= upTo; row = originIndex.firstAbove(origin, records.timeAt(row))) {
+      for (const row of this.#rowsAboveSeen(origin)) {
+        if (records.timeAt(row) > upTo) break
+        // An entry of the snapshot was compared, so silence means that the responder holds it too.
+        if (this.#heldAhead.get(origin)?.has(records.timeAt(row))) continue
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
         if (own.kind === 'live' && !isAnswered) removed.push(own.key)
@@ -114,6 +135,13 @@ export class Resolution {
     this.#apply({ removed, overriding: [], staged: [] }, now)
     const { versionVector, latestWrites } = this.#order.remote
     return { versionVector, latestWrites, floor: this.#floor }
+  }
+
+  /** The rows with entries of this origin that the node did not cover at its snapshot, oldest first. */
+  *#rowsAboveSeen(origin: OriginId): Generator<number, void> {
+    const { originIndex, records } = this.#context.state.store
+    let row = originIndex.firstAbove(origin, this.#seenBefore.get(origin))
+    for (; row >= 0; row = originIndex.firstAbove(origin, records.timeAt(row))) yield row
   }
 
   #isReplacedOrKept(own: Entry): boolean {

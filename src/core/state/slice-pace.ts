@@ -8,7 +8,7 @@ const SLICE_FACTOR_MAX = 32
 export class SlicePace {
   readonly #store: Store
   readonly #usual: number
-  #changesBefore = 0
+  #writesBefore = 0
 
   /** `usual`: the entries of a slice while few writes arrive. */
   constructor(store: Store, usual: number) {
@@ -16,14 +16,14 @@ export class SlicePace {
     this.#usual = usual
   }
 
-  /** The entries of the next slice: twice the changes since `restart`, within the limits. */
+  /** The entries of the next slice: twice the writes since `restart`, within the limits. */
   get entriesMax(): number {
-    const written = this.#store.changes - this.#changesBefore
+    const written = this.#store.writes - this.#writesBefore
     return Math.min(Math.max(this.#usual, 2 * written), SLICE_FACTOR_MAX * this.#usual)
   }
 
   /** Call it after each slice, and when the job begins. */
   restart(): void {
-    this.#changesBefore = this.#store.changes
+    this.#writesBefore = this.#store.writes
   }
 }

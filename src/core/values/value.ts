@@ -14,7 +14,7 @@ export interface Value {
   /** That of all its hidden keys. */
   readonly prefix: string
   readonly markers: Markers
-  /** The number of hidden entries that readers find. */
+  /** The number of its entries that readers find, without the plain one. */
   readonly size: number
   /** `undefined`: readers find no value. If two nodes began the value with two types, the latest write tells. */
   readonly type: ValueType | undefined
@@ -34,6 +34,8 @@ export interface Value {
   endsNear(endMs: number, distanceMs: number): boolean
   /** The number of elements of a type. A plain value or a counter is one. */
   count(type: ValueType): number
+  /** Whether that number is above 0, which is quicker to find out. */
+  has(type: ValueType): boolean
   /** `undefined` if no element has this type. */
   collection(type: CollectionType): Collection | undefined
 }
@@ -46,15 +48,15 @@ export function collectionOf(value: Value): Collection | undefined {
 
 /** Whether readers find a value of another type. Two sides of a partition may have begun the value with two types. */
 export function isOtherThan(value: Value, type: ValueType): boolean {
-  const mayBeOther = type !== 'plain' || COLLECTION_TYPES.some((other) => value.count(other) > 0)
+  const mayBeOther = type !== 'plain' || COLLECTION_TYPES.some((other) => value.has(other))
   return mayBeOther && (value.type ?? type) !== type
 }
 
 /** The type of the elements; `several` if they have more than one. */
 export function typeByCounts(value: Value): ValueType | 'several' | undefined {
-  let type: ValueType | undefined = value.count('plain') > 0 ? 'plain' : undefined
+  let type: ValueType | undefined = value.has('plain') ? 'plain' : undefined
   for (const other of COLLECTION_TYPES) {
-    if (value.count(other) === 0) continue
+    if (!value.has(other)) continue
     if (type !== undefined) return 'several'
     type = other
   }

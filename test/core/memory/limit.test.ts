@@ -119,6 +119,17 @@ describe('the rule `refuse`', () => {
     expect(node.refusals.filter(({ op }) => op === write || op === read)).toEqual([{ op: write, code: FULL }])
   })
 
+  it('bounds the keys of the cluster, although their reserve is renewed', () => {
+    const [node] = cluster(['a'] as const, LIMITED)
+    fill(node)
+    expect(refusalOf(node, put('hearsay/large', 100_000))).toBe(FULL)
+    for (const key of keysOf('hearsay/', 100)) {
+      refusalOf(node, put(key))
+      node.advance(60_000)
+    }
+    expect(node.replica.store.memoryBytes).toBeLessThan(1.3 * LIMIT)
+  })
+
   it('gives deletes of unknown keys a bounded reserve', () => {
     const node = fullNode()
     const codes = keysOf('unknown', 200).map((key) => refusalOf(node, { kind: 'delete', key }))
@@ -241,6 +252,30 @@ describe('the rule `room`', () => {
     expect([contentHash(b), b.replica.counters.pullsOutgrown]).toEqual([contentHash(a), 1])
     expect(peakBytes).toBeLessThan(1.3 * LIMIT)
   })
+
+  it('keeps the values of a reconciliation that broke off, when their pushes arrive during the next one', () => {
+    const [a, b, x] = cluster(['a', 'b', 'x'] as const, { replica: { memoryBytesMax: LIMIT, pieceBytesMax: 1_000 } })
+    const keys = keysOf('k', 45)
+    const newValuesOf = ({ replica }: ReplicaBench): number =>
+      keys.filter((key) => replica.store.held(key)?.value?.length === 999).length
+    x.writeAll(keys.map((key) => put(key)))
+    runHeartbeats(2, a, b, x)
+    unlinkAll(a, b)
+    for (const key of keys) x.writeAll([put(key, 999)])
+    x.sync()
+    const delayed = x.sent.filter(({ to }) => to.includes('b'))
+    deliverAll(a, x)
+    a.sync()
+    linkAll(a, b)
+    while (newValuesOf(b) < 10) expect(deliverOnce(a, b)).toBe(true)
+    unlinkAll(a, b)
+    linkAll(a, b)
+    while (b.bodies('entriesRequest').length === 0) expect(deliverOnce(a, b)).toBe(true)
+    for (const { message } of delayed) b.step({ kind: 'message', from: 'x', message })
+    deliverAll(a, b)
+    runHeartbeats(10, a, b, x)
+    expect([a, b, x].map(newValuesOf)).toEqual([45, 45, 45])
+  })
 })
 
 describe('the rule `ceiling`', () => {
@@ -256,7 +291,17 @@ describe('the rule `ceiling`', () => {
     runAlone(1, a, b)
     b.writeAll(own.map((key) => ({ kind: 'delete', key })))
     linkAll(a, b)
-    runHeartbeats(3, a, b)
+    runHeartbeats(10, a, b)
     expect(contentHash(a)).toBe(contentHash(b))
+  })
+
+  it('still takes the deletes of a peer, although they come together with values', () => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: LIMIT, memoryCeilingBytes: 1.5 * LIMIT } })
+    const keys = [...fill(a, 'a'), ...fill(b, 'b')]
+    runHeartbeats(3, a, b)
+    expect([a, b].map(({ replica }) => replica.memory.report.state)).toEqual(['exhausted', 'exhausted'])
+    a.writeAll(keys.filter((key) => key !== 'a0040').map((key) => ({ kind: 'delete', key })))
+    runHeartbeats(30, a, b)
+    expect([b.replica.memory.report.state, heldKeysOf(b)]).toEqual(['ok', ['a0040']])
   })
 })

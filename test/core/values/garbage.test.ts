@@ -2,9 +2,11 @@
 
 import { describe, expect, it, vi } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
+import { contentOf } from '../../../src/core/values/counter.ts'
+import { depth } from '../../suites/depth.ts'
 import { cluster, contentHash } from '../clusters.ts'
 import { absentMember, bringBack, KEEP_HEARTBEATS } from '../memory/short-memory.ts'
-import { type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const NO_BYTES = new Uint8Array(0)
 const LARGE = 300
@@ -82,6 +84,17 @@ describe('the upkeep above the backlog budget', () => {
     expect([a, b, c].map((node) => node.value('set').count('set'))).toEqual([LARGE, LARGE, LARGE])
   })
 
+  it('keeps the marker that cancels an expiry of the absent member, although it hides nothing', () => {
+    const [a, b, c] = absentMember({}, [...members('set', ''), add('other')])
+    c.change({ kind: 'touch', key: 'set', ttlMs: 100_000 })
+    a.change(remove('set'), remove('other'))
+    a.change(...members('set', ''))
+    runHeartbeats(60, a, b)
+    bringBack(c, a, b)
+    runHeartbeats(40, a, b, c)
+    expect([a, b, c].map((node) => node.value('set').count('set'))).toEqual([LARGE, LARGE, LARGE])
+  })
+
   it('keeps the reset of a count that the absent member continues', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { backlogBytesMax: 1, backlogKeepMs: 4_800 } })
     c.change(add('n', 10))
@@ -97,6 +110,48 @@ describe('the upkeep above the backlog budget', () => {
     runHeartbeats(10, a, b, c)
     expect(Buffer.from(a.replica.visible.merged('n')?.value ?? []).toString()).toBe('1')
   })
+})
+
+it('leaves the version of a plain value that has replaced a large one', () => {
+  const [a] = cluster(['a'] as const)
+  a.change(...members('key', ''))
+  a.change({ kind: 'put', key: 'key', value: NO_BYTES })
+  const { time } = a.replica.visible.merged('key') ?? {}
+  runHeartbeats(60, a)
+  expect(a.replica.store.all()).toMatchObject([{ key: 'key', time }])
+})
+
+it('resets every deleted count that one pull brings back', () => {
+  const [a, b] = cluster(['a', 'b'] as const)
+  const fields = Array.from({ length: depth(3_000, 70_000) }, (_, at) => `f${at}`)
+  const addToAll = (by: number): void => {
+    for (let from = 0; from < fields.length; from += 1_000)
+      b.change(...fields.slice(from, from + 1_000).map((element): Change => ({ kind: 'add', key: 'map', element, by })))
+  }
+  addToAll(10)
+  runHeartbeats(3, a, b)
+  unlinkAll(a, b)
+  a.change(remove('map'))
+  addToAll(1)
+  linkAll(a, b)
+  runHeartbeats(30, a, b)
+  expect(fields.filter((field) => contentOf(b.value('map').element(field)) !== 1)).toEqual([])
+})
+
+it('sweeps while more large values change than it gets steps of background work', () => {
+  const [a] = cluster(['a'] as const, { replica: { valueVisitMs: 2_000 } })
+  const living = Array.from({ length: 80 }, (_, round) => {
+    for (const key of ['a', 'b', 'c', 'd'].map((name) => name + round)) {
+      a.change(...members(key, ''))
+      a.change(remove(key))
+    }
+    a.sync()
+    a.wallMs += 400
+    a.monoMs += 400
+    for (const kind of ['tick', 'backgroundWork', 'backgroundWork'] as const) a.step({ kind })
+    return a.replica.values.families.livingRows
+  })
+  expect(Math.max(...living.slice(40))).toBeLessThan(1.3 * Math.max(...living.slice(0, 40)))
 })
 
 it('reads no value while nothing changes', () => {

@@ -42,6 +42,8 @@ export interface IndexedFamily {
   bytes: number
   /** No row has changed by a later write since the family got this object, HLC. */
   latestAt: number
+  /** The time of the oldest entry that any of its rows has had, HLC. */
+  heldSince: number
 }
 
 /** A row of an indexed family has got another entry, has lost it, or its entry has expired. */
@@ -64,6 +66,7 @@ export class Families implements RowObserver {
   /** Whether the store has ever held a hidden entry, and a key of a client that begins as hidden ones do. */
   hasEverHeld = false
   hasLastKeys = false
+  readonly #store: Store
   readonly #records: EntryRecords
   readonly #table: FamilyTable
   /** For each row in a list, the next row plus 2. So 1 ends a list, and 0 marks a row that is in none. */
@@ -80,6 +83,7 @@ export class Families implements RowObserver {
   #formerEntry: Entry | undefined
 
   constructor(store: Store) {
+    this.#store = store
     this.#records = store.records
     this.#table = new FamilyTable(store.summary.seed, store.records, (at) => this.#objects.get(at)?.name ?? NO_NAME)
     store.observe(this)
@@ -227,7 +231,8 @@ export class Families implements RowObserver {
     for (const one of endedRow === NO_ROW ? living : [endedRow, ...living]) this.#unlink(one)
     const bytes = living.reduce((sum, one) => sum + this.#bytesAt(one), 0)
     const key = ownerOf(this.#records.keyAt(row))
-    const family = { key, name: this.#table.name, rows, markers: [], endedRow, bytes, latestAt: 0 }
+    const heldSince = Math.min(...living.map((one) => this.#store.heldSinceAt(one)))
+    const family = { key, name: this.#table.name, rows, markers: [], endedRow, bytes, latestAt: 0, heldSince }
     const next = this.#freeNumbers.pop() ?? FIRST_OBJECT + this.#objects.size
     this.#objects.set(next, family)
     this.#table.set(number, next)
@@ -242,6 +247,7 @@ export class Families implements RowObserver {
     this.#formerEntry = undefined
     this.#changes?.push({ family, row, key, former, isRenewed: isRenewed && family.markers.length === 0 })
     family.latestAt = Math.max(family.latestAt, records.timeAt(row))
+    if (is !== 'empty') family.heldSince = Math.min(family.heldSince, this.#store.heldSinceAt(row))
     family.bytes += (is === 'living' ? this.#bytesAt(row) : 0) - (was === 'living' ? this.#formerBytes : 0)
     if (family.endedRow === row) family.endedRow = NO_ROW
     if (is === 'ended' && this.#isLaterEnd(row, family.endedRow)) family.endedRow = row

@@ -36,6 +36,9 @@ export class SmallValue implements Value {
   #hasElementShards = false
   /** The entries of the empty element, which nearly every call needs more than once. */
   #whole: ElementEntries | undefined
+  /** Set once a call has needed the shards of all elements. */
+  #shardsByElement: ReadonlyMap<string, readonly LiveEntry[]> | undefined
+  #countedElements: readonly string[] | undefined
 
   /** `head`: the first row of the list, or `NO_ROW`. `nowMs`: the time by which entries have expired, Unix ms. */
   constructor(key: string, head: number, store: Store, families: Families, nowMs: number) {
@@ -145,6 +148,20 @@ export class SmallValue implements Value {
     return this.#entryCounts[type] + (this.#hasElementShards ? this.#countedOnly(type).length : 0)
   }
 
+  has(type: keys.ValueType): boolean {
+    if (type === 'plain') return isThere(this.element(''))
+    if (this.#entryCounts[type] > 0) return true
+    const { records } = this.#store
+    for (let at = 0; this.#hasElementShards && at < this.#shardCount; at++) {
+      const row = this.#rows[at] ?? 0
+      records.locateKey(row)
+      if (keys.typeOfLetter(records.keyBytes[records.keyStart + this.#prefixBytes + 1] ?? 0) !== type) continue
+      // Nearly always the first element is there. If not, one look at all of them is quicker than a search for each.
+      return isThere(this.element(this.#elementAt(row))) || this.count(type) > 0
+    }
+    return false
+  }
+
   collection(type: keys.CollectionType): Collection | undefined {
     const size = this.count(type)
     return size === 0 ? undefined : new ListedCollection(this, type, size, () => this.#contentsOf(type))
@@ -168,11 +185,24 @@ export class SmallValue implements Value {
 
   /** The elements of a type that readers find only by their counts. */
   #countedOnly(type: keys.CollectionType): readonly string[] {
-    const elements = new Set(this.#rows.slice(0, this.#shardCount).map((row) => this.#elementAt(row)))
-    return [...elements].filter((element) => {
-      const entries = keys.typeOf(element) === type ? this.element(element) : undefined
-      return entries !== undefined && entries.entry === undefined && isThere(entries)
-    })
+    if (this.#countedElements === undefined) {
+      const withEntry = new Set(this.#rows.slice(this.#shardCount).map((row) => this.#elementAt(row)))
+      this.#countedElements = [...this.#groupShards()]
+        .filter(([element, shards]) => !withEntry.has(element) && isThere({ entry: undefined, shards }))
+        .map(([element]) => element)
+    }
+    return this.#countedElements.filter((element) => keys.typeOf(element) === type)
+  }
+
+  #groupShards(): ReadonlyMap<string, readonly LiveEntry[]> {
+    const groups = new Map<string, LiveEntry[]>()
+    for (const row of this.#rows.slice(0, this.#shardCount)) {
+      const shard = this.#store.records.entryAt(row) as LiveEntry
+      const element = keys.elementOf(shard.key)
+      groups.set(element, [...(groups.get(element) ?? []), shard])
+    }
+    this.#shardsByElement = groups
+    return groups
   }
 
   #elementAt(row: number): string {
@@ -199,6 +229,7 @@ export class SmallValue implements Value {
   /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
   #shardsOf(element: string): readonly LiveEntry[] {
     if (this.#shardCount === 0) return NO_SHARDS
+    if (this.#shardsByElement !== undefined) return this.#shardsByElement.get(element) ?? NO_SHARDS
     const { records } = this.#store
     const start = keys.shardsOf(element)
     const startBytes = utf8Length(start)

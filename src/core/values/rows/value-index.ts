@@ -90,10 +90,11 @@ export class ValueIndex implements Value {
     return this.#unread === undefined
   }
 
-  /** Reads up to `max` further rows. Only a complete index answers readers. */
-  build(max: number): void {
+  /** Reads up to `max` further rows, and returns their number. Only a complete index answers readers. */
+  build(max: number): number {
     const { records } = this.#store
-    for (let left = max; left > 0 && this.#unread !== undefined; left--) {
+    let read = 0
+    for (; read < max && this.#unread !== undefined; read++) {
       const { done, value: row } = this.#unread.next()
       if (done === true) this.#unread = undefined
       else if (records.isUsed(row)) {
@@ -102,6 +103,7 @@ export class ValueIndex implements Value {
         if (key.startsWith(this.prefix) && !keys.isMarkerKey(key)) this.update(row, key, 'unread')
       }
     }
+    return read
   }
 
   /** Moves on to this time, Unix ms. Returns false if a new index must take over: other markers, or an earlier time, may show or hide any entry. */
@@ -212,6 +214,10 @@ export class ValueIndex implements Value {
     if (type !== 'plain') return this.#orderOf(type)?.byName.size ?? 0
     this.#isCounted ??= isThere({ entry: undefined, shards: this.#shardsOf('') })
     return Number(this.#isCounted || this.#plainEntry() !== undefined)
+  }
+
+  has(type: keys.ValueType): boolean {
+    return this.count(type) > 0
   }
 
   collection(type: keys.CollectionType): Collection | undefined {

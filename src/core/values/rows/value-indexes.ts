@@ -1,9 +1,10 @@
 /**
  * Gives each key its `Value`, and keeps the indexes of the families that have an object. An index follows every change of
  * its family, whatever node wrote it. That of a large value grows with the value; after a start or a delete the node makes
- * it in slices. Any other value gets its index at the first look.
+ * it in slices. Any other value gets its index at the first look, and the node keeps only the latest of those.
  */
 
+import { invariant } from '../../errors.ts'
 import type { Entry } from '../../model/entry.ts'
 import { isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
@@ -15,8 +16,8 @@ import { type IndexSources, ValueIndex } from './value-index.ts'
 
 /** Rows that one slice reads: some 5 ms. */
 const SLICE_ROWS = 2_000
-/** Shards that wait for the rule `recount`. Beyond that, a deleted count may stay unless another node resets it. */
-const ARRIVED_MAX = 65_536
+/** Indexes of values that are not large. The oldest one gives way, and is made again at the next look. */
+const CACHED_MAX = 2_000
 
 /** A shard that has arrived for a value with a delete marker, and the entry that it has replaced. */
 export interface ArrivedShard {
@@ -26,7 +27,7 @@ export interface ArrivedShard {
 
 export class ValueIndexes {
   readonly families: Families
-  /** The upkeep takes them. */
+  /** The upkeep takes them, after the pull or the push that has brought them. */
   readonly arrived: ArrivedShard[] = []
   /** The memory of the living entries that markers hide. Other classes only read it. */
   hiddenBytes = 0
@@ -34,6 +35,8 @@ export class ValueIndexes {
   readonly #smallMax: number
   readonly #indexes = new Map<IndexedFamily, ValueIndex>()
   readonly #incomplete = new Set<IndexedFamily>()
+  /** The families that were not large when they got their index, oldest first. */
+  readonly #cached = new Set<IndexedFamily>()
   readonly #hiddenBytesOf = new Map<IndexedFamily, number>()
   /** The keys of the values whose markers have hidden or shown elements. */
   readonly #reset = new Set<string>()
@@ -68,6 +71,12 @@ export class ValueIndexes {
     return this.#incomplete.size > 0
   }
 
+  /** Whether `of` would first do long work for any key. */
+  get isPreparingAny(): boolean {
+    for (const { rows } of this.#incomplete) if (rows.size > SLICE_ROWS) return true
+    return false
+  }
+
   /** Whether `of` would first do long work for this key. `build` then takes it first. */
   isPreparing(key: string): boolean {
     const family = this.isBuilding ? this.families.indexedOf(key) : undefined
@@ -78,9 +87,12 @@ export class ValueIndexes {
 
   /** Does a slice of the work for the indexes of large values. */
   build(): void {
-    const [first] = this.#incomplete
-    const family = this.#awaited !== undefined && this.#incomplete.has(this.#awaited) ? this.#awaited : first
-    if (family !== undefined) this.#build(family, SLICE_ROWS)
+    let left = SLICE_ROWS
+    if (this.#awaited !== undefined && this.#incomplete.has(this.#awaited)) left -= this.#build(this.#awaited, left)
+    for (const family of this.#incomplete) {
+      if (left <= 0) return
+      left -= this.#build(family, left)
+    }
   }
 
   /** The keys of the values whose markers have hidden or shown elements since the last call. */
@@ -114,7 +126,7 @@ export class ValueIndexes {
     if (index === undefined || isMarker) return
     index.update(row, key, isRenewed ? 'renewed' : 'changed')
     const mayRecount = index.markers.deleted.size > 0 && isShardKey(key)
-    if (mayRecount && this.arrived.length < ARRIVED_MAX) this.arrived.push({ key, former })
+    if (mayRecount) this.arrived.push({ key, former })
   }
 
   /** The index of a family, or a new one if that is no longer right. `undefined`: it has none and needs none yet. */
@@ -135,18 +147,31 @@ export class ValueIndexes {
     const index = new ValueIndex(family.key, this.#sources, nowMs, former)
     this.#indexes.set(family, index)
     this.#incomplete.add(family)
+    if (!this.#isLarge(family)) this.#cache(family)
     return index
   }
 
-  #build(family: IndexedFamily, rowsMax: number): void {
+  /** Returns the number of rows that it has read, at least 1. */
+  #build(family: IndexedFamily, rowsMax: number): number {
     const index = this.#indexes.get(family)
-    index?.build(rowsMax)
-    if (index?.isComplete !== false) this.#incomplete.delete(family)
+    invariant(index !== undefined, 'only a family with an index is incomplete')
+    const read = index.build(rowsMax)
+    if (index.isComplete) this.#incomplete.delete(family)
     this.#weigh(family)
+    return read
+  }
+
+  #cache(family: IndexedFamily): void {
+    this.#cached.add(family)
+    const [oldest] = this.#cached
+    if (oldest === undefined || this.#cached.size <= CACHED_MAX) return
+    if (this.#isLarge(oldest)) this.#cached.delete(oldest)
+    else this.#forget(oldest)
   }
 
   #forget(family: IndexedFamily): void {
     this.#indexes.delete(family)
+    this.#cached.delete(family)
     this.#incomplete.delete(family)
     this.#weigh(family)
   }

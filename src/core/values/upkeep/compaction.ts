@@ -19,7 +19,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
   const ended = shards.filter(({ run }) => horizon.hasEnded(run))
   const context = latest?.shard.context
-  // The rule `contained`.
+  // The rule `contained`: a shard goes only when every member has the context with its count.
   if (context !== undefined && isStable(context, stable)) {
     const own = isThere ? [] : shards.filter(({ run }) => run === value.run)
     if (removeContained(value, counter, [...ended, ...own], stable)) return

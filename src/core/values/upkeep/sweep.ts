@@ -4,6 +4,7 @@
  * markers.
  */
 
+import { invariant } from '../../errors.ts'
 import { type Collection, isSpared } from '../../model/collection.ts'
 import { DELETE_MARKER, isMarkerKey, isShardKey, runOf } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
@@ -89,16 +90,22 @@ export class Sweep {
     const isOwn = horizon.early !== undefined && runOf(key) === value.run
     if (horizon.isHeld && isShardKey(key) && !isOwn) return
     // The rule `backlog`: a lagging member may prolong the value, or go on counting, if it knows this entry.
-    if (early !== undefined && isSpared(early, timeOf(markers), this.#store.heldSince(key))) return
+    if (early !== undefined && isSpared(early, timeOf(markers), this.#store.heldSinceAt(row))) return
     value.remove(key)
   }
 
   #removeMarkers(value: Transaction, horizon: Horizon): void {
     const { markers, version } = value.stored
-    const upTo = waitedUpTo(horizon)
+    const { early, stable } = horizon
+    // The rule `backlog`: a lagging member that knows the value may have given it an expiry, which only the marker cancels.
+    const isKnown = early !== undefined && isSpared(early, this.family.latestAt, this.family.heldSince)
+    const upTo = isKnown ? stable : waitedUpTo(horizon)
+    // Until then the entries that the markers hide may still be on their way.
+    if (timeOf(markers) > upTo) return
     if (this.#clean?.hidingId !== markers.hidingId)
       this.#clean = { hidingId: markers.hidingId, at: Math.max(value.now, this.family.latestAt) }
-    if (Math.max(this.#clean.at, timeOf(markers)) > upTo) return
+    if (this.#clean.at > upTo) return
+    invariant(value.stored.markers.entries.length > 0, 'only a value with markers has a sweep')
     if (markers.pending.expiresAt !== undefined) {
       // The expiry is still to come. Its marker stays, but need not repeat the past any longer.
       if (markers.hidingId === '' && markers.deletedAt === 0) return

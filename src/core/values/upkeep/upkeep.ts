@@ -3,7 +3,7 @@
  * runs. Every node does so, since only a living run may end its own shards.
  *
  * The rule `changes`: it checks each value soon after a change, and notes those with work that must wait for the stable
- * time. Only these get visits, in rounds at random times, so that nodes seldom do the same work. An idle node does nothing.
+ * time. Only these get visits, in rounds at random times, so that nodes seldom do the same work. Any other value costs nothing.
  * All work is done in slices that keep pace with the writes.
  */
 
@@ -104,7 +104,7 @@ export class Upkeep implements RowObserver {
 
   /** Does the work that belongs to a step with this input. Returns whether background work should follow. */
   step(input: Input['kind'], now: Now): boolean {
-    if (this.#ports.values.indexes.arrived.length > 0) this.#recount(now)
+    if (this.#hasRecounts) this.#recount(now)
     if (input === 'tick') this.#tick(now)
     if (input === 'backgroundWork' && this.#isBusy) this.#runSlices(now)
     const hasChanges = this.#families.changedRows.size > 0
@@ -112,9 +112,13 @@ export class Upkeep implements RowObserver {
     return input === 'tick' ? this.#isBusy : this.#isInRound || (hasChanges && this.#isBehind)
   }
 
+  get #hasRecounts(): boolean {
+    return this.#ports.values.indexes.arrived.length > 0
+  }
+
   get #isInRound(): boolean {
     const isRechecking = this.#nextRecheckedRow !== Number.POSITIVE_INFINITY
-    return isRechecking || this.#nextDueRow !== NO_ROW || this.#dueSweeps.size > 0
+    return isRechecking || this.#hasRecounts || this.#nextDueRow !== NO_ROW || this.#dueSweeps.size > 0
   }
 
   get #isBusy(): boolean {
@@ -122,9 +126,9 @@ export class Upkeep implements RowObserver {
   }
 
   #recount(now: Now): void {
-    const { values, state, options } = this.#ports
+    const { values, state } = this.#ports
     this.#write(now, (transactionOf) => {
-      for (const shard of values.indexes.arrived.splice(0, 2 * options.sliceEntriesMax))
+      for (const shard of values.indexes.arrived.splice(0, this.#pace.entriesMax))
         resetDeletedCount(transactionOf(ownerOf(shard.key)), shard, state.store)
     })
   }
@@ -147,19 +151,22 @@ export class Upkeep implements RowObserver {
       if (this.#dueRows.size > 0) this.#nextDueRow = 0
       for (const sweep of this.#sweeps.values()) this.#dueSweeps.add(sweep)
     }
-    this.#pace.restart()
+    // Slices begin small. They grow only while they do not keep pace.
+    if (!this.#isBehind) this.#pace.restart()
   }
 
   /** Does a slice of each job. They write separately, so that each finds the changes of the one before. */
   #runSlices(now: Now): void {
     // A look at a value would finish its index at once.
-    if (this.#ports.values.indexes.isBuilding) return
+    if (this.#ports.values.indexes.isPreparingAny) return
     const max = this.#pace.entriesMax
     this.#markShards(MARKS_PER_CHECK * max)
     if (this.#families.changedRows.size > 0)
       this.#write(now, (transactionOf, writer) => this.#checkChanged(transactionOf, writer, max))
     if (this.#nextDueRow !== NO_ROW) this.#write(now, (transactionOf) => this.#visitCounters(transactionOf, max))
-    if (this.#dueSweeps.size > 0) this.#write(now, (transactionOf) => this.#advanceSweeps(transactionOf, max))
+    // The rule `recount` needs the hidden shards and their marker.
+    if (this.#dueSweeps.size > 0 && !this.#hasRecounts)
+      this.#write(now, (transactionOf) => this.#advanceSweeps(transactionOf, max))
     this.#pace.restart()
   }
 
@@ -189,7 +196,7 @@ export class Upkeep implements RowObserver {
   #presentHorizon(): Horizon {
     const { clock } = this.#ports.state
     const stableTime = this.#ports.stableTime()
-    // The rule `confirmed`.
+    // The rule `confirmed`: a stable time counts once a later one has followed it.
     const stable = stableTime === undefined ? 0 : this.#stableTime.confirm(stableTime, stableTime, clock.last)
     const isHeld = stableTime === undefined || this.holds.exist
     const hasEnded = (run: string): boolean => !isHeld && !this.#runs.has(run) && this.#endOf(run) <= stable

@@ -55,7 +55,7 @@ interface OneCounter {
   sum: number
 }
 
-export class WriteBatch {
+export class CommandBatch {
   readonly slot: WriteSlot
   readonly reply: ChangeReply
   readonly #commandsMax: number
