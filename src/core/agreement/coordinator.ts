@@ -3,7 +3,8 @@
  * a majority has, and lets the voters confirm the last write. All calls that waited before an attempt share it.
  */
 
-import { type Entry, isSameEntry, isSameWrite, valueVersionOf } from '../model/entry.ts'
+import { invariant } from '../errors.ts'
+import { isSameEntry, isSameWrite, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
@@ -14,6 +15,8 @@ import { SLICE, SLICE_MS } from './slices.ts'
 const LOOKS_MAX = 3
 /** After an obstacle, a coordinator waits two round trips and this long for further answers and for pushes, ms. */
 const PATIENCE_MS = 10
+/** That wait doubles at most this often. */
+const DOUBLINGS_MAX = 8
 const PAUSE_MS_MIN = 0.1
 const PAUSE_MS_MAX = 200
 const STUCK =
@@ -37,6 +40,24 @@ interface Confirming {
   readonly answers: Map<string, Confirmed>
 }
 
+/** The answers to an attempt so far. */
+interface Tally {
+  /** Grants whose writes this node has. */
+  readonly covered: readonly Grant[]
+  /** Voter → its grant, which names a write that this node lacks. */
+  readonly lacking: ReadonlyMap<string, Grant>
+  /** A grant under an outdated stamp counts as a denial. */
+  readonly denials: number
+  /** Voters whose answers may still arrive in time. */
+  readonly awaited: number
+}
+
+/**
+ * `granted`: the calls can run. `denied`: no majority is possible any more. `obstructed`: it still is, but a voter has
+ * denied the slice, or this node lacks a write. `pending`: answers are under way, and nothing has gone wrong.
+ */
+type Verdict = 'granted' | 'timedOut' | 'denied' | 'obstructed' | 'pending'
+
 export class Coordinator {
   readonly calls: KeyCalls
   /** The present phase ends then, monotonic ms. */
@@ -44,8 +65,9 @@ export class Coordinator {
   readonly key: string
   readonly #ports: AgreementPorts
   #phase: Asking | Confirming | { readonly kind: 'pausing' } = { kind: 'pausing' }
-  /** Attempts since the last result: all, and those whose patience ran out. */
-  #attempts = 0
+  /** Attempts without a slice since the last result. */
+  #looks = 0
+  /** Attempts since the last result that have timed out. */
   #timeouts = 0
 
   constructor(key: string, ports: AgreementPorts) {
@@ -86,7 +108,8 @@ export class Coordinator {
   #ask(now: Now): void {
     const { node, election } = this.#ports
     if (this.#awaited(NO_ANSWERS) < election.majority) return
-    const needsSlice = this.calls.needSlice || this.#attempts++ >= LOOKS_MAX
+    const needsSlice = this.calls.needSlice || this.#looks >= LOOKS_MAX
+    if (!needsSlice) this.#looks++
     const begin = needsSlice ? node.state.clock.now(now.wallMs) : undefined
     const attempt = this.#ports.nextAttempt()
     const calls = [...this.calls.waiting]
@@ -96,29 +119,67 @@ export class Coordinator {
   }
 
   #judgeGrants(phase: Asking, now: Now): void {
-    const { node, election, antiEntropy } = this.#ports
-    const { versionVector } = node.state.coverage
-    const grants = [...phase.answers].filter(
-      (one): one is [string, Grant] => one[1].kind === 'grant' && election.counts(one[0], one[1].stamp),
-    )
-    const lacking = grants.filter(([, grant]) => this.#lacksWritesOf(grant, now))
-    const isLate = now.monoMs >= this.dueMs
-    const awaited = isLate ? 0 : this.#awaited(phase)
-    const isReady = grants.length - lacking.length >= election.majority && node.run.isActive
-    const isBlocked = lacking.some(([, { held }]) => held === undefined || versionVector.covers(held))
-    if (isReady && !isBlocked && !node.state.store.isApplying) {
-      const covered = grants.flatMap((one) => (lacking.includes(one) ? [] : one[1]))
-      if (this.#decide(phase, covered, awaited > 0, now)) return
-    } else if (isLate || grants.length + awaited < election.majority) {
-      if (isLate) this.#timeouts++
-      if (isLate && node.run.isActive)
-        for (const [voter, grant] of lacking) antiEntropy.pullFrom(voter, now, () => this.#lacksWritesOf(grant, now))
-      this.#retry(phase, now)
-      return
+    const tally = this.#tally(phase, now)
+    switch (this.#verdictOn(tally, now)) {
+      case 'granted':
+        this.#decide(phase, tally, now)
+        break
+      case 'timedOut':
+        this.#timeouts++
+        this.#pullLackingWrites(tally, now)
+        this.#retry(phase, now)
+        break
+      case 'denied':
+        this.#retry(phase, now)
+        break
+      case 'obstructed':
+        this.#limitWait(now)
+        break
+      case 'pending':
+        break
     }
-    if (phase.answers.size === grants.length && grants.length < election.majority) return
-    const patienceMs = (PATIENCE_MS + 2 * this.#ports.roundTripMs()) * 2 ** Math.min(this.#timeouts, 8)
-    this.dueMs = Math.min(this.dueMs, now.monoMs + patienceMs)
+  }
+
+  #tally(phase: Asking, now: Now): Tally {
+    const covered: Grant[] = []
+    const lacking = new Map<string, Grant>()
+    let denials = 0
+    for (const [voter, answer] of phase.answers) {
+      if (answer.kind === 'denial' || !this.#ports.election.counts(voter, answer.stamp)) denials++
+      else if (this.#lacksWritesOf(answer, now)) lacking.set(voter, answer)
+      else covered.push(answer)
+    }
+    const awaited = now.monoMs >= this.dueMs ? 0 : this.#awaited(phase)
+    return { covered, lacking, denials, awaited }
+  }
+
+  #verdictOn(tally: Tally, now: Now): Verdict {
+    const { majority } = this.#ports.election
+    const grants = tally.covered.length + tally.lacking.size
+    if (tally.covered.length >= majority && this.#canRunCalls(tally)) return 'granted'
+    if (now.monoMs >= this.dueMs) return 'timedOut'
+    if (grants + tally.awaited < majority) return 'denied'
+    return tally.denials > 0 || grants >= majority ? 'obstructed' : 'pending'
+  }
+
+  #canRunCalls({ lacking }: Tally): boolean {
+    const { run, state } = this.#ports.node
+    // The rule `collected` holds for every voter that has answered, also beyond a majority.
+    const showsDeletedValue = [...lacking.values()].some(({ held }) => held === undefined)
+    return run.isActive && !state.store.isApplying && !showsDeletedValue
+  }
+
+  #pullLackingWrites({ lacking }: Tally, now: Now): void {
+    const { node, antiEntropy } = this.#ports
+    if (!node.run.isActive) return
+    for (const [voter, grant] of lacking) antiEntropy.pullFrom(voter, now, () => this.#lacksWritesOf(grant, now))
+  }
+
+  /** Waits only briefly for further answers and pushes, and twice as long after each attempt that has timed out. */
+  #limitWait({ monoMs }: Now): void {
+    const factor = 2 ** Math.min(this.#timeouts, DOUBLINGS_MAX)
+    const patienceMs = (PATIENCE_MS + 2 * this.#ports.roundTripMs()) * factor
+    this.dueMs = Math.min(this.dueMs, monoMs + patienceMs)
   }
 
   /**
@@ -132,38 +193,51 @@ export class Coordinator {
     return own?.kind === 'live' && valueVersionOf(own).time <= floor && !state.noticeExpired(own, now)
   }
 
-  /** Runs the calls. Returns false if a further answer may spare a write, and `mayWait`. */
-  #decide(phase: Asking, grants: readonly Grant[], mayWait: boolean, now: Now): boolean {
+  /** Runs the calls, and lets the voters confirm their last write. */
+  #decide(phase: Asking, tally: Tally, now: Now): void {
+    const { store } = this.#ports.node.state
+    const former = store.held(this.key)
+    const refusal = this.#ports.refusalOf(this.key, now)
+    if (refusal !== undefined) this.calls.refuse(phase.calls, refusal)
+    this.calls.run(phase.calls, endOf(phase), now)
+    if (isSameEntry(former, store.held(this.key))) this.#decideWithoutWrite(phase, tally, now)
+    else this.#confirm(phase, now)
+  }
+
+  /** The results of the calls rest on the present entry. Unless the voters agree on it, it is written again. */
+  #decideWithoutWrite(phase: Asking, { covered, awaited }: Tally, now: Now): void {
     const { node, election } = this.#ports
     const { state } = node
-    const { key } = this
-    const held = state.store.held(key)
-    const refusal = this.#ports.refusalOf(key, now)
-    if (refusal !== undefined) this.calls.refuse(phase.calls, refusal)
-    const end = phase.begin === undefined ? 0 : phase.begin + SLICE
-    this.calls.run(phase.calls, end, now)
-    if (isSameEntry(held, state.store.held(key))) {
-      // The rule `expiry`.
-      const isValid = held === undefined || !state.noticeExpired(held, now)
-      // The rule `same`. The rule `open`.
-      const agreeing = grants.filter((grant) => isSameWrite(grant.held, held) && !grant.isOpen)
-      const isAwaited = phase.calls.some((call) => this.calls.waiting.has(call))
-      if (!isAwaited || (isValid && agreeing.length >= election.majority)) {
-        this.#release(phase)
-        this.#commit()
-        return true
-      }
-      if (mayWait && isValid) return false
-      if (!this.calls.rewrite(end, now)) {
-        this.#retry(phase, now)
-        return true
-      }
+    const held = state.store.held(this.key)
+    // The rule `expiry`.
+    const isValid = held === undefined || !state.noticeExpired(held, now)
+    // The rule `same`. The rule `open`.
+    const agreeing = covered.filter((grant) => isSameWrite(grant.held, held) && !grant.isOpen)
+    const isAgreed = isValid && agreeing.length >= election.majority
+    const hasCaller = phase.calls.some((call) => this.calls.waiting.has(call))
+    if (isAgreed || !hasCaller) {
+      this.#release(phase)
+      this.#commit()
+      return
     }
-    const { time, origin } = state.store.held(key) as Entry
-    this.#phase = { kind: 'confirming', attempt: phase.attempt, answers: new Map() }
+    // A further answer may make the write unnecessary.
+    if (isValid && awaited > 0) {
+      this.#limitWait(now)
+      return
+    }
+    const isWritten = this.calls.rewrite(endOf(phase), now)
+    if (isWritten) this.#confirm(phase, now)
+    else this.#retry(phase, now)
+  }
+
+  #confirm({ attempt, begin }: Asking, now: Now): void {
+    const { key } = this
+    const written = this.#ports.node.state.store.held(key)
+    invariant(written !== undefined && begin !== undefined, 'a coordinator writes only within a slice')
+    const { time, origin } = written
+    this.#phase = { kind: 'confirming', attempt, answers: new Map() }
     this.dueMs = now.monoMs + SLICE_MS
-    this.#tellVoters({ kind: 'confirm', key, attempt: phase.attempt, version: { time, origin } })
-    return true
+    this.#tellVoters({ kind: 'confirm', key, attempt, version: { time, origin } })
   }
 
   #judgeConfirmations(phase: Confirming, now: Now): void {
@@ -176,7 +250,7 @@ export class Coordinator {
 
   #commit(): void {
     this.calls.commit()
-    this.#attempts = 0
+    this.#looks = 0
     this.#timeouts = 0
     this.#pause(0)
   }
@@ -208,4 +282,9 @@ export class Coordinator {
   #tellVoters(message: AgreementMessage): void {
     for (const { node } of this.#ports.election.seats.holders) this.#ports.send(node, message)
   }
+}
+
+/** The end of the slice, HLC. Without a slice it is 0, so that no write fits. */
+function endOf({ begin }: Asking): number {
+  return begin === undefined ? 0 : begin + SLICE
 }
