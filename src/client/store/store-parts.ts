@@ -1,0 +1,30 @@
+/** The parts of a store that `hearsay/yjs` uses beyond the public calls: its prefix, and a watch without a queue. */
+
+import { type HearsayError, invalidArgument } from '../../core/errors.ts'
+import type { WatchCursor } from '../../core/state/watch-cursors.ts'
+import type { ByteStore, WatchHandle, WatchSink } from './byte-store.ts'
+
+export interface StoreParts {
+  /** The prefix of the store's keys on the nodes. */
+  readonly prefix: string
+  readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs'>
+  /**
+   * As `watch` of the byte store, for the keys of this store that begin with `prefix`. The sink gets full keys. The watch
+   * stops by itself when it fails, and it fails when the store closes.
+   */
+  watch(
+    prefix: string,
+    from: WatchCursor | undefined,
+    sink: WatchSink,
+    fail: (error: HearsayError) => void,
+  ): Pick<WatchHandle, 'ageMs' | 'stop'>
+}
+
+/** Bundlers may load both modules twice, so the name of this property is global. */
+export const STORE_PARTS: unique symbol = Symbol.for('hearsay.store-parts') as typeof STORE_PARTS
+
+export function storePartsOf(store: object): StoreParts {
+  const parts = (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS]
+  if (parts === undefined) throw invalidArgument('the store must be a client, a node, or the result of their sub')
+  return parts
+}
