@@ -35,6 +35,7 @@ import { NodeTime } from './node-time.ts'
 import type { OfflineMirror, OfflineOptions } from './offline-options.ts'
 import type { DeviceStorage, Journal } from './storage/device-storage.ts'
 import type { TabEvents, TabMessage, Tabs } from './tabs.ts'
+import { YJS_PARTS, type YjsParts } from './yjs-parts.ts'
 
 /** A tab with work for the keeper checks so often whether there is one, ms. */
 const KEEPER_CHECK_MS = 2_500
@@ -128,6 +129,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
       write: (key, value, ttl) => void this.#make(prefix.shorten(key), () => value, { ttl }),
     } satisfies Partial<DeviceParts>)
     this.#link = new ClusterLink(this.#device)
+    Object.defineProperty(this, YJS_PARTS, { value: this.#yjsParts() })
     this.#tabs = ports.joinTabs?.({
       kept: (isKeeper) => void this.#keep(isKeeper),
       heard: (message) => this.#hear(message),
@@ -207,6 +209,23 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
 
   [Symbol.dispose](): void {
     this.close().catch(() => {})
+  }
+
+  #yjsParts(): YjsParts {
+    const { store, entries, prefix, codec } = this.#device
+    return {
+      prefix: prefix.prefix,
+      codec,
+      versionOf: (key) => entries.live(prefix.full(key)),
+      isDeleteDeferred: (key) => entries.isDeleteDeferred(prefix.full(key)),
+      withdraw: (key) => {
+        const full = prefix.full(key)
+        const withdrawn = store.changes.get(full)
+        if (withdrawn === undefined) return
+        store.settle(full, withdrawn, undefined)
+        void store.save()
+      },
+    }
   }
 
   #make(key: string, encode: () => Uint8Array | undefined, options: ChangeOptions): Promise<void> {

@@ -20,6 +20,7 @@ import { decodeNodeFrame } from '../wire/client/codec.ts'
 import { packEvents } from '../wire/client/reply-codec.ts'
 import { packFrame } from '../wire/encoding/frame-writer.ts'
 import type { Contact, EntriesRecord, Position } from './storage/device-storage.ts'
+import { PIECE_KEY } from './yjs-parts.ts'
 
 /** Entries of one frame take about this many bytes. */
 const FRAME_BYTES = 1024 * 1024
@@ -57,6 +58,11 @@ export class NodeEntries {
   readonly #recent = new Set<string>()
   /** The same of earlier watches, until the present one has shown them. */
   readonly #expected = new Set<string>()
+  /**
+   * The tombstones of Yjs pieces that wait for the next cursor, by key. A watch may show the deletes of a compaction before the
+   * update that replaces them, and only a cursor proves that both have arrived (`neverLess` in `adapters/yjs/README.md`).
+   */
+  readonly #deferredDeletes = new Map<string, Entry>()
   /** The changes since the latest record. */
   readonly #unsaved = new Map<string, Entry>()
   /** The latest record has unconfirmed keys, and the watch has gone on since. */
@@ -82,6 +88,10 @@ export class NodeEntries {
 
   unconfirmed(): readonly Entry[] {
     return [...this.#unconfirmed.keys()].flatMap((key) => this.#entries.get(key) ?? [])
+  }
+
+  isDeleteDeferred(key: string): boolean {
+    return this.#deferredDeletes.has(key)
   }
 
   checkFull(): boolean {
@@ -110,6 +120,7 @@ export class NodeEntries {
     this.position = {}
     for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#unconfirmed.set(key, undefined)
     for (const key of this.#expected) if (key.startsWith(prefix)) this.#expected.delete(key)
+    for (const key of this.#deferredDeletes.keys()) if (key.startsWith(prefix)) this.#deferredDeletes.delete(key)
   }
 
   /** Takes an event of the watch. */
@@ -122,7 +133,9 @@ export class NodeEntries {
     else {
       this.#unconfirmed.delete(key)
       this.#recent.add(key)
-      this.#set(entry)
+      const deletesPiece = entry.kind === 'tombstone' && held?.kind === 'live' && PIECE_KEY.test(key)
+      if (deletesPiece) this.#deferredDeletes.set(key, entry)
+      else this.#set(entry)
     }
   }
 
@@ -143,6 +156,10 @@ export class NodeEntries {
 
   /** The watch has shown everything up to this cursor. */
   reached(scope: string, cursor: WatchCursor): void {
+    for (const deferred of this.#deferredDeletes.values()) {
+      this.#unconfirmed.delete(deferred.key)
+      this.#set(deferred)
+    }
     for (const held of this.unconfirmed()) {
       const isGoneForBoth = held.kind === 'tombstone' && this.#unconfirmed.get(held.key)?.kind !== 'live'
       if (isGoneForBoth) this.#unconfirmed.delete(held.key)
@@ -185,10 +202,11 @@ export class NodeEntries {
     const frames = toFrames(isWhole ? this.all() : [...this.#unsaved.values()])
     this.mustSaveAll = false
     this.#unsaved.clear()
-    const doubts = this.#unconfirmed.size + this.#recent.size
+    // A deferred delete is not saved, so the next start has to ask for its key again.
+    const doubts = this.#unconfirmed.size + this.#recent.size + this.#deferredDeletes.size
     this.#owesPosition = doubts > 0 || this.position.progress || !this.position.cursor ? 'later' : 'no'
-    const position =
-      doubts > UNCONFIRMED_MAX ? {} : { ...this.position, unconfirmed: [...this.#unconfirmed.keys(), ...this.#recent] }
+    const doubted = (): string[] => [...this.#unconfirmed.keys(), ...this.#recent, ...this.#deferredDeletes.keys()]
+    const position = doubts > UNCONFIRMED_MAX ? {} : { ...this.position, unconfirmed: doubted() }
     return { record: { frames, isWhole }, contact: { ...contact, position } }
   }
 
@@ -198,6 +216,7 @@ export class NodeEntries {
     const former = [...this.#entries.keys()]
     for (const all of [this.#entries, this.#deleted, this.#unconfirmed, this.#recent, this.#expected, this.#unsaved])
       all.clear()
+    this.#deferredDeletes.clear()
     this.#bytes = 0
     this.position = {}
     this.mustSaveAll = position === undefined
@@ -217,6 +236,7 @@ export class NodeEntries {
   }
 
   #set(entry: Entry): void {
+    this.#deferredDeletes.delete(entry.key)
     this.#put(entry)
     // A tab that saves nothing would collect every deleted key.
     this.mustSaveAll ||= this.#unsaved.size > this.#entries.size + UNCONFIRMED_MAX
