@@ -54,7 +54,7 @@ const argv = yargs(hideBin(process.argv))
   .fail((message) => refuse(message))
   .parseSync()
 
-for (const flag of ['writers', 'in-flight', 'nodes'] as const)
+for (const flag of ['writers', 'in-flight', 'nodes', 'typists'] as const)
   if (numbersIn(argv[flag]).some((number) => !Number.isSafeInteger(number) || number < 1))
     refuse(`--${flag} takes positive integers, such as 1,64`)
 if (argv.parts.split(',').some((part) => !LOG_PARTS.includes(part))) refuse(`--parts takes some of ${LOG_PARTS}`)

@@ -24,7 +24,9 @@ export const FLAGS = {
   'value-bytes': { type: 'number', default: 64, describe: 'sync, recovery: size of a value' },
   missed: { type: 'number', default: 500_000, describe: 'holds: keys that a node misses during a partition' },
   lookups: { type: 'number', default: 200_000, describe: 'get: reads in each round' },
-  letters: { type: 'number', default: 100_000, describe: 'text: letters that an editor types one by one' },
+  letters: { type: 'number', default: 100_000, describe: 'text: letters of the text before the writers begin' },
+  typists: { type: 'string', default: '1,4,16', describe: 'text: numbers of people who write at the same time' },
+  presses: { type: 'number', default: 200, describe: 'text: key presses of each writer' },
   nodes: { type: 'string', default: '10,20,40', describe: 'gossip: numbers of simulated nodes' },
   parts: { type: 'string', default: 'puts,start', describe: 'log: parts to run' },
 } as const

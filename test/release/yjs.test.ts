@@ -3,11 +3,13 @@
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { type Build, CURRENT, releasesWith } from '../../scripts/proof/release.ts'
+import { bytes } from '../../src/client/codecs/codec.ts'
 import { atEnd, scratchFolder } from '../suites/cleanup.ts'
 import { eventually, QUIET, startNode } from '../suites/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 const PREFIX = 'text/'
+const NO_NODE = 'ws://127.0.0.1:1'
 /** Longer than two pieces of an update. */
 const LONG_TEXT = 'Grüße '.repeat(25_000)
 
@@ -45,6 +47,72 @@ describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
     current.text.insert(0, LONG_TEXT)
     await eventually(() => [old, current].every(({ text }) => text.length === 'released'.length + LONG_TEXT.length))
     expect(old.text.toString()).toBe(current.text.toString())
+  })
+
+  it('keeps every edit while the providers of both versions compact', async () => {
+    const node = await startNode()
+    const editors = [await openEditor(released(), node.url), await openEditor(CURRENT, node.url)]
+    const truth = new Y.Doc()
+    for (const { text, provider } of editors)
+      text.doc?.on('update', (update, origin) => origin !== provider && Y.applyUpdate(truth, update))
+    const type = async ({ text, provider }: (typeof editors)[number]): Promise<void> => {
+      for (let turn = 0; turn < 40; turn++) {
+        if (turn === 20) text.insert(0, LONG_TEXT)
+        else if (turn % 5 === 4) text.delete(turn % text.length, 1)
+        else text.insert((turn * 7) % (text.length + 1), `${turn} `)
+        await eventually(() => !provider.hasUnsavedChanges)
+      }
+    }
+    const [old, current] = editors as [(typeof editors)[number], (typeof editors)[number]]
+    // Only writers compact. So each version compacts the other's updates, and then both write at once.
+    await type(current)
+    await eventually(async () => (await node.count()) < 30)
+    while ((await node.keys().toArray()).some((key) => !key.includes('_'))) {
+      old.text.insert(0, LONG_TEXT)
+      old.text.delete(0, LONG_TEXT.length)
+      await type(old)
+    }
+    await Promise.all(editors.map(type))
+
+    const expected = truth.getText().toString()
+    await eventually(() => editors.every(({ text }) => text.toString() === expected))
+    for (const { provider } of editors) await provider.destroy()
+    for (const build of [released(), CURRENT])
+      expect((await openEditor(build, node.url)).text.toString() === expected).toBe(true)
+  })
+
+  it('opens whole from the store of a device, and its unsent edits arrive', async () => {
+    const node = await startNode()
+    const folder = scratchFolder()
+    const openDevice = async (build: Build, url: string) => {
+      const client = build.connect(url, { codec: bytes })
+      const mirror = build.offline(client, { prefix: PREFIX, name: 'ada', folder })
+      const doc = new Y.Doc()
+      const provider = new build.HearsayProvider(client.sub(PREFIX), doc, { mirror })
+      const close = async (): Promise<void> => {
+        await provider.destroy()
+        await mirror.close()
+        await client.close()
+      }
+      atEnd(close)
+      await mirror.ready
+      return { text: doc.getText(), mirror, provider, close }
+    }
+    for (const [url, edit] of [
+      [node.url, LONG_TEXT],
+      [NO_NODE, 'offline '],
+    ] as const) {
+      const old = await openDevice(released(), url)
+      old.text.insert(0, edit)
+      await old.provider.destroy()
+      if (url === node.url) await old.mirror.sync()
+      await old.close()
+    }
+
+    const current = await openDevice(CURRENT, node.url)
+    expect(current.text.toString() === `offline ${LONG_TEXT}`).toBe(true)
+    const { text } = await openEditor(CURRENT, node.url)
+    await eventually(() => text.length === current.text.length)
   })
 
   it('shows the users of both providers to each other', async () => {

@@ -16,7 +16,7 @@ const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 const TINY = [
   ['--rounds', '1', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
   ['--samples', '5', '--warm-up-puts', '5', '--puts', '500', '--window', '50', '--keys', '1000', '--lookups', '500'],
-  ['--missed', '500', '--letters', '200'],
+  ['--missed', '500', '--letters', '200', '--typists', '1,2', '--presses', '3'],
 ].flat()
 
 const costsOf = (work: string): string[] => ['peak memory', 'hold', 'GC pause'].map((cost) => `${work}, ${cost}`)
@@ -56,7 +56,11 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
   get: ['getSync, bytes', 'get, bytes', 'mirror get, bytes', 'getSync, json', 'get, json'],
   heap: ['resident set'],
   client: ['get, 1 in flight', 'get, 3 in flight', 'put, 1 in flight', 'put, 3 in flight'],
-  text: ['key press, p50', 'key press, p99', 'key press, two nodes, p50', 'keys', 'stored', 'opening'],
+  text: ['1 writer', '2 writers'].flatMap((writers) =>
+    ['network for a key press', 'stored for a key press', 'stored', 'key press, p50', 'key press, p99', 'opening'].map(
+      (what) => `${writers}, ${what}`,
+    ),
+  ),
   page: [
     ...(findChromium() === undefined
       ? []

@@ -5,12 +5,15 @@ import { rolldown } from 'rolldown'
 
 const ROOT = join(import.meta.dirname, '../..')
 
-/** `alias` maps the name of a package to the file that replaces it. */
-export async function bundle(file: string, alias: Readonly<Record<string, string>> = {}): Promise<string> {
+type Names = Readonly<Record<string, string>>
+
+/** `alias` maps the name of a package to the file that replaces it, and `define` an expression to the code that does. */
+export async function bundle(file: string, alias: Names = {}, define: Names = {}): Promise<string> {
   const places = Object.entries(alias).map(([from, place]) => [from, join(ROOT, place)])
   const made = await rolldown({
     input: join(ROOT, file),
     platform: 'browser',
+    transform: { define },
     resolve: { alias: Object.fromEntries(places) },
   })
   const { output } = await made.generate({ format: 'iife', name: 'exported', minify: true, codeSplitting: false })

@@ -1,88 +1,86 @@
-/** The provider for Yjs on real nodes: no edit is lost, and each failure reaches the application. */
+/** The Yjs provider on real nodes: it behaves like y-websocket, loses no edit, and reports each failure. */
 
-import { cpSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { isProxy, reactive } from '@vue/reactivity'
+import { expect, expectTypeOf, it } from 'vitest'
+import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
-import { HearsayProvider } from '../../src/adapters/yjs.ts'
-import { bytes } from '../../src/client/codecs/codec.ts'
-import type { Store } from '../../src/client/store/store.ts'
-import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
-import { offline } from '../../src/offline/index.ts'
-import type { OfflineMirror } from '../../src/offline/offline-options.ts'
-import { bundle } from '../suites/bundle.ts'
-import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
-import { eventually, startClient, startCluster, startNode } from '../suites/nodes.ts'
+import { HearsayProvider, type ProviderStatus } from '../../../src/adapters/yjs.ts'
+import { bytes } from '../../../src/client/codecs/codec.ts'
+import { HearsayError } from '../../../src/core/errors.ts'
+import { bundle } from '../../suites/bundle.ts'
+import { atEnd, describeTogether } from '../../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
+import { eventually, startClient, startNode } from '../../suites/nodes.ts'
+import {
+  Editor,
+  MANY,
+  NO_NODE,
+  open,
+  PREFIX,
+  putAll,
+  read,
+  remote,
+  startLine,
+  startStore,
+  trafficOf,
+  updatesOf,
+  withBatch,
+} from './editors.ts'
 
-type AnyStore = Pick<Store<unknown>, 'sub'>
+describeTogether('the Yjs provider', () => {
+  it('removes the cursor of an editor whose connection is lost, and shows it again when that returns', async () => {
+    const { url, store } = await startStore()
+    const line = await startLine(url)
+    const ada = await open(remote(line.url))
+    const bob = await open(store)
+    const removals: unknown[] = []
+    bob.provider.awareness.on('change', ({ removed }: { removed: number[] }, origin: unknown) => {
+      if (removed.length > 0) removals.push(origin)
+    })
+    ada.provider.awareness.setLocalState({ name: 'Ada' })
+    await eventually(() => bob.others().length === 1)
+    line.down()
+    await eventually(() => bob.others().length === 0)
+    expect(removals).toEqual([bob.provider])
+    line.up()
+    if (RUNS_SLOW_TESTS) await eventually(() => bob.others().length === 1)
+  })
 
-class Editor {
-  readonly doc: Y.Doc
-  readonly text: Y.Text
-  readonly provider: HearsayProvider
-  readonly errors: ErrorCode[] = []
+  it('shows the others to a visitor whose token cannot ask for them', async () => {
+    const node = await startNode({ secret: 'S'.repeat(40) })
+    const ada = await open(node.sub(PREFIX))
+    ada.provider.awareness.setLocalState({ name: 'Ada' })
+    const guest = await open(remote(node.url, { token: await node.token({ name: 'guest', read: PREFIX }) }))
+    const { lastUpdated } = ada.provider.awareness.meta.get(ada.doc.clientID)!
+    // y-protocols itself would renew the state after 15 s, and only if this time is in the past.
+    ada.provider.awareness.meta.get(ada.doc.clientID)!.lastUpdated = lastUpdated + 3_600_000
+    await eventually(() => guest.others().length === 1)
+    expect(guest.errors).toEqual([])
+  })
 
-  constructor(store: AnyStore, doc = new Y.Doc(), mirror?: OfflineMirror<Uint8Array>) {
-    this.doc = doc
-    this.text = doc.getText()
-    this.provider = new HearsayProvider(store, doc, mirror && { mirror })
-    this.provider.on('error', ({ code }: HearsayError) => this.errors.push(code))
-    atEnd(this.provider.destroy)
-  }
+  it.each([
+    ['missing', undefined, ['ERR_BEHIND']],
+    ['damaged', Uint8Array.of(1, 1), ['ERR_INVALID_VALUE', 'ERR_BEHIND']],
+  ])('reports a %s update that hides later text, and accepts new text', async (_, value, errors) => {
+    const { store } = await startStore()
+    await putAll(store, updatesOf('abc'))
+    await (value ? store.put('#old1001.0.1', value) : store.delete('#old1001.0.1'))
+    const ada = await open(store)
+    await ada.type('!')
+    await eventually(() => ada.errors.includes('ERR_BEHIND'))
+    expect(ada.errors).toEqual(errors)
+    expect(await read(store)).toBe('a!')
+  })
 
-  saved(): Promise<unknown> {
-    return eventually(() => !this.provider.hasUnsavedChanges)
-  }
+  it('sends a pending update of another provider once the store has set it free', async () => {
+    const { store } = await startStore()
+    const [first, second] = updatesOf('ab')
+    const ada = await open(store)
+    Y.applyUpdate(ada.doc, second!, 'y-indexeddb')
+    await putAll(store, [first!])
+    await (await open(store)).shows('ab')
+  })
 
-  shows(text: string): Promise<unknown> {
-    return eventually(() => this.text.toString() === text)
-  }
-
-  async type(letters: string): Promise<void> {
-    this.text.insert(this.text.length, letters)
-    await this.saved()
-  }
-}
-
-async function open(store: AnyStore, doc?: Y.Doc): Promise<Editor> {
-  const editor = new Editor(store, doc)
-  await editor.provider.whenSynced
-  return editor
-}
-
-async function read(store: AnyStore): Promise<string> {
-  const { provider, text } = await open(store)
-  await provider.destroy()
-  return text.toString()
-}
-
-async function startStore(): Promise<Store<Uint8Array>> {
-  return (await startNode()).sub('text/', bytes)
-}
-
-/** The updates of an author who types these letters one by one. */
-function updatesOf(letters: string, doc = new Y.Doc()): Uint8Array[] {
-  const updates: Uint8Array[] = []
-  doc.on('update', (update) => updates.push(update))
-  for (const letter of letters) doc.getText().insert(doc.getText().length, letter)
-  return updates
-}
-
-function putAll(store: Store<Uint8Array>, updates: readonly Uint8Array[]): Promise<unknown> {
-  return store.batch(updates.map((value, at) => ({ type: 'put', key: `#old${1_000 + at}.0.1`, value })))
-}
-
-/** A store whose batches pass through `batch`. */
-function withBatch(store: Store<Uint8Array>, batch: Store<Uint8Array>['batch']): AnyStore {
-  return { sub: () => Object.assign(store.sub(''), { batch }) } as AnyStore
-}
-
-async function storedBytes(store: Store<Uint8Array>): Promise<number> {
-  return (await store.scan().toArray()).reduce((sum, { value }) => sum + value.length, 0)
-}
-
-const MANY = 'x'.repeat(100)
-
-describeTogether('the provider for Yjs', () => {
   it('joins a client and a node, with the events and the origin that editors expect', async () => {
     const node = await startNode()
     const [ada, bob] = [new Editor(startClient(node.url)), await open(node)]
@@ -99,8 +97,159 @@ describeTogether('the provider for Yjs', () => {
     expect(events).toEqual([status('connected'), true, true, true, false, status('disconnected'), false, false])
   })
 
+  it('tells of a lost connection in the order of y-websocket', async () => {
+    const { url } = await startStore()
+    const line = await startLine(url)
+    const { provider } = await open(remote(line.url))
+    const statuses: ProviderStatus[] = []
+    provider.on('status', ({ status }) => statuses.push(status))
+    line.down()
+    await eventually(() => provider.wsconnecting)
+    line.up()
+    await eventually(() => provider.wsconnected)
+    expect(statuses).toEqual(['disconnected', 'connecting', 'connected'])
+  })
+
+  it('tells of disconnect and connect', async () => {
+    const { provider } = await open((await startStore()).store)
+    const statuses: ProviderStatus[] = []
+    provider.on('status', ({ status }) => statuses.push(status))
+    provider.disconnect()
+    provider.connect()
+    await eventually(() => provider.synced)
+    expect(statuses).toEqual(['disconnected', 'connecting', 'connected'])
+  })
+
+  it('tells a listener that it is still connecting', async () => {
+    const { provider } = new Editor(remote(NO_NODE))
+    expect(await new Promise((resolve) => provider.once('status', resolve))).toEqual({ status: 'connecting' })
+  })
+
+  it('exchanges nothing before connect', async () => {
+    const { store } = await startStore()
+    const bob = await open(store)
+    const ada = new Editor(store, undefined, { connect: false })
+    ada.text.insert(0, 'a')
+    await bob.type('b')
+    expect(await read(store)).toBe('b')
+    expect(ada.text.toString()).toBe('a')
+    ada.provider.connect()
+    await eventually(() => ada.text.length === 2 && bob.text.length === 2)
+  })
+
+  it('saves the edits before disconnect, and keeps later ones for connect', async () => {
+    const { store } = await startStore()
+    const ada = await open(store)
+    ada.text.insert(0, 'before')
+    ada.provider.disconnect()
+    await ada.saved()
+    ada.text.insert(6, ' after')
+    expect(await read(store)).toBe('before')
+    ada.provider.connect()
+    await ada.saved()
+    expect(await read(store)).toBe('before after')
+  })
+
+  it('tells that destroy has not saved what waited for connect', async () => {
+    const { store } = await startStore()
+    const ada = new Editor(store, undefined, { connect: false })
+    ada.text.insert(0, 'private')
+    expect(await ada.provider.destroy()).toBe(false)
+    expect(await store.count()).toBe(0)
+    expect(ada.provider.connect).toThrow('destroyed')
+  })
+
+  it('downloads only the changes when it connects again', async () => {
+    const { url, store } = await startStore()
+    const bob = await open(store)
+    await bob.type(MANY.repeat(1_000))
+    const kv = startClient(url)
+    const ada = await open(kv.sub(PREFIX))
+    // The node sends one cursor to all new watches, so this one shows when the provider has got it.
+    const watch = kv.watch('other')
+    await watch.next()
+    await eventually(() => watch.cursor !== '')
+    ada.provider.disconnect()
+    await bob.type('!')
+    const before = trafficOf(kv)
+    ada.provider.connect()
+    await ada.shows(bob.text.toString())
+    expect(trafficOf(kv) - before).toBeLessThan(2_000)
+  })
+
+  it('shows cursors in the same awareness after disconnect and connect', async () => {
+    const { store } = await startStore()
+    const [ada, bob] = [await open(store), await open(store)]
+    ada.provider.awareness.setLocalState({ name: 'Ada' })
+    bob.provider.awareness.setLocalState({ name: 'Bob' })
+    await eventually(() => ada.others().length + bob.others().length === 2)
+    ada.provider.disconnect()
+    expect(ada.others()).toEqual([])
+    await bob.type('a round trip')
+    expect(bob.others()).toEqual([])
+    ada.provider.connect()
+    await eventually(() => ada.others().length + bob.others().length === 2)
+  })
+
+  it('uses the awareness of the application, and leaves it to the next provider', async () => {
+    const { store } = await startStore()
+    const doc = new Y.Doc()
+    atEnd(() => doc.destroy())
+    const awareness = new Awareness(doc)
+    awareness.setLocalState({ name: 'Ada' })
+    await (await open(store, doc, { awareness })).provider.destroy()
+    const bob = await open(store)
+    expect((await open(store, doc, { awareness })).provider.awareness).toBe(awareness)
+    await eventually(() => bob.others().join() === 'Ada')
+  })
+
+  it('shows a newcomer who is there, and removes and shows again an editor that leaves and returns', async () => {
+    const { store } = await startStore()
+    const ada = await open(store)
+    for (const name of ['A', 'Ad', 'Ada']) ada.provider.awareness.setLocalState({ name })
+    const states = (await open(store)).provider.awareness.getStates()
+    await eventually(() => states.get(ada.doc.clientID)?.name === 'Ada')
+    await ada.provider.destroy()
+    await eventually(() => !states.has(ada.doc.clientID))
+    new Editor(store, ada.doc).provider.awareness.setLocalState({ name: 'Ada again' })
+    await eventually(() => states.get(ada.doc.clientID)?.name === 'Ada again')
+  })
+
+  it('works in the reactive state of Vue', async () => {
+    const { url, store } = await startStore()
+    const state = reactive({ store: remote(url), doc: new Y.Doc(), provider: undefined as unknown })
+    state.provider = new Editor(state.store, state.doc as Y.Doc).provider
+    const provider = state.provider as HearsayProvider
+    expect(isProxy(state.doc)).toBe(true)
+    await provider.whenSynced
+    state.doc.getText().insert(0, 'vue')
+    expect(provider.hasUnsavedChanges).toBe(true)
+    const bob = await open(store)
+    await bob.shows('vue')
+    await bob.type('!')
+    await eventually(() => state.doc.getText().toString() === 'vue!')
+  })
+
+  it('has typed events, and allows those of other providers', () => {
+    const { provider } = new Editor(remote(NO_NODE), undefined, { connect: false })
+    provider.on('status', (event) => expectTypeOf(event).toEqualTypeOf<{ status: ProviderStatus }>())
+    provider.once('error', (error) => expectTypeOf(error).toEqualTypeOf<HearsayError>())
+    provider.on('status', (_: { status: 'connected' | 'disconnected' }) => {})
+    provider.on('reload', (_: Y.Doc) => {})
+    // @ts-expect-error The argument is a boolean.
+    provider.on('saved', (_: string) => {})
+  })
+
+  it('emits saved after every edit', async () => {
+    const ada = await open((await startStore()).store)
+    const saved: boolean[] = []
+    ada.provider.on('saved', (isSaved) => saved.push(isSaved))
+    for (const letter of 'abc') await ada.type(letter)
+    expect(saved).toEqual([false, true, false, true, false, true])
+  })
+
   it('sends earlier edits and those of another provider, but no copy of what the store has', async () => {
-    const store = await startStore()
+    const { store } = await startStore()
     const doc = new Y.Doc()
     updatesOf('before', doc)
     await (await open(store, doc)).saved()
@@ -110,8 +259,32 @@ describeTogether('the provider for Yjs', () => {
     expect([await read(store), await store.count()]).toEqual(['before', 1])
   })
 
+  it('stores nothing for visits that end before or after their first sync', async () => {
+    const { store } = await startStore()
+    const [first, second] = [new Y.Doc(), new Y.Doc()]
+    // Each reader deletes the loser of these two values, though no update lists that delete.
+    for (const doc of [first, second]) doc.getMap('title').set('is', doc.clientID)
+    await putAll(store, [...updatesOf(MANY), Y.encodeStateAsUpdate(first), Y.encodeStateAsUpdate(second)])
+    const cached = new Y.Doc()
+    Y.applyUpdate(cached, Y.encodeStateAsUpdate((await open(store)).doc))
+    const before = await store.keys().toArray()
+    expect(await new Editor(store, cached).provider.destroy()).toBe(true)
+    expect(await (await open(store, cached)).provider.destroy()).toBe(true)
+    expect(await store.keys().toArray()).toEqual(before)
+  })
+
+  it('stores no echo if a document has two providers, as after a double render', async () => {
+    const { url, store } = await startStore()
+    const [kv, doc] = [remote(url), new Y.Doc()]
+    const twins = [await open(kv, doc), await open(kv, doc)]
+    await (await open(store)).type('once')
+    await twins[0]!.shows('once')
+    for (const { provider } of twins) await provider.destroy()
+    expect(await store.count()).toBe(1)
+  })
+
   it('keeps the old versions of a document with gc: false', async () => {
-    const store = await startStore()
+    const { store } = await startStore()
     const doc = new Y.Doc({ gc: false })
     doc.getText().insert(0, 'draft')
     const version = Y.snapshot(doc)
@@ -121,17 +294,8 @@ describeTogether('the provider for Yjs', () => {
     expect(Y.createDocFromSnapshot(reader.doc, version).getText().toString()).toBe('draft')
   })
 
-  it('sends a pending update of another provider once the store has set it free', async () => {
-    const store = await startStore()
-    const [first, second] = updatesOf('ab')
-    const ada = await open(store)
-    Y.applyUpdate(ada.doc, second!, 'y-indexeddb')
-    await putAll(store, [first!])
-    await (await open(store)).shows('ab')
-  })
-
   it.each(['ERR_TIMEOUT', 'ERR_DISK_FULL', 'ERR_CLOSED'] as const)('reports %s, and writes again', async (code) => {
-    const store = await startStore()
+    const { store } = await startStore()
     let fails = true
     const failure = new HearsayError(code, code)
     const ada = await open(withBatch(store, (all) => (fails ? Promise.reject(failure) : store.batch(all))))
@@ -144,8 +308,22 @@ describeTogether('the provider for Yjs', () => {
     expect([saved, ada.errors, await read(store)]).toEqual([[false, true], [code], 'kept'])
   })
 
+  it('saves many edits of an outage as one update, behind the one that failed', async () => {
+    const { store } = await startStore()
+    let isFull = true
+    const failure = new HearsayError('ERR_DISK_FULL', 'full')
+    const ada = await open(withBatch(store, (all) => (isFull ? Promise.reject(failure) : store.batch(all))))
+    ada.text.insert(0, '!')
+    await eventually(() => ada.errors.length > 0)
+    updatesOf(MANY, ada.doc)
+    isFull = false
+    await ada.saved()
+    expect(await store.count()).toBe(2)
+    expect(await read(store)).toBe(`!${MANY}`)
+  })
+
   it('tells that destroy could not save, and goes on trying', async () => {
-    const store = await startStore()
+    const { store } = await startStore()
     let fails = true
     const failure = new HearsayError('ERR_UNREACHABLE', 'no node')
     const ada = await open(withBatch(store, (all) => (fails ? Promise.reject(failure) : store.batch(all))))
@@ -158,7 +336,7 @@ describeTogether('the provider for Yjs', () => {
   it('tells of unsaved changes before it has reached a node', async () => {
     const node = await startNode()
     await node.close()
-    const ada = new Editor(startClient(node.url))
+    const ada = new Editor(startClient(node.url, { timeout: 50 }))
     const saved: boolean[] = []
     ada.provider.on('saved', (isSaved: boolean) => saved.push(isSaved))
     ada.text.insert(0, 'early')
@@ -166,100 +344,46 @@ describeTogether('the provider for Yjs', () => {
     expect([saved, ada.provider.synced]).toEqual([[false], false])
   })
 
-  it('sends what the store has lost, also if destroy comes during a write', async () => {
-    const store = await startStore()
-    await putAll(store, updatesOf('old'))
-    let fails = true
-    const failure = new HearsayError('ERR_TIMEOUT', 'no answer')
-    const ada = await open(withBatch(store, (all) => (fails ? Promise.reject(failure) : store.batch(all))))
-    ada.text.insert(3, ' new')
-    await eventually(() => ada.errors.length > 0)
-    await store.deletePrefix('#')
-    expect(await read(store)).toBe('')
-    fails = false
-    expect([await ada.provider.destroy(), ada.provider.hasUnsavedChanges]).toEqual([true, false])
-    expect(await read(store)).toBe('old new')
+  it('saves a draft after destroy has given up waiting for a node', async () => {
+    const { url, store } = await startStore()
+    const line = await startLine(url)
+    line.down()
+    const draft = new Y.Doc()
+    draft.getText().insert(0, 'draft')
+    expect(await new Editor(remote(line.url, { timeout: 50 }), draft).provider.destroy()).toBe(false)
+    line.up()
+    await (await open(store)).shows('draft')
   })
 
-  it.each(['empty', 'older'])('gives its text to a node that comes back %s', async (state) => {
-    const [dataDir, backup] = [scratchFolder(), scratchFolder()]
-    let node = await startNode({ dataDir })
-    const listen = node.url.slice('ws://'.length)
-    const ada = await open(startClient(node.url))
-    await ada.type('one two')
-    await node.close()
-    if (state === 'older') cpSync(dataDir, backup, { recursive: true, filter: (path) => !/lock/i.test(path) })
-    node = await startNode({ dataDir, listen })
-    ada.text.delete(0, 4)
-    await ada.type(' three')
-    await node.close()
-    await (await open(await startNode({ dataDir: backup, listen }))).shows('two three')
+  it.each([
+    ['of a text', (doc: Y.Doc, fail: () => void) => doc.getText().observe(fail)],
+    ['of the event update', (doc: Y.Doc, fail: () => void) => doc.on('update', fail)],
+  ])('reports an observer %s that throws, and keeps working', async (_, observe) => {
+    const { store } = await startStore()
+    const [ada, bob] = [await open(store), await open(store)]
+    observe(ada.doc, () => {
+      if (ada.text.toString() === '{') throw new SyntaxError('no JSON')
+    })
+    const reported = new Promise<HearsayError>((resolve) => ada.provider.once('error', resolve))
+    await bob.type('{')
+    expect((await reported).cause).toBeInstanceOf(SyntaxError)
+    await ada.type('}')
+    await bob.shows('{}')
   })
 
-  it.each([0, 1])('folds updates and deletes that wait for a missing predecessor, beside %i large', async (large) => {
-    const store = await startStore()
-    const author = new Y.Doc()
-    const updates = updatesOf(`a${MANY}b`, author)
-    author.getText().delete(1, 100)
-    const ballast = new Y.Doc()
-    ballast.getText('other').insert(0, MANY.repeat(large * 500))
-    await putAll(store, [...updates.slice(1), Y.encodeStateAsUpdate(ballast)])
-    const ada = await open(store)
-    ada.doc.getMap('title').set('is', 'new')
-    await eventually(async () => (await store.count()) < 5)
-    await store.put('#late.0.1', updates[0]!)
-    expect(await read(store)).toBe('ab')
-  })
-
-  it('keeps all letters when both sides of a cut fold', async () => {
-    const [a, b] = await startCluster('ab', { faults: true })
-    await putAll(a.sub('', bytes), updatesOf(MANY))
-    const [ada, bob] = [await open(a), await open(b)]
-    await bob.shows(MANY)
-    const { admin } = startClient(a.url, { discover: false })
-    await admin.fault(['b'])
-    await Promise.all([ada.type('A'), bob.type('B')])
-    await eventually(async () => (await a.count()) + (await b.count()) < 6)
-    await admin.fault([])
-    await eventually(() => ada.text.length + bob.text.length === 204)
-    expect(await read(b)).toBe(ada.text.toString())
-  })
-
-  it('deletes nothing while the store refuses the new value of a fold', async () => {
-    const store = await startStore()
-    await putAll(store, updatesOf(MANY))
-    const refusal = new HearsayError('ERR_BATCH_TOO_LARGE', 'too large')
-    const ada = await open(withBatch(store, (all) => (all.length > 10 ? Promise.reject(refusal) : store.batch(all))))
-    await ada.type('!')
-    await eventually(() => ada.errors.includes(refusal.code))
-    expect(await read(store)).toBe(`${MANY}!`)
-  })
-
-  it('takes a paste of 5 MB, and gives the room back after its delete', async () => {
-    const node = await startNode()
-    const store = node.sub('', bytes)
-    const ada = await open(startClient(node.url))
-    const paste = 'ü✓'.repeat(1_000_000)
-    await ada.type(paste)
-    expect((await read(store)) === paste).toBe(true)
-    ada.text.delete(0, paste.length)
-    await ada.provider.destroy()
-    await (await open(store)).type('small')
-    await eventually(async () => (await storedBytes(store)) < 1_000)
-    expect(await read(store)).toBe('small')
-  })
-
-  it('keeps documents apart whose prefixes begin alike, also in a fold', async () => {
-    const store = await startStore()
-    const names = ['a', 'ab', 'a#', 'a/', 'a/b/', 'a#old1000.0.1']
-    for (const name of names) await putAll(store.sub(name), updatesOf(name + MANY))
-    for (const name of names) await (await open(store.sub(name))).type('!')
-    await eventually(async () => (await store.count()) < 20)
-    for (const name of names) expect(await read(store.sub(name))).toBe(`${name}${MANY}!`)
+  it('reports a listener of its own events or of the awareness that throws', async () => {
+    const { store } = await startStore()
+    const ada = new Editor(store)
+    ada.provider.once('synced', () => JSON.parse('{'))
+    await ada.provider.whenSynced
+    ada.provider.awareness.once('change', () => JSON.parse('['))
+    ;(await open(store)).provider.awareness.setLocalState({ name: 'Bob' })
+    await eventually(() => ada.errors.length === 2)
+    expect(ada.others()).toEqual(['Bob'])
   })
 
   it('reports what does not decode, leaves it in the store, and goes on', async () => {
-    const store = await startStore()
+    const { store } = await startStore()
     await putAll(store, updatesOf(MANY))
     await store.put('#bad.0.1', updatesOf('y')[0]!.slice(0, -1))
     const ada = await open(store)
@@ -284,47 +408,37 @@ describeTogether('the provider for Yjs', () => {
     await expect(open(kv.sub('other/'))).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
   })
 
-  it('shows a newcomer who is there, and removes and shows again an editor that leaves and returns', async () => {
-    const store = await startStore()
-    const ada = await open(store)
-    for (const name of ['A', 'Ad', 'Ada']) ada.provider.awareness.setLocalState({ name })
-    const states = (await open(store)).provider.awareness.getStates()
-    await eventually(() => states.get(ada.doc.clientID)?.name === 'Ada')
-    await ada.provider.destroy()
-    await eventually(() => !states.has(ada.doc.clientID))
-    new Editor(store, ada.doc).provider.awareness.setLocalState({ name: 'Ada again' })
-    await eventually(() => states.get(ada.doc.clientID)?.name === 'Ada again')
+  it('ends with an error when its client is closed', async () => {
+    const kv = startClient((await startStore()).url)
+    const ada = await open(kv.sub(PREFIX))
+    await kv.close()
+    await eventually(() => ada.errors.length > 0)
+    expect(ada.errors).toEqual(['ERR_CLOSED'])
+    expect(ada.provider.status).toBe('disconnected')
   })
 
-  it('keeps the text on a device without a node, and folds once it has one', async () => {
-    const [dataDir, folder] = [scratchFolder(), scratchFolder()]
-    const node = await startNode({ dataDir })
-    await putAll(node.sub('text/', bytes), updatesOf(MANY))
-    const kv = startClient(node.url, { codec: bytes })
-    const start = (): [Editor, OfflineMirror<Uint8Array>] => {
-      const mirror = offline(kv, { prefix: 'text/', name: 'ada', folder })
-      atEnd(mirror.close)
-      return [new Editor(kv.sub('text/'), undefined, mirror), mirror]
-    }
-    const [first, mirror] = start()
-    await first.shows(MANY)
-    await node.close()
-    await eventually(() => !first.provider.synced)
-    first.text.insert(100, ' offline')
-    expect(await first.provider.destroy()).toBe(true)
-    await mirror.close()
-    const [second] = start()
-    await second.shows(`${MANY} offline`)
-    const back = await startNode({ dataDir, listen: node.url.slice('ws://'.length) })
-    await second.provider.whenSynced
-    await second.type('!')
-    await eventually(async () => (await back.count()) < 5)
-    expect([await read(back.sub('text/')), second.errors]).toEqual([`${MANY} offline!`, []])
+  it.runIf(RUNS_SLOW_TESTS)('follows the store again when a token allows it', async () => {
+    const node = await startNode({ secret: 'S'.repeat(40) })
+    await putAll(node.sub(PREFIX, bytes), updatesOf('a'))
+    const line = await startLine(node.url)
+    let token = await node.token({ name: 'ada', read: 'other/' })
+    const ada = new Editor(remote(line.url, { token: () => token }))
+    await expect(ada.provider.whenSynced).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
+    token = await node.token({ name: 'ada', read: PREFIX })
+    line.down()
+    line.up()
+    await ada.shows('a')
   })
 
   it('refuses a document that is not of its copy of Yjs', async () => {
-    const store = await startStore()
+    const { store } = await startStore()
     expect(() => new HearsayProvider(store, {} as Y.Doc)).toThrow('this copy of yjs')
+  })
+
+  it('refuses the awareness of another document', () => {
+    const other = new Y.Doc()
+    atEnd(() => other.destroy())
+    expect(() => new Editor(remote(NO_NODE), new Y.Doc(), { awareness: new Awareness(other) })).toThrow('of this doc')
   })
 
   it('bundles for browsers', async () => {

@@ -1,0 +1,231 @@
+/**
+ * Notices when the store no longer has edits that it had, and decides whether they were lost or deleted on purpose. It writes
+ * lost edits again, and leaves a deleted document alone. It also reports an update that the store lacks and later edits need.
+ *
+ * Nearly every removal is part of a compaction, which comparing ids shows at once. Only the rest needs an audit, which replays
+ * the whole store.
+ */
+
+import type * as Y from 'yjs'
+import { HearsayError } from '../../core/errors.ts'
+import { CausalContext } from '../../core/model/causal-context.ts'
+import type { Version } from '../../core/model/entry.ts'
+import { Backoff } from './backoff.ts'
+import { EditSet } from './edit-set.ts'
+import type { NodeStore } from './node-store.ts'
+import type { Source } from './source.ts'
+import { bytesOf, hasGap, type StoreChanges, type StoredUpdates } from './stored-updates.ts'
+import type { UpdateWriter } from './update-writer.ts'
+
+/** Time for the rest of a compaction, of a delete or of a replication to arrive, ms. A large document adds to it. */
+const SETTLE_MS = 1_200
+const REPLAYED_BYTES_PER_SETTLE_MS = 500
+
+interface AuditorOptions {
+  readonly doc: Y.Doc
+  readonly stored: StoredUpdates
+  readonly source: Pick<Source, 'isCurrent'>
+  readonly store: NodeStore
+  readonly writer: Pick<UpdateWriter, 'add' | 'hasUnsaved'>
+  deleted(): void
+  report(error: HearsayError): void
+}
+
+/** Edits that a store has had, and the versions of the keys that held them. */
+class Evidence {
+  edits = new EditSet()
+  readonly versions = new CausalContext()
+  /** Some of the keys left the device without reaching a node. */
+  hasUnsent = false
+
+  add(edits: EditSet, versions: Iterable<Version | undefined>): void {
+    this.edits.addAll(edits)
+    for (const version of versions) {
+      if (version === undefined) this.hasUnsent = true
+      else this.versions.note(version)
+    }
+  }
+
+  allVersions(): Version[] {
+    return this.versions.toEntries().map(([origin, time]) => ({ origin, time }))
+  }
+}
+
+/** What destroyed providers knew to be saved, by document and prefix. A page may keep its document and make a new provider. */
+const savedBefore = new WeakMap<Y.Doc, Map<string, Evidence>>()
+
+export class Auditor {
+  readonly #options: AuditorOptions
+  readonly #backoff = new Backoff()
+  /** Edits that have left the store and are in no other update. */
+  #vanished = new Evidence()
+  /** Acknowledged writes since the connection began. The watch may never have shown them. */
+  #written = new Evidence()
+  /** The edits of this provider, and those that waited on its device. */
+  readonly #own = new EditSet()
+  /** The result of the latest audit. */
+  #verdict: 'whole' | 'gap' | 'deleted' = 'whole'
+  /** When the next audit is due, monotonic ms. */
+  #dueMs: number | undefined
+  /** Grows while restored edits vanish again, as they do if the nodes refuse the changes of a device, ms. */
+  #restorePauseMs = 0
+  #running: Promise<void> | undefined
+
+  constructor(options: AuditorOptions) {
+    this.#options = options
+  }
+
+  /** The rule `noCopies`. Returns those edits of a document from before the connection that the store should get. */
+  selectNew(edits: EditSet): EditSet {
+    const { doc, stored, store } = this.#options
+    let lacking = stored.lacking(edits)
+    // A document has deletes that follow from its updates, though none lists them.
+    if (!lacking.deleted.isEmpty) lacking = lacking.without(EditSet.ofDocument(stored.replay(doc)))
+    const before = savedBefore.get(doc)?.get(store.parts.prefix)
+    if (lacking.isEmpty || before === undefined || !lacking.without(before.edits).isEmpty) return lacking
+    this.#vanished.add(lacking, before.allVersions())
+    this.#dueMs = 0
+    return new EditSet()
+  }
+
+  /** Leaves the knowledge that these edits are saved to the next provider of the document. */
+  handOver(edits: EditSet): void {
+    const { doc, stored, store } = this.#options
+    const saved = new Evidence()
+    const storedVersions = stored.keys().flatMap((key) => stored.versionOf(key) ?? [])
+    saved.add(edits, [...storedVersions, ...this.#vanished.allVersions(), ...this.#written.allVersions()])
+    const byPrefix = savedBefore.get(doc) ?? new Map<string, Evidence>()
+    byPrefix.set(store.parts.prefix, saved)
+    savedBefore.set(doc, byPrefix)
+  }
+
+  /** Call this before the document gets the updates, since they may release edits that another provider has left pending. */
+  note({ added, removed, removedVersions }: StoreChanges): void {
+    const { doc, stored } = this.#options
+    if (added.length + removedVersions.length === 0) return
+    for (const { firstKey, edits } of added) {
+      if (stored.versionOf(firstKey) === undefined) this.#own.addAll(edits)
+    }
+    const gone = stored.lacking(EditSet.union(removed.map(({ edits }) => edits)))
+    this.#vanished.add(gone, removedVersions)
+    this.#forgetReturned()
+    if (!gone.isEmpty) this.#dueMs = this.#settledMs()
+    const mayChangeVerdict = hasGap(doc) || !this.#vanished.edits.isEmpty
+    if (added.length > 0 && mayChangeVerdict) this.suspect()
+  }
+
+  /** Schedules an audit. */
+  suspect(): void {
+    this.#dueMs ??= this.#settledMs()
+  }
+
+  written(edits: EditSet, version: Version | undefined): void {
+    this.#own.addAll(edits)
+    if (version !== undefined) this.#written.add(edits, [version])
+  }
+
+  /** The provider is in sync again, perhaps with another node. */
+  resynced(): void {
+    this.#vanished.add(this.#written.edits, this.#written.allVersions())
+    this.#written = new Evidence()
+    this.#forgetReturned()
+    // The state at the end of a catch-up is whole, so nothing has to settle.
+    if (!this.#vanished.edits.isEmpty) this.#dueMs = this.#settledMs() - SETTLE_MS
+  }
+
+  /** The rule `editRevives`: an edit is useless without the text that it builds on. */
+  edited(): void {
+    const { doc, stored, source } = this.#options
+    if (this.#vanished.edits.isEmpty) return
+    const isEmptied = source.isCurrent && stored.all().length === 0
+    if (isEmptied || this.#verdict === 'deleted') this.#restore(EditSet.ofDocument(doc))
+  }
+
+  /** Begins an audit if one is due. */
+  check(): void {
+    const isDue = this.#dueMs !== undefined && performance.now() >= this.#dueMs
+    if (!isDue || !this.#options.source.isCurrent || this.#running !== undefined) return
+    this.#dueMs = undefined
+    this.#running = this.#audit()
+      .catch((error) => {
+        this.#dueMs = this.#settledMs() + this.#backoff.failed()
+        this.#options.report(error)
+      })
+      .finally(() => {
+        this.#running = undefined
+      })
+  }
+
+  /** Runs a scheduled audit now, because the provider is closing. */
+  async finish(): Promise<void> {
+    await this.#running
+    if (this.#dueMs !== undefined) this.#dueMs = 0
+    this.check()
+    await this.#running
+  }
+
+  async #audit(): Promise<void> {
+    const { doc, stored, source, writer, report } = this.#options
+    const isLost = await this.#isLost()
+    if (!source.isCurrent) {
+      this.suspect()
+      return
+    }
+    const replay = stored.replay(doc)
+    const missing = stored.lacking(EditSet.ofDocument(doc).without(EditSet.ofDocument(replay)))
+    if (!missing.overlaps(this.#vanished.edits)) {
+      this.#vanished = new Evidence()
+      writer.add(missing.without(this.#written.edits))
+      this.#judgeGap(hasGap(replay) && hasGap(doc))
+    } else if (isLost || hasGap(replay) || this.#hasSurvivingEdit()) {
+      // The rule `restoreLost`.
+      this.#restore(missing)
+      report(new HearsayError('ERR_BEHIND', 'the store lacks edits of the document, so they are written again'))
+    } else if (this.#verdict !== 'deleted') {
+      // The rule `staysDeleted`.
+      this.#verdict = 'deleted'
+      this.#options.deleted()
+    }
+  }
+
+  async #isLost(): Promise<boolean> {
+    const { versions, hasUnsent } = this.#vanished
+    if (hasUnsent) return true
+    return !versions.isEmpty && !(await this.#options.store.hasReceived(versions.toEntries()))
+  }
+
+  /** Whether an edit of this provider came after the delete, or was concurrent with it. */
+  #hasSurvivingEdit(): boolean {
+    const { stored, writer } = this.#options
+    return writer.hasUnsaved || stored.all().some(({ edits }) => edits.overlaps(this.#own))
+  }
+
+  /** The rule `reported`. */
+  #judgeGap(isGap: boolean): void {
+    const isNew = isGap && this.#verdict !== 'gap'
+    this.#verdict = isGap ? 'gap' : 'whole'
+    const why = 'an update of the document is missing from the store, and later edits stay hidden until it arrives'
+    if (isNew) this.#options.report(new HearsayError('ERR_BEHIND', why))
+  }
+
+  #restore(edits: EditSet): void {
+    if (!this.#vanished.hasUnsent) this.#backoff.succeeded()
+    this.#restorePauseMs = this.#backoff.failed()
+    this.#vanished = new Evidence()
+    this.#verdict = 'whole'
+    this.#options.writer.add(edits)
+  }
+
+  #forgetReturned(): void {
+    this.#vanished.edits = this.#options.stored.lacking(this.#vanished.edits)
+    if (!this.#vanished.edits.isEmpty) return
+    this.#vanished = new Evidence()
+    if (this.#verdict === 'deleted') this.#verdict = 'whole'
+  }
+
+  /** The time is random, so that one of many open editors restores the document and the others find it whole. */
+  #settledMs(): number {
+    const settleMs = SETTLE_MS + bytesOf(this.#options.stored.all()) / REPLAYED_BYTES_PER_SETTLE_MS
+    return performance.now() + this.#restorePauseMs + settleMs * (1 + Math.random())
+  }
+}

@@ -1,0 +1,50 @@
+/** Decides which updates a compaction merges, and whose turn it is. These are pure functions, so all writers decide alike. */
+
+/** A compaction by size merges at least so many updates. Released providers begin at 40, so they seldom get a turn. */
+export const INPUTS_MIN = 32
+/** A compaction by size is at least so many times as large as its largest input. */
+const GROWTH_MIN = 4
+/** Garbage up to this size is never worth a rewrite of the document, bytes. */
+const GARBAGE_BYTES_MIN: number = 64 * 1024
+/** A writer gets this time for its compaction, ms, plus the time of the upload at the following speed. */
+const TURN_MS = 2_000
+const UPLOAD_BYTES_PER_MS = 20
+
+interface Sized {
+  readonly firstKey: string
+  readonly bytes: number
+}
+
+export function largestFirst<T extends Sized>(updates: readonly T[]): T[] {
+  return updates.toSorted((a, b) => b.bytes - a.bytes || (a.firstKey < b.firstKey ? -1 : 1))
+}
+
+/**
+ * The rule `tiers`. Returns the inputs of the compaction that is due, largest first, or none. A byte is rewritten only when its
+ * company has grown fourfold, so a pasted picture stays where it is while people type.
+ */
+export function selectBySize<T extends Sized>(updates: readonly T[]): T[] {
+  const sorted = largestFirst(updates)
+  let restBytes = sorted.reduce((sum, { bytes }) => sum + bytes, 0)
+  let leftOut = 0
+  for (const { bytes } of sorted) {
+    if (bytes * GROWTH_MIN <= restBytes) break
+    restBytes -= bytes
+    leftOut++
+  }
+  return sorted.length - leftOut >= INPUTS_MIN ? sorted.slice(leftOut) : []
+}
+
+/** The rule `garbage`: a rewrite of everything frees more bytes than it writes. */
+export function isWorthRewriting(storedBytes: number, rewrittenBytes: number): boolean {
+  return storedBytes > 2 * rewrittenBytes + GARBAGE_BYTES_MIN
+}
+
+/**
+ * The rule `oneCompactor`. Returns how long a compaction of this size must have been due before `author` begins it, ms. The
+ * writers take their turns in the order of their ids. One whom the others do not know as a writer comes last.
+ */
+export function waitMsOf(author: string, writers: ReadonlySet<string>, bytes: number): number {
+  const before = writers.has(author) ? [...writers].filter((writer) => writer < author).length : writers.size
+  return before * (TURN_MS + bytes / UPLOAD_BYTES_PER_MS)
+}

@@ -1,0 +1,216 @@
+/**
+ * Replaces many updates by one, so that the store and the time to open a document stay in proportion to its content. A failed or
+ * repeated compaction costs bytes and never an edit. `compaction-plan.ts` has the policy.
+ */
+
+import type * as Y from 'yjs'
+import { type HearsayError, invariant } from '../../core/errors.ts'
+import { Backoff } from './backoff.ts'
+import { isWorthRewriting, largestFirst, selectBySize, waitMsOf } from './compaction-plan.ts'
+import { DeviceSource } from './device-source.ts'
+import { EditSet } from './edit-set.ts'
+import type { NodeStore } from './node-store.ts'
+import { PIECE_BYTES, type PieceKeys } from './piece-keys.ts'
+import type { Source } from './source.ts'
+import { bytesOf, type StoreChanges, type StoredUpdate, type StoredUpdates } from './stored-updates.ts'
+import { canEncode, encodeEdits, mergeUpdates } from './update-encoding.ts'
+import type { UpdateWriter } from './update-writer.ts'
+
+/** A provider counts as a writer for this time after its latest write, ms. */
+const WRITER_MS = 30_000
+/** To measure garbage means to encode the document, so the pause between two measurements grows with its size. */
+const MEASURE_PAUSE_MS_MIN = 1_000
+const MEASURE_PAUSE_MS_MAX = 20_000
+const MEASURED_BYTES_PER_PAUSE_MS = 100
+
+interface CompactorOptions {
+  readonly doc: Y.Doc
+  readonly stored: StoredUpdates
+  readonly source: Source
+  readonly store: NodeStore
+  readonly writer: Pick<UpdateWriter, 'isFailing' | 'unsaved'>
+  readonly keys: PieceKeys
+  report(error: HearsayError): void
+}
+
+interface Plan {
+  readonly reason: 'size' | 'garbage'
+  /** Largest first. */
+  readonly inputs: readonly StoredUpdate[]
+}
+
+export class Compactor {
+  readonly #options: CompactorOptions
+  readonly #backoff = new Backoff()
+  /** When each update of a present writer arrived. All times are monotonic ms. */
+  readonly #arrivedMs = new WeakMap<StoredUpdate, number>()
+  /** The inputs of finished compactions. The answer to a write may overtake the events that remove them from the view. */
+  readonly #replaced = new WeakSet<StoredUpdate>()
+  #writtenMs = Number.NEGATIVE_INFINITY
+  /** Since when a compaction has been due without any other writer making one. */
+  #dueSinceMs: number | undefined
+  #pausedUntilMs = 0
+  /** `unknown`: content was deleted since the latest measurement. */
+  #garbage: 'unknown' | 'little' | 'much' = 'unknown'
+  #nextMeasurementMs = 0
+  #running: Promise<void> | undefined
+
+  constructor(options: CompactorOptions) {
+    this.#options = options
+  }
+
+  /** `isLive`: the updates were written a moment ago. */
+  note({ added, removed }: StoreChanges, isLive: boolean): void {
+    if (removed.length > 0) this.#dueSinceMs = undefined
+    for (const update of added) {
+      if (isLive) this.#arrivedMs.set(update, performance.now())
+      if (this.#garbage === 'little' && !update.edits.deleted.isEmpty) this.#garbage = 'unknown'
+    }
+  }
+
+  written(): void {
+    this.#writtenMs = performance.now()
+  }
+
+  /** The rule `writersCompact`: a visit without an edit changes nothing in the store. */
+  get isWriter(): boolean {
+    return performance.now() - this.#writtenMs < WRITER_MS
+  }
+
+  /** Begins a compaction if one is due and it is the turn of this provider. */
+  check(): void {
+    const mayBegin = this.isWriter && !this.#options.writer.isFailing && performance.now() >= this.#pausedUntilMs
+    if (!mayBegin || this.#running !== undefined) return
+    const compaction = this.#compactUnsent() ?? this.#compactOnNodes()
+    this.#running = compaction
+      ?.catch((error) => {
+        this.#pause()
+        this.#options.report(error)
+      })
+      .finally(() => {
+        this.#running = undefined
+      })
+  }
+
+  /** The last chance of a provider that is closing, such as a service that has appended one line. */
+  async finish(): Promise<void> {
+    await this.#running
+    this.#nextMeasurementMs = 0
+    this.check()
+    await this.#running
+  }
+
+  /** The rule `fewUnsent`. */
+  #compactUnsent(): Promise<void> | undefined {
+    const { stored, source, writer, keys } = this.#options
+    if (!(source instanceof DeviceSource)) return undefined
+    const unsent = stored.all().filter((update) => update.keys.every((key) => source.isUnsent(key)))
+    const inputs = selectBySize(unsent)
+    if (inputs.length === 0) return undefined
+    const merged = this.#merge(inputs, writer.unsaved())
+    return source.replaceUnsent(keysOf(inputs), keys.split(merged))
+  }
+
+  #compactOnNodes(): Promise<void> | undefined {
+    const { stored, source, keys } = this.#options
+    if (!source.isCurrent) return undefined
+    const isOnNodes = (update: StoredUpdate): boolean =>
+      !this.#replaced.has(update) && update.keys.every((key) => source.isOnNodes(key))
+    const plan = this.#plan(stored.all().filter(isOnNodes))
+    if (plan === undefined) {
+      this.#dueSinceMs = undefined
+      return undefined
+    }
+    const nowMs = performance.now()
+    this.#dueSinceMs ??= nowMs
+    const waitMs = waitMsOf(keys.author, this.#writers(), bytesOf(plan.inputs))
+    return nowMs - this.#dueSinceMs >= waitMs ? this.#replace(plan) : undefined
+  }
+
+  #plan(updates: readonly StoredUpdate[]): Plan | undefined {
+    const inputs = selectBySize(updates)
+    if (inputs.length > 0) return { reason: 'size', inputs }
+    if (this.#garbage === 'unknown') this.#measureGarbage(updates)
+    if (this.#garbage === 'much' && !isWorthRewriting(bytesOf(updates), 0)) this.#garbage = 'little'
+    return this.#garbage === 'much' ? { reason: 'garbage', inputs: largestFirst(updates) } : undefined
+  }
+
+  #measureGarbage(updates: readonly StoredUpdate[]): void {
+    const storedBytes = bytesOf(updates)
+    const nowMs = performance.now()
+    if (nowMs < this.#nextMeasurementMs || !isWorthRewriting(storedBytes, 0)) return
+    const pauseMs = MEASURE_PAUSE_MS_MIN + storedBytes / MEASURED_BYTES_PER_PAUSE_MS
+    this.#nextMeasurementMs = nowMs + Math.min(pauseMs, MEASURE_PAUSE_MS_MAX)
+    const rewrittenBytes = this.#merge(updates, new EditSet()).length
+    this.#garbage = isWorthRewriting(storedBytes, rewrittenBytes) ? 'much' : 'little'
+  }
+
+  async #replace({ reason, inputs }: Plan): Promise<void> {
+    const { stored, store, keys } = this.#options
+    const merged = this.#merge(inputs, this.#notOnNodes())
+    if (reason === 'garbage') {
+      this.#garbage = 'unknown'
+      // Another writer may have removed the garbage since it was measured.
+      if (!isWorthRewriting(bytesOf(inputs), merged.length)) return
+    }
+    // A large edit of this provider is on its way, and should not travel twice.
+    if (merged.length > bytesOf(inputs) + PIECE_BYTES) {
+      this.#pause()
+      return
+    }
+    const [guardKey = '', ...otherKeys] = keysOf(inputs)
+    const version = stored.versionOf(guardKey)
+    invariant(version !== undefined, 'the nodes have the inputs of a compaction')
+    const guard = { key: guardKey, version }
+    const obsoleteKeys = [...otherKeys, ...stored.abandonedKeys()]
+    const isReplaced = await store.replace({ pieces: keys.split(merged), guard, keys: obsoleteKeys })
+    if (!isReplaced) {
+      this.#pause()
+      return
+    }
+    this.#backoff.succeeded()
+    for (const input of inputs) this.#replaced.add(input)
+  }
+
+  /**
+   * The rule `withUnsaved`. The document has already dropped what its unsaved edits deleted, so the result includes them.
+   * Otherwise readers would lose the old value of a map entry before they get the new one.
+   */
+  #merge(inputs: readonly StoredUpdate[], unsaved: EditSet): Uint8Array {
+    const { doc, stored } = this.#options
+    const edits = EditSet.union([unsaved, ...inputs.map((input) => input.edits)])
+    if (canEncode(doc, edits)) return encodeEdits(doc, edits)
+    // The provider is closing and applies nothing, or some inputs wait for a missing update. Those are merged as they are.
+    const replay = stored.replay(doc)
+    const applied = inputs.filter((input) => canEncode(replay, input.edits)).map((input) => input.edits)
+    const pending = inputs.filter((input) => !canEncode(replay, input.edits)).map((input) => input.read())
+    return mergeUpdates([encodeEdits(doc, unsaved), encodeEdits(replay, EditSet.union(applied)), ...pending])
+  }
+
+  /** The edits of the document that no node has acknowledged. */
+  #notOnNodes(): EditSet {
+    const { doc, stored, writer } = this.#options
+    const unsent = stored.all().filter(({ keys }) => keys.some((key) => stored.versionOf(key) === undefined))
+    const applied = unsent.map(({ edits }) => edits).filter((edits) => canEncode(doc, edits))
+    return EditSet.union([writer.unsaved(), ...applied])
+  }
+
+  /** The authors of the updates that have arrived recently. */
+  #writers(): Set<string> {
+    const sinceMs = performance.now() - WRITER_MS
+    const writers = new Set<string>()
+    for (const update of this.#options.stored.all()) {
+      const isRecent = (this.#arrivedMs.get(update) ?? Number.NEGATIVE_INFINITY) > sinceMs
+      if (isRecent && update.author !== undefined) writers.add(update.author)
+    }
+    return writers
+  }
+
+  #pause(): void {
+    this.#pausedUntilMs = performance.now() + this.#backoff.failed()
+  }
+}
+
+function keysOf(updates: readonly StoredUpdate[]): string[] {
+  return updates.flatMap(({ keys }) => keys)
+}

@@ -1,0 +1,243 @@
+/**
+ * Keeps one document and its store in step. It connects the source, the reader, the writer, the compactor and the auditor, and
+ * decides which of them work while the provider is connected, disconnected or closing.
+ */
+
+import type * as Y from 'yjs'
+import { TIMEOUT_MS_MAX } from '../../client/calls/call-options.ts'
+import { HearsayError } from '../../core/errors.ts'
+import type { Version } from '../../core/model/entry.ts'
+import { Auditor } from './auditor.ts'
+import { Compactor } from './compactor.ts'
+import { type Device, DeviceSource } from './device-source.ts'
+import { EditSet } from './edit-set.ts'
+import { NodeSource } from './node-source.ts'
+import type { NodeStore } from './node-store.ts'
+import { PieceKeys } from './piece-keys.ts'
+import type { Source, SourceEvents } from './source.ts'
+import { hasGap, StoredUpdates } from './stored-updates.ts'
+import { UpdateReader } from './update-reader.ts'
+import { UpdateWriter } from './update-writer.ts'
+
+/** Interval of the check for a lost connection and for work that has become due, ms. */
+const TICK_MS = 200
+
+export interface SyncEvents {
+  /** The document has got the state of a node and follows it, or no longer does. Not called for `disconnect` and `close`. */
+  synced(isSynced: boolean): void
+  /** `hasUnsaved` may have changed. */
+  changed(): void
+  /** A write has succeeded. */
+  written(): void
+  deleted(): void
+  /** The provider cannot read. `isFinal`: it does not try again. */
+  readFailed(error: HearsayError, isFinal: boolean): void
+  report(error: HearsayError): void
+}
+
+interface SyncOptions {
+  readonly doc: Y.Doc
+  readonly store: NodeStore
+  readonly device: Device | undefined
+  /** The origin of the changes that come from the store. */
+  readonly origin: object
+  readonly events: SyncEvents
+}
+
+type State =
+  | { readonly kind: 'disconnected' }
+  | { readonly kind: 'connected'; readonly ticks: ReturnType<typeof setInterval> }
+  /** The document gets no more updates. `loaded` is called when the source has its first state, or cannot get it. */
+  | { readonly kind: 'closing'; readonly loaded: () => void }
+  | { readonly kind: 'closed' }
+
+export class DocumentSync {
+  readonly #options: SyncOptions
+  readonly #stored: StoredUpdates
+  readonly #source: Source
+  readonly #reader: UpdateReader
+  readonly #writer: UpdateWriter
+  readonly #compactor: Compactor
+  readonly #auditor: Auditor
+  #state: State = { kind: 'disconnected' }
+  #isSynced = false
+  #isRefreshDue = false
+  /** The user has edited the document while the writer was held, so the store certainly lacks something. */
+  #hasHeldEdit = false
+
+  constructor(options: SyncOptions) {
+    const { doc, store, device, origin, events } = options
+    const { report, changed, deleted } = events
+    this.#options = options
+    const keys = new PieceKeys()
+    const stored = new StoredUpdates(report)
+    const sourceEvents: SourceEvents = {
+      changed: () => this.#sourceChanged(),
+      failed: (error, isFinal) => this.#sourceFailed(error, isFinal),
+    }
+    const source = device ? new DeviceSource(device, stored, sourceEvents) : new NodeSource(store, stored, sourceEvents)
+    const written = (edits: EditSet, version: Version | undefined): void => {
+      this.#auditor.written(edits, version)
+      this.#compactor.written()
+      events.written()
+    }
+    const writer = new UpdateWriter({ doc, stored, source, keys, written, changed, report })
+    this.#stored = stored
+    this.#source = source
+    this.#writer = writer
+    this.#reader = new UpdateReader({ doc, stored, origin, report })
+    this.#compactor = new Compactor({ doc, stored, source, store, writer, keys, report })
+    this.#auditor = new Auditor({ doc, stored, source, store, writer, deleted, report })
+    writer.add(EditSet.ofDocument(doc))
+    // This event comes before `update`, so a listener of the application that throws there cannot hide an edit.
+    doc.on('afterTransactionCleanup', this.#onTransaction)
+  }
+
+  get hasUnsaved(): boolean {
+    return this.#writer.hasUnsaved
+  }
+
+  connect(): void {
+    this.#state = { kind: 'connected', ticks: setInterval(() => this.#tick(), TICK_MS) }
+    this.#source.connect()
+    // The rule `quietUntilConnect`: even a loaded device waits for the end of the caller's turn.
+    this.#scheduleRefresh()
+  }
+
+  /** Edits made so far are still saved. Later ones wait for `connect`, unless a device keeps them. */
+  disconnect(): void {
+    void this.flush()
+    this.#enter({ kind: 'disconnected' })
+    this.#source.disconnect()
+    if (!this.#source.isLoaded) this.#writer.hold()
+  }
+
+  /**
+   * Sends the unsaved edits at once, because the page may be gone in a moment. A document that has only been loaded from
+   * elsewhere waits, since the store may have all of it.
+   */
+  async flush(): Promise<void> {
+    if (!this.#writer.isOpen && !this.#hasHeldEdit) return
+    this.#hasHeldEdit = false
+    await this.#writer.flush()
+  }
+
+  /** Resolves when the last edits are saved or have failed, and a due compaction is done. */
+  async close(): Promise<void> {
+    const { doc, device, store, events } = this.#options
+    doc.off('afterTransactionCleanup', this.#onTransaction)
+    const edits = EditSet.ofDocument(doc)
+    const maySend = this.#state.kind === 'connected' || device !== undefined
+    const flushed = maySend ? this.flush() : this.#writer.settled()
+    const needsState = maySend && !this.#writer.isOpen && this.hasUnsaved
+    const loaded = new Promise<void>((resolve) => {
+      this.#enter({ kind: 'closing', loaded: resolve })
+      if (!needsState) resolve()
+    })
+    const finished = Promise.all([loaded, flushed]).then(() => this.#finish(edits))
+    // The rule `keepTrying`: without a node the caller gets its answer, and the work continues.
+    const { timeoutMs } = store.parts.bytes
+    if (await isResolvedWithin(loaded, timeoutMs)) await finished
+    else if (this.hasUnsaved) events.report(new HearsayError('ERR_TIMEOUT', `not in sync within ${timeoutMs} ms`))
+  }
+
+  /** `edits`: those of the document when the provider was destroyed. */
+  async #finish(edits: EditSet): Promise<void> {
+    if (this.#writer.isOpen) {
+      await this.#auditor.finish()
+      if (!this.#writer.isFailing) await this.#writer.flush()
+      await this.#compactor.finish()
+    }
+    if (!this.hasUnsaved) this.#auditor.handOver(edits)
+    this.#enter({ kind: 'closed' })
+    this.#writer.hold()
+    this.#source.close()
+  }
+
+  #enter(state: State): void {
+    if (this.#state.kind === 'connected') clearInterval(this.#state.ticks)
+    this.#state = state
+    this.#isSynced = false
+  }
+
+  readonly #onTransaction = (transaction: Y.Transaction): void => {
+    if (transaction.origin === this.#options.origin) return
+    const edits = EditSet.ofTransaction(transaction)
+    if (edits.isEmpty) return
+    if (transaction.local) this.#auditor.edited()
+    if (transaction.local && !this.#writer.isOpen) this.#hasHeldEdit = true
+    this.#writer.add(edits)
+  }
+
+  #sourceChanged(): void {
+    // A caller that awaits `mirror.ready` finds the text of the device in the document.
+    const isFirstStateOfDevice = this.#source instanceof DeviceSource && !this.#writer.isOpen
+    if (isFirstStateOfDevice) this.#refresh()
+    else this.#scheduleRefresh()
+  }
+
+  #sourceFailed(error: HearsayError, isFinal: boolean): void {
+    if (this.#state.kind !== 'closing') this.#options.events.readFailed(error, isFinal)
+    else if (!this.#writer.isOpen) {
+      this.#options.events.report(error)
+      if (!error.retryable) this.#state.loaded()
+    }
+  }
+
+  /** The pieces of one frame share a refresh, so the two halves of a compaction mostly arrive together. */
+  #scheduleRefresh(): void {
+    if (this.#isRefreshDue) return
+    this.#isRefreshDue = true
+    queueMicrotask(() => {
+      this.#isRefreshDue = false
+      this.#refresh()
+    })
+  }
+
+  #refresh(): void {
+    if (this.#state.kind === 'closed' || !this.#source.isLoaded) return
+    const changes = this.#stored.refresh()
+    this.#reader.note(changes)
+    this.#auditor.note(changes)
+    this.#compactor.note(changes, this.#isSynced)
+    if (!this.#writer.isOpen) this.#openWriter()
+    if (this.#state.kind === 'connected') this.#reader.apply()
+    if (changes.added.length > 0 && hasGap(this.#options.doc)) this.#auditor.suspect()
+    // An observer may have disconnected or destroyed the provider.
+    if (this.#state.kind === 'closing') this.#state.loaded()
+    else this.#setSynced(this.#source.isCurrent)
+  }
+
+  #tick(): void {
+    this.#refresh()
+    if (this.#state.kind !== 'connected') return
+    this.#auditor.check()
+    this.#compactor.check()
+  }
+
+  #openWriter(): void {
+    if (this.#hasHeldEdit) this.#auditor.edited()
+    this.#hasHeldEdit = false
+    this.#writer.open((waiting) => this.#auditor.selectNew(waiting))
+  }
+
+  #setSynced(isSynced: boolean): void {
+    if (isSynced === this.#isSynced) return
+    this.#isSynced = isSynced
+    if (isSynced) {
+      this.#auditor.resynced()
+      this.#writer.retryNow()
+    }
+    this.#options.events.synced(isSynced)
+  }
+}
+
+function isResolvedWithin(promise: Promise<void>, ms: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, Math.min(ms, TIMEOUT_MS_MAX), false)
+    void promise.then(() => {
+      clearTimeout(timer)
+      resolve(true)
+    })
+  })
+}
