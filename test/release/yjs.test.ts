@@ -115,6 +115,18 @@ describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
     await eventually(() => text.length === current.text.length)
   })
 
+  it('is edited by the current provider at a released node', async () => {
+    const old = await released().createNode({ ...QUIET, name: 'a' })
+    atEnd(() => old.close())
+    const [writer, reader] = [await openEditor(CURRENT, old.url), await openEditor(CURRENT, old.url)]
+    writer.text.insert(0, LONG_TEXT)
+    await eventually(() => reader.text.length === LONG_TEXT.length)
+    writer.text.delete(1, LONG_TEXT.length - 1)
+    await writer.provider.destroy()
+    expect(await old.count(), 'the deleted text has left the store').toBe(1)
+    expect((await openEditor(CURRENT, old.url)).text.toString()).toBe('G')
+  })
+
   it('shows the users of both providers to each other', async () => {
     const node = await startNode()
     const editors = [await openEditor(released(), node.url), await openEditor(CURRENT, node.url)]

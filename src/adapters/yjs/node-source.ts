@@ -47,7 +47,12 @@ export class NodeSource implements Source {
 
   connect(): void {
     this.#unconfirmed = new Set(this.#cursor === undefined ? this.#stored.keys() : this.#recent)
-    const sink: WatchSink = { hasRoom: true, isMirror: true, push: (item) => this.#receive(item) }
+    const sink: WatchSink = {
+      hasRoom: true,
+      isMirror: true,
+      prefersAbridged: true,
+      push: (item) => this.#receive(item),
+    }
     try {
       const watch = this.#store.parts.watch(KEY_PREFIX, this.#cursor, sink, (error) => this.#failed(error))
       this.#state = { kind: 'watching', watch }

@@ -251,6 +251,22 @@ describeTogether('a stored Yjs document', () => {
     expect(clients.reduce((sum, kv) => sum + trafficOf(kv), 0)).toBeLessThan(4_300_000)
   })
 
+  it('costs a reader at most three times the bytes of Hocuspocus for a key press, compaction included', async () => {
+    const { url, store } = await startStore()
+    const kv = startClient(url)
+    const [ada, bob] = [await open(store), await open(kv.sub(PREFIX))]
+    const before = trafficOf(kv)
+    const letters = MANY.slice(0, 40)
+    for (const letter of letters) await ada.type(letter)
+    await ada.provider.destroy()
+    await bob.shows(letters)
+    await kv.has('a round trip')
+    // Hocuspocus sends the update, the name of the document and four further bytes.
+    const hocuspocusBytes = updatesOf(letters).reduce((sum, { length }) => sum + length + PREFIX.length + 4, 0)
+    expect(await store.count()).toBeLessThan(10)
+    expect(trafficOf(kv) - before).toBeLessThan(3 * hocuspocusBytes)
+  })
+
   it('drops the old values of a whiteboard without rewriting the board', async () => {
     const { store } = await startStore()
     const author = new Y.Doc()
