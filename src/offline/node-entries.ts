@@ -60,7 +60,7 @@ export class NodeEntries {
   readonly #expected = new Set<string>()
   /**
    * The tombstones of Yjs pieces that wait for the next cursor, by key. A watch may show the deletes of a compaction before the
-   * update that replaces them, and only a cursor proves that both have arrived (`neverLess` in `adapters/yjs/README.md`).
+   * update that replaces them, and only a cursor proves that both have arrived (see `neverLess` in `adapters/yjs/README.md`).
    */
   readonly #deferredDeletes = new Map<string, Entry>()
   /** The changes since the latest record. */

@@ -1,7 +1,7 @@
 /** Decides which updates a compaction merges, and whose turn it is. These are pure functions, so all writers decide alike. */
 
-/** A compaction by size merges at least so many updates. Released providers begin at 40, so they seldom get a turn. */
-export const INPUTS_MIN = 32
+/** A compaction by size merges at least so many updates. */
+const INPUTS_MIN = 32
 /** A compaction by size is at least so many times as large as its largest input. */
 const GROWTH_MIN = 4
 /** Garbage up to this size is never worth a rewrite of the document, bytes. */
@@ -20,8 +20,8 @@ export function largestFirst<T extends Sized>(updates: readonly T[]): T[] {
 }
 
 /**
- * The rule `tiers`. Returns the inputs of the compaction that is due, largest first, or none. A byte is rewritten only when its
- * company has grown fourfold, so a pasted picture stays where it is while people type.
+ * The rule `tiers`. Returns the inputs of the compaction that is due, largest first, or none. An update is rewritten only into one
+ * of four times its size, so a pasted picture stays where it is while people type.
  */
 export function selectBySize<T extends Sized>(updates: readonly T[]): T[] {
   const sorted = largestFirst(updates)

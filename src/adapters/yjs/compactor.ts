@@ -115,7 +115,7 @@ export class Compactor {
     const { stored, source, keys } = this.#options
     if (!source.isCurrent) return undefined
     const isOnNodes = (update: StoredUpdate): boolean =>
-      !this.#replaced.has(update) && update.keys.every((key) => source.isOnNodes(key))
+      !this.#replaced.has(update) && update.keys.every((key) => source.versionOnNodes(key) !== undefined)
     const plan = this.#plan(stored.all().filter(isOnNodes))
     if (plan === undefined) {
       this.#dueSinceMs = undefined
@@ -146,7 +146,7 @@ export class Compactor {
   }
 
   async #replace({ reason, inputs }: Plan): Promise<void> {
-    const { stored, store, keys } = this.#options
+    const { stored, source, store, keys } = this.#options
     const merged = this.#merge(inputs, this.#notOnNodes())
     if (reason === 'garbage') {
       this.#garbage = 'unknown'
@@ -159,8 +159,9 @@ export class Compactor {
       return
     }
     const [guardKey = '', ...otherKeys] = keysOf(inputs)
-    const version = stored.versionOf(guardKey)
+    const version = source.versionOnNodes(guardKey)
     invariant(version !== undefined, 'the nodes have the inputs of a compaction')
+    // The rule `guarded`.
     const guard = { key: guardKey, version }
     const obsoleteKeys = [...otherKeys, ...stored.abandonedKeys()]
     const isReplaced = await store.replace({ pieces: keys.split(merged), guard, keys: obsoleteKeys })

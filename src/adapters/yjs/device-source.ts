@@ -5,7 +5,7 @@
 
 import type { Codec } from '../../client/codecs/codec.ts'
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
-import { compareBytes } from '../../core/model/entry.ts'
+import { compareBytes, type Version } from '../../core/model/entry.ts'
 import type { OfflineMirror } from '../../offline/offline-options.ts'
 import { YJS_PARTS, type YjsParts } from '../../offline/yjs-parts.ts'
 import { type Piece, parseKey } from './piece-keys.ts'
@@ -74,10 +74,11 @@ export class DeviceSource implements Source {
     return undefined
   }
 
-  isOnNodes(key: string): boolean {
+  versionOnNodes(key: string): Version | undefined {
+    const { mirror, isDeleteDeferred, versionOf } = this.#device
     // The mirror keeps what the cluster has lost, and only `adopt` may send that.
-    if (this.#device.mirror.clusterError !== undefined) return false
-    return this.#stored.versionOf(key) !== undefined && !this.#device.isDeleteDeferred(key)
+    if (mirror.clusterError !== undefined || isDeleteDeferred(key)) return undefined
+    return versionOf(key)
   }
 
   /** Whether the key waits on the device for a node. */

@@ -77,8 +77,8 @@ export class NodeSource implements Source {
     return this.#store.put(pieces)
   }
 
-  isOnNodes(key: string): boolean {
-    return this.#stored.versionOf(key) !== undefined
+  versionOnNodes(key: string): Version | undefined {
+    return this.#stored.versionOf(key)
   }
 
   #receive(item: WatchItem): void {

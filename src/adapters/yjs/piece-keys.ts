@@ -10,8 +10,11 @@ export const KEY_PREFIX = '#'
 export const PIECE_BYTES: number = 64 * 1024
 
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
-/** Gives 41 random bits, where a client id of Yjs has 32. Each further digit costs every reader a byte for each key press. */
-const AUTHOR_DIGITS = 7
+/**
+ * Two ids are equal only if two providers draw the same 30 bits and write in the same millisecond. Each further digit costs
+ * every reader two bytes for each key press.
+ */
+const AUTHOR_DIGITS = 5
 
 export interface Piece {
   readonly key: string
@@ -33,19 +36,22 @@ export function parseKey(key: string): PieceKey | undefined {
   if (match?.index !== 0) return undefined
   const [, id = '', index, count] = match
   if (Number(index) >= Number(count)) return undefined
-  const author = id.includes('_') ? undefined : id.slice(0, AUTHOR_DIGITS)
+  const author = id.includes('_') ? undefined : id.slice(-AUTHOR_DIGITS)
   return { firstKey: `#${id}.0.${count}`, author, index: Number(index), count: Number(count) }
 }
 
 /** Gives keys to the updates of one provider. */
 export class PieceKeys {
   readonly author: string = drawAuthor()
-  #updateCount = 0
+  #latestMs = 0
 
-  /** The rule `immutable`: each call uses a new id. */
+  /**
+   * The rule `immutable`: each call uses a new id. It begins with the time, because a released provider applies updates one by
+   * one in the order of their keys.
+   */
   split(update: Uint8Array): Piece[] {
-    const id = this.author + toDigits(this.#updateCount)
-    this.#updateCount++
+    this.#latestMs = Math.max(this.#latestMs + 1, Date.now())
+    const id = this.#latestMs.toString(36) + this.author
     const count = Math.ceil(update.length / PIECE_BYTES)
     return Array.from({ length: count }, (_, index) => ({
       key: `#${id}.${index}.${count}`,
@@ -57,9 +63,4 @@ export class PieceKeys {
 function drawAuthor(): string {
   const numbers = crypto.getRandomValues(new Uint32Array(AUTHOR_DIGITS))
   return Array.from(numbers, (number) => DIGITS.charAt(number % DIGITS.length)).join('')
-}
-
-function toDigits(number: number): string {
-  const higher = Math.floor(number / DIGITS.length)
-  return (higher > 0 ? toDigits(higher) : '') + DIGITS.charAt(number % DIGITS.length)
 }

@@ -22,6 +22,6 @@ export interface Source {
   close(): void
   /** Saves the pieces of one update. Resolves with the version of the last one, if a node has stamped it already. */
   save(pieces: readonly Piece[]): Promise<Version | undefined>
-  /** Whether the nodes have the key, as far as the source knows. */
-  isOnNodes(key: string): boolean
+  /** The version of a key on the nodes, as far as the source knows; `undefined` if they lack it. */
+  versionOnNodes(key: string): Version | undefined
 }

@@ -9,7 +9,7 @@ import { compareBytes, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { EditSet } from './edit-set.ts'
 import { type PieceKey, parseKey } from './piece-keys.ts'
-import { mergeUpdates } from './update-encoding.ts'
+import { applyUpdate, mergeUpdates } from './update-encoding.ts'
 
 /** An update whose remaining pieces have not arrived for so long is abandoned, ms. A device may be offline for weeks. */
 const ABANDONED_MS: number = 30 * 24 * 3_600_000
@@ -128,7 +128,7 @@ export class StoredUpdates {
   /** Yjs is slow with updates that come before their predecessors, so they are merged first. Observers must not run inside. */
   applyTo(doc: Y.Doc, updates: readonly StoredUpdate[]): void {
     try {
-      Y.applyUpdate(doc, mergeUpdates(updates.map((update) => update.read())))
+      applyUpdate(doc, mergeUpdates(updates.map((update) => update.read())))
     } catch (cause) {
       const [only] = updates
       // An update may decode and still be invalid. Applying each alone finds it, and saves the others.

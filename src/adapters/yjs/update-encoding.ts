@@ -48,6 +48,19 @@ export function mergeUpdates(updates: readonly Uint8Array[]): Uint8Array {
   return Y.mergeUpdates([mergeUpdates(updates.slice(0, half)), mergeUpdates(updates.slice(half))])
 }
 
+/**
+ * Yjs retries pending edits only when it sees the update that it has noted as missing. If two updates need parts of each other,
+ * that note can be wrong, and the edits would wait for ever. So this always retries them.
+ */
+export function applyUpdate(doc: Y.Doc, update: Uint8Array): void {
+  const hadPending = doc.store.pendingStructs !== null
+  Y.applyUpdate(doc, update)
+  const pending = doc.store.pendingStructs
+  if (!hadPending || pending === null) return
+  doc.store.pendingStructs = null
+  Y.applyUpdateV2(doc, pending.update)
+}
+
 function writeStructs(encoder: Y.UpdateEncoderV1, doc: Y.Doc, client: number, ranges: readonly ClockRange[]): void {
   const runs = ranges.map((range) => ({ range, structs: structsIn(doc, client, range) }))
   const skipCount = runs.length - 1

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import * as Y from 'yjs'
+import { bytes } from '../../../src/client/codecs/codec.ts'
 import { scratchFolder } from '../../suites/cleanup.ts'
 import { depth } from '../../suites/depth.ts'
 import { eventually, startClient, startCluster } from '../../suites/nodes.ts'
@@ -29,13 +30,18 @@ type Fault = typeof aFault extends fc.Arbitrary<infer T> ? T : never
 
 type Round = typeof aRound extends fc.Arbitrary<infer T> ? T : never
 
-/** Each run has a cluster and a document of its own. */
-async function meet(rounds: readonly Round[]): Promise<void> {
+/** Each run has a cluster and a document of its own. Resolves with whether a compaction has run among the faults. */
+async function meet(rounds: readonly Round[]): Promise<boolean> {
   const [a, b] = await startCluster('ab', { faults: true })
   const { admin } = startClient(a.url, { discover: false })
   const line = await startLine(b.url)
   const folder = scratchFolder()
   const truth = new Y.Doc()
+  const keys = await a.sub(PREFIX, bytes).mirror().ready
+  let deletedKeys = 0
+  keys.subscribe((key) => {
+    if (!keys.has(key)) deletedKeys++
+  })
   const recorded = (editor: Editor): Editor => {
     editor.doc.on('update', (update, origin) => origin !== editor.provider && Y.applyUpdate(truth, update))
     return editor
@@ -67,6 +73,7 @@ async function meet(rounds: readonly Round[]): Promise<void> {
     await cause(fault)
     await editTogether([...writers, device.editor], edits)
   }
+  const hasCompacted = deletedKeys > 0
   await restartDevice(NO_NODE)
 
   await admin.fault([])
@@ -87,8 +94,8 @@ async function meet(rounds: readonly Round[]): Promise<void> {
     await eventually(() => isTrue(reader))
     await reader.provider.destroy()
   }
-  expect(await a.count(), 'compactions have run').toBeLessThan(rounds.flatMap(({ edits }) => edits).length / 2)
   await Promise.all([a.close(), b.close()])
+  return hasCompacted
 }
 
 async function editTogether(editors: readonly Editor[], edits: readonly Edit[]): Promise<void> {
@@ -104,7 +111,12 @@ async function editTogether(editors: readonly Editor[], edits: readonly Edit[]):
 it('loses no edit, whatever compactions, partitions and broken lines meet', {
   timeout: depth(180_000, 3_600_000),
 }, async () => {
-  const law = fc.asyncProperty(fc.array(aRound, { minLength: 5, maxLength: 8 }), meet)
+  let runsWithCompaction = 0
+  const law = fc.asyncProperty(fc.array(aRound, { minLength: 4, maxLength: depth(4, 12) }), async (rounds) => {
+    if (await meet(rounds)) runsWithCompaction++
+  })
+  const numRuns = depth(1, 100)
   // Real nodes do not repeat a run exactly, so a failure is not shrunk.
-  await fc.assert(law, { numRuns: depth(1, 100), endOnFailure: true })
+  await fc.assert(law, { numRuns, endOnFailure: true })
+  expect(runsWithCompaction).toBeGreaterThanOrEqual(Math.floor(numRuns / 2))
 })

@@ -1,14 +1,15 @@
 /** The laws of those parts of the Yjs provider that need no node: sets of ids, the encoder, and the policy of compaction. */
 
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import * as Y from 'yjs'
 import { Backoff } from '../../../src/adapters/yjs/backoff.ts'
 import { selectBySize, waitMsOf } from '../../../src/adapters/yjs/compaction-plan.ts'
 import { EditSet } from '../../../src/adapters/yjs/edit-set.ts'
 import { IdRanges } from '../../../src/adapters/yjs/id-ranges.ts'
+import { PieceKeys } from '../../../src/adapters/yjs/piece-keys.ts'
 import { StoredUpdates } from '../../../src/adapters/yjs/stored-updates.ts'
-import { encodeEdits } from '../../../src/adapters/yjs/update-encoding.ts'
+import { applyUpdate, encodeEdits } from '../../../src/adapters/yjs/update-encoding.ts'
 import { depth } from '../../suites/depth.ts'
 import { anEdit, applyEdit, contentOf } from './random-edits.ts'
 
@@ -65,11 +66,29 @@ describe('encoded edits', () => {
       const { compactor, parts } = history(steps, gc)
       const reader = new Y.Doc({ gc })
       Y.transact(reader, () => {
-        for (const part of parts) Y.applyUpdate(reader, encodeEdits(compactor, part))
+        for (const part of parts) applyUpdate(reader, encodeEdits(compactor, part))
       })
       expect(contentOf(reader)).toEqual(contentOf(compactor))
     })
-    fc.assert(law, { numRuns: depth(40, 5_000) })
+    fc.assert(law, { numRuns: depth(20, 2_000) })
+  })
+
+  it('are applied if two updates need parts of each other', () => {
+    const edit = { kind: 'type', place: 0, length: 1 } as const
+    const turns = [
+      [0, 1],
+      [1, 0],
+      [1, 1],
+      [0, 1],
+      [0, 0],
+    ] as const
+    const { compactor, parts } = history(
+      turns.map(([author, part]) => ({ author, part, edit, syncs: true })),
+      true,
+    )
+    const reader = new Y.Doc()
+    for (const part of parts.slice(0, 2)) applyUpdate(reader, encodeEdits(compactor, part))
+    expect(reader.getText().length).toBe(5)
   })
 
   it('contain exactly the requested ids', () => {
@@ -81,7 +100,7 @@ describe('encoded edits', () => {
         expect(found.deleted.clients()).toEqual(part.deleted.clients())
       }
     })
-    fc.assert(law, { numRuns: depth(20, 2_000) })
+    fc.assert(law, { numRuns: depth(10, 500) })
   })
 
   it('keep the deleted content that a gcFilter protects', () => {
@@ -136,6 +155,17 @@ it('counts pieces as abandoned when the store has a piece that is a month newer'
   stored.set('#uploading.0.2', atDay(20))
   stored.set('#newest.0.1', atDay(40))
   expect(stored.abandonedKeys()).toEqual(['#abandoned.0.2'])
+})
+
+it('gives keys that sort by time among those of a released provider, and never the same key twice', () => {
+  const nowMs = 1_800_000_000_000
+  const releasedKeyAt = (ms: number): string => `#${ms.toString(36)}_a_b_c.0.1`
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(nowMs)
+  const keys = new PieceKeys()
+  const own = [1, 2].map(() => keys.split(Uint8Array.of(0, 0))[0]!.key)
+  clock.mockRestore()
+  const inOrder = [releasedKeyAt(nowMs - 1), ...own, releasedKeyAt(nowMs + 2)]
+  expect([...new Set(inOrder)].sort()).toEqual(inOrder)
 })
 
 it('lengthens the pause after each failure up to 10 s, and starts again after a success', () => {

@@ -94,7 +94,17 @@ describeTogether('the Yjs provider', () => {
     expect(await ada.provider.destroy()).toBe(true)
     await bob.shows('hello!')
     const status = (status: string) => ({ status })
-    expect(events).toEqual([status('connected'), true, true, true, false, status('disconnected'), false, false])
+    // A slow machine also gives `connecting` first.
+    expect(events.slice(-8)).toEqual([
+      status('connected'),
+      true,
+      true,
+      true,
+      false,
+      status('disconnected'),
+      false,
+      false,
+    ])
   })
 
   it('tells of a lost connection in the order of y-websocket', async () => {

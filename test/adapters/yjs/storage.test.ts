@@ -251,20 +251,17 @@ describeTogether('a stored Yjs document', () => {
     expect(clients.reduce((sum, kv) => sum + trafficOf(kv), 0)).toBeLessThan(4_300_000)
   })
 
-  it('costs a reader at most three times the bytes of Hocuspocus for a key press, compaction included', async () => {
+  it('costs a reader fewer bytes for a key press than a plain mirror', async () => {
     const { url, store } = await startStore()
-    const kv = startClient(url)
+    const [kv, plainKv] = [startClient(url), startClient(url, { codec: bytes })]
     const [ada, bob] = [await open(store), await open(kv.sub(PREFIX))]
-    const before = trafficOf(kv)
-    const letters = MANY.slice(0, 40)
-    for (const letter of letters) await ada.type(letter)
-    await ada.provider.destroy()
-    await bob.shows(letters)
-    await kv.has('a round trip')
-    // Hocuspocus sends the update, the name of the document and four further bytes.
-    const hocuspocusBytes = updatesOf(letters).reduce((sum, { length }) => sum + length + PREFIX.length + 4, 0)
-    expect(await store.count()).toBeLessThan(10)
-    expect(trafficOf(kv) - before).toBeLessThan(3 * hocuspocusBytes)
+    const plain = await plainKv.mirror(PREFIX).ready
+    await ada.type('x')
+    await bob.shows('x')
+    const [before, plainBefore] = [trafficOf(kv), trafficOf(plainKv)]
+    for (const letter of MANY.slice(0, 19)) await ada.type(letter)
+    await eventually(() => bob.text.length === 20 && plain.size === 20)
+    expect(trafficOf(kv) - before).toBeLessThan(0.8 * (trafficOf(plainKv) - plainBefore))
   })
 
   it('drops the old values of a whiteboard without rewriting the board', async () => {
@@ -380,17 +377,6 @@ describeTogether('a stored Yjs document', () => {
     expect(await read(store)).toBe('small')
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('compacts more pieces and more keys than one batch can hold', async () => {
-    const { store } = await startStore()
-    const paragraphs = Array.from({ length: 2_500 }, () => MANY.repeat(10))
-    await putAll(store, updatesOf(paragraphs))
-    const ada = await open(store)
-    await ada.type('!')
-    await ada.provider.destroy()
-    expect(await store.count()).toBeLessThan(45)
-    expect((await read(store)).length).toBe(2_500_001)
-  })
-
   it('keeps documents apart whose prefixes begin alike, also in a compaction', async () => {
     const { store } = await startStore()
     const names = ['a', 'ab', 'a#', 'a/', 'a/b/', 'a#old1000.0.1']
@@ -399,4 +385,17 @@ describeTogether('a stored Yjs document', () => {
     await eventually(async () => (await store.count()) < 20)
     for (const name of names) expect(await read(store.sub(name))).toBe(`${name}${MANY}!`)
   })
+})
+
+it.runIf(RUNS_SLOW_TESTS)('compacts more pieces and more keys than one batch can hold', async () => {
+  const { store } = await startStore()
+  const author = new Y.Doc()
+  const updates = updatesOf([], author)
+  for (let at = 0; at < 2_500; at++) author.getMap('pictures').set(`${at}`, new Uint8Array(1_000))
+  await putAll(store, updates)
+  const ada = await open(store)
+  await ada.type('!')
+  await ada.provider.destroy()
+  expect(await store.count()).toBeLessThan(45)
+  expect((await open(store)).doc.getMap('pictures').size).toBe(2_500)
 })
