@@ -63,8 +63,8 @@ export class Auditor {
   #written = new Evidence()
   /** The edits of this provider, and those that waited on its device. */
   readonly #own = new EditSet()
-  /** The result of the latest audit. */
-  #verdict: 'whole' | 'gap' | 'deleted' = 'whole'
+  /** The result of the latest audit. `undecided`: the store lacks edits that an earlier provider had saved. */
+  #verdict: 'whole' | 'gap' | 'deleted' | 'undecided' = 'whole'
   /** When the next audit is due, monotonic ms. */
   #dueMs: number | undefined
   /** Grows while restored edits vanish again, as they do if the nodes refuse the changes of a device, ms. */
@@ -73,6 +73,11 @@ export class Auditor {
 
   constructor(options: AuditorOptions) {
     this.#options = options
+  }
+
+  /** Whether the document has edits that the store lacks, and that the next audit may have to write. */
+  get isUndecided(): boolean {
+    return this.#verdict === 'undecided'
   }
 
   /** The rule `noCopies`. Returns those edits of a document from before the connection that the store should get. */
@@ -84,6 +89,7 @@ export class Auditor {
     const before = savedBefore.get(doc)?.get(store.parts.prefix)
     if (lacking.isEmpty || before === undefined || !lacking.without(before.edits).isEmpty) return lacking
     this.#vanished.add(lacking, before.allVersions())
+    this.#verdict = 'undecided'
     this.#dueMs = 0
     return new EditSet()
   }
@@ -129,8 +135,9 @@ export class Auditor {
     this.#vanished.add(this.#written.edits, this.#written.allVersions())
     this.#written = new Evidence()
     this.#forgetReturned()
+    if (this.#vanished.edits.isEmpty) return
     // The state at the end of a catch-up is whole, so nothing has to settle.
-    if (!this.#vanished.edits.isEmpty) this.#dueMs = this.#settledMs() - SETTLE_MS
+    this.#dueMs = Math.min(this.#dueMs ?? Number.POSITIVE_INFINITY, this.#settledMs() - SETTLE_MS)
   }
 
   /** The rule `editRevives`: an edit is useless without the text that it builds on. */
@@ -138,7 +145,7 @@ export class Auditor {
     const { doc, stored, source } = this.#options
     if (this.#vanished.edits.isEmpty) return
     const isEmptied = source.isCurrent && stored.all().length === 0
-    if (isEmptied || this.#verdict === 'deleted') this.#restore(EditSet.ofDocument(doc))
+    if (isEmptied || this.isUndecided || this.#verdict === 'deleted') this.#restore(EditSet.ofDocument(doc))
   }
 
   /** Begins an audit if one is due. */
@@ -220,7 +227,7 @@ export class Auditor {
     this.#vanished.edits = this.#options.stored.lacking(this.#vanished.edits)
     if (!this.#vanished.edits.isEmpty) return
     this.#vanished = new Evidence()
-    if (this.#verdict === 'deleted') this.#verdict = 'whole'
+    if (this.#verdict !== 'gap') this.#verdict = 'whole'
   }
 
   /** The time is random, so that one of many open editors restores the document and the others find it whole. */

@@ -73,13 +73,13 @@ export class Compactor {
   }
 
   /** The rule `writersCompact`: a visit without an edit changes nothing in the store. */
-  get isWriter(): boolean {
+  get #isWriter(): boolean {
     return performance.now() - this.#writtenMs < WRITER_MS
   }
 
   /** Begins a compaction if one is due and it is the turn of this provider. */
   check(): void {
-    const mayBegin = this.isWriter && !this.#options.writer.isFailing && performance.now() >= this.#pausedUntilMs
+    const mayBegin = this.#isWriter && !this.#options.writer.isFailing && performance.now() >= this.#pausedUntilMs
     if (!mayBegin || this.#running !== undefined) return
     const compaction = this.#compactUnsent() ?? this.#compactOnNodes()
     this.#running = compaction

@@ -94,7 +94,7 @@ export class DocumentSync {
   }
 
   get hasUnsaved(): boolean {
-    return this.#writer.hasUnsaved
+    return this.#writer.hasUnsaved || this.#auditor.isUndecided
   }
 
   connect(): void {
@@ -213,6 +213,8 @@ export class DocumentSync {
     if (this.#state.kind !== 'connected') return
     this.#auditor.check()
     this.#compactor.check()
+    // An audit may have ended without a write.
+    this.#options.events.changed()
   }
 
   #openWriter(): void {

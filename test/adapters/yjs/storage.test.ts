@@ -97,7 +97,7 @@ describeTogether('a stored Yjs document', () => {
     const ada = await open(first.store)
     await ada.type('moved')
     await ada.provider.destroy()
-    expect(await new Editor(second.store, ada.doc).provider.destroy()).toBe(true)
+    await (await open(second.store, ada.doc)).saved()
     expect(await read(second.store)).toBe('moved')
   })
 
