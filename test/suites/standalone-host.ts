@@ -184,6 +184,9 @@ export class StandaloneHost extends Host {
     this.backupsOpen++
     return {
       next: (bytesMax) => backup.next(bytesMax),
+      get isOutpaced() {
+        return backup.isOutpaced
+      },
       close: () => {
         this.backupsOpen--
         backup.close()

@@ -18,6 +18,10 @@ import type { Owner } from '../../storage/format/segment.ts'
 export const BACKUPS_MAX = 4
 /** Logged records that wait for one backup, in bytes (estimated). With more, the next tick freezes the backup. */
 export const BACKUP_WAITING_BYTES_MAX: number = 32 * 1024 * 1024
+/** So it does when logged records crowd out the entries of the store by this factor: the backup might never end. */
+const LOGGED_RATIO_MAX = 3
+/** With more waiting records than this, the writes outpace the client. */
+const OUTPACED_BYTES: number = 1024 * 1024
 /** Idle timeout: a backup fails when its client has not read for this time, ms. */
 export const BACKUP_IDLE_MS = 60_000
 /** Estimated memory of a record beside its entries, bytes. */
@@ -30,6 +34,8 @@ export interface Backup {
    * early: `ERR_OVERLOADED`, `ERR_CLOSED`, `ERR_DISK_FAILED`.
    */
   next(bytesMax: number): Uint8Array | undefined
+  /** Whether writes arrive faster than the client reads. The longer the backup takes then, the more memory it needs. */
+  readonly isOutpaced: boolean
   /** Ends the backup before its last byte. A second call has no effect. */
   close(): void
 }
@@ -99,6 +105,9 @@ class OpenBackup implements Backup {
   /** The part of them that is being encoded, in reverse order. */
   #batch: LogRecord[] = []
   #waitingBytes = 0
+  /** The encoded records of the log, and those of the store, bytes (estimated). */
+  #loggedBytes = 0
+  #stateBytes = 0
   /** A frozen backup takes no further records. */
   #isFrozen = false
   #isEnded = false
@@ -117,6 +126,10 @@ class OpenBackup implements Backup {
     while (this.#failure === undefined && !this.#isEnded && this.#encoder.bytes < bytesMax) this.#encodeNext()
     if (this.#failure !== undefined) throw this.#failure
     return this.#encoder.bytes === 0 ? undefined : this.#encoder.take(bytesMax)
+  }
+
+  get isOutpaced(): boolean {
+    return this.#isFrozen || this.#waitingBytes > OUTPACED_BYTES
   }
 
   close(): void {
@@ -145,7 +158,12 @@ class OpenBackup implements Backup {
     } else if (this.#options.isOutgrownBy(this.#state?.memoryBytes ?? 0)) {
       const reason = 'the node has no memory left for the entries that changed before this client read them'
       this.fail(new HearsayError('ERR_OVERLOADED', reason))
-    } else if (!this.#isFrozen && this.#waitingBytes > BACKUP_WAITING_BYTES_MAX) this.#freeze()
+    } else if (!this.#isFrozen && this.#isOverrun) this.#freeze()
+  }
+
+  get #isOverrun(): boolean {
+    const crowdingBytes = this.#loggedBytes - LOGGED_RATIO_MAX * this.#stateBytes
+    return Math.max(this.#waitingBytes, crowdingBytes) > BACKUP_WAITING_BYTES_MAX
   }
 
   /** At this instant, the store must hold exactly what the records so far describe. */
@@ -164,12 +182,15 @@ class OpenBackup implements Backup {
     }
     const logged = this.#batch.pop()
     if (logged !== undefined) {
-      this.#waitingBytes -= waitingBytesOf(logged)
+      const bytes = waitingBytesOf(logged)
+      this.#waitingBytes -= bytes
+      this.#loggedBytes += bytes
       this.#encoder.add(logged)
       return
     }
     const next = this.#state?.next()
     if (next !== undefined && next.done !== true) {
+      this.#stateBytes += waitingBytesOf(next.value)
       this.#encoder.add(next.value)
       return
     }
