@@ -93,6 +93,13 @@ describe('compaction', () => {
     expect(allocatedBytes(store)).toBeLessThan(4 * MIB)
   })
 
+  it.each([3 * MIB, 16 * MIB])('puts values of %i bytes into buffers that the system takes back', (valueBytes) => {
+    const store = newStore()
+    const entries = ['a', 'b', 'c'].map((key) => put(store, key, valueBytes))
+    expect(store.held('c')?.value?.buffer.byteLength).toBe(32 * MIB)
+    expect(textOf(store.all())).toBe(textOf(entries))
+  })
+
   it('counts the released chunks that a frozen list still keeps', () => {
     const store = newStore()
     for (let n = 0; n < 100; n++) put(store, `k${n}`, 30_000)

@@ -68,7 +68,7 @@ describe('the memory of a store', () => {
 
   it('returns to 0 when everything is deleted and collected, also for values outside the records', () => {
     const store = newStore()
-    const valueBytesOf = (n: number): number => (n % 1_000 === 0 ? 2 ** 20 + 1 : n % 300)
+    const valueBytesOf = (n: number): number => (n % 1_000 === 0 ? 2 ** 24 + 1 : n % 300)
     const numbers = Array.from({ length: 2_500 }, (_, n) => n)
     for (const n of numbers) store.apply(liveEntry(`k${n}`, 1 + n, ORIGIN, new Uint8Array(valueBytesOf(n))))
     const valueBytes = numbers.reduce((sum, n) => sum + valueBytesOf(n), 0)

@@ -16,8 +16,8 @@ const CHUNKS_RESERVED = 8
 const CHUNKS_SCARCE = 64
 /** Small stores take little memory: simulations have thousands. */
 const CHUNK_WORDS_MIN = 256
-/** From this size on, a store uses large chunks. */
-const LARGE_STORE_WORDS = 32 * MIB_WORDS
+/** From this size on, a store uses large chunks. The memory of the small ones may stay in the process for good. */
+const LARGE_STORE_WORDS = 8 * MIB_WORDS
 const LARGE_CHUNK_WORDS_MIN = 8 * MIB_WORDS
 /** A large chunk is at most this share of the store, because a few of them may be mostly dead or await the engine. */
 const LARGE_CHUNK_SHARE = 1 / 16
@@ -118,10 +118,10 @@ export class Chunks {
     if (chunk >= CHUNKS_MAX)
       throw new HearsayError('ERR_OVERLOADED', 'a node holds at most 16 GiB of keys and values up to 4 KiB')
     const liveWords = this.usedWords - this.deadWords
-    const isLarge = liveWords >= LARGE_STORE_WORDS
+    const isLarge = liveWords + recordWords >= LARGE_STORE_WORDS
     const share = Math.max(LARGE_CHUNK_WORDS_MIN, Math.floor(liveWords * LARGE_CHUNK_SHARE))
-    const wanted = isLarge ? Math.min(CHUNK_WORDS_MAX, share) : Math.min(MIB_WORDS, this.usedWords)
-    const length = Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted)
+    const wanted = isLarge ? share : Math.min(MIB_WORDS, this.usedWords)
+    const length = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted))
     // glibc returns a freed buffer to the system only if it has 32 MiB or more. Untouched pages cost no memory.
     const buffer = new ArrayBuffer(4 * (isLarge ? CHUNK_WORDS_MAX : length))
     this.words[chunk] = new Int32Array(buffer, 0, length)
