@@ -52,7 +52,7 @@ export interface ReconcileOutcome {
 const CELLS_FIRST_MIN = 8
 const CELLS_FIRST_MAX = 96
 const EXTENSIONS_MAX = 3
-/** Key hashes in one message. */
+/** Key hashes in one message, at most. */
 const BATCH_KEYS = 512
 /** Cells that one slice of work examines or peels. */
 const SLICE_WORK = 4_000
@@ -102,6 +102,8 @@ export class ReconcileRequester {
   #wanted: number[] = []
   readonly #asked = new Map<number, readonly number[]>()
   #nextBatch = 0
+  /** An answer has room for few long values, and the other key hashes of its request must be sent again. */
+  #batchKeys = BATCH_KEYS
   /** The key hashes that the sketch has revealed. A search that follows finds them again. */
   #decoded: ReadonlySet<number> = new Set()
   #answeredCount = 0
@@ -245,7 +247,7 @@ export class ReconcileRequester {
     if (!search.run(SLICE_KEYS)) return this.#continue([])
     this.#request = search.next(this.exchange)
     if (this.#request !== undefined) return this.#continue([this.#request])
-    this.#wanted = search.differing.filter((k) => !this.#decoded.has(k))
+    this.#wanted = shuffle(search.differing.filter((k) => !this.#decoded.has(k)))
     search.finish()
     return this.#sendRequests(snapshots)
   }
@@ -267,7 +269,7 @@ export class ReconcileRequester {
   #sendRequests({ remote, own, proof }: Snapshots): ReconcileOutcome {
     const send: EntriesRequest[] = []
     while (this.#wanted.length > 0 && this.#asked.size < this.#times.pieceWindow) {
-      const keyHashes = this.#wanted.splice(-BATCH_KEYS)
+      const keyHashes = this.#wanted.splice(-this.#batchKeys)
       const batch = this.#nextBatch++
       this.#asked.set(batch, keyHashes)
       send.push({ kind: 'entriesRequest', exchange: this.exchange, batch, keyHashes })
@@ -281,6 +283,7 @@ export class ReconcileRequester {
     if (keyHashes === undefined) return IDLE
     if (reply.answered === 0) return this.#fail()
     this.#asked.delete(reply.batch)
+    this.#batchKeys = Math.min(BATCH_KEYS, 2 * reply.answered)
     const answers = new Map<number, SnapshotEntries>()
     for (const k of keyHashes.slice(0, reply.answered)) answers.set(k, { entries: [], omitted: [] })
     for (const k of keyHashes.slice(reply.answered)) this.#wanted.push(k)
@@ -310,4 +313,17 @@ export class ReconcileRequester {
     this.end()
     return { kind: 'complete' }
   }
+}
+
+/**
+ * A search finds key hashes in rising order. Keys that enter a hash table in that order pile up in one cluster, and each
+ * takes thousands of probes. The hashes themselves serve as the random numbers of this Fisher-Yates shuffle.
+ */
+function shuffle(keyHashes: number[]): number[] {
+  for (const [at, k] of keyHashes.entries()) {
+    const other = k % (at + 1)
+    keyHashes[at] = keyHashes[other] ?? k
+    keyHashes[other] = k
+  }
+  return keyHashes
 }
