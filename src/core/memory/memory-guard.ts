@@ -48,6 +48,8 @@ interface Parts {
   stagedBytes(): number
   /** The parts of the store that only the pulls of peers still need. */
   pinnedBytes(): number
+  /** Whether the pull of a peer keeps all chunks that the store had at its start. */
+  pinsChunks(): boolean
 }
 
 export class MemoryGuard {
@@ -138,10 +140,15 @@ export class MemoryGuard {
     return this.#context.state.store.memoryBytes + stagedBytes > this.limits.smallest.bytes
   }
 
-  /** Whether the staged entries of a pull take more than transfers may. */
+  /** Whether the staged entries of a pull, or the copies of a backup, take more than transfers may. */
   isOutgrownBy(stagedBytes: number): boolean {
     const shareBytes = TRANSFER_SHARE * this.limits.smallest.bytes
     return stagedBytes > shareBytes && this.lacksRoomFor(stagedBytes - shareBytes)
+  }
+
+  /** The rule `room`: whether a pull with these staged entries must end. At the ceiling it would get no further piece. */
+  endsPullWith(stagedBytes: number): boolean {
+    return this.isOutgrownBy(stagedBytes) || (stagedBytes > 0 && this.isExhausted)
   }
 
   /** The rule `ceiling`: whether the node drops a push or a piece with these entries. A later pull brings them. */
@@ -157,11 +164,21 @@ export class MemoryGuard {
     return this.#snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.isExhausted
   }
 
+  /** Before each record of the log: there are no ticks yet, and a replay overwrites as much as a running node. */
+  beforeReplay(): void {
+    const { store } = this.#context.state
+    const { ownBytes } = this.limits
+    store.records.isTight = ownBytes > 0 && store.memoryBytes > TIGHT_SHARE * ownBytes
+  }
+
   tick({ monoMs }: Now): void {
     const { state, effects } = this.#context
     const { store } = state
-    this.#pinnedBytes = this.#parts.pinnedBytes()
-    store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
+    const isNearLimit = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
+    // Emptying a pinned chunk frees nothing and copies its records, which takes several times the memory of the writes.
+    const postponesCompaction = isNearLimit && this.#parts.pinsChunks()
+    store.records.isTight = isNearLimit && !postponesCompaction
+    this.#pinnedBytes = this.#parts.pinnedBytes() + (postponesCompaction ? store.records.excessBytes : 0)
     if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
       this.#reserveRenewedMs = monoMs
       this.#reserveUsedBytes = 0

@@ -276,6 +276,19 @@ describe('the rule `room`', () => {
     runHeartbeats(10, a, b, x)
     expect([a, b, x].map(newValuesOf)).toEqual([45, 45, 45])
   })
+
+  it('ends a pull that reaches the ceiling before it has outgrown its share', () => {
+    const replica = { memoryBytesMax: LIMIT, memoryCeilingBytes: LIMIT, pieceBytesMax: 1_000 }
+    const [a, b] = cluster(['a', 'b'] as const, { replica })
+    const keys = keysOf('k', 52)
+    a.writeAll(keys.map((key) => put(key)))
+    runHeartbeats(2, a, b)
+    unlinkAll(a, b)
+    a.writeAll(keys.map((key) => put(key, 999)))
+    linkAll(a, b)
+    runHeartbeats(2, a, b)
+    expect(contentHash(b)).toBe(contentHash(a))
+  })
 })
 
 describe('the rule `ceiling`', () => {

@@ -36,7 +36,7 @@ import {
 
 const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
 /** Longer values stay outside the records, bytes. Inside, their memory returns to the system when they are deleted. */
-const VALUE_BYTES_MAX = 1024 * 1024
+const VALUE_BYTES_MAX = 16 * 1024 * 1024
 /** The same in a store of several GiB, which needs the room in its chunks for short values. */
 const SHORT_VALUE_BYTES_MAX = 4_096
 /** Above this share of dead space, chunks are emptied: usually, and near the memory limit. */
@@ -86,6 +86,13 @@ export class EntryRecords extends RecordReader {
   get liveBytes(): number {
     const { usedWords, deadWords } = this.#chunks
     return 4 * (usedWords - deadWords - this.#retiredWords) + this.#longValueBytes
+  }
+
+  /** The dead space that the table would reclaim if it were tight, bytes. */
+  get excessBytes(): number {
+    const { usedWords, deadWords } = this.#chunks
+    const toleratedWords = ((usedWords - deadWords) * TIGHT_DEAD_SHARE_MAX) / (1 - TIGHT_DEAD_SHARE_MAX)
+    return 4 * Math.max(0, Math.floor(deadWords - toleratedWords - IDLE_DEAD_WORDS_MIN))
   }
 
   /** Adds an entry and returns its row. */

@@ -1,0 +1,82 @@
+/** The memory that the limit does not count stays small: dead space, and released chunks that a reader still keeps. */
+
+import { describe, expect, it } from 'vitest'
+import { seededRng } from '../../../sim/seeded-rng.ts'
+import { survivorsOf } from '../../suites/garbage.ts'
+import { cluster } from '../clusters.ts'
+import { ReplicaBench } from '../replica-bench.ts'
+import { keysOf, put } from './short-memory.ts'
+
+const VALUE_BYTES = 20_000
+const KEYS = keysOf('k', 1_000)
+const DATA_BYTES = KEYS.length * VALUE_BYTES
+const NEARLY_FULL = { replica: { memoryBytesMax: 1.1 * DATA_BYTES } }
+
+function chunksOf({ replica }: ReplicaBench): Uint8Array[] {
+  return Reflect.get(replica.store.records, 'bytes')
+}
+
+/** Random keys get a shorter value, which needs a new record. */
+function overwrite(node: ReplicaBench, count: number): void {
+  const rng = seededRng(1)
+  for (let n = 1; n <= count; n++)
+    node.writeAll([put(KEYS[Math.floor(rng() * KEYS.length)] ?? '', VALUE_BYTES - 4 * n)])
+}
+
+/** `responder` gets the first request of a pull of everything, and no further one. */
+function beginPull(responder: ReplicaBench, requester: ReplicaBench): void {
+  const pull = { kind: 'pull', exchange: 2 ** 47 + 1, restHash: undefined, scope: 'missing' } as const
+  responder.receive(requester, { ...pull, nextPiece: 0, versionVector: [] })
+  responder.advance(100)
+}
+
+describe('a nearly full node', () => {
+  it('needs no more memory for the pull of a peer than was written meanwhile', () => {
+    const [a, b] = cluster(['a', 'b'] as const, NEARLY_FULL)
+    a.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
+    beginPull(a, b)
+    overwrite(a, 300)
+    a.advance(100)
+    const { transferBytes } = a.replica.memory.report
+    expect(transferBytes).toBeGreaterThan(0)
+    expect(transferBytes).toBeLessThan(300 * VALUE_BYTES)
+  })
+
+  it('tolerates as little dead space during a restart as while it runs', () => {
+    const node = ReplicaBench.ready('a', NEARLY_FULL)
+    node.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
+    overwrite(node, 1)
+    const replayed = new ReplicaBench('a', { ...NEARLY_FULL, log: node.records })
+    expect(replayed.replica.store.records.isTight).toBe(true)
+  })
+})
+
+describe('released chunks', () => {
+  it('are not kept by the answer to a pull of a single piece', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    a.writeAll(keysOf('tiny', 100).map((key) => put(key, 1)))
+    beginPull(a, b)
+    a.writeAll(keysOf('tiny', 100).map((key) => put(key, 100)))
+    a.advance(100)
+    expect(a.replica.memory.report.transferBytes).toBe(0)
+  })
+
+  it('are not kept by a checkpoint that waits for the disk', async () => {
+    const node = ReplicaBench.ready('a')
+    const keys = keysOf('k', 2_000)
+    node.writeAll(keys.map((key) => put(key)))
+    const checkpoint = node.replica.snapshot()
+    const skipHead = (): void => {
+      while (checkpoint?.next().value.kind !== 'held');
+    }
+    const firstChunks = (): WeakRef<object>[] =>
+      chunksOf(node)
+        .slice(1, 4)
+        .map(({ buffer }) => new WeakRef(buffer))
+    skipHead()
+    const chunks = firstChunks()
+    node.writeAll(keys.map((key) => put(key, 900)))
+    expect(await survivorsOf(chunks)).toBe(0)
+    expect(checkpoint?.next().done).toBe(false)
+  })
+})
