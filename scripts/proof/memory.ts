@@ -1,0 +1,167 @@
+/**
+ * A soak of three nodes with a memory limit, under sessions, counters and deletes, while one node after the other is
+ * killed, paused, cut off or replaced. After each fault all nodes must catch up under load, and must have lost nothing.
+ * Resident memory must fit the container in which this limit is the default, and must not rise from fault to fault.
+ */
+
+import { randomInt } from 'node:crypto'
+import { rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { memoryBounds } from '../../src/platform/memory.ts'
+import { quantile } from '../bench/rounds.ts'
+import { storeErrorOf } from '../chaos/ledger.ts'
+import type { Say } from '../part.ts'
+import type { Scope } from '../scope.ts'
+import { until } from '../until.ts'
+import { type Fault, faultPlan, VETERAN } from './memory/fault-plan.ts'
+import { type FaultSpan, memoryPlot } from './memory/memory-plot.ts'
+import { MemorySamples } from './memory/memory-samples.ts'
+import { SoakLoad } from './memory/soak-load.ts'
+import { ServedCluster } from './served-cluster.ts'
+
+const MIB = 2 ** 20
+const LIMIT_BYTES = 256 * MIB
+const FLAGS = ['--faults', '--memory-bytes-max', `${LIMIT_BYTES}`]
+/** The time without a fault, in which the nodes collect their backlog and return its memory. */
+const REST_MS = 15_000
+const CATCH_UP_MS_MAX = 120_000
+const POLL_MS = 500
+/** Resident memory at rest varies by this much with the garbage collection of V8 and the dead space in the store. */
+const RISE_BYTES_MAX = 48 * MIB
+
+interface SoakFlags {
+  readonly seconds?: number
+  readonly seed?: number
+  readonly plot?: string
+}
+
+interface Soak {
+  readonly cluster: ServedCluster
+  readonly load: SoakLoad
+  readonly samples: MemorySamples
+  readonly spans: FaultSpan[]
+}
+
+export async function memory(say: Say, scope: Scope, flags: SoakFlags): Promise<void> {
+  const { seconds = 1_800, seed = randomInt(2 ** 31), plot = join(tmpdir(), 'hearsay-memory.svg') } = flags
+  if (process.platform !== 'linux') return say('skipped: only Linux tells the resident memory of a process in /proc')
+  say(`--seed ${seed} repeats these faults`)
+  const cluster = await ServedCluster.start(scope, {}, () => FLAGS)
+  await cluster.untilLinked()
+  const samples = new MemorySamples(scope, cluster)
+  const load = new SoakLoad(scope, cluster.urls, seed)
+  const soak: Soak = { cluster, load, samples, spans: [] }
+  const restingBytes: number[] = []
+  try {
+    await load.start()
+    await sleep(REST_MS)
+    const plan = faultPlan(seed)
+    do {
+      const fault = plan.next().value
+      const catchUpMs = await survive(soak, fault)
+      await sleep(REST_MS)
+      restingBytes.push(samples.residentBytes(VETERAN) ?? 0)
+      const resident = cluster.urls.map((_, node) => inMiB(samples.residentBytes(node) ?? 0)).join(', ')
+      const what = `${fault.kind} of n${fault.victim + 1} for ${inSeconds(fault.durationMs)}`
+      say(`${what}: caught up in ${inSeconds(catchUpMs)}, then resident ${resident}`)
+    } while (samples.elapsedMs < 1_000 * seconds)
+  } finally {
+    const title = `Three nodes with a limit of ${inMiB(LIMIT_BYTES)}, seed ${seed}`
+    writeFileSync(plot, memoryPlot({ title, byNode: samples.byNode, faults: soak.spans, limitBytes: LIMIT_BYTES }))
+    say(`plot: ${plot}`)
+  }
+  judge(say, soak, restingBytes)
+}
+
+/** Injects one fault, ends it, and checks all nodes. Returns the time from its end until they had caught up, ms. */
+async function survive({ cluster, load, samples, spans }: Soak, fault: Fault): Promise<number> {
+  const { kind, victim, durationMs } = fault
+  if (kind === 'replace') {
+    // A lost disk takes the writes that no other node has.
+    load.serving.delete(victim)
+    await load.stopChecked()
+    await untilCaughtUp(cluster)
+    load.resumeChecked()
+  }
+  load.records.faultBegins(fault)
+  spans.push({ ...fault, fromMs: samples.elapsedMs })
+  if (kind !== 'partition') load.serving.delete(victim)
+  const end = await inject(cluster, fault)
+  await sleep(durationMs)
+  const endedMs = samples.elapsedMs
+  await end()
+  load.serving.add(victim)
+  await untilCaughtUp(cluster)
+  const catchUpMs = samples.elapsedMs - endedMs
+  await load.stopChecked()
+  await untilCaughtUp(cluster)
+  await load.check()
+  load.resumeChecked()
+  return catchUpMs
+}
+
+/** Returns the function that ends the fault. */
+async function inject(cluster: ServedCluster, { kind, victim }: Fault): Promise<() => unknown> {
+  const node = cluster.nodes[victim]
+  const refuse = (names: readonly string[]): Promise<void> =>
+    cluster.withClient(victim, (client) => client.admin.fault(names))
+  switch (kind) {
+    case 'partition':
+      await refuse(cluster.urls.flatMap((_, at) => (at === victim ? [] : [`n${at + 1}`])))
+      return () => refuse([])
+    case 'pause':
+      node?.pause()
+      return () => node?.resume()
+    case 'kill':
+    case 'replace':
+      await node?.kill()
+      if (kind === 'replace') rmSync(join(cluster.folder, `n${victim + 1}`), { recursive: true })
+      return () => cluster.restart(victim)
+  }
+}
+
+/** Resolves when every node holds all writes that were made before the call. */
+async function untilCaughtUp(cluster: ServedCluster): Promise<void> {
+  const calledMs = Date.now()
+  await until('all nodes have caught up', CATCH_UP_MS_MAX, async () => {
+    await sleep(POLL_MS)
+    for (const [at, { end }] of cluster.nodes.entries())
+      if (end !== undefined) throw new Error(`n${at + 1} ended: ${end}`)
+    const statuses = await cluster.atEach((client) => client.admin.status()).catch((error) => void storeErrorOf(error))
+    return statuses?.every(({ stableTimeMs = 0 }) => stableTimeMs > calledMs) ?? false
+  })
+}
+
+/** `restingBytes`: the resident memory of the veteran after each fault. */
+function judge(say: Say, { load, samples }: Soak, restingBytes: readonly number[]): void {
+  const earlyCollections = samples.total('floorsRaisedEarly')
+  const reconciliations = samples.total('deepPullsCommitted')
+  const refused = samples.total('writesRefusedForMemory')
+  const third = Math.ceil(restingBytes.length / 3)
+  const firstBytes = quantile(restingBytes.slice(0, third), 0.5)
+  const lastBytes = quantile(restingBytes.slice(-third), 0.5)
+  say(
+    `acknowledged: ${load.sessions} sessions, ${load.records.acknowledged} record writes, ${load.increments} increments`,
+  )
+  say(`outcomes of calls: ${load.outcomes}`)
+  say(`${earlyCollections} early collections, ${reconciliations} reconciliations`)
+  say(`nothing was lost; ${load.records.excused} deleted values came back within the documented exception`)
+  say(`peak resident memory: ${samples.peakBytes.map(inMiB).join(', ')}`)
+  say(`n${VETERAN + 1} at rest: ${inMiB(firstBytes)} in the first third, ${inMiB(lastBytes)} in the last`)
+  if (earlyCollections === 0) throw new Error('no node collected early: the machine is too slow for the sessions')
+  if (reconciliations === 0) throw new Error('no node returned by a reconciliation')
+  if (refused > 0) throw new Error(`${refused} writes were refused, although the live data is far below the limit`)
+  if (memoryBounds(undefined, Math.max(...samples.peakBytes)).memoryBytesMax > LIMIT_BYTES)
+    throw new Error('a node needed more memory than a container has in which its limit is the default')
+  if (lastBytes - firstBytes > RISE_BYTES_MAX) throw new Error('resident memory does not stay level')
+}
+
+function inMiB(bytes: number): string {
+  return `${Math.round(bytes / MIB)} MiB`
+}
+
+function inSeconds(ms: number): string {
+  return `${Math.round(ms / 1_000)} s`
+}

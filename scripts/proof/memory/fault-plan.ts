@@ -1,0 +1,49 @@
+/** The faults of the soak, one at a time. The same seed gives the same faults, victims and durations. */
+
+import { seededRng } from '../../../sim/seeded-rng.ts'
+import type { Rng } from '../../../src/core/model/rng.ts'
+import { NODES } from '../served-cluster.ts'
+
+/** `replace`: the node is killed, and returns with an empty disk. */
+export type FaultKind = 'kill' | 'pause' | 'partition' | 'replace'
+
+export interface Fault {
+  readonly kind: FaultKind
+  /** Nodes count from 0. */
+  readonly victim: number
+  /** Whether the backlog outgrows its budget and `backlogKeepMs`, so that nodes collect early. */
+  readonly isLong: boolean
+  readonly durationMs: number
+}
+
+/** This node is never restarted, so a slow leak has the whole soak to show. */
+export const VETERAN = 0
+
+const LONG_MS = [50_000, 70_000] as const
+const SHORT_MS = [2_000, 15_000] as const
+/** A victim with a disk returns by a reconciliation, so even the shortest soak begins with one of these. */
+const KEEPING_DISK: readonly FaultKind[] = ['kill', 'pause', 'partition']
+
+/** Long and short faults alternate, and each kind comes in both lengths before any repeats. */
+export function* faultPlan(seed: number): Generator<Fault, never> {
+  const rng = seededRng(seed)
+  const between = (min: number, max: number): number => min + Math.floor(rng() * (max - min))
+  const faultOf = (kind: FaultKind, isLong: boolean): Fault => {
+    const restarts = kind === 'kill' || kind === 'replace'
+    const [minMs, maxMs] = isLong ? LONG_MS : SHORT_MS
+    return { kind, victim: between(restarts ? VETERAN + 1 : 0, NODES), isLong, durationMs: between(minMs, maxMs) }
+  }
+  while (true) {
+    const long: FaultKind[] = [...shuffled(KEEPING_DISK, rng), 'replace']
+    const short = shuffled(long, rng)
+    for (const [at, kind] of long.entries()) {
+      yield faultOf(kind, true)
+      yield faultOf(short[at] ?? kind, false)
+    }
+  }
+}
+
+function shuffled<T>(items: readonly T[], rng: Rng): T[] {
+  const ranked = items.map((item) => ({ item, rank: rng() }))
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ item }) => item)
+}

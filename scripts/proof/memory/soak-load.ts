@@ -1,0 +1,133 @@
+/**
+ * The clients of the soak, one for each node, so that both sides of a partition get writes. Sessions make the garbage,
+ * and never stop. Records and counters are checked, and stop for each check.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { seededRng } from '../../../sim/seeded-rng.ts'
+import { type Client, connect, string } from '../../../src/client/index.ts'
+import type { Rng } from '../../../src/core/model/rng.ts'
+import { Counts } from '../../chaos/counts.ts'
+import { storeErrorOf } from '../../chaos/ledger.ts'
+import { startLanes } from '../../lanes.ts'
+import { machineMs } from '../../machine-clock.ts'
+import type { Scope } from '../../scope.ts'
+import { contentsOf } from '../../served-node.ts'
+import { Tally } from '../upgrade/tally.ts'
+import { RECORD_PREFIX, RecordLedger } from './record-ledger.ts'
+
+/** 3 MB a second: the backlog passes its budget of 64 MiB within 35 s, even with a third of the sessions cut off. */
+const SESSIONS_PER_SECOND = 750
+const SESSION_VALUE = 's'.repeat(4_000)
+const SESSION_TTL_MS = 5_000
+const SESSIONS_PER_BATCH = 75
+const SESSION_LANES = 8
+/** Values that never change, 32 MB. Checkpoints, first syncs and reconciliations must handle them. */
+const PAGES = 16_000
+const PAGE_VALUE = 'p'.repeat(2_000)
+const PAGES_PER_BATCH = 250
+const COUNTERS = 10
+/** Each lane writes one record and adds to one counter, and then rests. */
+const CHECKED_LANES = 8
+const CHECKED_REST_MS = 80
+const CALL_MS = 10_000
+
+export class SoakLoad {
+  /** The nodes that get new calls. */
+  readonly serving: Set<number>
+  readonly outcomes: Counts = new Counts()
+  readonly records: RecordLedger
+  sessions = 0
+  increments = 0
+  readonly #clients: readonly Client<string>[]
+  readonly #rng: Rng
+  readonly #tallies = Array.from({ length: COUNTERS }, () => new Tally())
+  #stopSessions = async (): Promise<void> => {}
+  #stopChecked = async (): Promise<void> => {}
+
+  constructor(scope: Scope, urls: readonly string[], seed: number) {
+    this.#clients = urls.map((url) => scope.keep(connect(url, { codec: string, discover: false, timeout: CALL_MS })))
+    this.serving = new Set(urls.keys())
+    this.#rng = seededRng(seed + 1)
+    this.records = new RecordLedger(this.#rng, CALL_MS)
+    scope.defer(() => Promise.all([this.#stopSessions(), this.#stopChecked()]))
+  }
+
+  async start(): Promise<void> {
+    for (let from = 0; from < PAGES; from += PAGES_PER_BATCH)
+      await this.#anyNode()[0].batch(putsOf('page/', from, PAGES_PER_BATCH, PAGE_VALUE), {
+        ack: 'all',
+        timeout: 60_000,
+      })
+    this.#startSessions()
+    this.resumeChecked()
+  }
+
+  resumeChecked(): void {
+    this.#stopChecked = startLanes(CHECKED_LANES, async () => {
+      this.outcomes.add(await this.records.write(...this.#anyNode()))
+      await this.#increment()
+      await sleep(CHECKED_REST_MS)
+    })
+  }
+
+  /** Resolves when no write of a record or a counter is under way. */
+  stopChecked(): Promise<void> {
+    return this.#stopChecked()
+  }
+
+  /** Throws if a node has lost or revived anything. Each node must have all writes of records and counters. */
+  async check(): Promise<void> {
+    const views = await Promise.all(this.#clients.map((client) => recordsOf(client)))
+    await this.records.check(views, this.#anyNode()[0])
+    for (const [node, client] of this.#clients.entries()) {
+      for (const [at, tally] of this.#tallies.entries())
+        tally.check(`counter ${at} of n${node + 1}`, await client.counter(`counter/${at}`).get())
+      let pages = 0
+      for await (const entries of client.admin.scanEntries({ prefix: 'page/' })) pages += entries.length
+      if (pages !== PAGES) throw new Error(`n${node + 1} has ${pages} of ${PAGES} pages`)
+    }
+  }
+
+  #startSessions(): void {
+    let dueMs = machineMs()
+    let next = 0
+    this.#stopSessions = startLanes(SESSION_LANES, async () => {
+      // Sessions that could not be written in time are dropped, since a burst would measure something else.
+      dueMs = Math.max(dueMs + (1_000 * SESSIONS_PER_BATCH) / SESSIONS_PER_SECOND, machineMs())
+      const puts = putsOf('session/', next, SESSIONS_PER_BATCH, SESSION_VALUE, SESSION_TTL_MS)
+      next += SESSIONS_PER_BATCH
+      await sleep(dueMs - machineMs())
+      if (await this.#succeeds(this.#anyNode()[0].batch(puts))) this.sessions += puts.length
+    })
+  }
+
+  async #increment(): Promise<void> {
+    const at = Math.floor(this.#rng() * COUNTERS)
+    const call = this.#anyNode()[0].counter(`counter/${at}`).add(1)
+    if (await this.#succeeds(this.#tallies[at]?.record(call) ?? call)) this.increments++
+  }
+
+  async #succeeds(call: Promise<unknown>): Promise<boolean> {
+    const outcome = await call.then(
+      () => 'ok',
+      (error) => storeErrorOf(error).code,
+    )
+    this.outcomes.add(outcome)
+    return outcome === 'ok'
+  }
+
+  #anyNode(): readonly [client: Client<string>, node: number] {
+    const node = [...this.serving][Math.floor(this.#rng() * this.serving.size)] ?? 0
+    return [this.#clients[node] as Client<string>, node]
+  }
+}
+
+function putsOf(prefix: string, from: number, count: number, value: string, ttl?: number) {
+  return Array.from({ length: count }, (_, at) => ({ type: 'put' as const, key: `${prefix}${from + at}`, value, ttl }))
+}
+
+async function recordsOf(client: Client<string>): Promise<ReadonlyMap<string, string>> {
+  const found = await contentsOf(client.sub(RECORD_PREFIX))
+  return new Map([...found].map(([key, value]) => [`${RECORD_PREFIX}${key}`, value]))
+}
