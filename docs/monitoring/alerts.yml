@@ -8,14 +8,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Prometheus does not reach {{ $labels.instance }}'
+          summary: 'Prometheus cannot reach {{ $labels.instance }}'
           description: Start the node again. Clients use the other nodes meanwhile.
       - alert: HearsayNodeNotRunning
         expr: label_replace(hearsay_node_state{state="running"} == 0, "node", "$1", "exported_node", "(.+)")
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Node {{ $labels.node }} does not run normally'
+          summary: 'Node {{ $labels.node }} is not running normally'
           description: '`hearsay status` shows its state and the reason.'
       - alert: HearsayMemberDead
         expr: max by (job) (hearsay_members{status="dead"}) > 0
@@ -23,7 +23,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Dead members: {{ $value }}'
-          description: Tombstones stay until the member returns, or until they exceed the budget of the backlog. If it never will, run `hearsay forget NAME`. `hearsay status --all` shows the name.
+          description: Tombstones stay until the member returns, or until they exceed the backlog budget. If it is permanently gone, run `hearsay forget NAME`. `hearsay status --all` shows the name.
       - alert: HearsayDisk
         expr: label_replace(hearsay_disk_state{state="ok"} == 0, "node", "$1", "exported_node", "(.+)")
         for: 1m
@@ -44,14 +44,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Reads at node {{ $labels.node }} may be {{ $value | humanizeDuration }} old'
-          description: The node gets nothing from a member. `hearsay members` shows which one.
+          description: The node has not heard from a member. `hearsay members` shows which one.
       - alert: HearsaySlowWrites
         expr: label_replace(histogram_quantile(0.99, sum by (job, node, exported_node, le) (rate(hearsay_write_duration_seconds_bucket[5m]))) > 1, "node", "$1", "exported_node", "(.+)")
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'One in a hundred writes at node {{ $labels.node }} takes more than a second'
-          description: Compare with the syncs of the log, the delay of the event loop, and writes that wait for other members.
+          description: Check the sync latency of the log, the event loop delay, and writes that wait for other members.
       # A node that evicts keys is always nearly full, and needs no warning for that.
       - alert: HearsayMemoryHigh
         expr: label_replace((hearsay_memory_used_bytes / hearsay_memory_limit_bytes > 0.8) unless on (job) (hearsay_evicted_keys_total > 0), "node", "$1", "exported_node", "(.+)")
@@ -72,7 +72,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'The backlog of node {{ $labels.node }} takes {{ $value | humanizePercentage }} of its budget'
+          summary: 'The backlog of node {{ $labels.node }} uses {{ $value | humanizePercentage }} of its budget'
           description: The node will soon stop keeping deleted and expired entries for a lagging member. `hearsay status` shows which one.
       - alert: HearsayMemberOutOfSync
         expr: label_replace(hearsay_members_out_of_sync > 0, "node", "$1", "exported_node", "(.+)")
@@ -80,17 +80,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Members that node {{ $labels.node }} reports as out of sync: {{ $value }}'
-          description: A member catches up by itself once it is reachable and has disk space. If it is gone for good, run `hearsay forget NAME`. `hearsay status` shows the name.
+          description: A member catches up by itself once it is reachable and has disk space. If it is permanently gone, run `hearsay forget NAME`. `hearsay status` shows the name.
       - alert: HearsayHeap
         expr: label_replace(hearsay_heap_used_ratio > 0.85, "node", "$1", "exported_node", "(.+)")
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'The heap of node {{ $labels.node }} is nearly full'
-          description: The process ends when it is full. Raise the limit with NODE_OPTIONS=--max-old-space-size=MIB.
+          description: The process crashes when it is full. Raise the limit with NODE_OPTIONS=--max-old-space-size=MIB.
       - alert: HearsayCertificate
         expr: label_replace(hearsay_certificate_expiry_time_seconds - time() < 7 * 86400, "node", "$1", "exported_node", "(.+)")
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of node {{ $labels.node }} ends in {{ $value | humanizeDuration }}'
-          description: Renew the files. The node reads them again without a restart.
+          summary: 'The certificate of node {{ $labels.node }} expires in {{ $value | humanizeDuration }}'
+          description: Renew the files. The node reloads them without a restart.

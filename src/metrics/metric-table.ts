@@ -44,30 +44,30 @@ const OTHER_COUNTERS: ReadonlySet<string> = new Set([
 export const NODE_METRICS: readonly NodeMetric[] = [
   gauge(
     'hearsay_build_info',
-    'Always 1. The labels name the version of hearsay and the cluster.',
+    'Always 1. The labels give the version of hearsay and the name of the cluster.',
     ({ status: { programVersion, cluster } }) => [{ labels: { version: programVersion, cluster }, value: 1 }],
   ),
   states(
     'hearsay_node_state',
-    'State of the node: 1 for the present state, 0 for all others.',
+    'State of the node: 1 for the current state, 0 for all others.',
     ['recovering', 'joining', 'running', 'read-only', 'stopped'],
     // A node that has met no member must not take the place of another one yet.
     ({ state, unmetSeeds }) => (unmetSeeds === undefined ? state : 'joining'),
   ),
   states(
     'hearsay_disk_state',
-    'State of the disk: 1 for the present state, 0 for all others.',
+    'State of the disk: 1 for the current state, 0 for all others.',
     ['ok', 'slow', 'full', 'failed'],
     (status) => status.disk,
   ),
   states(
     'hearsay_clock_state',
-    'Clock of the node compared with those of most members: 1 for the present state, 0 for all others.',
+    'Clock of the node compared with those of most members: 1 for the current state, 0 for all others.',
     ['ok', 'ahead', 'behind'],
     (status) => ifRead(status, status.clock),
   ),
-  gauge('hearsay_keys', 'Keys that readers find.', ({ status }) => ifRead(status, status.keys)),
-  gauge('hearsay_tombstones', 'Tombstones and expired values that wait for their collection.', ({ status }) =>
+  gauge('hearsay_keys', 'Keys that are visible to readers.', ({ status }) => ifRead(status, status.keys)),
+  gauge('hearsay_tombstones', 'Tombstones and expired values that await garbage collection.', ({ status }) =>
     ifRead(status, status.tombstones),
   ),
   gauge('hearsay_store_bytes', 'Approximate size of all entries in memory, with their keys.', ({ status, activity }) =>
@@ -75,7 +75,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   states(
     'hearsay_memory_state',
-    'State of the memory: 1 for the present state, 0 for all others.',
+    'State of the memory: 1 for the current state, 0 for all others.',
     ['ok', 'full', 'exhausted'],
     (status) => status.memory?.state,
   ),
@@ -86,12 +86,12 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   gauge(
     'hearsay_memory_transfer_bytes',
-    'Further memory for pulls, reconciliations and backups under way.',
+    'Additional memory used by pulls, reconciliations and backups in progress.',
     ({ status }) => status.memory?.transferBytes,
   ),
   gauge(
     'hearsay_memory_limit_bytes',
-    'Memory limit in force, which is the smallest of all members.',
+    'Effective memory limit, which is the smallest limit of all members.',
     ({ status }) => status.memory?.limitBytes,
   ),
   gauge('hearsay_memory_own_limit_bytes', 'Memory limit of this node.', ({ status }) => status.memory?.ownLimitBytes),
@@ -102,29 +102,29 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   counter(
     'hearsay_evicted_keys_total',
-    'Keys that this node has deleted to make room.',
+    'Keys that this node has evicted to free memory.',
     ({ status }) => status.counters.keysEvicted,
   ),
   gauge(
     'hearsay_backlog_bytes',
-    'Memory of the tombstones and expired values that wait for their collection.',
+    'Memory used by the tombstones and expired values that await garbage collection.',
     ({ status }) => status.memory?.backlogBytes,
   ),
   gauge(
     'hearsay_backlog_budget_bytes',
-    'Backlog above which the node stops waiting for lagging members.',
+    'Size of the backlog above which the node stops waiting for lagging members.',
     ({ status }) => status.memory?.backlogBudgetBytes,
   ),
   gauge(
     'hearsay_members_out_of_sync',
-    'Members that must catch up by a reconciliation, because this node has collected its backlog without them.',
+    'Members that need a reconciliation, because this node has garbage-collected entries that they had not received.',
     ({ status }) => ifRead(status, status.outOfSync?.length),
   ),
   gauge('hearsay_members', 'Members of the cluster by status, this node included.', ({ status }) =>
     status.recovery === undefined ? labelled('status', status.members) : [],
   ),
-  gauge('hearsay_links', 'Open links to other nodes.', ({ status }) => status.links),
-  gauge('hearsay_round_trip_seconds', 'Time from the latest probe of a peer to its answer.', ({ activity }) =>
+  gauge('hearsay_links', 'Open connections to other nodes.', ({ status }) => status.links),
+  gauge('hearsay_round_trip_seconds', 'Round-trip time of the latest probe of a peer.', ({ activity }) =>
     labelled('peer', activity.roundTripsMs, 1_000),
   ),
   gauge(
@@ -134,7 +134,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   gauge(
     'hearsay_staleness_seconds',
-    'Greatest age of a read: the node holds all older writes of all members.',
+    'Upper bound on the staleness of reads: the node has all older writes of all members.',
     ({ status }) => seconds(status.stalenessMs),
   ),
   gauge(
@@ -145,22 +145,24 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   counter(
     'hearsay_reads_total',
-    'Reads of one key at this node, its own checks included.',
+    'Single-key reads on this node, including its internal checks.',
     ({ activity }) => activity.reads,
   ),
   counter(
     'hearsay_written_keys_total',
-    'Keys in the writes that this node has taken from its callers. Redis commands that arrive together may share a write.',
+    'Keys in the writes that this node has accepted from its callers. Redis commands that arrive together may share a write.',
     ({ activity }) => activity.keysWritten,
   ),
   {
     type: 'histogram',
     name: 'hearsay_write_duration_seconds',
-    help: 'Time from the call of a put, delete or batch at this node until its answer. Failed writes are missing. Redis commands that arrive together may share a write.',
+    help: 'Latency of a put, delete or batch on this node. Failed writes are not included. Redis commands that arrive together may share a write.',
     counts: ({ activity }) => activity.writes,
   },
-  counter('hearsay_lost_updates_total', 'Values overwritten by an author that had not seen them.', ({ status }) =>
-    ifRead(status, status.conflicts),
+  counter(
+    'hearsay_lost_updates_total',
+    'Values overwritten by a concurrent write whose author had not seen them.',
+    ({ status }) => ifRead(status, status.conflicts),
   ),
   gauge('hearsay_watches', 'Open watches at this node.', ({ activity }) => activity.watches),
   gauge('hearsay_leases_held', 'Leases that callers of this node hold.', ({ activity }) => activity.leasesHeld),
@@ -178,7 +180,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   gauge(
     'hearsay_link_pending_bytes',
-    'Bytes queued on the slowest link to a peer.',
+    'Bytes queued on the slowest connection to a peer.',
     ({ status }) => status.linkPendingBytes,
   ),
   counter('hearsay_peer_sent_bytes_total', 'Bytes sent to other nodes.', ({ status }) => status.counters.peerBytesSent),
@@ -189,12 +191,12 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   counter(
     'hearsay_other_zones_sent_bytes_total',
-    'Part of the bytes sent that went to nodes in other zones.',
+    'Bytes sent to nodes in other zones, included in the total.',
     ({ status }) => status.counters.farBytesSent,
   ),
   counter(
     'hearsay_other_zones_received_bytes_total',
-    'Part of the bytes received that came from nodes in other zones.',
+    'Bytes received from nodes in other zones, included in the total.',
     ({ status }) => status.counters.farBytesReceived,
   ),
   counter(
@@ -206,15 +208,15 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   {
     type: 'histogram',
     name: 'hearsay_event_loop_delay_seconds',
-    help: 'How late a timer of the process is, measured ten times a second.',
+    help: 'Delay of the event loop, measured ten times a second.',
     counts: ({ activity }) => activity.eventLoopDelays,
   },
   gauge(
     'hearsay_heap_used_ratio',
-    'Used share of the heap limit of the process, 0 to 1.',
+    'Fraction of the JavaScript heap limit that is in use, from 0 to 1.',
     ({ status }) => status.heapShare,
   ),
-  gauge('hearsay_certificate_expiry_time_seconds', 'End of the TLS certificate, as Unix time.', ({ status }) =>
+  gauge('hearsay_certificate_expiry_time_seconds', 'Expiry time of the TLS certificate, as Unix time.', ({ status }) =>
     seconds(status.certificateEndMs),
   ),
 ]
