@@ -8,10 +8,10 @@
 
 import type * as Y from 'yjs'
 import { HearsayError } from '../../core/errors.ts'
-import { CausalContext } from '../../core/model/causal-context.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { Backoff } from './backoff.ts'
 import { EditSet } from './edit-set.ts'
+import { Evidence, SharedEvidence } from './evidence.ts'
 import type { NodeStore } from './node-store.ts'
 import type { Source } from './source.ts'
 import { bytesOf, hasGap, type StoreChanges, type StoredUpdates } from './stored-updates.ts'
@@ -26,44 +26,24 @@ interface AuditorOptions {
   readonly stored: StoredUpdates
   readonly source: Pick<Source, 'isCurrent'>
   readonly store: NodeStore
-  readonly writer: Pick<UpdateWriter, 'add' | 'hasUnsaved'>
+  readonly writer: Pick<UpdateWriter, 'add' | 'hasUnsaved' | 'unsaved'>
   deleted(): void
   report(error: HearsayError): void
 }
 
-/** Edits that a store has had, and the versions of the keys that held them. */
-class Evidence {
-  edits = new EditSet()
-  readonly versions = new CausalContext()
-  /** Some of the keys left the device without reaching a node. */
-  hasUnsent = false
-
-  add(edits: EditSet, versions: Iterable<Version | undefined>): void {
-    this.edits.addAll(edits)
-    for (const version of versions) {
-      if (version === undefined) this.hasUnsent = true
-      else this.versions.note(version)
-    }
-  }
-
-  allVersions(): Version[] {
-    return this.versions.toEntries().map(([origin, time]) => ({ origin, time }))
-  }
-}
-
-/** What destroyed providers knew to be saved, by document and prefix. A page may keep its document and make a new provider. */
-const savedBefore = new WeakMap<Y.Doc, Map<string, Evidence>>()
-
 export class Auditor {
   readonly #options: AuditorOptions
   readonly #backoff = new Backoff()
+  readonly #shared: SharedEvidence
+  /** The edits of the document when the provider was destroyed. The writer does not learn of later ones. */
+  #finalEdits: EditSet | undefined
   /** Edits that have left the store and are in no other update. */
   #vanished = new Evidence()
   /** Acknowledged writes since the connection began. The watch may never have shown them. */
   #written = new Evidence()
   /** The edits of this provider, and those that waited on its device. */
   readonly #own = new EditSet()
-  /** The result of the latest audit. `undecided`: the store lacks edits that an earlier provider had saved. */
+  /** The result of the latest audit. `undecided`: the store lacks edits that another provider of the document had saved. */
   #verdict: 'whole' | 'gap' | 'deleted' | 'undecided' = 'whole'
   /** When the next audit is due, monotonic ms. */
   #dueMs: number | undefined
@@ -73,6 +53,8 @@ export class Auditor {
 
   constructor(options: AuditorOptions) {
     this.#options = options
+    this.#shared = SharedEvidence.of(options.doc, options.store.parts.prefix)
+    this.#shared.join(this.#savedEdits)
   }
 
   /** Whether the document has edits that the store lacks, and that the next audit may have to write. */
@@ -82,27 +64,29 @@ export class Auditor {
 
   /** The rule `noCopies`. Returns those edits of a document from before the connection that the store should get. */
   selectNew(edits: EditSet): EditSet {
-    const { doc, stored, store } = this.#options
+    const { doc, stored } = this.#options
     let lacking = stored.lacking(edits)
     // A document has deletes that follow from its updates, though none lists them.
     if (!lacking.deleted.isEmpty) lacking = lacking.without(EditSet.ofDocument(stored.replay(doc)))
-    const before = savedBefore.get(doc)?.get(store.parts.prefix)
-    if (lacking.isEmpty || before === undefined || !lacking.without(before.edits).isEmpty) return lacking
-    this.#vanished.add(lacking, before.allVersions())
+    if (lacking.isEmpty) return lacking
+    const saved = this.#shared.collect()
+    const hasNewEdit = !lacking.without(saved.edits).isEmpty
+    if (hasNewEdit) return lacking
+    // The rule `staysDeleted`: all of this was saved before, so an audit decides.
+    this.#vanished.add(lacking, saved.allVersions())
     this.#verdict = 'undecided'
     this.#dueMs = 0
     return new EditSet()
   }
 
-  /** Leaves the knowledge that these edits are saved to the next provider of the document. */
-  handOver(edits: EditSet): void {
-    const { doc, stored, store } = this.#options
-    const saved = new Evidence()
-    const storedVersions = stored.keys().flatMap((key) => stored.versionOf(key) ?? [])
-    saved.add(edits, [...storedVersions, ...this.#vanished.allVersions(), ...this.#written.allVersions()])
-    const byPrefix = savedBefore.get(doc) ?? new Map<string, Evidence>()
-    byPrefix.set(store.parts.prefix, saved)
-    savedBefore.set(doc, byPrefix)
+  /** The provider no longer follows the edits of the document. */
+  closing(): void {
+    this.#finalEdits = EditSet.ofDocument(this.#options.doc)
+  }
+
+  /** Leaves what this provider knows to the later providers of the document. */
+  closed(): void {
+    this.#shared.leave(this.#savedEdits)
   }
 
   /** Call this before the document gets the updates, since they may release edits that another provider has left pending. */
@@ -169,6 +153,15 @@ export class Auditor {
     if (this.#dueMs !== undefined) this.#dueMs = 0
     this.check()
     await this.#running
+  }
+
+  readonly #savedEdits = (): Evidence => {
+    const { doc, stored, writer } = this.#options
+    const edits = (this.#finalEdits ?? EditSet.ofDocument(doc)).without(writer.unsaved())
+    const storedVersions = stored.keys().flatMap((key) => stored.versionOf(key) ?? [])
+    const saved = new Evidence()
+    saved.add(edits, [...storedVersions, ...this.#vanished.allVersions(), ...this.#written.allVersions()])
+    return saved
   }
 
   async #audit(): Promise<void> {

@@ -4,6 +4,9 @@
 const INPUTS_MIN = 32
 /** A compaction by size is at least so many times as large as its largest input. */
 const GROWTH_MIN = 4
+/** An overdue compaction takes only updates up to this size, and only so many, so that it fits into one batch. */
+const OVERDUE_INPUT_BYTES_MAX = 4_096
+const OVERDUE_INPUTS_MAX = 256
 /** Garbage up to this size is never worth a rewrite of the document, bytes. */
 const GARBAGE_BYTES_MIN: number = 64 * 1024
 /** A writer gets this time for its compaction, ms, plus the time of the upload at the following speed. */
@@ -33,6 +36,13 @@ export function selectBySize<T extends Sized>(updates: readonly T[]): T[] {
     leftOut++
   }
   return sorted.length - leftOut >= INPUTS_MIN ? sorted.slice(leftOut) : []
+}
+
+/** The rule `overdue`. Returns small updates that should have been merged long ago, largest first, or none. */
+export function selectOverdue<T extends Sized>(updates: readonly T[]): T[] {
+  const small = updates.filter(({ bytes }) => bytes <= OVERDUE_INPUT_BYTES_MAX)
+  const inputs = selectBySize(small.slice(0, OVERDUE_INPUTS_MAX))
+  return inputs.length >= 2 * INPUTS_MIN ? inputs : []
 }
 
 /** The rule `garbage`: a rewrite of everything frees more bytes than it writes. */

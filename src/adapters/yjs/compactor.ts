@@ -6,7 +6,7 @@
 import type * as Y from 'yjs'
 import { type HearsayError, invariant } from '../../core/errors.ts'
 import { Backoff } from './backoff.ts'
-import { isWorthRewriting, largestFirst, selectBySize, waitMsOf } from './compaction-plan.ts'
+import { isWorthRewriting, largestFirst, selectBySize, selectOverdue, waitMsOf } from './compaction-plan.ts'
 import { DeviceSource } from './device-source.ts'
 import { EditSet } from './edit-set.ts'
 import type { NodeStore } from './node-store.ts'
@@ -68,6 +68,13 @@ export class Compactor {
     }
   }
 
+  /** The rule `overdue`: the compaction travels with the first write, since a service may be gone as soon as that is saved. */
+  writing(): void {
+    if (this.#isWriter || !this.#mayBegin || !this.#options.source.isCurrent) return
+    const inputs = selectOverdue(this.#updatesOnNodes())
+    if (inputs.length > 0) this.#track(this.#replace({ reason: 'size', inputs }))
+  }
+
   written(): void {
     this.#writtenMs = performance.now()
   }
@@ -77,27 +84,40 @@ export class Compactor {
     return performance.now() - this.#writtenMs < WRITER_MS
   }
 
+  get #mayBegin(): boolean {
+    return this.#running === undefined && !this.#options.writer.isFailing && performance.now() >= this.#pausedUntilMs
+  }
+
   /** Begins a compaction if one is due and it is the turn of this provider. */
   check(): void {
-    const mayBegin = this.#isWriter && !this.#options.writer.isFailing && performance.now() >= this.#pausedUntilMs
-    if (!mayBegin || this.#running !== undefined) return
+    if (!this.#isWriter || !this.#mayBegin) return
     const compaction = this.#compactUnsent() ?? this.#compactOnNodes()
+    if (compaction !== undefined) this.#track(compaction)
+  }
+
+  /** Resolves when the running compaction has ended. */
+  async settled(): Promise<void> {
+    await this.#running
+  }
+
+  /** The last chance of a provider that is closing, such as a service that has appended one line. */
+  async finish(): Promise<void> {
+    await this.settled()
+    this.#nextMeasurementMs = 0
+    this.#pausedUntilMs = 0
+    this.check()
+    await this.settled()
+  }
+
+  #track(compaction: Promise<void>): void {
     this.#running = compaction
-      ?.catch((error) => {
+      .catch((error) => {
         this.#pause()
         this.#options.report(error)
       })
       .finally(() => {
         this.#running = undefined
       })
-  }
-
-  /** The last chance of a provider that is closing, such as a service that has appended one line. */
-  async finish(): Promise<void> {
-    await this.#running
-    this.#nextMeasurementMs = 0
-    this.check()
-    await this.#running
   }
 
   /** The rule `fewUnsent`. */
@@ -112,11 +132,9 @@ export class Compactor {
   }
 
   #compactOnNodes(): Promise<void> | undefined {
-    const { stored, source, keys } = this.#options
+    const { source, keys } = this.#options
     if (!source.isCurrent) return undefined
-    const isOnNodes = (update: StoredUpdate): boolean =>
-      !this.#replaced.has(update) && update.keys.every((key) => source.versionOnNodes(key) !== undefined)
-    const plan = this.#plan(stored.all().filter(isOnNodes))
+    const plan = this.#plan(this.#updatesOnNodes())
     if (plan === undefined) {
       this.#dueSinceMs = undefined
       return undefined
@@ -125,6 +143,12 @@ export class Compactor {
     this.#dueSinceMs ??= nowMs
     const waitMs = waitMsOf(keys.author, this.#writers(), bytesOf(plan.inputs))
     return nowMs - this.#dueSinceMs >= waitMs ? this.#replace(plan) : undefined
+  }
+
+  #updatesOnNodes(): StoredUpdate[] {
+    const { stored, source } = this.#options
+    const isOnNodes = ({ keys }: StoredUpdate): boolean => keys.every((key) => source.versionOnNodes(key) !== undefined)
+    return stored.all().filter((update) => !this.#replaced.has(update) && isOnNodes(update))
   }
 
   #plan(updates: readonly StoredUpdate[]): Plan | undefined {

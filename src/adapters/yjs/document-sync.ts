@@ -81,7 +81,8 @@ export class DocumentSync {
       this.#compactor.written()
       events.written()
     }
-    const writer = new UpdateWriter({ doc, stored, source, keys, written, changed, report })
+    const writing = (): void => this.#compactor.writing()
+    const writer = new UpdateWriter({ doc, stored, source, keys, writing, written, changed, report })
     this.#stored = stored
     this.#source = source
     this.#writer = writer
@@ -126,7 +127,7 @@ export class DocumentSync {
   async close(): Promise<void> {
     const { doc, device, store, events } = this.#options
     doc.off('afterTransactionCleanup', this.#onTransaction)
-    const edits = EditSet.ofDocument(doc)
+    this.#auditor.closing()
     const maySend = this.#state.kind === 'connected' || device !== undefined
     const flushed = maySend ? this.flush() : this.#writer.settled()
     const needsState = maySend && !this.#writer.isOpen && this.hasUnsaved
@@ -134,21 +135,21 @@ export class DocumentSync {
       this.#enter({ kind: 'closing', loaded: resolve })
       if (!needsState) resolve()
     })
-    const finished = Promise.all([loaded, flushed]).then(() => this.#finish(edits))
+    const finished = Promise.all([loaded, flushed]).then(() => this.#finish())
     // The rule `keepTrying`: without a node the caller gets its answer, and the work continues.
     const { timeoutMs } = store.parts.bytes
     if (await isResolvedWithin(loaded, timeoutMs)) await finished
     else if (this.hasUnsaved) events.report(new HearsayError('ERR_TIMEOUT', `not in sync within ${timeoutMs} ms`))
   }
 
-  /** `edits`: those of the document when the provider was destroyed. */
-  async #finish(edits: EditSet): Promise<void> {
+  async #finish(): Promise<void> {
+    await this.#compactor.settled()
     if (this.#writer.isOpen) {
       await this.#auditor.finish()
       if (!this.#writer.isFailing) await this.#writer.flush()
       await this.#compactor.finish()
     }
-    if (!this.hasUnsaved) this.#auditor.handOver(edits)
+    this.#auditor.closed()
     this.#enter({ kind: 'closed' })
     this.#writer.hold()
     this.#source.close()

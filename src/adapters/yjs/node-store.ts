@@ -50,8 +50,8 @@ export class NodeStore {
     const last = pieces.slice(ahead.length)
     const [firstDeletes = [], ...laterDeletes] = inBatches(keys.map(toDelete), BATCH_DELETES_MAX)
     const guardedDelete: Operation = { type: 'del', key: guard.key, ifVersion: guard.version }
-    await this.put(ahead)
-    await this.#confirm(ahead)
+    // The rule `overdue`: without pieces ahead, the batch is sent before this call returns.
+    if (ahead.length > 0) await this.#putAhead(ahead)
     try {
       await this.#batch([...last.map(toPut), guardedDelete, ...firstDeletes])
     } catch (error) {
@@ -74,6 +74,17 @@ export class NodeStore {
       return true
     } catch (error) {
       if ((error as HearsayError).code === 'ERR_BEHIND') return false
+      throw error
+    }
+  }
+
+  /** A failure removes the pieces again. Otherwise each attempt at a nearly full store would leave some behind. */
+  async #putAhead(pieces: readonly Piece[]): Promise<void> {
+    try {
+      await this.put(pieces)
+      await this.#confirm(pieces)
+    } catch (error) {
+      await this.#deleteAll(pieces.map(({ key }) => key))
       throw error
     }
   }

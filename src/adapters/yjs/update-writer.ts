@@ -21,6 +21,8 @@ interface WriterOptions {
   readonly stored: StoredUpdates
   readonly source: Pick<Source, 'save'>
   readonly keys: PieceKeys
+  /** A write has been passed to the source. */
+  writing(): void
   written(edits: EditSet, version: Version | undefined): void
   /** `hasUnsaved` may have changed. */
   changed(): void
@@ -154,7 +156,7 @@ export class UpdateWriter {
   }
 
   #attempt(write: Write): Promise<boolean> {
-    const { source, written, changed, report } = this.#options
+    const { source, writing, written, changed, report } = this.#options
     const succeeded = (version: Version | undefined): boolean => {
       this.#writes.delete(write)
       this.#lastError = undefined
@@ -169,7 +171,9 @@ export class UpdateWriter {
       report(error)
       return false
     }
-    return source.save(write.pieces).then(succeeded, failed)
+    const saving = source.save(write.pieces)
+    writing()
+    return saving.then(succeeded, failed)
   }
 
   #pause(ms: number): Promise<void> {

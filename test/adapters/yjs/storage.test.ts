@@ -92,6 +92,29 @@ describeTogether('a stored Yjs document', () => {
     expect(await store.count()).toBe(0)
   })
 
+  it('stays deleted when a page makes a second provider beside the first', async () => {
+    const { store } = await startStore()
+    const first = await open(store)
+    await first.type('secret')
+    await store.deletePrefix('#')
+    const second = await open(store, first.doc)
+    await second.provider.destroy()
+    expect([second.isDeleted, await store.count()]).toEqual([true, 0])
+  })
+
+  it('stays deleted when a device replaces its provider without waiting, as an effect of React does', async () => {
+    const { url, store } = await startStore()
+    await putAll(store, updatesOf('secret'))
+    const { editor, kv, mirror } = await openDevice(url, scratchFolder())
+    await editor.shows('secret')
+    await store.deletePrefix('#')
+    await eventually(() => mirror.size === 0)
+    void editor.provider.destroy()
+    await (await open(kv.sub(PREFIX), editor.doc, { mirror })).provider.destroy()
+    await mirror.sync()
+    expect(await store.count()).toBe(0)
+  })
+
   it('is copied by a new provider to another cluster', async () => {
     const [first, second] = [await startStore(), await startStore()]
     const ada = await open(first.store)
@@ -279,7 +302,7 @@ describeTogether('a stored Yjs document', () => {
 
   it('is compacted by one of several writers that find it due', async () => {
     const { url, store } = await startStore()
-    await putAll(store, updatesOf(MANY))
+    await putAll(store, updatesOf(MANY.slice(0, 40)))
     const uploads: number[] = []
     const counting = (): AnyStore => {
       const kv = remote(url)
@@ -299,13 +322,25 @@ describeTogether('a stored Yjs document', () => {
     ['without waiting for its sync', false],
   ])('is compacted by a service that appends %s and closes', async (_, waits) => {
     const { store } = await startStore()
-    for (let visit = 0; visit < 70; visit++) {
+    const visits = depth(35, 600)
+    for (let visit = 0; visit < visits; visit++) {
       const job = waits ? await open(store) : new Editor(store)
       job.text.insert(0, 'x')
       await job.provider.destroy()
     }
-    expect(await store.count()).toBeLessThan(40)
-    expect(await read(store)).toHaveLength(70)
+    expect(await store.count()).toBeLessThan(depth(10, 150))
+    expect(await read(store)).toHaveLength(visits)
+  })
+
+  it('is compacted by a service that closes its client as soon as its edit is saved', async () => {
+    const { url, store } = await startStore()
+    await putAll(store, updatesOf(MANY))
+    const kv = startClient(url)
+    const { provider, text } = await open(kv.sub(PREFIX))
+    text.insert(0, '!')
+    await new Promise((resolve) => provider.on('saved', (isSaved) => isSaved && resolve(kv.close())))
+    await eventually(async () => (await store.count()) < 5)
+    expect(await read(store)).toBe(`!${MANY}`)
   })
 
   it('is not brought back by a compaction that meets its delete', async () => {
@@ -385,6 +420,20 @@ describeTogether('a stored Yjs document', () => {
     await eventually(async () => (await store.count()) < 20)
     for (const name of names) expect(await read(store.sub(name))).toBe(`${name}${MANY}!`)
   })
+})
+
+it.runIf(RUNS_SLOW_TESTS)('leaves no pieces of a compaction for which the store has no room', async () => {
+  const node = await startNode({ memoryBytesMax: 9_000_000 })
+  const store = node.sub(PREFIX, bytes)
+  const author = new Y.Doc()
+  const updates = updatesOf([], author)
+  for (let at = 0; at < 100; at++) author.getMap('pictures').set(`${at}`, new Uint8Array(63_000))
+  for (const [at, update] of updates.entries()) await putAll(store, [update], at)
+  const ada = await open(store)
+  await ada.type('!')
+  await ada.provider.destroy()
+  await eventually(() => ada.errors.includes('ERR_MEMORY_FULL'))
+  expect(await store.count()).toBe(updates.length + 1)
 })
 
 it.runIf(RUNS_SLOW_TESTS)('compacts more pieces and more keys than one batch can hold', async () => {
