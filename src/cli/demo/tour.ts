@@ -39,10 +39,7 @@ export function tourOf(nodes: readonly string[], isCut: boolean, down: readonly 
       commands: [`put lamp green ${first}`, 'get lamp'],
     },
     {
-      explanation: [
-        `The network breaks: ${last} is cut off. All nodes keep working,`,
-        'so both sides can write the same key:',
-      ],
+      explanation: [`A network partition isolates ${last}. Both sides keep accepting writes,`, 'even to the same key:'],
       commands: [
         `partition ${nodes.slice(0, -1).join(',')} | ${last}`,
         `put lamp red ${first}`,
@@ -52,19 +49,19 @@ export function tourOf(nodes: readonly string[], isCut: boolean, down: readonly 
     },
     {
       explanation: [
-        'The network heals. The nodes find the difference, and the later write wins',
-        'everywhere. The other write is lost, but the verb conflicts lists it:',
+        'When the partition heals, the nodes exchange their writes, and the later one',
+        'wins everywhere. The earlier one is lost, but `conflicts` lists it:',
       ],
       commands: ['heal', 'get lamp', 'conflicts lamp --limit 1'],
     },
     {
-      explanation: [`${last} crashes, as in a power cut. While it is down, you delete the lamp:`],
+      explanation: [`${last} crashes. While it is down, you delete one key and write another:`],
       commands: [`kill ${last}`, `del lamp ${first}`, `put door open ${first}`],
     },
     {
       explanation: [
-        `${last} comes back, and its log still holds the lamp. But the deleted key`,
-        `stays deleted, and ${last} receives the writes that it missed:`,
+        `${last} restarts with the deleted key still in its log. It receives the`,
+        'changes that it missed, so the key stays deleted:',
       ],
       commands: [`restart ${last}`, 'get lamp', 'get door'],
     },
@@ -77,22 +74,22 @@ function leadersOf(first: string, others: readonly string[], last: string): read
   return [
     {
       explanation: [
-        'Some work must run on one node at a time, such as a scheduler. A majority',
-        'of the voters lets one node lead. The leader crashes, and another one follows:',
+        'Some work must run on one node at a time, such as a scheduler. A quorum',
+        'elects one leader. When the leader crashes, another node takes over:',
       ],
       commands: [`lead ${last}`, `kill ${last}`, `lead ${first}`],
     },
     {
       explanation: [
-        'The leader is cut off. It stops by its own clock before another one may',
-        'begin, and each leader has a greater token than all before it:',
+        'A partition isolates the leader. Its lease expires before another node can',
+        'take over, and each new leader gets a higher fencing token:',
       ],
       commands: [`restart ${last}`, `partition ${first} | ${others.join(',')}`, `lead ${last}`],
     },
     {
       explanation: [
-        'The leader stands still, as a machine that sleeps. When it wakes up, it may',
-        'not know that it leads no more. Its token is too low then:',
+        'The leader is suspended. When it resumes, it may still believe that it leads.',
+        'Other systems can reject its writes, because its token is now too low:',
       ],
       commands: ['heal', `pause ${last} 4`, `lead ${first}`],
     },
@@ -108,7 +105,7 @@ interface TourPrompt {
 export function tourVerb(cluster: LocalCluster, prompt: () => TourPrompt): Verb {
   return defineVerb({
     name: 'tour',
-    summary: 'See what a partition, a heal, a crash, a delete and a new leader do.',
+    summary: 'Take a guided tour of partitions, crashes, deletes and leader election.',
     operands: [{ name: 'SECONDS', describe: 'pause between two steps, instead of waiting for Enter', optional: true }],
     examples: [
       ['tour', 'press Enter for the next step'],

@@ -9,15 +9,15 @@ export const add: Verb = defineVerb({
   name: 'add',
   summary: 'Add to a counter, and print the total.',
   details:
-    'Several nodes may add at the same time, also during a partition: no addition is lost. The total is the one that the node knows. A missing counter begins at 0.',
+    'Nodes can increment a counter concurrently, even during a partition, and their increments are merged. The printed total includes the increments that this node has received. A missing counter starts at 0.',
   operands: [
     { name: 'KEY', describe: 'the key of the counter' },
-    { name: 'BY', describe: 'a whole number; default: 1. Write a negative one behind --', optional: true },
+    { name: 'BY', describe: 'a whole number; default: 1. Write -- before a negative number', optional: true },
   ],
   flags: {
     ttl: {
       type: 'string',
-      describe: 'time until the counter expires, if this begins it, with a unit: 500ms, 30s, 10m, 2h, 7d',
+      describe: 'time until the counter expires, if this call creates it, with a unit: 500ms, 30s, 10m, 2h, 7d',
       parse: spanUpTo(TTL_MS_MAX),
     },
     ...ACK_FLAG,

@@ -36,13 +36,13 @@ export const elect: Verb = defineVerb({
   flags: {
     onceIn: {
       type: 'string',
-      describe: 'do not run the command if it began within this time on any machine, and succeeded; as in 12h',
+      describe: 'skip the command if a successful run started within this period on any machine, such as 12h',
       parse: spanUpTo(TIMEOUT_MS_MAX),
     },
     lease: {
       type: 'string',
       default: '10s',
-      describe: 'how long the lease outlives this machine, from 2s to 60s; the same on all machines',
+      describe: 'how long the lease lasts without renewal, from 2s to 60s; use the same value on all machines',
     },
     ...CLIENT_FLAGS,
     timeout: {

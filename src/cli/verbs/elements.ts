@@ -59,7 +59,7 @@ export const score: Verb = defineVerb({
 export const drop: Verb = defineVerb({
   name: 'drop',
   summary: 'Remove fields of a map, or members of a set or ranking.',
-  details: 'A missing field or member is no error. Exit code 1 if the key does not exist.',
+  details: 'A missing field or member is not an error. Exit code 1 if the key does not exist.',
   operands: [KEY, { name: 'MEMBER', describe: 'fields or members to remove', many: true }],
   flags: CLIENT_FLAGS,
   examples: [['hearsay drop banned eve', 'the other members stay']],

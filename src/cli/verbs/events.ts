@@ -14,9 +14,9 @@ const COLOURS: Readonly<Record<TimelineEvent['level'], Colour>> = { info: 'dim',
 
 export const events: Verb = defineVerb({
   name: 'events',
-  summary: 'Show what the cluster went through: members that left, cuts, slow disks, wrong clocks.',
+  summary: 'Show recent cluster events: failed members, partitions, slow disks, wrong clocks.',
   details:
-    'Each node remembers its latest 1,000 events, until it stops. The list joins those of all nodes that answer, the latest last. An event that repeats itself shows how often.',
+    'Each node keeps its latest 1,000 events in memory. The list combines the events of all nodes that answer, oldest first. A repeated event is listed once, with a count.',
   flags: {
     since: {
       type: 'string',

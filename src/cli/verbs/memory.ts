@@ -15,7 +15,7 @@ export const memory: Verb = defineVerb({
   name: 'memory',
   summary: 'Show which key prefixes use the memory.',
   details:
-    'Groups the keys by their beginning up to the first / or : behind PREFIX, and lists the largest groups. A key without such a separator is a group of its own. The elements of a map, set or ranking count under its key. BACKLOG is the part of the memory that deleted and expired entries take until they are collected. The node reads all keys below PREFIX while it keeps serving, which takes some seconds for millions of keys.',
+    'Groups the keys by their prefix up to the first / or : after PREFIX, and lists the largest groups. A key without such a separator forms its own group. The elements of a map, set or ranking are counted under its key. BACKLOG is the memory that deleted and expired entries use until they are garbage collected. The node reads all keys under PREFIX while it keeps serving, which takes a few seconds for millions of keys.',
   operands: [{ name: 'PREFIX', describe: 'only keys that begin with this', optional: true }],
   flags: {
     limit: {

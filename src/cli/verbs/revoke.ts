@@ -14,10 +14,10 @@ import { plain } from '../terminal/style.ts'
 
 export const revoke: Verb = defineVerb({
   name: 'revoke',
-  summary: 'End the tokens of a name.',
+  summary: 'Revoke the tokens of a name.',
   details:
-    'Ends all tokens of NAME and of the names below it that exist now, and their connections. Because clocks differ, it also ends those that `hearsay token` makes within the next minute; give a token that must be valid at once another name. Later tokens are valid: also take the right away where they are made. A node that is cut off learns of the revocation when it is back. This writes the key hearsay/revoked/NAME, so it needs the secret or a token with the right `admin`.',
-  operands: [{ name: 'NAME', describe: 'name of the tokens; shop ends those of shop/ada too' }],
+    'Revokes all existing tokens of NAME and of the names under it, and closes their connections. To allow for clock differences, it also revokes tokens that `hearsay token` creates within the next minute, so use another name for a token that you need immediately. Tokens created later are valid, so also stop whatever issues them. A partitioned node learns of the revocation when it reconnects. The command writes the key hearsay/revoked/NAME, and needs the secret or a token with the right `admin`.',
+  operands: [{ name: 'NAME', describe: 'name of the tokens; revoking shop also revokes shop/ada' }],
   flags: { ...YES_FLAG, ...ACK_FLAG, ...CLIENT_FLAGS },
   examples: [
     ['hearsay revoke shop/ada', 'one user of a service'],

@@ -5,9 +5,9 @@ import { defineVerb, type Verb } from '../command/verb.ts'
 
 export const secret: Verb = defineVerb({
   name: 'secret',
-  summary: 'Make a secret for a cluster.',
+  summary: 'Generate a secret for a cluster.',
   details:
-    'Prints 256 random bits, and stores nothing. Every node needs the secret, and so does each program that may do everything: name a file with it in HEARSAY_SECRET_FILE, or set HEARSAY_SECRET.\n\nThe file may hold several secrets, one a line. The first is in use, and all are accepted. The line `none` lets everybody in, as without a secret. To give a running cluster its first secret, start its nodes one after the other with the secret and `none`, and again with the secret alone. To replace a secret, do so with both: old and new, new and old, new.',
+    'Prints 256 random bits, and stores nothing. Every node needs the secret, and so does every program that needs full access. Set HEARSAY_SECRET_FILE to a file that contains it, or set HEARSAY_SECRET.\n\nThe file can contain several secrets, one per line. A node uses the first and accepts all of them. The line `none` also accepts connections without a secret.\n\nTo add a secret to a running cluster, restart the nodes one at a time with the secret and `none`. Once all programs have the secret or a token, remove `none`.\n\nTo replace a secret, change the file on all nodes in three steps. First add the new secret as the second line. Then move it to the first line, and issue new tokens. Finally remove the old secret.',
   examples: [['hearsay secret > secret', 'a file for HEARSAY_SECRET_FILE']],
   run: (_, __, io) => io.print(drawSecret()),
 })

@@ -19,14 +19,14 @@ const LONGEST_MS = 400 * 86_400_000
 
 export const token: Verb = defineVerb({
   name: 'token',
-  summary: 'Make a token for a part of the keys.',
+  summary: 'Create an access token for some of the keys.',
   details:
-    'Prints a token for a program or a person that should not have the secret of the cluster. The program passes it to `connect` as `token`, or a command reads it from HEARSAY_TOKEN. With the secret in HEARSAY_SECRET_FILE or HEARSAY_SECRET, this command asks no node. With a token in HEARSAY_TOKEN, a node makes a narrower one: a name below that of the token, such as shop/ada below shop, no more rights, and no later end. `hearsay revoke` ends tokens early.',
+    'Prints an access token for a program or person that should not have the secret of the cluster. Programs pass it to `connect` as `token`, and commands read it from HEARSAY_TOKEN. `hearsay revoke` revokes tokens before they expire.\n\nWith the secret in HEARSAY_SECRET_FILE or HEARSAY_SECRET, this command does not contact a node. With a token in HEARSAY_TOKEN, it asks a node to derive a narrower token. The new name must be under the current one, such as shop/ada under shop, and the new token cannot have more rights or expire later.',
   flags: {
     name: {
       type: 'string',
       isTypedOnly: true,
-      describe: 'name of the holder, for `hearsay revoke`; a slash makes levels',
+      describe: 'name of the holder, for `hearsay revoke`; slashes form a hierarchy, as in shop/ada',
     },
     read: {
       type: 'list',
@@ -53,7 +53,7 @@ export const token: Verb = defineVerb({
       type: 'string',
       default: '1h',
       isTypedOnly: true,
-      describe: 'life of the token, with a unit: 10m, 2h, 90d; at most 400d',
+      describe: 'lifetime of the token, with a unit: 10m, 2h, 90d; at most 400d',
       parse: spanUpTo(LONGEST_MS),
     },
     ...CLIENT_FLAGS,

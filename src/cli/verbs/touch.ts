@@ -10,7 +10,7 @@ export const touch: Verb = defineVerb({
   name: 'touch',
   summary: 'Set when a value expires.',
   details:
-    'A touch never undoes a delete or another write, whichever node takes them. Of several touches the latest counts. Exit code 1 if the key does not exist.',
+    'A touch never undoes a delete or another write, even one made concurrently on another node. If there are several touches, the latest wins. Exit code 1 if the key does not exist.',
   operands: [{ name: 'KEY', describe: 'the key' }],
   flags: {
     ttl: {
