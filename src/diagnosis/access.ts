@@ -30,7 +30,7 @@ export function checkCertificates(inspections: readonly NodeInspection[]): reado
   const late = all.filter(({ leftMs }) => leftMs < RENEWAL_MS_LEAST)
   const found = findingsOf('tls')
   const first = Math.min(...all.map(({ endMs }) => endMs))
-  if (all.length > 0 && late.length === 0) return [found('ok', `no certificate ends before ${moment(first)}`)]
+  if (all.length > 0 && late.length === 0) return [found('ok', `no certificate expires before ${moment(first)}`)]
   return late.map(({ name, leftMs }) => {
     const end = leftMs > 0 ? `ends in ${duration(leftMs)}` : 'has ended'
     const advice = 'renew it; the node reads the files of tlsCert and tlsKey again'

@@ -77,7 +77,7 @@ export function clockTrouble(
   if (nowMs !== undefined && isBeforeEpoch(nowMs))
     return { what: `has a wrong clock: it shows ${moment(nowMs)}`, advice: NTP }
   if (behindMs !== undefined) {
-    const what = `lets no value with a ttl expire: its timestamps are ${duration(behindMs)} ahead of its clock`
+    const what = `does not expire values: its timestamps are ${duration(behindMs)} ahead of its clock`
     return { what, advice: `correct its clock, or if that is right, run: ${reset}` }
   }
   if (clock === 'ok') return undefined

@@ -63,7 +63,7 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
   const found = findingsOf('members')
   if (missing.size === 0 && apart.length === 0) return [found('ok', `${names.size} alive, none missing`)]
   const lost = [...missing.values()].map(({ name, status, forMs, by }) => {
-    const repair = `it runs: repair the network between it and ${listWords(by)}`
+    const repair = `it is running: repair the network between it and ${listWords(by)}`
     const what = `${name} has been ${statusWord(status)} for ${duration(forMs)}, according to ${listWords(by)}`
     return found(status === 'dead' ? 'fail' : 'warn', what, answering.has(name) ? repair : ADVICE[status](name))
   })
@@ -71,7 +71,7 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
   const cutMs = Math.max(...apart.map(({ statusForMs }) => statusForMs))
   const cut = found(
     apart.some(({ status }) => status === 'dead') ? 'fail' : 'warn',
-    `these nodes run, and have not reached each other for ${duration(cutMs)}: ${sides.map(namesOrCount).join(' | ')}`,
+    `the network is partitioned: these nodes have not reached each other for ${duration(cutMs)}: ${sides.map(namesOrCount).join(' | ')}`,
     'repair the network between them; until then each side lacks the writes of the others',
   )
   return [cut, ...lost]
@@ -84,7 +84,7 @@ export function checkStaleness(inspections: readonly NodeInspection[]): readonly
   const stale = up.filter(({ status }) => (status.stalenessMs ?? Number.POSITIVE_INFINITY) > STALE_MS)
   const worst = Math.max(...up.map(({ status }) => status.stalenessMs ?? 0))
   const found = findingsOf('staleness')
-  if (stale.length === 0) return [found('ok', `no read is staler than ${duration(worst)}`)]
+  if (stale.length === 0) return [found('ok', `reads are stale by at most ${duration(worst)}`)]
   return stale.flatMap(({ members, status: { name, stalenessMs, stableTimeAwaits, uptimeMs } }) => {
     const missing = members.filter(isMissing).map((member) => member.name)
     if (stableTimeAwaits.length > 0 && stableTimeAwaits.every((awaited) => missing.includes(awaited))) return []

@@ -147,7 +147,7 @@ function checkEvictPrefixes(all: readonly Reporting[]): readonly Finding[] {
 
 function checkHeap({ name, heapShare = 0 }: StatusReport): readonly Finding[] {
   if (heapShare <= HEAP_SHARE_HIGH) return []
-  const what = `${name} uses ${Math.round(heapShare * 100)} % of its heap limit, and ends when it reaches it`
+  const what = `${name} uses ${Math.round(heapShare * 100)} % of its heap limit, and will crash if it reaches the limit`
   return [found('warn', what, 'start it with NODE_OPTIONS=--max-old-space-size=MIB')]
 }
 
