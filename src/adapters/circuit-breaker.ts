@@ -4,8 +4,10 @@
  * until a node answers again. A busy node or a slow disk is no outage, because such a node still answers a probe.
  */
 
+import type { CallOptions } from '../client/calls/call-options.ts'
 import type { Store } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
+import { settingsOf } from './store-settings.ts'
 
 /** Long enough for the restart of a node, and for the switch away from a frozen one. */
 const SILENCE_MS_DEFAULT = 3_000
@@ -18,23 +20,30 @@ const INTERVALS_MIN = 4
 export interface OutageOptions {
   /**
    * Time for which calls wait while no node answers, ms, > 0. After that they fail with `ERR_UNREACHABLE`, and further
-   * calls fail at once until a node answers. The deadline of the client applies too. Default 3,000.
+   * calls fail at once until a node answers. A `timeout` that was passed to `connect` applies too. Default: that
+   * `timeout` if there is one, and otherwise 3,000.
    */
   readonly timeout?: number | undefined
 }
 
 export class CircuitBreaker {
+  /** The options for calls of the store. With them, the client's default deadline does not cut a longer wait short. */
+  readonly deadline: CallOptions
   readonly #store: Pick<Store<unknown>, 'has'>
   readonly #timeoutMs: number
   readonly #waiting = new Set<(error: HearsayError) => void>()
   #silentMs = 0
   #timer: ReturnType<typeof setInterval> | undefined
 
-  constructor(store: Pick<Store<unknown>, 'has'>, timeoutMs: number = SILENCE_MS_DEFAULT) {
-    if (!(typeof timeoutMs === 'number' && timeoutMs > 0))
-      throw invalidArgument('timeout must be a number of ms above 0')
+  /** `timeoutMs`: the option of the adapter. `defaultMs`: the wait if the application has set no timeout at all. */
+  constructor(store: Pick<Store<unknown>, 'has'>, timeoutMs?: number, defaultMs: number = SILENCE_MS_DEFAULT) {
+    const isValid = timeoutMs === undefined || (typeof timeoutMs === 'number' && timeoutMs > 0)
+    if (!isValid) throw invalidArgument('timeout must be a number of ms above 0')
+    const { givenTimeoutMs = 0, defaultTimeoutMs = Number.POSITIVE_INFINITY } = settingsOf(store)
     this.#store = store
-    this.#timeoutMs = timeoutMs
+    // A shorter deadline of the client ends each call by itself, and is no sign of an outage.
+    this.#timeoutMs = timeoutMs ?? Math.max(defaultMs, givenTimeoutMs)
+    this.deadline = this.#timeoutMs > defaultTimeoutMs ? { timeout: this.#timeoutMs } : {}
   }
 
   /** A call that fails by an outage may go on in the client, so its error has `maybeApplied`. */

@@ -12,6 +12,7 @@ import { json } from '../client/codecs/codec.ts'
 import type { Store } from '../client/store/store.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
+import { settingsOf } from './store-settings.ts'
 
 /** Default `timeout` of a limiter that lets requests pass on an error, ms. Such a request gains little by waiting. */
 const PASSING_TIMEOUT_MS = 1_000
@@ -33,17 +34,20 @@ export interface ClientHits {
  * decides whether it then lets the request pass.
  */
 export class RateLimitStore {
-  /** Read by express-rate-limit, which warns if a request counts twice for one key. */
+  /**
+   * The prefix of the counters on the nodes, including that of the store. Read by express-rate-limit, which warns if a
+   * request counts twice for one key.
+   */
   readonly prefix: string
   readonly #store: Store<unknown>
   readonly #timeoutMs: number | undefined
   #breaker: CircuitBreaker
   #windowMs = 60_000
 
-  /** With `passOnStoreError`, the default of `timeout` is 1,000 ms. */
+  /** With `passOnStoreError`, calls wait 1,000 ms unless the adapter or its client has a `timeout`. */
   constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', { timeout }: OutageOptions = {}) {
-    this.prefix = prefix
     this.#store = store.sub(prefix, json)
+    this.prefix = settingsOf(this.#store).prefix ?? prefix
     this.#timeoutMs = timeout
     this.#breaker = new CircuitBreaker(this.#store, timeout)
   }
@@ -51,18 +55,19 @@ export class RateLimitStore {
   /** Takes the options of the limiter. */
   init(options: { readonly windowMs: number; readonly passOnStoreError?: boolean }): void {
     this.#windowMs = options.windowMs
-    if (options.passOnStoreError) this.#breaker = new CircuitBreaker(this.#store, this.#timeoutMs ?? PASSING_TIMEOUT_MS)
+    if (options.passOnStoreError) this.#breaker = new CircuitBreaker(this.#store, this.#timeoutMs, PASSING_TIMEOUT_MS)
   }
 
   /** Returns the hits of a client, or `undefined` if no window is open. */
   async get(key: string): Promise<ClientHits | undefined> {
-    const entry = await this.#run(key, (name) => this.#store.getEntry(name))
+    const entry = await this.#run(key, (name) => this.#store.getEntry(name, this.#breaker.deadline))
     return entry && { totalHits: Number(entry.value), resetTime: toDate(entry.expiresAt) }
   }
 
   /** Counts a hit. The first one opens the window. */
   async increment(key: string): Promise<ClientHits> {
-    const totalHits = await this.#run(key, (name) => this.#store.counter(name).add(1, { ttl: this.#windowMs }))
+    const options = { ...this.#breaker.deadline, ttl: this.#windowMs }
+    const totalHits = await this.#run(key, (name) => this.#store.counter(name).add(1, options))
     return { totalHits, resetTime: (await this.get(key))?.resetTime }
   }
 
@@ -72,15 +77,16 @@ export class RateLimitStore {
    */
   async decrement(key: string): Promise<void> {
     await this.#run(key, async (name) => {
+      const { deadline } = this.#breaker
       const hits = this.#store.counter(name)
       // If the window ends between the two calls, the second one begins a counter. It must not last into the next window.
-      if ((await hits.get()) > 0) await hits.add(-1, { ttl: 1 })
+      if ((await hits.get(deadline)) > 0) await hits.add(-1, { ...deadline, ttl: 1 })
     }).catch((error: unknown) => process.emitWarning(`hearsay/rate-limit: a hit was not taken back: ${error}`))
   }
 
   /** Forgets the hits of a client that this node has seen. */
   async resetKey(key: string): Promise<void> {
-    await this.#run(key, (name) => this.#store.delete(name))
+    await this.#run(key, (name) => this.#store.delete(name, this.#breaker.deadline))
   }
 
   /** A `keyGenerator` in JavaScript may return a number, or `undefined` for a missing header. */

@@ -74,7 +74,7 @@ export class SessionStore extends ExpressStore {
   override get(id: string, done: SessionCallback<SessionData | null>): void {
     this.#answer(done, async () => {
       const key = this.#keyOf(id)
-      let [entry, isEnded] = await Promise.all([this.#find(key), this.#store.has(ENDED + key)])
+      let [entry, isEnded] = await Promise.all([this.#find(key), this.#isEnded(key)])
       if (isEnded) return null
       entry ??= await new Promise((resolve) => setTimeout(resolve, LOGIN_MS)).then(() => this.#find(key))
       if (entry === undefined) return null
@@ -90,7 +90,7 @@ export class SessionStore extends ExpressStore {
     this.#answer(done, async () => {
       const key = this.#keyOf(id)
       const put = { type: 'put', key: LIVE + key, value: { id, session }, ttl: this.#ttlOf(session) } as const
-      if (!(await this.#store.has(ENDED + key))) return this.#spread([put])
+      if (!(await this.#isEnded(key))) return this.#spread([put])
       if (!this.#hasWarned)
         process.emitWarning('hearsay/session: a session was not saved, because its id was destroyed')
       this.#hasWarned = true
@@ -101,8 +101,9 @@ export class SessionStore extends ExpressStore {
   override touch(id: string, session: SessionData, done?: SessionCallback): void {
     this.#answer(done, async () => {
       const [key, ttl] = [this.#keyOf(id), this.#ttlOf(session)]
+      const { deadline } = this.#breaker
       // A cluster refuses its first touch while a member is away.
-      const touched = this.#live.touch(key, { ttl }).catch(ignore('ERR_UNREACHABLE'))
+      const touched = this.#live.touch(key, { ...deadline, ttl }).catch(ignore('ERR_UNREACHABLE'))
       const [entry] = await Promise.all([this.#find(key), touched])
       if (entry === undefined) return
       const { value, version, expiresAt = 0 } = entry
@@ -113,7 +114,7 @@ export class SessionStore extends ExpressStore {
       if (!isLonger && ((await touched) !== undefined || expiresAt - Date.now() > ttl / 2)) return
       const saved = { id, session: { ...value.session, cookie } }
       // Another write has set the expiry too.
-      await this.#live.put(key, saved, { ttl, ifVersion: version }).catch(ignore('ERR_VERSION_CHANGED'))
+      await this.#live.put(key, saved, { ...deadline, ttl, ifVersion: version }).catch(ignore('ERR_VERSION_CHANGED'))
     })
   }
 
@@ -169,14 +170,18 @@ export class SessionStore extends ExpressStore {
       await this.#store.batch(operations, { ack, timeout: SPREAD_MS })
     } catch (error) {
       // Without a node in that time, the write gets the usual deadline.
-      if (!hasCode(error, 'ERR_NOT_ACKNOWLEDGED')) await this.#store.batch(operations)
+      if (!hasCode(error, 'ERR_NOT_ACKNOWLEDGED')) await this.#store.batch(operations, this.#breaker.deadline)
       else this.#absence = { acks: error.acks || 1, untilMs: performance.now() + ABSENCE_MS }
     }
   }
 
+  #isEnded(key: string): Promise<boolean> {
+    return this.#store.has(ENDED + key, this.#breaker.deadline)
+  }
+
   /** With an error for a value that is no session, its browser could not even log in. */
   async #find(key: string): Promise<StoreEntry<Saved> | undefined> {
-    const entry = await this.#live.getEntry(key).catch(ignore('ERR_INVALID_VALUE', null))
+    const entry = await this.#live.getEntry(key, this.#breaker.deadline).catch(ignore('ERR_INVALID_VALUE', null))
     if (entry === undefined || (entry !== null && isSession(entry.value))) return entry
     process.emitWarning('hearsay/session: a stored value is no session, and counts as missing')
     return undefined
@@ -193,7 +198,11 @@ export class SessionStore extends ExpressStore {
   }
 
   async #list(): Promise<Saved[]> {
-    const [entries, markers] = await Promise.all([this.#live.scan().toArray(), this.#store.keys(ENDED).toArray()])
+    const { deadline } = this.#breaker
+    const [entries, markers] = await Promise.all([
+      this.#live.scan(deadline).toArray(),
+      this.#store.keys({ ...deadline, prefix: ENDED }).toArray(),
+    ])
     const ended = new Set(markers)
     return entries.filter(({ key, value }) => isSession(value) && !ended.has(ENDED + key)).map(({ value }) => value)
   }

@@ -111,13 +111,15 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
 
   /** Without a node socket.io forgets the other servers, and would answer as if there were none. The read prevents that. */
   async #ask<T>(question: () => Promise<T>): Promise<T> {
-    return (await this.#breaker.run(() => Promise.all([question(), this.#store.has(this.#channel)])))[0]
+    const { deadline } = this.#breaker
+    return (await this.#breaker.run(() => Promise.all([question(), this.#store.has(this.#channel, deadline)])))[0]
   }
 
   /** During an outage a message still waits in the client, because the node may return before its deadline. */
   async #send(channel: string, message: ClusterMessage | ClusterResponse): Promise<void> {
     try {
-      const published = this.#store.publish(channel, encode(message), this.#isClosed ? { timeout: GOODBYE_MS } : {})
+      const deadline = this.#isClosed ? { timeout: GOODBYE_MS } : this.#breaker.deadline
+      const published = this.#store.publish(channel, encode(message), deadline)
       this.#lastPublished = published.catch(() => {})
       await this.#breaker.run(() => published)
       this.#hasWarned = false

@@ -2,7 +2,7 @@
 
 import { promisify } from 'node:util'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { CircuitBreaker } from '../../src/adapters/circuit-breaker.ts'
+import { CircuitBreaker, type OutageOptions } from '../../src/adapters/circuit-breaker.ts'
 import { KeyvHearsay } from '../../src/adapters/keyv.ts'
 import { RateLimitStore } from '../../src/adapters/rate-limit.ts'
 import { SessionStore } from '../../src/adapters/session.ts'
@@ -21,19 +21,19 @@ async function pass(time: VirtualTime, ms: number): Promise<void> {
   }
 }
 
-function limiter(store: Store<unknown>, passOnStoreError: boolean): () => Promise<unknown> {
-  const hits = new RateLimitStore(store)
+function limiter(store: Store<unknown>, passOnStoreError: boolean, options?: OutageOptions): () => Promise<unknown> {
+  const hits = new RateLimitStore(store, 'hits/', options)
   hits.init({ windowMs: 1_000, passOnStoreError })
   return () => hits.get('ada')
 }
 
-function cache(store: Store<unknown>): () => Promise<unknown> {
-  const keyv = new KeyvHearsay(store)
+function cache(store: Store<unknown>, options?: OutageOptions): () => Promise<unknown> {
+  const keyv = new KeyvHearsay(store, options)
   return () => keyv.set('ada', '1')
 }
 
-function sessions(store: Store<unknown>): () => Promise<unknown> {
-  const saved = new SessionStore(store)
+function sessions(store: Store<unknown>, options?: OutageOptions): () => Promise<unknown> {
+  const saved = new SessionStore(store, options)
   return promisify(saved.length.bind(saved))
 }
 
@@ -54,6 +54,36 @@ describe('an adapter whose node is away', () => {
     serve(A)
     await pass(time, 5_100)
     await Promise.all([call(), pass(time, 50)])
+  })
+
+  describe.each<[string, (store: Store<unknown>, options?: OutageOptions) => () => Promise<unknown>]>([
+    ['a limiter', (store, options) => limiter(store, false, options)],
+    ['a limiter that lets requests pass', (store, options) => limiter(store, true, options)],
+    ['Keyv', cache],
+    ['sessions', sessions],
+  ])('%s', (_, open) => {
+    it.each([
+      ['the client', 30_000, undefined, 20_000],
+      ['the client, if that equals its default', 10_000, undefined, 4_000],
+      ["the adapter, beyond the client's default", undefined, 30_000, 20_000],
+    ])('waits for the timeout of %s', async (_, clientMs, adapterMs, outageMs) => {
+      const { time, serve, client } = virtual({ urls: [A], timeout: clientMs })
+      const call = open(client().sub('part/'), { timeout: adapterMs })()
+      await Promise.all([
+        call,
+        pass(time, outageMs).then(() => {
+          serve(A)
+          return pass(time, 5_100)
+        }),
+      ])
+    })
+
+    it('prefers its own timeout to a longer one of the client', async () => {
+      const { time, client } = virtual({ urls: [A], timeout: 30_000 })
+      const failed = errorOf(open(client(), { timeout: 2_000 })())
+      await pass(time, 2_000)
+      expect(await failed).toMatchObject({ code: 'ERR_UNREACHABLE' })
+    })
   })
 
   it('waits through a restart', async () => {

@@ -47,6 +47,18 @@ describe('hearsay/rate-limit', () => {
     expect(codes).toEqual([200, 200, 200, 200, 200, 429, 429])
   })
 
+  it('counts for two limiters of one request in two parts of a store, without a complaint', async () => {
+    const complaints: unknown[] = []
+    const complain = (error: unknown): void => void complaints.push(error)
+    const logger = { error: complain, warn: complain }
+    const limiters = ['minute/', 'hour/'].map((part) =>
+      rateLimit({ logger, store: new RateLimitStore(client.sub(part)) }),
+    )
+    await fetch(await serve(...limiters))
+    const hits = await client.getMany(['minute/rate-limit/127.0.0.1', 'hour/rate-limit/127.0.0.1'])
+    expect({ hits, complaints }).toEqual({ hits: [1, 1], complaints: [] })
+  })
+
   it('counts for two limiters of one request, without a complaint', async () => {
     const complaints: unknown[] = []
     const logger = {

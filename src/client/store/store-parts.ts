@@ -7,7 +7,7 @@ import type { ByteStore, WatchHandle, WatchSink } from './byte-store.ts'
 export interface StoreParts {
   /** The prefix of the store's keys on the nodes. */
   readonly prefix: string
-  readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs'>
+  readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs' | 'timeoutSource'>
   /**
    * As `watch` of the byte store, for the keys of this store that begin with `prefix`. The sink gets full keys. The watch
    * stops by itself when it fails, and it fails when the store closes.
