@@ -1,6 +1,6 @@
 /** A client with a token: it brings one to every connection, survives the end of each, and passes on a part of its rights. */
 
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { REVOKED_PREFIX } from '../../../src/access/revocation.ts'
 import { readSecrets } from '../../../src/access/secret.ts'
@@ -119,6 +119,35 @@ describe('a function for the token', () => {
       expect(await time.result(kv.get('k', { timeout: 20_000 }), 10_000)).toBeUndefined()
     },
   )
+
+  const DEAD = Array.from({ length: 20 }, (_, i) => `ws://dead${i}:1`)
+
+  it.each([1, 20])('is called once a minute while all %d nodes are down', async (nodes) => {
+    const { time, tokenFor, client } = await aCluster()
+    const token = vi.fn(() => tokenFor())
+    client({ token }, DEAD.slice(0, nodes))
+    for (let second = 0; second < 150; second++) await time.advance(1_000)
+    expect(token).toHaveBeenCalledTimes(3)
+  })
+
+  it('that fails is not called more often for more addresses', async () => {
+    const { time, client } = await aCluster()
+    const token = vi.fn(() => Promise.reject(new Error('not logged in')))
+    client({ token }, DEAD)
+    for (let tenth = 0; tenth < 600; tenth++) await time.advance(100)
+    expect(token.mock.calls.length).toBeLessThan(30)
+  })
+
+  it('is called again at once if its token has ended during an outage', async () => {
+    const { time, net, a, tokenFor, client } = await aCluster()
+    const token = vi.fn(() => tokenFor({ expiresAt: time.wallMs() / 1_000 + 15 }))
+    const kv = client({ token }, ['ws://late:1'])
+    await time.advance(100)
+    await time.advance(30_000)
+    startServer(net, time, 'ws://late:1', { host: a })
+    for (let tenth = 0; tenth < 52; tenth++) await time.advance(100)
+    expect([kv.status, token.mock.calls.length]).toEqual(['open', 2])
+  })
 
   it('may return a token that has just ended: the client asks again', async () => {
     const { time, tokenFor, client } = await aCluster()
