@@ -62,6 +62,7 @@ export async function* readTable(
   separator: string,
   form: RecordForm,
 ): AsyncGenerator<RecordLine> {
+  checkOneLine(header)
   const spool = new Spool()
   let columns: readonly TableColumn[] = []
   let keyNote: string | undefined
@@ -75,7 +76,7 @@ export async function* readTable(
       const key = cells[columns.findIndex(({ name }) => name === (form.keyField ?? 'key'))] ?? ''
       if (key !== key.trim())
         keyNote ??= `line ${number}: the key ${JSON.stringify(key)} has spaces around it, which are a part of it`
-      const fault = row.fault ?? faultOf(cells, columns.length, key)
+      const fault = row.fault ?? faultOf(cells, columns.length) ?? faultOfKey(key, form)
       const mergedAt = mergedCellOf(cells, columns, form)
       for (const [at, column] of columns.entries())
         if (fault === undefined && at !== mergedAt) column.survey(cells[at] ?? '', number, quoted.includes(at))
@@ -94,6 +95,13 @@ export async function* readTable(
   } finally {
     spool.close()
   }
+}
+
+/** Rows with Macintosh line ends after a title with other line ends would all be read as names of columns. */
+function checkOneLine(header: string): void {
+  const unquoted = header.trim().replace(/"[^"]*(?:"|$)/g, '')
+  if (unquoted.includes('\r'))
+    throw invalidArgument('the table has other line ends than the lines before it; remove those lines')
 }
 
 /** Calls `take` with each row that is not blank, and returns the last line. A row at which the parser stops has a fault. */
@@ -163,10 +171,13 @@ function columnsOf(header: readonly string[], separator: string, form: RecordFor
   return names.map((name) => new TableColumn(name, roleOf(name), separator))
 }
 
-function faultOf(cells: readonly string[], columns: number, key: string): string | undefined {
-  if (cells.slice(columns).some((cell) => cell !== '')) {
-    return `the row has ${cells.length} cells, but the header ${columns}; put quotes around a cell with a separator`
-  }
+function faultOf(cells: readonly string[], columns: number): string | undefined {
+  if (cells.slice(columns).every((cell) => cell === '')) return undefined
+  return `the row has ${cells.length} cells, but the header ${columns}; put quotes around a cell with a separator`
+}
+
+function faultOfKey(key: string, { keyField = 'key' }: RecordForm): string | undefined {
+  if (key.trim() === '') return `the row has no key: its cell in the column ${JSON.stringify(keyField)} is empty`
   if (!SHORTENED.test(key)) return undefined
   return `the key ${key} has lost digits in a spreadsheet; format its column as text, and save the table again`
 }
