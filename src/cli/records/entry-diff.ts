@@ -6,6 +6,7 @@
 
 import { compareEntries, type Entry, isExpired } from '../../core/model/entry.ts'
 import { compareKeys } from '../../core/model/key.ts'
+import type { NodeClock } from './node-clock.ts'
 
 /** `undefined`: the node has nothing under the key, not even a tombstone. */
 export type Side = Entry | undefined
@@ -20,6 +21,7 @@ export interface Difference {
 export async function* differences(
   pagesA: AsyncIterable<readonly Entry[]>,
   pagesB: AsyncIterable<readonly Entry[]>,
+  clock: NodeClock = Date.now,
 ): AsyncIterableIterator<{ readonly key: string; readonly difference: Difference | undefined }> {
   const [a, b] = [entriesOf(pagesA), entriesOf(pagesB)]
   let [headA, headB] = await Promise.all([a.next(), b.next()])
@@ -27,8 +29,9 @@ export async function* differences(
     const order = headA.done ? 1 : headB.done ? -1 : compareKeys(headA.value.key, headB.value.key)
     const entryA = order <= 0 ? headA.value : undefined
     const entryB = order >= 0 ? headB.value : undefined
-    if (!isGone(entryA) || !isGone(entryB))
-      yield { key: (entryA ?? entryB)?.key ?? '', difference: compareSides(entryA, entryB) }
+    const nowMs = clock()
+    if (!isGone(entryA, nowMs) || !isGone(entryB, nowMs))
+      yield { key: (entryA ?? entryB)?.key ?? '', difference: compareSides(entryA, entryB, nowMs) }
     ;[headA, headB] = await Promise.all([order <= 0 ? a.next() : headA, order >= 0 ? b.next() : headB])
   }
 }
@@ -37,8 +40,9 @@ async function* entriesOf(pages: AsyncIterable<readonly Entry[]>): AsyncGenerato
   for await (const page of pages) for (const entry of page) yield entry
 }
 
-export function compareSides(a: Side, b: Side): Difference | undefined {
-  if (isGone(a) && isGone(b)) return undefined
+/** `nowMs`: by the clock of the nodes, Unix ms. */
+export function compareSides(a: Side, b: Side, nowMs: number): Difference | undefined {
+  if (isGone(a, nowMs) && isGone(b, nowMs)) return undefined
   if (a === undefined) return { kind: 'only-b', a, b }
   if (b === undefined) return { kind: 'only-a', a, b }
   // Scans contain no values. Entries of one version therefore differ only if one is a tombstone.
@@ -47,6 +51,6 @@ export function compareSides(a: Side, b: Side): Difference | undefined {
   return { kind: order > 0 ? 'newer-a' : 'newer-b', a, b }
 }
 
-function isGone(side: Side): boolean {
-  return side === undefined || side.kind === 'tombstone' || isExpired(side, Date.now())
+function isGone(side: Side, nowMs: number): boolean {
+  return side === undefined || side.kind === 'tombstone' || isExpired(side, nowMs)
 }

@@ -4,8 +4,8 @@
  */
 
 import { REVOKED_PREFIX, revocationOf } from '../../access/revocation.ts'
-import { isTokenName } from '../../access/token.ts'
-import { moment } from '../../diagnosis/words.ts'
+import { AHEAD_SECONDS_MAX, isTokenName } from '../../access/token.ts'
+import { duration, moment } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import { ACK_FLAG, ackLines, CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
 import { EXIT } from '../io/exit-codes.ts'
@@ -28,15 +28,21 @@ export const revoke: Verb = defineVerb({
     const { ack } = args
     if (!(await confirm(`end all present tokens of ${name} and of the names below it`, args.yes, io))) return EXIT.no
     const client = await clientOf(args, io)
-    // Any node may have made a token just now, also one whose clock is ahead.
+    // Any node may have made a token just now, also one whose clock is ahead. The clock of this machine does not count:
+    // if it were hours ahead, the name could get no valid token for as long.
     const { nowMs, offsetsMs } = await client.admin.status()
-    const latestMs = Math.max(Date.now(), nowMs + Math.max(0, ...Object.values(offsetsMs)))
+    const latestMs = nowMs + Math.max(0, ...Object.values(offsetsMs))
+    const aheadMs = Date.now() - latestMs
     const key = REVOKED_PREFIX + name
     const { until, value, ttl } = revocationOf(await client.get(key), latestMs, nowMs)
     const { acks } = await client.put(key, value, { ack, ttl })
     const validFromMs = Number.isFinite(until) ? Math.ceil(until * 1_000) : undefined
     const words = [`revoked ${plain(name)}`, ...ackLines(ack, acks)].join(', ')
     await io.result({ revoked: name, validFrom: validFromMs, acks: ack && acks }, words)
+    if (aheadMs > AHEAD_SECONDS_MAX * 1_000)
+      io.warn(
+        `the clock of this machine is ${duration(aheadMs)} ahead of the nodes: tokens that were made here with this clock and are not valid yet are not revoked`,
+      )
     if (!args.json && validFromMs !== undefined)
       io.tell(`\`hearsay token\` makes valid tokens of this name again from ${moment(validFromMs)} on`)
     return EXIT.ok
