@@ -304,3 +304,32 @@ describe('hearsay restore', () => {
     }
   })
 })
+
+describe('the summary of a restore', () => {
+  it.each(['backup', 'folder'])('counts each merged value of a %s as one key', async (source) => {
+    const dataDir = newFolder()
+    const node = await startNode({ dataDir })
+    await node.put('plain', 'x'.repeat(100))
+    await node.counter('visits').add(1)
+    await node.ranking('scores').add('ada', 3)
+    for (const name of ['a', 'b', 'c']) await node.map('cart').set(name, name.repeat(100))
+    for (const name of ['a', 'b', 'c']) await node.set('tags').add(name)
+    await node.set('emptied').add('a')
+    await node.set('emptied').delete('a')
+    await node.map('deleted').set('a', 1)
+    await node.delete('deleted')
+    const file = await backupFile(node.url)
+    await node.close()
+    const { stdout } = await run(['restore', source === 'backup' ? file : dataDir, join(newFolder(), 'new'), '--json'])
+    expect(JSON.parse(stdout).keys).toBe(5)
+  })
+
+  it('agrees with `status` while a deleted counter awaits garbage collection', async () => {
+    const node = await startNode({ dataDir: newFolder() })
+    await node.counter('deleted').add(1)
+    await node.delete('deleted')
+    const restored = await run(['restore', await backupFile(node.url), join(newFolder(), 'new'), '--json'])
+    const status = await run(['status', '--json', '--url', node.url])
+    expect(JSON.parse(restored.stdout)).toHaveProperty('keys', JSON.parse(status.stdout).keys)
+  })
+})
