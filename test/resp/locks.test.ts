@@ -25,6 +25,8 @@ const OUTCOMES = [
   ['redis-py extend anew', 'c29de94c43cfd616681372fcf17fb9ea5739abeb', 'me 120000 1', '0', '1 me 2', '0 you 1'],
   ['GET and EXPIRE', 'cef24766333b0e6444df11c172dd7c78afc3c229', 'me 120', '0', '1 me 2', '0 you 1'],
   ['Laravel add', 'ae24019ddc1ec58d72932113f8d0eede45872d42', 'me 120', 'OK me 2', 'null me 1', 'null you 1'],
+  ['Laravel refresh', '5416972be4109addb2a72724ee2af25c1985d505', 'me 120', '0', '1 me 2', '0 you 1'],
+  ['Laravel refresh for ever', '5416972be4109addb2a72724ee2af25c1985d505', 'me 0', '0', '1 me 0', '0 you 1'],
   ['redlock acquire', 'a3ec568e89e9dbffbc631742d069477ca775776a', 'me 120000', '1 me 2', '0 me 1', '0 you 1'],
   ['redsync delete', 'fe9dd8fd0e95f40d1e92073cdc11e64ea9f2e5e0', 'me', '-1', '1', '0 you 1'],
   ['redsync touch', '29f5771ec804f17bf1e93c7c23f92fb7cc077a7e', 'me 120000', '1 me 2', '1 me 2', '0 you 1'],

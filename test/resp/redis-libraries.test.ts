@@ -225,6 +225,28 @@ describe('works with', () => {
     expect(stdout).toBe('ada True False\n2 7 7 None None\n')
   })
 
+  const hasFlaskLimiter = spawnSync('/usr/bin/python3', ['-c', 'import flask_limiter']).status === 0
+
+  it.runIf(hasFlaskLimiter)('Flask-Limiter: one limit for two servers, which ends with its window', async () => {
+    const node = await startRedisNode()
+    const lines = [
+      'import sys, flask, flask_limiter',
+      'def server():',
+      '  app = flask.Flask("shop")',
+      '  limiter = flask_limiter.Limiter(lambda: "ada", app=app, storage_uri=sys.argv[1])',
+      '  app.route("/")(limiter.limit("3 per hour")(lambda: "ok"))',
+      '  return app.test_client()',
+      'servers = [server(), server()]',
+      'print([servers[i % 2].get("/").status_code for i in range(5)])',
+    ]
+    const { stdout } = await promisify(execFile)('/usr/bin/python3', ['-c', lines.join('\n'), node.redisUrl])
+    expect(stdout).toBe('[200, 200, 200, 429, 429]\n')
+    const counters = await node.scan('LIMIT').toArray()
+    expect(
+      counters.map(({ value, expiresAt = 0 }) => [value, Math.round((expiresAt - Date.now()) / 3_600_000)]),
+    ).toEqual([[5, 1]])
+  })
+
   const hasPython = spawnSync('/usr/bin/python3', ['-c', 'import redis']).status === 0
 
   it.runIf(hasPython)('redis-py', async () => {

@@ -24,8 +24,8 @@ type Answer = number | 'OK' | null
 
 interface Outcome extends Pick<Step, 'isTaken'> {
   readonly answer: Answer
-  /** Writes the token with this time to live; 0 or less deletes the key. */
-  readonly ttlMs?: number
+  /** Writes the token with this time to live, or without an expiry. 0 or less deletes the key. */
+  readonly ttlMs?: number | 'endless'
 }
 
 /** The first of the `args` is the token. */
@@ -65,6 +65,11 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   ae24019ddc1ec58d72932113f8d0eede45872d42: scriptOf(({ value }, args) =>
     value === undefined ? hold('OK', args, 1, 'ex') : taken(null),
   ),
+  // Laravel: `Lock::refresh`. Without a time above 0, the lock no longer expires.
+  '5416972be4109addb2a72724ee2af25c1985d505': scriptOf(({ isOwn }, args) => {
+    if (!isOwn) return { answer: 0 }
+    return integerAt(args, 1) > 0 ? hold(1, args, 1, 'ex') : { answer: 1, ttlMs: 'endless' }
+  }),
   // redlock.
   a3ec568e89e9dbffbc631742d069477ca775776a: scriptOf(({ value }, args) =>
     value === undefined ? hold(1, args) : taken(0),
@@ -136,6 +141,7 @@ function scriptOf(rule: Rule, tokenAt = 0): Script {
       const { answer, ttlMs, isTaken } = rule({ value: held?.value, isOwn, leftMs: expiryOf(session, held) }, args)
       const reply = (writer: ReplyWriter): void => writeAnswer(writer, answer)
       if (ttlMs === undefined) return { reply, isTaken }
+      if (ttlMs === 'endless') return { reply, change: { kind: 'put', key, value: copyOf(token) } }
       return { reply, change: ttlMs > 0 ? { kind: 'put', key, value: copyOf(token), ttlMs } : { kind: 'delete', key } }
     })
   }

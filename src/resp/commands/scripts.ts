@@ -65,6 +65,11 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
     if (present <= 0) replyPair(session.writer, present, Math.max(0, ttlMs))
     else count(session, key, -1, undefined, ttlMs === NO_EXPIRY ? integerAt(args, 0) : undefined)
   },
+  // limits, the library behind Flask-Limiter and SlowAPI: counts some hits in a fixed window.
+  '628bd136a573a06b346879695681af12ccef300f'(session, key, args) {
+    const changes = additionTo(session, key, integerAt(args, 1), 1_000 * integerAt(args, 0))
+    session.write(changes, (writer, { results: [sum] = [] }) => writer.integer(Number(sum)))
+  },
   // django-redis: adds to a number, the first only if it is there.
   f4a7da3e5d8ea3b46642af08427151cae0190400(session, key, args) {
     if (session.keys.read(key) === undefined) session.writer.null()
@@ -142,17 +147,22 @@ function manage(session: RespSession, args: Args): void {
   else throw unknownSubcommand('SCRIPT', at(args, 1))
 }
 
-/**
- * Adds to a counter, and replies the sum and the time that is left. `windowMs`: the time to live if this begins the
- * counter; `renewedMs`: that of any counter. A window of 0 never ends.
- */
+/** Adds to a counter as `additionTo` describes, and replies the sum and the time that is left. */
 function count(session: RespSession, arg: Buffer, by: number, windowMs?: number, renewedMs?: number): void {
+  replyCount(session, arg, additionTo(session, arg, by, windowMs, renewedMs))
+}
+
+/**
+ * The changes that add to a counter. `windowMs`: the time to live if this begins the counter; `renewedMs`: that of any
+ * counter. A window of 0 never ends.
+ */
+function additionTo(session: RespSession, arg: Buffer, by: number, windowMs?: number, renewedMs?: number): Change[] {
   const key = keyFor(session, arg, 'plain')
   checkSum(session.shared.api.reads.element(key, COUNTER), by, NOT_AN_INTEGER)
   const added: Change = { kind: 'add', key, element: COUNTER, by, ttlMs: windowMs || undefined }
   const renewal: readonly Change[] =
     renewedMs === undefined ? [] : [{ kind: 'touch', key, ttlMs: renewedMs || undefined }]
-  replyCount(session, arg, [added, ...renewal])
+  return [added, ...renewal]
 }
 
 function replyCount(session: RespSession, arg: Buffer, changes: readonly Change[], known?: number): void {
