@@ -18,7 +18,7 @@ type News = Message | { readonly kind: 'restored' | 'left' }
 export function joinBrowserTabs(name: string, events: TabEvents): Tabs {
   // Tabs of format 1 have other messages.
   const shared = `${name} 2`
-  const channel = typeof BroadcastChannel === 'undefined' ? undefined : new BroadcastChannel(shared)
+  const channel = openChannel(shared)
   let role: 'waiting' | 'keeper' | 'gone' = 'waiting'
   let hasLocks = true
   let release = (): void => {}
@@ -76,6 +76,16 @@ export function joinBrowserTabs(name: string, events: TabEvents): Tabs {
       channel?.close()
       stopListening()
     },
+  }
+}
+
+/** `undefined`: the runtime has no channels, or blocks them together with cookies. Each tab then works alone. */
+function openChannel(name: string): BroadcastChannel | undefined {
+  try {
+    return new BroadcastChannel(name)
+  } catch {
+    // A browser that blocks the channel blocks the storage too, and `storageError` reports that.
+    return undefined
   }
 }
 
