@@ -133,7 +133,7 @@ export class ChangeSender {
     const { base, value } = change
     const verdictOn = (entry: Entry | undefined, hasBase: boolean, isStable: boolean): ReturnType<typeof judge> => {
       const isSame = isNewer(entry, base) && conflicts.isSame(value, entry?.value)
-      return judge(change, { entry, hasBase, isSame, isStable, nowMs: time.nowMs })
+      return judge(change, { entry, hasBase, isSame, madeMs: time.whenMade(change), isStable, nowMs: time.nowMs })
     }
     if (!this.#outdated.has(key) && verdictOn(entries.get(key), true, true) === 'send')
       return this.#writeOver(key, change, entries.get(key))
@@ -149,6 +149,10 @@ export class ChangeSender {
     const mayCome = !this.#isFresh || unixMsFromHlc(base?.time ?? 0) > connectedMs
     if (verdict === 'wait' && this.#isPatient && mayCome) return { kind: 'stuck' }
     if (verdict === 'send' || verdict === 'wait') return this.#writeOver(key, change, entry)
+    if (verdict === 'repeat') {
+      const expiresAt = newest?.expiresAt && newest.expiresAt - (time.behindMs ?? 0)
+      return this.#writeOver(key, { ...change, expiresAt }, entry)
+    }
     const next = verdict === 'conflict' ? this.#decide(key, change, newest) : undefined
     if (next === undefined) {
       store.settle(key, change, newest)

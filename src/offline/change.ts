@@ -47,8 +47,11 @@ export interface Base extends Version {
   readonly expiresAt?: number | undefined
 }
 
-/** `arrived`: the nodes need no write. `wait`: the node may still get what the user had seen. */
-type Verdict = 'send' | 'arrived' | 'wait' | 'conflict'
+/**
+ * `arrived`: the nodes need no write. `repeat`: write the value again, with the expiry that it has at the nodes. `wait`: the
+ * node may still get what the user had seen.
+ */
+type Verdict = 'send' | 'arrived' | 'repeat' | 'wait' | 'conflict'
 
 /** The state of a key at the nodes → the verdicts on a new value, and on a delete. */
 const VERDICTS = {
@@ -61,7 +64,9 @@ const VERDICTS = {
   /** The value of the change. */
   same: ['arrived', 'arrived'],
   /** The same, but perhaps on no disk. Only an acknowledged write is safe. */
-  unstable: ['send', 'send'],
+  unstable: ['repeat', 'repeat'],
+  /** The value of the change, with the expiry of an earlier write. */
+  earlierExpiry: ['send', 'send'],
   /** A value that the user had not seen. */
   other: ['conflict', 'conflict'],
   /** No value: the key never had one, or it has expired. */
@@ -81,6 +86,8 @@ export interface Sight {
   readonly hasBase: boolean
   /** The entry has the value of the change, perhaps in other bytes. */
   readonly isSame: boolean
+  /** When the user made the change, by the clock of the nodes, Unix ms. */
+  readonly madeMs: number
   /** The disks of the members have what the node shows. */
   readonly isStable: boolean
   /** By the clock of the nodes, Unix ms. */
@@ -91,7 +98,7 @@ export function judge(change: Change, sight: Sight): Verdict {
   return VERDICTS[stateOf(change, sight)][change.value === undefined ? 1 : 0]
 }
 
-function stateOf(change: Change, { entry, hasBase, isSame, isStable, nowMs }: Sight): keyof typeof VERDICTS {
+function stateOf(change: Change, { entry, hasBase, isSame, madeMs, isStable, nowMs }: Sight): keyof typeof VERDICTS {
   const { base, sent } = change
   const isLater = isNewer(entry, base)
   // The rule `ownWrite`: others write the same values, so only the time tells.
@@ -100,8 +107,13 @@ function stateOf(change: Change, { entry, hasBase, isSame, isStable, nowMs }: Si
     sent.map(readAttempt).some(({ hash, untilMs }) => writtenMs <= untilMs && hashesOf(value).includes(hash))
   if (entry?.kind === 'live') {
     if (!isLater) return isNewer(base, entry) ? 'older' : 'unchanged'
-    if (isSame) return isStable ? 'same' : 'unstable'
-    return isOwn(entry.value) ? 'own' : 'other'
+    if (!isSame) return isOwn(entry.value) ? 'own' : 'other'
+    // Equal values are no conflict, but the later write decides the expiry. The nodes stamp a write when it arrives, so an
+    // earlier write of this device may seem to be the later one.
+    const hasExpiry = change.expiresAt !== undefined || entry.expiresAt !== undefined
+    const isEarlierWrite = writtenMs < madeMs || (change.isRepeated === true && isOwn(entry.value))
+    if (hasExpiry && isEarlierWrite) return 'earlierExpiry'
+    return isStable ? 'same' : 'unstable'
   }
   const endMs = entry?.expiresAt ?? (isLater ? undefined : base?.expiresAt)
   const isOver = Number(endMs) <= nowMs + LATENCY_MS

@@ -85,7 +85,28 @@ describe('the verdict on a change', () => {
   })
 
   it('writes a value again that the node may have on no disk', () => {
-    expect(verdictOn(change('mine', { sent }), live('mine', 20), { isStable: false })).toBe('send')
+    expect(verdictOn(change('mine', { sent }), live('mine', 20), { isStable: false })).toBe('repeat')
+  })
+
+  describe('whose value the nodes have already', () => {
+    const writtenMs = HLC_EPOCH_MS + 500
+    const written = (expiresAt?: number) =>
+      liveEntry('k', hlcFromUnixMs(writtenMs), ORIGIN, value('mine'), 0, expiresAt)
+
+    it.each([
+      ['a longer life', 9_000_000, 2_000_000],
+      ['a shorter life', 2_000_000, 9_000_000],
+      ['a life without an end', undefined, 2_000_000],
+      ['the first expiry', 2_000_000, undefined],
+    ])('gives it %s if the change is the later write', (_, expiresAt, theirs) => {
+      const verdictAt = (madeMs: number) => verdictOn(change('mine', { expiresAt }), written(theirs), { madeMs })
+      expect([verdictAt(writtenMs + 1), verdictAt(writtenMs - 1)]).toEqual(['send', 'arrived'])
+    })
+
+    it('replaces the expiry of an earlier change of the device that has arrived late', () => {
+      const repeated = change('mine', { expiresAt: 9_000_000, sent, isRepeated: true })
+      expect(verdictOn(repeated, written(2_000_000), { madeMs: writtenMs - 1 })).toBe('send')
+    })
   })
 
   it('remembers an attempt behind many guesses of a tab that is not the keeper', () => {
@@ -105,5 +126,5 @@ describe('the verdict on a change', () => {
 
 function verdictOn(mine: Change, entry: Entry | undefined, more = {}): string {
   const isSame = mine.value !== undefined && entry?.value !== undefined && compareBytes(mine.value, entry.value) === 0
-  return judge(mine, { entry, hasBase: true, isSame, isStable: true, nowMs: 1_000_000, ...more })
+  return judge(mine, { entry, hasBase: true, isSame, madeMs: 0, isStable: true, nowMs: 1_000_000, ...more })
 }

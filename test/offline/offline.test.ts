@@ -53,6 +53,31 @@ it('keeps what a restored server lacks, also if its store opens late, and hears 
   await server.close()
 })
 
+it('lets the later of two equal values decide the expiry, without a conflict', async ({ node, device, end }) => {
+  await node.put('notes/mine', 'busy', { ttl: 60_000 })
+  await untilLater()
+  const away = await device(NOWHERE)
+  for (const key of ['mine', 'theirs']) await away.set(key, 'busy', { ttl: 600_000 })
+  await end()
+  await untilLater()
+  await node.put('notes/theirs', 'busy')
+  const conflicts: Conflict[] = []
+  await (await device(node.url, { onConflict: (conflict) => void conflicts.push(conflict) })).sync()
+  expect(Number((await node.getEntry('notes/mine'))?.expiresAt) - Date.now()).toBeGreaterThan(500_000)
+  expect(await node.getEntry('notes/theirs')).not.toHaveProperty('expiresAt')
+  expect(conflicts).toEqual([])
+})
+
+it('sends the changes of a former prefix when its mirror is opened once more', async ({ node, device, end }) => {
+  await (await device(NOWHERE, { prefix: 'app/' })).set('notes/today', 'unsent')
+  await end()
+  const notes = await device(node.url, { prefix: 'app/notes/' })
+  const former = await device(node.url, { prefix: 'app/' })
+  await former.sync()
+  await former.wipe()
+  await until('the new mirror has the change', () => notes.get('today') === 'unsent')
+})
+
 it('sends a change over a value that has expired meanwhile', async ({ node, device, end }) => {
   const first = await device(node.url)
   await first.set('status', 'online', { ttl: 300 })
