@@ -49,7 +49,7 @@ export function refusalOfPage(page: WebPage, rule: PageRule): string | undefined
   if (isAllowed(page, rule)) return undefined
   const site = siteOf(page.origin)
   return site === undefined
-    ? 'this node serves no page without a site, such as a file: load the page from a web server'
+    ? 'this node refuses pages without an origin, such as local files: load the page from a web server'
     : `this node serves no pages of ${site}: to allow them, add ${site} to its option pages (HEARSAY_PAGES)`
 }
 

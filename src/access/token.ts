@@ -57,7 +57,7 @@ export function signToken(token: Token, cluster: string, secret: Secret): string
 export function checkToken(text: string, cluster: string, { all }: Secrets, nowMs: number): TokenCheck {
   if (text.length > TOKEN_LETTERS_MAX) return { refused: 'it is too long' }
   const [head = '', body = '', signature = '', ...more] = text.split('.')
-  if (more.length > 0 || signature === '') return { refused: 'it has not three parts' }
+  if (more.length > 0 || signature === '') return { refused: 'it does not consist of three parts' }
   const header = decoded(head)
   if (header?.alg !== 'HS256') return { refused: 'its algorithm is not HS256' }
   // An extension that its maker calls critical may restrict the token.
@@ -65,7 +65,7 @@ export function checkToken(text: string, cluster: string, { all }: Secrets, nowM
   const given = Buffer.from(signature)
   // Other programs need not name the secret in `kid`.
   const secret = all.find((one) => isSame(given, Buffer.from(signatureOf(`${head}.${body}`, one))))
-  if (secret === undefined) return { refused: 'no secret of this node has signed it' }
+  if (secret === undefined) return { refused: 'it was not signed with a secret of this node' }
   const token = tokenOf(decoded(body), cluster, nowMs / 1_000)
   return typeof token === 'string' ? { refused: token } : { token, secretId: secret.id }
 }
@@ -86,7 +86,7 @@ export function isTokenName(name: unknown): name is string {
 
 /** Returns what is wrong with the claims, if anything. `now`: Unix s. */
 function tokenOf(claims: Readonly<Record<string, unknown>> | undefined, cluster: string, now: number): Token | string {
-  if (claims === undefined) return 'its claims are no JSON object'
+  if (claims === undefined) return 'its claims are not a JSON object'
   const {
     sub,
     aud,
@@ -103,12 +103,12 @@ function tokenOf(claims: Readonly<Record<string, unknown>> | undefined, cluster:
   if (!isTokenName(sub)) return 'its claim sub must name the holder'
   if (![aud].flat().some((one) => typeof one === 'string' && bareClusterName(one) === bareClusterName(cluster)))
     return `its claim aud must name the cluster ${cluster}`
-  if (!isSeconds(exp)) return 'its claim exp must be its end in Unix seconds'
+  if (!isSeconds(exp)) return 'its claim exp must be its expiry time in Unix seconds'
   if (!isSeconds(iat) || !isSeconds(nbf) || !isSeconds(first)) return 'its times must be in Unix seconds'
-  if (exp <= now) return 'it has ended, by the clock of this node'
-  if (Math.max(iat, nbf) > now + AHEAD_SECONDS_MAX) return 'it begins in the future, by the clock of this node'
+  if (exp <= now) return 'it has expired, according to the clock of this node'
+  if (Math.max(iat, nbf) > now + AHEAD_SECONDS_MAX) return 'it is not valid yet, according to the clock of this node'
   // Times with a fraction are inexact.
-  if (exp - (iat || now) > TOKEN_SECONDS_MAX + 0.001) return 'it lasts longer than 400 days'
+  if (exp - (iat || now) > TOKEN_SECONDS_MAX + 0.001) return 'it is valid for more than 400 days'
   if (!isPrefixes(read) || !isPrefixes(write)) return 'its claims read and write must be arrays of at most 64 prefixes'
   if (typeof status !== 'boolean' || typeof admin !== 'boolean' || typeof peer !== 'boolean')
     return 'its claims status, admin and peer must be true or false'

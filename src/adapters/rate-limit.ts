@@ -81,7 +81,7 @@ export class RateLimitStore {
       const hits = this.#store.counter(name)
       // If the window ends between the two calls, the second one begins a counter. It must not last into the next window.
       if ((await hits.get(deadline)) > 0) await hits.add(-1, { ...deadline, ttl: 1 })
-    }).catch((error: unknown) => process.emitWarning(`hearsay/rate-limit: a hit was not taken back: ${error}`))
+    }).catch((error: unknown) => process.emitWarning(`hearsay/rate-limit: could not decrement a hit count: ${error}`))
   }
 
   /** Forgets the hits of a client that this node has seen. */

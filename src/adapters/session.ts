@@ -183,7 +183,7 @@ export class SessionStore extends ExpressStore {
   async #find(key: string): Promise<StoreEntry<Saved> | undefined> {
     const entry = await this.#live.getEntry(key, this.#breaker.deadline).catch(ignore('ERR_INVALID_VALUE', null))
     if (entry === undefined || (entry !== null && isSession(entry.value))) return entry
-    process.emitWarning('hearsay/session: a stored value is no session, and counts as missing')
+    process.emitWarning('hearsay/session: a stored value is not a session, and is treated as missing')
     return undefined
   }
 

@@ -43,7 +43,7 @@ function Stream({ prefix, isOpen }: { readonly prefix: string; readonly isOpen: 
         <button type="button" aria-pressed={isHeld} onClick={() => setHeld(!isHeld)}>
           Hold
         </button>{' '}
-        {isReading && !isHeld && <span class="quiet">Newer changes wait until you are back at the top.</span>}
+        {isReading && !isHeld && <span class="quiet">Scroll to the top to see newer changes.</span>}
       </p>
       {failure !== undefined && <p class="notice fail">{failure}</p>}
       {shown.length === 0 ? (

@@ -58,7 +58,10 @@ export function ClusterControls({
   const names = <span class="hidden">{listWords(chosen)}</span>
   const order = (isPossible: boolean, ...orders: readonly ClusterOrder[]): void => {
     if (isPossible) give(...orders)
-    else refuse(chosen.length === 0 ? 'Choose a node first.' : 'A cut needs a node on each side. Choose fewer nodes.')
+    else
+      refuse(
+        chosen.length === 0 ? 'Choose a node first.' : 'A partition needs a node on each side. Select fewer nodes.',
+      )
   }
   return (
     <>

@@ -52,7 +52,7 @@ export function ClusterPicture({ nodes }: Pick<ClusterAnswer, 'nodes'>): JSX.Ele
         <ClusterControls orders={orders} chosen={chosen} canCut={chosen.length > 0 && chosen.length < nodes.length} />
       )}
       <p class="quiet">
-        {node === undefined ? 'Choose a node for its links and figures.' : wordsOf(node)}
+        {node === undefined ? 'Select a node to see its connections and statistics.' : wordsOf(node)}
         <span class="keyboard"> (Arrows move, Space chooses.)</span>
       </p>
       {latest !== undefined && (

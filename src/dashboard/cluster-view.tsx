@@ -66,8 +66,8 @@ function Headline({ all, nodes }: Answers): JSX.Element {
       </div>
       {isCut && (
         <p>
-          Each side takes reads and writes, and sees only its own writes. After the heal all nodes get all writes. If
-          two sides wrote the same key, the later write wins.
+          Each side accepts reads and writes, but sees only its own writes. When the partition heals, all nodes receive
+          all writes. If two sides wrote the same key, the later write wins.
         </p>
       )}
       {silent.length > 0 && <p>{namesOrCount(silent)} did not answer this server.</p>}
@@ -108,7 +108,7 @@ function stalenessSentence(nodes: readonly Answering[]): string {
   const awaited = [...new Set(nodes.flatMap(({ status }) => status.stableTimeAwaits))]
   return awaited.length === 0
     ? `A read at any of these nodes shows every write that is older than ${age}.`
-    : `Reads may lack writes that ${namesOrCount(awaited)} took in the last ${age}.`
+    : `Reads may be missing writes that ${namesOrCount(awaited)} accepted in the last ${age}.`
 }
 
 /** With parts of seconds, the lines would break elsewhere at each refresh, and move the buttons below. */

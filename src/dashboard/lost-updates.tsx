@@ -41,7 +41,7 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
   return (
     <section>
       <h2>Lost updates</h2>
-      <p class="quiet">Two clients wrote the same key without knowing of each other. The later write won.</p>
+      <p class="quiet">Two clients wrote the same key concurrently. The later write won.</p>
       {failure !== undefined && <p class="notice fail">{failure.message}</p>}
       {found.length === 0 ? (
         <p>No node has found one.</p>

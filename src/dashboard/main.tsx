@@ -144,11 +144,11 @@ function NoConnection({
       </p>
       {failure.retryable && isServerUp && (
         <p>
-          The server of this page answers plain requests. If a proxy stands before it, the proxy must pass WebSockets
-          on.
+          The server of this page answers plain HTTP requests. If it is behind a proxy, the proxy must forward
+          WebSockets.
         </p>
       )}
-      {failure.retryable && <p>The page tries again.</p>}
+      {failure.retryable && <p>Retrying.</p>}
     </div>
   )
 }

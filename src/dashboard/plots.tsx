@@ -31,11 +31,11 @@ const ms = (value: number): string => (value < 10 ? `${figure(value)} ms` : dura
 const PLOTS: readonly Plot[] = [
   { title: 'Keys written a second', value: ({ writesPerSecond }) => writesPerSecond, words: figure },
   { title: 'Reads a second', value: ({ readsPerSecond }) => readsPerSecond, words: figure },
-  { title: 'Data at most this old', value: ({ stalenessMs }) => stalenessMs, words: ms },
+  { title: 'Maximum staleness', value: ({ stalenessMs }) => stalenessMs, words: ms },
   { title: 'Write, median', value: ({ writeMs }) => writeMs?.p50, words: ms },
   { title: 'Write, slowest of 100', value: ({ writeMs }) => writeMs?.p99, words: ms },
   { title: 'Sync of the disk, median', value: ({ syncMs }) => syncMs?.p50, words: ms },
-  { title: 'Sync of the disk, slowest of 100', value: ({ syncMs }) => syncMs?.p99, words: ms },
+  { title: 'Disk sync time, 99th percentile', value: ({ syncMs }) => syncMs?.p99, words: ms },
   { title: 'Entries in memory', value: ({ entryBytes }) => entryBytes, words: bytes },
   { title: 'Log on disk', value: ({ logBytes }) => logBytes, words: bytes },
 ]

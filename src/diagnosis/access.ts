@@ -33,7 +33,7 @@ export function checkCertificates(inspections: readonly NodeInspection[]): reado
   if (all.length > 0 && late.length === 0) return [found('ok', `no certificate expires before ${moment(first)}`)]
   return late.map(({ name, leftMs }) => {
     const end = leftMs > 0 ? `ends in ${duration(leftMs)}` : 'has ended'
-    const advice = 'renew it; the node reads the files of tlsCert and tlsKey again'
+    const advice = 'renew it; the node reloads the files in tlsCert and tlsKey automatically'
     return found(leftMs > 0 ? 'warn' : 'fail', `the certificate of ${name} ${end}`, advice)
   })
 }

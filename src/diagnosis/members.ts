@@ -18,9 +18,9 @@ function isMissing({ status, statusForMs }: MemberReport): boolean {
 
 const ADVICE: Readonly<Record<Exclude<MemberStatus, 'alive'>, (name: string) => string>> = {
   suspect: () => 'it does not answer its peers; check again in a moment',
-  dead: (name) => `start it, or repair the network; if it is gone for good, run: hearsay forget ${name}`,
+  dead: (name) => `start it, or repair the network; if it is permanently gone, run: hearsay forget ${name}`,
   left: (name) =>
-    `start it, because the other members wait for it; if it is gone for good, run: hearsay forget ${name}`,
+    `start it, because the other members wait for it; if it is permanently gone, run: hearsay forget ${name}`,
 }
 
 /** Finds nodes that their seeds lead to no member. */
@@ -28,9 +28,9 @@ export function checkSeeds(inspections: readonly NodeInspection[]): readonly Fin
   const found = findingsOf('seeds')
   return inspections.flatMap(({ status: { name, refusal, unmetSeeds } }) => {
     if (refusal !== undefined)
-      return found('fail', `a seed refuses ${name}: ${refusal}`, 'give the two nodes a secret in common')
+      return found('fail', `a seed refuses ${name}: ${refusal}`, 'give both nodes the same secret')
     if (unmetSeeds === undefined) return []
-    const what = `${name} has an empty store of its own, because no seed leads it to a member: ${unmetSeeds}`
+    const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
     const advice = 'correct its seeds; if it is the first node of a new cluster, add its own address to them'
     return found('fail', what, advice)
   })

@@ -129,7 +129,7 @@ function checkOutOfSync(all: readonly Reporting[]): readonly Finding[] {
   if (members.length === 0) return []
   const what = `${namesOrCount(members)} ${members.length === 1 ? 'is' : 'are'} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
   const name = members.length === 1 ? members[0] : 'NAME'
-  const advice = `a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is gone for good, run: hearsay forget ${name}`
+  const advice = `a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is permanently gone, run: hearsay forget ${name}`
   return [found('warn', what, advice)]
 }
 

@@ -60,7 +60,7 @@ export function httpAccess(options: HttpAccessOptions): Admit {
         ? 'this node needs a token: send the header Authorization: Bearer TOKEN'
         : refusedName === undefined
           ? refusal
-          : `this node has no secret, so a stranger could point a name to it: use its address, or add ${refusedName} to its option pages (HEARSAY_PAGES)`
+          : `this node has no secret, so it refuses unknown host names to prevent DNS rebinding: use its address, or add ${refusedName} to its option pages (HEARSAY_PAGES)`
       return errorAnswer(new HearsayError('ERR_NOT_ALLOWED', words), needsToken || token !== undefined ? 401 : 403)
     }
     let cancel = (): void => {}

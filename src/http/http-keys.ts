@@ -183,7 +183,7 @@ async function writeIfHolds(
       if (!agree || !(error instanceof HearsayError) || error.code !== 'ERR_VERSION_CHANGED') throw error
     }
   }
-  throw new HearsayError('ERR_OVERLOADED', `other writes of the key came first ${ATTEMPTS_MAX} times`)
+  throw new HearsayError('ERR_OVERLOADED', `the write lost to concurrent writes of the key ${ATTEMPTS_MAX} times`)
 }
 
 function isAgreed(query: URLSearchParams): boolean {
@@ -206,7 +206,7 @@ async function list(
   const after = query.get('after')
   const limit = query.get('limit')
   if (limit !== null && !/^[1-9]\d{0,14}$/.test(limit))
-    throw new HearsayError('ERR_USAGE', `limit must be a number from 1, not ${JSON.stringify(limit)}`)
+    throw new HearsayError('ERR_USAGE', `limit must be a positive integer, not ${JSON.stringify(limit)}`)
   const range = { prefix, ...(after !== null && { gt: after }), ...(limit !== null && { limit: Number(limit) }) }
   const checkRights = (): void => {
     if (!mayReadRange(client.rights, prefixRange(prefix))) throw notAllowed('reading all keys with this prefix')

@@ -53,7 +53,7 @@ export async function openRedisPort(
     tls,
     logger,
   })
-  logger.info({ host: listening.host, port: listening.port }, 'The node takes Redis clients')
+  logger.info({ host: listening.host, port: listening.port }, 'The node accepts Redis clients')
   warnIfOpen(host.access.secrets(), listening.host, logger)
   if (tls === undefined && host.access.secrets().all.length > 0 && !isLoopback(listening.host))
     logger.warn(

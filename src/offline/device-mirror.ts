@@ -254,7 +254,10 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     if (this.#state === 'closed') throw closedError()
     const [bytes, bytesMax] = [value?.length ?? 0, this.#link.valueBytesMax]
     if (bytes > bytesMax)
-      throw new HearsayError('ERR_VALUE_TOO_LARGE', `the value has ${bytes} bytes; a node takes ${bytesMax}`)
+      throw new HearsayError(
+        'ERR_VALUE_TOO_LARGE',
+        `the value has ${bytes} bytes, but a node accepts at most ${bytesMax}`,
+      )
     store.checkRoom(full, value)
     const change = { ...made, ...store.stamp(), base: baseOf(entries.get(full)), behindMs: time.behindMs }
     const former = store.changes.get(full)

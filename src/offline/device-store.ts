@@ -129,7 +129,10 @@ export class DeviceStore {
     const { size } = this.changes
     const moreBytes = sizeOf({ value }) - sizeOf(this.changes.get(key))
     if ((!this.changes.has(key) && size >= UNSENT_MAX) || (moreBytes > 0 && this.#bytes + moreBytes > UNSENT_BYTES_MAX))
-      throw new HearsayError('ERR_OVERLOADED', `${size} changes wait for a node, and the device keeps no more`)
+      throw new HearsayError(
+        'ERR_OVERLOADED',
+        `${size} changes are waiting to be synced, which is the maximum for a device`,
+      )
   }
 
   /** The fields by which a change of this moment differs from all others. */
@@ -296,8 +299,7 @@ export class DeviceStore {
       // Another tab may be wiping the store, and its message has to arrive first.
       this.#storage = await openStorage(() => timers.after(RETRY_MS, () => void this.read()))
       const { damage } = this.#storage
-      if (damage)
-        failed(new HearsayError('ERR_LOG_DAMAGED', `${damage} is damaged: changes that no node has may be lost`))
+      if (damage) failed(new HearsayError('ERR_LOG_DAMAGED', `${damage} is damaged: unsynced changes may be lost`))
     }
     const storage = this.#storage
     if (this.#mustLoad === undefined) return storage

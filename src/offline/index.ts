@@ -30,7 +30,8 @@ export function offline<V>(client: Client<V>, options: OfflineOptions<V>): Offli
     throw invalidArgument(
       'folder must name a folder for the store. If a server renders this page, call connect and offline only in the browser',
     )
-  if (NO_FOLDER.test(name)) throw invalidArgument(`name must not be ${JSON.stringify(name)}, which can name no folder`)
+  if (NO_FOLDER.test(name))
+    throw invalidArgument(`name must not be ${JSON.stringify(name)}, which is not a valid folder name`)
   const openStorage = () => openStore(`${folder}/${encodeURIComponent(name)}`, prefix)
   return new DeviceMirror(client, options, { openStorage })
 }

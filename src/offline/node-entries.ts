@@ -97,7 +97,7 @@ export class NodeEntries {
   checkFull(): boolean {
     if (this.isFull || this.#bytes <= this.#options.bytesMax) return this.isFull
     this.isFull = true
-    this.#options.full(invalidArgument(`the mirror takes more than bytesMax, ${this.#options.bytesMax}`))
+    this.#options.full(invalidArgument(`the mirror has grown beyond bytesMax, ${this.#options.bytesMax}`))
     return true
   }
 

@@ -128,7 +128,7 @@ export class NodeWatch {
       // The rule `allowedGoesOn`.
       node.prefixes = readableBelow(prefix.prefix, link.token)
       const allowed = node.prefixes.length === 0 ? 'no key' : `only ${node.prefixes.join(', ')}`
-      why = new HearsayError(error.code, `the token allows to read ${allowed} below "${prefix.prefix}"`)
+      why = new HearsayError(error.code, `the token allows reading ${allowed} below "${prefix.prefix}"`)
       if (node.prefixes.length === 0) this.error = why
       else this.#follow()
     } else {

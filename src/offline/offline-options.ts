@@ -38,7 +38,7 @@ export interface OfflineOptions<V = unknown> {
 export function checkOptions<V>(options: OfflineOptions<V>): void {
   checkOptionNames(options, ['name', 'prefix', 'folder', 'bytesMax', 'merge', 'onConflict', 'onError'])
   const { name, bytesMax = 0, merge, onConflict, onError } = options
-  if (typeof name !== 'string' || name === '') throw invalidArgument('name must be a text that is not empty')
+  if (typeof name !== 'string' || name === '') throw invalidArgument('name must be a non-empty string')
   if (!(bytesMax >= 0)) throw invalidArgument('bytesMax must be a number of bytes')
   for (const [name, call] of Object.entries({ merge, onConflict, onError }))
     if (call !== undefined && typeof call !== 'function') throw invalidArgument(`${name} must be a function`)

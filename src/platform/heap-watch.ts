@@ -25,7 +25,7 @@ export function watchHeap(timers: Timers, logger: Logger, share: () => number = 
     const used = share()
     if (used > HEAP_SHARE_HIGH && !isWarned) {
       const text =
-        'The heap of this process is nearly full, and the process ends when it is. Raise the limit: NODE_OPTIONS=--max-old-space-size=MIB'
+        'The heap of this process is nearly full, and the process will crash if it fills up. Raise the limit: NODE_OPTIONS=--max-old-space-size=MIB'
       logger.warn(
         { usedPercent: Math.round(used * 100), limitMiB: Math.round(getHeapStatistics().heap_size_limit / 2 ** 20) },
         text,

@@ -118,7 +118,7 @@ export class SessionAccess {
   issue(wish: string): string {
     const { api, clock } = this.#options
     if (this.#token === undefined && !this.#hasSecret())
-      throw new HearsayError('ERR_NOT_ALLOWED', 'only a client with a secret or a token gets tokens')
+      throw new HearsayError('ERR_NOT_ALLOWED', 'issuing a token requires a client with a secret or a token')
     return issueToken(wish, this.#token, {
       cluster: api.cluster,
       secrets: api.access.secrets(),

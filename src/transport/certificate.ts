@@ -23,4 +23,4 @@ export function readCertificate(pem: string): Certificate {
   }
 }
 
-const WRONG = 'the files must hold a certificate chain and its key without a password, as PEM'
+const WRONG = 'the files must hold a certificate chain and its unencrypted key, in PEM format'

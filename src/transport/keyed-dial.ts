@@ -14,7 +14,7 @@ import { REFUSED } from '../core/ports.ts'
 export const KEYED_SUITE = 'ECDHE-PSK-CHACHA20-POLY1305'
 /** Deno lacks all suites with a pre-shared key. */
 export const HAS_KEYED_LINKS: boolean = getCiphers().includes(KEYED_SUITE.toLowerCase())
-export const NO_KEYED_LINKS: string = `${'deno' in versions ? 'Deno' : 'This build of Node.js'} cannot prove a secret on ws:// links (TLS-PSK).`
+export const NO_KEYED_LINKS: string = `${'deno' in versions ? 'Deno' : 'This build of Node.js'} cannot authenticate with a secret on ws:// links (TLS-PSK).`
 const USE_TOKEN = 'Pass `token`, which `hearsay token` makes, in place of `secret`'
 
 type Connect = NonNullable<ClientOptions['createConnection']>

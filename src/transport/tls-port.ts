@@ -53,7 +53,7 @@ export class TlsPort {
       for (const listener of listeners) listener.call(server, socket)
     }
     if (!HAS_KEYED_LINKS && options.secrets().all.length > 0)
-      logger.error({}, `${NO_KEYED_LINKS} This node takes clients with a token, and no links of other nodes`)
+      logger.error({}, `${NO_KEYED_LINKS} This node accepts clients with a token, but no connections from other nodes`)
     // An HTTP server of Bun does not hand over its connections, but takes those of another server.
     this.listener = 'bun' in versions && server instanceof HttpServer ? createTcpServer() : server
     this.listener.removeAllListeners('connection')

@@ -70,7 +70,7 @@ describe.skipIf(!HAS_CHROMIUM)('in Chromium', () => {
     await a.put('conf', 'theirs')
     expect(await until('[role=alert]', /Another client/)).toContain('"theirs"')
     expect(a.getSync('conf')).toBe('theirs')
-    await click('Keep my text and replace it')
+    await click('Overwrite it with my text')
     await click('Save')
     await until('.editor form', /Saved/)
     expect(a.getSync('conf')).toBe(2)

@@ -37,7 +37,7 @@ describe('a node whose disk fails for good', () => {
     put(a.host, 'x', '1')
     await stage.time.advance(GIVEN_UP_MS)
     expect(a.host.status()).toMatchObject({ state: 'read-only', disk: 'failed' })
-    const errors = a.logged.filter(({ level, text }) => level === 'error' && text.includes('for good'))
+    const errors = a.logged.filter(({ level, text }) => level === 'error' && text.includes('failed permanently'))
     expect(errors).toMatchObject([{ fields: { code: 'ERR_DISK_FAILED', reason: expect.stringContaining('EIO') } }])
     expect(a.fatal).toEqual([])
   })

@@ -80,7 +80,7 @@ it('a node with a wrong cluster name is not ready, though its own address is amo
     stage.host('c', undefined, ['c', 'nobody']),
   ]
   await stage.time.advance(8_000)
-  expect(wrong.host.unready).toContain('a (it is of cluster c)')
+  expect(wrong.host.unready).toContain('a (it belongs to cluster c)')
   expect(first.host.unready).toBeUndefined()
 })
 

@@ -46,7 +46,7 @@ function* arrayItems(text: string, at: number, toLine: ToLine): Generator<Record
   let next = items.next()
   for (; next.done !== true; next = items.next()) {
     const { start, end, text: json } = next.value
-    yield json === '' ? invalid(toLine(start, end, ''), 'there is a comma too many') : toLine(start, end, json)
+    yield json === '' ? invalid(toLine(start, end, ''), 'there is an extra comma') : toLine(start, end, json)
   }
   if (next.value !== undefined) return next.value
   yield invalid(toLine(text.length, text.length, ''), 'the array has no closing bracket')

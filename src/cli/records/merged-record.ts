@@ -130,7 +130,7 @@ export function parseElements(
 
 function toNumber(value: unknown, what: string): number {
   if (typeof value === 'number' && Number.isFinite(value)) return value
-  throw wrong(`${what} is a number, and no infinite one`)
+  throw wrong(`${what} must be a finite number`)
 }
 
 function toSum(json: string): number {

@@ -67,5 +67,5 @@ function warn({ message }: HearsayError): void {
   if (warned.size < WARNINGS_MAX) warned.add(message)
   else if (!Number.isInteger(Math.log2(++unwarned))) return
   // biome-ignore lint/suspicious/noConsole: a client has no log, and the program has named no other place.
-  console.warn(`hearsay: ${message}, so reads of many values leave it out`)
+  console.warn(`hearsay: ${message}, so it is skipped`)
 }

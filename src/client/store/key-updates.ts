@@ -49,7 +49,8 @@ export class KeyUpdates {
 
   async run<V>(key: string, { signal, timeout }: CallOptions, steps: Steps<V>): Promise<V | undefined> {
     const queue = this.#queues.get(key) ?? { starts: new Set() }
-    if (queue.starts.size >= UPDATES_MAX) throw new HearsayError('ERR_OVERLOADED', `too many updates of ${key} wait`)
+    if (queue.starts.size >= UPDATES_MAX)
+      throw new HearsayError('ERR_OVERLOADED', `too many updates of ${key} are waiting`)
     this.#queues.set(key, queue)
     const { clock } = this.#bytes
     const timeoutMs = Math.min(timeout ?? this.#bytes.timeoutMs, TIMEOUT_MS_MAX)

@@ -119,7 +119,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     this.#bytes += bytes
     this.#sizes.set(key, bytes)
     try {
-      if (this.#bytes > this.#bytesMax) throw invalidArgument(`the mirror takes more than bytesMax, ${this.#bytesMax}`)
+      if (this.#bytes > this.#bytesMax) throw invalidArgument(`the mirror has grown beyond bytesMax, ${this.#bytesMax}`)
       const value = this.#followed.decode(item)
       if (value === LEFT_OUT) this.#remove(key)
       else {

@@ -338,6 +338,6 @@ function topOf(members: Parts['elements'], options: TopOptions): [member: string
 
 function numberOf(content: Uint8Array | number | undefined = 0): number {
   const number = typeof content === 'number' ? content : Number(new TextDecoder().decode(content))
-  if (Number.isNaN(number)) throw invalidArgument('this key holds no number')
+  if (Number.isNaN(number)) throw invalidArgument('this key does not hold a number')
   return number
 }

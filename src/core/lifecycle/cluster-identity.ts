@@ -43,7 +43,7 @@ export class ClusterIdentity {
   receive(founders: readonly OriginId[], peer: string): void {
     const former = this.founders
     if (!this.#learn(founders) || former.length === 0 || hasCommon(former, founders)) return
-    const text = 'Two clusters are one from now on, because a seed address of one leads to the other'
+    const text = 'Two clusters have merged permanently, because a seed address of one leads to the other'
     this.#effects.log('warn', { peer, mine: former, theirs: founders }, text)
   }
 

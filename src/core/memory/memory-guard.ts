@@ -39,7 +39,7 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
   ok: 'The node is below its memory limit again, and accepts all writes',
   full: 'The memory limit is reached: the node refuses writes that add data. Delete keys, or raise the limit',
   exhausted:
-    'Memory is exhausted: the node takes no more values from other nodes, and falls behind. Delete keys, or give it more memory',
+    'Memory is exhausted: the node accepts no more values from other nodes, and falls behind. Delete keys, or give it more memory',
 }
 
 interface Parts {

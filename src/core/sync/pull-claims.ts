@@ -59,7 +59,7 @@ export class PullClaims {
     this.#context.effects.log(
       'warn',
       { origins: size },
-      'A peer names more runs than a cluster can have: this node drops its entries',
+      'A peer reports more node instances than a cluster can have: this node discards its entries',
     )
     return false
   }

@@ -231,10 +231,10 @@ function NewerValue({ present, text, discard, replace }: Editor): JSX.Element {
       <pre>{present ? readable(present.value) : '(no value)'}</pre>
       <p class="buttons">
         <button type="button" onClick={discard}>
-          Take the new value
+          Use the new value
         </button>
         <button type="button" onClick={() => replace(text)}>
-          Keep my text and replace it
+          Overwrite it with my text
         </button>
       </p>
     </div>

@@ -15,7 +15,7 @@ type Phase = 'deleted' | 'overwritten' | 'expired' | 'restored'
 
 const WORDS: Readonly<Record<Phase, string>> = {
   deleted: 'is deleted.',
-  overwritten: 'has a new value by now.',
+  overwritten: 'has a new value in the meantime.',
   expired: 'would have expired by now.',
   restored: 'is back.',
 }
@@ -60,7 +60,7 @@ export function UndoDelete({
         <strong>
           <Shown text={key} />
         </strong>{' '}
-        {isBusy ? 'is on its way back.' : WORDS[phase]} {outcome?.text}
+        {isBusy ? 'is being restored.' : WORDS[phase]} {outcome?.text}
       </p>
       <p class="buttons">
         <button type="button" ref={main} onClick={isOver ? onClose : () => write(undo)}>

@@ -54,7 +54,9 @@ export async function call<T>(path: string, token: string | undefined, body?: ob
   if (response.ok && answer !== undefined) return { answer: answer as T }
   const message = (answer as { error?: { message?: string } } | undefined)?.error?.message
   if (message !== undefined) return { failure: { status, message } }
-  return { failure: { message: `The server of this page answers ${status}, and not as a node does.` } }
+  return {
+    failure: { message: `The server of this page responded with ${status}, and does not seem to be a hearsay node.` },
+  }
 }
 
 /** The settings that the server has written into the page. */

@@ -52,7 +52,7 @@ export function toStored(edited: string, form: ValueForm): Uint8Array | string {
     // With one quote or bracket too few, the value would silently become another one.
     if (!/^\s*["{[]/.test(edited)) return encoder.encode(JSON.stringify(edited.replace(/\r?\n$/, '')))
     const why = error instanceof Error ? error.message : error
-    return `This begins like JSON, and is not valid: ${why}. Correct it, or choose Text to store it as it stands.`
+    return `This looks like JSON, but is not valid: ${why}. Correct it, or choose Text to store it unchanged.`
   }
 }
 

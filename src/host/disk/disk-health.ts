@@ -32,8 +32,8 @@ const REQUEST_MESSAGES: ReadonlySet<Body['kind']> = new Set([
 ] as const)
 const ROOM_TEXTS = {
   reserve: 'The disk is full: the node accepts deletes while the reserve lasts, and refuses other writes',
-  none: 'The disk is full and the reserve is used up: the node refuses all writes until there is room',
-  failed: 'The disk has failed for good: the node serves reads from memory. Restart it on a working disk',
+  none: 'The disk is full and the reserve is used up: the node refuses all writes until space is freed',
+  failed: 'The disk has failed permanently: the node serves reads from memory. Restart it on a working disk',
 } as const
 
 const SLOW_TEXTS: Readonly<Record<SlowCause, string>> = {
@@ -67,7 +67,7 @@ export class DiskHealth {
   roomChanged(room: Room): void {
     if (this.#room === 'failed') return
     this.#room = room
-    if (room === 'ample') this.#logger.info({}, 'The disk has room again: the node accepts writes')
+    if (room === 'ample') this.#logger.info({}, 'The disk has free space again: the node accepts writes')
     else this.#logger.error({ room }, ROOM_TEXTS[room])
     if (room === 'none') this.#reject(diskFull(true))
   }

@@ -82,7 +82,7 @@ export function refusalOf(
   if (cluster !== own.cluster)
     return {
       reason: `this is cluster ${own.cluster}`,
-      outcome: `it is of cluster ${cluster}`,
+      outcome: `it belongs to cluster ${cluster}`,
       subject: `${name} of ${cluster}`,
       text: 'Refused a link to a node of another cluster',
       fields: { theirs: cluster, mine: own.cluster },

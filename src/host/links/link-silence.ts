@@ -69,7 +69,7 @@ export class SilentLinks {
     else this.#counts.set(peer, count)
     if (count !== SILENT_LINKS_REPORTED) return
     const text =
-      'Links to a peer open and then carry nothing more: the network may drop large packets. Compare the MTU of both machines and of each tunnel between them'
+      'Connections to a peer open and then stall: the network may be dropping large packets. Compare the MTU of both machines and of each tunnel between them'
     logger.warn({ peer }, text)
   }
 }

@@ -419,7 +419,7 @@ export class PeerLinks {
     this.counters.peerErrors++
     const { peer } = connection
     const { remote } = connection.link
-    const text = 'A peer broke the protocol; its link is closed'
+    const text = 'A peer violated the protocol; its link is closed'
     this.#warnOnce(`${peer ?? hostOf(remote)} ${code}`, { peer, remote, code, reason }, text)
     this.#close(connection, `protocol error: ${reason}`)
   }

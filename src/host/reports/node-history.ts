@@ -66,7 +66,7 @@ export class NodeHistory {
     this.#former = now
     if (former === undefined) return
     const lost = now.conflicts - former.conflicts
-    if (lost > 0) this.#journal.note('warn', { lost }, 'Of concurrent writes to a key, the later one won')
+    if (lost > 0) this.#journal.note('warn', { lost }, 'A key was written concurrently, and the later write won')
     this.#samples.push(sampleOf(former, now, status))
     if (this.#samples.length > SAMPLES_MAX) this.#samples.shift()
   }

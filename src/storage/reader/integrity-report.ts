@@ -206,7 +206,7 @@ class LogChecker {
     this.#salt ??= header.salt
     if (header.salt !== this.#salt) this.#addDamage(file.name, 0, file.bytes, 'it belongs to another log of this node')
     else if (this.#position !== undefined && base !== this.#position) {
-      const what = `it begins at position ${base}, and what is before ends at ${this.#position}`
+      const what = `it begins at position ${base}, but the preceding data ends at ${this.#position}`
       this.#addDamage(file.name, 0, file.bytes, what)
     }
     const [invalid] = file.invalidRanges
@@ -282,7 +282,7 @@ class LogChecker {
         const what = `a record of type ${type} that only a newer version of hearsay can read`
         this.#addDamage(file.name, offset, bytes, what, 'ERR_LOG_FOREIGN')
       } else if (kind === 'nonsense') {
-        this.#addDamage(file.name, offset, bytes, 'a record with a valid checksum that does not hold what it should')
+        this.#addDamage(file.name, offset, bytes, 'a record with a valid checksum but invalid contents')
       } else {
         const isEnd = offset + bytes === file.bytes
         this.#addDamage(file.name, offset, bytes, isEnd ? 'not a record, to the end of the file' : 'not a record')

@@ -89,7 +89,7 @@ describe('records', () => {
   })
 
   it.each([
-    ['[{"key":"a"},\n{"key":"b"},\n]', 'line 3: not JSON: there is a comma too many'],
+    ['[{"key":"a"},\n{"key":"b"},\n]', 'line 3: not JSON: there is an extra comma'],
     ['[{"key":"a"}\n', 'not JSON: the array has no closing bracket'],
     ['{\n"on": true,\n}', 'line 1: not JSON: Expected double-quoted property name in JSON at position 14 (line 3)'],
   ])('are refused with the line of the fault: %j', async (input, message) => {
