@@ -5,6 +5,7 @@ import type { AddressInfo, Server } from 'node:net'
 import { HearsayError } from '../core/errors.ts'
 import type { Logger } from '../core/ports.ts'
 import { hostAndPort } from './link-url.ts'
+import { isPortServed } from './port-probe.ts'
 import type { TlsOptions } from './tls-port.ts'
 
 export interface PortOptions {
@@ -32,6 +33,10 @@ export interface Listening {
 /** Rejects with `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_UNAVAILABLE`, and then leaves no socket open. */
 export async function listen(server: Server, options: PortOptions, endConnections: () => unknown): Promise<Listening> {
   const { host, port, logger } = options
+  if (await isPortServed(host, port)) {
+    const taken = Object.assign(new Error('EADDRINUSE: the port accepts connections'), { code: 'EADDRINUSE' })
+    throw addressError(taken, hostAndPort(host, port))
+  }
   // Without `exclusive`, the workers of `node:cluster` would share the port, and each connection reach any of their nodes.
   await once(server.listen({ port, host, exclusive: true }), 'listening').catch((error: Error) => {
     throw addressError(error, hostAndPort(host, port))

@@ -1,6 +1,7 @@
 /** Turns errors of `node:fs` into messages for users, without the name of the failed system call. */
 
 import { createServer } from 'node:net'
+import { isPortServed } from '../../transport/port-probe.ts'
 
 /** Returns a reason such as `ENOENT: no such file or directory`. */
 export function reasonOf(error: Error): string {
@@ -29,7 +30,8 @@ export function readWords(path: string, error: NodeJS.ErrnoException): string {
  * Resolves with the system's error code, such as `EADDRINUSE`, or with `undefined` if the address is free. An empty host
  * means all interfaces.
  */
-export function bindError(host: string, port: number): Promise<string | undefined> {
+export async function bindError(host: string, port: number): Promise<string | undefined> {
+  if (await isPortServed(host, port)) return 'EADDRINUSE'
   return new Promise((resolve) => {
     const server = createServer()
     server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code ?? 'unknown'))
