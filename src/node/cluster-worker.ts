@@ -6,7 +6,7 @@
 import cluster from 'node:cluster'
 import { createHash } from 'node:crypto'
 import { type HearsayError, invalidArgument } from '../core/errors.ts'
-import { takeName } from '../platform/liveness-socket.ts'
+import { takeName } from '../platform/machine-name.ts'
 import type { NodeSettings } from './node-options.ts'
 
 const ADVICE =
@@ -14,7 +14,6 @@ const ADVICE =
 
 /**
  * Refuses a node without seeds while another worker runs one. Resolves with a function that lets another worker run one.
- * Works on Linux only; elsewhere the workers still cannot share a port or a folder.
  */
 export async function takeWorkersNode({
   seeds,

@@ -8,6 +8,7 @@
 import type { Client } from '../client/client.ts'
 import { invalidArgument } from '../core/errors.ts'
 import { openFolder, readFolder, removeEmptyFolder } from '../platform/disk.ts'
+import { claimSubfolder } from '../platform/subfolder.ts'
 import { hashesOf } from './attempt.ts'
 import { DeviceMirror } from './device-mirror.ts'
 import { checkOptions, type OfflineMirror, type OfflineOptions } from './offline-options.ts'
@@ -32,7 +33,7 @@ export function offline<V>(client: Client<V>, options: OfflineOptions<V>): Offli
     )
   if (NO_FOLDER.test(name))
     throw invalidArgument(`name must not be ${JSON.stringify(name)}, which is not a valid folder name`)
-  const openStorage = () => openStore(`${folder}/${encodeURIComponent(name)}`, prefix)
+  const openStorage = async () => openStore(claimSubfolder(folder, encodeURIComponent(name)), prefix)
   return new DeviceMirror(client, options, { openStorage })
 }
 

@@ -10,6 +10,7 @@ import { nextTick } from 'node:process'
 import { setImmediate } from 'node:timers'
 import { HearsayError } from '../core/errors.ts'
 import { type Disk, type DiskFile, type Done, isFull, RESERVE_NAME, type SystemError } from '../core/ports.ts'
+import { retryWhileBusy } from './busy-files.ts'
 import { LOCK_NAME, lockFolder } from './folder-lock.ts'
 
 /**
@@ -40,12 +41,16 @@ export async function openFolder(given: string, syncsEach: (name: string) => boo
     // Taking the lock writes to the folder, and so tests that it is writable.
     return folderDisk(path, syncsEach, await lockIn(path))
   } catch (error) {
-    if (error instanceof HearsayError) throw error
-    const text = `The data folder ${given && path} cannot be used: ${error instanceof Error ? error.message : String(error)}.`
-    throw new HearsayError(isFull(error as SystemError) ? 'ERR_DISK_FULL' : 'ERR_FOLDER_UNUSABLE', text, {
-      cause: error,
-    })
+    throw toFolderError(given && path, error)
   }
+}
+
+/** Turns an error of the system into `ERR_DISK_FULL` or `ERR_FOLDER_UNUSABLE`. */
+export function toFolderError(path: string, error: unknown): HearsayError {
+  if (error instanceof HearsayError) return error
+  const text = `The data folder ${path} cannot be used: ${error instanceof Error ? error.message : String(error)}.`
+  const code = isFull(error as SystemError) ? 'ERR_DISK_FULL' : 'ERR_FOLDER_UNUSABLE'
+  return new HearsayError(code, text, { cause: error })
 }
 
 /** Leaves a folder that holds files. Rejects with any other error of the system, unless the folder is gone. */
@@ -102,6 +107,8 @@ function folderDisk(folder: string, syncsEach: (name: string) => boolean, unlock
       else call()
     })
   }
+  const change = (operation: (done: fs.NoParamCallback) => void, done: Done): void =>
+    inFolder(done, () => retryWhileBusy(operation, finish(done)))
   return {
     list: (done) => listFolder(folder, done),
     open: (name, create, done) => {
@@ -111,8 +118,8 @@ function folderDisk(folder: string, syncsEach: (name: string) => boolean, unlock
         () => openFile(join(folder, name), flags, done),
       )
     },
-    remove: (name, done) => inFolder(done, () => fs.unlink(join(folder, name), finish(done))),
-    rename: (from, to, done) => inFolder(done, () => fs.rename(join(folder, from), join(folder, to), finish(done))),
+    remove: (name, done) => change((tried) => fs.unlink(join(folder, name), tried), done),
+    rename: (from, to, done) => change((tried) => fs.rename(join(folder, from), join(folder, to), tried), done),
     syncFolder: (done) => syncFolder(folder, done),
     close: (done) => setImmediate(() => done(attempt(unlock))),
   }
@@ -130,7 +137,8 @@ export function openFile(
   flags: number,
   done: (error: SystemError | undefined, file: DiskFile | undefined) => void,
 ): void {
-  fs.open(path, flags, 0o600, (failed, fd) => {
+  const open = (tried: (error: SystemError | null, fd: number) => void): void => fs.open(path, flags, 0o600, tried)
+  retryWhileBusy(open, (failed, fd) => {
     if (failed) return done(failed, undefined)
     fs.fstat(fd, (error, stats) => {
       if (error) return fs.close(fd, () => done(error, undefined))

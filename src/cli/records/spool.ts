@@ -12,6 +12,7 @@ import { MODE_PRIVATE } from '../io/atomic-file.ts'
 import { reasonOf } from '../io/system-error.ts'
 
 const MEMORY_CHARS_MAX: number = 1024 * 1024
+const TEMP_VARIABLE: string = process.platform === 'win32' ? 'TEMP' : 'TMPDIR'
 
 export class Spool {
   #waiting = ''
@@ -27,7 +28,7 @@ export class Spool {
       rmSync(path, { force: true })
       appendFileSync(this.#file, this.#waiting)
     } catch (error) {
-      const why = `cannot keep a copy of the input in ${tmpdir()}: ${reasonOf(error as Error)}; set TMPDIR to another folder`
+      const why = `cannot keep a copy of the input in ${tmpdir()}: ${reasonOf(error as Error)}; set ${TEMP_VARIABLE} to another folder`
       throw invalidArgument(why)
     }
     this.#waiting = ''

@@ -19,7 +19,8 @@ export class LineFile<Line extends object> {
   compactBytes = 0
   readonly #disk: Disk
   readonly #name: string
-  #file: DiskFile
+  /** `undefined` after `close`, until the next call needs the file. */
+  #file: DiskFile | undefined
   /** Bytes may follow the last intact line. */
   #hasTail: boolean
   #isSynced = true
@@ -42,8 +43,9 @@ export class LineFile<Line extends object> {
   /** All lines; `undefined` for a damaged one. The next `append` goes on behind the last intact line that the caller has taken. */
   async *read(): AsyncGenerator<Line | undefined> {
     let begun: Uint8Array[] = []
-    for (let at = 0; at < this.#file.sizeAtOpen; at += PIECE_BYTES) {
-      const piece = await toPromise<Uint8Array>((done) => this.#file.read(at, new Uint8Array(PIECE_BYTES), done))
+    const file = await this.#opened()
+    for (let at = 0; at < file.sizeAtOpen; at += PIECE_BYTES) {
+      const piece = await toPromise<Uint8Array>((done) => file.read(at, new Uint8Array(PIECE_BYTES), done))
       let from = 0
       for (let end = piece.indexOf(NEWLINE); end !== -1; end = piece.indexOf(NEWLINE, from)) {
         const line = parse<Line>(Buffer.concat([...begun, piece.subarray(from, end)]))
@@ -59,6 +61,7 @@ export class LineFile<Line extends object> {
 
   /** If a write fails, the file still ends with the line before it. */
   async append(lines: readonly Line[]): Promise<void> {
+    const file = await this.#opened()
     if (this.#hasTail) await this.#truncate()
     this.#isSynced = false
     let { size } = this
@@ -69,7 +72,7 @@ export class LineFile<Line extends object> {
         text += `${crc32(json).toString(16)} ${json}\n`
         if (text.length < PIECE_BYTES && i < lines.length - 1) continue
         const piece = Buffer.from(text)
-        await toPromise((done) => this.#file.write(size, [piece], done))
+        await toPromise((done) => file.write(size, [piece], done))
         size += piece.length
         text = ''
       }
@@ -82,7 +85,9 @@ export class LineFile<Line extends object> {
   }
 
   async sync(): Promise<void> {
-    if (!this.#isSynced) await toPromise((done) => this.#file.sync(done))
+    if (this.#isSynced) return
+    const file = await this.#opened()
+    await toPromise((done) => file.sync(done))
     this.#isSynced = true
   }
 
@@ -91,8 +96,11 @@ export class LineFile<Line extends object> {
     try {
       await draft.append(lines)
       await draft.sync()
+      // Windows cannot replace a file that is open.
+      await this.close()
       await toPromise((done) => this.#disk.rename(draft.#name, this.#name, done))
-      ;[this.#file, draft.#file] = [draft.#file, this.#file]
+      this.#file = draft.#file
+      draft.#file = undefined
     } finally {
       await draft.close()
     }
@@ -107,13 +115,22 @@ export class LineFile<Line extends object> {
     await this.#truncate()
   }
 
-  close(): Promise<void> {
-    return toPromise((done) => this.#file.close(done))
+  async close(): Promise<void> {
+    const file = this.#file
+    this.#file = undefined
+    if (file !== undefined) await toPromise((done) => file.close(done))
+  }
+
+  /** Opens the file again after a `replace` that has failed. */
+  async #opened(): Promise<DiskFile> {
+    this.#file ??= await toPromise<DiskFile>((done) => this.#disk.open(this.#name, false, done))
+    return this.#file
   }
 
   async #truncate(): Promise<void> {
     this.#hasTail = true
-    await toPromise((done) => this.#file.truncate(this.size, done))
+    const file = await this.#opened()
+    await toPromise((done) => file.truncate(this.size, done))
     this.#hasTail = false
   }
 }

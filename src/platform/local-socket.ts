@@ -1,0 +1,24 @@
+/** Unix sockets and named pipes that carry no data. That one accepts a connection shows that its process lives. */
+
+import { connect, createServer } from 'node:net'
+import type { SystemError } from '../core/ports.ts'
+
+/** The socket does not keep the process alive, and workers of `node:cluster` do not share it. */
+export async function listenAt(path: string): Promise<{ readonly error: SystemError | undefined; close(): void }> {
+  const server = createServer((asking) => asking.destroy()).unref()
+  const error = await new Promise<SystemError | undefined>((resolve) => {
+    // The handler stays: a connection while this process has no free file descriptor must not end it.
+    server.on('error', resolve).listen({ path, exclusive: true }, () => resolve(undefined))
+  })
+  return { error, close: () => void server.close() }
+}
+
+/** Resolves with `undefined` if a process listens at the path. The system accepts the connection even if that is busy. */
+export function connectError(path: string): Promise<SystemError | undefined> {
+  return new Promise((resolve) => {
+    const asking = connect(path, () => {
+      asking.destroy()
+      resolve(undefined)
+    }).on('error', resolve)
+  })
+}

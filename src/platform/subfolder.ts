@@ -1,0 +1,48 @@
+/**
+ * Gives each name a subfolder of its own on every file system. macOS and Windows ignore case by default, so `Ada` and `ada`
+ * would share one, and Windows reserves some names and characters. A name gets the subfolder of the same spelling where
+ * that is possible, and otherwise a substitute with a hash.
+ */
+
+import { createHash } from 'node:crypto'
+import { readdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { makeFolder, toFolderError } from './disk.ts'
+
+/** Names of devices, also with an extension; forbidden characters; a dot or a space at the end, which Windows drops. */
+const RESERVED_ON_WINDOWS = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)|[<>:"|?*]|[. ]$/i
+const READABLE_CHARS_MAX = 32
+const HASH_CHARS = 32
+
+/**
+ * Returns the path of the subfolder for `name`, which may not exist yet. `name` has no path separators, and never ends
+ * like a substitute. Throws `ERR_FOLDER_UNUSABLE` or `ERR_DISK_FULL`.
+ */
+export function claimSubfolder(parent: string, name: string): string {
+  const folder = resolve(parent)
+  try {
+    return join(folder, chooseName(folder, name))
+  } catch (error) {
+    // A user may be allowed to enter the parent, but not to list it. Opening the subfolder reports any other denial.
+    if ((error as NodeJS.ErrnoException).code === 'EACCES') return join(folder, name)
+    throw toFolderError(join(folder, name), error)
+  }
+}
+
+function chooseName(folder: string, name: string): string {
+  const substitute = substituteFor(name)
+  makeFolder(folder)
+  const present = readdirSync(folder)
+  // The substitute stays in use after the folder that was in its way has been removed.
+  if (present.includes(substitute)) return substitute
+  if (present.includes(name)) return name
+  if (process.platform === 'win32' && RESERVED_ON_WINDOWS.test(name)) return substitute
+  // The file system decides, also between two processes: the listing shows the spelling that created the folder.
+  makeFolder(join(folder, name))
+  return readdirSync(folder).includes(name) ? name : substitute
+}
+
+function substituteFor(name: string): string {
+  const readable = name.replace(/[^\w-]/g, '').slice(0, READABLE_CHARS_MAX)
+  return `${readable}+${createHash('sha256').update(name).digest('hex').slice(0, HASH_CHARS)}`
+}
