@@ -104,9 +104,7 @@ export class Chromium {
 
   /** Kills the browser with all its processes. */
   async close(): Promise<void> {
-    const { child, ended } = this.#browser
-    if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
-    await ended
+    await this.#browser[Symbol.asyncDispose]()
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 })
   }
 

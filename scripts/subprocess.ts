@@ -5,7 +5,7 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { Writable } from 'node:stream'
-import { whenEnded } from '../src/cli/demo/spawn-node.ts'
+import { askToStop, whenEnded } from '../src/cli/demo/spawn-node.ts'
 
 /** Characters of output that an error quotes. */
 const QUOTED_CHARS = 2_000
@@ -36,7 +36,7 @@ export class Subprocess {
     const child = spawn(program, args, options)
     this.child = child
     this.#program = program
-    this.#leadsGroup = options.detached === true
+    this.#leadsGroup = options.detached === true && process.platform !== 'win32'
     this.stderr = mergesOutput ? this.stdout : new Transcript()
     child.stdout?.pipe(this.stdout, { end: !mergesOutput })
     child.stderr?.pipe(this.stderr, { end: !mergesOutput })
@@ -80,7 +80,7 @@ export class Subprocess {
     return this.ended
   }
 
-  /** Kills the program. A `detached` one leads a process group, which ends with it. */
+  /** Kills the program. A `detached` one leads a process group, which ends with it. Windows has no such groups. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { pid } = this.child
     if (this.#leadsGroup && pid !== undefined && this.#end === undefined) process.kill(-pid, 'SIGKILL')
@@ -89,7 +89,7 @@ export class Subprocess {
 
   /** SIGTERM, then SIGKILL if the program has not ended after `waitMs`. */
   async stop(waitMs: number): Promise<Exit> {
-    this.child.kill('SIGTERM')
+    askToStop(this.child)
     const timer = setTimeout(() => this.child.kill('SIGKILL'), waitMs)
     const exit = await this.ended
     clearTimeout(timer)

@@ -1,37 +1,28 @@
 /**
  * A command with all processes that it starts. They form a group, so signals reach each of them once, also behind a shell
- * or `npm start`. The command has ended when the whole group has.
+ * or `npm start`. The command has ended when the whole group has. Windows has `command-tree.ts` instead.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { constants } from 'node:os'
 import type { Readable } from 'node:stream'
 import { isatty } from 'node:tty'
-import { HearsayError } from '../../core/errors.ts'
 import { until } from '../io/poll.ts'
-import { isInForeground } from '../terminal/confirm.ts'
+import { isInForeground } from '../terminal/foreground.ts'
+import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
 
 /** Time that further processes have to end after the first one, ms. Then they are killed. */
 const LEFTOVER_MS = 10_000
 /** In a container, nobody may collect the killed processes. Then the group seems to last. */
 const COLLECTED_MS = 1_000
-const IS_WINDOWS = process.platform === 'win32'
 /** To many programs they mean: read the settings again. To Node.js they mean to end, or to open a debugger. */
-const RELOADS: readonly NodeJS.Signals[] = IS_WINDOWS
-  ? []
-  : [
-      'SIGUSR1',
-      'SIGUSR2',
-      'SIGWINCH',
-      'SIGCONT',
-      // In a terminal it means that the terminal has closed.
-      ...([0, 1, 2].some((fd) => isatty(fd)) ? [] : (['SIGHUP'] as const)),
-    ]
-
-const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'this machine has no such command',
-  EACCES: 'the file is not executable',
-}
+const RELOADS: readonly NodeJS.Signals[] = [
+  'SIGUSR1',
+  'SIGUSR2',
+  'SIGWINCH',
+  'SIGCONT',
+  // In a terminal it means that the terminal has closed.
+  ...([0, 1, 2].some((fd) => isatty(fd)) ? [] : (['SIGHUP'] as const)),
+]
 
 /** Passes signals that do not stop a program to the present command, if there is one. Returns a function that ends this. */
 export function passSignals(present: () => CommandGroup | undefined): () => void {
@@ -41,14 +32,14 @@ export function passSignals(present: () => CommandGroup | undefined): () => void
     process.kill(process.pid, 'SIGSTOP')
   }
   for (const signal of RELOADS) process.on(signal, passOn)
-  if (!IS_WINDOWS) process.on('SIGTSTP', pause)
+  process.on('SIGTSTP', pause)
   return () => {
     for (const signal of RELOADS) process.off(signal, passOn)
     process.off('SIGTSTP', pause)
   }
 }
 
-export class CommandGroup {
+export class CommandGroup implements RunningCommand {
   readonly #program: string
   readonly #child: ChildProcess
   readonly #onLeftovers: () => void
@@ -74,19 +65,18 @@ export class CommandGroup {
         if (this.#early !== undefined) this.signal(this.#early)
       })
     else {
-      this.#child = spawn(program, words, { stdio: 'inherit', env, detached: !IS_WINDOWS })
+      this.#child = spawn(program, words, { stdio: 'inherit', env, detached: true })
       this.#id = this.#child.pid
     }
   }
 
-  /** Resolves with the exit code of the command. `ERR_USAGE`: it cannot run. */
   async ended(): Promise<number> {
     const quit = (): void => this.kill('SIGQUIT')
     const killAtExit = (): void => this.kill('SIGKILL')
     // A second signal to stop ends this process at once.
     process.once('exit', killAtExit)
     // Node.js would end at once, and the command would go on without its lease.
-    if (!IS_WINDOWS) process.on('SIGQUIT', quit)
+    process.on('SIGQUIT', quit)
     try {
       const code = await this.#exit()
       await this.#endLeftovers()
@@ -111,7 +101,7 @@ export class CommandGroup {
       return false
     }
     try {
-      return IS_WINDOWS ? this.#child.kill(signal) : process.kill(-this.#id, signal)
+      return process.kill(-this.#id, signal)
     } catch {
       return false
     }
@@ -119,19 +109,18 @@ export class CommandGroup {
 
   #exit(): Promise<number> {
     return new Promise((resolve, reject) => {
-      const refuse = ({ code = '', message }: NodeJS.ErrnoException): void =>
-        reject(new HearsayError('ERR_USAGE', `cannot run ${this.#program}: ${REASONS[code] ?? message}`))
+      const refuse = (error: NodeJS.ErrnoException): void => reject(cannotRun(this.#program, error))
       this.#child.once('error', refuse)
       this.#child.once('close', (code, signal) => {
         if (code === NO_COMMAND && this.#id === undefined) refuse(Object.assign(new Error(), { code: 'ENOENT' }))
-        else resolve(code ?? 128 + constants.signals[signal ?? 'SIGTERM'])
+        else resolve(code ?? exitCodeOf(signal))
       })
     })
   }
 
   async #endLeftovers(): Promise<void> {
     // To many programs a second signal means to end at once.
-    if (IS_WINDOWS || !this.signal(this.#told === undefined ? 'SIGTERM' : 0)) return
+    if (!this.signal(this.#told === undefined ? 'SIGTERM' : 0)) return
     if (this.#told === undefined) this.#onLeftovers()
     await until(LEFTOVER_MS, () => !this.signal(0) || this.#told === 'SIGKILL')
     if (this.signal('SIGKILL')) await until(COLLECTED_MS, () => !this.signal(0))

@@ -8,6 +8,8 @@ import { escapeUnsafe } from '../../diagnosis/safe-text.ts'
 
 /** The control characters of the program itself: line ends, tabs, and the escapes for colours and progress. */
 const OWN_CONTROLS = '\n\t\r\u001b'
+/** Windows may report a closed pipe as `EOF`, and macOS as `ENOTCONN`. */
+const READER_GONE_CODES: ReadonlySet<string | undefined> = new Set(['EPIPE', 'EOF', 'ENOTCONN'])
 
 export class OutputFailed extends Error {
   override readonly name: string = 'OutputFailed'
@@ -36,7 +38,7 @@ export class Output {
     this.stream = stream
     this.isTerminal = isTerminal
     stream.on('error', (error: NodeJS.ErrnoException) => {
-      this.#error ??= error.code === 'EPIPE' ? new OutputGone(error) : new OutputFailed(error)
+      this.#error ??= READER_GONE_CODES.has(error.code) ? new OutputGone(error) : new OutputFailed(error)
     })
   }
 

@@ -20,10 +20,19 @@ export interface BegunLine extends Pick<ShellLine, 'begins' | 'open'> {
   readonly begun: string
 }
 
-/** In double quotes, a backslash escapes only these letters. */
-const ESCAPED_IN_QUOTES = /["\\$`]/
+/** The letters that a backslash escapes, outside of quotes and within double quotes. Before others it is a plain letter. */
+export interface Escapes {
+  readonly unquoted: RegExp
+  readonly quoted: RegExp
+}
 
-export function splitLine(line: string): ShellLine {
+const SHELL_ESCAPES: Escapes = { unquoted: /./s, quoted: /["\\$`]/ }
+/** Paths such as `C:\data\keys.csv` and `\\server\share` keep their backslashes. */
+export const WINDOWS_ESCAPES: Escapes = { unquoted: /["']/, quoted: /"/ }
+/** For lines that are typed at the prompt. */
+export const PROMPT_ESCAPES: Escapes = process.platform === 'win32' ? WINDOWS_ESCAPES : SHELL_ESCAPES
+
+export function splitLine(line: string, escapes: Escapes = SHELL_ESCAPES): ShellLine {
   const words: string[] = []
   let word: string | undefined
   let begins = line.length
@@ -35,7 +44,8 @@ export function splitLine(line: string): ShellLine {
   for (let at = 0; at < line.length; at++) {
     const letter = line.charAt(at)
     const next = line.charAt(at + 1)
-    if (letter === '\\' && open !== "'" && next !== '' && (open === undefined || ESCAPED_IN_QUOTES.test(next))) {
+    const escapable = open === undefined ? escapes.unquoted : escapes.quoted
+    if (letter === '\\' && open !== "'" && escapable.test(next)) {
       add(at++, next)
     } else if (letter === open) open = undefined
     else if (open === undefined && (letter === '"' || letter === "'")) {
@@ -52,8 +62,8 @@ export function splitLine(line: string): ShellLine {
 }
 
 /** Splits a line up to its cursor, for completion. */
-export function splitBegun(line: string): BegunLine {
-  const { words, begins, open } = splitLine(line)
+export function splitBegun(line: string, escapes: Escapes = SHELL_ESCAPES): BegunLine {
+  const { words, begins, open } = splitLine(line, escapes)
   const isBegun = begins < line.length
   return { before: isBegun ? words.slice(0, -1) : words, begun: isBegun ? (words.at(-1) ?? '') : '', begins, open }
 }

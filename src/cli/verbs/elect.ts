@@ -16,6 +16,8 @@ import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
 import { CommandGroup, passSignals } from '../elect/command-group.ts'
+import { CommandTree } from '../elect/command-tree.ts'
+import type { RunningCommand } from '../elect/running-command.ts'
 import { EXIT, EXIT_BY_SIGNAL, type StopSignal } from '../io/exit-codes.ts'
 import { plain } from '../terminal/style.ts'
 
@@ -23,12 +25,13 @@ import { plain } from '../terminal/style.ts'
 const STOP_SHARE = 1 / 4
 const KILL_SHARE = 1 / 10
 const CHECK_MS = 50
+const IS_WINDOWS: boolean = process.platform === 'win32'
 
 export const elect: Verb = defineVerb({
   name: 'elect',
   summary: 'Run a command on one machine at a time.',
   details:
-    'Waits until this process holds the lease NAME, and then runs the command. When the command ends, the lease is released, and the exit code is that of the command. Another machine that waits then runs the command too.\n\nFor a job of cron, set --once-in on each machine: if the command has succeeded on one of them, the others do nothing and end with 0. If it fails, or its machine does, the next one runs it. Choose a time that is longer than the job takes, and shorter than the time from one run to the next.\n\nWhen the lease cannot be renewed, the command gets SIGTERM, and SIGKILL before the lease ends; then this process competes again. The environment variable HEARSAY_FENCE has the fencing token: a number that rises with each holder. Pass it to every system that the command writes to, and let that system refuse lower ones. Write -- before the command.',
+    'Waits until this process holds the lease NAME, and then runs the command. When the command ends, the lease is released, and the exit code is that of the command. Another machine that waits then runs the command too.\n\nFor a job of cron, set --once-in on each machine: if the command has succeeded on one of them, the others do nothing and end with 0. If it fails, or its machine does, the next one runs it. Choose a time that is longer than the job takes, and shorter than the time from one run to the next.\n\nWhen the lease cannot be renewed, the command gets SIGTERM, and SIGKILL before the lease ends (on Windows it is killed at once); then this process competes again. The environment variable HEARSAY_FENCE has the fencing token: a number that rises with each holder. Pass it to every system that the command writes to, and let that system refuse lower ones. Write -- before the command.',
   operands: [
     { name: 'NAME', describe: 'name of the lease' },
     { name: 'COMMAND', describe: 'the command with its arguments', many: true },
@@ -70,13 +73,13 @@ export const elect: Verb = defineVerb({
     const stopped = new AbortController()
     const signals: StopSignal[] = []
     const codeAfter = ([first = 'SIGTERM']: readonly StopSignal[]): number => EXIT_BY_SIGNAL[first]
-    let group: CommandGroup | undefined
+    let group: RunningCommand | undefined
     io.onStop((signal) => {
       signals.push(signal)
       stopped.abort()
       group?.kill(signals.length === 1 ? signal : 'SIGKILL')
     }, 'twice')
-    io.defer(passSignals(() => group))
+    if (!IS_WINDOWS) io.defer(passSignals(() => (group instanceof CommandGroup ? group : undefined)))
     try {
       for (;;) {
         // cron sends all output by mail, and this machine need not get its turn.
@@ -92,9 +95,7 @@ export const elect: Verb = defineVerb({
           if (onceInMs !== undefined && hasRun(lease, askedMs, onceInMs, io)) return EXIT.ok
           const beganMs = Date.now()
           const env = { ...process.env, HEARSAY_FENCE: String(lease.token) }
-          group = new CommandGroup(command, env, io.stdin.isTTY === true, () =>
-            io.tell('hearsay: the command has ended; stopping the processes that it left'),
-          )
+          group = startCommand(command, env, io)
           const { code, hadToStop } = await watchOver(group, lease, leaseMs, io)
           // After a signal to this process, its command must not begin again.
           if (signals.length > 0) return signals.length === 1 ? code : codeAfter(signals)
@@ -112,6 +113,14 @@ export const elect: Verb = defineVerb({
     }
   },
 })
+
+function startCommand(command: readonly string[], env: NodeJS.ProcessEnv, io: VerbIo): RunningCommand {
+  const onKillFailed = (reason: string): void =>
+    io.tell(`hearsay: processes that the command has started may still run, because taskkill failed: ${plain(reason)}`)
+  const onLeftovers = (): void => io.tell('hearsay: the command has ended; stopping the processes that it left')
+  if (IS_WINDOWS) return new CommandTree(command, env, onKillFailed)
+  return new CommandGroup(command, env, io.stdin.isTTY === true, onLeftovers)
+}
 
 /**
  * Whether another start of the same job has done the work. Each machine tells the time by its own clock, as its cron does.
@@ -144,7 +153,7 @@ async function saveRun(lease: Lease<Uint8Array>, beganMs: number, io: VerbIo): P
 
 /** Stops the command before the lease ends, if nobody renews it. */
 async function watchOver(
-  group: CommandGroup,
+  group: RunningCommand,
   lease: Lease,
   leaseMs: number,
   io: VerbIo,
