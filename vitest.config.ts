@@ -5,7 +5,7 @@
  * limits are there to end a test that hangs.
  */
 
-import { dirname, resolve } from 'node:path'
+import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type Plugin } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
@@ -45,7 +45,9 @@ class LongFilesFirst extends BaseSequencer {
   }
 }
 
-const ROOT = fileURLToPath(new URL('.', import.meta.url))
+/** Vite identifies modules by paths with forward slashes, on Windows too. */
+const withSlashes = (path: string): string => path.replaceAll(sep, '/')
+const ROOT = withSlashes(fileURLToPath(new URL('.', import.meta.url)))
 const PACKAGE_ENTRIES: Readonly<Record<string, string>> = {
   hearsay: 'src/index.ts',
   'hearsay/client': 'src/client/index.ts',
@@ -59,7 +61,7 @@ const compiledSources: Plugin = {
   resolveId(id, importer) {
     const entry = PACKAGE_ENTRIES[id]
     if (entry === undefined && (importer === undefined || !/^\..*\.ts$/.test(id))) return null
-    const path = resolve(ROOT, entry ?? resolve(dirname(importer ?? ''), id)).slice(ROOT.length)
+    const path = withSlashes(resolve(ROOT, entry ?? resolve(dirname(importer ?? ''), id))).slice(ROOT.length)
     return /^(src|sim|scripts)\//.test(path) ? `${ROOT}dist/${path.replace(/\.ts$/, '.js')}` : null
   },
 }

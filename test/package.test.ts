@@ -22,8 +22,10 @@ async function runInRoot(
 
 describeTogether('the package', () => {
   it('holds the built code and its documents, and nothing else', async () => {
-    const { stdout: out } = await runInRoot('npm', 'pack', '--dry-run', '--json', '--ignore-scripts')
-    const [{ files = [] } = {}] = JSON.parse(out) as { files?: { path: string }[] }[]
+    // On Windows npm is a batch file, which only a shell runs.
+    const pack = spawnProgram('npm pack --dry-run --json --ignore-scripts', [], { cwd: ROOT, shell: true })
+    await pack.ended
+    const [{ files = [] } = {}] = JSON.parse(pack.stdout.text) as { files?: { path: string }[] }[]
     const paths = files.map(({ path }) => path)
     expect(paths).toContain('dist/src/index.js')
     expect(paths).toContain('dist/src/client/index.browser.js')
@@ -65,7 +67,7 @@ describeTogether('the package', () => {
   it.runIf(RUNS_SLOW_TESTS)('has types that compile in a browser project, which has no types of Node.js', async () => {
     const folder = scratchFolder()
     mkdirSync(join(folder, 'node_modules'))
-    symlinkSync(ROOT, join(folder, 'node_modules/hearsay'))
+    symlinkSync(ROOT, join(folder, 'node_modules/hearsay'), 'junction')
     writeFileSync(
       join(folder, 'page.ts'),
       `import { connect } from 'hearsay/client'\nimport { msgpack } from 'hearsay/msgpack'\nimport { offline } from 'hearsay/offline'\nexport const kv = connect('a:1', { codec: msgpack })\nexport const notes = offline(kv, { name: 'ada' })\n`,

@@ -1,7 +1,7 @@
 /** Lists the releases that later versions must stay compatible with, and loads their code: `test/release/README.md`. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { HearsayProvider } from '../../src/adapters/yjs.ts'
@@ -62,7 +62,8 @@ export async function unpackRelease({ commit, features }: Release): Promise<Unpa
   // would not do: after the `stat` of a pipe or socket, Node.js 20 follows no links, and imports empty modules.
   const folder = mkdtempSync(resolve('node_modules/.release-'))
   const remove = (): void => rmSync(folder, { recursive: true })
-  execFileSync('tar', ['-xzf', join(folderOf(commit), 'package.tar.gz'), '-C', folder])
+  // No paths as arguments: the tar of Git for Windows takes a drive letter for a host name.
+  execFileSync('tar', ['-xzf', '-'], { cwd: folder, input: readFileSync(join(folderOf(commit), 'package.tar.gz')) })
   const code = join(folder, 'package/dist/src')
   const modules = ['index.js', 'client.js']
   if (features.includes('devices')) modules.push('offline.js')

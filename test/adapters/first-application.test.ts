@@ -11,6 +11,7 @@ import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { DocPage, ROOT } from '../suites/doc-page.ts'
 import { startClient } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
+import { IS_WINDOWS } from '../suites/system.ts'
 
 const PAGE = new DocPage('docs/first-application.md')
 // The folder is inside the package, so that the code can import `hearsay`.
@@ -58,6 +59,8 @@ describe('the first application', () => {
     await until('the flag shows', async () => (await (await post('/login/eve')).text()) === 'Nice to see you, eve\n')
 
     expect([(await post('/logout', cookie)).status, (await post('/notes', cookie)).status]).toEqual([204, 401])
+    // On Windows a signal from another process kills at once.
+    if (IS_WINDOWS) return
     program.child.kill('SIGTERM')
     expect((await program.ended).code).toBe(0)
   })

@@ -9,6 +9,7 @@ import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { DocPage } from '../suites/doc-page.ts'
 import { eventually } from '../suites/nodes.ts'
 import { PROGRAM, spawnOnTerminal, spawnProgram } from '../suites/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 
 const TOUR = new DocPage('docs/tour.md')
 const STOP_WAIT_MS = 15_000
@@ -25,6 +26,8 @@ class Script {
     })
     atEnd(async () => {
       await this.program.stop(STOP_WAIT_MS)
+      // On Windows that has killed the demo, and its nodes stop afterwards.
+      if (IS_WINDOWS) await eventually(() => !this.pids().some(isAlive))
       expect(this.pids().filter(isAlive)).toEqual([])
     })
   }
@@ -158,7 +161,10 @@ describeTogether('the demo', () => {
     await script.askUntil('status', 'n2   silent')
     const [, , , restarted = 0] = script.pids()
     process.kill(restarted, 'SIGKILL')
-    await script.program.until(/n2 ended unexpectedly \(SIGKILL\)/)
+    // Windows reports only an exit code for a process that another program has killed.
+    await script.program.until(
+      IS_WINDOWS ? /n2 ended unexpectedly \(exit code 1\)/ : /n2 ended unexpectedly \(SIGKILL\)/,
+    )
     expect(await script.ask('status')).toMatch(/n2 +down +ended unexpectedly/)
     expect(await script.quit()).toContain('n1, n3 have stopped.')
     expect(script.program.end).toBe('exit code 0')
@@ -176,20 +182,17 @@ describeTogether('the demo', () => {
     await eventually(() => !again.pids().some(isAlive))
   })
 
-  it.skipIf(process.platform === 'win32')(
-    'stops its nodes when npm was asked to stop, and has stopped only its shell',
-    async () => {
-      const [port] = await freePorts(1)
-      // With a second command, no shell replaces itself by the first one.
-      const command = `"${process.execPath}" "${PROGRAM}" demo --nodes 1 --port ${port} --dir "${scratchFolder()}"; true`
-      const shell = spawnProgram('sh', ['-c', command], { env: { PATH: process.env.PATH, npm_command: 'run-script' } })
-      await shell.until(/From another terminal/)
-      shell.child.kill('SIGTERM')
-      // The output ends with the demo.
-      await shell.ended
-      expect(shell.stdout.text).toContain('n1 has stopped.')
-    },
-  )
+  itNeeds('shell')('stops its nodes when npm was asked to stop, and has stopped only its shell', async () => {
+    const [port] = await freePorts(1)
+    // With a second command, no shell replaces itself by the first one.
+    const command = `"${process.execPath}" "${PROGRAM}" demo --nodes 1 --port ${port} --dir "${scratchFolder()}"; true`
+    const shell = spawnProgram('sh', ['-c', command], { env: { PATH: process.env.PATH, npm_command: 'run-script' } })
+    await shell.until(/From another terminal/)
+    shell.child.kill('SIGTERM')
+    // The output ends with the demo.
+    await shell.ended
+    expect(shell.stdout.text).toContain('n1 has stopped.')
+  })
 
   it.runIf(RUNS_SLOW_TESTS)(
     'shows a partition, a heal, a crash, a delete and new leaders on the tour',
@@ -238,7 +241,7 @@ describeTogether('the demo', () => {
     },
   )
 
-  it.runIf(RUNS_SLOW_TESTS)(
+  itNeeds('terminal').runIf(RUNS_SLOW_TESTS)(
     'pauses after each step on a terminal; Ctrl-C ends the tour, and pressed twice it stops the nodes',
     { concurrent: false },
     async () => {

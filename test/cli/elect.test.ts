@@ -7,21 +7,16 @@ import type { HearsayNode } from '../../src/node/create-node.ts'
 import { describeTogether, scratchFolder } from '../suites/cleanup.ts'
 import { eventually, startCluster, startNode, startVoter } from '../suites/nodes.ts'
 import { PROGRAM, spawnHearsay, spawnOnTerminal } from '../suites/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 import { ends, type Running, run, start } from './command.ts'
+
+/** A command that runs a script on every system. The modules of Node.js are global there. */
+const script = (text: string, ...words: string[]): string[] => [process.execPath, '-e', text, ...words]
 
 /** A command that adds its token to a file and then waits for the end. */
 function electAt({ url }: HearsayNode<unknown>, file: string, ...flags: string[]): Running {
-  return start([
-    'elect',
-    'job',
-    ...flags,
-    '--url',
-    url,
-    '--',
-    'sh',
-    '-c',
-    `echo $HEARSAY_FENCE >> ${file}; exec sleep 60`,
-  ])
+  const job = "fs.appendFileSync(process.argv[1], process.env.HEARSAY_FENCE + '\\n'); setTimeout(() => {}, 60_000)"
+  return start(['elect', 'job', ...flags, '--url', url, '--', ...script(job, file)])
 }
 
 // The first tests have short timeouts or set the clock of the process, so each runs alone.
@@ -29,10 +24,13 @@ it('ends with the exit code of the command, or says that it cannot run it, and g
   const { url } = await startVoter()
   for (const words of [['add', 'n4'], ['--again']])
     expect(await run(['voters', ...words, '--url', url])).toMatchObject({ code: 2 })
-  expect(await run(['elect', 'job', '--url', url, '--', 'sh', '-c', 'exit 7'])).toMatchObject({ code: 7, stderr: '' })
+  expect(await run(['elect', 'job', '--url', url, '--', ...script('process.exit(7)')])).toMatchObject({
+    code: 7,
+    stderr: '',
+  })
   for (const [command, fault] of [
     ['no-such-command', 'cannot run no-such-command'],
-    ['/', 'the file is not executable'],
+    IS_WINDOWS ? [import.meta.filename, 'cannot run'] : ['/', 'the file is not executable'],
     ['no-such-command', 'cannot run no-such-command'],
   ] as const) {
     const elected = run(['elect', 'job', '--timeout', '1s', '--url', url, '--', command])
@@ -43,7 +41,7 @@ it('ends with the exit code of the command, or says that it cannot run it, and g
 it('gives up after --timeout, and takes no lease with the state of another program', async () => {
   const node = await startVoter()
   const lease = await node.acquire('job')
-  const line = (...flags: string[]) => run(['elect', 'job', ...flags, '--url', node.url, '--', 'true'])
+  const line = (...flags: string[]) => run(['elect', 'job', ...flags, '--url', node.url, '--', ...script('0')])
   const held = { code: 4, stderr: expect.stringContaining('ERR_LEASE_HELD: a holds job') }
   expect(await Promise.all([line('--timeout', '1s'), line('--once-in', '1s')])).toMatchObject([held, held])
   await lease.save('mine')
@@ -56,8 +54,10 @@ it('runs a job of cron on one of the machines, and on the next one if it fails',
   const { url } = await startVoter()
   const folder = scratchFolder()
   const runs = (): readonly string[] => readFileSync(join(folder, 'runs'), 'utf8').trim().split('\n')
-  const job = `cd ${folder}; echo run >> runs; mkdir failed 2>/dev/null && exit 7; true`
-  const line = (...flags: string[]) => run(['elect', 'job', ...flags, '--url', url, '--', 'sh', '-c', job])
+  const job = `process.chdir(process.argv[1])
+    process.exitCode = fs.existsSync('runs') ? 0 : 7
+    fs.appendFileSync('runs', 'run\\n')`
+  const line = (...flags: string[]) => run(['elect', 'job', ...flags, '--url', url, '--', ...script(job, folder)])
   const night = await Promise.all([1, 2, 3].map(() => line('--once-in', '12h')))
   expect(night.map(({ code }) => code).sort()).toEqual([0, 0, 7])
   expect(night.map(({ stderr }) => stderr)).toEqual(['', '', ''])
@@ -133,7 +133,7 @@ describeTogether('elect', () => {
     expect((await run(doctor)).stdout).toMatch(/ok +voters/)
   })
 
-  it('holds the lease until all processes of the command have ended', async () => {
+  itNeeds('signals', 'shell')('holds the lease until all processes of the command have ended', async () => {
     const node = await startVoter()
     const file = join(scratchFolder(), 'steps')
     const steps = (): string => (existsSync(file) ? readFileSync(file, 'utf8') : '')
@@ -147,19 +147,22 @@ describeTogether('elect', () => {
     await first.ended
   })
 
-  it('ends by its signal, and a second one kills the command and frees the lease', async () => {
-    const node = await startVoter()
-    const stubborn = "trap 'echo told' TERM; echo began; while :; do sleep 0.05; done"
-    const elected = spawnHearsay(['elect', 'job', '--url', node.url, '--', 'sh', '-c', stubborn])
-    await elected.until(/began/)
-    elected.child.kill('SIGTERM')
-    await elected.until(/told/)
-    elected.child.kill('SIGTERM')
-    await expect(node.acquire('job', { timeout: 6_000 })).resolves.toMatchObject({ isHeld: true })
-    expect(await elected.ended).toEqual({ code: null, signal: 'SIGTERM' })
-  })
+  itNeeds('signals', 'shell')(
+    'ends by its signal, and a second one kills the command and frees the lease',
+    async () => {
+      const node = await startVoter()
+      const stubborn = "trap 'echo told' TERM; echo began; while :; do sleep 0.05; done"
+      const elected = spawnHearsay(['elect', 'job', '--url', node.url, '--', 'sh', '-c', stubborn])
+      await elected.until(/began/)
+      elected.child.kill('SIGTERM')
+      await elected.until(/told/)
+      elected.child.kill('SIGTERM')
+      await expect(node.acquire('job', { timeout: 6_000 })).resolves.toMatchObject({ isHeld: true })
+      expect(await elected.ended).toEqual({ code: null, signal: 'SIGTERM' })
+    },
+  )
 
-  it('lets the command ask for a password on the terminal, and passes on Ctrl-C', async () => {
+  itNeeds('terminal')('lets the command ask for a password on the terminal, and passes on Ctrl-C', async () => {
     const node = await startVoter()
     const job = `'printf password:; read -r word </dev/tty; echo got $word; exec sleep 60'`
     const elected = (command: string) =>

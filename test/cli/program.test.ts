@@ -9,24 +9,28 @@ import { expect, it } from 'vitest'
 import { describeTogether, scratchFolder } from '../suites/cleanup.ts'
 import { listen } from '../suites/nodes.ts'
 import { spawnHearsay } from '../suites/programs.ts'
+import { itNeeds } from '../suites/system.ts'
 import { run, startNode } from './command.ts'
 
 const records = (n: number): string => Array.from({ length: n }, (_, i) => `{"key":"k${i}","value":${i}}\n`).join('')
 
 describeTogether('the program', () => {
-  it('serves without a terminal or a reader of its output, and writes everything before it ends on SIGTERM', async () => {
-    const dataDir = scratchFolder()
-    const flags = ['--data-dir', dataDir, '--listen', '127.0.0.1:0', '--name', 'a', '--fsync', 'never']
-    const serve = spawnHearsay(['serve', ...flags, '--log-format', 'json'])
-    serve.child.stdout?.destroy()
-    const [, url = ''] = await serve.stderr.until(/"url":"(ws:[^"]+)".*ready/)
-    serve.child.kill('SIGHUP')
-    expect(await run(['import', '--url', url], { stdin: records(600) })).toMatchObject({ code: 0 })
-    serve.child.kill('SIGTERM')
-    expect(await serve.ended).toEqual({ code: 0, signal: null })
-    expect(serve.stderr.text).toContain('The node has stopped')
-    expect((await startNode({ dataDir })).status().keys).toBe(600)
-  })
+  itNeeds('signals')(
+    'serves without a terminal or a reader of its output, and writes everything before it ends on SIGTERM',
+    async () => {
+      const dataDir = scratchFolder()
+      const flags = ['--data-dir', dataDir, '--listen', '127.0.0.1:0', '--name', 'a', '--fsync', 'never']
+      const serve = spawnHearsay(['serve', ...flags, '--log-format', 'json'])
+      serve.child.stdout?.destroy()
+      const [, url = ''] = await serve.stderr.until(/"url":"(ws:[^"]+)".*ready/)
+      serve.child.kill('SIGHUP')
+      expect(await run(['import', '--url', url], { stdin: records(600) })).toMatchObject({ code: 0 })
+      serve.child.kill('SIGTERM')
+      expect(await serve.ended).toEqual({ code: 0, signal: null })
+      expect(serve.stderr.text).toContain('The node has stopped')
+      expect((await startNode({ dataDir })).status().keys).toBe(600)
+    },
+  )
 
   it('ends silently if the reader closes its output', async () => {
     const node = await startNode()
@@ -39,7 +43,7 @@ describeTogether('the program', () => {
     expect(ls.stderr.text).toBe('')
   })
 
-  it('ends at once after a signal that no verb handles', async () => {
+  itNeeds('signals')('ends at once after a signal that no verb handles', async () => {
     const silent = createServer()
     const get = spawnHearsay(['get', 'k', '--url', await listen(silent)])
     await once(silent, 'connection')
@@ -48,7 +52,7 @@ describeTogether('the program', () => {
     expect(get.stderr.text).toBe('')
   })
 
-  it('stores the lines that a stopped import has read, and shows where to continue', async () => {
+  itNeeds('signals')('stores the lines that a stopped import has read, and shows where to continue', async () => {
     const node = await startNode()
     const load = spawnHearsay(['import', '--url', node.url])
     const seen = node.watch({ key: 'k499' })

@@ -10,6 +10,7 @@ import type { StatusReport } from '../../src/core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from '../../src/diagnosis/access.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { newFolder } from '../platform/folders.ts'
+import { itNeeds } from '../suites/system.ts'
 import { type Ended, ends, run, start, startNode, VERBS } from './command.ts'
 
 const S = 'S'.repeat(40)
@@ -125,7 +126,7 @@ describe('doctor', () => {
     expect(verdicts(good ?? {}, good ?? {}, {})).toEqual(['ok'])
   })
 
-  it.skipIf(process.platform === 'win32')('warns when every user can read the secret file', () => {
+  itNeeds('modes')('warns when every user can read the secret file', () => {
     const path = secretFile(S)
     for (const secretFile of [path, `${path}s`]) expect(checkSecretFiles({ secretFile })).toEqual([])
     chmodSync(path, 0o644)

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { msgpack } from '../../src/client/store/msgpack-codec.ts'
 import { newFolder } from '../platform/folders.ts'
 import { urlOf } from '../suites/programs.ts'
+import { IS_WINDOWS } from '../suites/system.ts'
 import { type Ended, ends, prints, run, start, startNode } from './command.ts'
 import { env, node, url, useNode } from './fresh-node.ts'
 import { startStandaloneNode } from './standalone-node.ts'
@@ -110,7 +111,7 @@ describe('get, put, del', () => {
     const refused = { code: 2, stderr: expect.stringContaining('ERR_VALUE_TOO_LARGE: the value is longer') }
     expect(await run(['put', 'k', '-', '--codec', 'bytes'], { env, stdin: endless() })).toMatchObject(refused)
     expect(read).toBeLessThan(64)
-    expect(await run(['put', 'k', '@/dev/zero', '--codec', 'bytes'], { env })).toMatchObject(refused)
+    if (!IS_WINDOWS) expect(await run(['put', 'k', '@/dev/zero', '--codec', 'bytes'], { env })).toMatchObject(refused)
     expect(await run(['get', 'k'], { env })).toMatchObject({ code: 1 })
   })
 

@@ -6,6 +6,7 @@ import type { Lease } from '../../src/client/leases/lease.ts'
 import { describeTogether } from '../suites/cleanup.ts'
 import { eventually, startClient, startCluster, startNode, startVoter } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
+import { itNeeds } from '../suites/system.ts'
 
 const LEASE = { leaseMs: 2_000 } as const
 
@@ -157,7 +158,7 @@ describeTogether('a lease', () => {
     expect((await next).state).toEqual({ upTo: 3 })
   })
 
-  it('goes on from a process that stands still, and that process finds its time over', async () => {
+  itNeeds('signals')('goes on from a process that stands still, and that process finds its time over', async () => {
     const node = await startVoter()
     const program = `
     import { connect } from 'hearsay/client'

@@ -7,6 +7,7 @@ import { Secret } from '../../src/access/secret.ts'
 import type { Logger } from '../../src/core/ports.ts'
 import { type AccessOptions, NodeAccess } from '../../src/node/node-access.ts'
 import { newFolder } from '../platform/folders.ts'
+import { itNeeds } from '../suites/system.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 import { LOCALHOST, OTHER } from '../transport/certificates.ts'
 
@@ -63,6 +64,12 @@ describe('the secret file', () => {
     renameSync(fixture.write('new', T), secretFile)
     await fixture.change()
     expect(idsOf(access)).toEqual([t])
+  })
+
+  itNeeds('symlinks')('is read again after a symbolic link has replaced it', async () => {
+    const fixture = new Fixture()
+    const secretFile = fixture.write('secret', T)
+    const access = await fixture.open({ secretFile })
     rmSync(secretFile)
     symlinkSync(fixture.write('other', S), secretFile)
     await fixture.change()

@@ -11,6 +11,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { DiskFile } from '../../src/core/ports.ts'
 import { openFolder } from '../../src/platform/disk.ts'
 import { call, diskSuite, listNames, openFile } from '../suites/disk-suite.ts'
+import { itNeeds } from '../suites/system.ts'
 import { newFolder } from './folders.ts'
 
 describe.each([false, true])('if each write is synced: %s', (syncsEach) => {
@@ -49,7 +50,7 @@ function areWritesSynced(path: string): boolean {
 }
 
 describe('the disk of a real folder', () => {
-  it('creates the folder for its owner only', async () => {
+  itNeeds('modes')('creates the folder for its owner only', async () => {
     const folder = join(newFolder(), 'a', 'b')
     const disk = await openFolder(folder)
     expect(statSync(folder).mode & 0o777).toBe(0o700)
@@ -87,31 +88,28 @@ describe('the disk of a real folder', () => {
     await call((done) => disk.close(done))
   })
 
-  it.skipIf(process.platform !== 'linux')(
-    'syncs with each write for selected files, and on request for others',
-    async () => {
-      const folder = newFolder()
-      const disk = await openFolder(folder, (name) => name === 'each')
-      const [each, other] = [await openFile(disk, 'each', true), await openFile(disk, 'other', true)]
-      expect([areWritesSynced(join(folder, 'each')), areWritesSynced(join(folder, 'other'))]).toEqual([true, false])
-      const write = (file: DiskFile): Promise<void> => call((done) => file.write(0, [Buffer.from('x')], done))
-      const sync = (file: DiskFile): Promise<void> => call((done) => file.sync(done))
-      // The system may still hold writes of an earlier process in memory.
-      expect(await syncsOf(() => sync(each))).toBe(1)
-      const writeAndSync = async (file: DiskFile): Promise<void> => {
-        await write(file)
-        await sync(file)
-      }
-      expect(await syncsOf(() => writeAndSync(each))).toBe(0)
-      expect(await syncsOf(() => writeAndSync(other))).toBe(1)
-      expect(await syncsOf(() => writeAndSync(other))).toBe(1)
-      await call((done) => each.truncate(0, done))
-      expect(await syncsOf(() => writeAndSync(each))).toBe(1)
-      expect(await syncsOf(() => writeAndSync(each))).toBe(0)
-      for (const file of [each, other]) await call((done) => file.close(done))
-      await call((done) => disk.close(done))
-    },
-  )
+  itNeeds('linux')('syncs with each write for selected files, and on request for others', async () => {
+    const folder = newFolder()
+    const disk = await openFolder(folder, (name) => name === 'each')
+    const [each, other] = [await openFile(disk, 'each', true), await openFile(disk, 'other', true)]
+    expect([areWritesSynced(join(folder, 'each')), areWritesSynced(join(folder, 'other'))]).toEqual([true, false])
+    const write = (file: DiskFile): Promise<void> => call((done) => file.write(0, [Buffer.from('x')], done))
+    const sync = (file: DiskFile): Promise<void> => call((done) => file.sync(done))
+    // The system may still hold writes of an earlier process in memory.
+    expect(await syncsOf(() => sync(each))).toBe(1)
+    const writeAndSync = async (file: DiskFile): Promise<void> => {
+      await write(file)
+      await sync(file)
+    }
+    expect(await syncsOf(() => writeAndSync(each))).toBe(0)
+    expect(await syncsOf(() => writeAndSync(other))).toBe(1)
+    expect(await syncsOf(() => writeAndSync(other))).toBe(1)
+    await call((done) => each.truncate(0, done))
+    expect(await syncsOf(() => writeAndSync(each))).toBe(1)
+    expect(await syncsOf(() => writeAndSync(each))).toBe(0)
+    for (const file of [each, other]) await call((done) => file.close(done))
+    await call((done) => disk.close(done))
+  })
 
   it('does not list its own lock, and removes it on close', async () => {
     const folder = newFolder()
@@ -123,7 +121,7 @@ describe('the disk of a real folder', () => {
   })
 
   // /dev/full answers every write like a full disk.
-  it.skipIf(!existsSync('/dev/full'))('fails with ENOSPC on a full disk', async () => {
+  itNeeds('linux')('fails with ENOSPC on a full disk', async () => {
     const disk = await openFolder(newFolder())
     const full = await openFile(disk, '../../../../../../../../dev/full', false)
     const [one, two] = [Buffer.from('x'), Buffer.from('y')]

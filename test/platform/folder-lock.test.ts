@@ -4,7 +4,7 @@
  */
 
 import { once } from 'node:events'
-import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -12,10 +12,9 @@ import type { Subprocess } from '../../scripts/subprocess.ts'
 import { openFolder } from '../../src/platform/disk.ts'
 import { call } from '../suites/disk-suite.ts'
 import { spawnProgram } from '../suites/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 import { newFolder } from './folders.ts'
 
-const knowsProcesses = existsSync('/proc/self/stat')
-const isLinux = process.platform === 'linux'
 /** The compiled module, so that another process can run it on every supported Node.js. */
 const DISK_MODULE = new URL('../../dist/src/platform/disk.js', import.meta.url).href
 
@@ -127,7 +126,7 @@ describe('folder lock', () => {
     await takeOver(folder)
   })
 
-  it.each([...new Set([process.platform, 'darwin'])])(
+  it.each([...new Set([process.platform, IS_WINDOWS ? 'win32' : 'darwin'])])(
     'refuses a thread while another thread holds the folder, and takes over once that thread has ended, on %s',
     async (platform) => {
       const folder = newFolder()
@@ -138,7 +137,7 @@ describe('folder lock', () => {
     },
   )
 
-  it.skipIf(!isLinux)('gives the folder of an ended thread to another process', async () => {
+  itNeeds('linux')('gives the folder of an ended thread to another process', async () => {
     const folder = newFolder()
     const [{ thread }, early, late] = await Promise.all([
       openInThread(folder, 'linux'),
@@ -150,7 +149,7 @@ describe('folder lock', () => {
     expect(await open(late)).toBe('held')
   })
 
-  it.skipIf(!isLinux)('refuses also after a cleaner has deleted all files of the lock', async () => {
+  it('refuses also after a cleaner has deleted all files of the lock', async () => {
     const folder = newFolder()
     const opener = await startHolder(folder)
     for (const name of readdirSync(folder)) rmSync(join(folder, name))
@@ -171,21 +170,24 @@ describe('folder lock', () => {
     await call((done) => disk.close(done))
   })
 
-  it('keeps a process whose folder was moved away from the folder that has its name now', async () => {
-    const top = newFolder()
-    const [folder, moved] = [join(top, 'data'), join(top, 'moved')]
-    const disk = await openFolder(folder)
-    renameSync(folder, moved)
-    if (isLinux) await expect(openFolder(moved)).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
-    const other = await openFolder(folder)
-    const before = readdirSync(folder)
-    await expect(call((done) => disk.open('00000002.log', true, done))).rejects.toMatchObject({ code: 'ENOENT' })
-    await call((done) => disk.close(done))
-    expect(readdirSync(folder)).toEqual(before)
-    await call((done) => other.close(done))
-  })
+  itNeeds('movableFolders')(
+    'keeps a process whose folder was moved away from the folder that has its name now',
+    async () => {
+      const top = newFolder()
+      const [folder, moved] = [join(top, 'data'), join(top, 'moved')]
+      const disk = await openFolder(folder)
+      renameSync(folder, moved)
+      await expect(openFolder(moved)).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
+      const other = await openFolder(folder)
+      const before = readdirSync(folder)
+      await expect(call((done) => disk.open('00000002.log', true, done))).rejects.toMatchObject({ code: 'ENOENT' })
+      await call((done) => disk.close(done))
+      expect(readdirSync(folder)).toEqual(before)
+      await call((done) => other.close(done))
+    },
+  )
 
-  it.skipIf(!knowsProcesses)('takes over from another boot, a reused pid, and an unreadable record', async () => {
+  itNeeds('linux')('takes over from another boot, a reused pid, and an unreadable record', async () => {
     const folder = newFolder()
     const record = JSON.parse(await takeOver(folder)) as object
     const stale = [{ bootId: 'other' }, { startTime: '1' }].map((change) => JSON.stringify({ ...record, ...change }))
@@ -195,7 +197,7 @@ describe('folder lock', () => {
     }
   })
 
-  it.skipIf(!knowsProcesses)('takes over from an heir that died half way, and removes its files', async () => {
+  it('takes over from an heir that died half way, and removes its files', async () => {
     const folder = newFolder()
     const dead = (token: string): string =>
       JSON.stringify({ token: token.repeat(32), pid: process.pid, bootId: 'other', startTime: '1' })
@@ -206,9 +208,9 @@ describe('folder lock', () => {
     await takeOver(folder)
   })
 
-  it.skipIf(!knowsProcesses)('leaves the lock to a living heir that has not finished', async () => {
+  it('leaves the lock to a living heir that has not finished', async () => {
     const folder = newFolder()
-    const alive = await takeOver(folder)
+    const alive = JSON.stringify({ ...JSON.parse(await takeOver(folder)), fd: undefined, hasPipe: undefined })
     const token = 'a'.repeat(32)
     writeFileSync(join(folder, 'LOCK'), JSON.stringify({ token, pid: 1, bootId: 'other', startTime: '1' }))
     writeFileSync(join(folder, `LOCK.${token}`), alive)
@@ -216,25 +218,22 @@ describe('folder lock', () => {
     expect(readdirSync(folder).toSorted()).toEqual(['LOCK', `LOCK.${token}`])
   })
 
-  it.skipIf(!isLinux)(
-    'recognises a living holder in another container, and takes over once that was killed',
-    async () => {
-      const top = newFolder()
-      // Longer than the path of a socket may be.
-      const folder = join(top, 'long'.repeat(30))
-      const opener = await startHolder(folder)
-      hidePid(folder)
-      // A busy or stopped process is still alive.
-      opener.pause()
-      await expect(openFolder(folder)).rejects.toMatchObject({
-        code: 'ERR_FOLDER_IN_USE',
-        message: expect.stringContaining('another container'),
-      })
-      await opener.kill()
-      const disk = await openFolder(folder)
-      expect(readdirSync(folder)).toHaveLength(2)
-      await call((done) => disk.close(done))
-      expect(readdirSync(folder)).toEqual([])
-    },
-  )
+  itNeeds('linux')('recognises a living holder in another container, and takes over once that was killed', async () => {
+    const top = newFolder()
+    // Longer than the path of a socket may be.
+    const folder = join(top, 'long'.repeat(30))
+    const opener = await startHolder(folder)
+    hidePid(folder)
+    // A busy or stopped process is still alive.
+    opener.pause()
+    await expect(openFolder(folder)).rejects.toMatchObject({
+      code: 'ERR_FOLDER_IN_USE',
+      message: expect.stringContaining('another container'),
+    })
+    await opener.kill()
+    const disk = await openFolder(folder)
+    expect(readdirSync(folder)).toHaveLength(2)
+    await call((done) => disk.close(done))
+    expect(readdirSync(folder)).toEqual([])
+  })
 })

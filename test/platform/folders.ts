@@ -6,6 +6,6 @@ import { onTestFinished } from 'vitest'
 
 export function newFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
   return folder
 }

@@ -3,8 +3,9 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
 import { isNamedPipe, readNamedPipe, writeNamedPipe } from '../../src/platform/named-pipe.ts'
+import { itNeeds } from '../suites/system.ts'
 import { newFolder } from './folders.ts'
 
 function aPipe(): string {
@@ -13,7 +14,7 @@ function aPipe(): string {
   return join(folder, 'pipe')
 }
 
-it.skipIf(process.platform === 'win32')('waits for the program at the other end, but not for ever', async () => {
+itNeeds('devices')('waits for the program at the other end, but not for ever', async () => {
   const [read, written] = [aPipe(), aPipe()]
   spawn('sh', ['-c', 'echo hello > "$0"', read])
   const printed = text(spawn('cat', [written]).stdout)

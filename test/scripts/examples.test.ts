@@ -14,6 +14,7 @@ import { until } from '../scenarios/served.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { startClient, startNode } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 
 function example(name: string, args: readonly (string | number)[], env: Record<string, string> = {}): Subprocess {
   const file = join(import.meta.dirname, '../../scripts/examples', `${name}.js`)
@@ -59,7 +60,8 @@ describe('the example', () => {
     expect((await fetch(`http://127.0.0.1:${http1}/flags/friendly`, { method: 'PUT', body: 'no JSON' })).status).toBe(
       400,
     )
-    expect(await Promise.all([end(first, 'SIGTERM'), end(second, 'SIGINT')])).toEqual([0, 0])
+    // On Windows a signal from another process kills at once.
+    if (!IS_WINDOWS) expect(await Promise.all([end(first, 'SIGTERM'), end(second, 'SIGINT')])).toEqual([0, 0])
   })
 
   it('workers share a node, and all have a flag that is set there', async () => {
@@ -143,7 +145,7 @@ describe('the example', () => {
     expect(outcomes).toEqual(['has seat 3 of 3', 'is too late: sold out', 'is too late: sold out'])
   })
 
-  it.runIf(RUNS_SLOW_TESTS)(
+  itNeeds('signals').runIf(RUNS_SLOW_TESTS)(
     'discovery drops a crashed instance at its expiry, and a stopped instance at once',
     async () => {
       const [port1 = 0, port2 = 0] = await freePorts(2)

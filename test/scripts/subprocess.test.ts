@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { Subprocess, type SubprocessOptions } from '../../scripts/subprocess.ts'
+import { itNeeds } from '../suites/system.ts'
 
 function startNode(script: string, options?: SubprocessOptions): Subprocess {
   return new Subprocess(process.execPath, ['-e', script], options)
@@ -31,7 +32,7 @@ describe('a subprocess', () => {
     expect(await program.kill()).toEqual({ code: null, signal: null })
   })
 
-  it('is killed if it does not stop in time, even while it is paused', async () => {
+  itNeeds('signals')('is killed if it does not stop in time, even while it is paused', async () => {
     const program = startNode("process.on('SIGTERM', () => {}); setInterval(() => {}, 1_000); console.log('up')")
     await program.until(/up/)
     program.pause()

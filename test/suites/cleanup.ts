@@ -32,6 +32,6 @@ export function describeTogether(name: string, tests: () => void): void {
 
 export function scratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-  atEnd(() => rmSync(folder, { recursive: true, force: true }))
+  atEnd(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
   return folder
 }

@@ -1,7 +1,7 @@
 /** The documentation pages as text: their code blocks, tables, headings and links. `readme.test.ts` tests them. */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 
 export const ROOT: string = join(import.meta.dirname, '../..')
 
@@ -71,7 +71,7 @@ export function allPages(): readonly DocPage[] {
   const below = (folder: string): string[] =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file))
   const paths = ['README.md', 'CHANGELOG.md', ...['docs', 'src', 'sim'].flatMap(below)]
-  return paths.filter((path) => path.endsWith('.md')).map((path) => new DocPage(path))
+  return paths.filter((path) => path.endsWith('.md')).map((path) => new DocPage(path.replaceAll(sep, '/')))
 }
 
 /** The anchors that code hosts generate for headings, with a number for repeated ones, and all explicit anchors. */

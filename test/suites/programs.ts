@@ -1,5 +1,6 @@
 /** Starts programs in separate processes, as users do. Each is killed at the end of its test. */
 
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { Subprocess, type SubprocessOptions, type Transcript } from '../../scripts/subprocess.ts'
 import { atEnd } from './cleanup.ts'
@@ -9,15 +10,24 @@ export const PROGRAM: string = join(import.meta.dirname, '../../dist/src/program
 
 export function spawnProgram(program: string, args: readonly string[], options: SubprocessOptions = {}): Subprocess {
   const started = new Subprocess(program, args, options)
-  atEnd(() => void started.kill())
+  atEnd(() => killAndWait(started))
   return started
+}
+
+/**
+ * Windows cannot remove the folders of a program before it has ended. This does not wait for the end of the output, which
+ * a child of the program may keep open.
+ */
+async function killAndWait({ child }: Subprocess): Promise<void> {
+  const isKilled = child.pid !== undefined && child.kill('SIGKILL')
+  if (isKilled) await once(child, 'exit')
 }
 
 export function spawnHearsay(argv: readonly string[], env: Record<string, string> = {}): Subprocess {
   return spawnProgram(process.execPath, [PROGRAM, ...argv], { env: { PATH: process.env.PATH, ...env } })
 }
 
-/** Runs a shell command on its own terminal. */
+/** Runs a shell command on its own terminal. Its test must be declared with `itNeeds('terminal')`. */
 export function spawnOnTerminal(command: string, env: Record<string, string>, cwd?: string): Subprocess {
   return spawnProgram('script', ['-qfec', command, '/dev/null'], {
     cwd,

@@ -1,0 +1,64 @@
+/** What a test needs from the operating system. A test whose need is not met is skipped, and the report gives the reason. */
+
+import { spawnSync } from 'node:child_process'
+import { lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { it, type TestAPI } from 'vitest'
+
+export const IS_WINDOWS: boolean = process.platform === 'win32'
+
+interface Need {
+  readonly reason: string
+  isMet(): boolean
+}
+
+const NEEDS = {
+  linux: { reason: 'needs Linux', isMet: () => process.platform === 'linux' },
+  windows: { reason: 'needs Windows', isMet: () => IS_WINDOWS },
+  signals: { reason: 'needs POSIX signals: Windows can only kill another process', isMet: () => !IS_WINDOWS },
+  shell: { reason: 'needs a POSIX shell and its tools', isMet: () => !IS_WINDOWS },
+  modes: { reason: 'needs POSIX file modes', isMet: () => !IS_WINDOWS },
+  devices: { reason: 'needs /dev and named pipes in the file system', isMet: () => !IS_WINDOWS },
+  movableFolders: { reason: 'Windows may refuse to move a folder that is in use', isMet: () => !IS_WINDOWS },
+  symlinks: { reason: 'needs the right to create symbolic links', isMet: canCreateSymlinks },
+  terminal: { reason: 'needs `script` of util-linux for a pseudo-terminal', isMet: hasLinuxScript },
+} as const satisfies Record<string, Need>
+
+/** Like `it`, for a test that cannot run on every system. */
+export function itNeeds(...names: readonly (keyof typeof NEEDS)[]): TestAPI {
+  const unmet = names.map((name) => NEEDS[name]).find((need) => !need.isMet())
+  if (unmet === undefined) return it
+  const skipping = it.extend<{ skipped: undefined }>({ skipped: [({ skip }) => skip(unmet.reason), { auto: true }] })
+  return skipping as TestAPI
+}
+
+/** Flags that give Node.js on Linux some traits of another system. On that system itself there are none. */
+export function flagsLike(platform: 'win32' | 'darwin'): readonly string[] {
+  if (platform === process.platform) return []
+  return ['--import', new URL(`./other-system.js?${platform}`, import.meta.url).href]
+}
+
+/** Like `it`, for a test that runs on the given system, or on Linux with `flagsLike`. */
+export function itLike(platform: 'win32' | 'darwin'): TestAPI {
+  return platform === process.platform ? it : itNeeds('linux')
+}
+
+/** Windows allows it only to administrators, and in developer mode. */
+function canCreateSymlinks(): boolean {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+  try {
+    symlinkSync('target', join(folder, 'link'))
+    return lstatSync(join(folder, 'link')).isSymbolicLink()
+  } catch {
+    return false
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+/** The `script` of macOS has other flags, and refuses the socket that Node.js gives a child as its input. */
+function hasLinuxScript(): boolean {
+  const { stdout } = spawnSync('script', ['--version'], { encoding: 'utf8' })
+  return /util-linux/.test(stdout ?? '')
+}
