@@ -3,14 +3,16 @@
  * only if the expected checker fails with the bug, and the same run passes with the original code.
  */
 
+import { once } from 'node:events'
 import { parentPort, workerData } from 'node:worker_threads'
+import { invariant } from '../../src/core/errors.ts'
 import type { Plan } from '../plan/plan.ts'
 import { isValidPlan } from '../plan/plan-text.ts'
 import { drawPlan, SWARM_DEFAULTS } from '../plan/swarm.ts'
 import { programOf, scenarioPlan } from '../scenarios/index.ts'
 import { shrinkSteps } from '../shrink/shrink-plan.ts'
 import * as planted from './checked-plan.ts'
-import type { Exposure, HuntOrder } from './hunt.ts'
+import type { Exposure, HuntOrder, HuntReport } from './hunt.ts'
 
 /** The seed also selects the length of the idle phase and the servers of devices. Multiples of this keep both. */
 const TIMING_STRIDE = 12
@@ -18,18 +20,17 @@ const TIMING_STRIDE = 12
 const SHRINK_RUNS_MAX = 150
 
 const { mutant, source, runsMax, originalUrl } = workerData as HuntOrder
-const original: typeof planted = await import(originalUrl)
 
-parentPort?.postMessage(await hunt())
+report({ kind: 'done', exposure: await hunt() })
 
 async function hunt(): Promise<Exposure | undefined> {
   for (let runs = 1; runs <= runsMax; runs++) {
     const plan = planOfRun(runs)
     const violation = await planted.violationInScenario(plan, mutant)
     if (violation?.id !== mutant.checker) continue
-    if ((await original.violationInScenario(plan, mutant)) !== undefined) continue
+    if (!(await passesWithoutBug(plan))) continue
     const canShrink = source.kind === 'seeds' && programOf(mutant.scenario) === undefined
-    return { plan: canShrink ? shrinkSteps(plan, exposes, SHRINK_RUNS_MAX) : plan, runs, finding: violation.finding }
+    return { plan: canShrink ? await shrink(plan) : plan, runs, finding: violation.finding }
   }
   return undefined
 }
@@ -41,8 +42,23 @@ function planOfRun(run: number): Plan {
   return scenarioPlan(mutant.scenario, run)
 }
 
-function exposes(plan: Plan): boolean {
-  if (!isValidPlan(plan)) return false
-  if (planted.violationInPlan(plan, mutant)?.id !== mutant.checker) return false
-  return original.violationInPlan(plan, mutant) === undefined
+/** Asks the parent thread, which has loaded and optimized the original code once for all bugs. */
+async function passesWithoutBug(plan: Plan): Promise<boolean> {
+  invariant(parentPort !== null, 'a hunt runs in a worker thread')
+  report({ kind: 'suspect', plan })
+  const [passes] = await once(parentPort, 'message')
+  return passes
+}
+
+async function shrink(plan: Plan): Promise<Plan> {
+  const original: typeof planted = await import(originalUrl)
+  const exposes = (smaller: Plan): boolean =>
+    isValidPlan(smaller) &&
+    planted.violationInPlan(smaller, mutant)?.id === mutant.checker &&
+    original.violationInPlan(smaller, mutant) === undefined
+  return shrinkSteps(plan, exposes, SHRINK_RUNS_MAX)
+}
+
+function report(message: HuntReport): void {
+  parentPort?.postMessage(message)
 }

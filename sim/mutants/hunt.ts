@@ -10,6 +10,7 @@ import { Worker } from 'node:worker_threads'
 import type { Plan } from '../plan/plan.ts'
 import { parsePlan, planText } from '../plan/plan-text.ts'
 import type { Mutant } from './bugs/mutant.ts'
+import { violationInScenario } from './checked-plan.ts'
 import { BUILT, withPatches } from './plant.ts'
 
 /** A stored plan runs under at most this many seeds. */
@@ -37,6 +38,11 @@ export interface Exposure {
   /** What the checker reported. */
   readonly finding: string
 }
+
+/** `suspect`: the plan fails with the bug. The thread waits for the answer whether it passes without. */
+export type HuntReport =
+  | { readonly kind: 'suspect'; readonly plan: Plan }
+  | { readonly kind: 'done'; readonly exposure: Exposure | undefined }
 
 /** Runs the stored plan of the bug. Resolves with `undefined` if there is none, or if it no longer exposes the bug. */
 export async function huntWithStoredPlan(mutant: Mutant): Promise<Exposure | undefined> {
@@ -66,12 +72,25 @@ function hunt(mutant: Mutant, source: HuntOrder['source'], runsMax: number): Pro
     const worker = new Worker(join(folder, 'sim', 'mutants', 'hunt-thread.js'), { workerData, resourceLimits })
     try {
       const signal = AbortSignal.timeout(OVERHEAD_MS + runsMax * RUN_MS_MAX)
-      const [exposure] = await once(worker, 'message', { signal })
-      return exposure
+      for (;;) {
+        const report: HuntReport = (await once(worker, 'message', { signal }))[0]
+        if (report.kind === 'done') return report.exposure
+        worker.postMessage(await passesWithoutBug(report.plan, mutant))
+      }
     } catch (error) {
       throw new Error(`the simulator failed or hung with the planted bug ${mutant.id}`, { cause: error })
     } finally {
       await worker.terminate()
     }
   })
+}
+
+let latestRun: Promise<unknown> = Promise.resolve()
+
+/** Runs the plan with the original code. Runs wait for each other, since a program needs the event loop for itself. */
+async function passesWithoutBug(plan: Plan, mutant: Mutant): Promise<boolean> {
+  const run = latestRun.then(() => violationInScenario(plan, mutant))
+  // The caller gets the error of a run. The next run only waits for its end.
+  latestRun = Promise.allSettled([run])
+  return (await run) === undefined
 }

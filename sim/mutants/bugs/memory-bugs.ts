@@ -67,8 +67,8 @@ const BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'A node takes the values of its peers until its process is killed.',
     file: GUARD,
-    find: 'if (!this.isExhausted)',
-    replace: 'if (true)',
+    find: 'options.memoryCeilingBytes === 0',
+    replace: 'true',
   },
   {
     id: 'early-within-budget',
