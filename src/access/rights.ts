@@ -49,6 +49,10 @@ export function isWithin(inner: Rights, outer: Rights): boolean {
   )
 }
 
+/** For `notAllowed`. */
+export const AGREED_READ =
+  'an agreed read of this key: that needs the right to write, since it may write the value again'
+
 export function notAllowed(what: string): HearsayError {
   return new HearsayError('ERR_NOT_ALLOWED', `the token does not allow ${what}`)
 }

@@ -5,7 +5,7 @@
  * conditions.
  */
 
-import { mayRead, mayReadRange, mayWrite, notAllowed } from '../access/rights.ts'
+import { AGREED_READ, mayRead, mayReadRange, mayWrite, notAllowed } from '../access/rights.ts'
 import { toMs } from '../client/calls/time-span.ts'
 import { textOf } from '../client/codecs/codec.ts'
 import { changesType, typeChangeWords } from '../client/merged-type.ts'
@@ -61,7 +61,7 @@ export async function answerKey(
       checkQuery(query, ['agree'])
       if (!mayRead(client.rights, key)) throw notAllowed('reading this key')
       const agree = isAgreed(query)
-      if (agree && !mayWrite(client.rights, key)) throw notAllowed('writing this key, which an agreed read may do')
+      if (agree && !mayWrite(client.rights, key)) throw notAllowed(AGREED_READ)
       return valueAnswer(await store.getEntry(key, { agree }), headers)
     }
     case 'PUT': {

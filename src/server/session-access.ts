@@ -7,7 +7,7 @@
 import { issueToken } from '../access/delegation.ts'
 import { type PageRule, refusalOfPage } from '../access/pages.ts'
 import { isRevoked, REVOKED_PREFIX, revokedUntil } from '../access/revocation.ts'
-import { ALL_RIGHTS, NO_RIGHTS, notAllowed, type Rights } from '../access/rights.ts'
+import { AGREED_READ, ALL_RIGHTS, NO_RIGHTS, notAllowed, type Rights } from '../access/rights.ts'
 import { accepts } from '../access/secret.ts'
 import { checkToken, shortNameOf, type Token } from '../access/token.ts'
 import { HearsayError } from '../core/errors.ts'
@@ -106,7 +106,8 @@ export class SessionAccess {
   check(request: Request): void {
     // The path of nearly every request.
     if (this.#rights === ALL_RIGHTS) return
-    if (!allows(this.rights, request)) throw notAllowed(`this request: ${request.kind}`)
+    if (allows(this.rights, request)) return
+    throw notAllowed(request.kind === 'getAgreed' ? AGREED_READ : `this request: ${request.kind}`)
   }
 
   /** As an option of the host: how far the client may move the clock. */

@@ -124,6 +124,7 @@ it('requires the right to write for all agreed calls, since a read may write too
   const allowed = [kv.get('w/k', agree), kv.update('w/k', addOne)].map(codeOf)
   const refused = [kv.get('r/k', agree), kv.update('r/k', addOne)].map(codeOf)
   expect(await Promise.all([...allowed, ...refused])).toEqual(['ok', 'ok', 'ERR_NOT_ALLOWED', 'ERR_NOT_ALLOWED'])
+  await expect(kv.get('r/k', agree)).rejects.toThrow('needs the right to write')
   const headers = { authorization: `Bearer ${token}` }
   const answers = await Promise.all(
     ['w/k?agree', 'r/k', 'r/k?agree'].map((path) => ask(node.url, 'GET', path, headers)),

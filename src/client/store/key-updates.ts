@@ -1,132 +1,140 @@
 /**
- * The calls of `update`. Each reads at its node, computes the new value, and writes it as an agreed write on the version
- * that it has read. Invariant: a call ends without a write only if an agreed read has found the version that `change` saw.
- *
- * Updates of one key take turns. If they competed, all but one would fail in each round.
+ * The calls of `update`. Updates of one key wait in a queue, since all but one would fail in each round if they competed.
+ * The first one leads a turn, and the ones behind it share its write: see `update-turn.ts`.
  */
 
-import { HearsayError } from '../../core/errors.ts'
-import { isSameWrite, type Version } from '../../core/model/entry.ts'
+import { type ErrorCode, HearsayError, invariant } from '../../core/errors.ts'
 import type { Timers } from '../../core/ports.ts'
 import { abortedError, type CallOptions, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
+import { failedCall } from '../calls/call-promise.ts'
 import type { ByteStore } from './byte-store.ts'
-import type { AgreeOptions, StoreEntry, Updater } from './store.ts'
+import { type Outcome, type Update, UpdateTurn } from './update-turn.ts'
 
 /** Updates of one key. One more fails with `ERR_OVERLOADED`. */
 const UPDATES_MAX = 10_000
-/**
- * No attempt begins this close to the deadline, ms, because its outcome could stay unknown. For short timeouts it is a
- * quarter of the timeout.
- */
-const LAST_ATTEMPT_MS = 500
-
-type Bounds = CallOptions & AgreeOptions
-
-interface Steps<V> {
-  readonly change: Updater<V>
-  read(bounds: Bounds): Promise<StoreEntry<V> | undefined>
-  write(value: V, ifVersion: Version | null, bounds: Bounds): Promise<unknown>
-}
-
-/** The updates of one key. */
-interface Queue {
-  /** The functions that let them begin, in order. The first update is running. */
-  readonly starts: Set<() => void>
-  /** The voters have failed the latest update. Its reason also explains why the next ones are late. */
-  trouble?: HearsayError | undefined
-}
 
 export class KeyUpdates {
   readonly #bytes: ByteStore
   readonly #timers: Timers
   /** By full key. */
-  readonly #queues = new Map<string, Queue>()
+  readonly #queues = new Map<string, UpdateQueue>()
 
   constructor(bytes: ByteStore, timers: Timers) {
     this.#bytes = bytes
     this.#timers = timers
   }
 
-  async run<V>(key: string, { signal, timeout }: CallOptions, steps: Steps<V>): Promise<V | undefined> {
-    const queue = this.#queues.get(key) ?? { starts: new Set() }
-    if (queue.starts.size >= UPDATES_MAX)
-      throw new HearsayError('ERR_OVERLOADED', `too many updates of ${key} are waiting`)
-    this.#queues.set(key, queue)
-    const { clock } = this.#bytes
+  /** Resolves with the `value` of the result of `apply` that was written. */
+  run(key: string, options: CallOptions, apply: Update['apply']): Promise<unknown> {
+    let queue = this.#queues.get(key)
+    if (queue === undefined) {
+      queue = new UpdateQueue(key, this.#bytes, this.#timers, () => this.#queues.delete(key))
+      this.#queues.set(key, queue)
+    }
+    return queue.add(options, apply)
+  }
+}
+
+/** Ends the call of an update. */
+type Settle = (outcome: Outcome) => void
+
+class UpdateQueue {
+  readonly #key: string
+  readonly #bytes: ByteStore
+  readonly #timers: Timers
+  readonly #onEmpty: () => void
+  /** In the order of their calls. */
+  readonly #waiting = new Map<Update, Settle>()
+  /** Updates whose time is over, but whose fate depends on the present turn. */
+  readonly #overdue = new Set<Update>()
+  #turn: UpdateTurn | undefined
+  /** The latest request has found no node or no quorum. That also explains why the next updates are late. */
+  #outage: HearsayError | undefined
+  /** The time that the latest agreed request took, ms. */
+  #agreedMs = 0
+
+  constructor(key: string, bytes: ByteStore, timers: Timers, onEmpty: () => void) {
+    this.#key = key
+    this.#bytes = bytes
+    this.#timers = timers
+    this.#onEmpty = onEmpty
+  }
+
+  add({ signal, timeout }: CallOptions, apply: Update['apply']): Promise<unknown> {
+    if (this.#waiting.size >= UPDATES_MAX)
+      throw new HearsayError('ERR_OVERLOADED', `too many updates of ${this.#key} are waiting`)
     const timeoutMs = Math.min(timeout ?? this.#bytes.timeoutMs, TIMEOUT_MS_MAX)
-    const deadlineMs = clock.monoMs() + timeoutMs
-    const marginMs = Math.min(LAST_ATTEMPT_MS, timeoutMs / 4)
-    const late = (): HearsayError => {
-      const why = `the update of ${key} took ${timeoutMs} ms: other writes came first, or its function is slow`
-      return new HearsayError(queue.trouble?.code ?? 'ERR_TIMEOUT', queue.trouble?.message ?? why)
-    }
-    const bounds = (agree: boolean): Bounds => {
-      const leftMs = deadlineMs - clock.monoMs()
-      if (leftMs <= marginMs) throw late()
-      return { signal, timeout: leftMs, agree }
-    }
-    // Requests end by themselves, and only they know whether they have written. `ended` ends all other waits.
-    let end = (_: HearsayError): void => {}
-    const ended = new Promise<never>((_, reject) => {
-      end = reject
+    const update: Update = { apply, signal, timeoutMs, deadlineMs: this.#bytes.clock.monoMs() + timeoutMs }
+    return new Promise((resolve, reject) => {
+      const cancelTimer = this.#timers.after(timeoutMs, () => this.#expire(update))
+      const releaseSignal = onAbort(signal, (aborted) => this.#fail(update, abortedError(aborted, false)))
+      this.#waiting.set(update, (outcome) => {
+        cancelTimer()
+        releaseSignal()
+        if (outcome.kind === 'threw') reject(outcome.error)
+        else if (outcome.kind === 'failed') resolve(failedCall(outcome.error))
+        else resolve(outcome.kind === 'changed' ? outcome.value : undefined)
+      })
+      if (this.#turn === undefined) void this.#serve()
     })
-    const cancel = this.#timers.after(timeoutMs, () => end(late()))
-    const release = onAbort(signal, (aborted) => end(abortedError(aborted, false)))
-    let start = (): void => {}
-    const turn = new Promise<void>((resolve) => {
-      start = resolve
-    })
-    if (queue.starts.add(start).size === 1) start()
-    try {
-      await Promise.race([turn, ended])
-      const change: Updater<V> = (value) => Promise.race([steps.change(value), ended])
-      const value = await repeat({ ...steps, change }, bounds)
-      queue.trouble = undefined
-      return value
-    } catch (error) {
-      if (hasCode(error, 'ERR_NO_MAJORITY') || hasCode(error, 'ERR_NO_VOTERS')) queue.trouble = error
-      throw error
-    } finally {
-      cancel()
-      release()
-      queue.starts.delete(start)
-      const [next] = queue.starts
-      if (next === undefined) this.#queues.delete(key)
-      else next()
-    }
   }
-}
 
-/** `bounds` gives the options of the next request, and throws when the time is over. */
-async function repeat<V>(
-  { change, read, write }: Steps<V>,
-  bounds: (agree: boolean) => Bounds,
-): Promise<V | undefined> {
-  let entry = await read(bounds(false))
-  let isAgreed = false
-  while (true) {
-    const outcome = (async () => change(entry?.value))()
-    // An outdated value may be the reason why `change` throws, so that counts like `undefined`.
-    const value = await outcome.catch(() => undefined)
-    const former = entry
-    if (value === undefined) {
-      if (!isAgreed) entry = await read(bounds(true))
-      if (isSameWrite(entry?.version, former?.version)) return outcome
-      isAgreed = true
-      continue
+  async #serve(): Promise<void> {
+    for (const leader of this.#waiting.keys()) {
+      this.#turn = new UpdateTurn(leader, {
+        key: this.#key,
+        bytes: this.#bytes,
+        timers: this.#timers,
+        waiting: this.#waiting,
+        lateError: () => this.#lateError(leader),
+        outage: (error) => {
+          this.#outage = error
+        },
+        answered: (tookMs) => {
+          this.#outage = undefined
+          this.#agreedMs = tookMs
+        },
+        agreedMs: () => this.#agreedMs,
+      })
+      for (const [update, outcome] of await this.#turn.run()) this.#end(update, outcome)
+      for (const update of this.#overdue) this.#end(update, { kind: 'failed', error: this.#lateError(update) })
     }
-    try {
-      await write(value, entry?.version ?? null, bounds(true))
-      return value
-    } catch (error) {
-      if (!hasCode(error, 'ERR_VERSION_CHANGED')) throw error
-    }
-    entry = await read(bounds(false))
-    isAgreed = isSameWrite(entry?.version, former?.version)
-    if (isAgreed) entry = await read(bounds(true))
+    this.#turn = undefined
+    this.#onEmpty()
   }
-}
 
-function hasCode(error: unknown, code: HearsayError['code']): error is HearsayError {
-  return error instanceof HearsayError && error.code === code
+  /** A turn that ends by this deadline knows better what has happened, and whether it has written. */
+  #expire(update: Update): void {
+    const turn = this.#turn
+    const dependsOnTurn = turn !== undefined && turn.leader !== update && turn.leader.deadlineMs <= update.deadlineMs
+    if (dependsOnTurn) this.#overdue.add(update)
+    else this.#fail(update, this.#lateError(update))
+  }
+
+  #fail(update: Update, error: HearsayError): void {
+    if (this.#turn?.leader === update) this.#turn.interrupt(error)
+    else this.#end(update, { kind: 'failed', error })
+  }
+
+  #end(update: Update, outcome: Outcome): void {
+    this.#waiting.get(update)?.(outcome)
+    this.#waiting.delete(update)
+    this.#overdue.delete(update)
+  }
+
+  /** Names what has taken most of the time. */
+  #lateError(update: Update): HearsayError {
+    const late = (code: ErrorCode, cause: string): HearsayError =>
+      new HearsayError(code, `the update of ${this.#key} took ${update.timeoutMs} ms: ${cause}`)
+    const turn = this.#turn
+    invariant(turn !== undefined, 'a turn runs while an update waits')
+    const halfMs = update.timeoutMs / 2
+    const isLeader = turn.leader === update
+    if (isLeader && turn.waitedMs('function') >= halfMs) return late('ERR_TIMEOUT', 'its function is slow')
+    if (this.#outage !== undefined) return new HearsayError(this.#outage.code, this.#outage.message)
+    if (turn.waitingMs('voters') >= halfMs) return late('ERR_NO_MAJORITY', 'the voters have not answered')
+    if (turn.hasLostRace) return late('ERR_TIMEOUT', 'other writes came first')
+    if (turn.waitedMs('read') >= halfMs) return late('ERR_TIMEOUT', 'the node answers slowly')
+    return late('ERR_TIMEOUT', 'it waited for earlier updates of the key')
+  }
 }

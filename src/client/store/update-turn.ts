@@ -1,0 +1,285 @@
+/**
+ * One turn of the updates of a key. It reads the value at its node, runs the function of the leader and then those of the
+ * updates behind it, and makes one agreed write on the version that it has read. If that version is outdated, it begins again.
+ *
+ * Invariant: no update learns its outcome before an agreed write or an agreed read has confirmed the version that the
+ * functions began with.
+ */
+
+import { type ErrorCode, HearsayError } from '../../core/errors.ts'
+import { type Entry, isSameWrite, type Version, valueVersionOf } from '../../core/model/entry.ts'
+import type { Put } from '../../core/model/write-request.ts'
+import type { Timers } from '../../core/ports.ts'
+import type { CallOptions } from '../calls/call-options.ts'
+import { toPromise } from '../calls/call-promise.ts'
+import type { ByteStore } from './byte-store.ts'
+
+/**
+ * No request begins this close to the deadline, ms, because its outcome could stay unknown. For short timeouts it is a
+ * quarter of the timeout.
+ */
+const LAST_REQUEST_MS = 500
+/** Together, the functions of the followers get as much time as an agreed request takes, but at least this, ms. */
+const FOLLOWERS_MS_MIN = 20
+const OUTAGES: readonly ErrorCode[] = ['ERR_NO_MAJORITY', 'ERR_NO_VOTERS', 'ERR_UNREACHABLE', 'ERR_NOT_READY']
+
+export interface Changed {
+  readonly kind: 'changed'
+  /** The new value as the caller gets it, and as it is stored. */
+  readonly value: unknown
+  readonly bytes: Uint8Array
+  readonly expiry: Pick<Put, 'ttlMs' | 'keepsExpiry'>
+}
+
+/** `threw`: the error of the caller's function. `failed`: that of the store. */
+export type Outcome =
+  | Changed
+  | { readonly kind: 'unchanged' }
+  | { readonly kind: 'threw' | 'failed'; readonly error: unknown }
+
+type Outcomes = ReadonlyMap<Update, Outcome>
+type Write = Pick<Changed, 'bytes' | 'expiry'>
+
+/** The value that the functions of an attempt begin with. */
+interface Base {
+  readonly value: Uint8Array | undefined
+  /** `null`: the key has no value. */
+  readonly version: Version | null
+  /** The updates that were called before an agreed read found the value. A later one may follow a newer write. */
+  readonly confirmedFor: ReadonlySet<Update>
+}
+
+export interface Update {
+  /** Runs the function of the caller on its own copy of the value. Resolves with `undefined` to write nothing. */
+  apply(present: Uint8Array | undefined): Promise<Changed | undefined>
+  readonly signal: AbortSignal | undefined
+  readonly timeoutMs: number
+  /** By the monotonic clock. */
+  readonly deadlineMs: number
+}
+
+interface TurnPorts {
+  readonly key: string
+  readonly bytes: ByteStore
+  readonly timers: Timers
+  /** The updates that have not ended, the leader first. */
+  readonly waiting: ReadonlyMap<Update, unknown>
+  lateError(): HearsayError
+  /** A request has found no node or no quorum. */
+  outage(error: HearsayError): void
+  /** An agreed request has ended otherwise. */
+  answered(tookMs: number): void
+  /** The time that the latest such request took, ms. */
+  agreedMs(): number
+}
+
+/** The functions of one attempt, each run on the result of the one before. */
+class Attempt {
+  readonly outcomes = new Map<Update, Outcome>()
+  /** What the attempt writes; `undefined`: no function has changed the value. */
+  write: Write | undefined
+  readonly #found: Uint8Array | undefined
+
+  constructor(found: Uint8Array | undefined) {
+    this.#found = found
+  }
+
+  async outcomeOf(update: Update): Promise<Outcome> {
+    try {
+      return (await update.apply(this.write?.bytes ?? this.#found)) ?? { kind: 'unchanged' }
+    } catch (error) {
+      return { kind: 'threw', error }
+    }
+  }
+
+  add(update: Update, outcome: Outcome): void {
+    this.outcomes.set(update, outcome)
+    if (outcome.kind !== 'changed') return
+    const expiry = outcome.expiry.keepsExpiry ? (this.write?.expiry ?? outcome.expiry) : outcome.expiry
+    this.write = { bytes: outcome.bytes, expiry }
+  }
+}
+
+/** What the turn waits for, and since when by the monotonic clock. */
+interface Wait {
+  readonly kind: 'function' | 'read' | 'voters'
+  readonly sinceMs: number
+}
+
+export class UpdateTurn {
+  readonly leader: Update
+  /** Whether an attempt has found that another write came first. */
+  hasLostRace = false
+  readonly #ports: TurnPorts
+  #wait: Wait | undefined
+  /** The time of all finished waits of each kind, ms. */
+  readonly #waitedMs: Record<Wait['kind'], number> = { function: 0, read: 0, voters: 0 }
+  #interruption: HearsayError | undefined
+  #stopWaiting: (error: HearsayError) => void = () => {}
+  /** An update with a signal must be able to withdraw its write, so it shares none. */
+  #takesFollowers: boolean
+
+  constructor(leader: Update, ports: TurnPorts) {
+    this.leader = leader
+    this.#ports = ports
+    this.#takesFollowers = leader.signal === undefined
+  }
+
+  /** Resolves with the updates that have ended. The leader is always among them. */
+  async run(): Promise<Outcomes> {
+    try {
+      return await this.#repeat()
+    } catch (error) {
+      return new Map([[this.leader, { kind: 'failed', error }]])
+    }
+  }
+
+  /** Ends the turn. A request that is under way ends first, since only it knows whether it has written. */
+  interrupt(error: HearsayError): void {
+    this.#interruption = error
+    this.#stopWaiting(error)
+  }
+
+  /** How long the turn has waited for the function of its leader, or for requests of one kind, ms. */
+  waitedMs(kind: Wait['kind']): number {
+    return this.#waitedMs[kind] + this.waitingMs(kind)
+  }
+
+  /** The same for the present wait alone. */
+  waitingMs(kind: Wait['kind']): number {
+    return this.#wait?.kind === kind ? this.#nowMs - this.#wait.sinceMs : 0
+  }
+
+  async #repeat(): Promise<Outcomes> {
+    let base = await this.#read()
+    for (;;) {
+      const attempt = await this.#runFunctions(base)
+      const former = base
+      if (attempt.write === undefined) {
+        // An outdated value may be the reason why a function has thrown or declined.
+        if (base.confirmedFor.size === 0) base = await this.#readAgreed()
+        const confirmed = [...attempt.outcomes].filter(([update]) => base.confirmedFor.has(update))
+        if (isSameWrite(base.version, former.version)) return new Map(confirmed)
+      } else {
+        const outcomes = await this.#write(attempt.outcomes, attempt.write, base)
+        if (outcomes !== undefined) return outcomes
+        base = await this.#read()
+        if (isSameWrite(base.version, former.version)) base = await this.#readAgreed()
+      }
+      this.hasLostRace ||= !isSameWrite(base.version, former.version)
+    }
+  }
+
+  async #runFunctions({ value }: Base): Promise<Attempt> {
+    const attempt = new Attempt(value)
+    const runLeader = (): Promise<Outcome> =>
+      new Promise((resolve, reject) => {
+        this.#stopWaiting = reject
+        void attempt.outcomeOf(this.leader).then(resolve)
+      })
+    attempt.add(this.leader, await this.#waitFor('function', runLeader))
+    if (this.#takesFollowers && this.#ports.waiting.size > 1) await this.#addFollowers(attempt)
+    return attempt
+  }
+
+  /** A slow function must not delay the updates before it by more than another write would. It leads a later turn. */
+  async #addFollowers(attempt: Attempt): Promise<void> {
+    const { waiting, timers, agreedMs } = this.#ports
+    const budgetMs = Math.min(Math.max(FOLLOWERS_MS_MIN, agreedMs()), this.#leftMs / 4)
+    const untilMs = this.#nowMs + budgetMs
+    let cancel = (): void => {}
+    const timeUp = new Promise<undefined>((resolve) => {
+      cancel = timers.after(budgetMs, () => resolve(undefined))
+    })
+    for (const update of waiting.keys()) {
+      if (update === this.leader) continue
+      // A request ends at the deadline of the leader, so a follower must be able to wait that long.
+      const mayFollow = update.signal === undefined && update.deadlineMs >= this.leader.deadlineMs
+      if (!mayFollow || this.#nowMs >= untilMs) break
+      const outcome = await Promise.race([attempt.outcomeOf(update), timeUp])
+      if (outcome === undefined) break
+      attempt.add(update, outcome)
+    }
+    cancel()
+  }
+
+  /** Resolves with `undefined` if nothing was written and another attempt is due. */
+  async #write(outcomes: Outcomes, { bytes: value, expiry }: Write, base: Base): Promise<Outcomes | undefined> {
+    const { key, bytes } = this.#ports
+    const put: Put = { kind: 'put', key, value, ifVersion: base.version, ...expiry }
+    try {
+      await this.#request('voters', (options) =>
+        toPromise<unknown>((done) => bytes.write([put], { ...options, agree: true }, done, undefined)),
+      )
+      return outcomes
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error
+      if (error.maybeApplied) return new Map([...outcomes.keys()].map((update) => [update, { kind: 'failed', error }]))
+      if (error.code === 'ERR_VERSION_CHANGED') return undefined
+      if (outcomes.size === 1 || isOutage(error) || this.#isLate) throw error
+      // The value of a follower may be at fault, for example by its size.
+      this.#takesFollowers = false
+      return undefined
+    }
+  }
+
+  async #read(): Promise<Base> {
+    const { key, bytes } = this.#ports
+    const { entry } = await this.#request('read', (options) => bytes.read(key, true, options))
+    return baseOf(entry, new Set())
+  }
+
+  async #readAgreed(): Promise<Base> {
+    const { key, bytes, waiting } = this.#ports
+    const confirmedFor = new Set(waiting.keys())
+    const { entry } = await this.#request('voters', (options) => bytes.readAgreed(key, true, options))
+    return baseOf(entry, confirmedFor)
+  }
+
+  async #request<T>(kind: 'read' | 'voters', send: (options: CallOptions) => Promise<T>): Promise<T> {
+    if (this.#isLate) throw this.#interruption ?? this.#ports.lateError()
+    const beganMs = this.#nowMs
+    let failure: unknown
+    try {
+      return await this.#waitFor(kind, () => send({ signal: this.leader.signal, timeout: this.#leftMs }))
+    } catch (error) {
+      failure = error
+      throw error
+    } finally {
+      if (isOutage(failure)) this.#ports.outage(failure)
+      else if (kind === 'voters') this.#ports.answered(this.#nowMs - beganMs)
+    }
+  }
+
+  async #waitFor<T>(kind: Wait['kind'], begin: () => Promise<T>): Promise<T> {
+    if (this.#interruption !== undefined) throw this.#interruption
+    this.#wait = { kind, sinceMs: this.#nowMs }
+    try {
+      return await begin()
+    } finally {
+      this.#waitedMs[kind] = this.waitedMs(kind)
+      this.#wait = undefined
+    }
+  }
+
+  get #nowMs(): number {
+    return this.#ports.bytes.clock.monoMs()
+  }
+
+  get #leftMs(): number {
+    return this.leader.deadlineMs - this.#nowMs
+  }
+
+  get #isLate(): boolean {
+    return this.#leftMs <= Math.min(LAST_REQUEST_MS, this.leader.timeoutMs / 4)
+  }
+}
+
+function baseOf(entry: Entry | undefined, confirmedFor: ReadonlySet<Update>): Base {
+  return { value: entry?.value, version: entry?.kind === 'live' ? valueVersionOf(entry) : null, confirmedFor }
+}
+
+/** Whether the error would have hit any update of the key. */
+function isOutage(error: unknown): error is HearsayError {
+  return error instanceof HearsayError && OUTAGES.includes(error.code)
+}
