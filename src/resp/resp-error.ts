@@ -31,3 +31,6 @@ export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
 export const NOT_A_FLOAT = 'ERR value is not a valid float'
 export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'
 export const SYNTAX = 'ERR syntax error'
+/** Whoever is advised to set this option must hear of its price. */
+export const ALLOWED_LOCALLY =
+  'Allowed for one node with respAllow: local. Warning: that makes SET NX locks unsafe, since each node then grants them by itself'

@@ -5,10 +5,12 @@
  */
 
 import type { Rights } from '../access/rights.ts'
+import { invariant } from '../core/errors.ts'
 import type { Change } from '../core/model/write-request.ts'
 import { FREE_REPLY_BYTES, type ReplyHolder } from '../server/reply-memory.ts'
 import type { WriteReply } from './command-batch.ts'
-import { incrementedKey, isCreation, writesZero } from './counter-start.ts'
+import { incrementedKey, writesZero } from './counter-start.ts'
+import type { Draft } from './draft.ts'
 import { Keyspace } from './keyspace.ts'
 import { OrderedReplies, type ReplySlot } from './ordered-replies.ts'
 import type { Subscriber } from './pubsub/channels.ts'
@@ -16,7 +18,7 @@ import { Subscriptions } from './pubsub/subscriptions.ts'
 import { type Reply, ReplyWriter } from './reply-writer.ts'
 import { type Args, type Parsed, RequestParser } from './request-parser.ts'
 import { RespAccess } from './resp-access.ts'
-import { errorText, RespError } from './resp-error.ts'
+import { ALLOWED_LOCALLY, errorText, RespError } from './resp-error.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { Transaction } from './transaction.ts'
@@ -33,8 +35,6 @@ const MESSAGE_BYTES_MAX = 32 * 1024 * 1024
 const ELEMENT_HEAP_BYTES = 200
 /** Of an unknown command and of its arguments, in the error. */
 const SHOWN_CHARS_MAX = 128
-const ALLOWED_LOCALLY = 'Allowed for one node with respAllow: local'
-const NO_VOTE = `SET NX INSIDE MULTI is refused: a transaction runs at once, and other nodes must answer first. Send it before MULTI. ${ALLOWED_LOCALLY}`
 
 export interface CommandDefinition {
   /** Number of arguments with the name; negative: at least so many. */
@@ -64,6 +64,13 @@ export interface CommandDefinition {
 
 export type CommandTable = Readonly<Record<string, CommandDefinition>>
 
+/** A command of a transaction. */
+export interface Queued {
+  readonly name: string
+  readonly definition: CommandDefinition
+  readonly args: Args
+}
+
 export class RespSession implements Subscriber, ReplyHolder {
   readonly id: number
   readonly shared: RespShared
@@ -83,6 +90,8 @@ export class RespSession implements Subscriber, ReplyHolder {
   hasUsedKeys = false
   /** `CLIENT REPLY`. `next`: the next command gets no reply. */
   silence: 'none' | 'next' | 'all' = 'none'
+  /** While it is set, commands read and write it in place of the store, and reply to its writer. */
+  draft: Draft | undefined = undefined
   readonly #replies: OrderedReplies
   readonly #parser: RequestParser
   readonly #commands: ReadonlyMap<string, CommandDefinition>
@@ -136,7 +145,7 @@ export class RespSession implements Subscriber, ReplyHolder {
   }
 
   get writer(): ReplyWriter {
-    return this.#replies.writer
+    return this.draft === undefined ? this.#replies.writer : this.draft.writer
   }
 
   /** The commands of a transaction run. Each must see what those before it have written, and nothing behind it. */
@@ -328,8 +337,6 @@ export class RespSession implements Subscriber, ReplyHolder {
     if (arity > 0 ? args.length !== arity : args.length < -arity)
       throw new RespError(`ERR wrong number of arguments for '${name}' command`)
     if (needs === 'local') this.mustAllowLocal(name)
-    // Only `EXEC` knows whether the value 0 starts a counter.
-    if (this.transaction.isOpen && !writesZero(args) && this.#needsVoters(args)) throw new RespError(`ERR ${NO_VOTE}`)
     const needsFlush = needs === 'flush' || (needs === 'flushOfShared' && this.keys.database === 0)
     if (needsFlush && !this.shared.options.allowsFlush)
       throw refused(name, 'it deletes keys on all nodes. Allowed with respAllow: flush')
@@ -355,45 +362,55 @@ export class RespSession implements Subscriber, ReplyHolder {
     if (refusal !== undefined) throw refusal
   }
 
-  #mayAddData([name]: Args): boolean {
-    return this.#commands.get(String(name).toLowerCase())?.flags?.includes('denyoom') === true
-  }
-
   /** Throws unless the node allows commands that are atomic among its own clients only. */
   mustAllowLocal(what: string): void {
     if (this.shared.options.allowsLocal) return
     throw refused(what, `another node may take the same key at the same time. ${ALLOWED_LOCALLY}`)
   }
 
-  #needsVoters(args: Args): boolean {
-    return !this.shared.options.allowsLocal && isCreation(args) && !this.startsCounter(args)
-  }
-
   /** Whether the running `SET NX` starts a counter, and so takes no lock. */
   startsCounter(args: Args): boolean {
-    if (!writesZero(args)) return false
+    if (!writesZero(args) || this.draft !== undefined) return false
     if (this.#incremented !== undefined) return this.#incremented.has(String(args[1]))
     const next = this.#parser.peek()
     return typeof next === 'object' && 'args' in next && incrementedKey(next.args) === String(args[1])
   }
 
-  /** Runs the commands of a transaction in one turn. */
-  execute(): void {
-    const commands = this.transaction.end(this.keys)
-    this.#incremented = new Set(commands?.map(incrementedKey))
+  toQueued(args: Args): Queued {
+    const name = String(args[0]).toLowerCase()
+    const definition = this.#commands.get(name)
+    invariant(definition !== undefined, 'a transaction queues only known commands')
+    return { name, definition, args }
+  }
+
+  /** Runs the commands of a transaction in one turn of this node. */
+  executeHere(commands: readonly Queued[], incremented: ReadonlySet<string | undefined>): void {
+    const { api } = this.shared
+    const mayGrow =
+      api.memory.state !== 'ok' && commands.some(({ definition }) => definition.flags?.includes('denyoom'))
+    const refusal = mayGrow ? api.refusalOfGrowth() : undefined
+    if (refusal !== undefined) throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(refusal)}`)
+    this.#incremented = incremented
     try {
-      if (commands?.some((args) => this.#needsVoters(args))) throw new RespError(`EXECABORT ${NO_VOTE}`)
-      const mayGrow = this.shared.api.memory.state !== 'ok' && commands?.some((args) => this.#mayAddData(args))
-      const refusal = mayGrow ? this.shared.api.refusalOfGrowth() : undefined
-      if (refusal !== undefined)
-        throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(refusal)}`)
-      if (commands === undefined) this.writer.nullArray()
-      else this.writer.array(commands.length)
-      for (const args of commands ?? []) this.#command(args, false)
+      this.writer.array(commands.length)
+      for (const { args } of commands) this.#command(args, false)
       // The last commands may still wait for others to join them, and belong to the transaction too.
       this.writes.end()
     } finally {
       this.#incremented = undefined
+    }
+  }
+
+  /** Runs a command of a transaction on the draft. Its error becomes its reply. */
+  runOnDraft({ definition, args }: Queued): void {
+    const { writer } = this
+    const { length } = writer
+    if (length > REPLY_BYTES_MAX) throw new RespError('EXECABORT the replies are larger than 64 MiB')
+    try {
+      definition.run(this, args)
+    } catch (error) {
+      writer.cut(length)
+      writer.error(errorText(error))
     }
   }
 
@@ -493,7 +510,8 @@ export class RespSession implements Subscriber, ReplyHolder {
 
   /** Writes, and replies when the log holds the writes, by default `OK`. */
   write(changes: readonly Change[], reply?: WriteReply): void {
-    this.writes.write(changes, reply)
+    if (this.draft === undefined) this.writes.write(changes, reply)
+    else this.draft.write(changes, reply)
   }
 }
 

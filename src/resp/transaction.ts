@@ -1,7 +1,6 @@
 /** `MULTI`, `EXEC` and `WATCH` of one client. */
 
 import type { LiveEntry } from '../core/model/entry.ts'
-import type { Keyspace } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
 
@@ -16,10 +15,14 @@ interface Queue {
   isBroken: boolean
 }
 
+/** Each key of the store with what the client has seen; `undefined`: no value. */
+export type Watched = ReadonlyMap<string, LiveEntry | undefined>
+
 export class Transaction {
+  watched: Map<string, LiveEntry | undefined> = new Map()
+  /** The client counts on a `WATCH` that is not in force, so its next transaction must not run. */
+  hasFailedWatch = false
   #queue: Queue | undefined
-  /** Each key of the store with what the client has seen; `undefined`: no value. */
-  #watched = new Map<string, LiveEntry | undefined>()
 
   get isOpen(): boolean {
     return this.#queue !== undefined
@@ -47,14 +50,15 @@ export class Transaction {
     this.#queue.commands.push(copies)
   }
 
-  /** Ends the transaction. Returns its commands; `undefined`: a watched key has changed. */
-  end(keys: Keyspace): readonly Args[] | undefined {
+  /** Ends the transaction, and returns its commands with the watched keys. */
+  end(): { readonly commands: readonly Args[]; readonly watched: Watched } {
     const queue = this.#queue
     if (queue === undefined) throw new RespError('ERR EXEC without MULTI')
-    const isUnchanged = [...this.#watched].every(([key, entry]) => isSame(keys.readKey(key), entry))
+    const { watched, hasFailedWatch } = this
     this.clear()
     if (queue.isBroken) throw new RespError('EXECABORT Transaction discarded because of previous errors.')
-    return isUnchanged ? queue.commands : undefined
+    if (hasFailedWatch) throw new RespError('EXECABORT Transaction discarded because its WATCH has failed.')
+    return { commands: queue.commands, watched }
   }
 
   discard(): void {
@@ -62,16 +66,9 @@ export class Transaction {
     this.clear()
   }
 
-  watch(args: Args, keys: Keyspace): void {
-    if (this.isOpen) throw new RespError('ERR WATCH inside MULTI is not allowed')
-    for (const arg of args) {
-      const key = keys.find(arg)
-      if (key !== undefined && !this.#watched.has(key)) this.#watched.set(key, keys.readKey(key))
-    }
-  }
-
   unwatch(): void {
-    this.#watched = new Map()
+    this.watched = new Map()
+    this.hasFailedWatch = false
   }
 
   clear(): void {
@@ -80,6 +77,6 @@ export class Transaction {
   }
 }
 
-function isSame(one: LiveEntry | undefined, other: LiveEntry | undefined): boolean {
+export function isSameValue(one: LiveEntry | undefined, other: LiveEntry | undefined): boolean {
   return one?.time === other?.time && one?.origin === other?.origin && one?.expiresAt === other?.expiresAt
 }

@@ -182,7 +182,7 @@ describeTogether('a Redis client', () => {
   it('is told why a command that needs one truth is refused, and may use it if the node allows it', async () => {
     const { redisUrl } = await startRedisNode()
     const client = redis(redisUrl)
-    await expect(client.getset('a', '1')).rejects.toThrow(/^ERR GETSET is refused: .*respAllow: local/)
+    await expect(client.rename('a', 'b')).rejects.toThrow(/^ERR RENAME is refused: .*respAllow: local/)
     // Libraries that would go on with GET and SET after `ERR` must not count so.
     await expect(client.eval('return 1', 0)).rejects.toThrow(/^LOADING EVAL is refused: .* only scripts that it knows/)
     await expect(client.evalsha('0', 0)).rejects.toThrow('NOSCRIPT No matching script. Please use EVAL.')
@@ -198,24 +198,22 @@ describeTogether('a Redis client', () => {
     expect([await open.flushall(), await open.dbsize()]).toEqual(['OK', 0])
   })
 
-  it('cannot create a key inside MULTI, where later commands would not find it, unless the node allows it', async () => {
+  it('cannot create a key in a transaction of several keys, unless the node allows it', async () => {
     const [closed, open] = [
       redis((await startRedisNode()).redisUrl),
       redis((await startRedisNode({ respAllow: ['local'] })).redisUrl),
     ]
     const lock = (client: Redis) =>
       client.multi().setnx('lock', '1').expire('lock', 60).set('a', '1', 'NX').get('a').exec()
-    await expect(lock(closed)).rejects.toThrow(/EXECABORT/)
-    await expect(closed.multi({ pipeline: false }).then(() => closed.set('a', 'x', 'PX', 9, 'NX'))).rejects.toThrow(
-      /SET NX INSIDE MULTI is refused: a transaction runs at once.* respAllow: local/,
-    )
+    await expect(lock(closed)).rejects.toThrow(/^EXECABORT .* must use one key.* respAllow: local/)
+    expect(await closed.dbsize()).toBe(0)
     expect((await lock(open))?.map(([, reply]) => reply)).toEqual([1, 1, 'OK', '1'])
   })
 
   it('starts a counter inside MULTI only if the transaction increments it', async () => {
     const client = redis((await startRedisNode()).redisUrl)
     const locking = client.multi().set('a', '1').setnx('lock', 0).expire('lock', 60).incr('other').exec()
-    await expect(locking).rejects.toThrow(/^EXECABORT SET NX INSIDE MULTI is refused: .* respAllow: local/)
+    await expect(locking).rejects.toThrow(/^EXECABORT .* SETNX needs the voters.* respAllow: local/)
     expect(await client.dbsize()).toBe(0)
     const counting = client.multi().setnx('a', 0).expire('a', 60).set('b', 0, 'PXAT', 1, 'NX').incrby('a', 2).decr('b')
     expect((await counting.exec())?.map(([error, reply]) => error ?? reply)).toEqual([1, 1, 'OK', 2, -1])

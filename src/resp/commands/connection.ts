@@ -1,5 +1,6 @@
 /** Commands about the connection: the handshake, the login, and transactions. */
 
+import { execute, watch } from '../atomic-commands.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
@@ -70,7 +71,7 @@ export const CONNECTION: CommandTable = {
     flags: ['noscript', 'fast'],
     run: ok((session) => session.transaction.begin()),
   },
-  exec: { arity: 1, isImmediate: true, flags: ['noscript'], run: (session) => session.execute() },
+  exec: { arity: 1, isImmediate: true, flags: ['noscript'], run: execute },
   discard: {
     arity: 1,
     isImmediate: true,
@@ -80,10 +81,9 @@ export const CONNECTION: CommandTable = {
   watch: {
     arity: -2,
     isImmediate: true,
-    needs: 'local',
     flags: ['noscript', 'fast'],
     keys: ALL_KEYS,
-    run: ok((session, [, ...keys]) => session.transaction.watch(keys, session.keys)),
+    run: (session, [, ...keys]) => watch(session, keys),
   },
   unwatch: { arity: 1, flags: ['noscript', 'fast'], run: ok((session) => session.transaction.unwatch()) },
 }

@@ -2,12 +2,13 @@
 
 import type { Change } from '../../core/model/write-request.ts'
 import type { Content } from '../../core/values/reading.ts'
-import { floatText } from '../reply-writer.ts'
+import { floatText, type Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { NOT_A_FLOAT, NOT_AN_INTEGER, RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { at, floatAt, integerAt, joining, toFloat, toInteger, writing } from './definition.ts'
+import { at, copyOf, floatAt, integerAt, joining, toFloat, toInteger, writing } from './definition.ts'
 import { keyFor } from './elements.ts'
+import { sameExpiry } from './expiry.ts'
 
 /** The element of a merged value that is the counter itself. */
 export const COUNTER = ''
@@ -18,10 +19,21 @@ export const COUNTERS: CommandTable = {
   incrby: adding(3, (args) => integerAt(args, 2)),
   decrby: adding(3, (args) => -integerAt(args, 2)),
   incrbyfloat: writing(3, (session, args) => {
+    const arg = at(args, 1)
     const by = floatAt(args, 2)
-    const key = keyFor(session, at(args, 1), 'plain')
-    addFloat(session, { key, element: COUNTER }, by, NOT_A_FLOAT)
+    if (session.draft === undefined) {
+      addFloat(session, { key: keyFor(session, arg, 'plain'), element: COUNTER }, by, NOT_A_FLOAT)
+      return
+    }
+    const sum = floatText(checkFloat(session.keys.readText(arg)?.value, by, NOT_A_FLOAT) + by)
+    putSum(session, arg, sum, (writer) => writer.text(sum))
   }),
+}
+
+/** On a draft a sum stays a string, because nodes cannot agree on a counter. */
+function putSum(session: RespSession, arg: Buffer, sum: string, reply: Reply): void {
+  const expiry = sameExpiry(session, session.keys.read(arg))
+  session.write([{ kind: 'put', key: session.keys.keyOf(arg), value: copyOf(Buffer.from(sum)), ...expiry }], reply)
 }
 
 function adding(arity: number, byOf: (args: Args) => number): CommandDefinition {
@@ -30,6 +42,11 @@ function adding(arity: number, byOf: (args: Args) => number): CommandDefinition 
 
 /** Adds a whole number to a counter, and replies with the sum. */
 export function add(session: RespSession, arg: Buffer, by: number): void {
+  if (session.draft !== undefined) {
+    const sum = checkSum(session.keys.readText(arg)?.value, by, NOT_AN_INTEGER)
+    putSum(session, arg, String(sum), (writer) => writer.integer(sum))
+    return
+  }
   const key = session.keys.keyOf(arg, true)
   const present = session.writes.sumOf(key) ?? session.shared.api.reads.element(key, COUNTER)
   // A number is a counter. Anything else may have another type.
@@ -46,6 +63,14 @@ export function checkSum(present: Content | undefined, by: number, reason: strin
   return held + by
 }
 
+/** The number before an addition. Throws `reason` if the present content is no number. */
+function checkFloat(present: Content | undefined, by: number, reason: string): number {
+  const held = typeof present === 'object' ? toFloat(Buffer.from(present)) : Number(present ?? 0)
+  if (held === undefined) throw new RespError(reason)
+  if (!Number.isFinite(held + by)) throw new RespError('ERR increment would produce NaN or Infinity')
+  return held
+}
+
 /** Adds to a counter or a field, and replies with the sum. Throws `reason` if the present content is no number. */
 export function addFloat(
   session: RespSession,
@@ -54,13 +79,10 @@ export function addFloat(
   reason: string,
 ): void {
   const present = session.shared.api.reads.element(place.key, place.element)
-  const text = typeof present === 'object' ? Buffer.from(present) : undefined
-  const held = text === undefined ? Number(present ?? 0) : toFloat(text)
-  if (held === undefined) throw new RespError(reason)
-  if (!Number.isFinite(held + by)) throw new RespError('ERR increment would produce NaN or Infinity')
+  const held = checkFloat(present, by, reason)
   const changes: Change[] = [{ kind: 'add', ...place, by }]
   // Redis also adds to numbers such as +5, .5 and 1.0E7. Nodes do so only once these have their usual form.
-  const isUsual = text === undefined || text.toString() === String(held)
+  const isUsual = typeof present !== 'object' || Buffer.from(present).toString() === String(held)
   if (!isUsual) changes.unshift({ kind: 'putElement', ...place, value: Buffer.from(String(held)) })
   session.write(changes, (writer, { results = [] }) => writer.text(floatText(Number(results.at(-1)))))
 }

@@ -1,7 +1,7 @@
 /** Commands that read and change the expiry of a value. A change is a touch, which never undoes a delete. */
 
 import type { LiveEntry } from '../../core/model/entry.ts'
-import type { Change } from '../../core/model/write-request.ts'
+import type { Change, Put } from '../../core/model/write-request.ts'
 import { TTL_MS_MAX } from '../../wire/encoding/limits.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
@@ -41,6 +41,16 @@ function timeOf(toCount: ToCount): CommandDefinition {
 export function expiryOf({ shared }: RespSession, entry: LiveEntry | undefined, toCount: ToCount = msLeft): number {
   if (entry === undefined) return NO_KEY
   return entry.expiresAt === undefined ? NO_EXPIRY : toCount(entry.expiresAt, shared.clock.wallMs())
+}
+
+/** The time until the value expires, ms; `undefined`: it never does. */
+export function ttlLeft({ shared }: RespSession, { expiresAt }: LiveEntry): number | undefined {
+  return expiresAt === undefined ? undefined : Math.max(1, msLeft(expiresAt, shared.clock.wallMs()))
+}
+
+/** For a put that expires with the present value. Only an agreed write can keep the exact moment. */
+export function sameExpiry(session: RespSession, present: LiveEntry | undefined): Pick<Put, 'ttlMs' | 'keepsExpiry'> {
+  return session.draft === undefined ? { ttlMs: present && ttlLeft(session, present) } : { keepsExpiry: true }
 }
 
 function expiring(unit: string, name: string): CommandDefinition {

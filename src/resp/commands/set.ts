@@ -2,13 +2,14 @@
 
 import type { Change, Delete, Put } from '../../core/model/write-request.ts'
 import { agreeOn } from '../agreed-steps.ts'
+import { runAtomically } from '../atomic-commands.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { COUNTER } from './counters.ts'
 import { at, copyOf, optionAt } from './definition.ts'
-import { isExpiryOption, ttlAt } from './expiry.ts'
+import { isExpiryOption, sameExpiry, ttlAt } from './expiry.ts'
 
 interface Options {
   /** `undefined`: the value never expires, unless `keepsTtl`. */
@@ -18,53 +19,88 @@ interface Options {
   readonly isNew: boolean
   /** Write only if the node shows a value. */
   readonly isOld: boolean
+  readonly comparison: Comparison | undefined
   /** Reply with the former value. */
   readonly returnsOld: boolean
 }
 
+/** The options `IFEQ` and `IFNE`. */
+export interface Comparison {
+  readonly isEqual: boolean
+  readonly value: Buffer
+}
+
 export function set(session: RespSession, args: Args): void {
-  const { keys, shared, writer } = session
   if (args.length === 3) {
-    session.writes.change({ kind: 'put', key: keys.keyOf(at(args, 1)), value: copyOf(at(args, 2)) })
+    const put = { kind: 'put', key: session.keys.keyOf(at(args, 1)), value: copyOf(at(args, 2)) } as const
+    if (session.draft === undefined) session.writes.change(put)
+    else session.write([put])
     return
   }
-  const nowMs = shared.clock.wallMs()
-  const options = readOptions(args, nowMs)
-  const { keepsTtl, isNew, isOld, returnsOld } = options
-  if (returnsOld) session.mustAllowLocal('SET GET')
+  const options = readOptions(session, args)
+  if (options.returnsOld || options.comparison !== undefined)
+    runAtomically(session, args, (_, copies) => setWith(session, copies, readOptions(session, copies)))
+  else setWith(session, args, options)
+}
+
+function setWith(session: RespSession, args: Args, options: Options): void {
+  const { keys, writer } = session
+  const { ttlMs, keepsTtl, isNew, isOld, comparison, returnsOld } = options
   const key = keys.keyOf(at(args, 1))
   const held = isNew || isOld || keepsTtl ? keys.read(at(args, 1)) : undefined
-  const old = returnsOld ? keys.readText(at(args, 1))?.value : undefined
-  if ((isNew && held !== undefined) || (isOld && held === undefined)) {
-    writer.bulk(old)
+  const old = returnsOld || comparison !== undefined ? keys.readText(at(args, 1))?.value : undefined
+  const isRuledOut = comparison !== undefined && !holds(comparison, old)
+  if (isRuledOut || (isNew && held !== undefined) || (isOld && held === undefined)) {
+    writer.bulk(returnsOld ? old : undefined)
     return
   }
-  const ttlMs = keepsTtl && held?.expiresAt !== undefined ? Math.max(1, held.expiresAt - nowMs) : options.ttlMs
   // A moment that is past: nobody finds the value.
   const isOver = ttlMs !== undefined && ttlMs <= 0
-  const change: Change = isOver ? { kind: 'delete', key } : { kind: 'put', key, value: copyOf(at(args, 2)), ttlMs }
+  let change: Put | Delete = isOver ? { kind: 'delete', key } : { kind: 'put', key, value: copyOf(at(args, 2)), ttlMs }
+  if (keepsTtl) change = { ...change, ...sameExpiry(session, held) }
   if (isNew && !returnsOld)
     create(session, args, change, (reply, isCreated) => (isCreated ? reply.simple('OK') : reply.null()))
   else if (!returnsOld) session.write([change])
   else session.write([change], (reply) => reply.bulk(old))
 }
 
-function readOptions(args: Args, nowMs: number): Options {
+/** Reads `IFEQ` or `IFNE` and the value behind it; `undefined`: there is another option at this place. */
+export function comparisonAt(args: Args, index: number): Comparison | undefined {
+  const option = optionAt(args, index)
+  if (option === 'ifdeq' || option === 'ifdne')
+    throw new RespError(`ERR ${option.toUpperCase()} is refused: this port has no digests. Use IFEQ or IFNE`)
+  if ((option !== 'ifeq' && option !== 'ifne') || index + 1 === args.length) return undefined
+  return { isEqual: option === 'ifeq', value: at(args, index + 1) }
+}
+
+/** A missing value differs from every text. */
+export function holds({ isEqual, value }: Comparison, present: Uint8Array | undefined): boolean {
+  return isEqual === (present !== undefined && value.equals(present))
+}
+
+function readOptions({ shared }: RespSession, args: Args): Options {
   const given = new Set<string>()
   let ttlMs: number | undefined
+  let comparison: Comparison | undefined
   for (let index = 3; index < args.length; index++) {
     const option = optionAt(args, index)
     if (isExpiryOption(option) && index + 1 < args.length) {
       if (given.has('ttl')) throw new RespError(SYNTAX)
-      ttlMs = ttlAt(args, ++index, option, 'set', nowMs)
+      ttlMs = ttlAt(args, ++index, option, 'set', shared.clock.wallMs())
       given.add('ttl')
-    } else if (['nx', 'xx', 'get', 'keepttl'].includes(option)) given.add(option)
-    else throw new RespError(SYNTAX)
+    } else if (['nx', 'xx', 'get', 'keepttl'].includes(option)) {
+      given.add(option)
+    } else {
+      const isSecond = comparison !== undefined
+      comparison = comparisonAt(args, index++)
+      if (isSecond || comparison === undefined) throw new RespError(SYNTAX)
+    }
   }
   const keepsTtl = given.has('keepttl')
   const [isNew, isOld] = [given.has('nx'), given.has('xx')]
-  if ((isNew && isOld) || (keepsTtl && given.has('ttl'))) throw new RespError(SYNTAX)
-  return { ttlMs, keepsTtl, isNew, isOld, returnsOld: given.has('get') }
+  const conditions = Number(isNew) + Number(isOld) + Number(comparison !== undefined)
+  if (conditions > 1 || (keepsTtl && given.has('ttl'))) throw new RespError(SYNTAX)
+  return { ttlMs, keepsTtl, isNew, isOld, comparison, returnsOld: given.has('get') }
 }
 
 /** The caller has looked whether this node shows a value. Later commands of the client wait. */

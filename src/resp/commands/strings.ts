@@ -1,6 +1,6 @@
 /** Commands that read and write values. */
 
-import type { Change } from '../../core/model/write-request.ts'
+import type { Change, Put } from '../../core/model/write-request.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
@@ -66,9 +66,9 @@ export const STRINGS: CommandTable = {
 }
 
 /** The changes of an `MSET`. Of several values for one key the last one counts. */
-export function pairsOf({ keys }: RespSession, [, ...args]: Args, name: string): readonly Change[] {
+export function pairsOf({ keys }: RespSession, [, ...args]: Args, name: string): readonly Put[] {
   if (args.length % 2 !== 0) throw new RespError(`ERR wrong number of arguments for '${name}' command`)
-  const changes = new Map<string, Change>()
+  const changes = new Map<string, Put>()
   for (let index = 0; index < args.length; index += 2) {
     const key = keys.keyOf(at(args, index))
     changes.set(key, { kind: 'put', key, value: copyOf(at(args, index + 1)) })
@@ -102,7 +102,7 @@ function settingFor(unit: string, name: string): CommandDefinition {
 }
 
 /** Deletes also what this node does not show: a value may be on its way. Replies how many keys it showed. */
-function remove(session: RespSession, [, ...args]: Args): void {
+export function remove(session: RespSession, [, ...args]: Args): void {
   const shown = new Set<string>()
   const named = new Set<string>()
   for (const arg of args) {

@@ -5,6 +5,7 @@
 
 import type { CommandDefinition, CommandTable } from '../resp-session.ts'
 import { COMBINED_SETS } from './combined-sorted-sets.ts'
+import { CONDITIONAL } from './conditional.ts'
 import { CLIENT, CONNECTION } from './connection.ts'
 import { COUNTERS } from './counters.ts'
 import { EXPIRY } from './expiry.ts'
@@ -55,6 +56,7 @@ export const COMMANDS: ReadonlyMap<string, CommandDefinition> = new Map(
   Object.entries<CommandDefinition>({
     ...REFUSED,
     ...STRINGS,
+    ...CONDITIONAL,
     ...COUNTERS,
     ...HASHES,
     ...SETS,

@@ -1,0 +1,153 @@
+/**
+ * Makes commands on one string atomic in the whole cluster: `GETDEL` and its kind, and transactions with `WATCH` or with
+ * such a command. They run on a draft of the key, perhaps several times, and the client gets the replies of the run that
+ * the voters have confirmed.
+ */
+
+import { AGREED_READ, mayWrite, notAllowed } from '../access/rights.ts'
+import type { LiveEntry } from '../core/model/entry.ts'
+import { readAgreed, type Step } from './agreed-steps.ts'
+import { incrementedKey, isCreation, writesZero } from './counter-start.ts'
+import { Draft } from './draft.ts'
+import { agreeInTurn } from './key-turns.ts'
+import type { Reply } from './reply-writer.ts'
+import type { Args } from './request-parser.ts'
+import { ALLOWED_LOCALLY, RespError } from './resp-error.ts'
+import type { CommandDefinition, Queued, RespSession } from './resp-session.ts'
+import { isSameValue, type Watched } from './transaction.ts'
+
+/** Commands whose write or reply depends on the value that they find. */
+const CONDITIONAL = ['getset', 'getdel', 'append', 'setrange', 'delex', 'delifeq', 'msetnx']
+const CONDITIONAL_OPTION = /^(get|ifeq|ifne)$/i
+/** The commands that can run on a draft. */
+const DRAFTABLE: ReadonlySet<string> = new Set([
+  ...CONDITIONAL,
+  ...['get', 'mget', 'exists', 'touch', 'strlen', 'getrange', 'substr', 'type'],
+  ...['set', 'setnx', 'setex', 'psetex', 'mset', 'del', 'unlink'],
+  ...['incr', 'decr', 'incrby', 'decrby', 'incrbyfloat'],
+  ...['ttl', 'pttl', 'expiretime', 'pexpiretime', 'expire', 'pexpire', 'expireat', 'pexpireat', 'persist', 'getex'],
+  ...['ping', 'echo', 'unwatch'],
+])
+const ONE_KEY_ONLY = 'nodes agree on each key by itself'
+
+/** Whether the command is atomic only with the voters. */
+function isConditional({ name, args }: Queued): boolean {
+  if (name === 'set' && args.slice(3).some((option) => CONDITIONAL_OPTION.test(String(option)))) return true
+  return CONDITIONAL.includes(name) || isCreation(args)
+}
+
+/** Runs a command that reads and writes the string at its first argument. Later commands of the client wait. */
+export function runAtomically(session: RespSession, given: Args, run: CommandDefinition['run']): void {
+  if (session.draft !== undefined || session.shared.options.allowsLocal) {
+    run(session, given)
+    return
+  }
+  // The arguments are views of what the socket has read.
+  const args = given.map((arg) => Buffer.from(arg))
+  const key = session.keys.keyOf(args[1] as Buffer)
+  agreeInTurn(session, key, (held) => {
+    const step = onDraft(session, key, held, () => run(session, args))
+    // After the command, since a hash, a set or a sorted set gets `WRONGTYPE` from it.
+    mustBePlain(session, key, `ERR ${String(args[0]).toUpperCase()}`)
+    return step
+  })
+}
+
+/** `WATCH`. It makes an agreed read, so the commands behind it find all that the cluster has agreed on. */
+export function watch(session: RespSession, args: Args): void {
+  const { transaction, keys, shared } = session
+  if (transaction.isOpen) throw new RespError('ERR WATCH inside MULTI is not allowed')
+  const named = new Set(args.flatMap((arg) => keys.find(arg) ?? []))
+  const added = [...named].filter((key) => !transaction.watched.has(key))
+  const [key] = added
+  if (shared.options.allowsLocal || key === undefined) {
+    for (const one of added) transaction.watched.set(one, keys.readKey(one))
+    session.writer.simple('OK')
+    return
+  }
+  // A pipeline sends its transaction before it hears of an error here.
+  const hadFailed = transaction.hasFailedWatch
+  transaction.hasFailedWatch = true
+  if (transaction.watched.size + added.length > 1)
+    throw new RespError(`ERR WATCH of several keys is refused: ${ONE_KEY_ONLY}. ${ALLOWED_LOCALLY}`)
+  if (!mayWrite(session.rights, key)) throw notAllowed(AGREED_READ)
+  mustBePlain(session, key, 'ERR WATCH')
+  readAgreed(session, key, (entry) => {
+    transaction.watched.set(key, entry)
+    transaction.hasFailedWatch = hadFailed
+  })
+}
+
+/** `EXEC`. A transaction without `WATCH` and without a conditional command needs no other node. */
+export function execute(session: RespSession): void {
+  const { transaction, shared, keys } = session
+  const { commands, watched } = transaction.end()
+  const queued = commands.map((args) => session.toQueued(args))
+  const incremented = new Set(commands.map(incrementedKey))
+  const startsCounter = (args: Args): boolean =>
+    writesZero(args) && isCreation(args) && incremented.has(String(args[1]))
+  const needsVoters = watched.size > 0 || queued.some((one) => isConditional(one) && !startsCounter(one.args))
+  if (needsVoters && !shared.options.allowsLocal) executeAtomically(session, queued, watched)
+  else if ([...watched].some(([key, entry]) => !isSameValue(keys.readKey(key), entry))) replyAborted(session.writer)
+  else session.executeHere(queued, incremented)
+}
+
+/** The transaction has at most one watched key. */
+function executeAtomically(session: RespSession, commands: readonly Queued[], watched: Watched): void {
+  const key = onlyKeyOf(session, commands, watched)
+  for (const { name } of commands) session.shared.counts.of(name).calls++
+  agreeInTurn(session, key, (held) => {
+    if (watched.has(key) && !isSameValue(held, watched.get(key))) return { isTaken: true, reply: replyAborted }
+    mustBePlain(session, key, 'EXECABORT this transaction')
+    return onDraft(session, key, held, () => {
+      session.writer.array(commands.length)
+      for (const command of commands) session.runOnDraft(command)
+    })
+  })
+}
+
+const replyAborted: Reply = (writer) => writer.nullArray()
+
+function onDraft(session: RespSession, key: string, held: LiveEntry | undefined, run: () => void): Step {
+  const replies = session.beginItems()
+  replies.version = session.writer.version
+  const draft = new Draft(key, held, session.shared.clock.wallMs(), replies)
+  session.draft = draft
+  try {
+    run()
+  } finally {
+    session.draft = undefined
+  }
+  return { change: draft.change, reply: (writer) => writer.append(replies) }
+}
+
+/** Throws unless all commands can run on a draft of one key. */
+function onlyKeyOf({ keys }: RespSession, commands: readonly Queued[], watched: Watched): string {
+  const cause = watched.size > 0 ? 'WATCH' : commands.find(isConditional)?.name.toUpperCase()
+  const refusal = (reason: string): RespError =>
+    new RespError(`EXECABORT this transaction is refused: its ${cause} needs the voters, ${reason}. ${ALLOWED_LOCALLY}`)
+  const used = new Set(watched.keys())
+  for (const command of commands) {
+    if (!DRAFTABLE.has(command.name))
+      throw refusal(`so it takes only commands for strings, and no ${command.name.toUpperCase()}`)
+    for (const arg of keyArgsOf(command)) used.add(keys.keyOf(arg))
+  }
+  const [key] = used
+  if (key === undefined || used.size > 1) throw refusal(`and ${ONE_KEY_ONLY}, so all its commands must use one key`)
+  return key
+}
+
+function keyArgsOf({ definition, args }: Queued): Args {
+  if (definition.keys === undefined) return []
+  const [first, last, step] = definition.keys
+  return args.slice(first, last < 0 ? undefined : last + 1).filter((_, index) => index % step === 0)
+}
+
+/** `subject`: the beginning of the error. */
+function mustBePlain({ shared }: RespSession, key: string, subject: string): void {
+  const { reads } = shared.api
+  // The element without a name is the counter itself.
+  if (reads.type(key) === 'plain' && typeof reads.element(key, '') !== 'number') return
+  const reason = 'the key holds a counter, a hash, a set or a sorted set, which nodes merge without agreeing'
+  throw new RespError(`${subject} is refused: ${reason}. ${ALLOWED_LOCALLY}`)
+}

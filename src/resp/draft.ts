@@ -1,0 +1,72 @@
+/**
+ * The string at one key, as some commands would leave it. They read and write the draft in place of the store, and reply
+ * to its writer. All their writes add up to one change, which an agreed write can make or drop as a whole.
+ */
+
+import { invariant } from '../core/errors.ts'
+import { type LiveEntry, liveEntry } from '../core/model/entry.ts'
+import type { Change, Delete, Put } from '../core/model/write-request.ts'
+import type { WriteReply } from './command-batch.ts'
+import { ReplyWriter } from './reply-writer.ts'
+
+type Expiry = Pick<Put, 'ttlMs' | 'keepsExpiry'>
+
+export class Draft {
+  readonly writer: ReplyWriter
+  readonly #key: string
+  readonly #wallMs: number
+  #entry: LiveEntry | undefined
+  #expiry: Expiry = { keepsExpiry: true }
+  #isChanged = false
+
+  constructor(key: string, entry: LiveEntry | undefined, wallMs: number, writer: ReplyWriter = new ReplyWriter()) {
+    this.#key = key
+    this.#entry = entry
+    this.writer = writer
+    this.#wallMs = Math.floor(wallMs)
+  }
+
+  get entry(): LiveEntry | undefined {
+    return this.#entry
+  }
+
+  /** `undefined`: no command has written. */
+  get change(): Put | Delete | undefined {
+    if (!this.#isChanged) return undefined
+    if (this.#entry === undefined) return { kind: 'delete', key: this.#key }
+    return { kind: 'put', key: this.#key, value: this.#entry.value, ...this.#expiry }
+  }
+
+  read(key: string): LiveEntry | undefined {
+    invariant(key === this.#key, 'the commands of a draft read only its key')
+    return this.#entry
+  }
+
+  /** Replies at once, by default `OK`. */
+  write(changes: readonly Change[], reply: WriteReply = (writer) => writer.simple('OK')): void {
+    for (const change of changes) this.apply(change)
+    reply(this.writer, { version: { time: this.#wallMs, origin: '' }, acks: 1, isEnough: true })
+  }
+
+  apply(change: Change): void {
+    invariant(change.key === this.#key, 'the commands of a draft write only its key')
+    this.#isChanged = true
+    if (change.kind === 'delete') {
+      this.#entry = undefined
+    } else if (change.kind === 'put') {
+      this.#put(change.value, change)
+    } else {
+      invariant(change.kind === 'touch' && this.#entry !== undefined, 'a draft holds a plain value')
+      this.#put(this.#entry.value, change)
+    }
+  }
+
+  #put(value: Uint8Array, { ttlMs, keepsExpiry }: Expiry): void {
+    let expiresAt = this.#entry?.expiresAt
+    if (keepsExpiry !== true || this.#entry === undefined) {
+      this.#expiry = { ttlMs }
+      expiresAt = ttlMs === undefined ? undefined : this.#wallMs + ttlMs
+    }
+    this.#entry = liveEntry(this.#key, this.#wallMs, '', value, 0, expiresAt)
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Atomic commands of one key at this node take turns, since all but one would fail in each round if they competed. The
+ * commands that have waited for a turn run in order on one draft, and share its agreed write. Each client has at most one
+ * waiting command.
+ */
+
+import type { LiveEntry } from '../core/model/entry.ts'
+import { type Decision, type Step, settle } from './agreed-steps.ts'
+import { Draft } from './draft.ts'
+import { failure, type Reply } from './reply-writer.ts'
+import type { RespSession } from './resp-session.ts'
+import type { RespShared } from './resp-shared.ts'
+
+type Decide = (held: LiveEntry | undefined) => Step
+
+interface Waiting {
+  readonly decide: Decide
+  end(reply: Reply): void
+}
+
+/** For each port and each key with a running turn, the commands of the next turn. */
+const nextTurns = new WeakMap<RespShared, Map<string, Waiting[]>>()
+
+/** `decide` gets the value of the key, and may run several times. Later commands of the client wait. */
+export function agreeInTurn(session: RespSession, key: string, decide: Decide): void {
+  const { keys, shared } = session
+  keys.mustWrite(key)
+  // A wrong argument throws here, before the command blocks.
+  const first = decide(keys.readKey(key))
+  if (first.isTaken === true) {
+    first.reply(session.writer)
+    return
+  }
+  const byKey = nextTurns.get(shared) ?? new Map<string, Waiting[]>()
+  nextTurns.set(shared, byKey)
+  const command = { decide, end: session.block() }
+  const next = byKey.get(key)
+  if (next === undefined) runTurn(shared, byKey, key, [command])
+  else next.push(command)
+}
+
+function runTurn(shared: RespShared, byKey: Map<string, Waiting[]>, key: string, commands: readonly Waiting[]): void {
+  const next: Waiting[] = []
+  byKey.set(key, next)
+  const end = (replies: readonly Reply[]): void => {
+    for (const [index, reply] of replies.entries()) commands[index]?.end(reply)
+    if (next.length === 0) byKey.delete(key)
+    else runTurn(shared, byKey, key, next)
+  }
+  // `end` runs further commands of the clients, which must not happen within the command that began this turn.
+  shared.timers.afterTurn(() =>
+    settle(shared, key, shared.api.reads.get(key), {
+      decide: (held) => decideAll(commands, new Draft(key, held, shared.clock.wallMs())),
+      write: (changes, done, options) => shared.notices.write(changes, done, options),
+      confirmed: ({ replies }) => end(replies),
+      failed: (reply) => end(commands.map(() => reply)),
+    }),
+  )
+}
+
+function decideAll(commands: readonly Waiting[], draft: Draft): Decision & { readonly replies: readonly Reply[] } {
+  const steps = commands.map(({ decide }): Step => {
+    try {
+      const step = decide(draft.entry)
+      if (step.change !== undefined) draft.apply(step.change)
+      return step
+    } catch (error) {
+      return { reply: failure(error) }
+    }
+  })
+  const isTaken = steps.every((step) => step.isTaken === true)
+  return { change: draft.change, isTaken, replies: steps.map(({ reply }) => reply) }
+}
