@@ -1,7 +1,7 @@
 /**
  * Gives each name a subfolder of its own on every file system. macOS and Windows ignore case by default, so `Ada` and `ada`
- * would share one, and Windows reserves some names and characters. A name gets the subfolder of the same spelling where
- * that is possible, and otherwise a substitute with a hash.
+ * would share one, Windows reserves some names and characters, and all systems limit the length. A name gets the subfolder
+ * of the same spelling where that is possible, and otherwise a substitute with a hash.
  */
 
 import { createHash } from 'node:crypto'
@@ -11,6 +11,8 @@ import { makeFolder, toFolderError } from './disk.ts'
 
 /** Names of devices, also with an extension; forbidden characters; a dot or a space at the end, which Windows drops. */
 const RESERVED_ON_WINDOWS = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)|[<>:"|?*]|[. ]$/i
+/** The limit of common file systems for one component of a path. */
+const NAME_BYTES_MAX = 255
 const READABLE_CHARS_MAX = 32
 const HASH_CHARS = 32
 
@@ -20,6 +22,7 @@ const HASH_CHARS = 32
  */
 export function claimSubfolder(parent: string, name: string): string {
   const folder = resolve(parent)
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX) return join(folder, substituteFor(name))
   try {
     return join(folder, chooseName(folder, name))
   } catch (error) {

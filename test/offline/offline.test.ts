@@ -68,6 +68,21 @@ it('lets the later of two equal values decide the expiry, without a conflict', a
   expect(conflicts).toEqual([])
 })
 
+it('keeps a store of its own for each long name', async ({ device, end, folder }) => {
+  const longest = 'a'.repeat(255)
+  const names = [
+    longest,
+    `${longest}1`,
+    `${longest}2`,
+    '国立研究開発法人情報通信研究機構 山田太郎様 東京本部開発第二課',
+  ]
+  for (const name of names) await (await device(NOWHERE, { name })).set('owner', name)
+  await end()
+  for (const name of names) expect((await device(NOWHERE, { name })).get('owner')).toBe(name)
+  // Released versions have used this folder.
+  expect(readdirSync(folder)).toContain(longest)
+})
+
 it('sends the changes of a former prefix when its mirror is opened once more', async ({ node, device, end }) => {
   await (await device(NOWHERE, { prefix: 'app/' })).set('notes/today', 'unsent')
   await end()
