@@ -10,8 +10,8 @@ export function isVoterCount(names: readonly string[]): boolean {
 /** Options of `setVoters`. */
 export interface VotersOptions extends CallOptions {
   /**
-   * Names voters although the cluster has some: three in place of one, or after a majority of their disks was lost.
-   * All leases end, and leases and agreed calls pause for 78 s.
+   * Names voters although the cluster has some, after a majority of their disks was lost. All leases end, their saved state
+   * is lost, and leases and agreed calls pause for 78 s.
    */
   readonly again?: boolean | undefined
 }
@@ -19,12 +19,19 @@ export interface VotersOptions extends CallOptions {
 /** The commands of an operator that name the voters of a cluster. */
 export interface VoterCommands {
   /**
-   * Names the members that decide on leases and agreed calls: 1, 3, 5 or 7 of them. Do this once in the life of a
-   * cluster, before its first agreed call names voters. Resolves when all
-   * of them have it on disk. `ERR_NOT_ALLOWED`: the cluster has other voters. `ERR_TIMEOUT`: some member did not
-   * answer, and no voters are set. An embedded node waits for these members until `timeout`, by default without a limit.
+   * Names the members that decide on leases and agreed calls: 1, 3, 5 or 7 of them. These voters are fixed: they never
+   * change by themselves. If the cluster has named its own voters, their seats move to these members with all leases and
+   * saved state. Resolves when all of them have it on disk. `ERR_NOT_ALLOWED`: the cluster has other fixed voters.
+   * `ERR_NO_SUCH_MEMBER`, `ERR_TIMEOUT`: some member did not answer, and unless the error has `maybeApplied`, nothing has
+   * changed. An embedded node waits for these members until `timeout`, by default without a limit.
    */
   setVoters(names: readonly string[], options?: VotersOptions): Promise<void>
+  /**
+   * Lets the cluster choose its voters from now on, so that they follow its membership. Leases and saved state are kept. A
+   * cluster without voters names its first ones. `ERR_TIMEOUT`: too few voters answered, and unless the error has
+   * `maybeApplied`, nothing has changed. `ERR_NO_VOTERS`: the cluster could not name its first voters.
+   */
+  autoVoters(options?: CallOptions): Promise<void>
   /**
    * The member `next` takes the seat of the voter `former`. Resolves when it votes. `ERR_NO_SUCH_MEMBER`: `former` is no
    * voter. `ERR_NO_MAJORITY`: too few of the other voters answer, and nothing has changed. `ERR_TIMEOUT`: `next` has

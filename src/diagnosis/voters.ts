@@ -3,12 +3,17 @@
  * voters gets a finding only if a node wants some.
  */
 
+import { TRUST_DISK_ADVICE } from '../core/election/election-ports.ts'
 import type { LeaseVote, MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
 import { listWords } from './words.ts'
 
 const found = findingsOf('voters')
+const LET_MOVE = 'hearsay voters auto (and remove the option voters, if the nodes have it)'
+
+/** `unknown`: no node that answered has a version that tells. */
+type Mode = 'selfNamed' | 'fixed' | 'unknown'
 
 /** `others`: the statuses of voters that are not among the inspected nodes. */
 export function checkVoters(
@@ -20,22 +25,46 @@ export function checkVoters(
   const members = inspections.flatMap((inspection) => inspection.members)
   if (members.length === 0) return []
   if (voters.length === 0) return checkUnnamed(inspections, members)
-  const differing = inspections.flatMap(({ status: { name, votersWanted: wanted, voters: known = [] } }) => {
-    if (wanted === undefined || known.length === 0 || `${wanted.toSorted()}` === `${known.toSorted()}`) return []
-    const what = `the option voters of ${name} names ${listWords(wanted)}, but the cluster has ${listWords(known)}`
-    const command = wanted.length === known.length ? 'replace FORMER NEXT' : `set --again ${wanted.join(' ')}`
-    return found('warn', what, `correct the option, or change the voters with: hearsay voters ${command}`)
-  })
-  return [...checkMajority(voters, statuses, members), ...checkSingle(voters, members), ...differing]
+  const mode = modeIn(statuses)
+  const differing = inspections.flatMap(({ status }) => checkOption(status, mode))
+  const fixed = mode === 'selfNamed' ? [] : checkFixed(voters, statuses, members, mode)
+  return [...checkMajority(voters, statuses, members, mode), ...fixed, ...differing]
 }
 
-/** A cluster keeps the one voter that it has named while it was small. */
-function checkSingle([voter, ...others]: readonly string[], members: readonly MemberReport[]): readonly Finding[] {
+function modeIn(statuses: readonly StatusReport[]): Mode {
+  const reports = statuses.flatMap(({ quorum }) => quorum ?? [])
+  if (reports.length === 0) return 'unknown'
+  // A node that has just started may not have heard it yet.
+  return reports.some(({ isSelfNamed }) => isSelfNamed) ? 'selfNamed' : 'fixed'
+}
+
+function checkOption({ name, votersWanted: wanted, voters = [] }: StatusReport, mode: Mode): readonly Finding[] {
+  if (wanted === undefined || voters.length === 0 || `${wanted.toSorted()}` === `${voters.toSorted()}`) return []
+  const what = `the option voters of ${name} names ${listWords(wanted)}, but the cluster has ${listWords(voters)}`
+  const set = `hearsay voters set ${wanted.join(' ')}`
+  const ofFixed =
+    wanted.length === voters.length ? 'hearsay voters replace FORMER NEXT' : `hearsay voters auto && ${set}`
+  return [found('warn', what, `correct the option, or change the voters with: ${mode === 'selfNamed' ? set : ofFixed}`)]
+}
+
+/** Fixed voters are fragile where the cluster has outgrown them, or where nodes come and go. */
+function checkFixed(
+  voters: readonly string[],
+  statuses: readonly StatusReport[],
+  members: readonly MemberReport[],
+  mode: Mode,
+): readonly Finding[] {
+  const upgrade = mode === 'unknown' ? 'upgrade the nodes, and ' : ''
+  const advice = `${upgrade}let the voters follow the members: ${LET_MOVE}`
   const alive = new Set(members.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
-  if (voter === undefined || others.length > 0 || !alive.delete(voter) || alive.size < 2) return []
-  const three = [voter, ...[...alive].sort().slice(0, 2)].join(' ')
-  const advice = `name three members with disks, also in the option voters if the nodes have it; this pauses leases and agreed calls for about 80 s: hearsay voters set --again ${three}`
-  return [found('warn', `${voter} is the only voter, so leases and agreed calls fail while it is away`, advice)]
+  const [first = ''] = voters
+  if (voters.length === 1 && alive.has(first) && alive.size >= 3)
+    return [found('warn', `${first} is the only voter, so leases and agreed calls fail while it is away`, advice)]
+  const diskless = voters.filter((voter) => statuses.some(({ name, fsync }) => name === voter && fsync === 'none'))
+  const isChosen = statuses.some(({ votersWanted }) => votersWanted !== undefined)
+  if (diskless.length === 0 || alive.size < 2 || isChosen) return []
+  const what = `the voters are fixed, and ${listWords(diskless)} ${diskless.length === 1 ? 'has' : 'have'} no disk: a deploy with new node names would stop leases and agreed calls`
+  return [found('warn', what, advice)]
 }
 
 function checkUnnamed(inspections: readonly NodeView[], members: readonly MemberReport[]): readonly Finding[] {
@@ -56,6 +85,7 @@ function checkMajority(
   voters: readonly string[],
   statuses: readonly StatusReport[],
   members: readonly MemberReport[],
+  mode: Mode,
 ): readonly Finding[] {
   const missing = notAlive(voters, members)
   const learning = voters.filter((voter) => statuses.some(({ name, isVoting }) => name === voter && isVoting === false))
@@ -64,20 +94,34 @@ function checkMajority(
   const present = voters.length - absent.length
   if (present <= voters.length / 2) {
     const what = `only ${present} of ${voters.length} voters can vote, so leases and agreed calls fail`
-    const gone = missing.filter((voter) => !members.some(({ name }) => name === voter))
-    const why = gone.length === 0 ? '' : ` (no member any more: ${listWords(gone)})`
-    const start = missing.length === 0 ? '' : `start ${listWords(missing)}${why}; `
-    const wait =
-      'new voters vote after about 80 s; if this lasts, the disks of most voters are lost: hearsay voters set --again MEMBER…'
-    return [found('fail', what, `${start}${wait}`)]
+    return [found('fail', what, adviceWithoutQuorum(voters, missing, members))]
   }
   return absent.map((voter) => {
     if (!missing.includes(voter)) {
       return found('warn', `the voter ${voter} does not vote yet`, 'if this lasts, start the missing voters')
     }
     const what = members.some(({ name }) => name === voter) ? 'is not alive' : 'is no member any more'
-    return found('warn', `the voter ${voter} ${what}`, `start it, or run: hearsay voters replace ${voter} MEMBER`)
+    const advice =
+      mode === 'selfNamed'
+        ? 'start it, or add a node with a disk, which will take its seat'
+        : `start it, or run: hearsay voters replace ${voter} MEMBER; or let the voters follow the members: ${LET_MOVE}`
+    return found('warn', `the voter ${voter} ${what}`, advice)
   })
+}
+
+function adviceWithoutQuorum(
+  voters: readonly string[],
+  missing: readonly string[],
+  members: readonly MemberReport[],
+): string {
+  const gone = missing.filter((voter) => !members.some(({ name }) => name === voter))
+  const why = gone.length === 0 ? '' : ` (no member any more: ${listWords(gone)})`
+  const start = missing.length === 0 ? [] : [`start ${listWords(missing)}${why}`]
+  const doesMajorityRun = missing.length < voters.length / 2
+  const trust = missing.length > 0 && doesMajorityRun ? [TRUST_DISK_ADVICE] : []
+  const wait =
+    'new voters vote after about 80 s; if this lasts, the disks of most voters are lost: hearsay voters set --again MEMBER…'
+  return [...start, ...trust, wait].join('; ')
 }
 
 /** A node that has just started may not know the voters yet. */

@@ -27,6 +27,7 @@ export class Leases {
   readonly #refusal: () => HearsayError | undefined
   readonly #callers = new Map<number, Caller>()
   #next = FIRST_NUMBER
+  #isClosed = false
 
   constructor(step: (input: Input) => void, timers: Timers, refusal: () => HearsayError | undefined) {
     this.#step = step
@@ -63,10 +64,7 @@ export class Leases {
     client: string | undefined,
   ): LeaseHandle {
     const { op, name } = input
-    const isFull = this.#callers.size >= CANDIDATES_MAX
-    const refusal =
-      this.#refusal() ??
-      (isFull ? new HearsayError('ERR_OVERLOADED', 'too many candidates wait at this node') : undefined)
+    const refusal = this.#refusal() ?? this.#ownRefusal
     this.#callers.set(op, { listener, client, name, token: undefined })
     if (refusal !== undefined) this.tell(op, refusal)
     else this.#step(input)
@@ -80,6 +78,13 @@ export class Leases {
         if (this.#callers.has(op)) this.#step({ kind: 'saveLease', op, value })
       },
     }
+  }
+
+  get #ownRefusal(): HearsayError | undefined {
+    // Voters do not listen to a node that has left, so it could win a lease and not release it.
+    if (this.#isClosed) return new HearsayError('ERR_NOT_READY', 'this node is leaving the cluster')
+    const isFull = this.#callers.size >= CANDIDATES_MAX
+    return isFull ? new HearsayError('ERR_OVERLOADED', 'too many candidates wait at this node') : undefined
   }
 
   /** Returns whether a candidate has this number. */
@@ -97,6 +102,7 @@ export class Leases {
    * once and not too early. A client keeps its lease until the time is over, and competes at another node.
    */
   close(error: HearsayError): void {
+    this.#isClosed = true
     for (const [op, { listener, client, token }] of [...this.#callers]) {
       this.#callers.delete(op)
       if (client === undefined) listener(error)

@@ -21,10 +21,15 @@ const NOTICE_MS = 3_000
 /** Nodes with the option try in the order of their names, this far apart, so that only one list comes to exist, ms. */
 const TURN_MS = 500
 const LEASES_END_MS: number = LEASE_MS_MAX * VOTER_MARGIN
-/** After these errors no voters are set, and a later attempt may succeed. */
+/** After these errors a later attempt may succeed. */
 const PASSING: readonly ErrorCode[] = ['ERR_TIMEOUT', 'ERR_NO_SUCH_MEMBER', 'ERR_NOT_READY']
 
 export type NamingPorts = Pick<HostPorts, 'logger' | 'clock' | 'timers'> & { readonly host: Host }
+
+/** For `lead`, which lets a cluster without voters name its own. */
+export function requestVoters(host: Host): (name: string) => Promise<void> {
+  return (name) => toPromise((done) => host.command({ kind: 'firstVoters', name }, (error) => done(error)))
+}
 
 /** `obstacle`: the reason why the node may not name the voters now. */
 export async function nameVoters(
@@ -53,12 +58,15 @@ export async function nameVoters(
       wait.noticeMs = Number.POSITIVE_INFINITY
       logger.warn({ voters: command.nodes }, `The node waits to name the voters: ${reason}`)
     }
+    const { election } = host.replica
+    election.waitingNamings++
     await new Promise<void>((resolve) => timers.after(LOOK_MS, resolve))
+    election.waitingNamings--
     if (signal?.aborted) throw abortedError(signal, false)
   }
 }
 
-/** Names the voters of the option if the cluster has none. Other voters stay, and the log says so. */
+/** Names the voters of the option if the cluster has none, or self-named ones. Other fixed voters stay, and the log says so. */
 export async function followVotersOption(ports: NamingPorts, nodes: readonly string[]): Promise<void> {
   const { host, logger, clock } = ports
   let absentMs = clock.monoMs()

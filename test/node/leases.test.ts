@@ -29,6 +29,25 @@ describeTogether('a lease', () => {
     expect(onNoVoters).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ code: 'ERR_NO_VOTERS' }))
   })
 
+  it('lets the cluster name its voters for lead, also from a client', async () => {
+    const node = await startNode()
+    const client = startClient(node.url)
+    expect(await client.lead('job', async () => 'led')).toBe('led')
+    expect(node.status()).toMatchObject({ voters: ['a'], quorum: { exists: true, isSelfNamed: true } })
+  })
+
+  it('keeps its state when the only voter stops without a disk', async () => {
+    const [a, b] = await startCluster('ab')
+    await a.update('k', () => 1)
+    await b.lead('job', (lease) => lease.save('monday'))
+    await a.close()
+    expect((await b.acquire('job', LEASE)).state).toBe('monday')
+  })
+
+  it('cannot come from trusted disks that are never synced', async () => {
+    await expect(startNode({ trustDisk: true, fsync: 'never' })).rejects.toThrow(/^trustDisk must be off/)
+  })
+
   it('comes from the voters of the option, which must be an odd number of names', async () => {
     for (const voters of [['a', 'b'], ['a', 'a', 'b'], ['n 1']])
       await expect(startNode({ voters })).rejects.toThrow(/^voters must be 1, 3, 5 or 7/)

@@ -17,13 +17,13 @@ export const voters: Verb = defineVerb({
   name: 'voters',
   summary: 'Show or name the members that decide on leases and agreed calls.',
   details:
-    'Leader election, locks and agreed calls need voters: 1, 3, 5 or 7 members that fail independently and keep their data on disk. `set` names them once in the life of a cluster; without it, the cluster names its own at its first agreed call. The verb also shows who holds which lease. `replace` gives the seat of a voter to another member; do this while the other voters are well. A voter that has lost its disk asks the others for its promises, and needs no command. `set --again` names others: three in place of one, or after a majority of their disks was lost. All leases end, and leases and agreed calls pause for about 80 s.',
+    'Leader election, locks and agreed calls need voters. A cluster names its own at its first agreed call, and those follow its members through deploys, crashes and scaling. `set` names fixed voters instead: 1, 3, 5 or 7 members that fail independently and keep their data on disk. `auto` lets the cluster choose again. Both keep all leases and saved state. The verb also shows who holds which lease. `replace` gives the seat of a voter to another member; do this while the other voters are well. A voter that has lost its disk asks the others for its promises, and needs no command. `set --again` names others after a majority of their disks was lost. All leases end, and leases and agreed calls pause for about 80 s.',
   operands: [
     {
       name: 'WHAT',
-      describe: 'set or replace (default: show the voters)',
+      describe: 'set, auto or replace (default: show the voters)',
       optional: true,
-      choices: ['set', 'replace'],
+      choices: ['set', 'auto', 'replace'],
     },
     { name: 'NAME', describe: 'names of members', optional: true, many: true },
   ],
@@ -35,6 +35,7 @@ export const voters: Verb = defineVerb({
   examples: [
     ['hearsay voters set n1 n2 n3', 'from now on two of these three grant a lease'],
     ['hearsay voters', 'show them, and who holds which lease'],
+    ['hearsay voters auto', 'from now on the voters follow the members'],
     ['hearsay voters replace n2 n4', 'n4 votes instead of n2'],
   ],
   run: async (args, [what, ...names], io) => {
@@ -48,12 +49,15 @@ export const voters: Verb = defineVerb({
         io.tell(
           'Leases that the former voters granted end within a minute. The new voters decide on leases and agreed calls after about 80 s.',
         )
+    } else if (what === 'auto') {
+      if (names.length > 0) throw usage('`hearsay voters auto` takes no names')
+      await client.admin.autoVoters()
     } else if (what === 'replace') {
       const [former, next, ...more] = names
       if (former === undefined || next === undefined || more.length > 0)
         throw usage('`hearsay voters set NAME…` or `hearsay voters replace FORMER NEXT`')
       await client.admin.replaceVoter(former, next)
-    } else if (what !== undefined) throw usage(`voters takes set or replace, not ${JSON.stringify(what)}`)
+    } else if (what !== undefined) throw usage(`voters takes set, auto or replace, not ${JSON.stringify(what)}`)
     return show(client, args, io)
   },
 })
@@ -71,7 +75,7 @@ async function show(
   if (all.length === 0 && !args.json)
     throw new HearsayError(
       'ERR_NO_VOTERS',
-      'no voters are set: name them with `hearsay voters set NAME…`, or the first agreed call does',
+      'no voters are set: name them with `hearsay voters set NAME…` or `hearsay voters auto`, or the first agreed call does',
     )
   const answers = await statusesOf(all, args, io)
   const holders = new Set(heldLeases(names, answers).map(({ holder }) => holder))

@@ -14,6 +14,8 @@ import type { PendingCalls } from './pending-calls.ts'
 /** A node answers a question without news after this time, ms. */
 const ASKED_MS = 5_000
 const ANSWER_MS = 5_000
+/** Longer than a node tries to name voters, ms. */
+const VOTERS_MS = 10_000
 /** A candidate without a connection looks again after this time, ms. */
 const CONNECTED_MS = 20
 /** A candidate that has lost its node begins anew after this time, ms. */
@@ -39,6 +41,10 @@ export class RemoteLeases implements LeaseSource {
 
   watch(name: string, tell: LeaseListener): LeaseHandle {
     return new RemoteLease({ name, leaseMs: undefined }, this, tell)
+  }
+
+  requestVoters(name: string): Promise<unknown> {
+    return this.calls.ask({ kind: 'firstVoters', name }, 'done', { timeout: VOTERS_MS })
   }
 
   nextId(): number {

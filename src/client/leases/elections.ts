@@ -22,6 +22,8 @@ const WATCH_OPTIONS: readonly string[] = ['signal']
 
 let hasWarned = false
 
+type OnNoVoters = (refusal: HearsayError) => void
+
 /** Elections that end together with their store. */
 export interface OpenElections<V> extends Elections<V> {
   /**
@@ -37,9 +39,9 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
   const works = new Map<HeldLease<V>, Promise<unknown>>()
   const waiting = new Set<(error: HearsayError) => void>()
   let isClosed = false
-  const acquire = async (name: string, options?: LeaseOptions): Promise<HeldLease<V>> => {
+  const acquire = async (name: string, options?: LeaseOptions, noVoters?: OnNoVoters): Promise<HeldLease<V>> => {
     if (isClosed) throw closedError()
-    const lease = await acquireLease(source, codec, name, options, waiting)
+    const lease = await acquireLease(source, codec, name, options, waiting, noVoters)
     if (isClosed) {
       await lease.release()
       throw closedError()
@@ -51,9 +53,9 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
   const lead: Elections<V>['lead'] = async (name, work, options) => {
     if (typeof work !== 'function') throw invalidArgument('lead needs a function that does the work')
     checkCallOptions(options, OPTIONS)
-    const onNoVoters = options?.onNoVoters ?? (({ message }) => warn(`the lease ${name} must wait, because ${message}`))
+    const noVoters = requestingVoters(source, name)
     for (;;) {
-      const lease = await acquire(name, { ...options, onNoVoters })
+      const lease = await acquire(name, options, noVoters)
       const working = workUnder(lease, work)
       works.set(lease, working)
       const done = await working.finally(() => works.delete(lease))
@@ -61,7 +63,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     }
   }
   return {
-    acquire,
+    acquire: (name, options) => acquire(name, options),
     watchLease: (name, options) => holdersOf(source, name, options, waiting),
     lead(name, work, options) {
       const led = lead(name, work, options).catch((error: unknown) => {
@@ -88,6 +90,28 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
       await Promise.all(released)
     },
   }
+}
+
+/** Asks the cluster to name its own voters, one request at a time, and warns once if it cannot. */
+function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
+  let isAsking = false
+  let hasTold = false
+  const request = async (refusal: HearsayError): Promise<void> => {
+    if (isAsking) return
+    isAsking = true
+    try {
+      await source.requestVoters(name)
+    } catch (error) {
+      const { code, message } = error as HearsayError
+      if (hasTold || code === 'ERR_CLOSED') return
+      hasTold = true
+      // A node of an older version cannot take the request.
+      warn(`the lease ${name} must wait, because ${code === 'ERR_NO_VOTERS' ? message : refusal.message}`)
+    } finally {
+      isAsking = false
+    }
+  }
+  return (refusal) => void request(refusal)
 }
 
 /** Returns nothing if the lease was lost before the work was done. */
@@ -197,12 +221,14 @@ function isEndOf({ signal }: Lease, error: unknown): boolean {
   return error === signal.reason || (error as Error | undefined)?.name === 'AbortError'
 }
 
+/** `noVoters`: hears of each refusal for lack of voters, unless the options have `onNoVoters`. Without both, the call fails. */
 function acquireLease<V>(
   source: LeaseSource,
   codec: Codec<V>,
   name: string,
   options: LeaseOptions | undefined,
   waiting: Set<(error: HearsayError) => void>,
+  noVoters: OnNoVoters | undefined,
 ): Promise<HeldLease<V>> {
   return new Promise((resolve) => {
     checkCallOptions(options, OPTIONS)
@@ -219,12 +245,14 @@ function acquireLease<V>(
     const hear: LeaseListener = (event) => {
       if (lease !== undefined) lease.hear(event)
       else if (event instanceof HearsayError) {
-        if (event.code !== 'ERR_NO_VOTERS' || onNoVoters === undefined || isOver) return fail(event)
+        const waitsForVoters = onNoVoters !== undefined || noVoters !== undefined
+        if (event.code !== 'ERR_NO_VOTERS' || !waitsForVoters || isOver) return fail(event)
         // The node refuses only after a wait of its own, so this is no busy loop.
         handle = source.compete(name, leaseMs, hear)
         const isFirst = news === undefined
         news = event
-        if (isFirst) onNoVoters(event)
+        if (onNoVoters === undefined) noVoters?.(event)
+        else if (isFirst) onNoVoters(event)
       } else if (event.kind === 'waiting') news = event
       else if (event.kind === 'held') {
         end()

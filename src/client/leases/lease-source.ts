@@ -8,6 +8,8 @@ export interface LeaseSource {
   readonly timers: Timers
   /** Deadlines in events are times of `clock`. Never tells anything before it returns. */
   compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle
+  /** Resolves when the cluster has voters, and lets it name its own if it has none. `name`: the lease that needs them. */
+  requestVoters(name: string): Promise<unknown>
   /** Tells which node holds the lease. */
   watch(name: string, tell: LeaseListener): LeaseHandle
 }

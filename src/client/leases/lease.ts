@@ -17,7 +17,7 @@ export interface LeaseOptions extends CallOptions {
   readonly leaseMs?: number | undefined
   /**
    * Called once if the cluster has no voters; the call then waits for them. Without it, `acquire` fails with
-   * `ERR_NO_VOTERS`, and `lead` waits with a warning on the console.
+   * `ERR_NO_VOTERS`, and `lead` lets the cluster name its own voters.
    */
   readonly onNoVoters?: ((error: HearsayError) => void) | undefined
 }

@@ -1,6 +1,7 @@
 /** The access of coordinators and voters to their node. */
 
 import type { Election } from '../election/election.ts'
+import type { PeerFacts } from '../election/election-ports.ts'
 import type { Refusal } from '../errors.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
@@ -9,7 +10,7 @@ import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
 import type { LocalWrites } from '../writes/local-writes.ts'
 
-export interface AgreementPorts {
+export interface AgreementPorts extends PeerFacts {
   readonly node: ReplicaContext
   readonly election: Election
   readonly writes: Pick<LocalWrites, 'writeWithin'>
@@ -17,8 +18,6 @@ export interface AgreementPorts {
   readonly antiEntropy: Pick<AntiEntropy, 'pullFrom'>
   /** Why this node cannot serve an agreed call of the key. */
   refusalOf(key: string, now: Now): Refusal | undefined
-  /** Whether the member, or this node, keeps nothing on disk. */
-  isVolatile(name: string): boolean
   /** The longest round trip to a peer, ms. */
   roundTripMs(): number
   /** The message leaves at the end of the turn, behind the writes of this node. */

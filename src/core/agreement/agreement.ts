@@ -72,6 +72,11 @@ export class Agreement {
     this.#active.add(coordinator)
   }
 
+  /** Answers the command when the cluster has voters, and names them if it has none. */
+  requestVoters(op: number, now: Now): void {
+    this.#firstVoters.request(op, now)
+  }
+
   receive(from: string, { clock, seats, messages }: AgreementBody, now: Now): void {
     this.#parts.node.state.clock.observe(clock, now.wallMs)
     this.#parts.election.learn(seats, now)
@@ -88,7 +93,7 @@ export class Agreement {
 
   /** Follows each step of the replica. Calls and answers of one turn of the event loop go on together, at its end. */
   settle(input: Input, now: Now): void {
-    if (input.kind === 'tick') this.#firstVoters.silentSeeds = input.silentSeeds ?? []
+    if (input.kind === 'tick') this.#firstVoters.tick(input.silentSeeds ?? [], now)
     if (!this.needsTurn && this.#coordinators.size === 0 && this.#outbox.size === 0 && !this.#voter.isWaiting) return
     if (input.kind === 'durable') this.#voter.durable(input.index)
     if (input.kind === 'turn' || input.kind === 'wake' || input.kind === 'tick') this.#proceed(input.kind, now)
@@ -117,7 +122,7 @@ export class Agreement {
   /** In a large cluster only some members are linked. */
   #reachVoters(now: Now): void {
     const { node, election } = this.#parts
-    if (!election.hasVoters) this.#firstVoters.tick(now)
+    if (!election.hasVoters) this.#firstVoters.ask(now)
     for (const { node: voter } of election.seats.holders)
       if (voter !== node.options.name && !node.linked.has(voter)) node.effects.dial(voter)
   }
@@ -175,7 +180,7 @@ export class Agreement {
       const { calls } = coordinator
       const late = [...calls.waiting].filter(({ untilMs }) => now.monoMs >= untilMs)
       if (late.length === 0) continue
-      if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: coordinator.trouble })
+      if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.trouble(now) })
       else calls.refuse(late, { code: 'ERR_NO_VOTERS', reason: this.#firstVoters.reason(now) })
     }
   }

@@ -19,8 +19,6 @@ const PATIENCE_MS = 10
 const DOUBLINGS_MAX = 8
 const PAUSE_MS_MIN = 0.1
 const PAUSE_MS_MAX = 200
-const STUCK =
-  'they are starting, slow or busy, or were named again less than 78 s ago. If most of them have lost their disks, name others with `hearsay voters set --again`'
 const NO_ANSWERS = { answers: new Map() }
 
 interface Asking {
@@ -65,6 +63,8 @@ export class Coordinator {
   readonly key: string
   readonly #ports: AgreementPorts
   #phase: Asking | Confirming | { readonly kind: 'pausing' } = { kind: 'pausing' }
+  /** That of the voters whom the latest attempt has asked. */
+  #founding = 0
   /** Attempts without a slice since the last result. */
   #looks = 0
   /** Attempts since the last result that have timed out. */
@@ -81,15 +81,6 @@ export class Coordinator {
     return this.calls.waiting.size === 0 && this.#phase.kind !== 'asking'
   }
 
-  /** Why calls are late. */
-  get trouble(): string {
-    const { node, election } = this.#ports
-    const voters = election.seats.holders.map((holder) => holder.node)
-    const absent = voters.filter((voter) => voter !== node.options.name && !node.linked.has(voter))
-    const cause = absent.length > 0 ? `this node has no link to ${absent.join(', ')}` : STUCK
-    return `no majority of the voters ${voters.join(', ')} agreed in time: ${cause}`
-  }
-
   receive(from: string, answer: Grant | Denial | Confirmed): void {
     const phase = this.#phase
     if (phase.kind === 'pausing' || phase.attempt !== answer.attempt || phase.answers.has(from)) return
@@ -100,9 +91,17 @@ export class Coordinator {
   /** Goes on as far as the answers, the entries of this node and the time allow. */
   advance(now: Now): void {
     this.calls.failEarly(now)
+    if (this.#founding !== this.#ports.election.seats.founding) this.#beginAnew()
     if (this.#phase.kind === 'asking') this.#judgeGrants(this.#phase, now)
     else if (this.#phase.kind === 'confirming') this.#judgeConfirmations(this.#phase, now)
     if (this.#phase.kind === 'pausing' && now.monoMs >= this.dueMs && !this.isIdle) this.#ask(now)
+  }
+
+  /** The present voters have not been asked, so their answers would never arrive. */
+  #beginAnew(): void {
+    this.#founding = this.#ports.election.seats.founding
+    if (this.#phase.kind === 'asking') this.#release(this.#phase)
+    this.#pause(0)
   }
 
   #ask(now: Now): void {

@@ -1,24 +1,30 @@
 /**
- * Names the voters of a cluster that has none, at its first agreed call. Invariant: two nodes never name different
- * voters. A node names them only when all members have answered with the members that it knows itself, and the choice
- * follows from those. A node that is naming voters gives no answer.
+ * Names the voters of a cluster that has none, at its first agreed call or when a caller asks for them. Invariant: two nodes
+ * never name different voters. A node names them only when every member has known the members that it knows itself, and the
+ * choice follows from those. A node that is naming voters gives no answer.
  */
 
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../election/election-ports.ts'
+import { SELF_NAMED_VOTERS } from '../election/voter-choice.ts'
+import { REDIAL_MS_MAX } from '../membership/dialer.ts'
+import { isPresent } from '../membership/member-table.ts'
 import type { MembersAnswer } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 
-const VOTERS = 3
 const ASK_EVERY_MS = 1_000
-/** No caller waits for the command. */
-const NO_OP = 0
+/** A request for voters fails after this time, ms. */
+const REQUEST_MS = 6_000
+/** A node that has restarted without a disk or seeds is dialled by its former peers within this time, ms. */
+const FOUND_BY_PEERS_MS = REDIAL_MS_MAX + 1_000
 const ADVICE = 'or name the voters with `hearsay voters set NAME…`'
 
 export class FirstVoters {
-  /** The seeds that lead to no member, as of the latest tick. */
-  silentSeeds: readonly string[] = []
   readonly #ports: AgreementPorts
+  /** The seeds that lead to no member, as of the latest tick. */
+  #silentSeeds: readonly string[] = []
+  /** Command → when it fails, monotonic ms. The host limits their number. */
+  readonly #requests = new Map<number, number>()
   #attempt = 0
   #askDueMs = 0
   /** Member → the members that it knows. */
@@ -28,8 +34,26 @@ export class FirstVoters {
     this.#ports = ports
   }
 
+  request(op: number, { monoMs }: Now): void {
+    this.#requests.set(op, monoMs + REQUEST_MS)
+  }
+
+  tick(silentSeeds: readonly string[], now: Now): void {
+    this.#silentSeeds = silentSeeds
+    if (this.#requests.size === 0) return
+    const { node, election } = this.#ports
+    for (const [op, untilMs] of this.#requests) {
+      if (!election.hasVoters && now.monoMs < untilMs) continue
+      this.#requests.delete(op)
+      if (election.hasVoters) node.effects.reply({ op, version: { time: 0, origin: '' } })
+      else node.effects.refuse(op, 'ERR_NO_VOTERS', this.reason(now))
+    }
+    const hasWaitedForPeers = now.monoMs >= node.createdMs + FOUND_BY_PEERS_MS
+    if (this.#requests.size > 0 && hasWaitedForPeers && election.waitingNamings === 0) this.ask(now)
+  }
+
   /** A call waits for voters. */
-  tick(now: Now): void {
+  ask(now: Now): void {
     if (now.monoMs < this.#askDueMs || this.#obstacle(now) !== undefined) return
     this.#attempt = this.#ports.nextAttempt()
     this.#answers.clear()
@@ -51,18 +75,44 @@ export class FirstVoters {
     const { election } = this.#ports
     if (attempt !== this.#attempt || election.hasVoters) return
     this.#answers.set(from, names.join(' '))
-    if (this.#missing.length > 0 || this.#obstacle(now) !== undefined) return
+    const chosen = this.#chosen
+    if (!this.#haveEnoughAnswered(chosen) || this.#obstacle(now) !== undefined) return
+    const absent = this.#missing.filter((name) => chosen.includes(name))
     this.#answers.clear()
-    const { isVolatile } = this.#ports
-    const members = this.#members.toSorted((one, other) => Number(isVolatile(one)) - Number(isVolatile(other)))
-    election.nameVoters(NO_OP, members.slice(0, members.length < VOTERS ? 1 : VOTERS), false, now)
+    election.nameFirstVoters(chosen, absent, now)
   }
 
   /** Why the cluster has no voters yet. */
   reason(now: Now): string {
     const missing = this.#missing.join(', ')
-    const absent = `it names them when all members answer, and ${missing} did not: start, upgrade or forget them, ${ADVICE}`
-    return `the cluster has no voters yet: ${this.#obstacle(now) ?? absent}`
+    const absent = `it names them when its members answer, and ${missing} did not: start, upgrade or forget them, ${ADVICE}`
+    const awaited = this.#ports.election.waitingNamings > 0 ? 'a call of setVoters waits for its members' : undefined
+    return `the cluster has no voters yet: ${this.#obstacle(now) ?? awaited ?? absent}`
+  }
+
+  /** Nodes of older versions choose in the same way. Zones count only in later reconfigurations. */
+  get #chosen(): readonly string[] {
+    const { isVolatile } = this.#ports
+    const members = this.#members.toSorted((one, other) => Number(isVolatile(one)) - Number(isVolatile(other)))
+    return members.slice(0, members.length < SELF_NAMED_VOTERS ? 1 : SELF_NAMED_VOTERS)
+  }
+
+  /** The rule `all`. */
+  #haveEnoughAnswered(chosen: readonly string[]): boolean {
+    const missing = this.#missing
+    const hasMajorityOf = (names: readonly string[]): boolean =>
+      names.filter((name) => !missing.includes(name)).length > names.length / 2
+    return hasMajorityOf(this.#members) && hasMajorityOf(chosen) && missing.every((name) => this.#isExcused(name))
+  }
+
+  /** The rule `absent`: wherever this member is now, it knows these members or more, and cannot name others without them. */
+  #isExcused(name: string): boolean {
+    const { node, featureSupport } = this.#ports
+    const { members } = node.membership
+    const member = members.get(name)
+    if (member === undefined || isPresent(member.status) || !featureSupport.has(name, 'agree')) return false
+    const ownView = members.viewHashOf(node.pendingRecords.coverage.versionVector, node.run.origin)
+    return member.heartbeat.viewHash === ownView
   }
 
   #obstacle(now: Now): string | undefined {
@@ -73,8 +123,8 @@ export class FirstVoters {
     if (election.isRestored && upMs < LEASE_MS_MAX * VOTER_MARGIN)
       return 'a lease from before the restore may still be held'
     // The rule `seeds`: this node may be cut off from a cluster that has voters, and have lost its disk or forgotten them.
-    if (this.silentSeeds.length > 0 && this.#members.length < VOTERS)
-      return `no member answers at the seeds ${this.silentSeeds.join(', ')}: start them, ${ADVICE}`
+    if (this.#silentSeeds.length > 0 && this.#members.length < SELF_NAMED_VOTERS)
+      return `no member answers at the seeds ${this.#silentSeeds.join(', ')}: start them, ${ADVICE}`
     return node.run.isActive ? undefined : 'this node is joining'
   }
 
@@ -84,7 +134,7 @@ export class FirstVoters {
     return [options.name, ...Array.from(membership.members.values(), ({ name }) => name)].sort()
   }
 
-  /** The rule `all`. */
+  /** The members that have not answered with the members that this node knows. */
   get #missing(): readonly string[] {
     const members = this.#members
     const known = members.join(' ')

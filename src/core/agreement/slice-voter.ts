@@ -57,7 +57,7 @@ export class SliceVoter {
     const { store, clock, floor } = this.#ports.node.state
     const stamp = this.#stamp(now)
     const limit = clock.limit(now.wallMs)
-    if (stamp === undefined || (begin ?? 0) > limit) {
+    if (stamp === undefined || !this.#ports.election.mayGrant || (begin ?? 0) > limit) {
       this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: NOT_VOTING_MS })
       return
     }
@@ -96,7 +96,8 @@ export class SliceVoter {
       if (this.#early.length < WAITING_MAX) this.#early.push({ from, confirm, sinceMs })
       return
     }
-    const stamp = this.#slices.isLatest(key, version.time) ? this.#stamp(now) : undefined
+    const isConfirmed = this.#slices.isLatest(key, version.time) && this.#ports.election.mayConfirm(now.monoMs)
+    const stamp = isConfirmed ? this.#stamp(now) : undefined
     this.#slices.finish(key, attempt, version.time)
     this.#answer(from, { kind: 'confirmed', key, attempt, stamp }, version)
   }

@@ -45,9 +45,17 @@ export class Slices {
     this.#generationMax = generationMax
   }
 
+  /** The greatest end of any slice, HLC. Unlike `latestEnd` it is lowered by finished slices, and visits all of them. */
+  exactEnd(): number {
+    let greatest = this.#floor
+    for (const generation of [this.#former, this.#latest])
+      for (const { end } of generation.values()) greatest = Math.max(greatest, end)
+    return greatest
+  }
+
   /** Unknown slices of any key may end up to this time. */
   assume(end: number): void {
-    this.#forgetAll(Math.max(end, this.latestEnd))
+    this.#forgetAll(Math.max(end, this.exactEnd()))
   }
 
   /** Only a clock far ahead has granted slices behind this time, and no majority of right clocks has followed it. */

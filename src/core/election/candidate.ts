@@ -6,7 +6,7 @@
 import type { Held, LeaseState } from '../protocol/election-message.ts'
 import type { LeaseEvent, LeaseInput, Now } from '../protocol/step.ts'
 import type { ElectionPorts } from './election-ports.ts'
-import { isNewer } from './voter.ts'
+import { isNewer } from './promises.ts'
 import type { VoterCall } from './voter-call.ts'
 
 /**
@@ -85,6 +85,23 @@ export class Candidate implements VoterCall {
 
   get isHolder(): boolean {
     return this.#phase === 'holding' || this.#phase === 'opening'
+  }
+
+  /** The number under which the latest state was written. After the event `saved`, a majority has it under this number. */
+  get savedNumber(): number {
+    return this.#state?.number ?? 0
+  }
+
+  /** The rule `repeat`: the new voters may have missed the latest question, and have no queues. */
+  listChanged(now: Now): void {
+    if (this.#phase === 'over') return
+    this.#votes = []
+    if (this.isHolder) {
+      this.#renew(now)
+      return
+    }
+    for (const { node } of this.#ports.voters.seats.holders) this.#release(node, this.#attempt, false)
+    this.#try(now)
   }
 
   tick(now: Now): void {

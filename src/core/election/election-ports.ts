@@ -1,22 +1,33 @@
 /** The access of voters and candidates to their node, and the limits of leases. */
 
+import type { FeatureSupport } from '../membership/feature-support.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { AgreedFacts, ElectionChange, ElectionMessage } from '../protocol/election-message.ts'
 import type { MemberStatus } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { VoterList } from './voter-list.ts'
 
-export interface ElectionPorts {
+/** What this node has learned from the hellos of its peers. */
+export interface PeerFacts {
+  readonly featureSupport: Pick<FeatureSupport, 'has' | 'lacks'>
+  /** Whether the member, or this node, keeps nothing on disk. */
+  isVolatile(name: string): boolean
+}
+
+export interface ElectionPorts extends PeerFacts {
   /** The name of this node. */
   readonly self: string
   readonly node: ReplicaContext
   /** Only `Election` changes the list, because other nodes and the disk must learn of each change. */
-  readonly voters: Pick<VoterList, 'seats' | 'state' | 'majority' | 'seatOf' | 'nomineeIn' | 'laterStamp' | 'nextStamp'>
+  readonly voters: Omit<VoterList, 'replay' | 'distrusted' | 'replaced' | 'learned'>
+  readonly slices: SeatSlices
   /** Logs the change, and returns the index of its record. */
   append(change: ElectionChange): number
   send(to: string, message: ElectionMessage): void
   /** Sends the message when the disk holds the log up to this index. */
   sendAfter(index: number, to: string, message: ElectionMessage): void
+  /** Calls back when the disk holds the log up to this index. */
+  afterDisk(index: number, call: (now: Now) => void): void
   /** A random number below 2^48. */
   drawId(): number
   /** A new timestamp, HLC. */
@@ -29,6 +40,8 @@ export interface ElectionPorts {
 export interface SeatSlices {
   /** The facts for a node that takes a seat; `undefined` if that node has an older version. */
   factsFor(peer: string): AgreedFacts | undefined
+  /** No slice that this node has granted ends later, HLC. It visits all slices. */
+  exactEnd(): number
   /** This node takes a seat, whose slices may end up to this time. */
   assume(end: number): void
 }
@@ -41,11 +54,19 @@ export const VOTER_MARGIN = 1.1
 /** The shortest and the longest lease, ms. */
 export const LEASE_MS_MIN = 2_000
 export const LEASE_MS_MAX = 60_000
-/** Only the holder of this lease gives a seat to another node. */
+/** Only the holder of this lease changes the voters. Its saved state is the charter. */
 export const SEATS_LEASE = 'hearsay/voters'
+/** A voter that has just frozen waits at most this long for agreed writes that are under way, ms. */
+export const DRAIN_MS = 300
+/** Commands that change the voters end within this time, ms. Callers wait 10 s by default, and shall hear the reason. */
+export const COMMAND_MS_MAX = 8_000
 /** Leases in the status of a voter. */
 export const VOTES_MAX = 100
 /** Names for which a voter keeps promises or state. One frame tells another node about all of them. */
 export const LEASES_MAX = 750
 /** Bytes of the state that a holder leaves. */
 export const STATE_BYTES_MAX = 4_096
+
+/** For voters that have restarted, and wait for one that does not return. */
+export const TRUST_DISK_ADVICE =
+  'if the missing voters are gone for good, and no data folder was replaced by an older copy, restart the remaining voters with the option trustDisk (--trust-disk)'

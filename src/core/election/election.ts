@@ -6,53 +6,80 @@
 import type { Refusal } from '../errors.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
 import type {
+  Departure,
   ElectionChange,
   ElectionMessage,
-  Nominate,
+  Held,
+  Recall,
+  ReconfigurationMessage,
   SeatHolder,
   Seats,
+  Standing,
   TokenQuery,
 } from '../protocol/election-message.ts'
-import type { LeaseVote } from '../protocol/report.ts'
-import type { LeaseInput, Now } from '../protocol/step.ts'
+import type { LeaseVote, QuorumReport } from '../protocol/report.ts'
+import type { LeaseInput, Now, OperatorCommand } from '../protocol/step.ts'
+import { Autopilot } from './autopilot.ts'
 import { Candidate, type CandidateEvent } from './candidate.ts'
-import { type ElectionPorts, LEASES_MAX, type SeatSlices, VOTES_MAX } from './election-ports.ts'
-import { Founding } from './founding.ts'
+import {
+  type ElectionPorts,
+  LEASES_MAX,
+  type PeerFacts,
+  SEATS_LEASE,
+  type SeatSlices,
+  VOTES_MAX,
+} from './election-ports.ts'
 import { LeaseWatcher } from './lease-watcher.ts'
 import { Mailbox } from './mailbox.ts'
 import { OwnSeat } from './own-seat.ts'
+import { Quorum } from './quorum.ts'
+import { Reconfiguration, type ReconfigurationOrder, type ReconfigurationPorts } from './reconfiguration.ts'
+import { Standings } from './standings.ts'
 import type { VoterCall } from './voter-call.ts'
+import { VoterCommands } from './voter-commands.ts'
 import { VoterList } from './voter-list.ts'
-import { VoterPoll } from './voter-poll.ts'
-import { refusalOf, VoterReplacement } from './voter-replacement.ts'
 
 /** A jump of the wall clock by this much ends all leases of this node, ms: the machine may have slept. */
 const LEAP_MS = 1_000
 /** Time to learn the voters before `compete` fails with `ERR_NO_VOTERS`, ms. */
 const VOTERS_HEARD_MS = 2_000
-/** Named voters have this time to learn of each other before the command ends, ms. */
-const FOUNDED_MS = 2_000
+/** Calls that this node makes itself count from here. Neither the numbers of operations nor those of candidates come near. */
+const FIRST_OWN_CALL: number = 2 ** 50
 const NO_VOTERS: Refusal = {
   code: 'ERR_NO_VOTERS',
-  reason: 'no voters are set: start the nodes with the option `voters`, or run `hearsay voters set NAME…`',
+  reason:
+    'no voters are set: start the nodes with the option `voters`, or run `hearsay voters set NAME…` or `hearsay voters auto`',
 }
+const RESERVED: Refusal = { code: 'ERR_INVALID_ARGUMENT', reason: `the voters use the lease ${SEATS_LEASE} themselves` }
 
 type LeaseOrder = Extract<LeaseInput, { readonly kind: 'compete' | 'watchLease' }>
+type VoterCommand = Extract<OperatorCommand, { readonly kind: 'nameVoters' | 'autoVoters' | 'replaceVoter' }>
+
+/** The other parts of the replica, as far as leases need them. */
+interface ElectionParts extends PeerFacts, Pick<ReconfigurationPorts, 'roundTripMs'> {
+  readonly slices: SeatSlices
+}
 
 export class Election {
   /** The option `voters`, set before the start. With it, calls wait for voters without a limit. */
   expected: readonly string[] | undefined
+  /** Calls of `setVoters` in this process that wait for their nodes. */
+  waitingNamings = 0
   readonly #node: ReplicaContext
-  readonly #ports: ElectionPorts
+  readonly #ports: ReconfigurationPorts
   readonly #voters = new VoterList()
   readonly #ownSeat: OwnSeat
   readonly #mailbox: Mailbox
+  readonly #standings: Standings
+  readonly #autopilot: Autopilot
+  readonly #commands: VoterCommands
   /** By the number of the call, which is the `candidate` in its messages. */
   readonly #calls = new Map<number, VoterCall>()
   /** Calls that began before this node has heard of any voters. */
   readonly #early = new Map<number, { readonly order: LeaseOrder; readonly untilMs: number }>()
-  /** The command that names the voters just now. */
-  #founding: Founding | undefined
+  #ownCall = FIRST_OWN_CALL
+  /** Reconfigurations that this node has brought to an end. */
+  #voterChanges = 0
   /** The wall clock minus the monotonic clock at the latest look, ms. */
   #offsetMs: number | undefined
   /** Damage of the log that it does not name yet. */
@@ -60,27 +87,46 @@ export class Election {
   /** A call has failed for lack of voters. */
   #hasLackedVoters = false
 
-  constructor(node: ReplicaContext, slices: SeatSlices) {
+  constructor(node: ReplicaContext, parts: ElectionParts) {
     const self = node.options.name
     this.#node = node
-    const mailbox = new Mailbox(node, (from, message, now) => this.#handle(from, message, now))
+    const mailbox = new Mailbox(node, parts, (from, message, now) => this.#handle(from, message, now))
     this.#mailbox = mailbox
-    this.#ports = {
+    const ports: ElectionPorts = {
+      ...parts,
       self,
       node,
       voters: this.#voters,
       append: (change) => this.#append(change),
       send: (to, message) => mailbox.send(to, message),
       sendAfter: (index, to, message) => mailbox.afterDisk(index, () => mailbox.send(to, message)),
+      afterDisk: (index, call) => mailbox.afterDisk(index, call),
       drawId: () => 1 + Math.floor(node.options.rng() * (2 ** 48 - 1)),
       stamp: ({ wallMs }) => node.state.clock.stamp(wallMs),
       statusOf: (name) => (name === self ? 'alive' : node.membership.members.get(name)?.status),
     }
-    this.#ownSeat = new OwnSeat({
-      ...this.#ports,
-      slices,
-      afterDisk: (index, call) => mailbox.afterDisk(index, call),
-      replaced: (seat, holder, now) => this.#replaced(seat, holder, now),
+    this.#ports = {
+      ...ports,
+      roundTripMs: parts.roundTripMs,
+      isAvailable: (voter, now) => this.#quorum(now).voters('ready').includes(voter),
+      announce: (seats, isSelfNamed, now) => {
+        this.#voterChanges++
+        this.#announce(seats, isSelfNamed, now)
+      },
+    }
+    const replaced = (seat: number, holder: SeatHolder, now: Now): void => this.#replaced(seat, holder, now)
+    const reconfigure = (order: Omit<ReconfigurationOrder, 'op'>, now: Now): void => this.#reconfigure(order, now)
+    this.#ownSeat = new OwnSeat({ ...ports, replaced })
+    this.#standings = new Standings(ports, this.#ownSeat)
+    this.#autopilot = new Autopilot({ ...ports, ownSeat: this.#ownSeat, standings: this.#standings, reconfigure })
+    this.#commands = new VoterCommands({
+      ...ports,
+      standings: this.#standings,
+      replaced,
+      reconfigure,
+      announce: (seats, isSelfNamed, now) => this.#announce(seats, isSelfNamed, now),
+      begin: (op, call) => this.#calls.set(op, call),
+      end: (op, refusal) => this.#end(op, refusal),
     })
   }
 
@@ -109,7 +155,21 @@ export class Election {
 
   /** Whether this node names the voters just now. */
   get isNaming(): boolean {
-    return this.#founding !== undefined
+    return this.#commands.isNaming
+  }
+
+  get counters(): Readonly<Record<string, number>> {
+    return { voterChanges: this.#voterChanges, ...this.#autopilot.counters }
+  }
+
+  /** `undefined` without voters. */
+  quorumReport(now: Now): QuorumReport | undefined {
+    return this.hasVoters ? this.#quorum(now).report : undefined
+  }
+
+  /** Why a call has found no majority in time. */
+  trouble(now: Now): string {
+    return this.#quorum(now).trouble
   }
 
   /** The stamp under which this node votes; `undefined` if it does not. */
@@ -118,16 +178,24 @@ export class Election {
     return voter?.isVoting === true && !voter.isSilent(nowMs) ? voter.stamp : undefined
   }
 
-  /** Whether the node has a seat under this stamp. The rule `stamp` of agreed calls. */
+  /** Whether this node may grant slices of agreed calls. The rule `freeze`. */
+  get mayGrant(): boolean {
+    return this.#ownSeat.voter?.isFrozen !== true
+  }
+
+  /** Whether this node may confirm agreed writes. The rule `drain`. */
+  mayConfirm(nowMs: number): boolean {
+    return this.mayGrant || this.#ownSeat.voter?.isDraining(nowMs) === true
+  }
+
   counts(node: string, stamp: number | undefined): boolean {
-    return this.seats.holders.some((holder) => holder.node === node && holder.stamp === stamp)
+    return this.#voters.counts(node, stamp)
   }
 
   /** A peer has named these voters in a message about agreed calls. */
   learn(seats: Seats, now: Now): void {
     this.#learn(seats, now)
-    this.#endFounding()
-    this.#mailbox.read(now)
+    this.#read(now)
   }
 
   /** Whether a caller of this node holds a lease. */
@@ -135,11 +203,43 @@ export class Election {
     return [...this.#calls.values()].some(({ isHolder }) => isHolder)
   }
 
-  /** Whether too few voters are left without this one. */
-  needs(name: string): boolean {
+  /** Why the voters cannot do without this node, if it has a seat. */
+  refusalOfLeave(now: Now): Refusal | undefined {
+    const { self, statusOf } = this.#ports
     const { names, majority } = this.#voters
-    const others = names.filter((node) => node !== name && this.#ports.statusOf(node) !== undefined)
-    return names.includes(name) && others.length < majority
+    if (!names.includes(self)) return undefined
+    if (this.#standings.isSelfNamed) {
+      const reason = `the voter ${self} cannot hand over its seat, because too few of the voters ${names.join(', ')} are available`
+      return this.#quorum(now).exists ? undefined : { code: 'ERR_NO_MAJORITY', reason }
+    }
+    const others = names.filter((node) => node !== self && statusOf(node) !== undefined)
+    const advice = `give its seat to another member first, with \`hearsay voters replace ${self} MEMBER\`, or let the voters follow the members with \`hearsay voters auto\``
+    const reason = `without the voter ${self} nobody could get a lease: ${advice}`
+    return others.length < majority ? { code: 'ERR_NOT_ALLOWED', reason } : undefined
+  }
+
+  /** This node stops, leaves, or stays after all. It takes no new seat while it departs, and hands over the one it has. */
+  depart(departure: Departure, now: Now): void {
+    this.#standings.departure = departure
+    this.#autopilot.hurry()
+    this.#standings.tell(now)
+    this.#autopilot.tick(now)
+    this.#read(now)
+  }
+
+  /** Whether this node, which departs, is still needed for a change of the voters. */
+  isHandingOver(now: Now): boolean {
+    return this.#autopilot.isHandingOver(now)
+  }
+
+  /** Whether this node has a seat in a self-named list. */
+  get hasMovableSeat(): boolean {
+    return this.#standings.isSelfNamed && this.#voters.seatOf(this.#ports.self) !== undefined
+  }
+
+  /** The log takes no more records. */
+  diskFailed(): void {
+    this.#standings.hasDiskFailed = true
   }
 
   /** Takes in a record of the log, before the start. */
@@ -166,7 +266,7 @@ export class Election {
     }
     this.#ownSeat.start(now)
     this.#ownSeat.votersChanged(now)
-    this.#mailbox.read(now)
+    this.#read(now)
   }
 
   /** The node stops in good order. */
@@ -186,11 +286,11 @@ export class Election {
       case 'compete':
       case 'watchLease':
         this.#begin(input, now)
-        return
+        break
       case 'abandonLease':
         // The voters keep the lease for its candidate until its time is over.
         this.#calls.delete(op)
-        return
+        break
       case 'saveLease':
         this.#calls.get(op)?.save?.(input.value, now)
         break
@@ -200,12 +300,16 @@ export class Election {
         this.#calls.delete(op)
         break
     }
-    this.#mailbox.read(now)
+    this.#read(now)
   }
 
   #begin(order: LeaseOrder, now: Now): void {
     const { op, name } = order
     const { effects, linked } = this.#node
+    if (order.kind === 'compete' && name === SEATS_LEASE) {
+      this.#end(op, RESERVED)
+      return
+    }
     if (!this.hasVoters) {
       this.#early.set(op, { order, untilMs: now.monoMs + VOTERS_HEARD_MS })
       effects.send([...linked], { kind: 'election', message: this.#known() })
@@ -224,37 +328,25 @@ export class Election {
         ? new Candidate(this.#ports, order, tell, now)
         : new LeaseWatcher(this.#ports, op, name, tell, now)
     this.#calls.set(op, call)
-    this.#mailbox.read(now)
   }
 
-  /** Names the voters. `isAgain`: also if the cluster has had others, whose leases then no longer count. */
-  nameVoters(op: number, nodes: readonly string[], isAgain: boolean, now: Now): void {
-    if (this.hasVoters && !isAgain) this.#endAsNamed(op, nodes)
-    else if (this.#founding !== undefined)
-      this.#end(op, { code: 'ERR_NOT_READY', reason: 'another command names the voters just now' })
-    else {
-      this.#founding = new Founding(this.#ports, op, nodes, isAgain, now)
-      this.tick(now)
-    }
+  /** `autoVoters` needs a cluster that has voters. */
+  command(command: VoterCommand & { readonly op: number }, now: Now): void {
+    const { op } = command
+    if (command.kind === 'nameVoters') this.#commands.nameVoters(op, command.nodes, command.isAgain, now)
+    else if (command.kind === 'autoVoters') this.#commands.makeSelfNamed(op, now)
+    else this.#commands.replaceVoter(op, command.former, command.next, now)
+    this.#read(now)
   }
 
-  /** Another node takes the seat of a voter. */
-  replaceVoter(op: number, former: string, next: string, now: Now): void {
-    const refusal = refusalOf(this.#ports, former, next)
-    if (refusal !== undefined) {
-      this.#end(op, refusal)
-      return
-    }
-    const take = (seat: number, later: Now): void => {
-      const stamp = this.#voters.laterStamp(seat, this.#ports.stamp(later))
-      this.#replaced(seat, { node: next, stamp }, later)
-    }
-    const end = (failure?: Refusal): void => this.#end(op, failure)
-    this.#calls.set(op, new VoterReplacement(this.#ports, { op, former, next, take, end }, now))
-    this.#mailbox.read(now)
+  /** The cluster names its own first voters. The `absent` ones are a minority, and need not answer. */
+  nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
+    this.#commands.nameFirstVoters(nodes, absent, now)
+    this.#read(now)
   }
 
   linked(peer: string, now: Now): void {
+    this.#standings.linked(peer, now)
     if (this.hasVoters) this.#node.effects.send([peer], { kind: 'election', message: this.#known() })
     // A message to this voter may have got no further than the request for a link.
     this.#mailbox.linked(peer, now)
@@ -266,14 +358,22 @@ export class Election {
   receive(from: string, message: ElectionMessage, now: Now): void {
     this.#look(now)
     this.#handle(from, message, now)
-    this.#mailbox.read(now)
+    this.#read(now)
+  }
+
+  /** Follows each step of the replica, since any of them may bring the writes that a snapshot waits for. */
+  settle(now: Now): void {
+    const { incoming } = this.#ownSeat
+    if (!incoming.awaitsWrites) return
+    incoming.settle(now)
+    this.#read(now)
   }
 
   /** The disk holds all records up to this index. */
   durable(index: number, now: Now): void {
     if (!this.#mailbox.durable(index)) return
     this.#look(now)
-    this.#mailbox.read(now)
+    this.#read(now)
   }
 
   /** The votes of this node that still hold. */
@@ -292,12 +392,16 @@ export class Election {
       }
     this.#ownSeat.tick(now)
     this.#mailbox.tick(now)
-    const refusal = this.#founding?.tick(now)
-    if (refusal !== undefined && this.#founding !== undefined) {
-      this.#end(this.#founding.op, refusal)
-      this.#founding = undefined
-    }
+    this.#commands.tick(now)
+    this.#standings.tick()
+    this.#autopilot.tick(now)
+    this.#read(now)
+  }
+
+  /** Ends a step: reads the messages of this node to itself, and tells the peers if its standing has changed. */
+  #read(now: Now): void {
     this.#mailbox.read(now)
+    this.#standings.tell(now)
   }
 
   /** Looks at the clocks, before anything else: a message may have waited while the machine slept. */
@@ -309,50 +413,97 @@ export class Election {
   }
 
   #handle(from: string, message: ElectionMessage, now: Now): void {
+    // Commands that wait for the list need to know at once whether it is self-named.
+    if (message.kind === 'standing') this.#standings.learnMode(message.mode)
+    if ('seats' in message) this.#learn(message.seats, now)
     switch (message.kind) {
       case 'hold':
       case 'query':
+        // Without a seat, either the sender or this node has missed a change of the voters.
+        if (this.#voters.seatOf(this.#ports.self) === undefined) this.#mailbox.send(from, this.#known())
+        else this.#ownSeat.receive(from, message, now)
+        break
       case 'release':
         this.#ownSeat.receive(from, message, now)
         break
       case 'held':
-        this.#learn(message.seats, now)
-        this.#calls.get(message.candidate)?.held(from, message, now)
+        this.#held(from, message, now)
         break
       case 'tokenQuery':
         this.#tellToken(from, message)
         break
       case 'token':
-        this.#learn(message.seats, now)
         this.#calls.get(message.candidate)?.tokenTold?.(from, message, now)
         break
       case 'free':
         this.#calls.get(message.candidate)?.offered?.(message.seat, now)
         break
       case 'recall':
-        this.#replaced(message.seat, { node: from, stamp: message.stamp }, now)
-        this.#ownSeat.receive(from, message, now)
+        this.#recall(from, message, now)
         break
       case 'recalled':
-        this.#learn(message.seats, now)
         this.#ownSeat.recalled(message, now)
         break
       case 'nominate':
-        this.#nominate(from, message, now)
+        this.#commands.nominate(from, message, now)
         break
-      case 'nominated': {
-        const seats = this.#founding?.nominated(from, message, now)
-        if (seats !== undefined && this.#founding !== undefined) this.#founded(this.#founding.op, seats, now)
+      case 'nominated':
+        this.#commands.nominated(from, message, now)
         break
-      }
       case 'seats':
-        this.#learn(message.seats, now)
         if (message.seats.founding === this.#voters.seats.founding) this.#ownSeat.heard(from, now)
-        this.#endFounding()
         // The sender has missed a change, or asks.
         if (this.#voters.isAheadOf(message.seats)) this.#mailbox.send(from, this.#known())
         break
+      default:
+        this.#handleReconfiguration(from, message, now)
     }
+  }
+
+  #handleReconfiguration(from: string, message: ReconfigurationMessage, now: Now): void {
+    const { incoming } = this.#ownSeat
+    const takesSeats = this.#standings.departure === 'staying'
+    switch (message.kind) {
+      case 'standing':
+        this.#heard(from, message, now)
+        break
+      case 'invite':
+        if (takesSeats) incoming.invited(from, message)
+        break
+      case 'snapshotQuery':
+        this.#ownSeat.tellSnapshot(from, message, now)
+        break
+      case 'install':
+        // The voters are frozen by now. A node that has begun to stop takes the seat, and hands it on.
+        incoming.offered(from, message, now)
+        break
+      default:
+        for (const call of [...this.#calls.values()]) call.answered?.(from, message, now)
+    }
+  }
+
+  #heard(from: string, standing: Standing, now: Now): void {
+    const wasStaying = this.#standings.of(from, now).departure === 'staying'
+    this.#standings.heard(from, standing, now)
+    if (!wasStaying || standing.departure === 'staying') return
+    this.#autopilot.hurry()
+    this.#autopilot.tick(now)
+  }
+
+  /** A seat of a former list has nothing in common with the seat of that number in the present one. */
+  #held(from: string, answer: Held, now: Now): void {
+    if (answer.seats.founding < this.seats.founding) this.#mailbox.send(from, this.#known())
+    else this.#calls.get(answer.candidate)?.held(from, answer, now)
+  }
+
+  /** The rule `rank`: a recall names no list, so it counts only for a seat that its sender has in the present one. */
+  #recall(from: string, recall: Recall, now: Now): void {
+    if (this.#voters.seatOf(from) !== recall.seat) {
+      this.#mailbox.send(from, this.#known())
+      return
+    }
+    this.#replaced(recall.seat, { node: from, stamp: recall.stamp }, now)
+    this.#ownSeat.receive(from, recall, now)
   }
 
   #tellToken(to: string, query: TokenQuery): void {
@@ -364,70 +515,61 @@ export class Election {
     }
   }
 
-  /** The list of voters exists from now on. The command ends when all of them know it. */
-  #founded(op: number, seats: Seats, now: Now): void {
-    this.#founding = undefined
-    this.#learn(seats, now)
-    const all = [...seats.holders.keys()]
-    const order = { id: op, seats: all, wanted: all.length, untilMs: now.monoMs + FOUNDED_MS, mayBeNew: true }
-    const poll = new VoterPoll(this.#ports, order, () => this.#end(op))
-    this.#calls.set(op, poll)
-    poll.tick(now)
-  }
-
-  /** The cluster has voters already. */
-  #endFounding(): void {
-    if (this.#founding === undefined || this.#founding.isAgain || !this.hasVoters) return
-    const { op, nodes } = this.#founding
-    this.#founding = undefined
-    this.#endAsNamed(op, nodes)
-  }
-
-  /** Draws a stamp for the founding, and tells it when the disk holds it. */
-  #nominate(from: string, { founding, seat, isAgain }: Nominate, now: Now): void {
-    if (this.#voters.seats.founding >= founding || (this.hasVoters && !isAgain)) {
-      this.#mailbox.send(from, this.#known())
-      return
+  #reconfigure(order: Omit<ReconfigurationOrder, 'op'>, now: Now): void {
+    const op = ++this.#ownCall
+    const end: ReconfigurationOrder['end'] = (outcome, later) => {
+      this.#calls.delete(op)
+      order.end(outcome, later)
     }
-    const { stamp, index = 0 } = this.#voters.nominated(founding, seat, () => {
-      const nominee = { founding, seat, stamp: this.#ports.stamp(now), isAgain }
-      return { ...nominee, index: this.#append({ kind: 'nominee', ...nominee }) }
-    })
-    this.#ports.sendAfter(index, from, { kind: 'nominated', founding, seat, stamp })
+    this.#calls.set(op, new Reconfiguration(this.#ports, { ...order, op, end }, now))
+  }
+
+  /** This node is the first to know of a list. */
+  #announce(seats: Seats, isSelfNamed: boolean, now: Now): void {
+    this.#standings.learnMode({ founding: seats.founding, number: 0, isSelfNamed })
+    this.#learn(seats, now)
   }
 
   #replaced(seat: number, holder: SeatHolder, now: Now): void {
-    const former = this.#voters.names
+    const former = this.seats
     if (this.#voters.replaced(seat, holder)) this.#spread(former, now)
   }
 
   #learn(seats: Seats, now: Now): void {
-    const former = this.#voters.names
+    const former = this.seats
     if (this.#voters.learned(seats)) this.#spread(former, now)
   }
 
-  /** The list of voters has changed. The disk, the peers and the parts of this node learn of it. */
-  #spread(former: readonly string[], now: Now): void {
+  /** The voters have changed. The disk, the peers and the parts of this node learn of it. */
+  #spread(former: Seats, now: Now): void {
     const { names: voters, seats } = this.#voters
     const { effects, linked } = this.#node
-    if (!this.#voters.consistsOf(former)) effects.log('info', { voters }, 'These members are the voters from now on')
+    const areOthers = !this.#voters.consistsOf(former.holders.map(({ node }) => node))
+    if (areOthers) effects.log('info', { voters }, 'These members are the voters from now on')
     this.#append({ kind: 'seats', seats })
+    // The standing goes first, so that a peer knows whether the list is self-named when it learns of the list.
+    this.#standings.tell(now)
     effects.send([...linked], { kind: 'election', message: this.#known() })
     this.#ownSeat.votersChanged(now)
+    if (seats.founding !== former.founding) this.#listChanged(now)
+  }
+
+  #listChanged(now: Now): void {
+    this.#autopilot.listChanged()
+    this.#mailbox.repeatReleases(this.#voters.names)
+    for (const call of [...this.#calls.values()]) call.listChanged?.(now)
+    this.#commands.listChanged(now)
     const early = [...this.#early.values()]
     this.#early.clear()
     for (const { order } of early) this.#begin(order, now)
   }
 
-  #known(): ElectionMessage {
-    return { kind: 'seats', seats: this.#voters.seats }
+  #quorum(now: Now): Quorum {
+    return new Quorum(this.#ports, this.#standings, now)
   }
 
-  /** Ends a command that names voters although the cluster has some: without a mistake if they are the same. */
-  #endAsNamed(op: number, nodes: readonly string[]): void {
-    const names = this.#voters.names.join(', ')
-    const reason = `the cluster has voters already: ${names}; \`hearsay voters replace\` changes one, and \`hearsay voters set --again\` their number`
-    this.#end(op, this.#voters.consistsOf(nodes) ? undefined : { code: 'ERR_NOT_ALLOWED', reason })
+  #known(): ElectionMessage {
+    return { kind: 'seats', seats: this.#voters.seats }
   }
 
   /** Ends the call or command. */

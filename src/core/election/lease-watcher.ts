@@ -48,6 +48,11 @@ export class LeaseWatcher implements VoterCall {
     this.#judge(monoMs)
   }
 
+  listChanged(now: Now): void {
+    this.#answers.length = 0
+    this.#dueMs = now.monoMs
+  }
+
   held(_from: string, { seat, stamp, number, holder, freeInMs, isVote }: Held, { monoMs }: Now): void {
     // A late answer to a candidate of an earlier run of this node, whose call had the same number.
     if (isVote) return

@@ -4,13 +4,27 @@
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
-import type { ElectionMessage } from '../protocol/election-message.ts'
+import type { ElectionMessage, ReconfigurationMessage, Release } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
-import { LEASE_MS_MAX } from './election-ports.ts'
+import { LEASE_MS_MAX, type PeerFacts } from './election-ports.ts'
 
 /** Released leases that wait for the link to a voter, ms and number. */
 const RELEASED_MS = LEASE_MS_MAX
 const RELEASED_MAX = 1_000
+
+/** The next list of voters gets the releases of this time again, ms. It is longer than the voters stay frozen. */
+const RECENT_MS = 10_000
+
+/** Nodes of older versions close a link on which one of these arrives. */
+const RECONFIGURATION_KINDS: Readonly<Record<ReconfigurationMessage['kind'], true>> = {
+  invite: true,
+  accepted: true,
+  snapshotQuery: true,
+  snapshot: true,
+  install: true,
+  installed: true,
+  standing: true,
+}
 
 interface Released {
   readonly to: string
@@ -20,6 +34,7 @@ interface Released {
 
 export class Mailbox {
   readonly #node: ReplicaContext
+  readonly #peers: PeerFacts
   readonly #receive: (from: string, message: ElectionMessage, now: Now) => void
   readonly #toSelf: ElectionMessage[] = []
   /** Steps that wait for the disk, each with the index of a log record. Invariant: the indexes never fall. */
@@ -27,16 +42,42 @@ export class Mailbox {
   /** The disk holds the log up to this index. */
   #durable = 0
   #released: Released[] = []
+  /** By attempt, the oldest first. At most `RELEASED_MAX`. */
+  readonly #recentReleases = new Map<number, { readonly release: Release; readonly untilMs: number }>()
   /** The monotonic clock at the latest step. */
   #monoMs = 0
   #isReading = false
 
-  constructor(node: ReplicaContext, receive: (from: string, message: ElectionMessage, now: Now) => void) {
+  constructor(
+    node: ReplicaContext,
+    peers: PeerFacts,
+    receive: (from: string, message: ElectionMessage, now: Now) => void,
+  ) {
     this.#node = node
+    this.#peers = peers
     this.#receive = receive
   }
 
   send(to: string, message: ElectionMessage): void {
+    if (message.kind === 'release') this.#noteRelease(message)
+    this.#deliver(to, message)
+  }
+
+  /** The rule `repeat`: the snapshot that these voters begin with may be older than a release. */
+  repeatReleases(voters: readonly string[]): void {
+    for (const { release } of this.#recentReleases.values()) for (const voter of voters) this.#deliver(voter, release)
+  }
+
+  #noteRelease(release: Release): void {
+    const recent = this.#recentReleases
+    if (recent.has(release.attempt)) return
+    const [oldest] = recent.keys()
+    if (oldest !== undefined && recent.size >= RELEASED_MAX) recent.delete(oldest)
+    recent.set(release.attempt, { release: { ...release, ticket: undefined }, untilMs: this.#monoMs + RECENT_MS })
+  }
+
+  #deliver(to: string, message: ElectionMessage): void {
+    if (message.kind in RECONFIGURATION_KINDS && this.#peers.featureSupport.lacks(to, 'reconfigure')) return
     const { options, effects, linked } = this.#node
     if (to === options.name) this.#toSelf.push(message)
     else if (linked.has(to)) effects.send([to], { kind: 'election', message })
@@ -63,7 +104,7 @@ export class Mailbox {
   linked(peer: string, { monoMs }: Now): void {
     const released = this.#released
     this.#released = released.filter(({ to }) => to !== peer)
-    for (const { to, message, untilMs } of released) if (to === peer && monoMs < untilMs) this.send(to, message)
+    for (const { to, message, untilMs } of released) if (to === peer && monoMs < untilMs) this.#deliver(to, message)
   }
 
   /** Reads the messages of this node to itself, and takes the steps that need not wait any more. */
@@ -83,5 +124,9 @@ export class Mailbox {
 
   tick({ monoMs }: Now): void {
     if (this.#released.length > 0) this.#released = this.#released.filter(({ untilMs }) => monoMs < untilMs)
+    for (const [attempt, { untilMs }] of this.#recentReleases) {
+      if (monoMs < untilMs) break
+      this.#recentReleases.delete(attempt)
+    }
   }
 }

@@ -8,19 +8,32 @@ import { HLC_PER_MS, unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type {
   ElectionChange,
   Hold,
+  Promised,
   Promises,
   Query,
   Recall,
   Recalled,
   Release,
   SeatHolder,
+  SnapshotQuery,
 } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
-import { type ElectionPorts, LEASE_MS_MAX, LEASE_MS_MIN, type SeatSlices, VOTER_MARGIN } from './election-ports.ts'
-import { FOUNDING_MS_MAX } from './founding.ts'
-import { SeatCheck } from './seat-check.ts'
+import { decodeCharter, firstCharterLease } from './charter.ts'
+import {
+  COMMAND_MS_MAX,
+  type ElectionPorts,
+  LEASE_MS_MAX,
+  LEASE_MS_MIN,
+  SEATS_LEASE,
+  TRUST_DISK_ADVICE,
+  VOTER_MARGIN,
+} from './election-ports.ts'
+import { type Incoming, IncomingSeat } from './incoming-seat.ts'
+import { joinPromises } from './promises.ts'
+import { SeatCheck, type Witnesses } from './seat-check.ts'
 import { SeatRecovery } from './seat-recovery.ts'
 import { Voter } from './voter.ts'
+import { type Nominee, STAMP_GAP } from './voter-list.ts'
 
 /** Messages that wait until the voter votes, ms and number. After this time the sender asks again. */
 const POSTPONED_MS = LEASE_MS_MIN / 3
@@ -31,15 +44,13 @@ const NEWS_MS = 4_000
 const WARN_MS = 5_000
 
 interface OwnSeatPorts extends ElectionPorts {
-  readonly slices: SeatSlices
-  /** Calls back when the disk holds the log up to this index. */
-  afterDisk(index: number, call: (now: Now) => void): void
   replaced(seat: number, holder: SeatHolder, now: Now): void
 }
 
 type ToVoter = Hold | Query | Release | Recall
 
 export class OwnSeat {
+  readonly incoming: IncomingSeat
   readonly #ports: OwnSeatPorts
   #voter: Voter | undefined
   #recovery: SeatRecovery | undefined
@@ -53,15 +64,22 @@ export class OwnSeat {
 
   constructor(ports: OwnSeatPorts) {
     this.#ports = ports
+    this.incoming = new IncomingSeat(ports)
   }
 
   get voter(): Voter | undefined {
     return this.#voter
   }
 
+  /** The voters that this one waits for before it votes; `undefined` if it votes, or has no seat. */
+  get awaited(): readonly string[] | undefined {
+    return this.#recovery?.missing ?? this.#seatCheck?.missing
+  }
+
   replay(change: ElectionChange): void {
-    // These are for the list of voters. They may follow a stop in good order.
-    if (change.kind === 'nominee' || change.kind === 'distrusted' || change.kind === 'seats') return
+    this.incoming.replay(change)
+    // These are no votes, and may follow a stop in good order.
+    if (['nominee', 'distrusted', 'seats', 'incoming'].includes(change.kind)) return
     this.#witnesses = change.kind === 'closed' ? change.witnesses : undefined
     if (change.kind === 'left') this.#voter = undefined
     else if (change.kind === 'seat') this.#voter = this.#newVoter(change.seat, change.stamp, change)
@@ -70,17 +88,23 @@ export class OwnSeat {
 
   /** The disk may lack any promise. */
   forget(): void {
+    this.incoming.forget()
     this.#voter = undefined
     this.#recovery = undefined
     this.#witnesses = undefined
   }
 
   start(now: Now): void {
+    this.incoming.start()
     if (this.#voter === undefined) return
-    const { seat, stamp } = this.#voter
-    const holder = this.#ports.voters.seats.holders[seat]
-    if (holder?.node !== this.#ports.self || holder.stamp !== stamp) return
-    this.#claim(seat, now)
+    const { self, voters, node } = this.#ports
+    const { founding, seat, stamp } = this.#voter
+    const holder = voters.seats.holders[seat]
+    if (founding !== voters.seats.founding || holder?.node !== self) return
+    // The former process may have counted its stamp on by rule 18, and stopped before it voted.
+    const isTrusted = node.options.trustDisk && holder.stamp - stamp < STAMP_GAP
+    if (isTrusted) this.#claim(seat, 'any', now)
+    else if (holder.stamp === stamp) this.#claim(seat, this.#witnesses, now)
   }
 
   /** The node stops in good order. It votes no more, and names the voters that will know whether its disk is the latest. */
@@ -102,6 +126,7 @@ export class OwnSeat {
 
   /** The changes whose replay leads to the present state. */
   *changes(): Iterable<ElectionChange> {
+    yield* this.incoming.changes()
     if (this.#voter !== undefined) yield* this.#voter.changes()
     if (this.#witnesses !== undefined) yield { kind: 'closed', witnesses: this.#witnesses }
   }
@@ -117,25 +142,80 @@ export class OwnSeat {
     this.#endRecovery(now)
     if (now.monoMs < this.#warnDueMs) return
     this.#warnDueMs = Number.POSITIVE_INFINITY
-    const missing = this.#recovery?.missing ?? this.#seatCheck?.missing
-    if (missing === undefined) return
+    const { awaited } = this
+    if (awaited === undefined) return
+    const { effects, options } = this.#ports.node
     const text = 'This voter does not vote yet: its disk may lack votes, and it waits until these voters tell them'
-    this.#ports.node.effects.log('warn', { voters: missing }, text)
+    const mayTrust = this.#voter !== undefined && !options.trustDisk
+    effects.log('warn', { voters: awaited }, mayTrust ? `${text}; ${TRUST_DISK_ADVICE}` : text)
   }
 
   /** While the voter does not vote, it keeps the message. */
   receive(from: string, message: ToVoter, now: Now): void {
     if (message.kind === 'recall') this.#tellPromises(from, message)
-    if (this.#voter?.isVoting !== true) this.#keep(from, message, now)
-    else if (message.kind === 'hold') this.#voter.hold(from, message, now.monoMs)
-    else if (message.kind === 'query') this.#voter.query(from, message, now.monoMs)
-    else if (message.kind === 'release') this.#voter.release(from, message, now.monoMs)
+    const voter = this.#voter
+    if (voter?.isVoting !== true) this.#keep(from, message, now)
+    else if (message.kind === 'hold') this.#hold(voter, from, message, now)
+    else if (message.kind === 'query') voter.query(from, message, now.monoMs)
+    else if (message.kind === 'release') this.#release(voter, from, message, now)
+  }
+
+  #release(voter: Voter, from: string, release: Release, now: Now): void {
+    voter.release(from, release, now.monoMs)
+    if (!voter.isFrozen) return
+    // A postponed question of this attempt would leave its state at this voter alone.
+    const isTakenBack = (message: ToVoter): boolean => message.kind === 'hold' && message.attempt === release.attempt
+    this.#postponed = this.#postponed.filter(({ message }) => !isTakenBack(message))
+    // The snapshot may be older than the release, and nodes of older versions do not repeat it.
+    this.#keep(from, release, now)
+  }
+
+  #hold(voter: Voter, from: string, hold: Hold, now: Now): void {
+    if (hold.name === SEATS_LEASE) this.#holdSeatsLease(voter, from, hold, now)
+    // The rule `freeze`.
+    else if (voter.isFrozen) this.#keep(from, hold, now)
+    else voter.hold(from, hold, now.monoMs)
+  }
+
+  #holdSeatsLease(voter: Voter, from: string, hold: Hold, now: Now): void {
+    const { seats } = this.#ports.voters
+    const charter = decodeCharter(hold.state?.value)
+    // The rule `rank`: the charter of a former list would overrule that of the present one by its number.
+    if (charter !== undefined && charter.next <= voter.founding) {
+      this.#ports.send(from, { kind: 'seats', seats })
+      return
+    }
+    const wasFrozen = voter.isFrozen
+    voter.hold(from, hold, now.monoMs)
+    if (wasFrozen && !voter.isFrozen) this.#takePostponed(now)
+  }
+
+  /** The rule `snapshot`: a voter answers only if this ballot, or a later one, has frozen it. */
+  tellSnapshot(from: string, { founding, ballot }: SnapshotQuery, now: Now): void {
+    const { node, voters, slices } = this.#ports
+    const voter = this.#voter
+    if (voter?.isVoting !== true || !voter.isFrozen) return
+    if (voter.charter?.next !== founding || voter.charterNumber < ballot) return
+    const latestEnd = slices.exactEnd()
+    // The rule `drain`: the node that asked repeats its question.
+    const hasOpenSlice = latestEnd > node.state.clock.now(now.wallMs)
+    if (hasOpenSlice && voter.isDraining(now.monoMs)) return
+    const agreed = { latestEnd, latestWrites: node.state.coverage.latestWrites.toEntries() }
+    const snapshot = { floor: voter.floor, leases: voter.snapshot(now.monoMs), agreed }
+    const answer = { kind: 'snapshot', founding, ballot, stamp: voter.stamp, seats: voters.seats, snapshot } as const
+    node.effects.add({ kind: 'sync' })
+    this.#ports.sendAfter(node.pendingRecords.appended, from, answer)
   }
 
   #keep(from: string, message: ToVoter, { monoMs: atMs }: Now): void {
     if (this.#voter === undefined && this.#recovery === undefined && this.#seatCheck === undefined) return
     if (this.#postponed.length < POSTPONED_MAX) this.#postponed.push({ from, message, atMs })
     else this.#postponed = this.#postponed.filter((one) => atMs < one.atMs + POSTPONED_MS)
+  }
+
+  #takePostponed(now: Now): void {
+    for (const { from, message, atMs } of this.#postponed.splice(0))
+      if (now.monoMs < atMs + POSTPONED_MS) this.receive(from, message, now)
   }
 
   /** The answer names the new holder of the other seat, and waits until the disk of this node does so too. */
@@ -165,59 +245,107 @@ export class OwnSeat {
   /** The voters have changed: this node may have got a seat, or lost it. */
   votersChanged(now: Now): void {
     const { self, voters } = this.#ports
-    const { seats } = voters
-    const { founding } = seats
+    const { founding, holders } = voters.seats
+    this.incoming.votersChanged()
     const seat = voters.seatOf(self)
-    const holder = seat === undefined ? undefined : seats.holders[seat]
-    const nominee = seat === undefined ? undefined : voters.nomineeIn(seat)
     const former = this.#voter
     const claims = [former, this.#recovery, this.#seatCheck]
-    if (holder !== undefined && claims.some((claim) => claim?.stamp === holder.stamp)) return
+    if (
+      seat !== undefined &&
+      claims.some((claim) => claim?.founding === founding && claim.stamp === holders[seat]?.stamp)
+    )
+      return
     this.#seatCheck = undefined
     this.#witnesses = undefined
     this.#recovery = undefined
-    const hasPromises = former?.founding === founding && former.seat === seat
-    // The record of a founded seat replaces the former one, so a crash between the two loses no promise.
-    if (former !== undefined && !hasPromises && nominee === undefined) this.#ports.append({ kind: 'left' })
-    if (!hasPromises) this.#voter = undefined
-    if (seat === undefined) return
-    if (nominee !== undefined) {
-      // The voters of a founding begin with nothing, or with their own promises. Their numbers are above those of any
-      // earlier founding.
-      const floor = Math.floor(founding / HLC_PER_MS)
-      const promised = voters.state === 'founded' ? (former?.promises() ?? []) : []
-      const { stamp } = nominee
-      const voter = this.#newVoter(seat, stamp, { floor, promised })
-      const change = { kind: 'seat', seat, stamp, seats, floor, promised } as const
-      if (nominee.index !== undefined) {
-        this.#voteWith(voter, change, this.#silentMs(now))
-        return
-      }
-      this.#voter = voter
-      this.#ports.append(change)
+    if (seat === undefined) {
+      this.#dropVoter()
+      return
     }
-    this.#claim(seat, now)
+    // The record of a seat in a new list replaces the former one, so a crash between the two loses no promise.
+    const incoming = this.incoming.of(seat)
+    const nominee = voters.nomineeIn(seat)
+    if (incoming !== undefined) this.#beginFromSnapshot(incoming, now)
+    else if (nominee !== undefined) this.#beginAsNominee(nominee, now)
+    else {
+      const hasPromises = former?.founding === founding && former.seat === seat
+      if (!hasPromises) this.#dropVoter()
+      this.#claim(seat, undefined, now)
+    }
+  }
+
+  #dropVoter(): void {
+    if (this.#voter !== undefined) this.#ports.append({ kind: 'left' })
+    this.#voter = undefined
+  }
+
+  /** The voters of a reconfiguration begin with the promises of the former list. The rule `install`. */
+  #beginFromSnapshot({ change, arrived }: Incoming, now: Now): void {
+    const { seat, stamp, floor, promised, latestEnd } = change
+    const voter = this.#newVoter(seat, stamp, change)
+    this.#voter = voter
+    this.#ports.append({ kind: 'seat', seat, stamp, seats: this.#ports.voters.seats, floor, promised })
+    this.#ports.slices.assume(latestEnd)
+    if (arrived === undefined) {
+      this.#claimAfterRestart(seat, now)
+      return
+    }
+    voter.continueVotes(arrived.leases, arrived.atMs)
+    this.#afterDisk(voter, () => {
+      voter.isVoting = true
+    })
+  }
+
+  /** The voters of a founding begin with nothing, or with their own promises. */
+  #beginAsNominee(nominee: Nominee, now: Now): void {
+    const { seats } = this.#ports.voters
+    const { seat, stamp } = nominee
+    // Their numbers are above those of any earlier founding.
+    const floor = Math.floor(seats.founding / HLC_PER_MS)
+    const promised = this.#firstPromises(nominee)
+    const voter = this.#newVoter(seat, stamp, { floor, promised })
+    const change = { kind: 'seat', seat, stamp, seats, floor, promised } as const
+    if (nominee.index !== undefined) {
+      this.#voteWith(voter, change, this.#silentMs(now))
+      return
+    }
+    this.#voter = voter
+    this.#ports.append(change)
+    this.#claimAfterRestart(seat, now)
+  }
+
+  /** The rule `charter`: only a list that the cluster has named begins with one. */
+  #firstPromises(nominee: Nominee): readonly Promised[] {
+    const { voters } = this.#ports
+    const kept = voters.state === 'founded' ? (this.#voter?.promises() ?? []) : []
+    const next = voters.successorOf(nominee)
+    if (next === undefined) return kept.filter(({ name }) => name !== SEATS_LEASE)
+    return joinPromises([...kept, firstCharterLease(true, next)])
+  }
+
+  /** An earlier process has drawn the stamp. The disk shows no vote under it, but may have gone back in time. */
+  #claimAfterRestart(seat: number, now: Now): void {
+    this.#claim(seat, this.#ports.node.options.trustDisk ? 'any' : undefined, now)
   }
 
   /** Takes the seat as soon as the other voters say that no other node has got it. */
-  #claim(seat: number, now: Now): void {
+  #claim(seat: number, witnesses: Witnesses | undefined, now: Now): void {
     this.#warnDueMs = now.monoMs + WARN_MS
-    this.#seatCheck = new SeatCheck(this.#ports, seat, this.#witnesses)
+    this.#seatCheck = new SeatCheck(this.#ports, seat, witnesses)
     if (this.#ports.node.linked.size > 0) this.#seatCheck.tick(now)
     this.#endSeatCheck(now)
   }
 
   #endSeatCheck(now: Now): void {
-    const { result, seat } = this.#seatCheck ?? {}
-    if (result === undefined || seat === undefined) return
-    const witnesses = result === 'latest' ? this.#witnesses : undefined
+    const check = this.#seatCheck
+    if (check?.result === undefined) return
     this.#seatCheck = undefined
     this.#witnesses = undefined
-    this.#recover(seat, now, witnesses)
+    this.#recover(check.seat, now, check.result === 'latest' ? check.witnesses : undefined)
   }
 
   /** Draws a stamp for the seat, and asks the other voters what the seat has promised. */
-  #recover(seat: number, now: Now, witnesses?: readonly number[]): void {
+  #recover(seat: number, now: Now, witnesses?: Witnesses): void {
     if (this.#voter !== undefined) this.#voter.isVoting = false
     const { self, node, voters } = this.#ports
     const stampByClock = voters.laterStamp(seat, this.#ports.stamp(now))
@@ -238,12 +366,12 @@ export class OwnSeat {
     const { seat, stamp, latestEnd } = this.#recovery
     this.#ports.slices.assume(latestEnd)
     this.#recovery = undefined
-    const voter = this.#voter
-    if (voter !== undefined) this.#voteWith(voter, voter.resume(stamp, promises), this.#silentMs(now))
-    else {
-      const change = { kind: 'seat', seat, stamp, seats: this.#ports.voters.seats, ...promises } as const
-      this.#voteWith(this.#newVoter(seat, stamp, promises), change, this.#silentMs(now))
-    }
+    const former = this.#voter
+    const voter = former ?? this.#newVoter(seat, stamp, promises)
+    const { seats } = this.#ports.voters
+    const change = former?.resume(stamp, promises) ?? { kind: 'seat', seat, stamp, seats, ...promises }
+    // A list gets its charter from a reconfiguration, which keeps all leases, or when its voters are silent no more.
+    this.#voteWith(voter, change, voter.charter === undefined ? this.#silentMs(now) : 0)
   }
 
   /** The time in which leases of the former voters may still last after a later founding, ms. */
@@ -251,7 +379,7 @@ export class OwnSeat {
     const { state, seats } = this.#ports.voters
     if (state !== 'refounded') return 0
     const sinceMs = Math.max(0, wallMs - unixMsFromHlc(seats.founding))
-    return Math.max(0, FOUNDING_MS_MAX + NEWS_MS + LEASE_MS_MAX * VOTER_MARGIN - sinceMs)
+    return Math.max(0, COMMAND_MS_MAX + NEWS_MS + LEASE_MS_MAX * VOTER_MARGIN - sinceMs)
   }
 
   #newVoter(seat: number, stamp: number, { floor, promised }: Promises): Voter {
@@ -260,15 +388,19 @@ export class OwnSeat {
     return voter
   }
 
-  /** The voter votes when the disk holds what it begins with. */
   #voteWith(voter: Voter, change: ElectionChange, silentMs: number): void {
     this.#voter = voter
+    this.#ports.append(change)
+    this.#afterDisk(voter, (now) => voter.start(now.monoMs, silentMs))
+  }
+
+  /** The voter votes when the disk holds what it begins with, unless it has lost its seat by then. */
+  #afterDisk(voter: Voter, start: (now: Now) => void): void {
     const { stamp } = voter
-    this.#ports.afterDisk(this.#ports.append(change), (now) => {
-      if (this.#voter !== voter || voter.stamp !== stamp || this.#recovery !== undefined) return
-      voter.start(now.monoMs, silentMs)
-      for (const { from, message, atMs } of this.#postponed.splice(0))
-        if (now.monoMs < atMs + POSTPONED_MS) this.receive(from, message, now)
+    this.#ports.afterDisk(this.#ports.node.pendingRecords.appended, (now) => {
+      if (this.#voter !== voter || voter.stamp !== stamp || this.awaited !== undefined) return
+      start(now)
+      this.#takePostponed(now)
     })
   }
 }

@@ -10,27 +10,47 @@ import { NO_SEATS } from './voter-list.ts'
 /** The node repeats unanswered questions after this time, ms. */
 const ASK_EVERY_MS = 1_000
 
+/**
+ * The voters whose word shows that the disk of this one is the latest: the seats that it has named when it stopped in good
+ * order, or with `trustDisk` any that make a majority with it.
+ */
+export type Witnesses = readonly number[] | 'any'
+
+/** `answered`: seats of other voters. */
+export function haveWitnessed(
+  witnesses: Witnesses | undefined,
+  answered: readonly number[],
+  majority: number,
+): boolean {
+  if (witnesses === undefined) return false
+  // The rule `trust`.
+  if (witnesses === 'any') return answered.length >= majority - 1
+  return witnesses.every((seat) => answered.includes(seat))
+}
+
 export class SeatCheck {
+  readonly founding: number
   readonly seat: number
   /** That of the holder whom this node knows: itself. */
   readonly stamp: number | undefined
+  readonly witnesses: Witnesses | undefined
   readonly #ports: ElectionPorts
-  readonly #witnesses: readonly number[] | undefined
   /** Voters that have told which holders of seats they know. */
   readonly #heard = new Set<number>()
   #askDueMs = 0
 
-  /** `witnesses`: the seats of the voters that this one has named when it stopped in good order. */
-  constructor(ports: ElectionPorts, seat: number, witnesses: readonly number[] | undefined) {
+  constructor(ports: ElectionPorts, seat: number, witnesses: Witnesses | undefined) {
     this.#ports = ports
+    this.founding = ports.voters.seats.founding
     this.seat = seat
     this.stamp = ports.voters.seats.holders[seat]?.stamp
-    this.#witnesses = witnesses
+    this.witnesses = witnesses
   }
 
   /** The voters that have told nothing yet, though they would be enough. */
   get missing(): readonly string[] {
-    const isAsked = (seat: number): boolean => this.#witnesses?.includes(seat) ?? seat !== this.seat
+    const named = this.witnesses === 'any' ? undefined : this.witnesses
+    const isAsked = (seat: number): boolean => named?.includes(seat) ?? seat !== this.seat
     const { holders } = this.#ports.voters.seats
     return holders.filter((_, seat) => isAsked(seat) && !this.#heard.has(seat)).map(({ node }) => node)
   }
@@ -54,8 +74,8 @@ export class SeatCheck {
    * node's, but the disk may lack promises.
    */
   get result(): 'latest' | 'still ours' | undefined {
-    if (this.#witnesses?.every((seat) => this.#heard.has(seat))) return 'latest'
     const { seats, majority } = this.#ports.voters
+    if (haveWitnessed(this.witnesses, [...this.#heard], majority)) return 'latest'
     const voters = seats.holders.length
     return this.#heard.size >= Math.min(voters - 1, voters - majority + 1) ? 'still ours' : undefined
   }

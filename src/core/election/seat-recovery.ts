@@ -4,10 +4,11 @@
  * disk must hold everything that the seat has promised. `README.md` in this folder has the rules.
  */
 
-import type { Promised, Promises, Recalled } from '../protocol/election-message.ts'
+import type { Promises, Recalled } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { ElectionPorts } from './election-ports.ts'
-import { isNewer } from './voter.ts'
+import { joinPromises } from './promises.ts'
+import { haveWitnessed, type Witnesses } from './seat-check.ts'
 
 /** The node repeats unanswered questions after this time, ms. */
 const ASK_EVERY_MS = 1_000
@@ -18,8 +19,8 @@ const EARLY_MAX = 64
 interface OwnDisk {
   /** It holds promises of this seat. */
   readonly hasPromises: boolean
-  /** It holds all of them if the holders of these seats learn of the stamp before the node votes. */
-  readonly witnesses?: readonly number[] | undefined
+  /** It holds all of them if these voters learn of the stamp before the node votes. */
+  readonly witnesses?: Witnesses | undefined
 }
 
 /** The seat that this node takes. */
@@ -31,6 +32,7 @@ interface Claim {
 }
 
 export class SeatRecovery {
+  readonly founding: number
   readonly seat: number
   readonly stamp: number
   readonly #ports: ElectionPorts
@@ -44,6 +46,7 @@ export class SeatRecovery {
 
   constructor(ports: ElectionPorts, { seat, stamp, floor }: Claim, disk: OwnDisk) {
     this.#ports = ports
+    this.founding = ports.voters.seats.founding
     this.seat = seat
     this.stamp = stamp
     this.#floor = floor
@@ -73,7 +76,8 @@ export class SeatRecovery {
   }
 
   recalled(answer: Recalled): void {
-    if (answer.forStamp === this.stamp) this.#early = [...this.#early, answer].slice(-EARLY_MAX)
+    const isForThis = answer.forStamp === this.stamp && answer.seats.founding === this.founding
+    if (isForThis) this.#early = [...this.#early, answer].slice(-EARLY_MAX)
     this.#takeCovered()
   }
 
@@ -90,33 +94,19 @@ export class SeatRecovery {
     const { seats, majority } = this.#ports.voters
     const voters = seats.holders.length
     const { hasPromises, witnesses } = this.#disk
-    if (witnesses?.every((seat) => this.#answers.has(seat))) return { floor: this.#floor, promised: [] }
+    if (haveWitnessed(witnesses, [...this.#answers.keys()], majority)) return { floor: this.#floor, promised: [] }
     const answers = [...this.#answers.values()]
     const sure = answers.filter(({ seat }) => this.#isSure(seat))
     const disks = answers.filter(({ floor }) => floor !== undefined).length + Number(hasPromises)
     const hasAll = answers.length === voters - 1 && disks >= majority
     if (sure.length < voters - majority + 1 && !hasAll) return undefined
-    const promised = new Map<string, Promised>()
-    for (const each of answers)
-      for (const one of each.promised) promised.set(one.name, joined(promised.get(one.name), one))
-    return { floor: Math.max(this.#floor, ...answers.map(({ floor = 0 }) => floor)), promised: [...promised.values()] }
+    const promised = joinPromises(answers.flatMap((answer) => answer.promised))
+    return { floor: Math.max(this.#floor, ...answers.map(({ floor = 0 }) => floor)), promised }
   }
 
   /** A voter whose seat has changed hands since does not know the promises of the latest holder. */
   #isSure(seat: number): boolean {
     const stamp = this.#answers.get(seat)?.stamp
     return stamp !== undefined && stamp === this.#ports.voters.seats.holders[seat]?.stamp
-  }
-}
-
-/** The greater number, the longer lease and the newer state. */
-function joined(one: Promised | undefined, other: Promised): Promised {
-  if (one === undefined) return other
-  const isOtherNewer = other.state !== undefined && isNewer(other.state, one.state)
-  return {
-    name: one.name,
-    number: Math.max(one.number, other.number),
-    leaseMs: Math.max(one.leaseMs, other.leaseMs),
-    state: isOtherNewer ? other.state : one.state,
   }
 }

@@ -9,18 +9,23 @@ import type { ElectionChange, SeatHolder, Seats } from '../protocol/election-mes
 /** Proposed voter lists that a node keeps until one takes effect. */
 const NOMINEES_MAX = 8
 /** Rule 18: clean restarts of a former holder add 1 each, and must not reach the stamp of its successor. */
-const STAMP_GAP = HLC_PER_MS
+export const STAMP_GAP: number = HLC_PER_MS
+/** An operator's list outranks this many reconfigurations that the node of the command has missed, whatever its clock shows. */
+const FOUNDING_GAP = 100 * HLC_PER_MS
+/** Foundings of one time are at most this far apart, HLC: the duration of a command, and the skew that clocks may have. */
+const RIVAL_SPAN = 70_000 * HLC_PER_MS
 
 /** A node that sends this list asks for the other's. */
 export const NO_SEATS: Seats = { founding: 0, holders: [] }
 
 /** A stamp that this node has drawn for a founding. */
-interface Nominee {
+export interface Nominee {
   readonly founding: number
   readonly seat: number
   readonly stamp: number
   /** The cluster had voters before. */
   readonly isAgain: boolean
+  readonly isSelfNamed: boolean
   /** Index of its log record; `undefined` if an earlier run of this node has drawn the stamp, and may have voted under it. */
   readonly index: number | undefined
 }
@@ -43,7 +48,8 @@ export class VoterList {
 
   /**
    * `unnamed`: this node knows no voters. `founded`: the first voters of the cluster, so they know of all leases.
-   * `refounded`: an operator has replaced all voters at once, and the former ones may have granted leases that still last.
+   * `refounded`: the list has replaced another one. Unless a reconfiguration did that, the former voters may have granted
+   * leases that the present ones do not know.
    */
   get state(): 'unnamed' | 'founded' | 'refounded' {
     if (this.#seats.founding === 0) return 'unnamed'
@@ -64,6 +70,11 @@ export class VoterList {
     return seat < 0 ? undefined : seat
   }
 
+  /** Whether the node has a seat under this stamp. The rule `stamp` of agreed calls. */
+  counts(node: string, stamp: number | undefined): boolean {
+    return this.#seats.holders.some((holder) => holder.node === node && holder.stamp === stamp)
+  }
+
   /** Whether exactly these nodes vote, in any order. */
   consistsOf(names: readonly string[]): boolean {
     return names.length === this.names.length && this.names.every((name) => names.includes(name))
@@ -73,6 +84,22 @@ export class VoterList {
   nomineeIn(seat: number): Nominee | undefined {
     const { founding, holders } = this.#seats
     return this.#nominees.find((one) => one.founding === founding && one.stamp === holders[seat]?.stamp)
+  }
+
+  /**
+   * The founding that the first reconfiguration of this nominee's list will have; `undefined` if the list is fixed. Several
+   * nodes may have named the same voters at one time, and the list of any of them may still arrive.
+   */
+  successorOf(nominee: Nominee): number | undefined {
+    const rivals = this.#nominees.filter(({ founding }) => Math.abs(founding - nominee.founding) <= RIVAL_SPAN)
+    if (!rivals.every(({ isSelfNamed }) => isSelfNamed)) return undefined
+    // The rule `rank`.
+    return Math.max(...rivals.map(({ founding }) => founding)) + 1
+  }
+
+  /** Returns the founding for a command: `clock`, unless a clock that ran ahead has been corrected since the last one. */
+  laterFounding(clock: number): number {
+    return this.state === 'unnamed' ? Math.max(clock, 1) : Math.max(clock, this.#seats.founding + FOUNDING_GAP)
   }
 
   /** Returns a stamp for a new holder of the seat: `clock`, but at least `STAMP_GAP` above that of the present holder. */
@@ -104,8 +131,8 @@ export class VoterList {
     if (this.#damage !== undefined) yield { kind: 'distrusted', damage: this.#damage }
     // Replay must see in this order whether the cluster had voters.
     if (this.#former !== undefined) yield { kind: 'seats', seats: this.#former }
-    for (const { founding, seat, stamp, isAgain } of this.#nominees)
-      yield { kind: 'nominee', founding, seat, stamp, isAgain }
+    for (const { founding, seat, stamp, isAgain, isSelfNamed } of this.#nominees)
+      yield { kind: 'nominee', founding, seat, stamp, isAgain, isSelfNamed }
     const seats = this.state === 'unnamed' ? this.ofBackup : this.#seats
     if (seats !== undefined) yield { kind: 'seats', seats }
   }

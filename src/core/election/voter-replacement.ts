@@ -8,16 +8,18 @@ import type { Refusal } from '../errors.ts'
 import type { Held } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import { Candidate, type CandidateEvent } from './candidate.ts'
-import { type ElectionPorts, LEASE_MS_MIN, SEATS_LEASE } from './election-ports.ts'
+import { COMMAND_MS_MAX, type ElectionPorts, LEASE_MS_MIN, SEATS_LEASE } from './election-ports.ts'
 import type { VoterCall } from './voter-call.ts'
 import { VoterPoll, type VoterPollOrder } from './voter-poll.ts'
-
-/** Callers wait 10 s by default, and shall hear the reason. */
-const TIMEOUT_MS = 8_000
 
 const UNLOCKED: Refusal = {
   code: 'ERR_NO_MAJORITY',
   reason: 'too few voters answer, or another command changes them just now',
+}
+
+const OVERTAKEN: Refusal = {
+  code: 'ERR_NO_MAJORITY',
+  reason: 'the voters have changed meanwhile: `hearsay voters` shows the present ones',
 }
 
 interface VoterReplacementOrder {
@@ -42,7 +44,7 @@ export class VoterReplacement implements VoterCall {
   constructor(ports: ElectionPorts, order: VoterReplacementOrder, now: Now) {
     this.#ports = ports
     this.#order = order
-    this.#untilMs = now.monoMs + TIMEOUT_MS
+    this.#untilMs = now.monoMs + COMMAND_MS_MAX
     const lease = { op: order.op, name: SEATS_LEASE, leaseMs: LEASE_MS_MIN }
     this.#lock = new Candidate(ports, lease, (event) => this.#heard(event), now)
   }
@@ -66,6 +68,11 @@ export class VoterReplacement implements VoterCall {
 
   offered(seat: number, now: Now): void {
     this.#lock.offered(seat, now)
+  }
+
+  /** The seats that the command refers to exist no more. */
+  listChanged(): void {
+    if (!this.#isOver) this.#end(OVERTAKEN)
   }
 
   #advance(now: Now): void {
@@ -127,7 +134,7 @@ export class VoterReplacement implements VoterCall {
 export function refusalOf({ statusOf, voters }: ElectionPorts, former: string, next: string): Refusal | undefined {
   if (voters.seatOf(former) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${former} is no voter` }
   if (voters.seats.holders.length === 1) {
-    const reason = `only ${former} knows the leases: name another voter with \`hearsay voters set --again ${next}\``
+    const reason = `${former} is the only voter: run \`hearsay voters auto\`, and then \`hearsay voters set ${next}\``
     return { code: 'ERR_NOT_ALLOWED', reason }
   }
   if (statusOf(next) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${next} is no member` }

@@ -3,12 +3,15 @@
  * number of the name. An answer leaves when the disk holds everything in it.
  */
 
+import { invariant } from '../errors.ts'
 import type {
   AttemptId,
   ElectionChange,
   Held,
   Hold,
+  LeaseSnapshot,
   LeaseState,
+  ListMode,
   Promised,
   Promises,
   Query,
@@ -16,7 +19,9 @@ import type {
   Release,
 } from '../protocol/election-message.ts'
 import type { LeaseVote } from '../protocol/report.ts'
-import { type ElectionPorts, LEASES_MAX, SEATS_LEASE, VOTER_MARGIN } from './election-ports.ts'
+import { type Charter, decodeCharter } from './charter.ts'
+import { DRAIN_MS, type ElectionPorts, LEASES_MAX, SEATS_LEASE, VOTER_MARGIN } from './election-ports.ts'
+import { isNewer } from './promises.ts'
 
 const NEVER = Number.NEGATIVE_INFINITY
 /** A voter keeps a free lease this long for the candidate to which it offers the lease, as a part of the lease time. */
@@ -29,6 +34,12 @@ interface Waiting {
   readonly node: string
   readonly candidate: number
   readonly ticket: number
+  readonly untilMs: number
+}
+
+interface Rival {
+  readonly attempt: AttemptId | undefined
+  /** Monotonic ms. */
   readonly untilMs: number
 }
 
@@ -46,6 +57,8 @@ interface Lease {
   holder: string | undefined
   /** Until then the voter votes for no other attempt, monotonic ms. */
   untilMs: number
+  /** Attempts that had split the votes of the former list. One of them may hold the lease. Empty, or two and more. */
+  rivals: readonly Rival[]
   readonly queue: Waiting[]
   keptFor: Waiting | undefined
   keptUntilMs: number
@@ -64,6 +77,10 @@ export class Voter {
   #floor: number
   /** Until then the voter votes for no candidate, monotonic ms. */
   #silentUntilMs = NEVER
+  /** Until then a frozen voter still confirms agreed writes, monotonic ms. Invariant: it is over once a snapshot is taken. */
+  #drainUntilMs = NEVER
+  /** The charter in this state. Every agreed call asks for it. */
+  #decoded: { readonly state: LeaseState | undefined; readonly charter: Charter | undefined } | undefined
 
   constructor(ports: ElectionPorts, seat: number, stamp: number, floor: number) {
     this.#ports = ports
@@ -79,6 +96,35 @@ export class Voter {
 
   get floor(): number {
     return this.#floor
+  }
+
+  /** The newest one that this voter has. A majority may have a newer one. */
+  get charter(): Charter | undefined {
+    const state = this.#leases.get(SEATS_LEASE)?.state
+    if (this.#decoded === undefined || this.#decoded.state !== state)
+      this.#decoded = { state, charter: decodeCharter(state?.value) }
+    return this.#decoded.charter
+  }
+
+  /** The number under which the charter was saved. */
+  get charterNumber(): number {
+    return this.#leases.get(SEATS_LEASE)?.state?.number ?? 0
+  }
+
+  /** `undefined` without a charter, and once the charter tells of the next list. */
+  get mode(): ListMode | undefined {
+    const { charter, founding } = this
+    if (charter === undefined || charter.phase.kind === 'decided') return undefined
+    return { founding, number: this.charterNumber, isSelfNamed: charter.isSelfNamed }
+  }
+
+  /** A frozen voter votes only on the lease `hearsay/voters`. */
+  get isFrozen(): boolean {
+    return (this.charter?.phase.kind ?? 'open') !== 'open'
+  }
+
+  isDraining(nowMs: number): boolean {
+    return nowMs < this.#drainUntilMs
   }
 
   /** Takes in a change that its disk holds. */
@@ -133,7 +179,48 @@ export class Voter {
   start(nowMs: number, silentMs = 0): void {
     this.isVoting = true
     this.#silentUntilMs = nowMs + silentMs
-    for (const lease of this.#leases.values()) if (!lease.isFree) lease.untilMs = nowMs + lease.leaseMs * VOTER_MARGIN
+    for (const lease of this.#leases.values()) {
+      lease.rivals = []
+      if (!lease.isFree) lease.untilMs = nowMs + lease.leaseMs * VOTER_MARGIN
+    }
+  }
+
+  /**
+   * Takes over the votes of the former list, after `promise` for each of these leases, and in place of `start`. A frozen voter
+   * renews nothing, so each vote ends when it would have ended there. `arrivedMs`: a time after the snapshot was taken.
+   */
+  continueVotes(leases: readonly LeaseSnapshot[], arrivedMs: number): void {
+    for (const { name, live } of leases) {
+      const lease = this.#leaseOf(name)
+      const rivals = live.map(({ attempt, leftMs }) => ({ attempt, untilMs: arrivedMs + leftMs }))
+      this.#keepFor(rivals, name, lease)
+      lease.isFree = live.length === 0
+      if (lease.isFree) this.#ports.append({ kind: 'free', name, attempt: undefined })
+    }
+  }
+
+  /** If only one attempt can hold the lease, it gets the vote. While there are several, none does. */
+  #keepFor(rivals: readonly Rival[], name: string, lease: Lease): void {
+    lease.untilMs = Math.max(NEVER, ...rivals.map(({ untilMs }) => untilMs))
+    lease.rivals = rivals.length > 1 ? rivals : []
+    const attempt = rivals.length === 1 ? rivals[0]?.attempt : undefined
+    if (attempt === undefined) return
+    lease.attempt = attempt
+    lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs: lease.leaseMs })
+  }
+
+  /** The promises for the next list, which gets a charter of its own. From now on the voter confirms no agreed write. */
+  snapshot(nowMs: number): LeaseSnapshot[] {
+    invariant(this.isVoting && this.isFrozen, 'only a frozen voter that knows all its promises gives a snapshot')
+    this.#drainUntilMs = NEVER
+    const leases = [...this.#leases].filter(([name]) => name !== SEATS_LEASE)
+    return leases.map(([name, { number, leaseMs, state, attempt, rivals, untilMs }]) => {
+      const votes = rivals.length > 0 ? rivals : [{ attempt, untilMs }]
+      const live = votes
+        .filter((vote) => nowMs < vote.untilMs)
+        .map((vote) => ({ attempt: vote.attempt, leftMs: Math.ceil(vote.untilMs - nowMs) }))
+      return { name, number, leaseMs, state, live }
+    })
   }
 
   /** For a checkpoint, and for a node that takes over another seat. */
@@ -193,16 +280,13 @@ export class Voter {
       }
       // A lease that begins gets a number above all former ones, even if the disks of all voters have gone back together.
       const least = number > 0 ? number : this.#floor
-      Object.assign(lease, { number: Math.max(lease.number + 1, least), attempt, leaseMs, isFree: false })
+      Object.assign(lease, { number: Math.max(lease.number + 1, least), attempt, leaseMs, isFree: false, rivals: [] })
       lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs })
     } else if (number > lease.number) {
       lease.number = number
       lease.index = this.#ports.append({ kind: 'vote', name, number, attempt, leaseMs })
     }
-    if (state !== undefined && isNewer(state, lease.state)) {
-      lease.state = state
-      lease.index = this.#ports.append({ kind: 'state', name, state })
-    }
+    if (state !== undefined && isNewer(state, lease.state)) this.#saveState(name, lease, state, nowMs)
     lease.holder = from
     lease.untilMs = nowMs + leaseMs * VOTER_MARGIN
     lease.keptUntilMs = NEVER
@@ -210,10 +294,20 @@ export class Voter {
     this.#ports.sendAfter(lease.index, from, this.#answer(lease, hold, true, 0))
   }
 
+  #saveState(name: string, lease: Lease, state: LeaseState, nowMs: number): void {
+    const wasFrozen = this.isFrozen
+    lease.state = state
+    lease.index = this.#ports.append({ kind: 'state', name, state })
+    // The rule `drain`.
+    if (this.isFrozen && !wasFrozen) this.#drainUntilMs = nowMs + DRAIN_MS
+  }
+
   release(from: string, { name, candidate, attempt, ticket }: Release, nowMs: number): void {
     const lease = this.#leases.get(name)
     if (lease === undefined) return
     if (ticket === undefined) leaveQueue(lease, from, candidate)
+    const others = lease.rivals.filter((rival) => rival.attempt !== attempt)
+    if (others.length < lease.rivals.length) this.#keepFor(others, name, lease)
     if (lease.attempt !== attempt || nowMs >= lease.untilMs) return
     lease.untilMs = NEVER
     lease.isFree = true
@@ -310,12 +404,15 @@ export class Voter {
 
 function newLease(number: number): Lease {
   const promised = { number, attempt: undefined, leaseMs: 0, state: undefined, isFree: true, index: 0 }
-  return { ...promised, holder: undefined, untilMs: NEVER, queue: [], keptFor: undefined, keptUntilMs: NEVER }
-}
-
-export function isNewer(state: LeaseState, other: LeaseState | undefined): boolean {
-  if (other === undefined) return true
-  return state.number !== other.number ? state.number > other.number : state.count > other.count
+  return {
+    ...promised,
+    holder: undefined,
+    untilMs: NEVER,
+    rivals: [],
+    queue: [],
+    keptFor: undefined,
+    keptUntilMs: NEVER,
+  }
 }
 
 function earlier(one: Waiting | undefined, other: Waiting): Waiting {

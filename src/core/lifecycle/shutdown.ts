@@ -1,9 +1,10 @@
 /**
  * How a node stops in good order. Its disk may never be read again, so the node first waits until another member has all
  * writes of its own. It does not wait without a living member, and never longer than `SHUTDOWN_MS_MAX`. Then it logs how
- * many writes may be on this node alone.
+ * many writes may be on this node alone. Within the same time it hands over its seat in a self-named list of voters.
  */
 
+import type { Election } from '../election/election.ts'
 import { isPresent } from '../membership/member-table.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
@@ -14,33 +15,46 @@ import { MEET_MS } from './join.ts'
 /** The limit for the hand-over, ms. Supervisors kill a process that takes much longer to stop. */
 export const SHUTDOWN_MS_MAX = 3_000
 
+type StoppingElection = Pick<Election, 'depart' | 'isHandingOver'>
+
 export class Shutdown {
   readonly #context: ReplicaContext
   readonly #handOver: HandOver
+  readonly #election: StoppingElection
   #op: number | undefined
   #untilMs = 0
 
-  constructor(context: ReplicaContext, handOver: HandOver) {
+  constructor(context: ReplicaContext, handOver: HandOver, election: StoppingElection) {
     this.#context = context
     this.#handOver = handOver
+    this.#election = election
   }
 
   begin(op: number, now: Now): void {
-    const { run, state, membership } = this.#context
+    const { run, state, membership, options } = this.#context
     this.#op = op
     this.#untilMs = now.monoMs + SHUTDOWN_MS_MAX
     const writes = state.coverage.latestWrites.toEntries().filter(([origin]) => this.#isOwn(origin))
     // Peers do not answer a forgotten run, which has handed over everything when it left.
-    if (writes.length === 0 || membership.forgottenRuns.covers(run.origin)) this.#end()
-    else this.#handOver.begin(writes, now)
+    if (membership.forgottenRuns.covers(run.origin)) {
+      this.#end()
+      return
+    }
+    if (writes.length > 0) this.#handOver.begin(writes, now)
+    this.#election.depart(options.isVolatile === true ? 'retiring' : 'stopping', now)
   }
 
   /** Ends the wait when its reason is gone. Called after each step. */
   settle(now: Now): void {
     if (this.#op === undefined) return
-    const isHeld = this.#isHeld
-    if (!isHeld && this.#hasLivingMember(now) && now.monoMs < this.#untilMs) return
+    const isHeld = !this.#handOver.isUnderWay || this.#isHeld
+    const awaitsWrites = !isHeld && this.#hasLivingMember(now)
+    // The rule `depart`.
+    const awaitsVoters = this.#election.isHandingOver(now)
+    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) return
     if (!isHeld) this.#logOwnWrites()
+    if (awaitsVoters)
+      this.#context.effects.log('warn', {}, 'This node stops before the voters have finished their change')
     this.#end()
   }
 

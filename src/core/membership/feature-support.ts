@@ -21,9 +21,14 @@ export class FeatureSupport {
     return this.#known.get(peer)?.features.includes(feature) === true
   }
 
+  /** Whether the latest run of the peer that has linked lacks the feature. False for a peer that has never linked. */
+  lacks(peer: string, feature: Feature): boolean {
+    return this.#known.get(peer)?.features.includes(feature) === false
+  }
+
   /** Whether a member has linked with a version that lacks the feature. */
   isLacked(feature: Feature, members: MemberTable): boolean {
-    return this.missing(feature, members).some((name) => this.#known.get(name)?.features.includes(feature) === false)
+    return this.missing(feature, members).some((name) => this.lacks(name, feature))
   }
 
   /** The members that have not said yet that they know the feature. */

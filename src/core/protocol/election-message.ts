@@ -12,9 +12,12 @@ export interface SeatHolder {
   readonly stamp: number
 }
 
-/** The voters of a cluster. Their number never changes, but another node may take a seat. */
+/** One list of voters. Its size never changes, but another node may take a seat. */
 export interface Seats {
-  /** The time of the command that named the voters, HLC. A later founding replaces an earlier one. */
+  /**
+   * Identifies the list: the time of the command that named the voters, HLC, plus one for each reconfiguration since. A
+   * later founding replaces an earlier one.
+   */
   readonly founding: number
   /** By seat. */
   readonly holders: readonly SeatHolder[]
@@ -151,13 +154,15 @@ export interface AgreedFacts {
   readonly latestWrites: VectorEntries
 }
 
-/** An operator names the voters: each node in the list shall draw a stamp. */
+/** An operator or the cluster names the voters: each node in the list shall draw a stamp. */
 export interface Nominate {
   readonly kind: 'nominate'
   readonly founding: number
   readonly seat: number
   /** The cluster has had voters before, which this founding replaces. */
   readonly isAgain: boolean
+  /** The cluster names its first voters itself. Only nodes with the feature `reconfigure` are told. */
+  readonly isSelfNamed: boolean
 }
 
 /** The stamp is on the disk of the sender. */
@@ -174,6 +179,99 @@ interface SeatsKnown {
   readonly seats: Seats
 }
 
+/** A vote that counts for at most `leftMs` more. */
+export interface LiveVote {
+  /** `undefined`: it may be for any attempt. */
+  readonly attempt: AttemptId | undefined
+  readonly leftMs: number
+}
+
+/** The promises about one lease name. */
+export interface LeaseSnapshot extends Promised {
+  /** One of these attempts may hold the lease. Without any, it is free. */
+  readonly live: readonly LiveVote[]
+}
+
+/** Everything that a frozen voter has promised, or a majority of them together. */
+export interface VoteSnapshot {
+  readonly floor: number
+  readonly leases: readonly LeaseSnapshot[]
+  readonly agreed: AgreedFacts
+}
+
+/** Asks a node whether it could vote in the next list. It answers when its disk has these writes. */
+export interface Invite {
+  readonly kind: 'invite'
+  readonly latestWrites: VectorEntries
+}
+
+interface Accepted {
+  readonly kind: 'accepted'
+}
+
+/** Identifies one attempt to replace a list. */
+export interface Ballot {
+  /** That of the next list. */
+  readonly founding: number
+  /** The number of the lease `hearsay/voters` under which the voters were frozen. */
+  readonly ballot: number
+}
+
+/** Asks a frozen voter for its promises. */
+export interface SnapshotQuery extends Ballot {
+  readonly kind: 'snapshotQuery'
+}
+
+export interface SnapshotAnswer extends Ballot {
+  readonly kind: 'snapshot'
+  readonly stamp: number
+  readonly seats: Seats
+  readonly snapshot: VoteSnapshot
+}
+
+/** The receiver shall begin with these promises if the next list comes to exist. */
+export interface Install extends Ballot {
+  readonly kind: 'install'
+  readonly seat: number
+  /** The present list. */
+  readonly seats: Seats
+  readonly snapshot: VoteSnapshot
+}
+
+/** The disk of the sender holds the promises, and the stamp that it has drawn. */
+export interface Installed extends Ballot {
+  readonly kind: 'installed'
+  readonly stamp: number
+}
+
+/**
+ * Whether a node can vote. `recovering`: it has a seat, and asks the other voters for its promises. `silent`: it waits
+ * until the leases of former voters are over. `failed`: its disk has failed for good.
+ */
+export type VoteState = 'ready' | 'recovering' | 'silent' | 'failed'
+
+/** `stopping`: the node stops, and may return with its disk. `retiring`: it leaves, or stops without a disk. */
+export type Departure = 'staying' | 'stopping' | 'retiring'
+
+/** Whether a list is self-named, by the charter that was saved under this number. The greater founding, then number, wins. */
+export interface ListMode {
+  readonly founding: number
+  readonly number: number
+  readonly isSelfNamed: boolean
+}
+
+/** What a node tells its peers about itself and the list. It grants nothing. */
+export interface Standing {
+  readonly kind: 'standing'
+  readonly vote: VoteState
+  readonly departure: Departure
+  readonly mode: ListMode
+  readonly seats: Seats
+}
+
+/** Only nodes with the feature `reconfigure` get these. */
+export type ReconfigurationMessage = Invite | Accepted | SnapshotQuery | SnapshotAnswer | Install | Installed | Standing
+
 export type ElectionMessage =
   | Hold
   | Query
@@ -187,6 +285,16 @@ export type ElectionMessage =
   | Nominate
   | Nominated
   | SeatsKnown
+  | ReconfigurationMessage
+
+/** The node has drawn a stamp for a seat in the next list, and begins with these promises if that list comes to exist. */
+export interface IncomingChange extends Ballot, Promises {
+  readonly kind: 'incoming'
+  readonly seat: number
+  readonly stamp: number
+  /** No slice of the former voters ends later, HLC. */
+  readonly latestEnd: number
+}
 
 /** A change of the facts that a node keeps as a voter. */
 export type ElectionChange =
@@ -216,3 +324,4 @@ export type ElectionChange =
   | { readonly kind: 'resumed'; readonly stamp: number; readonly floor: number }
   /** The voter has stopped in good order. The holders of these seats can tell whether it has voted since. */
   | { readonly kind: 'closed'; readonly witnesses: readonly number[] }
+  | IncomingChange

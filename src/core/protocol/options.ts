@@ -40,6 +40,10 @@ export interface ReplicaOptions {
   readonly backlogSlackMs: number
   /** Near the memory limit, the node deletes the oldest keys with these prefixes. */
   readonly evictPrefixes: readonly string[]
+  /** Self-named voters wait this long before a change that is not urgent, as when a voter with a disk is away, ms. */
+  readonly voterPatienceMs: number
+  /** A voter assumes that its disk has never gone back in time. */
+  readonly trustDisk: boolean
   /** A joining node that finds no source for this long begins alone, ms. */
   readonly joinTimeoutMs: number
   /** A node that began alone counts as ready after this time, also without a member, ms. */

@@ -3,22 +3,30 @@
 import type {
   AttemptId,
   ElectionChange,
+  IncomingChange,
   LeaseState,
   Promised,
   SeatHolder,
   Seats,
 } from '../../core/protocol/election-message.ts'
+import { OriginTable } from '../../core/protocol/origin-table.ts'
 import { type Field, list, putBytes, struct, structs, TEXT, TIME, VARINT, VARINT_BYTES_MAX } from './field.ts'
+import { FieldReader } from './field-reader.ts'
 
 /** The founding of a nominee that stands for a damaged log. Its stamp identifies the damage. */
 const NO_FOUNDING = 0
 /** The seat of a nominee is so much greater if its founding replaces another one. */
 const AGAIN = 8
+/** And so much if the cluster names its first voters itself. */
+const SELF_NAMED = 16
 
-/** A change as the disk holds it: `distrusted` and `isAgain` are forms of a nominee. */
+/** A `free` with this attempt stands for an `incoming`. No attempt has this id, so older versions ignore the record. */
+const INCOMING_ATTEMPT = Number.MAX_SAFE_INTEGER
+
+/** A change as the disk holds it: `distrusted`, `isAgain` and `isSelfNamed` are forms of a nominee. */
 type Stored =
-  | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' }>
-  | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain'>
+  | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' }>
+  | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain' | 'isSelfNamed'>
 
 /** 0: the voter has the promise from others. */
 const ATTEMPT: Field<AttemptId | undefined> = {
@@ -57,6 +65,10 @@ const CHANGES = structs<Stored>({
   resumed: { stamp: TIME, floor: TIME },
   closed: { witnesses: list(VARINT) },
 })
+const INCOMING = struct<IncomingChange>(
+  { founding: TIME, ballot: TIME, seat: VARINT, stamp: TIME, floor: TIME, promised: PROMISED, latestEnd: TIME },
+  'incoming',
+)
 /** The place is the number on disk, less one. A number never gets another meaning, so a new kind comes last. */
 const KINDS: readonly Stored['kind'][] = [
   'nominee',
@@ -84,17 +96,38 @@ export const ELECTION_CHANGE: Field<ElectionChange> = {
   read: (reader) => {
     const kind = KINDS[reader.byte() - 1]
     if (kind === undefined) reader.breakUnknown()
-    return fromStored(CHANGES[kind ?? 'left'].read(reader))
+    const stored = CHANGES[kind ?? 'left'].read(reader)
+    const isIncoming = stored.kind === 'free' && stored.attempt === INCOMING_ATTEMPT
+    return isIncoming ? incomingIn(stored.name, reader) : fromStored(stored)
   },
 }
 
 function toStored(change: ElectionChange): Stored {
   if (change.kind === 'distrusted') return { kind: 'nominee', founding: NO_FOUNDING, seat: 0, stamp: change.damage }
-  return change.kind === 'nominee' && change.isAgain ? { ...change, seat: change.seat + AGAIN } : change
+  if (change.kind === 'incoming') return { kind: 'free', name: base64Of(change), attempt: INCOMING_ATTEMPT }
+  if (change.kind !== 'nominee') return change
+  const flags = (change.isAgain ? AGAIN : 0) | (change.isSelfNamed ? SELF_NAMED : 0)
+  return { ...change, seat: change.seat + flags }
 }
 
 function fromStored(stored: Stored): ElectionChange {
   if (stored.kind !== 'nominee') return stored
   if (stored.founding === NO_FOUNDING) return { kind: 'distrusted', damage: stored.stamp }
-  return { ...stored, seat: stored.seat % AGAIN, isAgain: stored.seat >= AGAIN }
+  const { seat } = stored
+  return { ...stored, seat: seat % AGAIN, isAgain: (seat & AGAIN) !== 0, isSelfNamed: (seat & SELF_NAMED) !== 0 }
+}
+
+function base64Of(change: IncomingChange): string {
+  const bytes = Buffer.allocUnsafe(INCOMING.bound(change))
+  const end = INCOMING.put(bytes, 0, change, new OriginTable())
+  return bytes.toString('base64', 0, end)
+}
+
+/** Marks the reader of the record as broken unless the text is exactly one change. */
+function incomingIn(base64: string, record: FieldReader): IncomingChange {
+  const bytes = Buffer.from(base64, 'base64')
+  const reader = new FieldReader(bytes, 0, bytes.length)
+  const change = INCOMING.read(reader)
+  if (!reader.isAtEnd || bytes.toString('base64') !== base64) record.break()
+  return change
 }

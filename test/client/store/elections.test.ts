@@ -31,6 +31,7 @@ function play(save: LeaseHandle['save'] = async () => {}): Played {
         const note = (what: string): void => void done.push(`${what} ${held.token}`)
         return { resign: async () => note('resign'), abandon: () => note('abandon'), save }
       },
+      requestVoters: () => Promise.resolve(),
       watch(_name, tell) {
         latest = tell
         return { resign: async () => void done.push('end of watch'), abandon: () => {}, save }

@@ -215,11 +215,32 @@ describe('a cluster without voters', () => {
     expect(nodes.filter((node, at) => outcome(node, ops[at] ?? 0) === 'mine')).toHaveLength(1)
   })
 
-  it('names none while a member is absent', () => {
+  it('names three although one of them is dead, if that one knew all the others', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     isolate(c, a, b)
+    run(15_000, a, b)
+    const op = a.agree('k', create('v'))
+    run(500, a, b)
+    expect([outcome(a, op), votersOf(a)]).toEqual(['v', ['a', 'b', 'c']])
+  })
+
+  it('names none while a member is dead that has not known all the others', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(c, a, b)
+    const d = ReplicaBench.ready('d')
+    linkAll(a, b, d)
+    run(15_000, a, b, d)
     const op = a.agree('k')
-    run(5_100, a, b)
+    run(5_100, a, b, d)
+    expect([outcome(a, op), votersOf(a)]).toEqual(['ERR_NO_VOTERS', []])
+  })
+
+  it('names none on the side of a minority', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(a, b, c)
+    run(60_000, a)
+    const op = a.agree('k')
+    run(5_100, a)
     expect([outcome(a, op), votersOf(a)]).toEqual(['ERR_NO_VOTERS', []])
   })
 

@@ -137,10 +137,7 @@ class Body {
         return this.#nominee()
       case 2: {
         const [seat, stamp, seats, floor] = [this.#varint(), this.#time(), this.#seats(), this.#time()]
-        const promised = this.#list(() => {
-          const [name, number, leaseMs] = [this.#text(), this.#time(), this.#time()]
-          return { name, number, leaseMs, state: this.#varint() === 1 ? this.#leaseState() : undefined }
-        })
+        const promised = this.#list(() => this.#promise())
         return { kind: 'seat', seat, stamp, seats, floor, promised }
       }
       case 3:
@@ -151,8 +148,12 @@ class Body {
       }
       case 5:
         return { kind: 'state', name: this.#text(), state: this.#leaseState() }
-      case 6:
-        return { kind: 'free', name: this.#text(), attempt: this.#time() || undefined }
+      case 6: {
+        const [name, attempt] = [this.#text(), this.#time() || undefined]
+        if (attempt !== 2 ** 53 - 1) return { kind: 'free', name, attempt }
+        const fields = Buffer.from(name, 'base64')
+        return new Body(fields, 0, fields.length).#incoming()
+      }
       case 7:
         return { kind: 'forget', name: this.#text(), floor: this.#time() }
       case 8:
@@ -165,10 +166,27 @@ class Body {
     }
   }
 
+  #promise(): object {
+    const [name, number, leaseMs] = [this.#text(), this.#time(), this.#time()]
+    return { name, number, leaseMs, state: this.#varint() === 1 ? this.#leaseState() : undefined }
+  }
+
+  #incoming(): object {
+    const [founding, ballot, seat, stamp, floor] = [
+      this.#time(),
+      this.#time(),
+      this.#varint(),
+      this.#time(),
+      this.#time(),
+    ]
+    const promised = this.#list(() => this.#promise())
+    return { kind: 'incoming', founding, ballot, seat, stamp, floor, promised, latestEnd: this.#time() }
+  }
+
   #nominee(): object {
     const [founding, seat, stamp] = [this.#time(), this.#varint(), this.#time()]
     if (founding === 0) return { kind: 'distrusted', damage: stamp }
-    return { kind: 'nominee', founding, seat: seat % 8, stamp, isAgain: seat >= 8 }
+    return { kind: 'nominee', founding, seat: seat % 8, stamp, isAgain: seat % 16 >= 8, isSelfNamed: seat >= 16 }
   }
 
   #seats(): object {

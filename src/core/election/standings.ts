@@ -1,0 +1,109 @@
+/**
+ * What this node and its peers tell each other about themselves: whether they can vote, whether they stop, and whether the
+ * list is self-named. It is used to choose voters and to report on them, and never to count a vote. A node in the usual
+ * state sends nothing more than changes, so an idle cluster stays silent.
+ */
+
+import type { Departure, ListMode, Standing, VoteState } from '../protocol/election-message.ts'
+import type { Now } from '../protocol/step.ts'
+import type { ElectionPorts } from './election-ports.ts'
+import type { OwnSeat } from './own-seat.ts'
+
+/** A node repeats an unusual standing this often, ms. */
+const REPEAT_MS = 500
+/** Without a repetition, a peer is in the usual state again after this time, ms. */
+const VALID_MS = 4 * REPEAT_MS
+
+type Condition = Pick<Standing, 'vote' | 'departure'>
+
+const USUAL: Condition = { vote: 'ready', departure: 'staying' }
+
+export class Standings {
+  departure: Departure = 'staying'
+  hasDiskFailed = false
+  readonly #ports: ElectionPorts
+  readonly #ownSeat: OwnSeat
+  /** The latest standing of each linked peer. */
+  readonly #peers = new Map<string, { readonly standing: Standing; readonly untilMs: number }>()
+  #mode: ListMode = { founding: 0, number: 0, isSelfNamed: false }
+  /** What the peers have last been told. */
+  #told: Standing | undefined
+  #repeatDueMs = 0
+
+  constructor(ports: ElectionPorts, ownSeat: OwnSeat) {
+    this.#ports = ports
+    this.#ownSeat = ownSeat
+  }
+
+  /** As far as this node has heard. The charter decides. */
+  get isSelfNamed(): boolean {
+    return this.#mode.founding === this.#ports.voters.seats.founding && this.#mode.isSelfNamed
+  }
+
+  /** A node of an older version tells nothing, and counts as ready. */
+  of(name: string, now: Now): Condition {
+    if (name === this.#ports.self) return { vote: this.#ownVote(now), departure: this.departure }
+    const heard = this.#peers.get(name)
+    return heard !== undefined && now.monoMs < heard.untilMs ? heard.standing : USUAL
+  }
+
+  /** Whether the peer has shown that it knows the present list. */
+  knowsList(peer: string): boolean {
+    return this.#peers.get(peer)?.standing.seats.founding === this.#ports.voters.seats.founding
+  }
+
+  learnMode(mode: ListMode): void {
+    const known = this.#mode
+    const order = mode.founding - known.founding || mode.number - known.number
+    // Voters of older versions begin without the charter that the others of their list have.
+    if (order > 0 || (order === 0 && mode.isSelfNamed)) this.#mode = mode
+  }
+
+  heard(from: string, standing: Standing, now: Now): void {
+    this.#peers.set(from, { standing, untilMs: now.monoMs + VALID_MS })
+    // A node that stops waits until it hears that the next voters know their list.
+    const isAnswerDue = standing.departure !== 'staying' && this.departure === 'staying'
+    if (isAnswerDue) this.#ports.send(from, this.#own(now))
+  }
+
+  linked(peer: string, now: Now): void {
+    this.#peers.delete(peer)
+    if (this.#ports.voters.state !== 'unnamed') this.#ports.send(peer, this.#own(now))
+  }
+
+  /** Tells the peers of a change, or repeats an unusual standing. */
+  tell(now: Now): void {
+    const { node, voters, send } = this.#ports
+    if (voters.state === 'unnamed') return
+    const own = this.#own(now)
+    const isUsual = own.vote === USUAL.vote && own.departure === USUAL.departure
+    const isRepetitionDue = !isUsual && now.monoMs >= this.#repeatDueMs
+    if (!isRepetitionDue && !isNews(own, this.#told)) return
+    this.#told = own
+    this.#repeatDueMs = now.monoMs + REPEAT_MS
+    for (const peer of node.linked) send(peer, own)
+  }
+
+  tick(): void {
+    for (const peer of this.#peers.keys()) if (!this.#ports.node.linked.has(peer)) this.#peers.delete(peer)
+  }
+
+  #own(now: Now): Standing {
+    const ownMode = this.#ownSeat.voter?.mode
+    if (ownMode !== undefined) this.learnMode(ownMode)
+    const { seats } = this.#ports.voters
+    return { kind: 'standing', vote: this.#ownVote(now), departure: this.departure, mode: this.#mode, seats }
+  }
+
+  #ownVote({ monoMs }: Now): VoteState {
+    if (this.hasDiskFailed) return 'failed'
+    if (this.#ownSeat.awaited !== undefined) return 'recovering'
+    return this.#ownSeat.voter?.isSilent(monoMs) === true ? 'silent' : 'ready'
+  }
+}
+
+function isNews(standing: Standing, told: Standing | undefined): boolean {
+  if (told === undefined || standing.seats.founding !== told.seats.founding) return true
+  if (standing.vote !== told.vote || standing.departure !== told.departure) return true
+  return standing.mode.founding !== told.mode.founding || standing.mode.isSelfNamed !== told.mode.isSelfNamed
+}

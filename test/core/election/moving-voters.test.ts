@@ -1,0 +1,196 @@
+/** Self-named voters step by step: what operators and callers hear. The simulator breaks each rule of the protocol. */
+
+import { describe, expect, it } from 'vitest'
+import { decodeCharter } from '../../../src/core/election/charter.ts'
+import type { ElectionMessage } from '../../../src/core/protocol/election-message.ts'
+import type { OperatorCommand } from '../../../src/core/protocol/step.ts'
+import { cluster, isolate } from '../clusters.ts'
+import { type BenchOptions, linkAll, passTime, ReplicaBench } from '../replica-bench.ts'
+import { run } from './run-nodes.ts'
+
+const votersOf = ({ replica }: ReplicaBench): string =>
+  replica.election.seats.holders
+    .map(({ node }) => node)
+    .sort()
+    .join('')
+
+const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election.quorumReport({ wallMs, monoMs })
+
+/** A cluster whose first agreed call has named its voters. */
+function selfNamed<Names extends readonly string[]>(names: Names, options?: BenchOptions) {
+  const nodes = cluster(names, options)
+  nodes[0]?.agree('k')
+  run(500, ...nodes)
+  return nodes
+}
+
+/** `done`, or the code of the error. */
+function outcomeOf(node: ReplicaBench, command: OperatorCommand, ms: number, nodes: readonly ReplicaBench[]): string {
+  const op = node.command(command)
+  run(ms, ...nodes)
+  return (
+    node.refusals.find((one) => one.op === op)?.code ?? (node.replies.some((one) => one.op === op) ? 'done' : 'open')
+  )
+}
+
+const set = (names: string): OperatorCommand => ({ kind: 'nameVoters', nodes: [...names], isAgain: false })
+
+/** Starts the nodes again from their logs, as after a power failure. */
+function restarted(nodes: readonly ReplicaBench[], trustDisk: boolean): readonly ReplicaBench[] {
+  const again = nodes.map(
+    ({ name, records, wallMs }) => new ReplicaBench(name, { log: records, wallMs, replica: { trustDisk } }),
+  )
+  for (const node of again) node.sync()
+  linkAll(...again)
+  return again
+}
+
+/** Delivers the messages that pass the filter until no more follow, and loses all others. */
+function deliverOnly(nodes: readonly ReplicaBench[], passes: (to: string, message: ElectionMessage) => boolean): void {
+  for (let round = 0; round < 30; round++)
+    for (const from of nodes) {
+      from.sync()
+      for (const { to, message } of from.sent.splice(0))
+        for (const node of nodes.filter(({ name }) => to.includes(name))) {
+          const isLost = message.body.kind === 'election' && !passes(node.name, message.body.message)
+          if (!isLost) node.step({ kind: 'message', from: from.name, message })
+        }
+    }
+}
+
+const phaseIn = (message: ElectionMessage): string | undefined =>
+  message.kind === 'hold' ? decodeCharter(message.state?.value)?.phase.kind : undefined
+
+describe('an operator', () => {
+  it('moves self-named voters to five members, and the holder of a lease keeps it', () => {
+    const nodes = selfNamed(['a', 'b', 'c', 'd', 'e', 'f'] as const)
+    const [a] = nodes
+    a.compete('job', 2_000)
+    run(200, ...nodes)
+    expect(outcomeOf(a, set('bcdef'), 5_000, nodes)).toBe('done')
+    expect(nodes.map(votersOf)).toEqual(nodes.map(() => 'bcdef'))
+    expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['held', 'renewed']))
+  })
+
+  it('fixes the present voters by naming them, and frees them with auto', () => {
+    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    expect(outcomeOf(d, set('abc'), 500, [a, b, c, d])).toBe('done')
+    expect(outcomeOf(d, set('abd'), 500, [a, b, c, d])).toBe('ERR_NOT_ALLOWED')
+    isolate(c, a, b, d)
+    run(30_000, a, b, d)
+    expect(votersOf(d)).toBe('abc')
+    expect(outcomeOf(d, { kind: 'autoVoters' }, 11_000, [a, b, d])).toBe('done')
+    expect(votersOf(d)).toBe('abd')
+  })
+
+  it('cannot move the voters to a node of an older version, which hears nothing of reconfigurations', () => {
+    const [a, b, c, old] = ['a', 'b', 'c', 'old'].map((name) => ReplicaBench.ready(name))
+    old!.features = ['touch', 'values', 'elements', 'agree']
+    const nodes = [a!, b!, c!, old!]
+    linkAll(...nodes)
+    run(2_000, ...nodes)
+    a!.agree('k')
+    const heard = new Set<string>()
+    deliverOnly(nodes, (to, { kind }) => to !== 'old' || Boolean(heard.add(kind)))
+    expect([votersOf(old!), [...heard]]).toEqual(['abc', ['seats']])
+    expect(outcomeOf(a!, { kind: 'nameVoters', nodes: ['old'], isAgain: false }, 100, nodes)).toBe('ERR_NOT_ALLOWED')
+  })
+})
+
+describe('a reconfiguration', () => {
+  it('that only one of five voters has saved as decided does not come back after others have voted again', () => {
+    const nodes = cluster(['a', 'b', 'c', 'd', 'e'] as const)
+    const [a, b, c, d, e] = nodes
+    outcomeOf(a, set('abcde'), 500, nodes)
+    outcomeOf(a, { kind: 'autoVoters' }, 500, nodes)
+    // All but e freeze, and only a saves the decision.
+    const missesE = (to: string, message: ElectionMessage): boolean => to !== 'e' || phaseIn(message) === undefined
+    a.command(set('a'))
+    for (let ms = 0; ms < 600; ms += 100) {
+      a.advance(100)
+      deliverOnly(nodes, (to, message) => missesE(to, message) && phaseIn(message) !== 'decided')
+    }
+    // Then b thaws itself and c, and these two grant a lease together with e.
+    isolate(a, b, c, d, e)
+    for (let ms = 0; ms < 3_500; ms += 100) {
+      passTime(100, c, d, e)
+      b.advance(100)
+      deliverOnly([b, c, d], (to, message) => to !== 'd' || phaseIn(message) !== 'open')
+    }
+    e.compete('job', 10_000)
+    deliverOnly([b, c, e], missesE)
+    expect(e.leaseEvents[0]?.event.kind).toBe('held')
+    linkAll(a, d, e)
+    a.compete('job', 10_000)
+    run(8_000, a, d, e)
+    expect(a.leaseEvents.map(({ event }) => event.kind)).not.toContain('held')
+  })
+
+  it('replaces a voter whose disk has failed', () => {
+    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    c.step({ kind: 'logEnded' })
+    run(11_000, a, b, c, d)
+    expect(votersOf(a)).toBe('abd')
+  })
+
+  it('cannot be imitated by a program', () => {
+    const [a] = selfNamed(['a'] as const)
+    const op = a.compete('hearsay/voters', 2_000)
+    expect(a.refusals).toContainEqual({ op, code: 'ERR_INVALID_ARGUMENT' })
+  })
+})
+
+describe('a voter that leaves', () => {
+  it('is refused at once without a quorum', () => {
+    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    isolate(b, a, c, d)
+    isolate(c, a, d)
+    expect(outcomeOf(a, { kind: 'leave' }, 100, [a, d])).toBe('ERR_NO_MAJORITY')
+  })
+
+  it('stays a member and a voter if no member can take its seat', () => {
+    const [a, b] = selfNamed(['a', 'b'] as const)
+    b.features = ['touch', 'values', 'elements', 'agree']
+    a.link(b)
+    expect(outcomeOf(a, { kind: 'leave' }, 31_000, [a, b])).toBe('ERR_TIMEOUT')
+    expect([...a.reasons.values()].at(-1)).toContain('it is still a voter')
+    expect(quorumOf(a)).toMatchObject({ exists: true, available: ['a'] })
+  })
+})
+
+describe('the report on the quorum', () => {
+  it('counts the failures that the voters still tolerate, also at a node that is no voter', () => {
+    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    expect(quorumOf(d)).toEqual({ exists: true, available: ['a', 'b', 'c'], failuresTolerated: 1, isSelfNamed: true })
+    isolate(c, a, b, d)
+    expect(quorumOf(d)).toMatchObject({ exists: true, failuresTolerated: 0 })
+    isolate(b, a, d)
+    expect(quorumOf(d)).toMatchObject({ exists: false, available: ['a'], failuresTolerated: 0 })
+  })
+
+  it('is missing without voters', () => {
+    expect(quorumOf(ReplicaBench.ready('a'))).toBeUndefined()
+  })
+})
+
+describe('an agreed call that finds no majority', () => {
+  it('names trustDisk when two of three voters have returned from a power failure, and succeeds with it', () => {
+    const [a, b] = selfNamed(['a', 'b', 'c'] as const)
+    const read = (trustDisk: boolean): string | undefined => {
+      const nodes = restarted([a, b], trustDisk)
+      const op = nodes[0]!.agree('k')
+      run(5_100, ...nodes)
+      return nodes[0]!.agreed.has(op) ? 'done' : nodes[0]!.reasons.get(op)
+    }
+    expect(read(false)).toMatch(/no link to c.*--trust-disk\)$/)
+    expect(read(true)).toBe('done')
+  })
+
+  it('does not advise other voters while a quorum is available', () => {
+    const [a] = selfNamed(['a', 'b', 'c'] as const)
+    const op = a.agree('k')
+    a.advance(5_100)
+    expect(a.reasons.get(op)).toMatch(/a quorum is available/)
+    expect(a.reasons.get(op)).not.toMatch(/--again/)
+  })
+})
