@@ -1,10 +1,12 @@
 /**
  * I32: all agreed calls of a key fit one order that respects their beginnings and ends. A plain write, an expiry, and a
- * write that may have been applied can come at any later time, or never. A cluster names only one list of voters itself.
+ * write that may have been applied can come at any later time, or never. A cluster names only one first list of
+ * voters itself: every other list begins with the promises of a former one.
  */
 
 import type { Entry } from '../../../src/core/model/entry.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
+import type { ElectionChange } from '../../../src/core/protocol/election-message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
@@ -34,6 +36,8 @@ export class AgreedCalls extends SceneChecker implements Checker {
   readonly #open = new Map<string, Call>()
   /** Founding → its first voters. */
   readonly #voters = new Map<number, string>()
+  /** The foundings for which a reconfiguration has installed promises. */
+  readonly #successors = new Set<number>()
   #events = 0
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
@@ -46,7 +50,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
       if (effect.kind === 'agreed') this.#end(idOf(effect.op), 'done', effect.entry)
       else if (effect.kind === 'refuse' && !effect.maybeApplied)
         this.#end(idOf(effect.op), effect.code === 'ERR_VERSION_CHANGED' ? 'changed' : 'failed')
-      else if (effect.kind === 'append' && effect.record.kind === 'election') this.#named(node)
+      else if (effect.kind === 'append' && effect.record.kind === 'election') this.#named(node, effect.record.change)
     }
   }
 
@@ -70,9 +74,10 @@ export class AgreedCalls extends SceneChecker implements Checker {
       call.end = { at: ++this.#events, atMs: this.scene.world.nowMs, outcome, found: textOf(entry) }
   }
 
-  #named({ name, host }: SimNode): void {
+  #named({ name, host }: SimNode, change: ElectionChange): void {
+    if (change.kind === 'incoming') this.#successors.add(change.founding)
     const { founding = 0, holders = [] } = host?.replica.election.seats ?? {}
-    if (founding === 0 || this.#voters.has(founding)) return
+    if (founding === 0 || this.#voters.has(founding) || this.#successors.has(founding)) return
     const voters = holders.map(({ node }) => node).join(', ')
     const other = [...this.#voters.values()].find((former) => former !== voters)
     if (other !== undefined && this.#byKey.size > 0)

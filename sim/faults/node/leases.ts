@@ -15,6 +15,7 @@ import { repeat } from '../family/repeat.ts'
 
 export interface LeasesFault extends FaultStep {
   readonly kind: 'leases'
+  /** Empty: other steps of the plan name the voters. */
   readonly voters: readonly string[]
   readonly leaseMs: number
   /** Mean time for which a holder keeps the lease. */
@@ -42,7 +43,8 @@ export const leases: FaultFamily<LeasesFault> = {
       forMs: Math.round(between(rng, 20_000, 60_000)),
     }
   },
-  words: ({ voters, leaseMs }) => `nodes compete for a lease of ${leaseMs} ms; ${voters.join(', ')} vote`,
+  words: ({ voters, leaseMs }) =>
+    `nodes compete for a lease of ${leaseMs} ms${voters.length > 0 ? `; ${voters.join(', ')} vote` : ''}`,
   where: () => [],
   strike({ voters, leaseMs, heldMs }, { world, nodes }) {
     const rng = world.rng('holders')

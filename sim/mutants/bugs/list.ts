@@ -12,6 +12,7 @@ import { MEMORY_BUGS } from './memory-bugs.ts'
 import type { Mutant } from './mutant.ts'
 import { ORDER_BUGS } from './order-bugs.ts'
 import { PRESENCE_BUGS } from './presence-bugs.ts'
+import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
 import { TOUCH_BUGS } from './touch-bugs.ts'
@@ -22,6 +23,7 @@ import { WRITING_BUGS } from './writing-bugs.ts'
 export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   agreement: AGREEMENT_BUGS,
   election: ELECTION_BUGS,
+  reconfiguration: RECONFIGURATION_BUGS,
   collection: COLLECTION_BUGS,
   memory: MEMORY_BUGS,
   pulls: EXCHANGE_BUGS,

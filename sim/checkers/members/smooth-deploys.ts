@@ -1,0 +1,126 @@
+/**
+ * I36: while nodes only join and are removed in good order, no holder loses its lease, no agreed call fails, and neither
+ * waits long. The checker judges runs whose plans have nothing else. A crash frees a lease within 1.4 × its time, and a key
+ * within two seconds, however often the voters change meanwhile.
+ */
+
+import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import type { Checker, Handles } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+const SMOOTH: ReadonlySet<string> = new Set(['join', 'remove', 'voterCommand', 'leases', 'agreedCall'])
+/** The longest agreed call, ms: less than a slice. */
+const CALL_MS_MAX = 900
+/** A free lease finds a holder within this part of its time. Many rivals may split the votes for several rounds. */
+const FREE_SHARE_MAX = 2 / 3
+const LEASE_SHARE_AFTER_CRASH = 1.4
+const CALL_MS_AFTER_CRASH = 2_000
+
+interface Waiting {
+  readonly node: SimNode
+  readonly sinceMs: number
+}
+
+export class SmoothDeploys extends SceneChecker implements Checker {
+  readonly id = 'I36'
+  readonly rule = 'voters move without a lost lease, a failed agreed call or a long pause'
+  readonly handles: Handles = { inputs: ['compete', 'resign', 'agree'], effects: ['lease', 'agreed', 'refuse'] }
+  readonly #isSmooth =
+    this.scene.plan.steps.some(({ kind }) => kind === 'remove') &&
+    this.scene.plan.steps.every(({ kind }) => SMOOTH.has(kind))
+  /** By node and number. */
+  readonly #calls = new Map<string, Waiting>()
+  readonly #candidates = new Map<string, Waiting>()
+  #holder: string | undefined
+  #leaseMs = 0
+  /** The lease has been free since then; never before the first grant, which may have to wait for the first voters. */
+  #freeSinceMs = Number.POSITIVE_INFINITY
+  #hasAnsweredCall = false
+  readonly #crashesMs = this.scene.plan.steps.flatMap((step) =>
+    step.kind === 'remove' && step.how === 'crash' ? step.atMs : [],
+  )
+
+  stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
+    if (!this.#isSmooth || this.scene.phase !== 'chaos') return
+    const idOf = (op: number): string => `${node.name} ${op}`
+    const waiting = { node, sinceMs: this.scene.world.nowMs }
+    if (input.kind === 'agree' && this.#hasAnsweredCall) this.#calls.set(idOf(input.op), waiting)
+    else if (input.kind === 'resign') this.#gone(idOf(input.op))
+    else if (input.kind === 'compete') {
+      this.#candidates.set(idOf(input.op), waiting)
+      this.#leaseMs = input.leaseMs
+    }
+    for (const effect of effects) {
+      if (effect.kind === 'lease') this.#heard(idOf(effect.op), effect.event)
+      else if (effect.kind === 'agreed') this.#answered(idOf(effect.op))
+      else if (effect.kind === 'refuse') this.#refused(idOf(effect.op), effect)
+    }
+  }
+
+  crashed(node: SimNode): void {
+    for (const [id, call] of this.#calls) if (call.node === node) this.#calls.delete(id)
+    for (const [id, candidate] of this.#candidates) if (candidate.node === node) this.#gone(id)
+  }
+
+  sample(): void {
+    if (this.scene.phase !== 'chaos') return
+    for (const call of this.#calls.values()) this.#judgeCall(call)
+    this.#judgeFreeLease()
+  }
+
+  #gone(candidate: string): void {
+    this.#candidates.delete(candidate)
+    if (this.#holder !== candidate) return
+    this.#holder = undefined
+    this.#freeSinceMs = this.scene.world.nowMs
+  }
+
+  #heard(candidate: string, { kind }: LeaseEvent): void {
+    if (kind === 'lost') throw this.broken(`the holder ${candidate} has lost its lease`)
+    if (kind !== 'held') return
+    this.#judgeFreeLease()
+    this.#holder = candidate
+  }
+
+  #answered(id: string): void {
+    const call = this.#calls.get(id)
+    this.#hasAnsweredCall = true
+    this.#calls.delete(id)
+    if (call !== undefined) this.#judgeCall(call)
+  }
+
+  /** A node that stops or leaves sends its callers to another one. */
+  #refused(id: string, { code, reason }: Extract<Effect, { readonly kind: 'refuse' }>): void {
+    this.#candidates.delete(id)
+    const call = this.#calls.get(id)
+    if (call === undefined) return
+    this.#answered(id)
+    const isExpected = code === 'ERR_VERSION_CHANGED' || code === 'ERR_NOT_READY'
+    if (!isExpected && !this.#followsCrash(call.sinceMs, CALL_MS_AFTER_CRASH))
+      throw this.broken(`an agreed call at ${call.node.name} has failed: ${reason}`)
+  }
+
+  #judgeCall({ node, sinceMs }: Waiting): void {
+    const waitedMs = Math.round(this.scene.world.nowMs - sinceMs)
+    if (waitedMs > CALL_MS_MAX && !this.#followsCrash(this.scene.world.nowMs - CALL_MS_MAX, CALL_MS_AFTER_CRASH))
+      throw this.broken(`an agreed call at ${node.name} has waited for ${waitedMs} ms`)
+  }
+
+  #judgeFreeLease(): void {
+    if (this.#holder !== undefined) return
+    const { nowMs } = this.scene.world
+    const wantedSinceMs = Math.min(...Array.from(this.#candidates.values(), ({ sinceMs }) => sinceMs))
+    const waitedMs = Math.round(nowMs - Math.max(this.#freeSinceMs, wantedSinceMs))
+    if (
+      waitedMs > FREE_SHARE_MAX * this.#leaseMs &&
+      !this.#followsCrash(nowMs, LEASE_SHARE_AFTER_CRASH * this.#leaseMs)
+    )
+      throw this.broken(`candidates have waited for ${waitedMs} ms while no node held the lease`)
+  }
+
+  /** Whether a node has crashed until now, and at most `withinMs` before `atMs`. */
+  #followsCrash(atMs: number, withinMs: number): boolean {
+    return this.#crashesMs.some((crashMs) => crashMs <= this.scene.world.nowMs && atMs <= crashMs + withinMs)
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * I35: the lists of voters. Each founding has one list. Voters that an operator has named stay, and self-named ones end up
+ * on running members: three if there are three, with disks and in different zones as far as possible.
+ */
+
+import type { Seats } from '../../../src/core/protocol/election-message.ts'
+import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+/** What a command asks for. Each command has an object of its own. */
+type Demand = { readonly kind: 'selfNamed' } | { readonly kind: 'fixed'; readonly nodes: readonly string[] }
+
+interface OpenCommand {
+  readonly demand: Demand
+  /** The demands of the commands that have been open beside this one. */
+  readonly rivals: Demand[]
+}
+
+export class VoterLists extends SceneChecker implements Checker {
+  readonly id = 'I35'
+  readonly rule = 'self-named voters follow the membership, and voters that an operator has named stay'
+  readonly handles: Handles = { inputs: ['nameVoters', 'autoVoters'], effects: ['election', 'reply', 'refuse'] }
+  /** `voters replace` gives a seat to another node within one founding. */
+  readonly #hasReplacements = this.scene.plan.steps.some(({ kind }) => kind === 'seat')
+  /** Founding → its voters. */
+  readonly #lists = new Map<number, string>()
+  /** The commands without an answer, by process and number. */
+  readonly #open = new Map<string, OpenCommand>()
+  /** The demand of the latest command that succeeded, and those of all commands that may have taken effect since. */
+  #possible: readonly Demand[] = [{ kind: 'selfNamed' }]
+
+  stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
+    const idOf = (op: number): string => `${node.name} ${node.starts} ${op}`
+    if (input.kind === 'nameVoters') this.#begin(idOf(input.op), { kind: 'fixed', nodes: input.nodes })
+    else if (input.kind === 'autoVoters') this.#begin(idOf(input.op), { kind: 'selfNamed' })
+    for (const effect of effects) {
+      if (effect.kind === 'reply') this.#end(idOf(effect.op), 'done')
+      else if (effect.kind === 'refuse') this.#end(idOf(effect.op), effect.maybeApplied ? 'maybe' : 'refused')
+      else if (effect.kind === 'append' && effect.record.kind === 'election' && effect.record.change.kind === 'seats')
+        this.#learned(node, effect.record.change.seats)
+    }
+  }
+
+  isWaiting(): boolean {
+    return this.#trouble() !== undefined
+  }
+
+  finish(): void {
+    const trouble = this.#trouble()
+    if (trouble !== undefined) throw this.broken(trouble)
+  }
+
+  #begin(id: string, demand: Demand): void {
+    const others = [...this.#open.values()]
+    for (const { rivals } of others) rivals.push(demand)
+    this.#open.set(id, { demand, rivals: others.map((other) => other.demand) })
+    this.#possible = [...this.#possible, demand]
+  }
+
+  #end(id: string, outcome: 'done' | 'maybe' | 'refused'): void {
+    const command = this.#open.get(id)
+    if (command === undefined) return
+    this.#open.delete(id)
+    const { demand, rivals } = command
+    if (outcome === 'done') this.#possible = [demand, ...this.#possible.filter((other) => rivals.includes(other))]
+    else if (outcome === 'refused') this.#possible = this.#possible.filter((other) => other !== demand)
+  }
+
+  #learned({ name }: SimNode, { founding, holders }: Seats): void {
+    const voters = holders.map(({ node }) => node).join(', ')
+    const known = this.#lists.get(founding) ?? voters
+    this.#lists.set(founding, known)
+    if (known !== voters && !this.#hasReplacements)
+      throw this.broken(`${name} knows ${voters} as the voters of a founding, and another node ${known}`)
+  }
+
+  /** Why the present voters fit no possible demand. */
+  #trouble(): string | undefined {
+    if (this.#lists.size === 0 || this.#hasReplacements) return undefined
+    for (const { node, replica } of serving(this.scene.nodes)) {
+      const voters = replica.election.seats.holders.map((holder) => holder.node)
+      const troubles = this.#possible.map((demand) => this.#misfit(voters, demand))
+      if (!troubles.includes(undefined)) return `${node.name} knows the voters ${voters.join(', ')}, ${troubles[0]}`
+    }
+    return undefined
+  }
+
+  #misfit(voters: readonly string[], demand: Demand): string | undefined {
+    if (demand.kind === 'selfNamed') return this.#misfitOfSelfNamed(voters)
+    const isSame = `${voters.toSorted()}` === `${demand.nodes.toSorted()}`
+    return isSame ? undefined : `but an operator has named ${demand.nodes.join(', ')}`
+  }
+
+  #misfitOfSelfNamed(names: readonly string[]): string | undefined {
+    const { nodes } = this.scene
+    const voters = nodes.filter(({ name }) => names.includes(name))
+    if (voters.length < names.length) return 'and one of them is gone'
+    const withDisks = nodes.filter(({ isDiskless }) => !isDiskless)
+    const disks = voters.filter(({ isDiskless }) => !isDiskless).length
+    // A single voter with a disk grows only onto disks.
+    const mayGrow = disks === 0 ? nodes.length >= 3 : withDisks.length >= 3
+    if (voters.length > 3 || (voters.length === 1 && mayGrow)) return `among ${nodes.length} members`
+    if (disks < Math.min(voters.length, withDisks.length)) return 'although more members have disks'
+    const peers = withDisks.length >= 3 ? withDisks : withDisks.length === 0 ? nodes : []
+    const zonesOf = (some: readonly SimNode[]): number => new Set(some.map(({ zone }) => zone)).size
+    return zonesOf(voters) < Math.min(voters.length, zonesOf(peers)) ? 'although members run in more zones' : undefined
+  }
+}

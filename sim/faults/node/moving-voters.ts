@@ -1,0 +1,170 @@
+/** What makes voters move, and what disturbs them while they do: removed nodes, commands, and well-timed failures. */
+
+import { decodeCharter } from '../../../src/core/election/charter.ts'
+import type { ElectionMessage } from '../../../src/core/protocol/election-message.ts'
+import type { OperatorCommand } from '../../../src/core/protocol/step.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { anyOf, between, shuffled } from '../family/draw.ts'
+import type { FaultAt, FaultFamily, FaultStep, Stage } from '../family/fault-family.ts'
+import { A_FLAG, A_NODE, A_TIME, NODES_THERE, oneOf, optional } from '../family/fields.ts'
+
+const ONLY_MOVING = 'only the scenarios deploys, moving-elections and moving-agreed use it'
+/** An operator forgets a removed node after this time, ms. */
+const FORGET_MS = 4_000
+
+export interface RemoveFault extends FaultAt<'remove'> {
+  readonly how: 'stop' | 'leave' | 'crash'
+}
+
+export const remove: FaultFamily<RemoveFault> = {
+  kind: 'remove',
+  text: 'a node stops, leaves or crashes, and is gone for good with its disk, as in a deploy; an operator forgets it later',
+  off: ONLY_MOVING,
+  fields: { node: A_NODE, how: oneOf(['stop', 'leave', 'crash']) },
+  draw: (rng, { names }) => ({
+    node: anyOf(rng, names),
+    how: anyOf(rng, ['stop', 'leave', 'crash'] as const),
+    forMs: 0,
+  }),
+  words: ({ node, how }) => `${node} is removed by a ${how}`,
+  strike({ node: name, how }, stage) {
+    const node = stage.node(name)
+    const removed = (): void => {
+      stage.remove(name)
+      stage.world.schedule(FORGET_MS, () => {
+        for (const { host } of available(stage)) host?.command({ kind: 'forget', name }, () => {})
+      })
+    }
+    if (how === 'crash') removed()
+    else if (how === 'stop') node.stop(removed)
+    else {
+      node.onLeft = removed
+      node.host?.command({ kind: 'leave' }, () => {})
+    }
+    return () => undefined
+  },
+}
+
+export interface VoterCommandFault extends FaultAt<'voterCommand'> {
+  /** The voters to name. Without any, the command is `voters auto`. */
+  readonly voters: readonly string[]
+  readonly isAgain?: boolean
+}
+
+export const voterCommand: FaultFamily<VoterCommandFault> = {
+  kind: 'voterCommand',
+  text: 'an operator fixes the voters, or lets them follow the membership',
+  off: ONLY_MOVING,
+  isOrder: true,
+  fields: { node: A_NODE, voters: NODES_THERE, isAgain: optional(A_FLAG) },
+  draw(rng, { names }) {
+    const count = anyOf(
+      rng,
+      [0, 0, 1, 3, 5].filter((size) => size <= names.length),
+    )
+    return { node: anyOf(rng, names), voters: shuffled(rng, names).slice(0, count), forMs: 0 }
+  },
+  words: ({ node, voters, isAgain }) =>
+    `${node} gets the command voters ${voters.length === 0 ? 'auto' : `set ${isAgain ? '--again ' : ''}${voters.join(' ')}`}`,
+  strike({ node, voters, isAgain = false }, stage) {
+    const command: OperatorCommand =
+      voters.length === 0 ? { kind: 'autoVoters' } : { kind: 'nameVoters', nodes: voters, isAgain }
+    const { host } = available(stage).find(({ name }) => name === node) ?? {}
+    host?.command(command, (error) => stage.world.say(`the command ends: ${error?.message ?? 'done'}`, node))
+    return () => undefined
+  },
+}
+
+/** The messages of a reconfiguration in their order. `frozen` and `decided` are the phases of a charter on its way. */
+const MOMENTS = ['frozen', 'snapshotQuery', 'snapshot', 'install', 'installed', 'decided'] as const
+/** `cut` and `stall` affect all links of the node. `split` leaves the sender and the receiver together. */
+const BLOWS = ['crash', 'powerLoss', 'pause', 'cut', 'stall', 'split'] as const
+
+export interface InterruptFault extends FaultStep {
+  readonly kind: 'interrupt'
+  readonly at: (typeof MOMENTS)[number]
+  readonly victim: 'sender' | 'receiver'
+  readonly blow: (typeof BLOWS)[number]
+  /** The time from the message to the blow, and how long that lasts, ms. */
+  readonly afterMs: number
+  readonly downMs: number
+}
+
+/** A reconfiguration takes milliseconds, so faults at random times practically never strike it. */
+export const interrupt: FaultFamily<InterruptFault> = {
+  kind: 'interrupt',
+  text: 'a node fails or is cut off just when a certain message of a reconfiguration arrives',
+  off: ONLY_MOVING,
+  fields: {
+    at: oneOf(MOMENTS),
+    victim: oneOf(['sender', 'receiver']),
+    blow: oneOf(BLOWS),
+    afterMs: A_TIME,
+    downMs: A_TIME,
+  },
+  draw: (rng) => ({
+    at: anyOf(rng, [...MOMENTS, 'installed', 'decided'] as const),
+    victim: anyOf(rng, ['sender', 'receiver'] as const),
+    blow: anyOf(rng, BLOWS),
+    afterMs: anyOf(rng, [0, 0, 1, 3, 10]),
+    downMs: Math.round(between(rng, 50, anyOf(rng, [300, 300, 5_000]))),
+    forMs: 6_000,
+  }),
+  words: ({ at, victim, blow, downMs }) => `at the next message ${at}, its ${victim} gets a ${blow} of ${downMs} ms`,
+  where: () => [],
+  strike(fault, stage) {
+    const { world } = stage
+    let state: 'armed' | 'triggered' | 'over' = 'armed'
+    let heal: (() => void) | undefined
+    const end = (): void => {
+      state = 'over'
+      heal?.()
+      heal = undefined
+    }
+    const trigger = (sender: SimNode, receiver: SimNode): void => {
+      state = 'triggered'
+      const [victim, other] = fault.victim === 'sender' ? [sender, receiver] : [receiver, sender]
+      world.schedule(fault.afterMs, () => {
+        if (state === 'over') return
+        world.say(`nemesis: ${fault.blow} of ${victim.name}`)
+        heal = deal(fault.blow, victim, other, stage)
+        world.schedule(fault.downMs, end)
+      })
+    }
+    const listeners = stage.nodes.map((node) =>
+      node.onStep((input) => {
+        if (state !== 'armed' || input.kind !== 'message' || input.message.body.kind !== 'election') return
+        if (momentOf(input.message.body.message) === fault.at) trigger(stage.node(input.from), node)
+      }),
+    )
+    return () => {
+      for (const stopListening of listeners) stopListening()
+      end()
+    }
+  },
+}
+
+function momentOf(message: ElectionMessage): string | undefined {
+  return message.kind === 'hold' ? decodeCharter(message.state?.value)?.phase.kind : message.kind
+}
+
+/** Returns the function that ends the blow. */
+function deal(blow: InterruptFault['blow'], victim: SimNode, other: SimNode, { network, nodes }: Stage): () => void {
+  if (blow === 'pause') return victim.pause()
+  if (blow === 'crash' || blow === 'powerLoss') {
+    // Without syncs a node promises nothing about a loss of power.
+    const losesTail = blow === 'powerLoss' && victim.fsync !== 'never'
+    const wasUp = victim.host !== undefined
+    victim.crash(losesTail ? 'unsynced' : 'none', losesTail)
+    return () => wasUp && victim.start()
+  }
+  const side = blow === 'split' ? [victim.name, other.name] : [victim.name]
+  const isNode = (place: string): boolean => nodes.some(({ name }) => name === place)
+  const between = (from: string, to: string): boolean =>
+    isNode(from) && isNode(to) && side.includes(from) !== side.includes(to)
+  return network.disturb(blow === 'stall' ? { between, hold: true } : { between, cut: true })
+}
+
+function available({ nodes }: Stage): readonly SimNode[] {
+  return nodes.filter(({ isServing, isPaused }) => isServing && !isPaused)
+}

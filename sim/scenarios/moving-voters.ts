@@ -1,0 +1,146 @@
+/**
+ * Leases and agreed calls with self-named voters, which move all the time: nodes restart, crash, leave and return, and
+ * operators fix the voters and free them again. Failures strike in the middle of reconfigurations, beside the usual faults.
+ */
+
+import type { Rng } from '../../src/core/model/rng.ts'
+import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
+import type { Cast } from '../faults/family/fault-family.ts'
+import { familyOf } from '../faults/index.ts'
+import { agreedCall } from '../faults/node/agreed-calls.ts'
+import { interrupt, voterCommand } from '../faults/node/moving-voters.ts'
+import type { Plan, Step } from '../plan/plan.ts'
+import { drawPlan, nodeNames, SWARM_DEFAULTS } from '../plan/swarm.ts'
+import { byTime } from '../plan/workload.ts'
+import { World } from '../time/world.ts'
+import { planWith, type StoryFamily } from './scenario.ts'
+
+const LENGTH_MS = 24_000
+/** The nodes are one cluster by then. Clusters that began apart each have voters of their own. */
+const FORMED_MS = 2_500
+/** The first voters exist by then. */
+const NAMED_MS = 5_000
+/** In one of this many seeds an operator names other voters while the former ones still move. */
+const AGAIN_EVERY = 20
+const KEY_MS = 1_500
+const MOVES = [
+  'rollingRestart',
+  'rollingRestart',
+  'rollingRestart',
+  'voterCommand',
+  'leave',
+  'crash',
+  'partition',
+] as const
+/** The usual faults could lose further disks. */
+const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind !== 'oldImage')
+
+export const movingElections: StoryFamily = {
+  name: 'moving-elections',
+  text: 'Nodes compete for a lease while self-named voters move, and nodes fail in the middle of that. The lease has one holder at a time, and keeps its state.',
+  draw: (seed) => (seed % AGAIN_EVERY === 0 ? namedAgain(seed) : withMovingVoters(seed, competition)),
+}
+
+export const movingAgreed: StoryFamily = {
+  name: 'moving-agreed',
+  text: 'Programs make agreed calls while self-named voters move, and nodes fail in the middle of that. The calls of each key fit one order.',
+  draw: (seed) => withMovingVoters(seed, calls),
+}
+
+function withMovingVoters(seed: number, workload: (rng: Rng, cast: Cast) => readonly Step[]): Plan {
+  const rng = new World(seed).rng('moving voters')
+  const turn = anyOf(rng, ['usual', 'usual', 'usual', 'trustedDisks', 'lostDisk'] as const)
+  const nodes = anyOf(rng, turn === 'lostDisk' ? [4, 5] : [2, 3, 4, 4, 5, 5])
+  const plan = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 4, faults: FAULTS })
+  const cast = { names: nodeNames(nodes), fsync: plan.fsync }
+  // Under all usual faults a majority of the voters is seldom there for long.
+  const share = anyOf(rng, [0, 0.1, 0.3, 1])
+  const usual = plan.steps.filter(({ atMs }) => atMs >= NAMED_MS && rng() < share)
+  const naming: Step = { kind: 'voterCommand', atMs: FORMED_MS, forMs: 0, node: 'n1', voters: [] }
+  const changes = turn === 'lostDisk' ? withLostDisk(rng, cast, usual) : [...usual, ...moves(rng, cast)]
+  const trustDisk = turn === 'trustedDisks' && plan.fsync !== 'never'
+  const steps = [naming, ...changes, ...workload(rng, cast)].sort(byTime)
+  return { ...plan, trustDisk, core: { nodes: [], links: [] }, steps }
+}
+
+/**
+ * The voters are cut off, and an operator names others with `set --again`. Later the former voters move, and then the sides
+ * meet. No node competes, since nothing is promised about leases across that command.
+ */
+function namedAgain(seed: number): Plan {
+  const rng = new World(seed).rng('named again')
+  const former = nodeNames(4)
+  const restart = { order: [anyOf(rng, former.slice(0, 3))], everyMs: 0, downMs: 500, isOrderly: true }
+  const steps: readonly Step[] = [
+    { kind: 'voterCommand', atMs: FORMED_MS, forMs: 0, node: 'n1', voters: [] },
+    { kind: 'partition', atMs: NAMED_MS + 1_000, forMs: 8_000, parts: [former, ['n5']] },
+    { kind: 'voterCommand', atMs: NAMED_MS + 2_000, forMs: 0, node: 'n5', voters: ['n5'], isAgain: true },
+    {
+      kind: 'rollingRestart',
+      atMs: Math.round(between(rng, NAMED_MS + 1_500, NAMED_MS + 6_000)),
+      forMs: 4_000,
+      ...restart,
+    },
+  ]
+  // The new voter is silent for 78 s.
+  return planWith({ seed, nodes: 5, clients: 0, lengthMs: 90_000, steps })
+}
+
+/** A single voter trusts its disk, so these runs keep three: no node stops in good order, and no operator names one. */
+function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly Step[] {
+  const kind = anyOf(rng, ['emptyDisk', 'oldImage'])
+  const atMs = Math.round(between(rng, NAMED_MS, LENGTH_MS - 4_000))
+  const lost = { kind, atMs, ...familyOf(kind).draw(rng, cast) } as Step
+  const keepsThree = ({ kind }: Step): boolean => !['rollingRestart', 'leave', 'voterCommand'].includes(kind)
+  return [lost, ...[...usual, ...moves(rng, cast)].filter(keepsThree)]
+}
+
+function moves(rng: Rng, cast: Cast): readonly Step[] {
+  const steps: Step[] = []
+  for (let atMs = NAMED_MS; atMs < LENGTH_MS - 2_000; atMs += Math.round(between(rng, 600, 2_400))) {
+    const blows = anyOf(rng, [0, 0, 1, 1, 2])
+    for (let blow = 0; blow < blows; blow++)
+      steps.push({ kind: 'interrupt', atMs: atMs - 1, ...interrupt.draw(rng, cast) })
+    const step = move(rng, cast, atMs)
+    steps.push(step)
+    // Fixed voters do not move, so they are usually freed again soon.
+    const isFreed = step.kind === 'voterCommand' && step.voters.length > 0 && rng() < 0.8
+    if (isFreed) steps.push({ ...step, atMs: atMs + 500, voters: [] })
+  }
+  return steps
+}
+
+function move(rng: Rng, cast: Cast, atMs: number): Step {
+  const [node = '', ...others] = shuffled(rng, cast.names)
+  const forMs = Math.round(between(rng, 500, 3_500))
+  const kind = anyOf(rng, MOVES)
+  switch (kind) {
+    case 'rollingRestart': {
+      const order = [node, ...others].slice(0, anyOf(rng, [1, 1, 2, cast.names.length]))
+      const everyMs = anyOf(rng, [0, 20, 1_000])
+      const downMs = anyOf(rng, [300, 300, forMs])
+      return { kind, atMs, forMs: order.length * everyMs + downMs, order, everyMs, downMs, isOrderly: true }
+    }
+    case 'voterCommand':
+      return { kind, atMs, ...voterCommand.draw(rng, cast) }
+    case 'leave':
+      return { kind, atMs, forMs, node }
+    case 'crash':
+      return { kind, atMs, forMs, node, isSilent: false }
+    case 'partition':
+      return { kind, atMs, forMs: forMs + 5_000, parts: [[node], others] }
+  }
+}
+
+function competition(rng: Rng): readonly Step[] {
+  const leaseMs = Math.round(between(rng, 1_000, 3_000))
+  const heldMs = anyOf(rng, [10, 100, 3_000])
+  return [{ kind: 'leases', atMs: FORMED_MS, forMs: LENGTH_MS, voters: [], leaseMs, heldMs }]
+}
+
+function calls(rng: Rng, cast: Cast): readonly Step[] {
+  const steps: Step[] = []
+  for (let atMs = NAMED_MS - 500; atMs < LENGTH_MS; atMs += Math.ceil(pauseMs(rng, 50)))
+    steps.push({ kind: 'agreedCall', atMs, ...agreedCall.draw(rng, cast), key: Math.floor(atMs / KEY_MS) })
+  return steps
+}
