@@ -1,13 +1,14 @@
 /**
  * `npm run proof -- [names…]`: checks with clusters of real processes what the simulator cannot, and prints the measured
- * figures. Topics are failure detection, bounded memory, merged values, closing pages, shared text, upgrades and new
- * secrets. Without a name it runs all proofs.
+ * figures. Topics are failure detection, deploys, bounded memory, merged values, closing pages, shared text, upgrades
+ * and new secrets. Without a name it runs all proofs.
  */
 
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { messageOf, refuse, type Say, say } from './part.ts'
 import { death } from './proof/death.ts'
+import { deploys } from './proof/deploys.ts'
 import { memory } from './proof/memory.ts'
 import { merged } from './proof/merged.ts'
 import { pages } from './proof/pages.ts'
@@ -23,6 +24,10 @@ interface Proof {
 
 const PROOFS: Readonly<Record<string, Proof>> = {
   death: { about: 'detection of a killed node and of a paused node, five nodes', run: death },
+  deploys: {
+    about: 'rolling deploys of three nodes without disks, with new names, under competing locks',
+    run: deploys,
+  },
   memory: {
     about: 'three nodes with a limit of 256 MiB are killed, paused, cut off and replaced under load, for 30 minutes',
     run: memory,
@@ -47,7 +52,7 @@ const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(8)
 const argv = yargs(hideBin(process.argv))
   .scriptName('proof')
   .usage(`$0 [names…]\n\n${list.join('\n')}`)
-  .option('rounds', { type: 'number', describe: 'death, merged, pages, text: number of faults' })
+  .option('rounds', { type: 'number', describe: 'death, merged, pages, text: number of faults; deploys: their number' })
   .option('seconds', { type: 'number', describe: 'memory, upgrade, secrets: duration of the writes, s' })
   .option('seed', { type: 'number', describe: 'memory: repeats the faults of an earlier run' })
   .option('plot', { type: 'string', describe: 'memory: the file for the plot, SVG (default: in the temporary folder)' })

@@ -7,13 +7,14 @@ import { CallLoops, type StepOutcome } from './call-loops.ts'
 import type { Workload } from './workload.ts'
 
 const KEY = 'lock'
-const UNLOCK = 'if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end'
+export const UNLOCK =
+  'if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end'
 const TTL_MS = 2_000
 /** Long enough that others often ask for the lock meanwhile. */
 const HOLD_MS = 200
 const RECONNECT_MS = 50
 /** The replies of a node that starts or stops, or that reaches too few voters. */
-const TRANSIENT_REPLY = /^(NOREPLICAS|LOADING|TRYAGAIN) /
+export const TRANSIENT_REPLY: RegExp = /^(NOREPLICAS|LOADING|TRYAGAIN) /
 
 interface Locker {
   readonly name: string
