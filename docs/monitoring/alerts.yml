@@ -38,6 +38,28 @@ groups:
         annotations:
           summary: 'The clock of node {{ $labels.node }} is wrong'
           description: The node refuses writes. Synchronize its clock with NTP.
+      # An offset is too low by the travel time of a heartbeat, so only positive values show a wrong clock.
+      - alert: HearsayClockSkew
+        expr: max by (job) (hearsay_clock_offset_seconds) > 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clocks of the nodes differ by {{ $value | humanizeDuration }}'
+          description: Redis locks and other values with a ttl may expire this much too early. `hearsay doctor` shows which clock is wrong. Synchronize it with NTP.
+      - alert: HearsayNoQuorum
+        expr: label_replace(hearsay_voter_quorum == 0, "node", "$1", "exported_node", "(.+)")
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Node {{ $labels.node }} finds no quorum of the voters'
+          description: Leases, Redis locks and agreed calls fail at this node. `hearsay doctor` shows which voters are missing, and what to do.
+      # A single voter never tolerates a failure, so it causes no alert.
+      - alert: HearsayQuorumAtRisk
+        expr: label_replace(hearsay_voter_failures_tolerated == 0 and hearsay_voter_quorum == 1 and hearsay_voters > 1, "node", "$1", "exported_node", "(.+)")
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Node {{ $labels.node }} loses the quorum if one more voter fails'
+          description: Start the missing voter, or replace it. `hearsay doctor` shows how.
       - alert: HearsayStale
         expr: label_replace(hearsay_staleness_seconds > 60, "node", "$1", "exported_node", "(.+)")
         for: 1m

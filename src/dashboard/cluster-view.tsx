@@ -3,6 +3,7 @@
 import type { JSX, RenderableProps } from 'preact'
 import { useContext } from 'preact/hooks'
 import { type NodeView, sidesOf } from '../diagnosis/node-inspection.ts'
+import { modeWords, quorumWords } from '../diagnosis/quorum.ts'
 import { heldLeases, votersIn } from '../diagnosis/voters.ts'
 import { duration, listWords, NAMES_MAX, namesOrCount, signed, statusWord } from '../diagnosis/words.ts'
 import { ClusterPicture } from './cluster-picture.tsx'
@@ -229,6 +230,7 @@ function Nodes({ nodes }: Pick<ClusterAnswer, 'nodes'>): JSX.Element {
                   {status.fsync === 'none' ? 'none, in memory' : `${status.disk}, fsync ${status.fsync}`}
                 </Fact>
                 <Fact name="Clock">{`${status.clock}${aheadMs === undefined ? '' : `, ${signed(aheadMs)}`}`}</Fact>
+                {status.quorum && <Fact name="Quorum">{quorumWords(status.quorum)}</Fact>}
                 <Fact name="Answers in">{roundTripMs === undefined ? 'unknown' : `${roundTripMs.toFixed(1)} ms`}</Fact>
                 <Fact name="Lost updates">{status.conflicts.toLocaleString('en-US')}</Fact>
                 <Fact name="Version">{status.programVersion ?? 'earlier'}</Fact>
@@ -246,10 +248,12 @@ function Leases({ nodes }: { readonly nodes: readonly Answering[] }): JSX.Elemen
   const voters = votersIn(statuses)
   if (voters.length === 0) return null
   const leases = heldLeases(voters, statuses)
+  const quorums = statuses.flatMap(({ quorum }) => quorum ?? [])
+  const mode = quorums.length === 0 ? '' : `; ${modeWords(quorums.some(({ isSelfNamed }) => isSelfNamed))}`
   return (
     <section>
       <h2>Leases</h2>
-      <p class="quiet">{listWords(voters)} grant them.</p>
+      <p class="quiet">{`${listWords(voters)} grant them${mode}.`}</p>
       {leases.length === 0 ? (
         <p>No lease is held.</p>
       ) : (

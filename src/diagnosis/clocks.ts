@@ -58,7 +58,12 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
   const words = `${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'}`
   const others = isOneOfTwo ? 'that of this machine: one of the two is wrong' : 'the other clocks'
   const verdict = Math.abs(offMs) >= REPLICA_DEFAULTS.maxClockSkewMs ? 'fail' : 'warn'
-  return found(verdict, `the clock of ${name} is ${words} ${others}`, NTP)
+  // The hybrid clocks of all nodes follow a fast clock that is within the limit.
+  const endsLocksEarly = verdict === 'warn' && offMs > 0 && name !== THIS_MACHINE
+  const advice = endsLocksEarly
+    ? `${NTP}; a clock that jumps ahead ends Redis locks and other values with a ttl early`
+    : NTP
+  return found(verdict, `the clock of ${name} is ${words} ${others}`, advice)
 }
 
 /** Correcting a clock does not undo the timestamps that the node gave while the clock was ahead. */

@@ -7,6 +7,7 @@ import type { Finding } from './finding.ts'
 import { checkDisks, checkMembers, checkSeeds, checkStaleness } from './members.ts'
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
+import { checkQuorum } from './quorum.ts'
 import { checkVoters } from './voters.ts'
 
 /** `voters`: the statuses of voters that are not among the inspected nodes. */
@@ -14,10 +15,13 @@ export function diagnose(
   inspections: readonly NodeInspection[],
   voters: readonly StatusReport[] = [],
 ): readonly Finding[] {
+  const ofVoters = checkVoters(inspections, voters)
+  const isMajorityMissing = ofVoters.some(({ verdict }) => verdict === 'fail')
   return [
     ...checkSeeds(inspections),
     ...checkMembers(inspections),
-    ...checkVoters(inspections, voters),
+    ...ofVoters,
+    ...(isMajorityMissing ? [] : checkQuorum(inspections.map(({ status }) => status))),
     ...checkSecrets(inspections),
     ...checkCertificates(inspections),
     ...checkClocks(inspections),

@@ -166,6 +166,24 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   gauge('hearsay_watches', 'Open watches at this node.', ({ activity }) => activity.watches),
   gauge('hearsay_leases_held', 'Leases that callers of this node hold.', ({ activity }) => activity.leasesHeld),
+  gauge('hearsay_voters', 'Voters of the cluster; 0 if it has none.', ({ status }) =>
+    ifRead(status, status.voters?.length),
+  ),
+  gauge(
+    'hearsay_voters_available',
+    'Voters that this node can reach and that currently vote.',
+    ({ status }) => status.quorum?.available.length,
+  ),
+  gauge(
+    'hearsay_voter_quorum',
+    '1 if a majority of the voters is available, so that leases and agreed calls work at this node; otherwise 0.',
+    ({ status: { quorum } }) => quorum && Number(quorum.exists),
+  ),
+  gauge(
+    'hearsay_voter_failures_tolerated',
+    'How many more voters may fail before the quorum is lost; 0 without a quorum.',
+    ({ status }) => status.quorum?.failuresTolerated,
+  ),
   {
     type: 'histogram',
     name: 'hearsay_log_sync_duration_seconds',

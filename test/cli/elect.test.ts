@@ -184,8 +184,10 @@ describeTogether('elect', () => {
     const status = async (...flags: string[]): Promise<string> =>
       (await run(['status', '--url', node.url, ...flags])).stdout
     expect(await status()).not.toContain('voters')
+    expect(await status()).toMatch(/^quorum +a, b and c available; tolerates 1 more failure$/m)
     expect(await status('--verbose')).toMatch(/^voters +a, b and c can decide on leases and agreed calls$/m)
     for (const other of others) await other.close()
+    expect(await status()).toMatch(/^quorum +none: only a available$/m)
     expect(await status()).toMatch(
       /^voters +only 1 of 3 voters can vote, so leases and agreed calls fail; `hearsay doctor`/m,
     )

@@ -12,7 +12,7 @@ import type { createNode, HearsayNode } from '../../src/node/create-node.ts'
 import { newFolder } from '../platform/folders.ts'
 import { DocPage, ROOT } from '../suites/doc-page.ts'
 import { fill, SMALL } from '../suites/full-store.ts'
-import { startNode } from '../suites/nodes.ts'
+import { startCluster, startNode } from '../suites/nodes.ts'
 
 const SECRET = 'S'.repeat(40)
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8'
@@ -75,6 +75,27 @@ describe('GET /metrics', () => {
     expect(text).toContain('hearsay_memory_refused_writes_total{node="a"} 1\n')
   })
 
+  it('shows whether a quorum exists, and how many more failures it tolerates', async () => {
+    const [a, b, c] = await startCluster('abc')
+    const names = [
+      'hearsay_voters',
+      'hearsay_voters_available',
+      'hearsay_voter_quorum',
+      'hearsay_voter_failures_tolerated',
+    ]
+    const values = async (): Promise<readonly unknown[]> => {
+      const all = samples(await (await scrape(a)).text())
+      return names.map((name) => all.get(`${name}{node="a"}`))
+    }
+    expect(await values()).toEqual([0, undefined, undefined, undefined])
+    await a.setVoters(['a', 'b', 'c'])
+    await expect.poll(values).toEqual([3, 3, 1, 1])
+    await b?.close()
+    await expect.poll(values).toEqual([3, 2, 1, 0])
+    await c?.close()
+    await expect.poll(values).toEqual([3, 1, 0, 0])
+  })
+
   it('serves the same series as OpenMetrics', async () => {
     const node = await startNode({ name: 'a' })
     const plain = samples(await (await scrape(node)).text())
@@ -131,7 +152,14 @@ if (!hasPromtool) process.stderr.write('No promtool here: the alerts are not tri
 
 it.skipIf(!hasPromtool)('the alerts name the node, also where Prometheus has a label `node` of its own', () => {
   const folder = newFolder()
-  const alerts = ['HearsayHeap', 'HearsaySlowWrites', 'HearsayMemoryHigh', 'HearsayMemoryFull', 'HearsayBacklogHigh']
+  const alerts = [
+    'HearsayHeap',
+    'HearsaySlowWrites',
+    'HearsayMemoryHigh',
+    'HearsayMemoryFull',
+    'HearsayBacklogHigh',
+    'HearsayQuorumAtRisk',
+  ]
   const renamed = { node: 'machine-7', exported_node: 'n1' }
   const tests = [{ node: 'n1' }, renamed].map((labels) => ({
     interval: '1m',
@@ -146,6 +174,9 @@ it.skipIf(!hasPromtool)('the alerts name the node, also where Prometheus has a l
       ['hearsay_backlog_budget_bytes', '10x20'],
       ['hearsay_stable_time_lag_seconds', '60x20'],
       ['hearsay_members_out_of_sync', '0x20'],
+      ['hearsay_voters', '3x20'],
+      ['hearsay_voter_quorum', '1x20'],
+      ['hearsay_voter_failures_tolerated', '0x20'],
       ['hearsay_write_duration_seconds_bucket', '0x20', 'le="10"'],
       ['hearsay_write_duration_seconds_bucket', '0+9x20', 'le="+Inf"'],
     ].map(([name, values, more]) => ({
