@@ -25,7 +25,7 @@ export async function surfaceOf(start: StartCommand): Promise<Tree> {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-surface-'))
   const help = await textOf(start, ['--help'])
   const verbs: Tree = {}
-  for (const [, verb = ''] of help.matchAll(/^ {2}(\w+) {2,}\S/gm))
+  for (const [, verb = ''] of help.matchAll(/^ {2}(?:hearsay )?(\w+) {2,}\S/gm))
     verbs[verb] = usageOf(await textOf(start, [verb, '--help']))
   const serve = (name: string, ...flags: string[]): StartedCommand =>
     start(['serve', '--json', '--log-level', 'silent', '--listen', '127.0.0.1:0', '--name', name, ...flags], '')
@@ -61,11 +61,24 @@ function urlIn(ready: string): string {
 function usageOf(help: string): Tree {
   const [, operands = ''] = /^hearsay \S+ ?(.*)/.exec(help) ?? []
   const flags: Tree = {}
-  for (const [, flag = '', value = ''] of help.matchAll(/^ {2}(?:-h, )?(--[a-z-]+)(?: ([\w|]+))?/gm)) {
-    const words = value.split('|')
-    flags[flag] = words.length === 1 ? value : Object.fromEntries(words.map((word) => [word, '']))
+  // The row of a flag continues on the lines that are indented further.
+  for (const [row, flag = ''] of help.matchAll(/^ {2}(?:-h, | {4})?(--[a-z-]+).*(?:\n {7}.*)*/gm)) {
+    const words = valueWords(row.replace(/\s*\n\s*/g, ' '))
+    flags[flag] = words.length === 1 ? (words[0] ?? '') : Object.fromEntries(words.map((word) => [word, '']))
   }
   return { operands, flags }
+}
+
+const VALUE_OF_TYPE: Readonly<Record<string, string>> = { boolean: '', number: 'N', string: 'X', array: 'X' }
+
+/** The allowed words, or one word for the kind of value. Earlier commits write `--fsync always|never` and `--limit N`. */
+function valueWords(row: string): readonly string[] {
+  const [, choices] = /\[choices: ([^\]]*)\]/.exec(row) ?? []
+  if (choices !== undefined) return JSON.parse(`[${choices}]`) as string[]
+  const [, type] = /\[(boolean|number|string|array)\]/.exec(row) ?? []
+  if (type !== undefined) return [VALUE_OF_TYPE[type] ?? '']
+  const [, value = ''] = /--[a-z-]+(?: ([\w|]+))?/.exec(row) ?? []
+  return value.split('|')
 }
 
 /** The exit code and the fields of each verb's JSON output. An error has its fields on standard error. */

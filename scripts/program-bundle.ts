@@ -7,10 +7,11 @@
  */
 
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative, sep } from 'node:path'
 import { build } from 'rolldown'
 
 const CHECK = 'node-version'
+const YARGS_FALLBACK = 'mainFilename || process.cwd()'
 const CHECK_FILE = 'scripts/node-version/library.js'
 /** The other entries run in browsers too, and need a store from one of these. */
 const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline', 'sim'])
@@ -24,13 +25,23 @@ export async function bundleProgram(root: string): Promise<void> {
     cwd: root,
     input: { main: 'scripts/node-version/command.js', 'chunks/exit-with-parent': 'src/cli/demo/exit-with-parent.ts' },
     platform: 'node',
-    external: [errors, msgpackr, PACKAGES],
+    external: (id, importer) => id === errors || id === msgpackr || isLoadedAtRunTime(id, importer),
     plugins: [
       {
         // Node.js scans the text of each CommonJS file that a module imports. `require` spares the scan of all of ws.
         name: 'require-ws',
         resolveId: (source) => (source === 'ws' ? '\0ws' : null),
         load: (id) => (id === '\0ws' ? REQUIRE_WS : null),
+      },
+      {
+        // `yargs/helpers` imports all that the help needs. Without this, each command would load that for the parser.
+        name: 'lean-parser',
+        transform: (_, id) => (packageFolderOf(id) === undefined ? null : { moduleSideEffects: false }),
+      },
+      {
+        // Outside of node_modules, yargs asks for the working directory while it loads, which throws if that was deleted.
+        name: 'no-working-directory',
+        transform: (code) => (code.includes(YARGS_FALLBACK) ? code.replace(YARGS_FALLBACK, '__dirname') : null),
       },
       {
         // package.json says that no module has side effects, but the command consists of them.
@@ -43,6 +54,7 @@ export async function bundleProgram(root: string): Promise<void> {
       dir: 'dist/src/program',
       charset: 'ascii',
       comments: false,
+      postBanner: ({ moduleIds }) => licencesOf(moduleIds),
       chunkFileNames: 'chunks/[name].js',
       paths: { [errors]: '../core/errors.js', [msgpackr]: '../client/store/msgpackr.js' },
     },
@@ -149,8 +161,33 @@ function removeOthers(folder: string, output: readonly { readonly fileName: stri
   }
 }
 
-/** Names of packages except ws. The bundle contains none of them, so an update of a package reaches the command. */
-const PACKAGES = /^(?!ws$)[@\w][\w/-]*$/
+/**
+ * Packages stay outside the bundle, so that their updates reach the command. The exception is yargs with its dependencies,
+ * which every command loads. ws has a plugin of its own.
+ */
+function isLoadedAtRunTime(id: string, importer = ''): boolean {
+  const isPackage = /^[@\w][\w/-]*$/.test(id)
+  const isOfYargs = /^yargs(\/|$)/.test(id) || packageFolderOf(importer) !== undefined
+  return isPackage && id !== 'ws' && !isOfYargs
+}
+
+/** The folder of the package that a file belongs to; `undefined` for a file of hearsay, wherever the clone is. */
+function packageFolderOf(file: string): string | undefined {
+  const [folder] = /^.*node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(file) ?? []
+  return folder === undefined || import.meta.filename.startsWith(`${folder}${sep}`) ? undefined : folder
+}
+
+/** A comment with the licence of each package that has one of these files. */
+function licencesOf(files: readonly string[]): string {
+  const folders = new Set(files.flatMap((file) => packageFolderOf(file) ?? []))
+  return [...folders].map((folder) => `/*! ${basename(folder)}\n${licenceIn(folder)}*/`).join('\n')
+}
+
+function licenceIn(folder: string): string {
+  const name = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file))
+  if (name === undefined) throw new Error(`${folder} has no licence file, so it must not be bundled`)
+  return readFileSync(join(folder, name), 'utf8').replaceAll('\u00a9', '(c)')
+}
 const REQUIRE_WS = `
 import { createRequire } from 'node:module'
 export const { WebSocket, WebSocketServer } = createRequire(import.meta.url)('ws')

@@ -8,7 +8,7 @@ import { createServer } from 'node:net'
 import { expect, it } from 'vitest'
 import { describeTogether, scratchFolder } from '../suites/cleanup.ts'
 import { listen } from '../suites/nodes.ts'
-import { spawnHearsay } from '../suites/programs.ts'
+import { PROGRAM, spawnHearsay, spawnProgram } from '../suites/programs.ts'
 import { itNeeds } from '../suites/system.ts'
 import { run, startNode } from './command.ts'
 
@@ -31,6 +31,14 @@ describeTogether('the program', () => {
       expect((await startNode({ dataDir })).status().keys).toBe(600)
     },
   )
+
+  itNeeds('shell')('shows English help in any locale, even if its working directory was deleted', async () => {
+    const script = 'mkdir gone && cd gone && rmdir ../gone && exec "$0" "$1" get --help'
+    const env = { PATH: process.env.PATH, LC_ALL: 'de_DE.UTF-8' }
+    const help = spawnProgram('sh', ['-c', script, process.execPath, PROGRAM], { cwd: scratchFolder(), env })
+    expect(await help.ended).toEqual({ code: 0, signal: null })
+    expect(help.stdout.text).toContain('[default: json]')
+  })
 
   it('ends silently if the reader closes its output', async () => {
     const node = await startNode()
