@@ -77,13 +77,17 @@ export interface Device {
   readonly kv: Client<Uint8Array>
   readonly editor: Editor
   readonly mirror: OfflineMirror<Uint8Array>
+  /** The messages of the errors that the mirror has reported. */
+  readonly faults: readonly string[]
   close(): Promise<void>
 }
 
 /** Resolves when the editor has the text of the device. */
 export async function openDevice(url: string, folder: string, options?: ConnectOptions<Uint8Array>): Promise<Device> {
   const kv = startClient(url, { codec: bytes, discover: false, ...options })
-  const mirror = offline(kv, { prefix: PREFIX, name: 'ada', folder, onError() {}, onConflict() {} })
+  const faults: string[] = []
+  const onError = ({ message }: Error): void => void faults.push(message)
+  const mirror = offline(kv, { prefix: PREFIX, name: 'ada', folder, onError, onConflict() {} })
   atEnd(mirror.close)
   const editor = new Editor(kv.sub(PREFIX), undefined, { mirror })
   await mirror.ready
@@ -92,7 +96,7 @@ export async function openDevice(url: string, folder: string, options?: ConnectO
     await mirror.close()
     await kv.close()
   }
-  return { kv, editor, mirror, close }
+  return { kv, editor, mirror, faults, close }
 }
 
 /** Starts a node, and returns its address and the store of one document. */

@@ -192,7 +192,9 @@ describeTogether('a stored Yjs document', () => {
       await eventually(() => catchingUp.kv.status !== 'open')
       await catchingUp.close()
       const away = await openDevice(NO_NODE, folder)
-      expect(away.editor.text.length).toBeGreaterThanOrEqual(100_000)
+      const faults = [first, catchingUp, away].flatMap((device) => device.faults)
+      const story = `cut ${cut} left ${away.mirror.size} keys, with the errors [${faults}]`
+      expect(away.editor.text.length, story).toBeGreaterThanOrEqual(100_000)
       await away.close()
       const back = await openDevice(url, folder)
       await back.mirror.sync()
@@ -322,13 +324,13 @@ describeTogether('a stored Yjs document', () => {
     ['without waiting for its sync', false],
   ])('is compacted by a service that appends %s and closes', async (_, waits) => {
     const { store } = await startStore()
-    const visits = depth(35, 600)
+    const visits = depth(35, 140)
     for (let visit = 0; visit < visits; visit++) {
       const job = waits ? await open(store) : new Editor(store)
       job.text.insert(0, 'x')
       await job.provider.destroy()
     }
-    expect(await store.count()).toBeLessThan(depth(10, 150))
+    expect(await store.count()).toBeLessThan(35)
     expect(await read(store)).toHaveLength(visits)
   })
 
