@@ -48,7 +48,7 @@ describeTogether('the package', () => {
       ]),
     )
     const allowed =
-      /^(dist\/(src|sim|browser)\/.*\.(js|d\.ts)|dist\/src\/(commonjs\/.*\.c(js|ts)|dashboard\/(page\.(html|json)|text\.html)|commit\.json)|(src|sim|docs)\/.*\.md|docs\/pictures\/[a-z-]+\.(png|json)|docs\/monitoring\/[a-z]+\.(yml|json)|(README|CHANGELOG)\.md|LICENSE|package\.json)$/
+      /^(dist\/(src|sim|browser)\/.*\.(js|d\.ts)|dist\/src\/(commonjs\/.*\.c(js|ts)|dashboard\/(page\.(html|json)|text\.html)|commit\.json)|(src|sim|docs)\/.*\.md|docs\/pictures\/[a-z-]+\.(png|svg|json)|docs\/monitoring\/[a-z]+\.(yml|json)|(README|CHANGELOG)\.md|LICENSE|package\.json)$/
     const others = paths.filter((path) => !allowed.test(path) && !toCopy.test(path))
     expect([...others, ...paths.filter((path) => path.includes('/mutants/'))]).toEqual([])
   })

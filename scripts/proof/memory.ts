@@ -9,16 +9,16 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { BACKLOG_SHARE } from '../../src/core/memory/backlog.ts'
 import { memoryBounds } from '../../src/platform/memory.ts'
 import { quantile } from '../bench/rounds.ts'
-import { storeErrorOf } from '../chaos/ledger.ts'
 import type { Say } from '../part.ts'
 import type { Scope } from '../scope.ts'
 import { until } from '../until.ts'
 import { type Fault, faultPlan, VETERAN } from './memory/fault-plan.ts'
 import { type FaultSpan, memoryPlot } from './memory/memory-plot.ts'
 import { MemorySamples } from './memory/memory-samples.ts'
-import { SoakLoad } from './memory/soak-load.ts'
+import { SESSION_BYTES, SoakLoad } from './memory/soak-load.ts'
 import { ServedCluster } from './served-cluster.ts'
 
 const MIB = 2 ** 20
@@ -26,13 +26,17 @@ const LIMIT_BYTES = 256 * MIB
 const FLAGS = ['--faults', '--memory-bytes-max', `${LIMIT_BYTES}`]
 /** The time without a fault, in which the nodes collect their backlog and return its memory. */
 const REST_MS = 15_000
+/** A slower return fails the soak at its end, and a stuck one at once. */
 const CATCH_UP_MS_MAX = 120_000
-const POLL_MS = 500
+const STUCK_MS = 600_000
+/** Somewhat more than the default of `backlogKeepMs`. */
+const KEEP_MS = 40_000
 /** Resident memory at rest varies by this much with the garbage collection of V8 and the dead space in the store. */
 const RISE_BYTES_MAX = 48 * MIB
 
 interface SoakFlags {
   readonly seconds?: number
+  readonly sessions?: number
   readonly seed?: number
   readonly plot?: string
 }
@@ -45,7 +49,8 @@ interface Soak {
 }
 
 export async function memory(say: Say, scope: Scope, flags: SoakFlags): Promise<void> {
-  const { seconds = 1_800, seed = randomInt(2 ** 31), plot = join(tmpdir(), 'hearsay-memory.svg') } = flags
+  const { seconds = 1_800, sessions = 300, seed = randomInt(2 ** 31) } = flags
+  const { plot = join(tmpdir(), 'hearsay-memory.svg') } = flags
   if (process.platform !== 'linux') return say('skipped: only Linux tells the resident memory of a process in /proc')
   say(`--seed ${seed} repeats these faults`)
   const cluster = await ServedCluster.start(scope, {}, () => FLAGS)
@@ -54,13 +59,15 @@ export async function memory(say: Say, scope: Scope, flags: SoakFlags): Promise<
   const load = new SoakLoad(scope, cluster.urls, seed)
   const soak: Soak = { cluster, load, samples, spans: [] }
   const restingBytes: number[] = []
+  const catchUpsMs: number[] = []
   try {
-    await load.start()
+    await load.start(sessions)
     await sleep(REST_MS)
-    const plan = faultPlan(seed)
+    const plan = faultPlan(seed, overflowMsAt(sessions))
     do {
       const fault = plan.next().value
       const catchUpMs = await survive(soak, fault)
+      catchUpsMs.push(catchUpMs)
       await sleep(REST_MS)
       restingBytes.push(samples.residentBytes(VETERAN) ?? 0)
       const resident = cluster.urls.map((_, node) => inMiB(samples.residentBytes(node) ?? 0)).join(', ')
@@ -72,17 +79,24 @@ export async function memory(say: Say, scope: Scope, flags: SoakFlags): Promise<
     writeFileSync(plot, memoryPlot({ title, byNode: samples.byNode, faults: soak.spans, limitBytes: LIMIT_BYTES }))
     say(`plot: ${plot}`)
   }
-  judge(say, soak, restingBytes)
+  judge(say, soak, restingBytes, catchUpsMs)
+}
+
+/** The time in which the backlog outgrows its budget, even if a partition cuts off a third of the sessions. */
+function overflowMsAt(sessionsPerSecond: number): number {
+  const bytesPerMs = ((2 / 3) * sessionsPerSecond * SESSION_BYTES) / 1_000
+  return Math.max(KEEP_MS, Math.round((BACKLOG_SHARE * LIMIT_BYTES) / bytesPerMs))
 }
 
 /** Injects one fault, ends it, and checks all nodes. Returns the time from its end until they had caught up, ms. */
-async function survive({ cluster, load, samples, spans }: Soak, fault: Fault): Promise<number> {
+async function survive(soak: Soak, fault: Fault): Promise<number> {
+  const { cluster, load, samples, spans } = soak
   const { kind, victim, durationMs } = fault
   if (kind === 'replace') {
     // A lost disk takes the writes that no other node has.
     load.serving.delete(victim)
     await load.stopChecked()
-    await untilCaughtUp(cluster)
+    await untilCaughtUp(soak)
     load.resumeChecked()
   }
   load.records.faultBegins(fault)
@@ -93,10 +107,10 @@ async function survive({ cluster, load, samples, spans }: Soak, fault: Fault): P
   const endedMs = samples.elapsedMs
   await end()
   load.serving.add(victim)
-  await untilCaughtUp(cluster)
+  await untilCaughtUp(soak)
   const catchUpMs = samples.elapsedMs - endedMs
   await load.stopChecked()
-  await untilCaughtUp(cluster)
+  await untilCaughtUp(soak)
   await load.check()
   load.resumeChecked()
   return catchUpMs
@@ -123,22 +137,26 @@ async function inject(cluster: ServedCluster, { kind, victim }: Fault): Promise<
 }
 
 /** Resolves when every node holds all writes that were made before the call. */
-async function untilCaughtUp(cluster: ServedCluster): Promise<void> {
+async function untilCaughtUp({ cluster, samples }: Soak): Promise<void> {
   const calledMs = Date.now()
-  await until('all nodes have caught up', CATCH_UP_MS_MAX, async () => {
-    await sleep(POLL_MS)
+  await until('all nodes have caught up', STUCK_MS, async () => {
     for (const [at, { end }] of cluster.nodes.entries())
       if (end !== undefined) throw new Error(`n${at + 1} ended: ${end}`)
-    const statuses = await cluster.atEach((client) => client.admin.status()).catch((error) => void storeErrorOf(error))
-    return statuses?.every(({ stableTimeMs = 0 }) => stableTimeMs > calledMs) ?? false
+    return samples.stableTimesMs.every((timeMs) => timeMs > calledMs)
   })
 }
 
 /** `restingBytes`: the resident memory of the veteran after each fault. */
-function judge(say: Say, { load, samples }: Soak, restingBytes: readonly number[]): void {
+function judge(
+  say: Say,
+  { load, samples }: Soak,
+  restingBytes: readonly number[],
+  catchUpsMs: readonly number[],
+): void {
   const earlyCollections = samples.total('floorsRaisedEarly')
   const reconciliations = samples.total('deepPullsCommitted')
   const refused = samples.total('writesRefusedForMemory')
+  const slowestMs = Math.max(...catchUpsMs)
   const third = Math.ceil(restingBytes.length / 3)
   const firstBytes = quantile(restingBytes.slice(0, third), 0.5)
   const lastBytes = quantile(restingBytes.slice(-third), 0.5)
@@ -150,6 +168,8 @@ function judge(say: Say, { load, samples }: Soak, restingBytes: readonly number[
   say(`nothing was lost; ${load.records.excused} deleted values came back within the documented exception`)
   say(`peak resident memory: ${samples.peakBytes.map(inMiB).join(', ')}`)
   say(`n${VETERAN + 1} at rest: ${inMiB(firstBytes)} in the first third, ${inMiB(lastBytes)} in the last`)
+  say(`${catchUpsMs.length} returns: median ${inSeconds(quantile(catchUpsMs, 0.5))}, longest ${inSeconds(slowestMs)}`)
+  if (slowestMs > CATCH_UP_MS_MAX) throw new Error(`a return took more than ${inSeconds(CATCH_UP_MS_MAX)}`)
   if (earlyCollections === 0) throw new Error('no node collected early: the machine is too slow for the sessions')
   if (reconciliations === 0) throw new Error('no node returned by a reconciliation')
   if (refused > 0) throw new Error(`${refused} writes were refused, although the live data is far below the limit`)

@@ -19,18 +19,22 @@ export interface Fault {
 /** This node is never restarted, so a slow leak has the whole soak to show. */
 export const VETERAN = 0
 
-const LONG_MS = [50_000, 70_000] as const
+/** A long fault lasts this much longer than it must. */
+const EXTRA_MS = [10_000, 30_000] as const
 const SHORT_MS = [2_000, 15_000] as const
 /** A victim with a disk returns by a reconciliation, so even the shortest soak begins with one of these. */
 const KEEPING_DISK: readonly FaultKind[] = ['kill', 'pause', 'partition']
 
-/** Long and short faults alternate, and each kind comes in both lengths before any repeats. */
-export function* faultPlan(seed: number): Generator<Fault, never> {
+/**
+ * Long and short faults alternate, and each kind comes in both lengths before any repeats. `overflowMs`: the time from
+ * the start of a fault until nodes collect early.
+ */
+export function* faultPlan(seed: number, overflowMs: number): Generator<Fault, never> {
   const rng = seededRng(seed)
   const between = (min: number, max: number): number => min + Math.floor(rng() * (max - min))
   const faultOf = (kind: FaultKind, isLong: boolean): Fault => {
     const restarts = kind === 'kill' || kind === 'replace'
-    const [minMs, maxMs] = isLong ? LONG_MS : SHORT_MS
+    const [minMs, maxMs] = isLong ? [overflowMs + EXTRA_MS[0], overflowMs + EXTRA_MS[1]] : SHORT_MS
     return { kind, victim: between(restarts ? VETERAN + 1 : 0, NODES), isLong, durationMs: between(minMs, maxMs) }
   }
   while (true) {

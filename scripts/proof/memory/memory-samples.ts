@@ -24,6 +24,8 @@ export class MemorySamples {
   readonly byNode: readonly Sample[][]
   /** The greatest resident memory of each node, also between two samples. */
   readonly peakBytes: number[]
+  /** The latest stable time that each node has reported, ms since 1970. */
+  readonly stableTimesMs: number[]
   readonly #beganMs = machineMs()
   readonly #cluster: ServedCluster
   readonly #latestOfRuns = new Map<string, StatusReport>()
@@ -32,6 +34,7 @@ export class MemorySamples {
     this.#cluster = cluster
     this.byNode = cluster.urls.map(() => [])
     this.peakBytes = cluster.urls.map(() => 0)
+    this.stableTimesMs = cluster.urls.map(() => 0)
     const clients = cluster.urls.map((url) => scope.keep(connect(url, { discover: false, timeout: 2 * INTERVAL_MS })))
     const stop = startLanes(clients.length, async (_, node) => {
       const status = clients[node]?.admin.status().catch((error) => void storeErrorOf(error))
@@ -56,6 +59,7 @@ export class MemorySamples {
   #add(node: number, status: StatusReport | undefined): void {
     const memory = status?.memory
     if (status !== undefined && memory !== undefined) this.#latestOfRuns.set(status.origin, status)
+    if (status !== undefined) this.stableTimesMs[node] = status.stableTimeMs ?? 0
     const countedBytes = memory && memory.usedBytes + memory.transferBytes
     this.byNode[node]?.push({ atMs: this.elapsedMs, residentBytes: this.residentBytes(node), countedBytes })
     this.peakBytes[node] = Math.max(this.peakBytes[node] ?? 0, this.#figureOf(node, 'VmHWM') ?? 0)

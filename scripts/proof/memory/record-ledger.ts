@@ -11,7 +11,7 @@ import { machineMs } from '../../machine-clock.ts'
 import type { Fault } from './fault-plan.ts'
 
 export const RECORD_PREFIX = 'record/'
-const RECORDS = 5_000
+const RECORDS = 1_000
 const VALUE_BYTES = 1_000
 const DELETE_SHARE = 1 / 3
 /** Every other record has an expiry, which no soak reaches. */

@@ -16,9 +16,8 @@ import { contentsOf } from '../../served-node.ts'
 import { Tally } from '../upgrade/tally.ts'
 import { RECORD_PREFIX, RecordLedger } from './record-ledger.ts'
 
-/** 3 MB a second: the backlog passes its budget of 64 MiB within 35 s, even with a third of the sessions cut off. */
-const SESSIONS_PER_SECOND = 750
-const SESSION_VALUE = 's'.repeat(4_000)
+export const SESSION_BYTES = 4_000
+const SESSION_VALUE = 's'.repeat(SESSION_BYTES)
 const SESSION_TTL_MS = 5_000
 const SESSIONS_PER_BATCH = 75
 const SESSION_LANES = 8
@@ -28,8 +27,8 @@ const PAGE_VALUE = 'p'.repeat(2_000)
 const PAGES_PER_BATCH = 250
 const COUNTERS = 10
 /** Each lane writes one record and adds to one counter, and then rests. */
-const CHECKED_LANES = 8
-const CHECKED_REST_MS = 80
+const CHECKED_LANES = 4
+const CHECKED_REST_MS = 160
 const CALL_MS = 10_000
 
 export class SoakLoad {
@@ -53,13 +52,13 @@ export class SoakLoad {
     scope.defer(() => Promise.all([this.#stopSessions(), this.#stopChecked()]))
   }
 
-  async start(): Promise<void> {
+  async start(sessionsPerSecond: number): Promise<void> {
     for (let from = 0; from < PAGES; from += PAGES_PER_BATCH)
       await this.#anyNode()[0].batch(putsOf('page/', from, PAGES_PER_BATCH, PAGE_VALUE), {
         ack: 'all',
         timeout: 60_000,
       })
-    this.#startSessions()
+    this.#startSessions(sessionsPerSecond)
     this.resumeChecked()
   }
 
@@ -89,12 +88,12 @@ export class SoakLoad {
     }
   }
 
-  #startSessions(): void {
+  #startSessions(perSecond: number): void {
     let dueMs = machineMs()
     let next = 0
     this.#stopSessions = startLanes(SESSION_LANES, async () => {
       // Sessions that could not be written in time are dropped, since a burst would measure something else.
-      dueMs = Math.max(dueMs + (1_000 * SESSIONS_PER_BATCH) / SESSIONS_PER_SECOND, machineMs())
+      dueMs = Math.max(dueMs + (1_000 * SESSIONS_PER_BATCH) / perSecond, machineMs())
       const puts = putsOf('session/', next, SESSIONS_PER_BATCH, SESSION_VALUE, SESSION_TTL_MS)
       next += SESSIONS_PER_BATCH
       await sleep(dueMs - machineMs())
