@@ -179,7 +179,7 @@ describeTogether('elect', () => {
   })
 
   it('shows in the status that too few voters are left', async () => {
-    const [node, ...others] = await startCluster('abc')
+    const [node, ...others] = await startCluster('abc', { voters: ['a', 'b', 'c'] })
     await node.setVoters(['a', 'b', 'c'])
     const status = async (...flags: string[]): Promise<string> =>
       (await run(['status', '--url', node.url, ...flags])).stdout

@@ -1,4 +1,4 @@
-/** The release e2cbd113 opens a data folder with notes, early floors and a reconciliation in slices. */
+/** The release e2cbd113 opens a data folder with notes, early floors, a reconciliation in slices and a moved voter. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,9 +12,10 @@ import { BackupEncoder } from '../../src/storage/checkpoint/backup-encoder.ts'
 import { runAlone } from '../core/clusters.ts'
 import { absentMember, bringBack, checkpointOf, entriesOf, KEEP_HEARTBEATS, put } from '../core/memory/short-memory.ts'
 import { deliverAll, type ReplicaBench, runHeartbeats } from '../core/replica-bench.ts'
+import { newFolder } from '../platform/folders.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
 import { atEnd } from '../suites/cleanup.ts'
-import { QUIET } from '../suites/nodes.ts'
+import { QUIET, startNode } from '../suites/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 /** Node a has collected early. Node c has then caught up with it, and removed a value between two staged entries. */
@@ -77,5 +78,16 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     const { c } = story()
     expect(c.records.map(({ kind }) => kind).join(' ')).toMatch(/stage reconciled (stage )*commit/)
     await expectRestores(c, c.records)
+  })
+
+  it('reads the log of a node that has become a voter by a reconfiguration', async () => {
+    const dataDir = newFolder()
+    const first = await startNode({ name: 'a' })
+    await first.put('stock', 5, { agree: true })
+    const next = await startNode({ name: 'b', dataDir, seeds: [first.url] })
+    await first.setVoters(['b'])
+    await next.close()
+    await using old = await released().createNode({ ...QUIET, dataDir, name: 'b' })
+    expect([old.status().voters, await old.get('stock')]).toEqual([['b'], 5])
   })
 })
