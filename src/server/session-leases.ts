@@ -5,6 +5,7 @@
 
 import { LEASE_MS_MIN } from '../core/election/election-ports.ts'
 import { HearsayError } from '../core/errors.ts'
+import { MOVE_AFTER_MS } from '../core/model/write-request.ts'
 import type { Clock, Timers } from '../core/ports.ts'
 import type { LeaseEvent, LeaseHandle } from '../core/protocol/step.ts'
 import type { HostApi } from '../host/host-api.ts'
@@ -23,6 +24,8 @@ interface Candidate {
   readonly handle: LeaseHandle
   readonly events: { readonly number: number; readonly event: LeaseEvent | HearsayError }[]
   readonly leaseMs: number
+  /** Monotonic ms. */
+  readonly beganMs: number
   /** The client has heard that it holds the lease. */
   isHolder: boolean
   /** Ends the wait for an event, or for the next question. */
@@ -32,7 +35,7 @@ interface Candidate {
 }
 
 interface SessionLeasesOptions {
-  readonly api: Pick<HostApi, 'leases'>
+  readonly api: Pick<HostApi, 'leases' | 'quorumTrouble'>
   /** The host of the client. */
   readonly client: string
   readonly clock: Pick<Clock, 'monoMs'>
@@ -49,8 +52,9 @@ export class SessionLeases {
   }
 
   /** Replies with the events behind `seen`, at once or when there is one, or with none after `withinMs`. */
-  compete({ id, lease, name, leaseMs, seen, withinMs }: Compete): void {
+  compete({ id, lease, name, leaseMs, seen, withinMs }: Compete, canMove: boolean): void {
     let candidate = this.#candidates.get(lease)
+    if (canMove && candidate !== undefined) this.#endWithoutQuorum(lease, candidate)
     if (candidate === undefined) {
       if (seen > 0) throw new HearsayError('ERR_LEASE_LOST', 'this node knows no such candidate')
       if (this.#candidates.size >= LEASES_MAX)
@@ -65,6 +69,7 @@ export class SessionLeases {
         handle,
         events: [],
         leaseMs: leaseMs ?? LEASE_MS_MIN,
+        beganMs: this.#options.clock.monoMs(),
         isHolder: false,
         cancelWait: () => {},
         asked: undefined,
@@ -75,6 +80,15 @@ export class SessionLeases {
     candidate.cancelWait = this.#options.timers.after(withinMs, () => this.#answer(lease, true))
     candidate.asked = { id, seen }
     this.#answer(lease, false)
+  }
+
+  /** Throws if the candidate has no lease and cannot get one here. Its client then competes at another node. */
+  #endWithoutQuorum(lease: number, { isHolder, beganMs }: Candidate): void {
+    const { api, clock } = this.#options
+    const trouble = isHolder || clock.monoMs() - beganMs < MOVE_AFTER_MS ? undefined : api.quorumTrouble()
+    if (trouble === undefined) return
+    this.#end(lease, true)
+    throw new HearsayError('ERR_NO_MAJORITY', trouble)
   }
 
   save(lease: number, value: Uint8Array): void {

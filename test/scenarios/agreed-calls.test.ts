@@ -154,7 +154,7 @@ it('repeats an agreed read after a broken link, but no agreed write', async () =
 it('decides once among three nodes, and tells the reason on the smaller side of a partition', async () => {
   const nodes = await startCluster('abc', { faults: true })
   const [a, b, c] = nodes
-  const kv = startClient<number>(c.url)
+  const kv = startClient<number>(c.url, { discover: false })
   const stores = [a.sub<number>(''), b.sub<number>(''), kv]
   const counts = await Promise.all([...stores, ...stores].map((store) => store.update('count', addOne)))
   expect(counts.sort()).toEqual([1, 2, 3, 4, 5, 6])

@@ -1,5 +1,5 @@
 /**
- * Candidates at the node that this client is connected to. The client asks for news again and again. It counts the
+ * Candidates at the node that `quorum-route.ts` chooses. The client asks for news again and again. It counts the
  * lease time from each question, so it never believes longer than the node. When it loses its node, nobody renews the
  * lease, and the holder has the rest of its time.
  */
@@ -10,6 +10,7 @@ import type { LeaseEvent, LeaseHandle, LeaseListener } from '../../core/protocol
 import type { LeaseReport } from '../../wire/client/messages.ts'
 import type { LeaseSource } from '../leases/lease-source.ts'
 import type { PendingCalls } from './pending-calls.ts'
+import type { QuorumRoute } from './quorum-route.ts'
 
 /** A node answers a question without news after this time, ms. */
 const ASKED_MS = 5_000
@@ -26,11 +27,11 @@ type Held = Extract<LeaseEvent, { readonly kind: 'held' }>
 export class RemoteLeases implements LeaseSource {
   readonly clock: Clock
   readonly timers: Timers
-  readonly calls: PendingCalls
+  readonly route: QuorumRoute
   #lastId = 0
 
-  constructor(calls: PendingCalls, clock: Clock, timers: Timers) {
-    this.calls = calls
+  constructor(route: QuorumRoute, clock: Clock, timers: Timers) {
+    this.route = route
     this.clock = clock
     this.timers = timers
   }
@@ -44,7 +45,7 @@ export class RemoteLeases implements LeaseSource {
   }
 
   requestVoters(name: string): Promise<unknown> {
-    return this.calls.ask({ kind: 'firstVoters', name }, 'done', { timeout: VOTERS_MS })
+    return this.route.calls.ask({ kind: 'firstVoters', name }, 'done', { timeout: VOTERS_MS })
   }
 
   nextId(): number {
@@ -65,6 +66,8 @@ class RemoteLease implements LeaseHandle {
   readonly #tell: LeaseListener
   readonly #withinMs: number
   readonly #over = new AbortController()
+  /** The connection to the node of the candidate, until the candidate begins anew. */
+  #calls: PendingCalls
   /** By this id the node knows the candidate, until the candidate begins anew. */
   #id: number
   /** The number of the latest report from the node. */
@@ -82,15 +85,15 @@ class RemoteLease implements LeaseHandle {
     // A holder loses the time that its question has waited.
     this.#withinMs = order.leaseMs === undefined ? ASKED_MS : Math.min(ASKED_MS, order.leaseMs / 10)
     this.#id = source.nextId()
+    this.#calls = source.route.calls
     void this.#follow()
   }
 
   /** Asks for news until the lease is over. */
   async #follow(): Promise<void> {
-    const { calls } = this.#source
     while (!this.#over.signal.aborted) {
       // A question that waits for the connection would take its time from the lease.
-      if (!this.#isHeld && calls.refusal === undefined && calls.trouble !== undefined) {
+      if (!this.#isHeld && this.#calls.refusal === undefined && this.#calls.trouble !== undefined) {
         await this.#pause(CONNECTED_MS)
         continue
       }
@@ -100,13 +103,14 @@ class RemoteLease implements LeaseHandle {
         if (this.#over.signal.aborted) return
         this.#fail(error as HearsayError)
         await this.#pause(AGAIN_MS)
+        if (!this.#isHeld) this.#calls = this.#source.route.calls
       }
     }
   }
 
   resign(): Promise<void> | undefined {
     // Without a connection, the node notices by itself that nobody renews the lease.
-    const isGone = this.#over.signal.aborted || this.#source.calls.trouble !== undefined
+    const isGone = this.#over.signal.aborted || this.#calls.trouble !== undefined
     const told = isGone ? undefined : this.#send({ kind: 'resignLease', lease: this.#id }).catch(() => {})
     this.#over.abort()
     return told
@@ -124,7 +128,7 @@ class RemoteLease implements LeaseHandle {
   }
 
   get trouble(): HearsayError | undefined {
-    return this.#failure ?? this.#source.calls.trouble
+    return this.#failure ?? this.#calls.trouble
   }
 
   async #ask(): Promise<void> {
@@ -133,7 +137,7 @@ class RemoteLease implements LeaseHandle {
     const lease = { lease: this.#id, ...this.#order, seen: this.#seen }
     const question = { kind: 'compete', ...lease, withinMs: Math.floor(withinMs) } as const
     const options = { timeout: withinMs + ANSWER_MS, signal: this.#over.signal }
-    const { report } = await this.#source.calls.ask(question, 'report', options)
+    const { report } = await this.#calls.ask(question, 'report', options)
     if (!Array.isArray(report)) throw new HearsayError('ERR_PROTOCOL', 'the node did not answer with a list')
     this.#failure = undefined
     // The monotonic clock may stand still while the machine sleeps.
@@ -160,9 +164,10 @@ class RemoteLease implements LeaseHandle {
   /** The node has not answered. A candidate without the lease begins anew, unless that cannot help. */
   #fail(failure: HearsayError): void {
     this.#failure = failure
+    this.#source.route.failed(this.#calls, failure)
     const { code, retryable, maybeApplied } = failure
     const mayPass = retryable || maybeApplied || code === 'ERR_LEASE_LOST'
-    const isFinal = !mayPass || code === 'ERR_OVERLOADED' || this.#source.calls.refusal !== undefined
+    const isFinal = !mayPass || code === 'ERR_OVERLOADED' || this.#calls.refusal !== undefined
     if (this.#isHeld || isFinal) this.#over.abort()
     if (isFinal && !this.#isHeld) this.#tell(failure)
     this.#id = this.#source.nextId()
@@ -171,7 +176,7 @@ class RemoteLease implements LeaseHandle {
   }
 
   async #send(body: Parameters<PendingCalls['ask']>[0]): Promise<void> {
-    await this.#source.calls.ask(body, 'done', { timeout: ANSWER_MS })
+    await this.#calls.ask(body, 'done', { timeout: ANSWER_MS })
   }
 
   #pause(ms: number): Promise<void> {

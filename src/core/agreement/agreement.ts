@@ -5,12 +5,13 @@
  */
 
 import type { Refusal } from '../errors.ts'
-import { WAIT_MS_MAX } from '../model/write-request.ts'
+import { MOVE_AFTER_MS, WAIT_MS_MAX } from '../model/write-request.ts'
 import { AGREEMENT_MESSAGES_MAX, type AgreementBody, type AgreementMessage } from '../protocol/agreement-message.ts'
 import type { AgreeInput, Input, Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 import { Coordinator } from './coordinator.ts'
 import { FirstVoters } from './first-voters.ts'
+import type { Call } from './key-calls.ts'
 import { SliceVoter } from './slice-voter.ts'
 import type { Slices } from './slices.ts'
 
@@ -67,7 +68,11 @@ export class Agreement {
       this.#parts.node.effects.refuse(op, refusal.code, refusal.reason)
       return
     }
-    coordinator.calls.waiting.add({ ...input, untilMs: now.monoMs + Math.min(withinMs, WAIT_MS_MAX) })
+    coordinator.calls.waiting.add({
+      ...input,
+      arrivedMs: now.monoMs,
+      untilMs: now.monoMs + Math.min(withinMs, WAIT_MS_MAX),
+    })
     this.#coordinators.set(key, coordinator)
     this.#active.add(coordinator)
   }
@@ -175,10 +180,14 @@ export class Agreement {
   #tick(now: Now): void {
     this.#voter.tick(now)
     const { election } = this.#parts
+    const lacksQuorum = this.#coordinators.size > 0 && election.quorumReport(now)?.exists === false
     for (const coordinator of this.#coordinators.values()) {
       this.#active.add(coordinator)
       const { calls } = coordinator
-      const late = [...calls.waiting].filter(({ untilMs }) => now.monoMs >= untilMs)
+      // A call that has written stays, since its caller could not repeat it elsewhere.
+      const mustMove = (call: Call): boolean =>
+        lacksQuorum && call.canMove === true && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && !calls.hasWritten(call)
+      const late = [...calls.waiting].filter((call) => now.monoMs >= call.untilMs || mustMove(call))
       if (late.length === 0) continue
       if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.trouble(now) })
       else calls.refuse(late, { code: 'ERR_NO_VOTERS', reason: this.#firstVoters.reason(now) })

@@ -11,6 +11,7 @@ import type { AgreeInput, Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 
 export interface Call extends AgreeInput {
+  readonly arrivedMs: number
   readonly untilMs: number
 }
 
