@@ -1,0 +1,34 @@
+# An image with one hearsay node. Build it in the root of the repository:
+#
+#   docker build -f scripts/deploy/Dockerfile -t hearsay .
+
+ARG NODE_IMAGE=docker.io/library/node:22-slim
+
+FROM ${NODE_IMAGE} AS build
+WORKDIR /source
+COPY package.json package-lock.json .npmrc ./
+RUN npm ci --ignore-scripts
+COPY . .
+RUN npm pack --pack-destination /tmp
+# The packed files, with the locked versions of the packages that a node needs at run time.
+WORKDIR /opt/hearsay
+RUN tar -xzf /tmp/hearsay-*.tgz --strip-components=1 --exclude=package/docs \
+  && cp /source/package-lock.json /source/.npmrc . \
+  && npm ci --omit=dev --omit=optional --ignore-scripts \
+  && chmod 755 dist/src/program/main.js
+
+FROM ${NODE_IMAGE}
+COPY --from=build /opt/hearsay /opt/hearsay
+RUN ln -s /opt/hearsay/dist/src/program/main.js /usr/local/bin/hearsay \
+  && install -d -o 1000 -g 1000 /data
+# A number, because Kubernetes cannot tell from a name that the user is not root.
+USER 1000:1000
+# The data folder lies within the volume, because `hearsay restore` needs an empty one, without lost+found.
+ENV HEARSAY_DATA_DIR=/data/hearsay
+ENV HEARSAY_LISTEN=:7070
+VOLUME /data
+EXPOSE 7070
+HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
+  CMD ["node", "-e", "fetch('http://127.0.0.1:7070/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+ENTRYPOINT ["hearsay"]
+CMD ["serve"]

@@ -1,0 +1,12 @@
+# Three nodes, each with a volume. docs/deploy.md shows how to create the secret and choose the image.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - stateful-set.yaml
+  - services.yaml
+  - disruption-budget.yaml
+images:
+  # Replace this with the registry to which you have pushed the image.
+  - name: hearsay
+    newName: registry.example.com/hearsay
+    newTag: 0.3.0
