@@ -5,6 +5,7 @@
  */
 
 import { AGREED_READ, mayWrite, notAllowed } from '../access/rights.ts'
+import { invariant } from '../core/errors.ts'
 import type { LiveEntry } from '../core/model/entry.ts'
 import { readAgreed, type Step } from './agreed-steps.ts'
 import { incrementedKey, isCreation, writesZero } from './counter-start.ts'
@@ -31,9 +32,12 @@ const DRAFTABLE: ReadonlySet<string> = new Set([
 const ONE_KEY_ONLY = 'nodes agree on each key by itself'
 
 /** Whether the command is atomic only with the voters. */
-function isConditional({ name, args }: Queued): boolean {
-  if (name === 'set' && args.slice(3).some((option) => CONDITIONAL_OPTION.test(String(option)))) return true
-  return CONDITIONAL.includes(name) || isCreation(args)
+function isConditional(command: Queued): boolean {
+  return CONDITIONAL.includes(command.name) || hasConditionalOption(command) || isCreation(command.args)
+}
+
+function hasConditionalOption({ name, args }: Queued): boolean {
+  return name === 'set' && args.slice(3).some((option) => CONDITIONAL_OPTION.test(String(option)))
 }
 
 /** Runs a command that reads and writes the string at its first argument. Later commands of the client wait. */
@@ -42,6 +46,7 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
     run(session, given)
     return
   }
+  invariant(!session.isExecuting, 'a transaction that needs the voters runs on a draft')
   // The arguments are views of what the socket has read.
   const args = given.map((arg) => Buffer.from(arg))
   const key = session.keys.keyOf(args[1] as Buffer)
@@ -84,9 +89,9 @@ export function execute(session: RespSession): void {
   const { commands, watched } = transaction.end()
   const queued = commands.map((args) => session.toQueued(args))
   const incremented = new Set(commands.map(incrementedKey))
-  const startsCounter = (args: Args): boolean =>
-    writesZero(args) && isCreation(args) && incremented.has(String(args[1]))
-  const needsVoters = watched.size > 0 || queued.some((one) => isConditional(one) && !startsCounter(one.args))
+  const startsCounter = (one: Queued): boolean =>
+    writesZero(one.args) && isCreation(one.args) && !hasConditionalOption(one) && incremented.has(String(one.args[1]))
+  const needsVoters = watched.size > 0 || queued.some((one) => isConditional(one) && !startsCounter(one))
   if (needsVoters && !shared.options.allowsLocal) executeAtomically(session, queued, watched)
   else if ([...watched].some(([key, entry]) => !isSameValue(keys.readKey(key), entry))) replyAborted(session.writer)
   else session.executeHere(queued, incremented)

@@ -152,6 +152,13 @@ describe('a transaction on one key', () => {
     expect((await Promise.all(locking)).map(String).sort()).toEqual(['0,1', '0,1', '1,1'])
   })
 
+  it.each([
+    ['SET k 0 NX GET', null],
+    ['SET k 0 IFNE nx', 'OK'],
+  ])('runs %s before the increment that follows it', async (line, reply) => {
+    expect(await last(await single(), 'MULTI', line, 'INCR k', 'EXEC')).toEqual([reply, 1])
+  })
+
   it('is refused as a whole if nodes cannot agree on it, with a warning of the way out', async () => {
     const client = await single()
     await ask(client, 'INCR counter', 'HSET hash f 1')
