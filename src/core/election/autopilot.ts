@@ -175,6 +175,7 @@ export class Autopilot {
     const { departure } = standings.of(voter, now)
     if (departure === 'retiring') return 'retiring'
     if (departure === 'stopping' || status === 'left') return 'stopped'
+    if (status === 'alive' && !this.#canReconfigure(voter)) return 'outdated'
     return this.#eligible(voter, now) === undefined ? 'away' : 'present'
   }
 

@@ -10,10 +10,11 @@ export interface Eligible {
 }
 
 /**
- * `present`: the voter is eligible. `away`: it is not, but may soon be again. `stopped`: it stops or has stopped in good
- * order, and has a disk. `retiring`: it still votes, and is about to go for good. `gone`: its promises are lost.
+ * `present`: the voter is eligible. `outdated`: it votes, but has an older version. `away`: it is not eligible, but may soon
+ * be again. `stopped`: it stops or has stopped in good order, and has a disk. `retiring`: it still votes, and is about to go
+ * for good. `gone`: its promises are lost.
  */
-export type VoterCondition = 'present' | 'away' | 'stopped' | 'retiring' | 'gone'
+export type VoterCondition = 'present' | 'outdated' | 'away' | 'stopped' | 'retiring' | 'gone'
 
 export interface PresentVoter {
   readonly name: string
@@ -36,8 +37,8 @@ export function chooseVoters(voters: readonly PresentVoter[], eligible: readonly
   const best = rank(eligible, voters)
   const three = best.length === SELF_NAMED_VOTERS ? best : undefined
   const one = best.length > 0 ? best.slice(0, 1) : undefined
-  const present = voters.filter(({ condition }) => condition === 'present')
-  const keepsQuorum = present.length > voters.length / 2
+  const staying = voters.filter(({ condition }) => condition === 'present' || condition === 'outdated')
+  const keepsQuorum = staying.length > voters.length / 2
 
   if (has('retiring') || has('gone')) {
     // A crashed node may be back under its name soon, and a single voter tolerates no failure.
