@@ -134,6 +134,15 @@ describe('a large value', () => {
     return record?.kind === 'write' ? record.entries.length : 0
   }
 
+  it.each([1, 1_000])('knows whether all its entries end at about one time, if up to %i are small', (smallMax) => {
+    const [a] = pair(smallMax)
+    a.change(put('x'), put('y'))
+    const endsIn = (ms: number): boolean => a.value(key).endsNear(a.wallMs + ms, 1_000)
+    expect(endsIn(5_000)).toBe(false)
+    a.change(DELETE, put('x'), touch(5_000))
+    expect(endsIn(60_000)).toBe(false)
+  })
+
   it('is deleted by one entry, and leaves nothing', () => {
     const [a, b] = filled()
     expect(entriesFor(a, DELETE)).toBe(1)
