@@ -28,11 +28,14 @@ const failures: string[] = []
 
 async function sweep(target: Target): Promise<void> {
   const { scenario, shortMemory } = target
+  const flag = (scenario === undefined ? '' : ` --scenario ${scenario}`) + (shortMemory ? ' --short-memory' : '')
+  const replayOf = (seed: number): string => `npm run sim -- replay ${seed}${flag}`
   const tally = new SoakTally()
   const startedMs = performance.now()
   const report = (one: SeedReport): boolean => {
     tally.add(one)
     total.add(one)
+    failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
     return true
   }
   const seeds = target.seeds * argv.times
@@ -42,14 +45,13 @@ async function sweep(target: Target): Promise<void> {
   const means = Object.keys(argv.counts ? tally.counts : target.reaches).map(meanOf)
   const name = `${scenario ?? 'random'}${shortMemory ? ' with short memory' : ''}`
   say(`${name}: ${seeds} seeds, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`)
-  const flag = (scenario === undefined ? '' : ` --scenario ${scenario}`) + (shortMemory ? ' --short-memory' : '')
   for (const { seed, violation } of tally.failed)
-    failures.push(`${violation?.id} is broken: ${violation?.finding}\n  npm run sim -- replay ${seed}${flag}`)
+    failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)
   failures.push(...missedCounters(target, tally))
 }
 
 for (const target of TARGETS) await sweep(target)
-failures.push(...wrongKeys(total), ...missedFaults(total), ...grownExemptions(total))
+failures.push(...missedFaults(total), ...grownExemptions(total))
 
 say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)

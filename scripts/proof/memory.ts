@@ -166,6 +166,7 @@ function judge(
   say(`outcomes of calls: ${load.outcomes}`)
   say(`${earlyCollections} early collections, ${reconciliations} reconciliations`)
   say(`nothing was lost; ${load.records.excused} deleted values came back within the documented exception`)
+  say(`after ${load.repairs} faults such values were on some nodes only, until anti-entropy removed them`)
   say(`peak resident memory: ${samples.peakBytes.map(inMiB).join(', ')}`)
   say(`n${VETERAN + 1} at rest: ${inMiB(firstBytes)} in the first third, ${inMiB(lastBytes)} in the last`)
   say(`${catchUpsMs.length} returns: median ${inSeconds(quantile(catchUpsMs, 0.5))}, longest ${inSeconds(slowestMs)}`)

@@ -28,10 +28,10 @@ export function missedCounters({ scenario = 'random', reaches }: Target, { ran, 
 }
 
 /** The final judgement of a run counts these keys, apart from the documented exceptions. */
-export function wrongKeys({ counts }: Counted): string[] {
+export function wrongKeys({ counts }: Pick<Counted, 'counts'>): string[] {
   return ['resurrections', 'lostNewest', 'divergence']
     .filter((name) => (counts[name] ?? 0) > 0)
-    .map((name) => `the runs ended with ${counts[name]} keys that count as ${name}`)
+    .map((name) => `a run ended with ${counts[name]} keys that count as ${name}`)
 }
 
 export function missedFaults({ counts }: Counted): string[] {

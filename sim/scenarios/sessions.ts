@@ -1,5 +1,5 @@
 /**
- * Sessions come and go while one member is away, and memory is short. Each seed tells one of five stories, which
+ * Sessions come and go while one member is away, and memory is short. Each seed tells one of six stories, which
  * together need every rule of `src/core/memory`.
  */
 
@@ -99,7 +99,19 @@ const bothFull: Tell = (_, backMs) => {
   return { memory, steps: [...fill('c1'), ...fill('c3'), partition(backMs)] }
 }
 
-const STORIES: readonly Tell[] = [deadMember, twoSites, rewrite, overflow, bothFull]
+/** All nodes fill their limit before they hear of each other's writes, so the pushes take them to their ceiling. */
+const allAtOnce: Tell = (_, backMs) => {
+  const nodes = nodeNames(NODES)
+  const slow: Step = { kind: 'slow', atMs: AWAY_AT_MS, forMs: 2_000, from: nodes, to: nodes, slowerMs: 400 }
+  const fill = (client: string): Step[] =>
+    Array.from({ length: FULL_KEYS }, (_, at) =>
+      put(client, `${client}/${at}`, AWAY_AT_MS + 100 + 4 * at, backMs - AWAY_AT_MS),
+    )
+  const memory = { limitsBytes: [LIMIT_BYTES, LIMIT_BYTES, LIMIT_BYTES], ceilingBytes: 1.3 * LIMIT_BYTES }
+  return { memory, steps: [slow, ...fill('c1'), ...fill('c2'), ...fill('c3')] }
+}
+
+const STORIES: readonly Tell[] = [deadMember, twoSites, rewrite, overflow, bothFull, allAtOnce]
 
 function crash(backMs: number): Step & { kind: 'crash' } {
   return { kind: 'crash', atMs: AWAY_AT_MS, forMs: backMs - AWAY_AT_MS, node: 'n3', isSilent: false }

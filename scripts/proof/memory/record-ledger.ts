@@ -87,12 +87,25 @@ export class RecordLedger {
   }
 
   /**
+   * Whether the views differ, and only in values that came back within the exception. Nodes collect early at different
+   * moments, so such a value may return on some of them, until their digests find the difference.
+   */
+  isBeingRepaired(views: readonly ReadonlyMap<string, string>[]): boolean {
+    const isExcusedIn = (view: ReadonlyMap<string, string>, key: string): boolean => {
+      const value = view.get(key)
+      return value === undefined || this.#isExcused(key, value)
+    }
+    const differing = this.#differingKeys(views)
+    return differing.length > 0 && differing.every((key) => views.every((view) => isExcusedIn(view, key)))
+  }
+
+  /**
    * Throws unless each of these views, one for each node, is right. No write may be under way. Deletes the values that
    * came back again, through `store`.
    */
   async check(views: readonly ReadonlyMap<string, string>[], store: Store<string>): Promise<void> {
     const [first = new Map<string, string>()] = views
-    const differing = [...this.#records.keys()].filter((key) => views.some((view) => view.get(key) !== first.get(key)))
+    const differing = this.#differingKeys(views)
     if (differing.length > 0)
       throw new Error(`the nodes differ in ${differing.length} records, such as ${differing[0]}`)
     const returned = new Set([...first].flatMap(([key, value]) => (this.#isExcused(key, value) ? [key] : [])))
@@ -107,6 +120,10 @@ export class RecordLedger {
       record.missingUntilMs = hasValue ? Math.min(record.missingUntilMs, machineMs()) : Number.POSITIVE_INFINITY
     }
     await Promise.all([...returned].map((key) => store.delete(key)))
+  }
+
+  #differingKeys(views: readonly ReadonlyMap<string, string>[]): string[] {
+    return [...this.#records.keys()].filter((key) => new Set(views.map((view) => view.get(key))).size > 1)
   }
 
   /** Whether the value is the last write of one side, and the last write of all is a delete of the other side. */

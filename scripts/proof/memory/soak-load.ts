@@ -30,6 +30,8 @@ const COUNTERS = 10
 const CHECKED_LANES = 4
 const CHECKED_REST_MS = 160
 const CALL_MS = 10_000
+/** A deleted value that came back on some nodes only must be gone again after this time. */
+const REPAIR_MS_MAX = 60_000
 
 export class SoakLoad {
   /** The nodes that get new calls. */
@@ -38,6 +40,8 @@ export class SoakLoad {
   readonly records: RecordLedger
   sessions = 0
   increments = 0
+  /** Checks that had to wait, because deleted values had come back on some nodes only. */
+  repairs = 0
   readonly #clients: readonly Client<string>[]
   readonly #rng: Rng
   readonly #tallies = Array.from({ length: COUNTERS }, () => new Tally())
@@ -77,7 +81,14 @@ export class SoakLoad {
 
   /** Throws if a node has lost or revived anything. Each node must have all writes of records and counters. */
   async check(): Promise<void> {
-    const views = await Promise.all(this.#clients.map((client) => recordsOf(client)))
+    const readViews = (): Promise<ReadonlyMap<string, string>[]> => Promise.all(this.#clients.map(recordsOf))
+    const repairedByMs = machineMs() + REPAIR_MS_MAX
+    let views = await readViews()
+    if (this.records.isBeingRepaired(views)) this.repairs++
+    while (this.records.isBeingRepaired(views) && machineMs() < repairedByMs) {
+      await sleep(1_000)
+      views = await readViews()
+    }
     await this.records.check(views, this.#anyNode()[0])
     for (const [node, client] of this.#clients.entries()) {
       for (const [at, tally] of this.#tallies.entries())

@@ -8,6 +8,7 @@ import {
   absentMember,
   bringBack,
   checkpointOf,
+  clusterWith,
   heldKeysOf,
   KEEP_HEARTBEATS,
   keysOf,
@@ -169,6 +170,27 @@ describe('the rule `spare`', () => {
     runHeartbeats(6, a, b, c)
     const reports = [a, b, c].map(({ replica }) => replica.memory.report)
     expect(reports).toMatchObject(new Array(3).fill({ usedBytes: 0, backlogBytes: 0, transferBytes: 0 }))
+  })
+})
+
+describe('a deleted value that reappears', () => {
+  it('disappears again while writes continue, if one node still had its tombstone', () => {
+    const { a, b, c } = clusterWith({ a: TINY_BACKLOG, b: { ...TINY_BACKLOG, backlogBytesMax: 0 }, c: TINY_BACKLOG })
+    isolate(c, a, b)
+    runHeartbeats(SLACK_HEARTBEATS, a, b)
+    c.write('new', 'written alone')
+    litter(a)
+    a.write('new')
+    runHeartbeats(KEEP_HEARTBEATS, a, b)
+    bringBack(c, a)
+    runHeartbeats(2, a, b, c)
+    expect([a, b, c].map((node) => node.read('new'))).toEqual(['written alone', undefined, 'written alone'])
+    bringBack(c, b)
+    for (let heartbeat = 0; heartbeat < 12; heartbeat++) {
+      for (const node of [a, b, c]) node.write(`busy/${node.name}`, `${heartbeat}`)
+      runHeartbeats(1, a, b, c)
+    }
+    expect([a, b, c].map((node) => node.read('new'))).toEqual([undefined, undefined, undefined])
   })
 })
 
