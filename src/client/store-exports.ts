@@ -16,6 +16,7 @@ export type {
   PrefixMemory,
   PrefixMemoryReport,
   Quantiles,
+  QuorumReport,
   SampleReport,
   StatusReport,
   SyncReport,
