@@ -127,8 +127,14 @@ export function kubernetesContainers(port: number, secrets: Record<string, Recor
     liveness: probeOf(container.livenessProbe),
     preStop: container.lifecycle.preStop.exec.command,
     stopGraceMs: pod.terminationGracePeriodSeconds * 1_000,
-    minReadyMs: set.minReadySeconds * 1_000,
+    minReadyMs: updatePauseSeconds(set, container.readinessProbe) * 1_000,
   }))
+}
+
+/** The time from a node's first successful probe until an update stops the next pod. */
+function updatePauseSeconds(set: Yaml, { periodSeconds, successThreshold = 1 }: Yaml): number {
+  const ignoresMinReady = set.podManagementPolicy === 'Parallel'
+  return (successThreshold - 1) * periodSeconds + (ignoresMinReady ? 0 : set.minReadySeconds)
 }
 
 /** As in Kubernetes, `$(NAME)` refers only to an earlier variable, and otherwise stays as it is. */

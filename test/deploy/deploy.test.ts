@@ -73,6 +73,10 @@ it('every Kubernetes object selects the pods of the StatefulSet', () => {
   expect(selectors).toEqual([labels, labels, labels, labels])
 })
 
+it('an update under Kubernetes pauses for five seconds after each pod', () => {
+  for (const { minReadyMs } of SPECS.Kubernetes(7_070)) expect(minReadyMs).toBeGreaterThanOrEqual(5_000)
+})
+
 describe('real nodes', () => {
   itNeeds('linux').each(ENGINES)('form a cluster with voters, a secret and a memory limit under %s', async (engine) => {
     const { started, kv } = await deploy(engine)

@@ -9,7 +9,7 @@ spec:
   # After an outage, a pod that cannot start must not hold up the others. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
-  # A restarted node is ready as soon as it has read its log. This gives it time to catch up before the next one stops.
+  # Many versions of Kubernetes ignore this under `Parallel`, so the readiness probe enforces the same pause.
   minReadySeconds: 5
   selector:
     matchLabels: { app.kubernetes.io/name: hearsay }
@@ -60,7 +60,9 @@ spec:
             - { name: hearsay, containerPort: 7070 }
           readinessProbe:
             httpGet: { path: /readyz, port: hearsay }
-            periodSeconds: 2
+            periodSeconds: 1
+            # A restarted node passes as soon as it has read its log. It gets five seconds to catch up before the next one stops.
+            successThreshold: 6
             timeoutSeconds: 2
           # A node answers this while it still reads its log, so it needs no startup probe.
           livenessProbe:
