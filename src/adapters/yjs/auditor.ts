@@ -6,13 +6,13 @@
  * the whole store.
  */
 
-import type * as Y from 'yjs'
 import { HearsayError } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { Backoff } from './backoff.ts'
 import { EditSet } from './edit-set.ts'
 import { Evidence, SharedEvidence } from './evidence.ts'
 import type { NodeStore } from './node-store.ts'
+import type { SavedDocument } from './saved-document.ts'
 import type { Source } from './source.ts'
 import { bytesOf, hasGap, type StoreChanges, type StoredUpdates } from './stored-updates.ts'
 import type { UpdateWriter } from './update-writer.ts'
@@ -22,7 +22,7 @@ const SETTLE_MS = 1_200
 const REPLAYED_BYTES_PER_SETTLE_MS = 500
 
 interface AuditorOptions {
-  readonly doc: Y.Doc
+  readonly document: SavedDocument
   readonly stored: StoredUpdates
   readonly source: Pick<Source, 'isCurrent'>
   readonly store: NodeStore
@@ -35,8 +35,6 @@ export class Auditor {
   readonly #options: AuditorOptions
   readonly #backoff = new Backoff()
   readonly #shared: SharedEvidence
-  /** The edits of the document when the provider was destroyed. The writer does not learn of later ones. */
-  #finalEdits: EditSet | undefined
   /** Edits that have left the store and are in no other update. */
   #vanished = new Evidence()
   /** Acknowledged writes since the connection began. The watch may never have shown them. */
@@ -53,7 +51,7 @@ export class Auditor {
 
   constructor(options: AuditorOptions) {
     this.#options = options
-    this.#shared = SharedEvidence.of(options.doc, options.store.parts.prefix)
+    this.#shared = SharedEvidence.of(options.document.doc, options.store.parts.prefix)
     this.#shared.join(this.#savedEdits)
   }
 
@@ -64,7 +62,8 @@ export class Auditor {
 
   /** The rule `noCopies`. Returns those edits of a document from before the connection that the store should get. */
   selectNew(edits: EditSet): EditSet {
-    const { doc, stored } = this.#options
+    const { stored } = this.#options
+    const { doc } = this.#options.document
     let lacking = stored.lacking(edits)
     // A document has deletes that follow from its updates, though none lists them.
     if (!lacking.deleted.isEmpty) lacking = lacking.without(EditSet.ofDocument(stored.replay(doc)))
@@ -79,11 +78,6 @@ export class Auditor {
     return new EditSet()
   }
 
-  /** The provider no longer follows the edits of the document. */
-  closing(): void {
-    this.#finalEdits = EditSet.ofDocument(this.#options.doc)
-  }
-
   /** Leaves what this provider knows to the later providers of the document. */
   closed(): void {
     this.#shared.leave(this.#savedEdits)
@@ -91,7 +85,8 @@ export class Auditor {
 
   /** Call this before the document gets the updates, since they may release edits that another provider has left pending. */
   note({ added, removed, removedVersions }: StoreChanges): void {
-    const { doc, stored } = this.#options
+    const { stored } = this.#options
+    const { doc } = this.#options.document
     if (added.length + removedVersions.length === 0) return
     for (const { firstKey, edits } of added) {
       if (stored.versionOf(firstKey) === undefined) this.#own.addAll(edits)
@@ -126,7 +121,8 @@ export class Auditor {
 
   /** The rule `editRevives`: an edit is useless without the text that it builds on. */
   edited(): void {
-    const { doc, stored, source } = this.#options
+    const { stored, source } = this.#options
+    const { doc } = this.#options.document
     if (this.#vanished.edits.isEmpty) return
     const isEmptied = source.isCurrent && stored.all().length === 0
     if (isEmptied || this.isUndecided || this.#verdict === 'deleted') this.#restore(EditSet.ofDocument(doc))
@@ -156,8 +152,9 @@ export class Auditor {
   }
 
   readonly #savedEdits = (): Evidence => {
-    const { doc, stored, writer } = this.#options
-    const edits = (this.#finalEdits ?? EditSet.ofDocument(doc)).without(writer.unsaved())
+    const { stored, writer } = this.#options
+    const { doc } = this.#options.document
+    const edits = EditSet.ofDocument(doc).without(writer.unsaved())
     const storedVersions = stored.keys().flatMap((key) => stored.versionOf(key) ?? [])
     const saved = new Evidence()
     saved.add(edits, [...storedVersions, ...this.#vanished.allVersions(), ...this.#written.allVersions()])
@@ -165,8 +162,9 @@ export class Auditor {
   }
 
   async #audit(): Promise<void> {
-    const { doc, stored, source, writer, report } = this.#options
+    const { stored, source, writer, report } = this.#options
     const isLost = await this.#isLost()
+    const { doc } = this.#options.document
     if (!source.isCurrent) {
       this.suspect()
       return

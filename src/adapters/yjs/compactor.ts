@@ -3,7 +3,6 @@
  * repeated compaction costs bytes and never an edit. `compaction-plan.ts` has the policy.
  */
 
-import type * as Y from 'yjs'
 import { type HearsayError, invariant } from '../../core/errors.ts'
 import { Backoff } from './backoff.ts'
 import { isWorthRewriting, largestFirst, selectBySize, selectOverdue, waitMsOf } from './compaction-plan.ts'
@@ -11,6 +10,7 @@ import { DeviceSource } from './device-source.ts'
 import { EditSet } from './edit-set.ts'
 import type { NodeStore } from './node-store.ts'
 import { PIECE_BYTES, type PieceKeys } from './piece-keys.ts'
+import type { SavedDocument } from './saved-document.ts'
 import type { Source } from './source.ts'
 import { bytesOf, type StoreChanges, type StoredUpdate, type StoredUpdates } from './stored-updates.ts'
 import { canEncode, encodeEdits, mergeUpdates } from './update-encoding.ts'
@@ -24,7 +24,7 @@ const MEASURE_PAUSE_MS_MAX = 20_000
 const MEASURED_BYTES_PER_PAUSE_MS = 100
 
 interface CompactorOptions {
-  readonly doc: Y.Doc
+  readonly document: SavedDocument
   readonly stored: StoredUpdates
   readonly source: Source
   readonly store: NodeStore
@@ -202,7 +202,8 @@ export class Compactor {
    * Otherwise readers would lose the old value of a map entry before they get the new one.
    */
   #merge(inputs: readonly StoredUpdate[], unsaved: EditSet): Uint8Array {
-    const { doc, stored } = this.#options
+    const { stored } = this.#options
+    const { doc } = this.#options.document
     const edits = EditSet.union([unsaved, ...inputs.map((input) => input.edits)])
     if (canEncode(doc, edits)) return encodeEdits(doc, edits)
     // The provider is closing and applies nothing, or some inputs wait for a missing update. Those are merged as they are.
@@ -214,7 +215,8 @@ export class Compactor {
 
   /** The edits of the document that no node has acknowledged. */
   #notOnNodes(): EditSet {
-    const { doc, stored, writer } = this.#options
+    const { stored, writer } = this.#options
+    const { doc } = this.#options.document
     const unsent = stored.all().filter(({ keys }) => keys.some((key) => stored.versionOf(key) === undefined))
     const applied = unsent.map(({ edits }) => edits).filter((edits) => canEncode(doc, edits))
     return EditSet.union([writer.unsaved(), ...applied])

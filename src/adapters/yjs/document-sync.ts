@@ -14,6 +14,7 @@ import { EditSet } from './edit-set.ts'
 import { NodeSource } from './node-source.ts'
 import type { NodeStore } from './node-store.ts'
 import { PieceKeys } from './piece-keys.ts'
+import { SavedDocument } from './saved-document.ts'
 import type { Source, SourceEvents } from './source.ts'
 import { hasGap, StoredUpdates } from './stored-updates.ts'
 import { UpdateReader } from './update-reader.ts'
@@ -53,6 +54,7 @@ type State =
 
 export class DocumentSync {
   readonly #options: SyncOptions
+  readonly #document: SavedDocument
   readonly #stored: StoredUpdates
   readonly #source: Source
   readonly #reader: UpdateReader
@@ -69,6 +71,7 @@ export class DocumentSync {
     const { doc, store, device, origin, events } = options
     const { report, changed, deleted } = events
     this.#options = options
+    const document = new SavedDocument(doc)
     const keys = new PieceKeys()
     const stored = new StoredUpdates(report)
     const sourceEvents: SourceEvents = {
@@ -82,13 +85,14 @@ export class DocumentSync {
       events.written()
     }
     const writing = (): void => this.#compactor.writing()
-    const writer = new UpdateWriter({ doc, stored, source, keys, writing, written, changed, report })
+    const writer = new UpdateWriter({ document, stored, source, keys, writing, written, changed, report })
+    this.#document = document
     this.#stored = stored
     this.#source = source
     this.#writer = writer
     this.#reader = new UpdateReader({ doc, stored, origin, report })
-    this.#compactor = new Compactor({ doc, stored, source, store, writer, keys, report })
-    this.#auditor = new Auditor({ doc, stored, source, store, writer, deleted, report })
+    this.#compactor = new Compactor({ document, stored, source, store, writer, keys, report })
+    this.#auditor = new Auditor({ document, stored, source, store, writer, deleted, report })
     writer.add(EditSet.ofDocument(doc))
     // This event comes before `update`, so a listener of the application that throws there cannot hide an edit.
     doc.on('afterTransactionCleanup', this.#onTransaction)
@@ -127,7 +131,7 @@ export class DocumentSync {
   async close(): Promise<void> {
     const { doc, device, store, events } = this.#options
     doc.off('afterTransactionCleanup', this.#onTransaction)
-    this.#auditor.closing()
+    this.#document.freeze()
     const maySend = this.#state.kind === 'connected' || device !== undefined
     const flushed = maySend ? this.flush() : this.#writer.settled()
     const needsState = maySend && !this.#writer.isOpen && this.hasUnsaved
@@ -153,6 +157,7 @@ export class DocumentSync {
     this.#enter({ kind: 'closed' })
     this.#writer.hold()
     this.#source.close()
+    this.#document.release()
   }
 
   #enter(state: State): void {
@@ -203,7 +208,7 @@ export class DocumentSync {
     this.#compactor.note(changes, this.#isSynced)
     if (!this.#writer.isOpen) this.#openWriter()
     if (this.#state.kind === 'connected') this.#reader.apply()
-    if (changes.added.length > 0 && hasGap(this.#options.doc)) this.#auditor.suspect()
+    if (changes.added.length > 0 && hasGap(this.#document.doc)) this.#auditor.suspect()
     // An observer may have disconnected or destroyed the provider.
     if (this.#state.kind === 'closing') this.#state.loaded()
     else this.#setSynced(this.#source.isCurrent)

@@ -3,12 +3,12 @@
  * any number of edits during an outage become one update. An edit counts as unsaved until its write is acknowledged.
  */
 
-import type * as Y from 'yjs'
 import type { HearsayError } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { Backoff } from './backoff.ts'
 import { EditSet } from './edit-set.ts'
 import type { Piece, PieceKeys } from './piece-keys.ts'
+import type { SavedDocument } from './saved-document.ts'
 import type { Source } from './source.ts'
 import type { StoredUpdates } from './stored-updates.ts'
 import { encodeEdits } from './update-encoding.ts'
@@ -17,7 +17,7 @@ import { encodeEdits } from './update-encoding.ts'
 const PAUSE_MS = 20
 
 interface WriterOptions {
-  readonly doc: Y.Doc
+  readonly document: SavedDocument
   readonly stored: StoredUpdates
   readonly source: Pick<Source, 'save'>
   readonly keys: PieceKeys
@@ -138,7 +138,8 @@ export class UpdateWriter {
 
   /** Turns the waiting edits into a write. The rule `noCopies`: it leaves out what another provider has saved. */
   #seal(): void {
-    const { doc, stored, keys, changed } = this.#options
+    const { stored, keys, changed } = this.#options
+    const { doc } = this.#options.document
     let edits = stored.lacking(this.#waiting)
     for (const write of this.#writes) edits = edits.without(write.edits)
     this.#waiting = new EditSet()

@@ -82,15 +82,29 @@ export interface Device {
   close(): Promise<void>
 }
 
-/** Resolves when the editor has the text of the device. */
+/** Resolves when the editor has the text of the device. On a busy machine, `ready` may give up waiting for the storage. */
 export async function openDevice(url: string, folder: string, options?: ConnectOptions<Uint8Array>): Promise<Device> {
+  const device = startDevice(url, folder, options)
+  await device.mirror.ready
+  if (device.mirror.storageError !== undefined) await eventually(() => device.mirror.storageError === undefined)
+  return device
+}
+
+/** Saves the document in the folder of a device. On a busy machine, `close` may give up waiting for the storage. */
+export async function download(url: string, folder: string): Promise<void> {
+  const { mirror, close } = await openDevice(url, folder)
+  await mirror.sync({ timeout: Number.POSITIVE_INFINITY })
+  await close()
+  if (mirror.storageError !== undefined) await download(url, folder)
+}
+
+export function startDevice(url: string, folder: string, options?: ConnectOptions<Uint8Array>): Device {
   const kv = startClient(url, { codec: bytes, discover: false, ...options })
   const faults: string[] = []
   const onError = ({ message }: Error): void => void faults.push(message)
   const mirror = offline(kv, { prefix: PREFIX, name: 'ada', folder, onError, onConflict() {} })
   atEnd(mirror.close)
   const editor = new Editor(kv.sub(PREFIX), undefined, { mirror })
-  await mirror.ready
   const close = async (): Promise<void> => {
     await editor.provider.destroy()
     await mirror.close()

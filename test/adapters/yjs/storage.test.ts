@@ -13,6 +13,7 @@ import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { eventually, startClient, startCluster, startNode } from '../../suites/nodes.ts'
 import {
   type AnyStore,
+  download,
   Editor,
   MANY,
   NO_NODE,
@@ -22,6 +23,7 @@ import {
   putAll,
   read,
   remote,
+  startDevice,
   startLine,
   startStore,
   storedBytes,
@@ -175,9 +177,7 @@ describeTogether('a stored Yjs document', () => {
     const original = scratchFolder()
     const paragraphs = Array.from({ length: 50 }, () => MANY.repeat(20))
     await putAll(store, updatesOf(paragraphs))
-    const first = await openDevice(url, original)
-    await first.mirror.sync()
-    await first.close()
+    await download(url, original)
     const bob = await open(store)
     await bob.type('!')
     await eventually(async () => (await store.count()) < 5)
@@ -192,15 +192,59 @@ describeTogether('a stored Yjs document', () => {
       await eventually(() => catchingUp.kv.status !== 'open')
       await catchingUp.close()
       const away = await openDevice(NO_NODE, folder)
-      const faults = [first, catchingUp, away].flatMap((device) => device.faults)
+      const faults = [catchingUp, away].flatMap((device) => device.faults)
       const story = `cut ${cut} left ${away.mirror.size} keys, with the errors [${faults}]`
       expect(away.editor.text.length, story).toBeGreaterThanOrEqual(100_000)
       await away.close()
       const back = await openDevice(url, folder)
-      await back.mirror.sync()
+      await back.mirror.sync({ timeout: Number.POSITIVE_INFINITY })
       expect([...back.mirror.keys()].sort()).toEqual(await store.keys().toArray())
       await back.close()
     }
+  })
+
+  it('shows the text of a device whose storage opens late, and keeps the edits made meanwhile', async () => {
+    const folder = scratchFolder()
+    const holder = await openDevice(NO_NODE, folder)
+    await holder.editor.type('kept')
+    const late = startDevice(NO_NODE, folder)
+    await late.mirror.ready
+    expect(late.editor.text.length).toBe(0)
+    expect(late.mirror.storageError).toBeDefined()
+    late.editor.doc.getText('title').insert(0, 'new')
+    await holder.close()
+    await late.editor.shows('kept')
+    await late.editor.saved()
+    await late.close()
+    expect(late.faults).not.toEqual([])
+    const { doc, text } = (await openDevice(NO_NODE, folder)).editor
+    expect([text.toString(), doc.getText('title').toString()]).toEqual(['kept', 'new'])
+  })
+
+  it.each(['a later', 'the same'])('gets a draft that is cleared after destroy, in %s transaction', async (when) => {
+    const { url } = await startStore()
+    const store = remote(url)
+    const draft = new Y.Doc()
+    draft.getText().insert(0, 'draft')
+    const { provider, text } = new Editor(store, draft)
+    const leave = (): Promise<boolean> => {
+      const saved = provider.destroy()
+      text.delete(0, 5)
+      return saved
+    }
+    const destroyed = when === 'the same' ? draft.transact(leave) : leave()
+    expect([await destroyed, await read(store)]).toEqual([true, 'draft'])
+  })
+
+  it('loses no text in the last compaction if the document is cleared after destroy', async () => {
+    const { store } = await startStore()
+    await putAll(store, updatesOf(MANY.slice(0, 40)))
+    const { provider, text } = await open(store)
+    text.insert(40, '!')
+    const destroyed = provider.destroy()
+    text.delete(0, 41)
+    expect([await destroyed, await read(store)]).toEqual([true, `${MANY.slice(0, 40)}!`])
+    expect(await store.count()).toBeLessThan(5)
   })
 
   it('keeps the text on a device without a node, and compacts once it has one', async () => {
