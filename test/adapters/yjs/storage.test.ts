@@ -1,7 +1,7 @@
 /** What the Yjs provider leaves in the store and on a device: compaction, deleted documents, and lost edits. */
 
 import { cpSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { HearsayProvider } from '../../../src/adapters/yjs.ts'
 import { bytes } from '../../../src/client/codecs/codec.ts'
@@ -104,19 +104,6 @@ describeTogether('a stored Yjs document', () => {
     expect([second.isDeleted, await store.count()]).toEqual([true, 0])
   })
 
-  it('stays deleted when a device replaces its provider without waiting, as an effect of React does', async () => {
-    const { url, store } = await startStore()
-    await putAll(store, updatesOf('secret'))
-    const { editor, kv, mirror } = await openDevice(url, scratchFolder())
-    await editor.shows('secret')
-    await store.deletePrefix('#')
-    await eventually(() => mirror.size === 0)
-    void editor.provider.destroy()
-    await (await open(kv.sub(PREFIX), editor.doc, { mirror })).provider.destroy()
-    await mirror.sync()
-    expect(await store.count()).toBe(0)
-  })
-
   it('is copied by a new provider to another cluster', async () => {
     const [first, second] = [await startStore(), await startStore()]
     const ada = await open(first.store)
@@ -136,27 +123,6 @@ describeTogether('a stored Yjs document', () => {
     expect(await read(store)).toBe('fresh')
   })
 
-  it.each([
-    ['stays deleted when a device shows it', '', ''],
-    ['returns whole when a device has edited it offline', '!', 'secret!'],
-  ])('%s', async (_, edit, expected) => {
-    const { url, store } = await startStore()
-    const folder = scratchFolder()
-    await putAll(store, updatesOf('secret'))
-    const online = await openDevice(url, folder)
-    await online.editor.provider.whenSynced
-    await online.close()
-    await store.deletePrefix('#')
-    const away = await openDevice(NO_NODE, folder)
-    await away.editor.type(edit)
-    await away.close()
-    const back = await openDevice(url, folder)
-    await back.editor.provider.whenSynced
-    await back.editor.provider.destroy()
-    await back.mirror.sync()
-    expect(await read(store)).toBe(expected)
-  })
-
   it('sends what the store has lost, also if destroy comes during a write', async () => {
     const { store } = await startStore()
     await putAll(store, updatesOf('old'))
@@ -170,55 +136,6 @@ describeTogether('a stored Yjs document', () => {
     fails = false
     expect([await ada.provider.destroy(), ada.provider.hasUnsavedChanges]).toEqual([true, false])
     expect(await read(store)).toBe('old new')
-  })
-
-  it('never has less text on a device, wherever a catch-up breaks off', async () => {
-    const { url, store } = await startStore()
-    const original = scratchFolder()
-    const paragraphs = Array.from({ length: 50 }, () => MANY.repeat(20))
-    await putAll(store, updatesOf(paragraphs))
-    await download(url, original)
-    const bob = await open(store)
-    await bob.type('!')
-    await eventually(async () => (await store.count()) < 5)
-    const cuts = depth(3, 100)
-    for (let cut = 1; cut <= cuts; cut++) {
-      const folder = scratchFolder()
-      cpSync(original, folder, { recursive: true })
-      const line = await startLine(url)
-      line.up(Math.floor((100_000 * cut) / cuts))
-      const catchingUp = await openDevice(line.url, folder)
-      await eventually(() => line.isDown)
-      await eventually(() => catchingUp.kv.status !== 'open')
-      await catchingUp.close()
-      const away = await openDevice(NO_NODE, folder)
-      const faults = [catchingUp, away].flatMap((device) => device.faults)
-      const story = `cut ${cut} left ${away.mirror.size} keys, with the errors [${faults}]`
-      expect(away.editor.text.length, story).toBeGreaterThanOrEqual(100_000)
-      await away.close()
-      const back = await openDevice(url, folder)
-      await back.mirror.sync({ timeout: Number.POSITIVE_INFINITY })
-      expect([...back.mirror.keys()].sort()).toEqual(await store.keys().toArray())
-      await back.close()
-    }
-  })
-
-  it('shows the text of a device whose storage opens late, and keeps the edits made meanwhile', async () => {
-    const folder = scratchFolder()
-    const holder = await openDevice(NO_NODE, folder)
-    await holder.editor.type('kept')
-    const late = startDevice(NO_NODE, folder)
-    await late.mirror.ready
-    expect(late.editor.text.length).toBe(0)
-    expect(late.mirror.storageError).toBeDefined()
-    late.editor.doc.getText('title').insert(0, 'new')
-    await holder.close()
-    await late.editor.shows('kept')
-    await late.editor.saved()
-    await late.close()
-    expect(late.faults).not.toEqual([])
-    const { doc, text } = (await openDevice(NO_NODE, folder)).editor
-    expect([text.toString(), doc.getText('title').toString()]).toEqual(['kept', 'new'])
   })
 
   it.each(['a later', 'the same'])('gets a draft that is cleared after destroy, in %s transaction', async (when) => {
@@ -245,65 +162,6 @@ describeTogether('a stored Yjs document', () => {
     text.delete(0, 41)
     expect([await destroyed, await read(store)]).toEqual([true, `${MANY.slice(0, 40)}!`])
     expect(await store.count()).toBeLessThan(5)
-  })
-
-  it('keeps the text on a device without a node, and compacts once it has one', async () => {
-    const [dataDir, folder] = [scratchFolder(), scratchFolder()]
-    const node = await startNode({ dataDir })
-    await putAll(node.sub('text/', bytes), updatesOf(MANY))
-    const kv = startClient(node.url, { codec: bytes })
-    const start = (): [Editor, OfflineMirror<Uint8Array>] => {
-      const mirror = offline(kv, { prefix: 'text/', name: 'ada', folder })
-      atEnd(mirror.close)
-      return [new Editor(kv.sub('text/'), undefined, { mirror }), mirror]
-    }
-    const [first, mirror] = start()
-    await first.shows(MANY)
-    await node.close()
-    await eventually(() => !first.provider.synced)
-    first.text.insert(100, ' offline')
-    expect(await first.provider.destroy()).toBe(true)
-    await mirror.close()
-    const [second] = start()
-    await second.shows(`${MANY} offline`)
-    const back = await startNode({ dataDir, listen: node.url.slice('ws://'.length) })
-    await second.provider.whenSynced
-    await second.type('!')
-    await eventually(async () => (await back.count()) < 5)
-    expect([await read(back.sub('text/')), second.errors]).toEqual([`${MANY} offline!`, []])
-  })
-
-  it('has few unsent keys on a device that types offline', async () => {
-    const { url, store } = await startStore()
-    const folder = scratchFolder()
-    const away = await openDevice(NO_NODE, folder)
-    for (const letter of MANY.slice(0, 40)) await away.editor.type(letter)
-    await away.close()
-    expect(away.mirror.unsent.size).toBeLessThan(10)
-    await (await openDevice(url, folder)).mirror.sync()
-    expect(await read(store)).toBe(MANY.slice(0, 40))
-  })
-
-  it('reaches the document of a device only after connect', async () => {
-    const folder = scratchFolder()
-    const { editor, mirror, kv } = await openDevice(NO_NODE, folder)
-    await editor.type('kept')
-    const late = new Editor(kv.sub(PREFIX), undefined, { mirror, connect: false })
-    await editor.type('!')
-    expect(late.text.length).toBe(0)
-    late.provider.connect()
-    expect(late.text.length).toBe(0)
-    await late.shows('kept!')
-  })
-
-  it.each([
-    ['the prefix of another document', { codec: bytes }, 'text/', 'its own prefix'],
-    ['a codec that cannot hold bytes', {}, 'text/plan/', 'the codec bytes'],
-  ])('refuses a mirror with %s', (_, options, prefix, message) => {
-    const kv = startClient<Uint8Array>(NO_NODE, options)
-    const mirror = offline(kv, { prefix, name: 'ada', folder: scratchFolder() })
-    atEnd(mirror.close)
-    expect(() => new HearsayProvider(kv.sub('text/plan/'), new Y.Doc(), { mirror })).toThrow(message)
   })
 
   it('sends a paste over each line about once while several people type', async () => {
@@ -465,6 +323,151 @@ describeTogether('a stored Yjs document', () => {
     for (const name of names) await (await open(store.sub(name))).type('!')
     await eventually(async () => (await store.count()) < 20)
     for (const name of names) expect(await read(store.sub(name))).toBe(`${name}${MANY}!`)
+  })
+})
+
+// A device needs many turns of the event loop to save. Beside the busy tests above, its storage would count as hanging.
+describe('a Yjs document on a device', () => {
+  it('stays deleted when a device replaces its provider without waiting, as an effect of React does', async () => {
+    const { url, store } = await startStore()
+    await putAll(store, updatesOf('secret'))
+    const { editor, kv, mirror } = await openDevice(url, scratchFolder())
+    await editor.shows('secret')
+    await store.deletePrefix('#')
+    await eventually(() => mirror.size === 0)
+    void editor.provider.destroy()
+    await (await open(kv.sub(PREFIX), editor.doc, { mirror })).provider.destroy()
+    await mirror.sync()
+    expect(await store.count()).toBe(0)
+  })
+
+  it.each([
+    ['stays deleted when a device shows it', '', ''],
+    ['returns whole when a device has edited it offline', '!', 'secret!'],
+  ])('%s', async (_, edit, expected) => {
+    const { url, store } = await startStore()
+    const folder = scratchFolder()
+    await putAll(store, updatesOf('secret'))
+    const online = await openDevice(url, folder)
+    await online.editor.provider.whenSynced
+    await online.close()
+    await store.deletePrefix('#')
+    const away = await openDevice(NO_NODE, folder)
+    await away.editor.type(edit)
+    await away.close()
+    const back = await openDevice(url, folder)
+    await back.editor.provider.whenSynced
+    await back.editor.provider.destroy()
+    await back.mirror.sync()
+    expect(await read(store)).toBe(expected)
+  })
+
+  it('never has less text on a device, wherever a catch-up breaks off', async () => {
+    const { url, store } = await startStore()
+    const original = scratchFolder()
+    const paragraphs = Array.from({ length: 50 }, () => MANY.repeat(20))
+    await putAll(store, updatesOf(paragraphs))
+    await download(url, original)
+    const bob = await open(store)
+    await bob.type('!')
+    await eventually(async () => (await store.count()) < 5)
+    const cuts = depth(3, 100)
+    for (let cut = 1; cut <= cuts; cut++) {
+      const folder = scratchFolder()
+      cpSync(original, folder, { recursive: true })
+      const line = await startLine(url)
+      line.up(Math.floor((100_000 * cut) / cuts))
+      const catchingUp = await openDevice(line.url, folder)
+      await eventually(() => line.isDown)
+      await eventually(() => catchingUp.kv.status !== 'open')
+      await catchingUp.close()
+      const away = await openDevice(NO_NODE, folder)
+      const faults = [catchingUp, away].flatMap((device) => device.faults)
+      const story = `cut ${cut} left ${away.mirror.size} keys, with the errors [${faults}]`
+      expect(away.editor.text.length, story).toBeGreaterThanOrEqual(100_000)
+      await away.close()
+      const back = await openDevice(url, folder)
+      await back.mirror.sync({ timeout: Number.POSITIVE_INFINITY })
+      expect([...back.mirror.keys()].sort()).toEqual(await store.keys().toArray())
+      await back.close()
+    }
+  })
+
+  it('shows the text of a device whose storage opens late, and keeps the edits made meanwhile', async () => {
+    const folder = scratchFolder()
+    const holder = await openDevice(NO_NODE, folder)
+    await holder.editor.type('kept')
+    const late = startDevice(NO_NODE, folder)
+    await late.mirror.ready
+    expect(late.editor.text.length).toBe(0)
+    expect(late.mirror.storageError).toBeDefined()
+    late.editor.doc.getText('title').insert(0, 'new')
+    await holder.close()
+    await late.editor.shows('kept')
+    await late.editor.saved()
+    await late.close()
+    expect(late.faults).not.toEqual([])
+    const { doc, text } = (await openDevice(NO_NODE, folder)).editor
+    expect([text.toString(), doc.getText('title').toString()]).toEqual(['kept', 'new'])
+  })
+
+  it('keeps the text on a device without a node, and compacts once it has one', async () => {
+    const [dataDir, folder] = [scratchFolder(), scratchFolder()]
+    const node = await startNode({ dataDir })
+    await putAll(node.sub('text/', bytes), updatesOf(MANY))
+    const kv = startClient(node.url, { codec: bytes })
+    const start = (): [Editor, OfflineMirror<Uint8Array>] => {
+      const mirror = offline(kv, { prefix: 'text/', name: 'ada', folder })
+      atEnd(mirror.close)
+      return [new Editor(kv.sub('text/'), undefined, { mirror }), mirror]
+    }
+    const [first, mirror] = start()
+    await first.shows(MANY)
+    await node.close()
+    await eventually(() => !first.provider.synced)
+    first.text.insert(100, ' offline')
+    expect(await first.provider.destroy()).toBe(true)
+    await mirror.close()
+    const [second] = start()
+    await second.shows(`${MANY} offline`)
+    const back = await startNode({ dataDir, listen: node.url.slice('ws://'.length) })
+    await second.provider.whenSynced
+    await second.type('!')
+    await eventually(async () => (await back.count()) < 5)
+    expect([await read(back.sub('text/')), second.errors]).toEqual([`${MANY} offline!`, []])
+  })
+
+  it('has few unsent keys on a device that types offline', async () => {
+    const { url, store } = await startStore()
+    const folder = scratchFolder()
+    const away = await openDevice(NO_NODE, folder)
+    for (const letter of MANY.slice(0, 40)) await away.editor.type(letter)
+    await away.close()
+    expect(away.mirror.unsent.size).toBeLessThan(10)
+    await (await openDevice(url, folder)).mirror.sync()
+    expect(await read(store)).toBe(MANY.slice(0, 40))
+  })
+
+  it('reaches the document of a device only after connect', async () => {
+    const folder = scratchFolder()
+    const { editor, mirror, kv } = await openDevice(NO_NODE, folder)
+    await editor.type('kept')
+    const late = new Editor(kv.sub(PREFIX), undefined, { mirror, connect: false })
+    await editor.type('!')
+    expect(late.text.length).toBe(0)
+    late.provider.connect()
+    expect(late.text.length).toBe(0)
+    await late.shows('kept!')
+  })
+
+  it.each([
+    ['the prefix of another document', { codec: bytes }, 'text/', 'its own prefix'],
+    ['a codec that cannot hold bytes', {}, 'text/plan/', 'the codec bytes'],
+  ])('refuses a mirror with %s', (_, options, prefix, message) => {
+    const kv = startClient<Uint8Array>(NO_NODE, options)
+    const mirror = offline(kv, { prefix, name: 'ada', folder: scratchFolder() })
+    atEnd(mirror.close)
+    expect(() => new HearsayProvider(kv.sub('text/plan/'), new Y.Doc(), { mirror })).toThrow(message)
   })
 })
 
