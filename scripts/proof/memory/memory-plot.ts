@@ -35,6 +35,7 @@ export function memoryPlot(plot: Plot): string {
   const height = TOP + plot.byNode.length * (PANEL_HEIGHT + PANEL_GAP)
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" font-family="sans-serif" font-size="12">`,
+    `<title>${plot.title}</title>`,
     `<rect width="${WIDTH}" height="${height}" fill="#fff"/>`,
     `<text x="${LEFT}" y="20" font-size="15">${plot.title}</text>`,
     ...legend(),
