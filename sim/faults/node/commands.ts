@@ -68,7 +68,7 @@ export const sync: FaultFamily<SyncFault> = {
 /** Operators reset a clock after a wall clock ran far ahead and was corrected. */
 export const resetClock: FaultFamily<FaultAt<'resetClock'>> = {
   kind: 'resetClock',
-  text: 'an operator tells a node to follow its wall clock again, and to hide the entries that it stamped far ahead',
+  text: 'an operator tells a node to follow its wall clock again',
   off: ONLY_AWAY,
   strikesMax: 2,
   fields: { node: A_NODE },

@@ -17,7 +17,7 @@ export const voters: Verb = defineVerb({
   name: 'voters',
   summary: 'Show or name the members that decide on leases and agreed calls.',
   details:
-    'Leader election, locks and agreed calls need voters. A cluster names its own at its first agreed call, and those follow its members through deploys, crashes and scaling. `set` names fixed voters instead: 1, 3, 5 or 7 members that fail independently and keep their data on disk. `auto` lets the cluster choose again. Both keep all leases and saved state. The verb also shows who holds which lease. `replace` gives the seat of a voter to another member; do this while the other voters are well. A voter that has lost its disk asks the others for its promises, and needs no command. `set --again` names others after a majority of their disks was lost. All leases end, and leases and agreed calls pause for about 80 s.',
+    'Shows the voters, and who holds which lease. Leader election, locks and agreed calls need a quorum of the voters. A cluster selects its own at its first agreed call, and they follow its members through deployments, crashes and scaling.\n\n`set` configures fixed voters instead: 1, 3, 5 or 7 members that fail independently and keep their data on disk. `auto` returns to automatic selection. Both keep all leases and saved state. `replace` gives the seat of a voter to another member, and needs the other voters to be healthy. A voter that has lost its disk recovers from the others without a command.\n\nUse `set --again` only after a majority of the voters have lost their disks. It ends all leases, and leases and agreed calls pause for about 80 s.',
   operands: [
     {
       name: 'WHAT',
