@@ -91,8 +91,12 @@ export class Compactor {
   /** Begins a compaction if one is due and it is the turn of this provider. */
   check(): void {
     if (!this.#isWriter || !this.#mayBegin) return
-    const compaction = this.#compactUnsent() ?? this.#compactOnNodes()
-    if (compaction !== undefined) this.#track(compaction)
+    try {
+      const compaction = this.#compactUnsent() ?? this.#compactOnNodes()
+      if (compaction !== undefined) this.#track(compaction)
+    } catch (error) {
+      this.#failed(error as HearsayError)
+    }
   }
 
   /** Resolves when the running compaction has ended. */
@@ -111,13 +115,15 @@ export class Compactor {
 
   #track(compaction: Promise<void>): void {
     this.#running = compaction
-      .catch((error) => {
-        this.#pause()
-        this.#options.report(error)
-      })
+      .catch((error) => this.#failed(error))
       .finally(() => {
         this.#running = undefined
       })
+  }
+
+  #failed(error: HearsayError): void {
+    this.#pause()
+    this.#options.report(error)
   }
 
   /** The rule `fewUnsent`. */
@@ -203,7 +209,7 @@ export class Compactor {
    */
   #merge(inputs: readonly StoredUpdate[], unsaved: EditSet): Uint8Array {
     const { stored } = this.#options
-    const { doc } = this.#options.document
+    const doc = this.#options.document.forEncoding()
     const edits = EditSet.union([unsaved, ...inputs.map((input) => input.edits)])
     if (canEncode(doc, edits)) return encodeEdits(doc, edits)
     // The provider is closing and applies nothing, or some inputs wait for a missing update. Those are merged as they are.

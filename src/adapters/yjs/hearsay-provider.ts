@@ -37,10 +37,14 @@ export class HearsayProvider extends Y.AbstractConnector {
   declare awareness: Awareness
   /** Whether the document has the state of a node, and follows it. */
   synced = false
-  /** Resolves at the first sync. Rejects if the provider cannot read, or is destroyed before. */
+  /**
+   * Resolves at the first sync. Rejects if the provider cannot read, or is destroyed before. With a mirror, an early `destroy` leaves
+   * it pending until the mirror is closed.
+   */
   readonly whenSynced: Promise<unknown>
   readonly #store: Store<Uint8Array>
   readonly #sync: DocumentSync
+  readonly #mirrorClosed: Promise<HearsayError> | undefined
   readonly #ownsAwareness: boolean
   readonly #reported = new Set<string>()
   #state: State = { kind: 'disconnected' }
@@ -62,6 +66,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     this.#store = store.sub('', bytes)
     const device = mirror ? checkMirror(mirror, storePartsOf(this.#store).prefix) : undefined
     const nodeStore = new NodeStore(store, device?.codec ?? bytes)
+    this.#mirrorClosed = device?.mirror.closed
     this.awareness = awareness ?? new Awareness(doc)
     this.#ownsAwareness = this.awareness !== awareness
     this.whenSynced = new Promise((resolve, reject) => {
@@ -168,10 +173,16 @@ export class HearsayProvider extends Y.AbstractConnector {
   #close(): Promise<void> {
     this.doc.off('destroy', this.destroy)
     const closed = this.#sync.close()
-    this.#rejectSynced(new HearsayError('ERR_ABORTED', 'the provider was destroyed before its first sync'))
+    this.#abandonFirstSync()
     this.#leave({ kind: 'destroyed', closed })
     if (this.#ownsAwareness) this.awareness.destroy()
     return closed
+  }
+
+  /** An offline page often ends a provider that has never been in sync, and its `whenSynced.then(…)` need not expect a rejection. */
+  #abandonFirstSync(): void {
+    if (this.#mirrorClosed !== undefined) void this.#mirrorClosed.then(this.#rejectSynced)
+    else this.#rejectSynced(new HearsayError('ERR_ABORTED', 'the provider was destroyed before its first sync'))
   }
 
   #leave(state: State): void {

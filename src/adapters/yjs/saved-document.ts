@@ -4,9 +4,12 @@
  */
 
 import * as Y from 'yjs'
+import type { HearsayError } from '../../core/errors.ts'
+import { encodingError } from './update-encoding.ts'
 
 export class SavedDocument {
   #doc: Y.Doc
+  #copyError: HearsayError | undefined
 
   constructor(doc: Y.Doc) {
     this.#doc = doc
@@ -14,6 +17,12 @@ export class SavedDocument {
 
   /** Read this again after each `await`. */
   get doc(): Y.Doc {
+    return this.#doc
+  }
+
+  /** Returns `doc` to a caller that encodes its content. Throws if the document has changed and could not be copied. */
+  forEncoding(): Y.Doc {
+    if (this.#copyError !== undefined) throw this.#copyError
     return this.#doc
   }
 
@@ -32,7 +41,12 @@ export class SavedDocument {
     this.release()
     const { gc, gcFilter } = this.#doc
     const copy = new Y.Doc({ gc, gcFilter })
-    Y.applyUpdate(copy, Y.encodeStateAsUpdate(this.#doc))
-    this.#doc = copy
+    try {
+      Y.applyUpdate(copy, Y.encodeStateAsUpdate(this.#doc))
+      this.#doc = copy
+    } catch (cause) {
+      // An exception here would leave the transaction of the application open for ever.
+      this.#copyError = encodingError(cause)
+    }
   }
 }

@@ -5,7 +5,7 @@
  */
 
 import * as Y from 'yjs'
-import { invariant } from '../../core/errors.ts'
+import { HearsayError, invariant } from '../../core/errors.ts'
 import type { EditSet } from './edit-set.ts'
 import type { ClockRange } from './id-ranges.ts'
 
@@ -16,7 +16,10 @@ const SKIP = 10
 /** The time of one `mergeUpdates` grows with the square of the number of its updates. */
 const MERGED_AT_ONCE_MAX = 64
 
-/** Returns an update with exactly these edits. The document must contain their insertions. */
+/**
+ * Returns an update with exactly these edits. The document must contain their insertions. Throws `ERR_INVALID_VALUE` for content
+ * that Yjs cannot encode.
+ */
 export function encodeEdits(doc: Y.Doc, { inserted, deleted }: EditSet): Uint8Array {
   // In version 1, `writeLen` writes the same variable-length integer that counts and clocks use.
   const encoder = new Y.UpdateEncoderV1()
@@ -40,6 +43,12 @@ export function encodeEdits(doc: Y.Doc, { inserted, deleted }: EditSet): Uint8Ar
 /** Whether the document contains all insertions of the set, so that `encodeEdits` can encode it. */
 export function canEncode({ store }: Y.Doc, { inserted }: EditSet): boolean {
   return inserted.clients().every(([client, ranges]) => ranges.every(({ to }) => to <= Y.getState(store, client)))
+}
+
+/** Yjs accepts any value in a document, and fails only when it encodes one such as a circular object. */
+export function encodingError(cause: unknown): HearsayError {
+  const why = 'the document has content that Yjs cannot encode, and no edit is saved until that content is deleted'
+  return new HearsayError('ERR_INVALID_VALUE', why, { cause })
 }
 
 export function mergeUpdates(updates: readonly Uint8Array[]): Uint8Array {
@@ -73,7 +82,11 @@ function writeStructs(encoder: Y.UpdateEncoderV1, doc: Y.Doc, client: number, ra
       encoder.writeInfo(SKIP)
       encoder.writeLen(range.from - clock)
     }
-    for (const struct of structs) struct.write(encoder, 0)
+    try {
+      for (const struct of structs) struct.write(encoder, 0)
+    } catch (cause) {
+      throw encodingError(cause)
+    }
     clock = range.to
   }
 }

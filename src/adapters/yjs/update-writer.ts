@@ -127,6 +127,9 @@ export class UpdateWriter {
     while (this.#hasWork) {
       // The rule `inOrder`: an edit that overtook a failing write would be hidden for readers.
       if (this.#writes.size === 0) this.#seal()
+      // Only another edit can remove content that cannot be encoded, and it starts this loop again.
+      const isUnencodable = this.#writes.size === 0 && !this.#waiting.isEmpty
+      if (isUnencodable) break
       const startedMs = performance.now()
       const isSaved = await this.#attemptAll()
       // The rule `keepTrying`.
@@ -136,15 +139,26 @@ export class UpdateWriter {
     this.#isRunning = false
   }
 
-  /** Turns the waiting edits into a write. The rule `noCopies`: it leaves out what another provider has saved. */
+  /**
+   * Turns the waiting edits into a write, or keeps them waiting if they cannot be encoded. The rule `noCopies`: it leaves out what
+   * another provider has saved.
+   */
   #seal(): void {
-    const { stored, keys, changed } = this.#options
-    const { doc } = this.#options.document
+    const { document, stored, keys, changed, report } = this.#options
     let edits = stored.lacking(this.#waiting)
     for (const write of this.#writes) edits = edits.without(write.edits)
     this.#waiting = new EditSet()
-    if (edits.isEmpty) changed()
-    else this.#writes.add({ edits, pieces: keys.split(encodeEdits(doc, edits)), attempt: undefined })
+    if (edits.isEmpty) {
+      changed()
+      return
+    }
+    try {
+      const pieces = keys.split(encodeEdits(document.forEncoding(), edits))
+      this.#writes.add({ edits, pieces, attempt: undefined })
+    } catch (error) {
+      this.#waiting = edits
+      report(error as HearsayError)
+    }
   }
 
   async #attemptAll(): Promise<boolean> {

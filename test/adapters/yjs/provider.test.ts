@@ -1,5 +1,6 @@
 /** The Yjs provider on real nodes: it behaves like y-websocket, loses no edit, and reports each failure. */
 
+import { setImmediate } from 'node:timers/promises'
 import { isProxy, reactive } from '@vue/reactivity'
 import { expect, expectTypeOf, it } from 'vitest'
 import { Awareness } from 'y-protocols/awareness'
@@ -8,7 +9,7 @@ import { HearsayProvider, type ProviderStatus } from '../../../src/adapters/yjs.
 import { bytes } from '../../../src/client/codecs/codec.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import { bundle } from '../../suites/bundle.ts'
-import { atEnd, describeTogether } from '../../suites/cleanup.ts'
+import { atEnd, describeTogether, scratchFolder } from '../../suites/cleanup.ts'
 import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { eventually, startClient, startNode } from '../../suites/nodes.ts'
 import {
@@ -20,12 +21,19 @@ import {
   putAll,
   read,
   remote,
+  startDevice,
   startLine,
   startStore,
   trafficOf,
   updatesOf,
   withBatch,
 } from './editors.ts'
+
+function circular(): object {
+  const parent: { child?: object } = {}
+  parent.child = { parent }
+  return parent
+}
 
 describeTogether('the Yjs provider', () => {
   it('removes the cursor of an editor whose connection is lost, and shows it again when that returns', async () => {
@@ -379,6 +387,51 @@ describeTogether('the Yjs provider', () => {
     expect((await reported).cause).toBeInstanceOf(SyntaxError)
     await ada.type('}')
     await bob.shows('{}')
+  })
+
+  it.each([
+    ['a circular object in a map', (doc: Y.Doc) => doc.getMap('bad').set('key', circular())],
+    ['a bigint in an embed', (doc: Y.Doc) => doc.getText('bad').insertEmbed(0, { id: 1n })],
+  ])('reports %s, and saves the waiting edits once it is deleted', async (_, insert) => {
+    const { store } = await startStore()
+    const ada = await open(store)
+    insert(ada.doc)
+    ada.text.insert(0, 'later')
+    await eventually(() => ada.errors.length > 0)
+    expect([ada.errors, ada.provider.hasUnsavedChanges]).toEqual([['ERR_INVALID_VALUE'], true])
+    const bad = ada.doc.share.get('bad')
+    if (bad instanceof Y.Map) bad.clear()
+    if (bad instanceof Y.Text) bad.delete(0, bad.length)
+    await ada.saved()
+    expect(await read(store)).toBe('later')
+  })
+
+  it('tells that destroy has not saved content that cannot be encoded, and leaves the document usable', async () => {
+    const { store } = await startStore()
+    const ada = await open(store)
+    await ada.type('kept')
+    ada.doc.getMap('bad').set('key', circular())
+    ada.provider.disconnect()
+    ada.provider.connect()
+    const destroyed = ada.provider.destroy()
+    ada.doc.getMap('bad').clear()
+    ada.text.delete(0, ada.text.length)
+    expect([await destroyed, ada.errors]).toEqual([false, ['ERR_INVALID_VALUE']])
+    expect(await read(store)).toBe('kept')
+  })
+
+  it('rejects whenSynced at an early destroy', async () => {
+    const { provider } = new Editor(remote(NO_NODE))
+    await provider.destroy()
+    await expect(provider.whenSynced).rejects.toMatchObject({ code: 'ERR_ABORTED' })
+  })
+
+  it('leaves whenSynced pending after an early destroy until its mirror is closed', async () => {
+    const { editor, mirror } = startDevice(NO_NODE, scratchFolder())
+    await editor.provider.destroy()
+    expect(await Promise.race([editor.provider.whenSynced, setImmediate('pending')])).toBe('pending')
+    await mirror.close()
+    await expect(editor.provider.whenSynced).rejects.toBe(await mirror.closed)
   })
 
   it('reports a listener of its own events or of the awareness that throws', async () => {
