@@ -2,7 +2,7 @@
 #
 #   docker build -f scripts/deploy/Dockerfile -t hearsay .
 
-ARG NODE_IMAGE=docker.io/library/node:22-slim
+ARG NODE_IMAGE=node:22-slim
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /source
@@ -28,7 +28,8 @@ ENV HEARSAY_DATA_DIR=/data/hearsay
 ENV HEARSAY_LISTEN=:7070
 VOLUME /data
 EXPOSE 7070
+# The check follows HEARSAY_LISTEN. It cannot see the flag --listen.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:7070/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+  CMD ["node", "-e", "http.get(`http://${process.env.HEARSAY_LISTEN.replace(/^:/, '127.0.0.1:')}/readyz`, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["hearsay"]
 CMD ["serve"]

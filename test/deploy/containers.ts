@@ -104,8 +104,11 @@ export class Containers {
   }
 }
 
-export async function passes({ address }: Pick<Container, 'address'>, probe: Probe): Promise<boolean> {
-  if (probe.kind === 'command') return succeeds(probe.words.map((word) => word.replace('127.0.0.1', address)))
+export async function passes({ address, spec }: Container, probe: Probe): Promise<boolean> {
+  if (probe.kind === 'command') {
+    const words = probe.words.map((word) => word.replace('127.0.0.1', address))
+    return succeeds(words, spec.env)
+  }
   const response = await fetch(`http://${address}:${probe.port}${probe.path}`).catch(() => undefined)
   await response?.body?.cancel()
   return response?.ok === true
@@ -116,6 +119,6 @@ function run([name = '', ...words]: readonly string[], env: Record<string, strin
   return spawnProgram(program, [...first, ...words], { env: { PATH: process.env.PATH, ...env } })
 }
 
-async function succeeds(command: readonly string[]): Promise<boolean> {
-  return (await run(command).ended).code === 0
+async function succeeds(command: readonly string[], env?: Record<string, string>): Promise<boolean> {
+  return (await run(command, env).ended).code === 0
 }

@@ -49,23 +49,27 @@ type Yaml = any
 
 const NAMESPACE = 'shop'
 
-function read(file: string, port: number): string {
-  return readFileSync(join(ROOT, 'scripts/deploy', file), 'utf8').replaceAll('7070', String(port))
+function read(file: string): string {
+  return readFileSync(join(ROOT, 'scripts/deploy', file), 'utf8')
+}
+
+function withPort(text: string, port: number): string {
+  return text.replaceAll('7070', String(port))
 }
 
 function readYaml(file: string, port: number): Yaml[] {
-  return parseAllDocuments(read(file, port), { merge: true }).map((document) => document.toJS())
+  return parseAllDocuments(withPort(read(file), port), { merge: true }).map((document) => document.toJS())
 }
 
-/** Reads the last stage of the Dockerfile. */
+/** Reads the last stage of the Dockerfile. The port changes only in the variables, which the health check must follow. */
 export function readImage(port: number): Image {
-  const text = read('Dockerfile', port).replaceAll('\\\n', '')
+  const text = read('Dockerfile').replaceAll('\\\n', '')
   const stage = text.slice(text.lastIndexOf('\nFROM '))
   const wordsOf = (instruction: string): string[] =>
     JSON.parse(new RegExp(`^${instruction} (\\[.*)$`, 'm').exec(stage)?.[1] ?? '')
   return {
     command: [...wordsOf('ENTRYPOINT'), ...wordsOf('CMD')],
-    env: Object.fromEntries([...stage.matchAll(/^ENV (\w+)=(.*)$/gm)].map(([, ...pair]) => pair)),
+    env: Object.fromEntries([...withPort(stage, port).matchAll(/^ENV (\w+)=(.*)$/gm)].map(([, ...pair]) => pair)),
     healthCheck: wordsOf('HEALTHCHECK .* CMD'),
     user: /^USER (.*)$/m.exec(stage)?.[1] ?? 'root',
   }

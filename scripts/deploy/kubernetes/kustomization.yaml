@@ -6,7 +6,6 @@ resources:
   - services.yaml
   - disruption-budget.yaml
 images:
-  # Replace this with the registry to which you have pushed the image.
+  # Add `newName` with the name under which you have pushed the image.
   - name: hearsay
-    newName: registry.example.com/hearsay
     newTag: 0.3.0
