@@ -50,6 +50,18 @@ describe.each([5, -5])('on a machine whose clock is off by %d hours', (hours) =>
   })
 })
 
+it('the warning of `revoke` tells how to revoke the tokens of a fast clock', async () => {
+  const node = await startNode({ secret: SECRET })
+  shiftClockOfCommands(5 * HOUR_MS)
+  const env = { HEARSAY_SECRET: SECRET, HEARSAY_URL: node.url }
+  const token = (await run(['token', '--name', 'shop', '--status'], { env })).stdout.trim()
+  const { stderr } = await run(['revoke', 'shop'], { env })
+  const [, key = '', seconds = ''] = /set the key (\S+) to (\d+)/.exec(stderr) ?? []
+  await run(['put', key, seconds], { env })
+  const { iat } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
+  expect(await node.get('hearsay/revoked/shop')).toBeGreaterThanOrEqual(iat)
+})
+
 it('`import` uses the clock of its machine if the token may not ask for that of the node', async () => {
   const node = await startNode({ secret: SECRET })
   const env = { HEARSAY_TOKEN: await node.token({ name: 'shop', write: 'carts/' }) }

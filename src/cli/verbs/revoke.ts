@@ -39,12 +39,15 @@ export const revoke: Verb = defineVerb({
     const validFromMs = Number.isFinite(until) ? Math.ceil(until * 1_000) : undefined
     const words = [`revoked ${plain(name)}`, ...ackLines(ack, acks)].join(', ')
     await io.result({ revoked: name, validFrom: validFromMs, acks: ack && acks }, words)
-    if (aheadMs > AHEAD_SECONDS_MAX * 1_000)
-      io.warn(
-        `the clock of this machine is ${duration(aheadMs)} ahead of the nodes: tokens that were made here with this clock and are not valid yet are not revoked`,
-      )
+    if (aheadMs > AHEAD_SECONDS_MAX * 1_000) io.warn(fastClockWarning(key, aheadMs))
     if (!args.json && validFromMs !== undefined)
       io.tell(`\`hearsay token\` makes valid tokens of this name again from ${moment(validFromMs)} on`)
     return EXIT.ok
   },
 })
+
+/** A token's time does not tell whether a fast clock issued it earlier or a correct one later, so the operator has to choose. */
+function fastClockWarning(key: string, aheadMs: number): string {
+  const seconds = Math.ceil(Date.now() / 1_000)
+  return `the clock of this machine is ${duration(aheadMs)} ahead of the nodes, so tokens that were issued here and are not valid yet are not revoked. To revoke them too, and to refuse new tokens of this name for as long, set the key ${plain(key)} to ${seconds} with \`hearsay put\``
+}
