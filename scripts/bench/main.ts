@@ -8,14 +8,11 @@ import { hideBin } from 'yargs/helpers'
 import { refuse, say, stackOf } from '../part.ts'
 import { Scope } from '../scope.ts'
 import { agreed } from './agreed.ts'
-import { burst } from './burst.ts'
+import { applications } from './applications/applications.ts'
 import { client } from './client.ts'
 import { get } from './get.ts'
 import { gossip } from './gossip/gossip.ts'
 import { heap } from './heap.ts'
-import { holds } from './holds.ts'
-import { http } from './http.ts'
-import { leases } from './leases.ts'
 import { LOG_PARTS, log } from './log/log.ts'
 import { FLAGS, numbersIn } from './options.ts'
 import { page } from './page.ts'
@@ -27,19 +24,16 @@ import { text } from './text.ts'
 import { visible } from './visible.ts'
 
 const BENCHES: readonly Bench[] = [
+  applications,
   log,
-  holds,
   firstSync,
   recovery,
   visible,
-  burst,
   spread,
   get,
   heap,
   client,
   resp,
-  http,
-  leases,
   agreed,
   gossip,
   page,
@@ -48,7 +42,7 @@ const BENCHES: readonly Bench[] = [
 
 const argv = yargs(hideBin(process.argv))
   .scriptName('npm run bench --')
-  .usage(`$0 [names…]\n\n${BENCHES.map(({ name, about }) => `${name.padEnd(8)} ${about}`).join('\n')}`)
+  .usage(`$0 [names…]\n\n${BENCHES.map(({ name, about }) => `${name.padEnd(12)} ${about}`).join('\n')}`)
   .options(FLAGS)
   .strictOptions()
   .fail((message) => refuse(message))

@@ -41,6 +41,12 @@ export const status = (): StatusReport => node.status()
 export const peakBytes = (): number => process.resourceUsage().maxRSS * 1024
 export const members = (): readonly MemberReport[] => node.members()
 
+/** CPU time that all threads of this process have used so far, µs. */
+export function cpuUs(): number {
+  const { user, system } = process.cpuUsage()
+  return user + system
+}
+
 /** Puts so many keys in large batches. */
 export function putBatches(keys: number): Promise<void> {
   return fill(node, keys, keyOf, bytesOf)
@@ -85,10 +91,6 @@ export async function bytesOfKey(keys: number): Promise<number> {
 
 export async function untilKeys(keys: number): Promise<void> {
   while (node.status().keys < keys) await sleep(LOOK_AT_KEYS_MS)
-}
-
-export async function scan(): Promise<void> {
-  for await (const _ of node.scan(''));
 }
 
 /** The greatest holds of the event loop since the last call. The first call starts the measurement. */

@@ -14,6 +14,8 @@ import { startRedisPair } from './redis-server.ts'
 
 export const FSYNC_MODES = ['never', 'always'] as const
 const LINK_WAIT_MS = 10_000
+/** The receiver subscribes to the keys that arrive at the Redis replica. */
+const KEY_EVENTS = { 'notify-keyspace-events': 'K$' }
 
 export interface PairOptions {
   readonly dir: string
@@ -32,7 +34,8 @@ interface NodePair {
 
 export async function startPair(scope: Scope, { dir, fsync, withRedis }: PairOptions): Promise<NodePair> {
   const folder = scope.folder('bench', dir)
-  const [primary, replica] = withRedis ? await startRedisPair(scope, folder, fsync === 'always') : []
+  const appendfsync = fsync === 'always' ? 'always' : 'no'
+  const [primary, replica] = withRedis ? await startRedisPair(scope, folder, appendfsync, KEY_EVENTS) : []
   const node = scope.keep(await benchNode('a', bytes, { dataDir: join(folder, 'a'), fsync }))
   const receiver = new RemoteModule<typeof Receiver>(scope, 'receiver', new URL('./receiver.js', import.meta.url))
   const url = await receiver.ask('open', { dataDir: join(folder, 'b'), fsync, seeds: [node.url] }, replica?.port)

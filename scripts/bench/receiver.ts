@@ -6,7 +6,6 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { bytes, type HearsayNode, type NodeOptions } from 'hearsay'
-import { unpack } from 'msgpackr'
 import { machineMs } from '../machine-clock.ts'
 import type { Answer } from '../remote-module.ts'
 import { listenBare } from './bare-store.ts'
@@ -16,18 +15,15 @@ import { RedisClient } from './redis-client.ts'
 /** Interval between two counts, and so the error of a measured burst, ms. */
 const POLL_MS = 1
 
-const map = new Map<string, Uint8Array>()
 let node: HearsayNode<Uint8Array>
 let replica: RedisClient | undefined
-let onFrame = (frame: Buffer): void => {
-  for (const [key, value] of unpack(frame) as [string, Uint8Array][]) map.set(key, value)
-}
+let onFrame = (): void => {}
 
 /** Resolves with the URL of the WebSocket. */
 export async function open(options: NodeOptions<Uint8Array>, replicaPort?: number): Promise<string> {
   if (replicaPort !== undefined) replica = new RedisClient(replicaPort)
   node = await benchNode('b', bytes, options)
-  return (await listenBare((frame) => onFrame(frame))).url
+  return (await listenBare(() => onFrame())).url
 }
 
 /** Resolves with the time at which one side holds so many keys. `lastKey`: the key that the sender puts last. */
@@ -37,7 +33,7 @@ export function arrival(side: 'ours' | 'bare', keys: number, lastKey: string): P
     // Counts only when the last key is there: a status each millisecond would take a tenth of the node's time.
     if (side === 'ours') return node.hasSync(lastKey) ? node.status().keys : 0
     void replica?.call('DBSIZE').then((size) => (replicaKeys = Number(size)))
-    return replica === undefined ? map.size : replicaKeys
+    return replicaKeys
   }
   return new Promise((resolve) => {
     const timer = setInterval(() => {

@@ -47,20 +47,21 @@ export async function startRedis(
   return { startMs: machineMs() - spawnedMs, port, client: new RedisClient(port), log: server.stdout.text }
 }
 
-/** `isDurable`: a server answers a write when it is on disk; otherwise it never syncs its log. */
+/** Both servers write a log, and sync it as `appendfsync` says. */
 export async function startRedisPair(
   scope: Scope,
   dir: string,
-  isDurable: boolean,
+  appendfsync: 'always' | 'everysec' | 'no',
+  replicaFlags: Readonly<Record<string, string>> = {},
 ): Promise<[primary: Redis, replica: Redis]> {
   const flags = {
     appendonly: 'yes',
-    appendfsync: isDurable ? 'always' : 'no',
+    appendfsync,
     'auto-aof-rewrite-percentage': '0',
     'repl-diskless-sync-delay': '0',
   }
   const primary = await startRedis(scope, scope.folder('redis', dir), flags)
-  const replica = await startRedis(scope, scope.folder('redis', dir), { ...flags, 'notify-keyspace-events': 'K$' })
+  const replica = await startRedis(scope, scope.folder('redis', dir), { ...flags, ...replicaFlags })
   await replica.client.call('REPLICAOF', '127.0.0.1', String(primary.port))
   await until('the replica follows', SYNC_WAIT_MS, async () =>
     (await replica.client.call('INFO', 'replication')).includes('master_link_status:up'),

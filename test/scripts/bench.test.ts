@@ -16,20 +16,13 @@ const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 const TINY = [
   ['--rounds', '1', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
   ['--samples', '5', '--warm-up-puts', '5', '--puts', '500', '--window', '50', '--keys', '1000', '--lookups', '500'],
-  ['--missed', '500', '--letters', '200', '--typists', '1,2', '--presses', '3'],
+  ['--users', '500', '--letters', '200', '--typists', '1,2', '--presses', '3'],
 ].flat()
 
 const costsOf = (work: string): string[] => ['peak memory', 'hold', 'GC pause'].map((cost) => `${work}, ${cost}`)
 
 const ROWS: Readonly<Record<string, readonly string[]>> = {
   log: ['puts, 1 writer', 'puts, 3 writers', 'start, load', 'start, spawn to ready'],
-  holds: [
-    'pull after a partition, requester',
-    'pull after a partition, responder',
-    'checkpoint',
-    'start',
-    'first scan',
-  ].flatMap((work) => [`${work}, hold`, `${work}, GC pause`]),
   sync: [
     'until the new node has all',
     ...['filling the old node', 'old node', 'new node'].flatMap(costsOf),
@@ -38,11 +31,15 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
   ],
   recovery: ['log', 'start', ...costsOf('start')],
   visible: ['fsync never, p50', 'fsync never, p99', 'fsync always, p50', 'fsync always, p99'],
-  burst: ['fsync never', 'fsync always'],
-  // `spread` and `resp` have no baseline other than Redis.
+  // These have no baseline other than Redis.
   ...(redisVersion() === undefined
     ? {}
     : {
+        applications: [
+          ...['read a flag', 'cache, 95 % reads', 'read and renew a session', 'save a session', 'count a rate limit'],
+          ...['set a field of a small hash', 'read a flag, lone call', 'save a session, lone call'],
+          'Express with sessions and a rate limit',
+        ].flatMap((what) => [`${what}, embedded`, `${what}, client`]),
         spread: ['never', 'always'].flatMap((fsync) =>
           ['burst', 'burst in batches', 'single put, p50', 'single put, p99'].map((what) => `fsync ${fsync}, ${what}`),
         ),

@@ -1,0 +1,96 @@
+/** The process of an application. The parent first calls one of the `use…` functions, and then measures requests. */
+
+import { RedisStore } from 'connect-redis'
+import { createNode, type NodeOptions } from 'hearsay'
+import { connect, type Store } from 'hearsay/client'
+import { RateLimitStore } from 'hearsay/rate-limit'
+import { SessionStore } from 'hearsay/session'
+import { Redis } from 'ioredis'
+import { RedisStore as RedisLimitStore } from 'rate-limit-redis'
+import { createClient } from 'redis'
+import { inLanes } from '../../lanes.ts'
+import { quantile } from '../rounds.ts'
+import { serveWeb, type WebStores } from './web-server.ts'
+import { FLAG_COUNT, hearsayRequests, type Requests, redisRequests } from './workloads.ts'
+
+export { cpuUs } from '../node-child.ts'
+
+/** A prime, so that the requests reach all users, and neighbours follow each other rarely. */
+const USER_STRIDE = 7_919
+const FILL_LANES = 500
+
+let requests: Requests
+let openWebStores: () => Promise<WebStores>
+let userCount = 0
+let requestCount = 0
+
+/** Returns the address of the node. */
+export async function useEmbeddedNode(options: NodeOptions<unknown>): Promise<string> {
+  const node = await createNode({ name: 'a', cluster: 'bench', listen: '127.0.0.1:0', logLevel: 'silent', ...options })
+  useHearsay(node)
+  return node.url
+}
+
+export function useClient(url: string): void {
+  useHearsay(connect(url, { discover: false }))
+}
+
+function useHearsay(kv: Store<unknown>): void {
+  requests = hearsayRequests(kv)
+  openWebStores = async () => ({ sessions: new SessionStore(kv), limits: new RateLimitStore(kv) })
+}
+
+export function useRedis(port: number): void {
+  requests = redisRequests(new Redis(port, '127.0.0.1', { enableAutoPipelining: true }))
+  openWebStores = async () => {
+    // connect-redis supports only node-redis.
+    const client = await createClient({ url: `redis://127.0.0.1:${port}` }).connect()
+    const limits = new RedisLimitStore({ sendCommand: (...words: string[]) => client.sendCommand(words) })
+    return { sessions: new RedisStore({ client }), limits }
+  }
+}
+
+/** Writes the flags, and a session for each user. */
+export async function fill(users: number): Promise<void> {
+  userCount = users
+  await inLanes(FILL_LANES, FLAG_COUNT, requests['set a flag'])
+  await inLanes(FILL_LANES, users, requests['save a session'])
+}
+
+/** Resolves with the port of the web server. */
+export async function listen(): Promise<number> {
+  return serveWeb(await openWebStores())
+}
+
+/** Resolves with the number of requests. Each begins in a callback of its own, as it does in a server. */
+export async function repeat(workload: keyof Requests, callers: number, forMs: number): Promise<number> {
+  const request = requests[workload]
+  const endMs = performance.now() + forMs
+  const countBefore = requestCount
+  const caller = async (): Promise<void> => {
+    do {
+      await request(nextUser())
+      await new Promise(setImmediate)
+    } while (performance.now() < endMs)
+  }
+  await Promise.all(Array.from({ length: callers }, caller))
+  return requestCount - countBefore
+}
+
+/** Resolves with the median latency of requests that are made one at a time, µs. */
+export async function loneLatencyUs(workload: keyof Requests, forMs: number): Promise<number> {
+  const latenciesMs: number[] = []
+  const endMs = performance.now() + forMs
+  do {
+    await new Promise(setImmediate)
+    const startMs = performance.now()
+    await requests[workload](nextUser())
+    latenciesMs.push(performance.now() - startMs)
+  } while (performance.now() < endMs)
+  return 1_000 * quantile(latenciesMs, 0.5)
+}
+
+function nextUser(): number {
+  requestCount++
+  return (requestCount * USER_STRIDE) % userCount
+}

@@ -1,0 +1,81 @@
+/**
+ * Starts an application with its store: an embedded node, a client of a node, or a client of Redis. Each store has one
+ * replica in another process, and all of them write a log that they sync once a second.
+ */
+
+import { RemoteModule } from '../../remote-module.ts'
+import type { Scope } from '../../scope.ts'
+import { until } from '../../until.ts'
+import type { RedisClient } from '../redis-client.ts'
+import { startRedisPair } from '../redis-server.ts'
+import { type ChildNode, childNode } from '../remote-node.ts'
+import type * as ApplicationChild from './application-child.ts'
+
+const LINK_WAIT_MS = 10_000
+
+export interface Deployment {
+  readonly application: RemoteModule<typeof ApplicationChild>
+  /** For each process by its role: reads the CPU time that it has used so far, µs. */
+  readonly cpuMeters: Readonly<Record<string, () => Promise<number>>>
+}
+
+export async function deployEmbedded(scope: Scope, dir: string): Promise<Deployment> {
+  const application = startApplication(scope)
+  const url = await application.ask('useEmbeddedNode', logOptions(scope, dir))
+  const replica = await startReplica(scope, dir, url)
+  return {
+    application,
+    cpuMeters: { application: () => application.ask('cpuUs'), replica: () => replica.ask('cpuUs') },
+  }
+}
+
+export async function deployClient(scope: Scope, dir: string): Promise<Deployment> {
+  const options = logOptions(scope, dir)
+  const node = childNode(scope, 'node')
+  const { url } = await node.ask('open', 'a', options)
+  const replica = await startReplica(scope, dir, url)
+  const application = startApplication(scope)
+  await application.ask('useClient', url)
+  const cpuMeters = {
+    application: () => application.ask('cpuUs'),
+    node: () => node.ask('cpuUs'),
+    replica: () => replica.ask('cpuUs'),
+  }
+  return { application, cpuMeters }
+}
+
+export async function deployRedis(scope: Scope, dir: string): Promise<Deployment> {
+  const [primary, replica] = await startRedisPair(scope, dir, 'everysec')
+  const application = startApplication(scope)
+  await application.ask('useRedis', primary.port)
+  const cpuMeters = {
+    application: () => application.ask('cpuUs'),
+    primary: () => redisCpuUs(primary.client),
+    replica: () => redisCpuUs(replica.client),
+  }
+  return { application, cpuMeters }
+}
+
+function startApplication(scope: Scope): Deployment['application'] {
+  return new RemoteModule(scope, 'application', new URL('./application-child.js', import.meta.url))
+}
+
+async function startReplica(scope: Scope, dir: string, seed: string): Promise<ChildNode> {
+  const options = { ...logOptions(scope, dir), seeds: [seed] }
+  const replica = childNode(scope, 'replica')
+  await replica.ask('open', 'b', options)
+  await until('the replica has a link', LINK_WAIT_MS, async () =>
+    (await replica.ask('members')).some(({ linked }) => linked),
+  )
+  return replica
+}
+
+function logOptions(scope: Scope, dir: string): { readonly dataDir: string; readonly fsync: 'interval' } {
+  return { dataDir: scope.folder('bench', dir), fsync: 'interval' }
+}
+
+async function redisCpuUs(client: RedisClient): Promise<number> {
+  const report = await client.call('INFO', 'cpu')
+  const seconds = [...report.matchAll(/^used_cpu_(?:sys|user):(\S+)/gm)].map(([, text]) => Number(text))
+  return 1e6 * seconds.reduce((sum, part) => sum + part, 0)
+}
