@@ -104,6 +104,11 @@ export interface LinkEvents {
   frame(bytes: Uint8Array): void
   /** The send queue was above its high-water mark and has fallen below the low one. */
   drained(): void
+  /**
+   * The node has stopped and is about to close the link, so this is the last chance to send. Returns whether every
+   * write that the node has read from the link is answered.
+   */
+  finish?(): boolean
   /** The last event of every link, called once, even if the link never opened. */
   closed(reason: string): void
 }

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
-import { CLOSE_GOING_AWAY } from './close-reasons.ts'
+import { STOPPING } from './close-reasons.ts'
 import { breakStream } from './http-requests.ts'
 import type { WsLink } from './ws-link.ts'
 
@@ -51,11 +51,11 @@ export class OpenConnections {
 
   async closeLinks(): Promise<void> {
     const closed = [...this.#links].map(([link, ws]) => {
-      link.end(CLOSE_GOING_AWAY, 'the node is stopping')
+      link.goAway()
       return new Promise((resolve) => ws.once('close', resolve))
     })
     const timer = setTimeout(() => {
-      for (const link of this.#links.keys()) link.cut('the node is stopping')
+      for (const link of this.#links.keys()) link.cut(STOPPING)
     }, STOP_GRACE_MS)
     await Promise.all(closed)
     clearTimeout(timer)
