@@ -185,8 +185,9 @@ export class Agreement {
       this.#active.add(coordinator)
       const { calls } = coordinator
       // A call that has written stays, since its caller could not repeat it elsewhere.
+      const isMovable = (call: Call): boolean => call.canMove === true && !calls.hasWritten(call)
       const mustMove = (call: Call): boolean =>
-        lacksQuorum && call.canMove === true && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && !calls.hasWritten(call)
+        lacksQuorum && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && isMovable(call)
       const late = [...calls.waiting].filter((call) => now.monoMs >= call.untilMs || mustMove(call))
       if (late.length === 0) continue
       if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.trouble(now) })

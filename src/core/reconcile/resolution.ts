@@ -157,10 +157,11 @@ export class Resolution {
     // One side alone may have collected a tombstone or an expired value.
     const isPermanent = greatest?.kind === 'live' && greatest.expiresAt === undefined
     if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
-    if (resolved !== own && resolved !== undefined) this.counts.taken++
+    const isTaken = resolved !== own && resolved !== undefined
+    if (isTaken) this.counts.taken++
     // The rule `room`.
     const needsRoom = lacksRoom && own?.kind === 'live'
-    if (resolved !== own && resolved !== undefined && (needsRoom || this.#ownCovers(resolved))) {
+    if (isTaken && (needsRoom || this.#ownCovers(resolved))) {
       changes.overriding.push(resolved)
       return
     }

@@ -138,7 +138,8 @@ export class ValueIndex implements Value {
     this.#forgetLatest(element)
     if (element === '') this.#isCounted = undefined
     // A field or a member of a set that is written again keeps its place.
-    const keepsPlace = isRenewed && !isShard && entry !== undefined && type !== 'ranking'
+    const isWrittenAgain = isRenewed && !isShard && entry !== undefined
+    const keepsPlace = isWrittenAgain && type !== 'ranking'
     if (type === 'plain' || keepsPlace) return
     this.#place(type, isShard ? this.element(element) : { entry, shards: this.#shardsOf(element) }, row, key, isRenewed)
   }
