@@ -3,8 +3,15 @@
  * another node, with its idempotency key.
  */
 
-import type { Entry } from '../../src/core/model/entry.ts'
-import { DELETE_MARKER, EXPIRY_MARKER, elementKeyOf, shardPrefixOf, typeOf } from '../../src/core/model/hidden-key.ts'
+import type { Entry, Version } from '../../src/core/model/entry.ts'
+import {
+  DELETE_MARKER,
+  EXPIRY_MARKER,
+  elementKeyOf,
+  shardPrefixOf,
+  shownKeyOf,
+  typeOf,
+} from '../../src/core/model/hidden-key.ts'
 import { lettersOf } from '../../src/core/model/origin.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { Replica } from '../../src/core/replica.ts'
@@ -77,7 +84,7 @@ export class ValueCalls {
           ? held
           : undefined
       }
-      if (version !== undefined) {
+      if (version !== undefined && !isEviction(replica, version, key)) {
         const marker = ownWrite(
           shardPrefixOf(key, how === 'expire' ? EXPIRY_MARKER : DELETE_MARKER) + lettersOf(version.origin),
         )
@@ -102,6 +109,12 @@ export class ValueCalls {
 function ownWrites({ coverage, origin }: Replica): readonly { readonly origin: string; readonly time: number }[] {
   const own = coverage.latestWrites.toEntries().filter(([author]) => lettersOf(author) === lettersOf(origin))
   return own.map(([author, time]) => ({ origin: author, time }))
+}
+
+/** Whether the write changed another key: a full node evicts before a call, even if it then refuses the call. */
+function isEviction({ store }: Replica, { origin, time }: Version, key: string): boolean {
+  const row = store.originIndex.firstAbove(origin, time - 1)
+  return row >= 0 && shownKeyOf(store.records.entryAt(row).key) !== key
 }
 
 /** The changes of one call. The empty content of a set's member counts as 0. */

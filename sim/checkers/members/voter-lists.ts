@@ -7,6 +7,7 @@ import type { Seats } from '../../../src/core/protocol/election-message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 /** What a command asks for. Each command has an object of its own. */
@@ -93,6 +94,11 @@ export class VoterLists extends SceneChecker implements Checker {
     return isSame ? undefined : `but an operator has named ${demand.nodes.join(', ')}`
   }
 
+  /** A single voter that has lost its disk cannot vote for its successors, and waits for an operator. */
+  #hasLostItsPromises([voter = '']: readonly string[]): boolean {
+    return this.isExempt('votersWithLostDisks', nodesThatLosePromises(this.scene.plan).has(voter))
+  }
+
   #misfitOfSelfNamed(names: readonly string[]): string | undefined {
     const { nodes } = this.scene
     const voters = nodes.filter(({ name }) => names.includes(name))
@@ -101,6 +107,7 @@ export class VoterLists extends SceneChecker implements Checker {
     const disks = voters.filter(({ isDiskless }) => !isDiskless).length
     // A single voter with a disk grows only onto disks.
     const mayGrow = disks === 0 ? nodes.length >= 3 : withDisks.length >= 3
+    if (voters.length === 1 && mayGrow && this.#hasLostItsPromises(names)) return undefined
     if (voters.length > 3 || (voters.length === 1 && mayGrow)) return `among ${nodes.length} members`
     if (disks < Math.min(voters.length, withDisks.length)) return 'although more members have disks'
     const peers = withDisks.length >= 3 ? withDisks : withDisks.length === 0 ? nodes : []
