@@ -1,7 +1,7 @@
 /** What a test needs from the operating system. A test whose need is not met is skipped, and the report gives the reason. */
 
 import { spawnSync } from 'node:child_process'
-import { lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { closeSync, lstatSync, mkdtempSync, openSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, type TestAPI } from 'vitest'
@@ -21,6 +21,7 @@ const NEEDS = {
   modes: { reason: 'needs POSIX file modes', isMet: () => !IS_WINDOWS },
   devices: { reason: 'needs /dev and named pipes in the file system', isMet: () => !IS_WINDOWS },
   movableFolders: { reason: 'Windows may refuse to move a folder that is in use', isMet: () => !IS_WINDOWS },
+  promptDeletion: { reason: 'this file system postpones the deletion of an open file', isMet: deletesOpenFiles },
   symlinks: { reason: 'needs the right to create symbolic links', isMet: canCreateSymlinks },
   terminal: { reason: 'needs `script` of util-linux for a pseudo-terminal', isMet: hasLinuxScript },
 } as const satisfies Record<string, Need>
@@ -53,6 +54,19 @@ function canCreateSymlinks(): boolean {
   } catch {
     return false
   } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+/** NTFS does so since Windows 10. FAT, network shares and Wine keep the name until the file is closed. */
+function deletesOpenFiles(): boolean {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+  const fd = openSync(join(folder, 'open'), 'w')
+  try {
+    rmSync(join(folder, 'open'))
+    return readdirSync(folder).length === 0
+  } finally {
+    closeSync(fd)
     rmSync(folder, { recursive: true })
   }
 }
