@@ -46,6 +46,7 @@ export class NodePort {
   #serveClient: ((link: Link) => LinkEvents) | undefined
   #routes: OnHttp = () => undefined
   #views: ClusterViews | undefined
+  #hasStarted = false
 
   listen(address: ReturnType<typeof parseListen>, access: NodeAccess, logger: Logger): Promise<Listening> {
     return listenWs({
@@ -54,7 +55,7 @@ export class NodePort {
       connectionsMax: CONNECTIONS_MAX,
       onLink: (path, link) => this.#accept(path, link),
       onHttp: (request) =>
-        answerHealth(request, this.#host) ?? this.#routes(request) ?? answerEarly(request, this.#host),
+        answerHealth(request, () => this.#unready) ?? this.#routes(request) ?? answerEarly(request, this.#host),
       tls: access.takesTls ? access : undefined,
       logger,
     })
@@ -81,6 +82,15 @@ export class NodePort {
     })
   }
 
+  /** All ports of the node are open. Until then it is not ready, or a service would lead Redis clients to a closed port. */
+  started(): void {
+    this.#hasStarted = true
+  }
+
+  get #unready(): string | undefined {
+    return this.#host?.unready ?? (this.#hasStarted ? undefined : STARTS)
+  }
+
   /** Closes the connections to other nodes. The listener stays. */
   close(): void {
     this.#views?.close()
@@ -102,11 +112,11 @@ export class NodePort {
  * serves reads and may take the place of another node. Such a node may still refuse writes: because of its disk or its
  * clock, or because it is leaving.
  */
-function answerHealth(request: HttpRequest, host: Pick<Host, 'unready'> | undefined): HttpAnswer | undefined {
+function answerHealth(request: HttpRequest, whyUnready: () => string | undefined): HttpAnswer | undefined {
   const { path } = request
   if (path !== '/healthz' && path !== '/readyz') return undefined
   if (!isRead(request)) return wrongMethod(request, READ_METHODS)
-  const unready = path === '/healthz' ? undefined : host === undefined ? STARTS : host.unready
+  const unready = path === '/healthz' ? undefined : whyUnready()
   return unready === undefined ? text(200, 'ok') : text(503, unready)
 }
 
