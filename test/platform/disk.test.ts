@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { DiskFile } from '../../src/core/ports.ts'
 import { openFolder } from '../../src/platform/disk.ts'
 import { call, diskSuite, listNames, openFile } from '../suites/disk-suite.ts'
-import { itNeeds } from '../suites/system.ts'
+import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 import { newFolder } from './folders.ts'
 
 describe.each([false, true])('if each write is synced: %s', (syncsEach) => {
@@ -57,7 +57,7 @@ describe('the disk of a real folder', () => {
     await call((done) => disk.close(done))
   })
 
-  it('reports within a second that a file in use was deleted', async () => {
+  itNeeds('promptDeletion')('reports within a second that a file in use was deleted', async () => {
     const folder = newFolder()
     const disk = await openFolder(folder)
     const file = await openFile(disk, 'log', true)
@@ -69,24 +69,27 @@ describe('the disk of a real folder', () => {
     await call((done) => disk.close(done))
   })
 
-  it('does not report a file as deleted when only another hard link to it is removed', async () => {
-    const folder = newFolder()
-    const disk = await openFolder(folder)
-    writeFileSync(join(folder, 'log'), '')
-    fs.linkSync(join(folder, 'log'), join(folder, 'kept'))
-    const file = await openFile(disk, 'log', false)
-    rmSync(join(folder, 'kept'))
-    const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 1_100)
-    onTestFinished(() => void now.mockRestore())
-    await call((done) => file.sync(done))
-    fs.linkSync(join(folder, 'log'), join(folder, 'kept'))
-    const again = await openFile(disk, 'log', false)
-    rmSync(join(folder, 'log'))
-    now.mockReturnValue(performance.now() + 2_200)
-    await expect(call((done) => again.sync(done))).rejects.toMatchObject({ code: 'ENOENT' })
-    for (const handle of [file, again]) await call((done) => handle.close(done))
-    await call((done) => disk.close(done))
-  })
+  itNeeds('promptDeletion')(
+    'does not report a file as deleted when only another hard link to it is removed',
+    async () => {
+      const folder = newFolder()
+      const disk = await openFolder(folder)
+      writeFileSync(join(folder, 'log'), '')
+      fs.linkSync(join(folder, 'log'), join(folder, 'kept'))
+      const file = await openFile(disk, 'log', false)
+      rmSync(join(folder, 'kept'))
+      const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 1_100)
+      onTestFinished(() => void now.mockRestore())
+      await call((done) => file.sync(done))
+      fs.linkSync(join(folder, 'log'), join(folder, 'kept'))
+      const again = await openFile(disk, 'log', false)
+      rmSync(join(folder, 'log'))
+      now.mockReturnValue(performance.now() + 2_200)
+      await expect(call((done) => again.sync(done))).rejects.toMatchObject({ code: 'ENOENT' })
+      for (const handle of [file, again]) await call((done) => handle.close(done))
+      await call((done) => disk.close(done))
+    },
+  )
 
   itNeeds('linux')('syncs with each write for selected files, and on request for others', async () => {
     const folder = newFolder()
@@ -134,10 +137,11 @@ describe('the disk of a real folder', () => {
   it('names the unusable folder and the cause', async () => {
     const file = join(newFolder(), 'file')
     writeFileSync(file, '')
+    const cause = IS_WINDOWS ? /ENOTDIR|ENOENT/ : /ENOTDIR|EEXIST/
     for (const path of [file, join(file, 'below')]) {
       const error = await openFolder(path).catch((failed: unknown) => failed)
       expect(error).toMatchObject({ code: 'ERR_FOLDER_UNUSABLE', message: expect.stringContaining(path) })
-      expect(error).toMatchObject({ message: expect.stringMatching(/ENOTDIR|EEXIST/) })
+      expect(error).toMatchObject({ message: expect.stringMatching(cause) })
     }
   })
 

@@ -73,11 +73,22 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
       folder = await makeFolder()
       disk = await folder.open()
     })
-    afterEach(() => folder.remove())
+    const openFiles: DiskFile[] = []
+    const openUntilEnd = async (from: Disk, name: string, create: boolean): Promise<DiskFile> => {
+      const file = await openFile(from, name, create)
+      openFiles.push(file)
+      return file
+    }
+    afterEach(async () => {
+      // Windows may refuse to remove a folder with an open file.
+      for (const file of openFiles.splice(0)) await call((done) => file.close(done))
+      await call((done) => disk.close(done))
+      await folder.remove()
+    })
 
     it('starts with an empty folder, and lists new files', async () => {
       expect(await listNames(disk)).not.toContain('a.log')
-      const file = await openFile(disk, 'a.log', true)
+      const file = await openUntilEnd(disk, 'a.log', true)
       expect(file.sizeAtOpen).toBe(0)
       await call((done) => disk.syncFolder(done))
       expect(await listNames(disk)).toContain('a.log')
@@ -91,7 +102,7 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
     })
 
     it('writes chunks one after another at any position, and reads them back', async () => {
-      const file = await openFile(disk, 'a', true)
+      const file = await openUntilEnd(disk, 'a', true)
       await call((done) => file.write(0, [bytes('one'), bytes(''), bytes('two'), bytes('three')], done))
       await call((done) => file.write(3, [bytes('TWO')], done))
       await call((done) => file.write(11, [bytes('!')], done))
@@ -103,7 +114,7 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
     })
 
     it('writes more chunks than a single system call accepts', async () => {
-      const file = await openFile(disk, 'a', true)
+      const file = await openUntilEnd(disk, 'a', true)
       const chunks = Array.from({ length: 3000 }, (_, i) => bytes(`${i % 10}`))
       await call((done) => file.write(0, chunks, done))
       const text = await readFile(file, 0, 4000)
@@ -112,13 +123,13 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
     })
 
     it('reads zeros in a gap', async () => {
-      const file = await openFile(disk, 'a', true)
+      const file = await openUntilEnd(disk, 'a', true)
       await call((done) => file.write(5, [bytes('x')], done))
       expect(await readFile(file, 0, 6)).toBe('\0\0\0\0\0x')
     })
 
     it('truncates a file, and never returns the removed bytes', async () => {
-      const file = await openFile(disk, 'a', true)
+      const file = await openUntilEnd(disk, 'a', true)
       await call((done) => file.write(0, [bytes('abcdef')], done))
       await call((done) => file.truncate(2, done))
       expect(await readFile(file, 0, 10)).toBe('ab')
@@ -132,11 +143,11 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
       await call((done) => file.close(done))
       await call((done) => disk.close(done))
       const again = await folder.open()
-      const opened = await openFile(again, 'a', false)
+      const opened = await openUntilEnd(again, 'a', false)
       expect(opened.sizeAtOpen).toBe(4)
       expect(await readFile(opened, 0, 4)).toBe('kept')
       // Opening an existing file with `create` leaves its contents alone.
-      const made = await openFile(again, 'a', true)
+      const made = await openUntilEnd(again, 'a', true)
       expect(made.sizeAtOpen).toBe(4)
       disk = again
     })
