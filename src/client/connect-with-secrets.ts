@@ -3,6 +3,7 @@
 import { issueToken } from '../access/delegation.ts'
 import type { Access, Secrets } from '../access/secret.ts'
 import { CLUSTER_DEFAULT } from '../core/model/cluster-name.ts'
+import { systemTimers } from '../platform/clock.ts'
 import { createWsTransport } from '../transport/ws-transport.ts'
 import { type Connect, connectOver } from './client.ts'
 import { CLIENT_LINK } from './connection/connection.ts'
@@ -13,7 +14,7 @@ export function connectWith(access: Access): Connect {
   return (urls, options = {}) => {
     const needsToken = access.secrets().all.length > 0 && [urls].flat().some((url) => `${url}`.startsWith('wss:'))
     const token = options.token ?? (needsToken ? () => operatorToken(access.secrets(), options.cluster) : undefined)
-    return connectOver({ transport })(urls, { ...options, token })
+    return connectOver({ transport, afterTurn: systemTimers.afterTurn })(urls, { ...options, token })
   }
 }
 
