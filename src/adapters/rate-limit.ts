@@ -66,9 +66,15 @@ export class RateLimitStore {
 
   /** Counts a hit. The first one opens the window. */
   async increment(key: string): Promise<ClientHits> {
-    const options = { ...this.#breaker.deadline, ttl: this.#windowMs }
-    const totalHits = await this.#run(key, (name) => this.#store.counter(name).add(1, options))
-    return { totalHits, resetTime: (await this.get(key))?.resetTime }
+    const { deadline } = this.#breaker
+    // A store serves the calls in their order, so one round trip is enough for both.
+    const [totalHits, entry] = await this.#run(key, (name) =>
+      Promise.all([
+        this.#store.counter(name).add(1, { ...deadline, ttl: this.#windowMs }),
+        this.#store.getEntry(name, deadline),
+      ]),
+    )
+    return { totalHits, resetTime: toDate(entry?.expiresAt) }
   }
 
   /**
