@@ -29,3 +29,12 @@ it('holds each row with its weight until it is taken, and refuses a row whose pl
     }),
   )
 })
+
+it('grows with its rows up to 262,144 places, and keeps their weights', () => {
+  const rows = new OutdatedRows()
+  const weightOf = (row: number): number => 2 ** 31 - 2 - row
+  const offered = Array.from({ length: 300_000 }, (_, row) => row)
+  expect(offered.filter((row) => rows.set(row, weightOf(row))).length).toBe(262_144)
+  const wrong = offered.slice(0, 262_144).filter((row) => !rows.has(row) || rows.weightOf(row) !== weightOf(row))
+  expect(wrong).toEqual([])
+})
