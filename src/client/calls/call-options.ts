@@ -67,8 +67,9 @@ export function onAbort(signal: AbortSignal | undefined, end: (signal: AbortSign
 export function checkOptionNames(options: object, known?: readonly string[]): void {
   if (typeof options !== 'object' || options === null) throw invalidArgument('options must be an object')
   if (known === undefined) return
-  for (const [name, value] of Object.entries(options)) {
-    if (value !== undefined && !known.includes(name)) throw invalidArgument(`there is no option ${name}`)
+  for (const name of Object.keys(options)) {
+    if (!known.includes(name) && options[name as keyof object] !== undefined)
+      throw invalidArgument(`there is no option ${name}`)
   }
 }
 

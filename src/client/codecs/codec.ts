@@ -6,6 +6,7 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import { fitsUtf8 } from '../../core/model/key.ts'
+import { decodeText, encodeIntoPool, encodeText } from './utf8.ts'
 
 /**
  * Converts values to bytes and back: `json`, `string`, `bytes`, or a codec of your own. All readers and writers of a
@@ -19,10 +20,6 @@ export interface Codec<V> {
   /** Returns the value. Must not change or keep `bytes`. `ERR_INVALID_VALUE` when the bytes are not from this codec. */
   decode(bytes: Uint8Array): V
 }
-
-const encoder = new TextEncoder()
-// A byte order mark is part of a user's text; without `ignoreBOM` the decoder would drop it.
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Returns values of the type that the caller names, without checking it. */
 export interface JsonCodec extends Codec<unknown> {
@@ -48,24 +45,35 @@ const strictCodecs = new WeakSet<object>()
  */
 export const json: JsonCodec = strictCodec<unknown>({
   name: 'json',
-  encode(value) {
-    const kind = kindOf(value)
-    const hasForm = /^(Object|Null)$/.test(kind) || (value as { toJSON?: unknown } | undefined)?.toJSON
-    // Without `toJSON`, a bigint would throw an error that names no codec.
-    const isRefused = ArrayBuffer.isView(value) || (typeof value === 'bigint' && !hasForm)
-    const text = isRefused ? undefined : JSON.stringify(value)
-    if (text === undefined || (!hasForm && /^({}|null)$/.test(text))) {
-      throw invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec msgpack holds more'}`)
-    }
-    return encoder.encode(text)
-  },
-  decode: (stored) => JSON.parse(decoder.decode(stored)),
+  encode: (value) => encodeText(jsonTextOf(value)),
+  decode: (stored) => JSON.parse(decodeText(stored)),
 }) as JsonCodec
+
+const pooledJson = strictCodec<unknown>({ ...json, encode: (value) => encodeIntoPool(jsonTextOf(value)) })
+
+/** Returns a codec with the same bytes, which may share their memory. For callers that keep them only for a moment. */
+export function pooled<V>(codec: Codec<V>): Codec<V> {
+  return codec === json ? (pooledJson as Codec<V>) : codec
+}
+
+function jsonTextOf(value: unknown): string {
+  // Without `toJSON`, a bigint would throw an error that names no codec.
+  const isRefused = ArrayBuffer.isView(value) || (typeof value === 'bigint' && !hasJsonForm(value))
+  const text = isRefused ? undefined : JSON.stringify(value)
+  const isBlank = text === '{}' || text === 'null'
+  if (text !== undefined && (!isBlank || hasJsonForm(value))) return text
+  const kind = kindOf(value)
+  throw invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec msgpack holds more'}`)
+}
+
+function hasJsonForm(value: unknown): boolean {
+  return /^(Object|Null)$/.test(kindOf(value)) || Boolean((value as { toJSON?: unknown } | undefined)?.toJSON)
+}
 
 /** `undefined`: the bytes are no UTF-8. */
 export function textOf(stored: Uint8Array): string | undefined {
   try {
-    return decoder.decode(stored)
+    return decodeText(stored)
   } catch {
     return undefined
   }
@@ -91,9 +99,9 @@ export const string: Codec<string> = strictCodec({
     // The encoder would silently replace a lone surrogate by U+FFFD.
     if (typeof value !== 'string' || !fitsUtf8(value, Number.POSITIVE_INFINITY))
       throw invalidValue('the codec string takes well-formed text')
-    return encoder.encode(value)
+    return encodeText(value)
   },
-  decode: (stored) => decoder.decode(stored),
+  decode: decodeText,
 })
 
 /**

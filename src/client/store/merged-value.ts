@@ -82,9 +82,9 @@ export abstract class MergedValue {
     return content
   }
 
-  protected async addTo(name: string, by: number, { ttl, ...options }: AddOptions = {}): Promise<number> {
+  protected async addTo(name: string, by: number, options: AddOptions | undefined): Promise<number> {
     if (!Number.isFinite(by)) throw invalidArgument('only numbers can be added')
-    const change: Change = { kind: 'add', key: this.key, ttlMs: toTtl(ttl), element: this.elementOf(name), by }
+    const change: Change = { kind: 'add', key: this.key, ttlMs: toTtl(options?.ttl), element: this.elementOf(name), by }
     const [sum] = await this.port.write([change], options)
     return Number(sum)
   }
@@ -95,7 +95,7 @@ export class CounterValue extends MergedValue implements EmbeddedCounter {
 
   async add(by = 1, options?: AddOptions): Promise<number> {
     if (!Number.isSafeInteger(by)) throw invalidArgument('a counter adds whole numbers')
-    return this.addTo('', by, options)
+    return await this.addTo('', by, options)
   }
 
   async get(options?: ReadOptions): Promise<number> {

@@ -18,10 +18,14 @@ export function formatIdempotencyKey({ client, request }: IdempotencyKey): strin
   return `${client}/${request}`
 }
 
-/** The parts of the text, or `undefined` when it is no idempotency key. */
-export function parseIdempotencyKey(text: string): IdempotencyKey | undefined {
+/**
+ * The parts of the text, or `undefined` when it is no idempotency key. If the text names `formerClient`, the key gets that
+ * very string, whose hash the engine has computed already.
+ */
+export function parseIdempotencyKey(text: string, formerClient = ''): IdempotencyKey | undefined {
   const end = text.lastIndexOf('/')
   const request = Number(text.slice(end + 1))
   if (end < 0 || !Number.isSafeInteger(request) || request < 1) return undefined
-  return { client: text.slice(0, end), request }
+  const isFormer = end === formerClient.length && text.startsWith(formerClient)
+  return { client: isFormer ? formerClient : text.slice(0, end), request }
 }

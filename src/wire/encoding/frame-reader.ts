@@ -113,6 +113,18 @@ export class FrameReader {
     }
   }
 
+  /** Whether the next field is this text of ASCII in its shortest form; skips it then. That is faster than to read it. */
+  skipText(ascii: string): boolean {
+    const bytes = this.#bytes
+    const { length } = ascii
+    const start = this.#at + (length < 32 ? 1 : 2)
+    const token = length < 32 ? 0xa0 + length : 0xd9
+    if (bytes[this.#at] !== token || (length >= 32 && bytes[start - 1] !== length)) return false
+    for (let i = 0; i < length; i++) if (bytes[start + i] !== ascii.charCodeAt(i)) return false
+    this.#at = start + length
+    return true
+  }
+
   /** A copy of the next bytes, at most `max`, with memory of its own. */
   bytes(max: number, what: string): Uint8Array {
     const start = this.#passBytes(max, what)

@@ -48,11 +48,15 @@ function writeEntries(writer: FrameWriter, { after, entries }: Push): void {
 /** Pairs each idempotency key with the index of the last entry of its request. Both lists are in order of time. */
 function packIdempotencyKeys({ entries, idempotencyKeys }: Push): Packable {
   if (idempotencyKeys === undefined || idempotencyKeys.length === 0) return null
-  let at = 0
-  return idempotencyKeys.flatMap(([key, time]) => {
-    while ((entries[at]?.time ?? time) < time) at++
-    return [formatIdempotencyKey(key), at]
-  })
+  return (writer) => {
+    let at = 0
+    writer.array(2 * idempotencyKeys.length)
+    for (const [key, time] of idempotencyKeys) {
+      while ((entries[at]?.time ?? time) < time) at++
+      writer.write(formatIdempotencyKey(key))
+      writer.write(at)
+    }
+  }
 }
 
 function readIdempotencyKeys(reader: FrameReader, entries: readonly WrittenEntry[]): IdempotentWrites | undefined {
@@ -61,12 +65,14 @@ function readIdempotencyKeys(reader: FrameReader, entries: readonly WrittenEntry
   if (length === 0 || length % 2 !== 0) reader.fail('an index for each idempotency key')
   const keys: (readonly [IdempotencyKey, number])[] = []
   let least = 0
+  let client = ''
   for (let i = 0; i < length; i += 2) {
     const text = readLabel(reader, 'idempotencyKey', IDEMPOTENCY_KEY_CHARS_MAX)
-    const key = parseIdempotencyKey(text) ?? reader.fail('a client and its number of a request: idempotencyKey')
+    const key = parseIdempotencyKey(text, client) ?? reader.fail('a client and its number of a request: idempotencyKey')
     const at = reader.integer(least, entries.length - 1, 'index of an entry')
     keys.push([key, entries[at]?.time ?? 0])
     least = at + 1
+    client = key.client
   }
   return keys
 }

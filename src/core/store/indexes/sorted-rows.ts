@@ -217,7 +217,8 @@ export class SortedRows {
 
   /** Joins this block and the next when both are short. Otherwise single old rows could keep many blocks. */
   #join(at: number): void {
-    const [block, next] = [this.#blocks[at], this.#blocks[at + 1]]
+    const block = this.#blocks[at]
+    const next = this.#blocks[at + 1]
     if (block === undefined || next === undefined || block.length + next.length > JOINED_ROWS_MAX) return
     const rows = new Uint32Array(block.length + next.length)
     rows.set(block.rows.subarray(0, block.length))

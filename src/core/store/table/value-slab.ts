@@ -31,8 +31,3 @@ export class ValueSlab {
     return new Uint8Array(this.#buffer, from, length)
   }
 }
-
-/** Like `copy`, for bytes that no other code uses: long values keep their array. */
-export function keepBytes(slab: ValueSlab, bytes: Uint8Array): Uint8Array {
-  return bytes.length > SHARED_BYTES_MAX ? bytes : slab.copy(bytes)
-}
