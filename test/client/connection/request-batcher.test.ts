@@ -29,16 +29,24 @@ it('sends a lone call before the end of its turn', async () => {
   }
 })
 
-it('sends the calls of later callbacks in one frame and in their order', async () => {
+it('collects the calls of later callbacks in frames, in their order', async () => {
   const { time, kv, frameSizes } = await connectedWithTurns()
   const calls: Promise<unknown>[] = []
-  for (let value = 0; value < 10; value++) {
+  for (let value = 0; value < 40; value++) {
     calls.push(kv.put('a', value))
     await nextCallback()
   }
   await time.result(Promise.all(calls))
-  expect(frameSizes()).toEqual([1, 9])
-  expect(await time.result(kv.get('a'))).toBe(9)
+  expect(frameSizes()).toEqual([1, 16, 16, 7])
+  expect(await time.result(kv.get('a'))).toBe(39)
+})
+
+it('keeps the reads of one getMany in one frame while it is busy', async () => {
+  const { time, kv, frameSizes } = await connectedWithTurns()
+  const first = kv.get('a')
+  await nextCallback()
+  await time.result(Promise.all([first, kv.getMany(Array.from({ length: 100 }, (_, key) => `${key}`))]))
+  expect(frameSizes()).toEqual([1, 100])
 })
 
 it('sends the waiting calls when the client closes in their turn', async () => {
