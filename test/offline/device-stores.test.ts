@@ -73,12 +73,16 @@ it('tells the listeners of a log-out', async ({ start }) => {
   ])
 })
 
-it('has removed a store whose folder is gone', async ({ folder, start }) => {
-  const notes = start(NOWHERE)
-  await notes.set('a', 1)
-  rmSync(folder, { recursive: true })
-  await notes.wipe()
-})
+it(
+  'has removed a store whose folder is gone',
+  async ({ folder, start }) => {
+    const notes = start(NOWHERE)
+    await notes.set('a', 1)
+    rmSync(folder, { recursive: true })
+    await notes.wipe()
+  },
+  ['promptDeletion'],
+)
 
 it('limits the wait for a store that does not open', async ({ node }) => {
   const client = connect(node.url)

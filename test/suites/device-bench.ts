@@ -3,11 +3,11 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'vitest'
 import type { Client } from '../../src/client/client.ts'
 import { connect } from '../../src/client/connect.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { type OfflineMirror, type OfflineOptions, offline } from '../../src/offline/index.ts'
+import { itNeeds, type NeedName } from './system.ts'
 
 export const NOWHERE = 'ws://127.0.0.1:1'
 
@@ -22,8 +22,9 @@ interface Bench {
   end(): Promise<void>
 }
 
-export function itOnDevice(name: string, run: (bench: Bench) => Promise<void>): void {
-  test.concurrent(name, async ({ onTestFinished }) => {
+/** `needs`: as for `itNeeds`. */
+export function itOnDevice(name: string, run: (bench: Bench) => Promise<void>, needs: readonly NeedName[] = []): void {
+  itNeeds(...needs).concurrent(name, async ({ onTestFinished }) => {
     const node = await createNode({ name: 'n1', listen: '127.0.0.1:0', logLevel: 'silent' })
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-offline-'))
     const open: (() => Promise<void>)[] = []

@@ -13,7 +13,19 @@ interface Need {
   isMet(): boolean
 }
 
-const NEEDS = {
+export type NeedName =
+  | 'linux'
+  | 'windows'
+  | 'signals'
+  | 'shell'
+  | 'modes'
+  | 'devices'
+  | 'movableFolders'
+  | 'promptDeletion'
+  | 'symlinks'
+  | 'terminal'
+
+const NEEDS: Readonly<Record<NeedName, Need>> = {
   linux: { reason: 'needs Linux', isMet: () => process.platform === 'linux' },
   windows: { reason: 'needs Windows', isMet: () => IS_WINDOWS },
   signals: { reason: 'needs POSIX signals: Windows can only kill another process', isMet: () => !IS_WINDOWS },
@@ -24,10 +36,10 @@ const NEEDS = {
   promptDeletion: { reason: 'this file system postpones the deletion of an open file', isMet: deletesOpenFiles },
   symlinks: { reason: 'needs the right to create symbolic links', isMet: canCreateSymlinks },
   terminal: { reason: 'needs `script` of util-linux for a pseudo-terminal', isMet: hasLinuxScript },
-} as const satisfies Record<string, Need>
+}
 
 /** Like `it`, for a test that cannot run on every system. */
-export function itNeeds(...names: readonly (keyof typeof NEEDS)[]): TestAPI {
+export function itNeeds(...names: readonly NeedName[]): TestAPI {
   const unmet = names.map((name) => NEEDS[name]).find((need) => !need.isMet())
   if (unmet === undefined) return it
   const skipping = it.extend<{ skipped: undefined }>({ skipped: [({ skip }) => skip(unmet.reason), { auto: true }] })

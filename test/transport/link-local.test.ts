@@ -8,9 +8,12 @@ import { connect } from '../../src/client/index.ts'
 import { createNode } from '../../src/node/create-node.ts'
 import { zonedHost } from '../../src/transport/link-local.ts'
 import { isAddress, linkUrl } from '../../src/transport/link-url.ts'
+import { IS_WINDOWS } from '../suites/system.ts'
 
 const scoped = (scopeid: number): NetworkInterfaceInfo[] => [{ scopeid } as NetworkInterfaceInfo]
 const INTERFACES = { lo: scoped(0), eth0: scoped(2), usb0: scoped(3) }
+/** Windows identifies a zone by its number. */
+const [ETH, USB] = IS_WINDOWS ? ['2', '3'] : ['eth0', 'usb0']
 
 /** The addresses that a dial tries, in their order. */
 function tried(address: string): Promise<unknown> {
@@ -22,15 +25,15 @@ function tried(address: string): Promise<unknown> {
 }
 
 describe('a link-local address', () => {
-  it.each(['[fe80::1%usb0]:7070', 'ws://[FE80::1%25usb0]:7070/'])(
+  it.each([`[fe80::1%${USB}]:7070`, `ws://[FE80::1%25${USB}]:7070/`])(
     'leads through its zone alone: %s',
     async (address) => {
-      expect(await tried(address)).toEqual(['fe80::1%usb0'])
+      expect(await tried(address)).toEqual([`fe80::1%${USB}`])
     },
   )
 
   it('leads through each interface if it has no zone, unlike other addresses', async () => {
-    expect(await tried('[fe80::1]:7070')).toEqual(['fe80::1%eth0', 'fe80::1%usb0'])
+    expect(await tried('[fe80::1]:7070')).toEqual([`fe80::1%${ETH}`, `fe80::1%${USB}`])
     expect(await tried('[fd00::1]:7070')).toBeUndefined()
   })
 
