@@ -92,7 +92,7 @@ describe('get, put, del', () => {
     await put('\ufeffhello', '--codec', 'string')
     expect((await run(['get', 'k', '--codec', 'string'], { env })).stdout).toBe('hello\n')
     for (const [content, fault] of [
-      ['{\n  "on": true,\n}\n', '(line 3)'],
+      ['{\n  "on": true,\n}\n', '(line 3'],
       ['// rates\n{ "on": true }\n', "Unexpected token '/'"],
       ['/* a */ /* b */\n[1]', "Unexpected token '/'"],
       ['on: true', "Unexpected token 'o'"],

@@ -20,6 +20,7 @@ export type NeedName =
   | 'shell'
   | 'modes'
   | 'devices'
+  | 'anyNames'
   | 'movableFolders'
   | 'promptDeletion'
   | 'symlinks'
@@ -32,6 +33,7 @@ const NEEDS: Readonly<Record<NeedName, Need>> = {
   shell: { reason: 'needs a POSIX shell and its tools', isMet: () => !IS_WINDOWS },
   modes: { reason: 'needs POSIX file modes', isMet: () => !IS_WINDOWS },
   devices: { reason: 'needs /dev and named pipes in the file system', isMet: () => !IS_WINDOWS },
+  anyNames: { reason: 'Windows allows no control character in a file name', isMet: () => !IS_WINDOWS },
   movableFolders: { reason: 'Windows may refuse to move a folder that is in use', isMet: () => !IS_WINDOWS },
   promptDeletion: { reason: 'this file system postpones the deletion of an open file', isMet: deletesOpenFiles },
   symlinks: { reason: 'needs the right to create symbolic links', isMet: canCreateSymlinks },

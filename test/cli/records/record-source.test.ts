@@ -91,7 +91,8 @@ describe('records', () => {
   it.each([
     ['[{"key":"a"},\n{"key":"b"},\n]', 'line 3: not JSON: there is an extra comma'],
     ['[{"key":"a"}\n', 'not JSON: the array has no closing bracket'],
-    ['{\n"on": true,\n}', 'line 1: not JSON: Expected double-quoted property name in JSON at position 14 (line 3)'],
+    // Node.js 22 adds the column.
+    ['{\n"on": true,\n}', 'line 1: not JSON: Expected double-quoted property name in JSON at position 14 (line 3'],
   ])('are refused with the line of the fault: %j', async (input, message) => {
     const lines = await read(input)
     expect(() => lines.map(textOfLine)).toThrow(message)
