@@ -1,6 +1,7 @@
 /** `hearsay backup` of running nodes and of folders, `hearsay restore`, and nodes that start from restored folders. */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { readlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { restoreFolder } from '../../src/node/backup-tools.ts'
@@ -8,6 +9,7 @@ import type { HearsayNode } from '../../src/node/create-node.ts'
 import { openFolder } from '../../src/platform/disk.ts'
 import { newFolder } from '../platform/folders.ts'
 import { startCluster } from '../suites/nodes.ts'
+import { itNeeds } from '../suites/system.ts'
 import { ends, run, start, startNode } from './command.ts'
 import { flipBit } from './damage.ts'
 
@@ -252,6 +254,18 @@ describe('hearsay restore', () => {
     expect(readdirSync(folder)).toEqual(['00000001.checkpoint'])
   })
 
+  itNeeds('linux')('closes the backup when it is stopped', async () => {
+    const file = await backupFile()
+    const stopping = new AbortController()
+    const onProgress = (bytes: number, bytesAll: number): void => {
+      if (bytes > bytesAll / 2) stopping.abort()
+    }
+    await expect(restoreFolder(file, newFolder(), { signal: stopping.signal, onProgress })).rejects.toThrow()
+    const descriptors = readdirSync('/proc/self/fd').map((name) => `/proc/self/fd/${name}`)
+    const targets = await Promise.allSettled(descriptors.map((path) => readlink(path)))
+    expect(targets).not.toContainEqual({ status: 'fulfilled', value: file })
+  })
+
   it('accepts a folder with leftovers of a killed restore, and refuses one in use', async () => {
     const file = await backupFile()
     const folder = newFolder()
@@ -297,9 +311,8 @@ describe('hearsay restore', () => {
     ] as const) {
       writeFileSync(copy, made)
       // There is no hint line, because `hearsay log repair` is for folders.
-      expect((await run(['restore', copy, folder])).stderr).toMatch(
-        new RegExp(`^hearsay: ${code}: ${copy} at offset .*\\n$`),
-      )
+      const { stderr } = await run(['restore', copy, folder])
+      expect(stderr.replace(copy, 'COPY')).toMatch(new RegExp(`^hearsay: ${code}: COPY at offset .*\\n$`))
       expect(existsSync(folder)).toBe(false)
     }
   })
