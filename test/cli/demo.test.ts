@@ -1,6 +1,7 @@
 /** Runs the built `hearsay demo` with real nodes, and types commands through a pipe, like a script. */
 
 import { existsSync, readFileSync } from 'node:fs'
+import { sep } from 'node:path'
 import { expect, it } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import { Subprocess } from '../../scripts/subprocess.ts'
@@ -21,8 +22,8 @@ class Script {
   constructor(flags: readonly string[]) {
     this.program = new Subprocess(process.execPath, [PROGRAM, 'demo', ...flags], {
       mergesOutput: true,
-      // As a shell runs an installed program.
-      env: { ...process.env, npm_command: undefined },
+      // As a shell runs an installed program. On Windows, Vitest spells all variables in capitals.
+      env: { ...process.env, npm_command: undefined, NPM_COMMAND: undefined },
     })
     atEnd(async () => {
       await this.program.stop(STOP_WAIT_MS)
@@ -96,11 +97,13 @@ describeTogether('the demo', () => {
     const dir = scratchFolder()
     const script = await start(dir)
     // The hint must work for every verb, also for those without --url.
-    const [, url = ''] =
-      /^From another terminal in this folder: export HEARSAY_URL=(.*)\n +hearsay get /m.exec(script.output) ?? []
+    const assignment = IS_WINDOWS ? "\\$env:HEARSAY_URL='(.*)'" : 'export HEARSAY_URL=(.*)'
+    const hint = new RegExp(`^From another terminal in this folder: ${assignment}\\n +hearsay get `, 'm')
+    const [, url = ''] = hint.exec(script.output) ?? []
     expect(script.output).toContain(`n1  ${url}  redis:`)
     const [shownStart = '', shownCommands = ''] = TOUR.blocks('text')
-    const asShown = (text: string): string => masked(text.replaceAll(dir, '.hearsay'))
+    const asShown = (text: string): string =>
+      masked(text.replaceAll(dir + sep, '.hearsay/').replaceAll(dir, '.hearsay'))
     expect(asShown(script.output.slice(0, script.output.indexOf('\n\nTry:')))).toBe(asShown(shownStart))
     const typed = [...shownCommands.matchAll(/^hearsay> (.*)$/gm)].map(([, line = '']) => line)
     expect(typed.length).toBeGreaterThan(8)
