@@ -144,6 +144,7 @@ describeTogether('a lease', () => {
       LEASE,
     )
     await expect(node.acquire('job', { ...LEASE, timeout: 300 })).rejects.toMatchObject({ code: 'ERR_LEASE_HELD' })
+    await eventually(() => steps.length > 0)
     expect(steps).toEqual(['begin'])
     await node.close()
     await leading

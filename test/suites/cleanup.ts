@@ -3,7 +3,8 @@
  * has started one, so those of `describeTogether` end with their suite.
  */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, onTestFinished } from 'vitest'
@@ -32,6 +33,6 @@ export function describeTogether(name: string, tests: () => void): void {
 
 export function scratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-  atEnd(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
+  atEnd(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }))
   return folder
 }
