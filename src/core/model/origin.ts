@@ -64,18 +64,9 @@ export function compareRuns(a: Origin, b: Origin): number {
   return a.random < b.random ? -1 : a.random > b.random ? 1 : 0
 }
 
-/** Origins whose name is cached, at most 2 MB. A full cache is cleared. */
-const NAMES_REMEMBERED_MAX = 8_192
-const remembered = new Map<OriginId, string>()
-
-/** The name in a valid origin string. Cached, since each message needs it several times. */
+/** The name in a valid origin string. */
 export function nameOf(id: OriginId): string {
-  const known = remembered.get(id)
-  if (known !== undefined) return known
-  const name = id.slice(0, id.indexOf('/'))
-  if (remembered.size >= NAMES_REMEMBERED_MAX) remembered.clear()
-  remembered.set(id, name)
-  return name
+  return id.slice(0, id.indexOf('/'))
 }
 
 /**
@@ -97,12 +88,8 @@ export function lettersOf(id: OriginId): string {
   return id.slice(-RANDOM_LETTERS)
 }
 
-/** Entries of one origin come in long sequences. */
-let latest = { id: '', birth: Number.NaN }
-
 /** The birth in a valid origin string. */
 export function birthOf(id: OriginId): number {
   const end = id.length - RANDOM_LETTERS - 1
-  if (id !== latest.id) latest = { id, birth: Number.parseInt(id.slice(id.lastIndexOf('/', end - 1) + 1, end), 36) }
-  return latest.birth
+  return Number.parseInt(id.slice(id.lastIndexOf('/', end - 1) + 1, end), 36)
 }

@@ -57,9 +57,6 @@ export class EntryRecords extends RecordReader {
   keyStart = 0
   keyEnd = 0
   readonly #originNumbers = new Map<OriginId, number>()
-  /** Entries of one origin come in long sequences. */
-  #lastOrigin: OriginId | undefined
-  #lastNumber = -1
   /** Rows below it have been used. */
   #rows = 0
   readonly #freeRows: number[] = []
@@ -313,15 +310,12 @@ export class EntryRecords extends RecordReader {
   }
 
   #numberOf(origin: OriginId): number {
-    if (origin === this.#lastOrigin) return this.#lastNumber
     let number = this.#originNumbers.get(origin)
     if (number === undefined) {
       number = this.origins.length
       this.origins.push(origin)
       this.#originNumbers.set(origin, number)
     }
-    this.#lastOrigin = origin
-    this.#lastNumber = number
     return number
   }
 }
