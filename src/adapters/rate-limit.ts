@@ -67,14 +67,16 @@ export class RateLimitStore {
   /** Counts a hit. The first one opens the window. */
   async increment(key: string): Promise<ClientHits> {
     const { deadline } = this.#breaker
-    // A store serves the calls in their order, so one round trip is enough for both.
+    // A store usually serves the calls in their order, so one round trip is enough for both.
     const [totalHits, entry] = await this.#run(key, (name) =>
       Promise.all([
         this.#store.counter(name).add(1, { ...deadline, ttl: this.#windowMs }),
         this.#store.getEntry(name, deadline),
       ]),
     )
-    return { totalHits, resetTime: toDate(entry?.expiresAt) }
+    // A node that has just started defers writes, and then the read comes first.
+    const resetTime = toDate(entry?.expiresAt) ?? (await this.get(key))?.resetTime
+    return { totalHits, resetTime }
   }
 
   /**
