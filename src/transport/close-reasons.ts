@@ -1,7 +1,7 @@
 /**
  * Texts for the end of a link. Every text of `LinkEvents.closed` comes from here, so all transports use the same ones.
  * If the operating system caused the end, the text starts with its error code and a colon (`ECONNREFUSED: …`). Code may
- * rely on that prefix and on `leftNoWriteOpen` only; the rest is for people.
+ * rely on that prefix and on `hasAnsweredAllWrites` only; the rest is for people.
  */
 
 import { REFUSED } from '../core/ports.ts'
@@ -18,7 +18,7 @@ export const CLOSE_UNSUPPORTED = 1003
 export const CLOSED_BY_PEER = 'the other side closed the link'
 export const STOPPING = 'the node is stopping'
 /** The reason with which a node promises that it has carried out no write without answering it. Part of the protocol. */
-export const STOPPED_WITH_ANSWERS = 'the node is stopping, and has applied no unanswered write'
+export const ANSWERED_ALL_WRITES = 'the node is stopping, and has applied no unanswered write'
 export const TEXT_FRAME = 'protocol error: received a text frame'
 
 const CODE_WORDS: Readonly<Record<number, string>> = {
@@ -56,8 +56,8 @@ export function closeWords(code: number, reason: string): string {
 }
 
 /** Whether the end of a link proves that its unanswered writes had no effect. */
-export function leftNoWriteOpen(words: string): boolean {
-  return words === closeWords(CLOSE_GOING_AWAY, STOPPED_WITH_ANSWERS)
+export function hasAnsweredAllWrites(words: string): boolean {
+  return words === closeWords(CLOSE_GOING_AWAY, ANSWERED_ALL_WRITES)
 }
 
 /** The text for an error of a socket, of a name lookup, or of the WebSocket protocol. */
