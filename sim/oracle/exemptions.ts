@@ -27,7 +27,7 @@ const TEXTS = {
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
   unrecordedValueCall: 'a merged value is not judged, because the simulator cannot tell which writes a call made',
   partlyReceivedDelete: 'an element is not judged at a node that has received only a part of its delete',
-  deletedCountStays: 'a deleted count remains, because the deleting node crashed or lost its disk before the reset',
+  deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
   markerWaits: 'a marker is still there at the end, because its value has changed in the last seconds',
   expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
   unsavedDeviceChange: 'a change of a device is not judged, because its page or disk was lost before it was saved',

@@ -9,9 +9,11 @@ import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
 import { compareRuns, nameOf, type OriginId, parseOrigin } from '../../src/core/model/origin.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import type { Message } from '../../src/core/protocol/message.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { getOrInsert } from '../get-or-insert.ts'
+import { versionKey } from './wiped-writes.ts'
 
 interface Raise {
   readonly floor: number
@@ -23,6 +25,13 @@ interface Raise {
   readonly kind: 'stable' | 'early' | 'short'
 }
 
+interface Omission {
+  /** The version vector of the sender. */
+  readonly seen: VersionVector
+  /** A run lags if the sender lacks its writes from before this time. */
+  readonly earlyFloor: number
+}
+
 /** A node gives up its spared keys above this share of its limit, of which its first slice has freed a little. */
 const SHORT_SHARE = 0.6
 const SPARED_WITHIN = REPLICA_DEFAULTS.backlogSlackMs * HLC_PER_MS
@@ -30,6 +39,8 @@ const SPARED_WITHIN = REPLICA_DEFAULTS.backlogSlackMs * HLC_PER_MS
 export class FloorsRaised {
   /** In the order of time. */
   readonly #raises: Raise[] = []
+  /** The rule `omit`: version of an expired value → the moments at which a node sent it as collected. */
+  readonly #omissions = new Map<string, Omission[]>()
   /** Node → the members according to its log. */
   readonly #members = new Map<string, Map<string, OriginId>>()
 
@@ -42,6 +53,14 @@ export class FloorsRaised {
     const earlyKind = isShort ? 'short' : 'early'
     const kind = record.kind === 'floor' ? 'stable' : earlyKind
     this.#raises.push({ floor: record.floor, members: new Map(members), seen, kind })
+  }
+
+  sent({ body }: Message, replica: Replica | undefined): void {
+    if (body.kind !== 'leanEntriesReply' || replica === undefined) return
+    const seen = new VersionVector(replica.coverage.versionVector.toEntries())
+    const { earlyFloor } = replica.state
+    for (const entry of body.omitted)
+      getOrInsert(this.#omissions, versionKey(entry), () => []).push({ seen, earlyFloor })
   }
 
   /** After recovery the log of a node holds only these records. */
@@ -69,9 +88,19 @@ export class FloorsRaised {
     return this.#raises.some((raise) => hasCollected(raise, former, grave) && isUnknownTo(raise, touch, false))
   }
 
-  /** Whether a node collected `death` early, without having seen the older `write` of its key. */
+  /**
+   * Whether a node collected `death` early, without having seen the older `write` of its key. A node that omits it in a
+   * reconciliation makes its peer collect it, which is allowed if the author of the write lags.
+   */
   isCollectedAheadOf(write: Version, death: Version, grave: number): boolean {
-    return this.#earlyRaisesWithout(write, death, grave).length > 0
+    if (this.#earlyRaisesWithout(write, death, grave).length > 0) return true
+    const omissions = this.#omissions.get(versionKey(death)) ?? []
+    return omissions.some(({ seen, earlyFloor }) => !seen.covers(write) && seen.get(write.origin) < earlyFloor)
+  }
+
+  /** The rule `short`: whether a node spared nothing of what `deletion` had ended, although it had not seen `write`. */
+  isGivenUpBefore(deletion: Version, write: Version): boolean {
+    return this.#earlyRaisesWithout(write, deletion, deletion.time).some(({ kind }) => kind === 'short')
   }
 
   /**

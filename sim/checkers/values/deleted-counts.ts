@@ -1,7 +1,8 @@
 /**
  * The documented gap of the rule `recount`, for I30. A run goes on counting in a shard that a delete marker hides, and the deleting
  * node must reset the deleted count. The count may stay only if that node could not do so: it has lost its disk, it has
- * crashed between the record of the shard and that of the reset, or it has not met the run yet.
+ * crashed between the record of the shard and that of the reset, it has not met the run yet, or a node that was short of
+ * memory has removed the hidden shard before the new one arrived.
  */
 
 import type { Entry, Version } from '../../../src/core/model/entry.ts'
@@ -78,6 +79,7 @@ export class DeletedCounts {
       .filter((one) => !isSeen(deletion.seen, one))
       .filter((one) => (runOf(one.key) === run ? one.shard.since <= at : isCompaction(one) && isNamed(one)))
     if (this.#orphaned.has(deletion) || !among.some(({ name }) => name === node)) return later.length > 0
+    if (later.some((one) => this.#scene.ledger.isGivenUpBefore(deletion.version, one))) return true
     const resets = writes.filter((one) => !isSeen(deletion.seen, one) && isNamed(one) && !isCompaction(one))
     return this.#starts.some(
       ({ node: started, seen }) =>
