@@ -16,6 +16,8 @@ const TEXTS = {
     'a node at its memory limit shows an entry of a reconciliation before its version vector covers it',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
+  aheadWriteOfRunningNode:
+    'a node leaves with a write that no other disk holds yet, whose running author has stamped it ahead of its clock',
   coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',
   answerOfStoppedProcess: 'a stale read is not judged, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',

@@ -3,7 +3,8 @@
  * its entries.
  */
 
-import { nameOf } from '../../../src/core/model/origin.ts'
+import { lettersOf, nameOf } from '../../../src/core/model/origin.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
 import { Violation } from '../../history/violation.ts'
 import type { Checker, Scene } from '../../oracle/checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
@@ -19,7 +20,11 @@ export function handOver({ nodes, ledger }: Scene): Checker {
         []) {
         // The latest writes of running nodes may still be on their way to the authors' own disks.
         const isTheirs = nameOf(origin) !== name && nodes.some((node) => node.host?.replica.origin === origin)
-        if (!isTheirs && !disks.some((seen) => (seen.get(origin) ?? 0) >= time))
+        if (isTheirs || disks.some((seen) => (seen.get(origin) ?? 0) >= time)) continue
+        // A run stamps some writes under further origins, which have its letters.
+        const isAuthor = ({ name: other, host }: SimNode): boolean =>
+          other !== name && host !== undefined && lettersOf(host.replica.origin) === lettersOf(origin)
+        if (!ledger.exemptions.grant('aheadWriteOfRunningNode', nodes.some(isAuthor)))
           throw new Violation(
             checker,
             `${name} has left, but no other disk holds the writes of ${origin} up to ${time}`,

@@ -45,7 +45,9 @@ export class VoterLists extends SceneChecker implements Checker {
   }
 
   isWaiting(): boolean {
-    return this.#trouble() !== undefined
+    // While all nodes restart, none of them shows whether the voters still have to move.
+    const isUnknown = this.#lists.size > 0 && !this.scene.nodes.some(({ isServing }) => isServing)
+    return isUnknown || this.#trouble() !== undefined
   }
 
   finish(): void {
