@@ -19,6 +19,15 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   },
   {
     ...LISTS,
+    id: 'voters-set-unconfirmed',
+    rule: 'confirm',
+    text: 'A node that has restarted takes a self-named list for fixed, and confirms `voters set` by itself.',
+    file: 'src/core/election/standings.ts',
+    find: 'this.#selfNamedFounding = change.founding;',
+    replace: ';',
+  },
+  {
+    ...LISTS,
     scenario: 'deploys',
     id: 'single-voter-stays',
     rule: 'choice',
@@ -165,6 +174,15 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
     file: 'src/core/election/election.ts',
     find: 'this.#mailbox.repeatReleases(this.#voters.names);',
     replace: '',
+  },
+  {
+    ...LISTS,
+    id: 'list-announced-once',
+    rule: 'remind',
+    text: 'A node that has missed the announcement of a list is not told again.',
+    file: 'src/core/election/standings.ts',
+    find: 'this.#remind(peer, now);',
+    replace: ';',
   },
   {
     ...LEASES,

@@ -65,6 +65,8 @@ export class Autopilot {
   }
 
   listChanged(): void {
+    // Each of these voters has just confirmed a snapshot, so an earlier silence is no reason to replace it.
+    for (const voter of this.#ports.voters.names) this.#passedOver.delete(voter)
     this.#wantedSinceMs = undefined
     this.#dueSinceMs = undefined
     this.#failures = 0

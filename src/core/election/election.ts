@@ -245,6 +245,7 @@ export class Election {
   /** Takes in a record of the log, before the start. */
   replay(change: ElectionChange): void {
     this.#voters.replay(change)
+    this.#standings.replay(change)
     this.#ownSeat.replay(change)
   }
 
@@ -277,6 +278,7 @@ export class Election {
   /** The changes whose replay leads to the present state. */
   *changes(): Iterable<ElectionChange> {
     yield* this.#voters.changes()
+    yield* this.#standings.changes()
     yield* this.#ownSeat.changes()
   }
 
@@ -393,7 +395,7 @@ export class Election {
     this.#ownSeat.tick(now)
     this.#mailbox.tick(now)
     this.#commands.tick(now)
-    this.#standings.tick()
+    this.#standings.tick(now)
     this.#autopilot.tick(now)
     this.#read(now)
   }
@@ -451,6 +453,7 @@ export class Election {
         this.#commands.nominated(from, message, now)
         break
       case 'seats':
+        this.#standings.heardList(from, message.seats.founding)
         if (message.seats.founding === this.#voters.seats.founding) this.#ownSeat.heard(from, now)
         // The sender has missed a change, or asks.
         if (this.#voters.isAheadOf(message.seats)) this.#mailbox.send(from, this.#known())

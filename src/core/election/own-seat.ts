@@ -79,7 +79,7 @@ export class OwnSeat {
   replay(change: ElectionChange): void {
     this.incoming.replay(change)
     // These are no votes, and may follow a stop in good order.
-    if (['nominee', 'distrusted', 'seats', 'incoming'].includes(change.kind)) return
+    if (['nominee', 'distrusted', 'seats', 'incoming', 'selfNamed'].includes(change.kind)) return
     this.#witnesses = change.kind === 'closed' ? change.witnesses : undefined
     if (change.kind === 'left') this.#voter = undefined
     else if (change.kind === 'seat') this.#voter = this.#newVoter(change.seat, change.stamp, change)

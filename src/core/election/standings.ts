@@ -4,15 +4,18 @@
  * state sends nothing more than changes, so an idle cluster stays silent.
  */
 
-import type { Departure, ListMode, Standing, VoteState } from '../protocol/election-message.ts'
+import type { Departure, ElectionChange, ListMode, Standing, VoteState } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { ElectionPorts } from './election-ports.ts'
 import type { OwnSeat } from './own-seat.ts'
+import { FOUNDING_GAP, NO_SEATS } from './voter-list.ts'
 
 /** A node repeats an unusual standing this often, ms. */
 const REPEAT_MS = 500
 /** Without a repetition, a peer is in the usual state again after this time, ms. */
 const VALID_MS = 4 * REPEAT_MS
+/** A peer that has not shown that it knows the present list is told again this often, ms. */
+const REMIND_MS = 2_000
 
 type Condition = Pick<Standing, 'vote' | 'departure'>
 
@@ -25,7 +28,13 @@ export class Standings {
   readonly #ownSeat: OwnSeat
   /** The latest standing of each linked peer. */
   readonly #peers = new Map<string, { readonly standing: Standing; readonly untilMs: number }>()
+  /** The latest founding that each linked peer has named. */
+  readonly #foundings = new Map<string, number>()
+  /** Linked peers that may not know the present list → when they are told again, monotonic ms. */
+  readonly #reminders = new Map<string, number>()
   #mode: ListMode = { founding: 0, number: 0, isSelfNamed: false }
+  /** The founding of a list that has been self-named. Unlike the mode, it is in the log. */
+  #selfNamedFounding: number | undefined
   /** What the peers have last been told. */
   #told: Standing | undefined
   #repeatDueMs = 0
@@ -40,6 +49,25 @@ export class Standings {
     return this.#mode.founding === this.#ports.voters.seats.founding && this.#mode.isSelfNamed
   }
 
+  /** Whether the present list, or one that it has replaced by reconfigurations, has ever been self-named. */
+  get hasBeenSelfNamed(): boolean {
+    return this.#descendsFromSelfNamed(this.#ports.voters.seats.founding)
+  }
+
+  /** As far as this node has heard. After a restart it may know neither this nor `isSelfNamed`. */
+  get isFixed(): boolean {
+    const isHeard = this.#mode.founding === this.#ports.voters.seats.founding
+    return isHeard ? !this.#mode.isSelfNamed : !this.hasBeenSelfNamed
+  }
+
+  replay(change: ElectionChange): void {
+    if (change.kind === 'selfNamed') this.#selfNamedFounding = change.founding
+  }
+
+  *changes(): Iterable<ElectionChange> {
+    if (this.#selfNamedFounding !== undefined) yield { kind: 'selfNamed', founding: this.#selfNamedFounding }
+  }
+
   /** A node of an older version tells nothing, and counts as ready. */
   of(name: string, now: Now): Condition {
     if (name === this.#ports.self) return { vote: this.#ownVote(now), departure: this.departure }
@@ -49,7 +77,12 @@ export class Standings {
 
   /** Whether the peer has shown that it knows the present list. */
   knowsList(peer: string): boolean {
-    return this.#peers.get(peer)?.standing.seats.founding === this.#ports.voters.seats.founding
+    return this.#foundings.get(peer) === this.#ports.voters.seats.founding
+  }
+
+  /** The peer has named the list of this founding. */
+  heardList(from: string, founding: number): void {
+    this.#foundings.set(from, Math.max(founding, this.#foundings.get(from) ?? 0))
   }
 
   learnMode(mode: ListMode): void {
@@ -57,17 +90,26 @@ export class Standings {
     const order = mode.founding - known.founding || mode.number - known.number
     // Voters of older versions begin without the charter that the others of their list have.
     if (order > 0 || (order === 0 && mode.isSelfNamed)) this.#mode = mode
+    if (!mode.isSelfNamed || this.#descendsFromSelfNamed(mode.founding)) return
+    this.#selfNamedFounding = mode.founding
+    this.#ports.append({ kind: 'selfNamed', founding: mode.founding })
+  }
+
+  /** The rule `rank`: reconfigurations count the founding on by 1, and `set --again` leaves a gap. */
+  #descendsFromSelfNamed(founding: number): boolean {
+    return this.#selfNamedFounding !== undefined && founding < this.#selfNamedFounding + FOUNDING_GAP
   }
 
   heard(from: string, standing: Standing, now: Now): void {
     this.#peers.set(from, { standing, untilMs: now.monoMs + VALID_MS })
+    this.heardList(from, standing.seats.founding)
     // A node that stops waits until it hears that the next voters know their list.
     const isAnswerDue = standing.departure !== 'staying' && this.departure === 'staying'
     if (isAnswerDue) this.#ports.send(from, this.#own(now))
   }
 
   linked(peer: string, now: Now): void {
-    this.#peers.delete(peer)
+    this.#forget(peer)
     if (this.#ports.voters.state !== 'unnamed') this.#ports.send(peer, this.#own(now))
   }
 
@@ -84,8 +126,32 @@ export class Standings {
     for (const peer of node.linked) send(peer, own)
   }
 
-  tick(): void {
-    for (const peer of this.#peers.keys()) if (!this.#ports.node.linked.has(peer)) this.#peers.delete(peer)
+  tick(now: Now): void {
+    const { node, voters } = this.#ports
+    for (const peer of [...this.#foundings.keys(), ...this.#reminders.keys()])
+      if (!node.linked.has(peer)) this.#forget(peer)
+    if (voters.state !== 'unnamed') for (const peer of node.linked) this.#remind(peer, now)
+  }
+
+  /** The rule `remind`. The question makes the peer answer even if only its former answer was lost. */
+  #remind(peer: string, now: Now): void {
+    const { featureSupport, send } = this.#ports
+    if (this.knowsList(peer) || featureSupport.lacks(peer, 'reconfigure')) {
+      this.#reminders.delete(peer)
+      return
+    }
+    const dueMs = this.#reminders.get(peer)
+    if (dueMs !== undefined && now.monoMs < dueMs) return
+    this.#reminders.set(peer, now.monoMs + REMIND_MS)
+    if (dueMs === undefined) return
+    send(peer, this.#own(now))
+    send(peer, { kind: 'seats', seats: NO_SEATS })
+  }
+
+  #forget(peer: string): void {
+    this.#peers.delete(peer)
+    this.#foundings.delete(peer)
+    this.#reminders.delete(peer)
   }
 
   #own(now: Now): Standing {

@@ -11,7 +11,7 @@ const NOMINEES_MAX = 8
 /** Rule 18: clean restarts of a former holder add 1 each, and must not reach the stamp of its successor. */
 export const STAMP_GAP: number = HLC_PER_MS
 /** An operator's list outranks this many reconfigurations that the node of the command has missed, whatever its clock shows. */
-const FOUNDING_GAP = 100 * HLC_PER_MS
+export const FOUNDING_GAP: number = 100 * HLC_PER_MS
 /** Foundings of one time are at most this far apart, HLC: the duration of a command, and the skew that clocks may have. */
 const RIVAL_SPAN = 70_000 * HLC_PER_MS
 

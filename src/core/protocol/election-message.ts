@@ -324,4 +324,6 @@ export type ElectionChange =
   | { readonly kind: 'resumed'; readonly stamp: number; readonly floor: number }
   /** The voter has stopped in good order. The holders of these seats can tell whether it has voted since. */
   | { readonly kind: 'closed'; readonly witnesses: readonly number[] }
+  /** The list of this founding has been self-named. */
+  | { readonly kind: 'selfNamed'; readonly founding: number }
   | IncomingChange

@@ -22,10 +22,12 @@ const SELF_NAMED = 16
 
 /** A `free` with this attempt stands for an `incoming`. No attempt has this id, so older versions ignore the record. */
 const INCOMING_ATTEMPT = Number.MAX_SAFE_INTEGER
+/** And one with this attempt for a `selfNamed`. */
+const SELF_NAMED_ATTEMPT: number = INCOMING_ATTEMPT - 1
 
 /** A change as the disk holds it: `distrusted`, `isAgain` and `isSelfNamed` are forms of a nominee. */
 type Stored =
-  | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' }>
+  | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' | 'selfNamed' }>
   | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain' | 'isSelfNamed'>
 
 /** 0: the voter has the promise from others. */
@@ -97,14 +99,16 @@ export const ELECTION_CHANGE: Field<ElectionChange> = {
     const kind = KINDS[reader.byte() - 1]
     if (kind === undefined) reader.breakUnknown()
     const stored = CHANGES[kind ?? 'left'].read(reader)
-    const isIncoming = stored.kind === 'free' && stored.attempt === INCOMING_ATTEMPT
-    return isIncoming ? incomingIn(stored.name, reader) : fromStored(stored)
+    if (stored.kind !== 'free') return fromStored(stored)
+    if (stored.attempt === INCOMING_ATTEMPT) return incomingIn(stored.name, reader)
+    return stored.attempt === SELF_NAMED_ATTEMPT ? selfNamedIn(stored.name, reader) : stored
   },
 }
 
 function toStored(change: ElectionChange): Stored {
   if (change.kind === 'distrusted') return { kind: 'nominee', founding: NO_FOUNDING, seat: 0, stamp: change.damage }
   if (change.kind === 'incoming') return { kind: 'free', name: base64Of(change), attempt: INCOMING_ATTEMPT }
+  if (change.kind === 'selfNamed') return { kind: 'free', name: `${change.founding}`, attempt: SELF_NAMED_ATTEMPT }
   if (change.kind !== 'nominee') return change
   const flags = (change.isAgain ? AGAIN : 0) | (change.isSelfNamed ? SELF_NAMED : 0)
   return { ...change, seat: change.seat + flags }
@@ -115,6 +119,13 @@ function fromStored(stored: Stored): ElectionChange {
   if (stored.founding === NO_FOUNDING) return { kind: 'distrusted', damage: stored.stamp }
   const { seat } = stored
   return { ...stored, seat: seat % AGAIN, isAgain: (seat & AGAIN) !== 0, isSelfNamed: (seat & SELF_NAMED) !== 0 }
+}
+
+/** Marks the reader of the record as broken unless the text is a founding in decimal digits. */
+function selfNamedIn(digits: string, record: FieldReader): ElectionChange {
+  const founding = Number(digits)
+  if (!/^[1-9]\d*$/.test(digits) || !Number.isSafeInteger(founding)) record.break()
+  return { kind: 'selfNamed', founding }
 }
 
 function base64Of(change: IncomingChange): string {

@@ -16,6 +16,8 @@ const votersOf = ({ replica }: ReplicaBench): string =>
 
 const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election.quorumReport({ wallMs, monoMs })
 
+const failuresOf = ({ replica }: ReplicaBench): number => replica.election.counters.voterChangesFailed ?? 0
+
 /** A cluster whose first agreed call has named its voters. */
 function selfNamed<Names extends readonly string[]>(names: Names, options?: BenchOptions) {
   const nodes = cluster(names, options)
@@ -83,6 +85,35 @@ describe('an operator', () => {
     expect(votersOf(d)).toBe('abd')
   })
 
+  it.each(['abc', 'abd'])('fixes the voters %s through a node that has restarted and not yet heard a peer', (names) => {
+    const [a, b, c, former] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    isolate(former, a, b, c)
+    const [d] = restarted([former], false) as [ReplicaBench]
+    const op = d.command(set(names))
+    run(500, d)
+    expect([...d.replies, ...d.refusals].filter((one) => one.op === op)).toEqual([])
+    linkAll(a, b, c, d)
+    run(5_000, a, b, c, d)
+    expect(d.replies.some((one) => one.op === op)).toBe(true)
+    expect([votersOf(a), quorumOf(a)?.isSelfNamed]).toEqual([names, false])
+  })
+
+  it('gets no confirmation of fixed voters from a node that has missed auto', () => {
+    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    outcomeOf(d, set('abc'), 500, [a, b, c, d])
+    isolate(d, a, b, c)
+    expect(outcomeOf(a, { kind: 'autoVoters' }, 500, [a, b, c])).toBe('done')
+    expect(outcomeOf(d, set('abc'), 9_000, [d])).toBe('ERR_TIMEOUT')
+  })
+
+  it.each([false, true])('repeats voters that were never self-named without a quorum (again: %s)', (isAgain) => {
+    const names = ['a', 'b', 'c', 'd'] as const
+    const nodes = isAgain ? selfNamed(names) : cluster(names)
+    expect(outcomeOf(nodes[3], { kind: 'nameVoters', nodes: [...'abc'], isAgain }, 3_000, nodes)).toBe('done')
+    const alone = restarted([nodes[3]], false)
+    expect(outcomeOf(alone[0]!, set('abc'), 100, alone)).toBe('done')
+  })
+
   it('cannot move the voters to a node of an older version, which hears nothing of reconfigurations', () => {
     const [a, b, c, old] = ['a', 'b', 'c', 'old'].map((name) => ReplicaBench.ready(name))
     old!.features = ['touch', 'values', 'elements', 'agree']
@@ -131,6 +162,40 @@ describe('a reconfiguration', () => {
     c.step({ kind: 'logEnded' })
     run(11_000, a, b, c, d)
     expect(votersOf(a)).toBe('abd')
+  })
+
+  it('reaches a node that has missed its announcement, and then the nodes fall silent', () => {
+    const nodes = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, , , d] = nodes
+    const runPassing = (ms: number, passes: Parameters<typeof deliverOnly>[1]): void => {
+      for (let passedMs = 0; passedMs < ms; passedMs += 100) {
+        for (const node of nodes) node.advance(100)
+        deliverOnly(nodes, passes)
+      }
+    }
+    a.command(set('a'))
+    runPassing(1_000, (to) => to !== 'd')
+    expect(nodes.map(votersOf)).toEqual(['a', 'a', 'a', 'abc'])
+    // The first answers of d are lost too.
+    runPassing(2_000, (to) => to === 'd')
+    expect(votersOf(d)).toBe('a')
+    run(2_000, ...nodes)
+    const heard: string[] = []
+    runPassing(5_000, (_to, { kind }) => heard.push(kind) > 0)
+    expect(heard).toEqual([])
+  })
+
+  it('does not replace a new voter because it has missed an earlier invitation', () => {
+    const nodes = selfNamed(['a', 'b', 'c', 'd', 'e'] as const, { replica: { voterPatienceMs: 1_000 } })
+    const [a, , c] = nodes
+    const { founding } = a.replica.election.seats
+    c.step({ kind: 'logEnded' })
+    for (let ms = 0; ms < 10_000; ms += 100) {
+      for (const node of nodes) node.advance(100)
+      deliverOnly(nodes, (to, { kind }) => kind !== 'invite' || to === 'b' || failuresOf(a) > 0)
+    }
+    expect(failuresOf(a)).toBe(1)
+    expect(a.replica.election.seats.founding).toBe(founding + 1)
   })
 
   it('cannot be imitated by a program', () => {

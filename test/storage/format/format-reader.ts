@@ -150,6 +150,7 @@ class Body {
         return { kind: 'state', name: this.#text(), state: this.#leaseState() }
       case 6: {
         const [name, attempt] = [this.#text(), this.#time() || undefined]
+        if (attempt === 2 ** 53 - 2) return { kind: 'selfNamed', founding: Number(name) }
         if (attempt !== 2 ** 53 - 1) return { kind: 'free', name, attempt }
         const fields = Buffer.from(name, 'base64')
         return new Body(fields, 0, fields.length).#incoming()
