@@ -24,6 +24,8 @@ const TEXTS = {
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
+  floorAfterBootClock:
+    'an early floor is ahead of real time, because the nodes follow a clock that was ahead at a restart',
   leaseWithDriftingClock: 'two nodes may hold a lease together, because a clock runs at the wrong speed',
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',

@@ -41,6 +41,11 @@ export class BacklogBound extends SceneChecker implements Checker {
   readonly #keepMs = this.scene.plan.memory?.backlogKeepMs ?? REPLICA_DEFAULTS.backlogKeepMs
   readonly #isPunctual = !this.scene.plan.steps.some(({ kind }) => DELAYING.has(kind))
   readonly #clockOffMs = Math.max(0, ...(this.scene.plan.clocksMs ?? []).map(Math.abs))
+  /** How far a clock is ahead at a restart. That is within the skew limit, so the clocks of all nodes follow it. */
+  readonly #bootAheadMs = Math.max(
+    0,
+    ...this.scene.plan.steps.map((step) => ('bootClock' in step ? (step.bootClock?.offMs ?? 0) : 0)),
+  )
   readonly #excesses = new Map<Replica, Excess>()
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
@@ -92,6 +97,7 @@ export class BacklogBound extends SceneChecker implements Checker {
     const floorMax = hlcFromUnixMs(SIM_EPOCH_MS + this.scene.world.nowMs + this.#clockOffMs - this.#keepMs + 1)
     if (floor <= floorMax) return
     const earlyMs = Math.round((floor - floorMax) / HLC_PER_MS)
+    if (this.isExempt('floorAfterBootClock', earlyMs < this.#bootAheadMs)) return
     throw this.broken(`${name} collects garbage ${earlyMs} ms before it has been kept for ${this.#keepMs} ms`)
   }
 

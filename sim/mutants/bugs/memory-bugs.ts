@@ -71,6 +71,15 @@ const BUGS: readonly Mutant[] = [
     replace: 'true',
   },
   {
+    id: 'pins-without-ceiling',
+    rule: 'ceiling',
+    checker: 'I33',
+    text: 'Until the next tick, a pull keeps all chunks that the store releases.',
+    file: GUARD,
+    find: 'this.#pinnedBytes > 0 &&',
+    replace: 'false &&',
+  },
+  {
     id: 'early-within-budget',
     rule: 'budget',
     checker: 'I34',
@@ -123,6 +132,15 @@ const BUGS: readonly Mutant[] = [
     file: BACKLOG,
     find: 'isShort ? [] : this.#laggingSince()',
     replace: 'this.#laggingSince()',
+  },
+  {
+    id: 'unconfirmed-when-full',
+    rule: 'short',
+    checker: 'I34',
+    text: 'A full node with touched values keeps old garbage until a slow stable time is confirmed.',
+    file: BACKLOG,
+    find: 'this.#isShort ? stableFloor :',
+    replace: '',
   },
   {
     id: 'omitted-without-floor',

@@ -87,10 +87,20 @@ export class Backlog {
     while ((this.#samples[1]?.runMs ?? runMs) <= runMs - options.backlogKeepMs) this.#samples.shift()
   }
 
-  /** The collection that is due ahead of the stable time; `undefined` within the budget. */
-  earlyCollection(): Collection | undefined {
+  /** The rule `short`: whether the backlog no longer fits beside the data. */
+  get #isShort(): boolean {
+    return this.#context.state.store.backlogBytes > this.#roomBytes
+  }
+
+  /**
+   * The collection that is due ahead of the ordinary one; `undefined` within the budget. `stableFloor`: how far that one
+   * goes. It stays behind the stable time while a touch may be under way, and only a node that is short ignores this.
+   */
+  earlyCollection(stableFloor: number | undefined): Collection | undefined {
     const overdue = this.overdueGarbage()
-    return overdue !== undefined && overdue.floor > (this.#context.stableTime() ?? 0) ? overdue : undefined
+    if (overdue === undefined) return undefined
+    const awaited = this.#isShort ? stableFloor : this.#context.stableTime()
+    return overdue.floor > (awaited ?? 0) ? overdue : undefined
   }
 
   /** The garbage that has waited for long enough; `undefined` within the budget. */
@@ -102,7 +112,7 @@ export class Backlog {
     if (this.#latest.runMs - oldest.runMs < options.backlogKeepMs) return undefined
     const floor = Math.min(oldest.time, this.#latest.time)
     // The rule `short`: rather than refuse writes for days, the node gives up the spared keys too.
-    const isShort = backlogBytes > this.#roomBytes
+    const isShort = this.#isShort
     // Salvaged entries may still turn out to be older values of the keys that are deleted here.
     if (salvagedEntries.isPending && !isShort) return undefined
     const cuts = isShort ? [] : this.#laggingSince()

@@ -58,8 +58,10 @@ export class MemoryGuard {
   readonly backlog: Backlog
   readonly #context: ReplicaContext
   readonly #parts: Parts
-  /** As of the latest tick. */
-  #pinnedBytes = 0
+  /** The latest result of `Parts.pinnedBytes`, which visits all chunks, and `releasedChunks` at that moment. */
+  #pins = { bytes: 0, releasedChunks: 0 }
+  /** The dead space that stays because of a pull, as of the latest tick. */
+  #uncompactedBytes = 0
   #reserveUsedBytes = 0
   #reserveRenewedMs = 0
   #loggedState: MemoryReport['state'] = 'ok'
@@ -72,8 +74,19 @@ export class MemoryGuard {
     this.backlog = new Backlog(context, this.limits)
   }
 
+  /** Between two ticks, a bulk delete can move most of the store out of the chunks that a pull pins. */
+  get #pinnedBytes(): number {
+    if (this.#pins.releasedChunks !== this.#context.state.store.records.releasedChunks) this.measurePins()
+    return this.#pins.bytes
+  }
+
+  measurePins(): void {
+    const { releasedChunks } = this.#context.state.store.records
+    this.#pins = { bytes: this.#parts.pinnedBytes(), releasedChunks }
+  }
+
   get #snapshotBytes(): number {
-    return this.#pinnedBytes + this.#context.state.store.snapshotBytes
+    return this.#pinnedBytes + this.#uncompactedBytes + this.#context.state.store.snapshotBytes
   }
 
   get #transferBytes(): number {
@@ -164,6 +177,11 @@ export class MemoryGuard {
     return this.#snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.isExhausted
   }
 
+  /** The rule `ceiling`: whether the pulls of peers must end, since they keep chunks that the store has released. */
+  get hasNoRoomForPins(): boolean {
+    return this.#pinnedBytes > 0 && this.hasNoRoomForSnapshots
+  }
+
   /** Before each record of the log: there are no ticks yet, and a replay overwrites as much as a running node. */
   beforeReplay(): void {
     const { store } = this.#context.state
@@ -178,7 +196,8 @@ export class MemoryGuard {
     // Emptying a pinned chunk frees nothing and copies its records, which takes several times the memory of the writes.
     const postponesCompaction = isNearLimit && this.#parts.pinsChunks()
     store.records.isTight = isNearLimit && !postponesCompaction
-    this.#pinnedBytes = this.#parts.pinnedBytes() + (postponesCompaction ? store.records.excessBytes : 0)
+    this.#uncompactedBytes = postponesCompaction ? store.records.excessBytes : 0
+    this.measurePins()
     if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
       this.#reserveRenewedMs = monoMs
       this.#reserveUsedBytes = 0

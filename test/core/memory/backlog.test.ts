@@ -28,6 +28,29 @@ function litter(node: ReplicaBench): void {
   node.write('deleted')
 }
 
+/**
+ * Runs heartbeats in which `a` deletes 20 new keys, while the disk of `b` is `lag` heartbeats behind. After each one it
+ * yields the age of the oldest tombstone at `a`, in heartbeats.
+ */
+function* agesBesideSlowDisk(a: ReplicaBench, b: ReplicaBench, lag: number): Generator<number, never> {
+  const logLengths: number[] = []
+  for (let heartbeat = 0; ; heartbeat++) {
+    a.writeAll(keysOf(`${heartbeat}/`, 20).map((key) => ({ kind: 'delete', key })))
+    for (const node of [a, b]) node.advance(1_200)
+    deliverAll(a, b)
+    a.sync()
+    logLengths.push(b.records.length)
+    const index = logLengths[heartbeat - lag]
+    if (index !== undefined) for (const kind of ['promised', 'durable'] as const) b.step({ kind, index })
+    const ages = heldKeysOf(a).map((key) => heartbeat - Number.parseInt(key, 10))
+    yield Math.max(...ages.filter(Number.isFinite))
+  }
+}
+
+function nextOf(ages: Iterator<number, never>, count: number): number[] {
+  return Array.from({ length: count }, () => ages.next().value)
+}
+
 describe('the rule `budget`', () => {
   it.each([
     ['below the budget', 2_000],
@@ -87,6 +110,15 @@ describe('the rule `budget`', () => {
     litter(a)
     runWithoutDiskOfB(KEEP_HEARTBEATS)
     expect([heldKeysOf(a), outOfSyncAt(a)]).toEqual([[], ['b']])
+  })
+
+  it('also collects while each heartbeat advances a lagging stable time by several slices', () => {
+    const replica = { backlogKeepMs: TINY_BACKLOG.backlogKeepMs, backlogSlackMs: 0, sliceEntriesMax: 2 }
+    const [a, b] = cluster(['a', 'b'] as const, { replica })
+    const ages = agesBesideSlowDisk(a, b, 15)
+    expect(nextOf(ages, 25).at(-1)).toBeGreaterThanOrEqual(15)
+    a.step({ kind: 'setMemoryLimit', bytes: 48_000 })
+    expect(nextOf(ages, 3).at(-1)).toBeLessThanOrEqual(KEEP_HEARTBEATS)
   })
 })
 
@@ -201,6 +233,15 @@ describe('the rule `short`', () => {
     expect(refusalOf(a, put('new'))).toBe('ERR_MEMORY_FULL')
     runHeartbeats(KEEP_HEARTBEATS, a, b)
     expect([heldKeysOf(a), refusalOf(a, put('new'))]).toEqual([[], undefined])
+  })
+
+  it('does not wait until the stable time is confirmed, although a value is touched', () => {
+    const replica = { ...TINY_BACKLOG, backlogKeepMs: 2 * TINY_BACKLOG.backlogKeepMs, memoryBytesMax: 1_000_000 }
+    const [a, b] = cluster(['a', 'b'] as const, { replica })
+    a.writeAll([put('touched', 965_000, 600_000)])
+    a.write('touched', undefined, 700_000)
+    runHeartbeats(3, a, b)
+    expect(Math.max(...nextOf(agesBesideSlowDisk(a, b, 4), 40))).toBeLessThanOrEqual(9)
   })
 })
 

@@ -11,6 +11,7 @@ const VALUE_BYTES = 20_000
 const KEYS = keysOf('k', 1_000)
 const DATA_BYTES = KEYS.length * VALUE_BYTES
 const NEARLY_FULL = { replica: { memoryBytesMax: 1.1 * DATA_BYTES } }
+const PULL = { kind: 'pull', exchange: 2 ** 47 + 1, restHash: undefined, scope: 'missing', versionVector: [] } as const
 
 function chunksOf({ replica }: ReplicaBench): Uint8Array[] {
   return Reflect.get(replica.store.records, 'bytes')
@@ -25,8 +26,7 @@ function overwrite(node: ReplicaBench, count: number): void {
 
 /** `responder` gets the first request of a pull of everything, and no further one. */
 function beginPull(responder: ReplicaBench, requester: ReplicaBench): void {
-  const pull = { kind: 'pull', exchange: 2 ** 47 + 1, restHash: undefined, scope: 'missing' } as const
-  responder.receive(requester, { ...pull, nextPiece: 0, versionVector: [] })
+  responder.receive(requester, { ...PULL, nextPiece: 0 })
   responder.advance(100)
 }
 
@@ -48,6 +48,19 @@ describe('a nearly full node', () => {
     overwrite(node, 1)
     const replayed = new ReplicaBench('a', { ...NEARLY_FULL, log: node.records })
     expect(replayed.replica.store.records.isTight).toBe(true)
+  })
+})
+
+describe('a node at its ceiling', () => {
+  it('ends the pull of a peer without waiting for a tick, when deletes move the store out of the pinned chunks', () => {
+    const limits = { memoryBytesMax: 0.75 * DATA_BYTES, memoryCeilingBytes: 0.95 * DATA_BYTES }
+    const [a, b] = cluster(['a', 'b'] as const, { replica: limits })
+    a.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
+    beginPull(a, b)
+    for (const key of KEYS.filter((_, at) => at % 3 > 0)) a.write(key)
+    a.receive(b, { ...PULL, nextPiece: 1 })
+    expect(a.bodies('exchangeEnded')).toEqual([{ kind: 'exchangeEnded', exchange: PULL.exchange }])
+    expect(a.replica.memory.report.transferBytes).toBe(0)
   })
 })
 

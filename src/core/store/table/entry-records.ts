@@ -184,6 +184,11 @@ export class EntryRecords extends RecordReader {
     return (this.#leaving >= 0 || this.#hasTooMuchDeadSpace) && this.#reclaim(SLICE_WORDS)
   }
 
+  /** Rises with each chunk that the table releases. */
+  get releasedChunks(): number {
+    return this.#chunks.releasedCount
+  }
+
   /** The bytes of the buffers that only these lists still keep. */
   bytesPinnedBy(lists: Iterable<EntryList>): number {
     const buffers = new Set<Uint8Array>()
