@@ -219,7 +219,12 @@ export class Reconfiguration implements VoterCall {
       const decision = { isSelfNamed: goal.isSelfNamed, phase: { kind: 'decided', holders } } as const
       // The rule `decide`.
       this.#save(decision, now, (later) => this.#announce(REACHED, later))
-    } else if (round.isLate(now)) this.#thaw(failure(round.missing), now)
+      return
+    }
+    // The voters are frozen, so they do not wait for a node that has stopped since its invitation.
+    const stopped = round.missing.filter((node) => this.#ports.statusOf(node) === 'left')
+    if (stopped.length > 0) this.#thaw(failure(stopped), now)
+    else if (round.isLate(now)) this.#thaw(failure(round.missing), now)
   }
 
   #announce(outcome: Outcome, now: Now): void {

@@ -198,6 +198,21 @@ describe('a reconfiguration', () => {
     expect(a.replica.election.seats.founding).toBe(founding + 1)
   })
 
+  it('thaws the voters at once if a next voter stops after it has accepted the invitation', () => {
+    const nodes = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = nodes
+    a.command(set('d'))
+    for (let ms = 0; ms < 400; ms += 100) {
+      for (const node of nodes) node.advance(100)
+      deliverOnly(nodes, (_to, { kind }) => kind !== 'install')
+    }
+    expect(a.replica.election.mayGrant).toBe(false)
+    d.step({ kind: 'shutdown' })
+    deliverOnly(nodes, () => true)
+    run(100, a, b, c)
+    expect(a.replica.election.mayGrant).toBe(true)
+  })
+
   it('cannot be imitated by a program', () => {
     const [a] = selfNamed(['a'] as const)
     const op = a.compete('hearsay/voters', 2_000)
