@@ -41,11 +41,6 @@ export class BacklogBound extends SceneChecker implements Checker {
   readonly #keepMs = this.scene.plan.memory?.backlogKeepMs ?? REPLICA_DEFAULTS.backlogKeepMs
   readonly #isPunctual = !this.scene.plan.steps.some(({ kind }) => DELAYING.has(kind))
   readonly #clockOffMs = Math.max(0, ...(this.scene.plan.clocksMs ?? []).map(Math.abs))
-  /** How far a clock is ahead at a restart. That is within the skew limit, so the clocks of all nodes follow it. */
-  readonly #bootAheadMs = Math.max(
-    0,
-    ...this.scene.plan.steps.map((step) => ('bootClock' in step ? (step.bootClock?.offMs ?? 0) : 0)),
-  )
   readonly #excesses = new Map<Replica, Excess>()
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
@@ -99,6 +94,13 @@ export class BacklogBound extends SceneChecker implements Checker {
     const earlyMs = Math.round((floor - floorMax) / HLC_PER_MS)
     if (this.isExempt('floorAfterBootClock', earlyMs < this.#bootAheadMs)) return
     throw this.broken(`${name} collects garbage ${earlyMs} ms before it has been kept for ${this.#keepMs} ms`)
+  }
+
+  /** How far a clock has been ahead at a restart so far. That is within the skew limit, so all nodes follow it. */
+  get #bootAheadMs(): number {
+    const { plan, world } = this.scene
+    const past = plan.steps.filter(({ atMs }) => atMs <= world.nowMs)
+    return Math.max(0, ...past.map((step) => ('bootClock' in step ? (step.bootClock?.offMs ?? 0) : 0)))
   }
 
   #checkExcess({ name }: SimNode, replica: Replica): void {

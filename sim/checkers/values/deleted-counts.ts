@@ -5,7 +5,7 @@
  * memory has removed the hidden shard before the new one arrived.
  */
 
-import type { Entry, Version } from '../../../src/core/model/entry.ts'
+import { type Entry, isRemoval, type Version, valueVersionOf } from '../../../src/core/model/entry.ts'
 import { runOf, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { lettersOf, nameOf, type OriginId } from '../../../src/core/model/origin.ts'
 import { type CounterShard, decodeShard } from '../../../src/core/values/counter-shard.ts'
@@ -63,6 +63,13 @@ export class DeletedCounts {
     return sums
   }
 
+  /** Whether the hidden predecessor of this shard was removed, and a node was short of memory before it got the shard. */
+  #isGivenUpBefore(deletion: MadeOperation, shard: ShardWrite): boolean {
+    const { ledger } = this.#scene
+    const isSweep = (write: Entry): boolean => isRemoval(write) && isSeen(deletion.seen, valueVersionOf(write))
+    return ledger.writesOf(shard.key).some(isSweep) && ledger.isGivenUpBefore(deletion.version, shard)
+  }
+
   /** Whether the delete has seen the addition, a later shard still contains it, and the deleting node could not reset it. */
   #isMissed(
     deletion: MadeOperation,
@@ -79,7 +86,7 @@ export class DeletedCounts {
       .filter((one) => !isSeen(deletion.seen, one))
       .filter((one) => (runOf(one.key) === run ? one.shard.since <= at : isCompaction(one) && isNamed(one)))
     if (this.#orphaned.has(deletion) || !among.some(({ name }) => name === node)) return later.length > 0
-    if (later.some((one) => this.#scene.ledger.isGivenUpBefore(deletion.version, one))) return true
+    if (later.some((one) => this.#isGivenUpBefore(deletion, one))) return true
     const resets = writes.filter((one) => !isSeen(deletion.seen, one) && isNamed(one) && !isCompaction(one))
     return this.#starts.some(
       ({ node: started, seen }) =>
