@@ -23,7 +23,8 @@ export interface VoterCommands {
    * change by themselves. If the cluster has named its own voters, their seats move to these members with all leases and
    * saved state. Resolves when all of them have it on disk. `ERR_NOT_ALLOWED`: the cluster has other fixed voters.
    * `ERR_NO_SUCH_MEMBER`, `ERR_TIMEOUT`: some member did not answer, and unless the error has `maybeApplied`, nothing has
-   * changed. An embedded node waits for these members until `timeout`, by default without a limit.
+   * changed. If the node has ever seen automatic voters, a repeated call needs a quorum too. An embedded node waits until
+   * `timeout`, by default without a limit, and then finishes the attempt that it has begun.
    */
   setVoters(names: readonly string[], options?: VotersOptions): Promise<void>
   /**

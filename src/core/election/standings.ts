@@ -49,12 +49,12 @@ export class Standings {
     return this.#mode.founding === this.#ports.voters.seats.founding && this.#mode.isSelfNamed
   }
 
-  /** Whether the present list, or one that it has replaced by reconfigurations, has ever been self-named. */
+  /** Whether this node has ever seen the present list self-named, or one that it has replaced by reconfigurations. */
   get hasBeenSelfNamed(): boolean {
     return this.#descendsFromSelfNamed(this.#ports.voters.seats.founding)
   }
 
-  /** As far as this node has heard. After a restart it may know neither this nor `isSelfNamed`. */
+  /** Whether this node knows that an operator has fixed the voters. After a restart, neither this nor `isSelfNamed` may hold. */
   get isFixed(): boolean {
     const isHeard = this.#mode.founding === this.#ports.voters.seats.founding
     return isHeard ? !this.#mode.isSelfNamed : !this.hasBeenSelfNamed

@@ -93,8 +93,9 @@ export class Backlog {
   }
 
   /**
-   * The collection that is due ahead of the ordinary one; `undefined` within the budget. `stableFloor`: how far that one
-   * goes. It stays behind the stable time while a touch may be under way, and only a node that is short ignores this.
+   * The garbage to collect without waiting for the members; `undefined` within the budget. An ordinary collection ends at
+   * `stableFloor`, which lags behind the stable time while a touch may be under way. Only a node that is short of memory
+   * collects the garbage between those two times early.
    */
   earlyCollection(stableFloor: number | undefined): Collection | undefined {
     const overdue = this.overdueGarbage()
