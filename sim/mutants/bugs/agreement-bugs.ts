@@ -105,6 +105,16 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    checker: 'I29',
+    scenario: 'moving-agreed',
+    id: 'running-slice-forgotten',
+    rule: 'running',
+    text: 'A voter forgets a slice that is in use, and grants no other one until its end.',
+    file: 'src/core/agreement/slices.ts',
+    find: '!isFinished && end > time',
+    replace: 'false',
+  },
+  {
     ...AGREED,
     id: 'doubt-forgotten',
     rule: 'doubt',

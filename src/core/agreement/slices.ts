@@ -70,7 +70,7 @@ export class Slices {
     this.#former.delete(key)
     this.#latest.set(key, slice)
     this.latestEnd = Math.max(this.latestEnd, slice.end)
-    if (this.#latest.size >= this.#generationMax) this.#forgetFormer()
+    if (this.#latest.size >= this.#generationMax) this.#forgetFormer(begin)
     return true
   }
 
@@ -110,8 +110,15 @@ export class Slices {
     return this.#latest.get(key) ?? this.#former.get(key)
   }
 
-  #forgetFormer(): void {
-    for (const [key, { end }] of this.#former) {
+  /** `time`: the present, HLC. */
+  #forgetFormer(time: number): void {
+    for (const [key, slice] of this.#former) {
+      const { end, isFinished } = slice
+      // The rule `running`.
+      if (!isFinished && end > time) {
+        this.#latest.set(key, slice)
+        continue
+      }
       this.#floor = Math.max(this.#floor, end)
       this.#doubt = Math.max(this.#doubt, this.openUntil(key))
     }

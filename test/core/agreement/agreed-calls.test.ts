@@ -52,6 +52,17 @@ describe('an agreed write', () => {
     expect(outcomes.sort()).toEqual(['ERR_VERSION_CHANGED', 'ERR_VERSION_CHANGED', 'mine'])
   })
 
+  it('succeeds at once in a burst of more keys than the voters remember', () => {
+    const nodes = cluster(['a', 'b', 'c'] as const, { replica: { slicesKept: 3 } })
+    const [a] = nodes
+    a.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
+    run(500, ...nodes)
+    const keys = Array.from({ length: 20 }, (_, at) => `k${at}`)
+    const ops = keys.map((key) => a.agree(key, { ...create(key), key }))
+    runRivals(nodes)
+    expect(ops.map((op) => outcome(a, op))).toEqual(keys)
+  })
+
   it('waits for the disks of a majority', () => {
     const [a, b, c] = voters()
     const op = a.agree('k', create('v'))
