@@ -14,6 +14,8 @@ const TEXTS = {
     'a value is missing, because a reconciliation has removed it and has not yet committed the newer write',
   appliedAheadOfCommit:
     'a node at its memory limit shows an entry of a reconciliation before its version vector covers it',
+  garbageAwaitsConfirmation:
+    'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   aheadWriteOfRunningNode:

@@ -120,6 +120,8 @@ export class BacklogBound extends SceneChecker implements Checker {
     for (const entry of excess.garbage) {
       const isHeld = isSameEntry(store.held(entry.key), entry)
       if (!isHeld || (!excess.wasShort && this.#mayBeSpared(entry, excess))) continue
+      const awaitsConfirmation = store.touchedCount > 0 && collectableFrom(entry) <= (replica.stableTime() ?? 0)
+      if (this.isExempt('garbageAwaitsConfirmation', awaitsConfirmation && !excess.wasShort)) continue
       const keptMs = Math.round(nowMs - excess.sinceMs)
       throw this.broken(`${name} has been above its budget for ${keptMs} ms, and still keeps the ended ${entry.key}`)
     }
