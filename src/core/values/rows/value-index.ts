@@ -130,7 +130,8 @@ export class ValueIndex implements Value {
     if (entry === undefined && news === 'unread') return
     this.#expiries.set(row, entry === undefined ? NO_EXPIRY : expiryOf(entry))
     const isShard = keys.isShardKey(key)
-    const isRenewed = news === 'renewed' && this.isComplete
+    // The row may have changed between two markers that hide the same entries, and may have been one of these.
+    const isRenewed = news === 'renewed' && this.isComplete && this.markers.hidingId === ''
     if (isShard && entry === undefined) this.#shards.remove(row)
     else if (isShard && !isRenewed) this.#addShard(row, keys.runOf(key))
     const element = keys.elementOf(key)

@@ -107,11 +107,27 @@ export class ValueIndexes {
     if (!this.#hasBegun) this.#beginAll(nowMs)
     const changes = this.families.takeChanges()
     if (changes.length === 0) return
+    const changed = new Set(changes.map(({ family }) => family))
+    const hiding = [...changed].filter((family) => this.#hidesRows(family))
     for (const change of changes) this.#follow(change, nowMs)
-    for (const family of new Set(changes.map((change) => change.family))) {
+    for (const family of hiding) this.#showUnhiddenRows(family, nowMs)
+    for (const family of changed) {
       if (this.families.listIfSmall(family)) this.#forget(family)
       else this.#weigh(family)
     }
+  }
+
+  #hidesRows(family: IndexedFamily): boolean {
+    return (this.#indexes.get(family)?.markers.hidingId ?? '') !== ''
+  }
+
+  /** An index outlasts its last marker if it counts no hidden row. That count is exact only after all changes. */
+  #showUnhiddenRows(family: IndexedFamily, nowMs: number): void {
+    const index = this.#indexes.get(family)
+    const lacksRows = index?.isComplete === true && index.hiddenCount > 0
+    if (!lacksRows || this.#hidesRows(family)) return
+    this.#begin(family, nowMs)
+    this.#reset.add(family.key)
   }
 
   #beginAll(nowMs: number): void {
