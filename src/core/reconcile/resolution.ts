@@ -15,6 +15,7 @@ import {
   type Version,
   valueVersionOf,
 } from '../model/entry.ts'
+import { isHiddenKey, isMarkerKey } from '../model/hidden-key.ts'
 import type { OriginId } from '../model/origin.ts'
 import { completedVector, VersionVector } from '../model/version-vector.ts'
 import { batchesOf } from '../protocol/log-record.ts'
@@ -66,6 +67,8 @@ export class Resolution {
   readonly #remoteVector: Pick<VersionVector, 'get'>
   /** The rows that have got an entry of the responder without the commit. */
   readonly #overriddenRows = new RowSet()
+  /** Key → the version of a marker that has lost. It goes last, since it may hide entries that only the commit replaces. */
+  readonly #lostMarkers = new Map<string, Version>()
   /** Up to this time the node lacks entries that it will cover: the responder has collected or omitted them. */
   #floor: number
   readonly #ownCovers = (version: Version): boolean => this.#context.state.coverage.versionVector.covers(version)
@@ -120,7 +123,8 @@ export class Resolution {
   finish(now: Now): ResponderState {
     const { store, coverage } = this.#context.state
     const { records } = store
-    const removed: string[] = []
+    const removed = new Set<string>()
+    for (const [key, version] of this.#lostMarkers) if (isSameWrite(store.held(key), version)) removed.add(key)
     for (const [origin, remoteTime] of this.#order.remote.versionVector) {
       const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
       for (const row of this.#rowsAboveSeen(origin)) {
@@ -129,10 +133,10 @@ export class Resolution {
         if (this.#heldAhead.get(origin)?.has(records.timeAt(row))) continue
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
-        if (own.kind === 'live' && !isAnswered) removed.push(own.key)
+        if (own.kind === 'live' && !isAnswered) removed.add(own.key)
       }
     }
-    this.#apply({ removed, overriding: [], staged: [] }, now)
+    this.#apply({ removed: [...removed], overriding: [], staged: [] }, now)
     const { versionVector, latestWrites } = this.#order.remote
     return { versionVector, latestWrites, floor: this.#floor }
   }
@@ -170,7 +174,12 @@ export class Resolution {
     if (isRemoteKept && !this.#seenBefore.covers(remote)) changes.staged.push(remote)
     // The commit replaces a value by a greater entry, and by nothing else.
     const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
-    if (!isReplaced) changes.removed.push(key)
+    if (!isReplaced) this.#remove(own, changes)
+  }
+
+  #remove({ key, time, origin }: Entry, changes: Changes): void {
+    if (isHiddenKey(key) && isMarkerKey(key)) this.#lostMarkers.set(key, { time, origin })
+    else changes.removed.push(key)
   }
 
   /** The rule `omit`: the entry counts as merged and collected at once. */
@@ -180,7 +189,7 @@ export class Resolution {
     if (isHeld) return
     this.#raiseFloor(collectableFrom(expired))
     const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
-    if (own?.kind === 'live' && resolved !== own) changes.removed.push(expired.key)
+    if (own?.kind === 'live' && resolved !== own) this.#remove(own, changes)
   }
 
   /** A floor in the future would make every pull unsafe until then. */
