@@ -1,10 +1,11 @@
 /**
  * Remembers each rise of a collection floor, with the members that the node knew at that moment by its own log. A value
  * from an isolated run may outlive its delete only if no node that collected the tombstone knew that run, or if
- * a node collected it ahead of the stable time.
+ * a node collected it ahead of the stable time. The upkeep of merged values collects by writes, which are remembered too.
  */
 
-import { type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
+import { type Entry, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
+import { isHiddenKey, isMarkerKey } from '../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
 import { compareRuns, nameOf, type OriginId, parseOrigin } from '../../src/core/model/origin.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
@@ -15,12 +16,16 @@ import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 import { versionKey } from './wiped-writes.ts'
 
-interface Raise {
-  readonly floor: number
+/** What a node knew at one moment. */
+interface Knowledge {
   /** Name → run of that member. */
   readonly members: ReadonlyMap<string, OriginId>
-  /** The version vector of the node at that moment. */
+  /** The version vector of the node. */
   readonly seen: VersionVector
+}
+
+interface Raise extends Knowledge {
+  readonly floor: number
   /** `early`: the node did not wait for the stable time. `short`: for lack of memory it spared no keys either. */
   readonly kind: 'stable' | 'early' | 'short'
 }
@@ -41,18 +46,28 @@ export class FloorsRaised {
   readonly #raises: Raise[] = []
   /** The rule `omit`: version of an expired value → the moments at which a node sent it as collected. */
   readonly #omissions = new Map<string, Omission[]>()
+  /** Version of a write that removes a hidden entry or changes a marker → what its node knew. */
+  readonly #sweeps = new Map<string, Knowledge>()
   /** Node → the members according to its log. */
   readonly #members = new Map<string, Map<string, OriginId>>()
 
   logged(node: string, record: LogRecord, replica: Replica | undefined): void {
     const members = this.#membersOf(node)
     note(members, record)
-    if ((record.kind !== 'floor' && record.kind !== 'earlyFloor') || replica === undefined) return
-    const seen = new VersionVector(replica.coverage.versionVector.toEntries())
+    if (replica === undefined) return
+    if (record.kind === 'write' && nameOf(record.origin) === node) this.#wrote(record.entries, members, replica)
+    if (record.kind !== 'floor' && record.kind !== 'earlyFloor') return
     const isShort = replica.store.memoryBytes > SHORT_SHARE * replica.memory.limits.smallest.bytes
     const earlyKind = isShort ? 'short' : 'early'
     const kind = record.kind === 'floor' ? 'stable' : earlyKind
-    this.#raises.push({ floor: record.floor, members: new Map(members), seen, kind })
+    this.#raises.push({ ...knowledgeOf(members, replica), floor: record.floor, kind })
+  }
+
+  #wrote(entries: readonly WrittenEntry[], members: Knowledge['members'], replica: Replica): void {
+    const sweeps = entries.filter(({ key, expiresAt }) => isHiddenKey(key) && (expiresAt === 0 || isMarkerKey(key)))
+    if (sweeps.length === 0) return
+    const knowledge = knowledgeOf(members, replica)
+    for (const entry of sweeps) this.#sweeps.set(versionKey(entry), knowledge)
   }
 
   sent({ body }: Message, replica: Replica | undefined): void {
@@ -98,6 +113,12 @@ export class FloorsRaised {
     return omissions.some(({ seen, earlyFloor }) => !seen.covers(write) && seen.get(write.origin) < earlyFloor)
   }
 
+  /** Whether the node that removed a hidden entry or changed a marker by `sweep` knew neither `write` nor its run. */
+  isSweptWithout(sweep: Version, write: Version, isStray: boolean): boolean {
+    const knowledge = this.#sweeps.get(versionKey(sweep))
+    return knowledge !== undefined && isUnknownTo(knowledge, write, isStray)
+  }
+
   /** The rule `short`: whether a node spared nothing of what `deletion` had ended, although it had not seen `write`. */
   isGivenUpBefore(deletion: Version, write: Version): boolean {
     return this.#earlyRaisesWithout(write, deletion, deletion.time).some(({ kind }) => kind === 'short')
@@ -125,11 +146,15 @@ export class FloorsRaised {
   }
 }
 
+function knowledgeOf(members: Knowledge['members'], { coverage }: Replica): Knowledge {
+  return { members: new Map(members), seen: new VersionVector(coverage.versionVector.toEntries()) }
+}
+
 function hasCollected({ floor, seen }: Raise, death: Version, grave: number): boolean {
   return floor >= grave && seen.covers(death)
 }
 
-function isUnknownTo({ seen, members }: Raise, write: Version, isStray: boolean): boolean {
+function isUnknownTo({ seen, members }: Knowledge, write: Version, isStray: boolean): boolean {
   if (seen.covers(write)) return false
   const known = members.get(nameOf(write.origin))
   if (known === undefined || isStray) return true

@@ -4,7 +4,8 @@
  */
 
 import { compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
-import { birthOf, type OriginId } from '../../src/core/model/origin.ts'
+import { elementKeyOf, shardPrefixOf } from '../../src/core/model/hidden-key.ts'
+import { birthOf, lettersOf, type OriginId } from '../../src/core/model/origin.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 import type { ValueOperation } from '../history/operation.ts'
 
@@ -13,6 +14,8 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
   readonly request: number
   /** The last write of the operation. */
   readonly version: Version
+  /** All writes of its call, by their keys. A call that exceeds a push travels in several, so a node may have only some. */
+  readonly writes: ReadonlyMap<string, Version>
   /** The plain entry that it wrote. */
   readonly plain: Version | undefined
   /** The version vector of the node before. */
@@ -35,8 +38,6 @@ export class ValueLedger {
   readonly ending: Set<string> = new Set()
   /** The keys of all merged values. */
   readonly keys: Set<string> = new Set()
-  /** Keys with an operation that a node may have made unnoticed. */
-  readonly unsure: Set<string> = new Set()
 
   /** Operations that a node has made again, although it had seen the first attempt. */
   readonly repeated: MadeOperation[] = []
@@ -79,20 +80,35 @@ export class ValueLedger {
     covers: (version: Version) => boolean,
     outlived?: Version,
   ): number | undefined {
-    const resets = this.resetsOf(key, element).filter(({ version }) => covers(version))
-    const own = this.of(key, element).filter(({ version }) => covers(version))
-    const added = own.filter((one) => one.how === 'add' && !resets.some(({ seen }) => isSeen(seen, one.version)))
-    const puts = own.filter(({ how, plain }) => plain !== undefined && how !== 'add')
-    const latest =
-      puts.find(({ plain }) => plain && outlived && compareVersions(plain, outlived) === 0) ??
-      puts.sort((a, b) => (a.plain && b.plain ? compareVersions(a.plain, b.plain) : 0)).at(-1)
+    const own = this.of(key, element)
+    const resets = this.resetsOf(key, element)
+    const countResets = resets.filter((one) => covers(countWriteOf(one, element)))
+    const added = own.filter((one) => {
+      const write = countWriteOf(one, element)
+      return one.how === 'add' && covers(write) && !countResets.some(({ seen }) => isSeen(seen, write))
+    })
+    const contents = own
+      .flatMap(({ how, number, plain }) => (plain !== undefined && covers(plain) ? { how, number, plain } : []))
+      .sort((a, b) => compareVersions(a.plain, b.plain))
+    const latest = contents.find(({ plain }) => outlived && compareVersions(plain, outlived) === 0) ?? contents.at(-1)
+    const removals = resets.filter(({ how }) => how === 'remove' || how === 'delete')
     const isEnded =
-      latest?.plain === undefined ||
+      latest === undefined ||
       latest.how === 'delete' ||
-      resets.some(({ how, seen }) => (how === 'remove' || how === 'delete') && isSeen(seen, latest.plain as Version))
+      removals.some((one) => covers(contentWriteOf(one, element)) && isSeen(one.seen, latest.plain))
     if (isEnded && added.length === 0) return undefined
     return added.reduce((sum, { number }) => sum + number, isEnded ? 0 : latest.number)
   }
+}
+
+/** The write by which an operation adds to the counts of an element, or resets them. */
+function countWriteOf({ key, writes, marker, version }: MadeOperation, element: string): Version {
+  return writes.get(shardPrefixOf(key, element) + lettersOf(version.origin)) ?? marker ?? version
+}
+
+/** The write by which an operation ends the content of an element. */
+function contentWriteOf({ key, writes, marker, version }: MadeOperation, element: string): Version {
+  return writes.get(elementKeyOf(key, element)) ?? marker ?? version
 }
 
 export function isSeen(seen: ReadonlyMap<OriginId, number>, { origin, time }: Version): boolean {

@@ -1,9 +1,9 @@
 /**
- * Makes the planned operations on merged values, at the node of their client. A call without an answer is repeated at
- * another node, with its idempotency key.
+ * Makes the planned operations on merged values, at the node of their client, and tells the ledger what each of them has
+ * seen and written. A call without an answer is repeated at another node, with its idempotency key.
  */
 
-import type { Entry, Version } from '../../src/core/model/entry.ts'
+import type { Entry } from '../../src/core/model/entry.ts'
 import {
   DELETE_MARKER,
   EXPIRY_MARKER,
@@ -12,13 +12,13 @@ import {
   shownKeyOf,
   typeOf,
 } from '../../src/core/model/hidden-key.ts'
-import { lettersOf } from '../../src/core/model/origin.ts'
+import { lettersOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { ValueOperation } from '../history/operation.ts'
 import { freshIndex } from '../oracle/fresh-index.ts'
-import type { ValueLedger } from '../oracle/value-ledger.ts'
+import type { MadeOperation, ValueLedger } from '../oracle/value-ledger.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
 import type { Tally } from './tally.ts'
@@ -27,6 +27,27 @@ import type { Tally } from './tally.ts'
 const LOST_EVERY = 10
 const ANSWER_WITHIN_MS = 1_500
 const ATTEMPTS = 3
+/** A call that waits for a deferred call on its key checks this often whether that one is made, ms. */
+const QUEUED_MS = 5
+
+interface Call {
+  readonly operation: ValueOperation
+  readonly request: number
+  readonly calledMs: number
+  readonly attempt: number
+}
+
+/** A call that waits at its node until the node's new origin is durable. */
+interface Deferred {
+  readonly replica: Replica
+  readonly key: string
+}
+
+/** What a node has just before it makes a call. */
+interface Before extends Pick<MadeOperation, 'seen' | 'begins' | 'followsEnd' | 'found'> {
+  /** Origin → the time of its latest write, also if that is ahead of the clock. */
+  readonly latest: ReadonlyMap<OriginId, number>
+}
 
 export class ValueCalls {
   readonly #world: World
@@ -35,6 +56,7 @@ export class ValueCalls {
   readonly #tally: Tally
   /** The keys that get an expiry. Only their checker needs the value before each call. */
   readonly #ending: ReadonlySet<string>
+  readonly #deferred = new Set<Deferred>()
   #calls = 0
 
   constructor(world: World, nodes: readonly SimNode[], ledger: ValueLedger, { steps }: Plan, tally: Tally) {
@@ -47,74 +69,95 @@ export class ValueCalls {
 
   perform(operation: ValueOperation, node: string): void {
     const at = this.#nodes.findIndex(({ name }) => name === node)
-    if (at >= 0) this.#attempt(operation, at, { request: ++this.#calls, calledMs: this.#world.nowMs, attempt: 1 })
+    if (at >= 0) this.#attempt({ operation, request: ++this.#calls, calledMs: this.#world.nowMs, attempt: 1 }, at)
   }
 
-  #attempt(
-    operation: ValueOperation,
-    at: number,
-    call: { readonly request: number; readonly calledMs: number; readonly attempt: number },
-  ): void {
+  #attempt(call: Call, at: number): void {
     const node = this.#nodes[at % this.#nodes.length]
-    const { request, calledMs, attempt } = call
+    const { operation, request, calledMs, attempt } = call
     const triedForMs = attempt === 1 ? undefined : Math.ceil(this.#world.nowMs - calledMs)
     let isAnswered = false
     if (node?.host !== undefined && node.isServing && !node.isPaused) {
       const { replica } = node.host
-      const seen = new Map(replica.coverage.versionVector.toEntries())
-      const before = ownWrites(replica)
+      // The node makes all deferred calls in one step, in which only their keys tell them apart.
+      if ([...this.#deferred].some((one) => one.replica === replica && one.key === operation.key)) {
+        this.#world.schedule(QUEUED_MS, () => this.#attempt(call, at))
+        return
+      }
+      const before = this.#before(node, replica, operation)
       const options = { idempotencyKey: { client: 'values', request }, triedForMs }
       // Some answers get lost, so the next node may have seen the first attempt.
       const isLost = attempt === 1 && request % LOST_EVERY === 0
-      const parts = partsOf(operation)
-      const { key, how } = operation
-      const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
-      const [begins, followsEnd] = [value?.type === undefined, (value?.markers.end.at ?? 0) > 0]
-      const found =
-        value && how === 'expire' ? [...value.elements()].flatMap((one) => value.element(one).entry ?? []) : []
-      node.host.write(parts.map(changeOf), () => (isAnswered = !isLost), options)
-      const version = ownWrites(replica).find(
-        ({ origin, time }) => time > (before.find((one) => one.origin === origin)?.time ?? 0),
-      )
-      // The node defers the write until its origin is durable.
-      if (!replica.run.isDurable) this.#ledger.unsure.add(key)
-      const ownWrite = (place: string): Entry | undefined => {
-        const held = replica.store.held(place)
-        return held !== undefined && held.renews === undefined && held.time > (seen.get(held.origin) ?? 0)
-          ? held
-          : undefined
-      }
-      if (version !== undefined && !isEviction(replica, version, key)) {
-        const marker = ownWrite(
-          shardPrefixOf(key, how === 'expire' ? EXPIRY_MARKER : DELETE_MARKER) + lettersOf(version.origin),
-        )
-        const call = { request, seen, marker, begins, followsEnd, found }
-        const made = parts.map(({ how, element, number }) => {
-          const plain = how === 'add' ? undefined : ownWrite(elementKeyOf(key, element))
-          return { ...call, how, key, element, number, plain, version: (parts.length > 1 && plain) || version }
-        })
-        this.#ledger.made(made)
-        this.#tally.count('valuesChanged')
-        if (marker !== undefined) this.#tally.count('markersWritten')
-      }
+      node.host.write(partsOf(operation).map(changeOf), () => (isAnswered = !isLost), options)
+      if (replica.run.isDurable) this.#record(call, replica, before)
+      else this.#recordWhenMade(call, node, replica)
     }
     if (attempt === ATTEMPTS) return
     this.#world.schedule(ANSWER_WITHIN_MS, () => {
-      if (!isAnswered) this.#attempt(operation, at + 1, { ...call, attempt: attempt + 1 })
+      if (!isAnswered) this.#attempt({ ...call, attempt: attempt + 1 }, at + 1)
     })
+  }
+
+  /** The node makes the call in the step in which its origin becomes durable. If it crashes before, it makes none. */
+  #recordWhenMade(call: Call, node: SimNode, replica: Replica): void {
+    const deferred = { replica, key: call.operation.key }
+    this.#deferred.add(deferred)
+    this.#tally.count('valueCallsDeferred')
+    let before: Before | undefined
+    const stopReading = node.beforeStep(({ kind }) => {
+      if (kind === 'durable') before = this.#before(node, replica, call.operation)
+    })
+    const stopWaiting = node.onStep(() => {
+      if (node.host?.replica === replica && !replica.run.isDurable) return
+      stopReading()
+      stopWaiting()
+      this.#deferred.delete(deferred)
+      if (replica.run.isDurable && before !== undefined) this.#record(call, replica, before)
+    })
+  }
+
+  #before(node: SimNode, replica: Replica, { key, how }: ValueOperation): Before {
+    const { versionVector, latestWrites } = replica.coverage
+    const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
+    const elements = value !== undefined && how === 'expire' ? [...value.elements()] : []
+    return {
+      seen: new Map(versionVector.toEntries()),
+      latest: new Map(latestWrites.toEntries()),
+      begins: value?.type === undefined,
+      followsEnd: (value?.markers.end.at ?? 0) > 0,
+      found: elements.flatMap((element) => value?.element(element).entry ?? []),
+    }
+  }
+
+  #record({ operation, request }: Call, replica: Replica, { latest, ...before }: Before): void {
+    const { key } = operation
+    const entries = writesSince(replica, latest).filter((entry) => shownKeyOf(entry.key) === key)
+    const last = entries.at(-1)
+    if (last === undefined) return
+    const writes = new Map(entries.map((entry) => [entry.key, entry]))
+    const contentAt = (place: string): Entry | undefined => {
+      const entry = writes.get(place)
+      return entry?.renews === undefined ? entry : undefined
+    }
+    const markerKind = operation.how === 'expire' ? EXPIRY_MARKER : DELETE_MARKER
+    const marker = contentAt(shardPrefixOf(key, markerKind) + lettersOf(last.origin))
+    const parts = partsOf(operation)
+    const made = parts.map(({ how, element, number }) => {
+      const plain = how === 'add' ? undefined : contentAt(elementKeyOf(key, element))
+      const version = parts.length > 1 ? (plain ?? last) : last
+      return { ...before, request, how, key, element, number, version, writes, plain, marker }
+    })
+    this.#ledger.made(made)
+    this.#tally.count('valuesChanged')
+    if (marker !== undefined) this.#tally.count('markersWritten')
   }
 }
 
-/** The latest writes of the node's run, also those with times ahead of its clock. */
-function ownWrites({ coverage, origin }: Replica): readonly { readonly origin: string; readonly time: number }[] {
-  const own = coverage.latestWrites.toEntries().filter(([author]) => lettersOf(author) === lettersOf(origin))
-  return own.map(([author, time]) => ({ origin: author, time }))
-}
-
-/** Whether the write changed another key: a full node evicts before a call, even if it then refuses the call. */
-function isEviction({ store }: Replica, { origin, time }: Version, key: string): boolean {
-  const row = store.originIndex.firstAbove(origin, time - 1)
-  return row >= 0 && shownKeyOf(store.records.entryAt(row).key) !== key
+/** The entries that the node's own run has written since it had these latest writes, in the order of their writing. */
+function writesSince({ coverage, origin, store }: Replica, latest: ReadonlyMap<OriginId, number>): readonly Entry[] {
+  const authors = coverage.latestWrites.toEntries().filter(([author]) => lettersOf(author) === lettersOf(origin))
+  const parts = authors.flatMap(([author]) => store.originIndex.rowsAbove(author, latest.get(author) ?? 0))
+  return parts.flatMap((rows) => Array.from(rows, (row) => store.records.entryAt(row)))
 }
 
 /** The changes of one call. The empty content of a set's member counts as 0. */

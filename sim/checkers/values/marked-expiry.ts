@@ -3,10 +3,18 @@
  * From then on readers find none of them, unless a later call had not seen the end.
  */
 
-import { compareVersions, type Entry, isExpired, type Version, valueVersionOf } from '../../../src/core/model/entry.ts'
+import {
+  compareVersions,
+  type Entry,
+  isExpired,
+  isRemoval,
+  type Version,
+  valueVersionOf,
+} from '../../../src/core/model/entry.ts'
 import { elementOf } from '../../../src/core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Replica } from '../../../src/core/replica.ts'
+import { readMarkers } from '../../../src/core/values/markers.ts'
 import type { Value } from '../../../src/core/values/value.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
@@ -33,7 +41,7 @@ export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: 
     const later = calls.filter((one) => one !== ask && !isSeen(ask.seen, one.version))
     const inMs = endOf(ask) - nowMs
     const early = inMs > ROUNDING_MS && later.every((one) => isOverruled(one, ask))
-    const lost = early ? ask.found.find((one) => covers(one) && isLost(scene, value, one, nowMs)) : undefined
+    const lost = early ? ask.found.find((one) => covers(one) && isLost(scene, value, one, ask, nowMs)) : undefined
     if (lost !== undefined) return `${key}${elementOf(lost.key)} has ended ${inMs} ms before its latest expiry`
     const kept = inMs < -ROUNDING_MS ? visible.find((one) => hasOutlived(scene, one, ask, later)) : undefined
     if (kept !== undefined) return `${key}${elementOf(kept.key)} is there ${-inMs} ms after the end of its value`
@@ -47,37 +55,56 @@ function endOf({ version, number }: MadeOperation): number {
 
 /** Whether a call that `ask` has not seen loses to it, and has hidden nothing. */
 function isOverruled(call: MadeOperation, ask: MadeOperation): boolean {
-  return call.how !== 'delete' && !call.followsEnd && call.version.time < ask.version.time
+  return call.how !== 'delete' && !call.followsEnd && isEarlier(call, ask)
+}
+
+/**
+ * Within one millisecond the last stamp of a call depends on the number of its writes, so the times in the markers decide.
+ * Of two requests at the very same time, the longer expiry counts as the later one.
+ */
+function isEarlier(call: MadeOperation, ask: MadeOperation): boolean {
+  const [callAt, askAt] = [askedAtOf(call), askedAtOf(ask)]
+  const isSameMs = unixMsFromHlc(call.version.time) === unixMsFromHlc(ask.version.time)
+  if (!isSameMs || callAt === undefined || askAt === undefined) return call.version.time < ask.version.time
+  return callAt === askAt ? endOf(call) <= endOf(ask) : callAt < askAt
+}
+
+/** HLC; `undefined` unless the call has written an expiry marker. */
+function askedAtOf({ marker }: MadeOperation): number | undefined {
+  return marker?.kind === 'live' ? readMarkers([marker], 0).expiry?.askedAt : undefined
 }
 
 /** Whether an element is missing, although no client has removed it and none of its entries has expired by itself. */
-function isLost({ ledger, valueLedger, plan }: Scene, value: Value, entry: Entry, nowMs: number): boolean {
+function isLost(
+  { ledger, valueLedger }: Scene,
+  value: Value,
+  entry: Entry,
+  ask: MadeOperation,
+  nowMs: number,
+): boolean {
   const element = elementOf(entry.key)
   if (value.element(element).entry !== undefined) return false
   const version = valueVersionOf(entry)
   const writes = ledger.writesOf(entry.key).filter((one) => compareVersions(valueVersionOf(one), version) >= 0)
-  // The upkeep does not wait for forgotten members, and a removal expires at 0.
-  const hasExpired = (one: Entry): boolean =>
-    isExpired(one, nowMs) && (one.expiresAt !== 0 || plan.forgetAfterMs !== undefined)
+  const hasExpired = writes.some((one) => !isRemoval(one) && isExpired(one, nowMs))
   const isReplaced = writes.some((one) => compareVersions(valueVersionOf(one), version) > 0)
   const isRemoved = valueLedger.resetsOf(value.key, element).some(({ seen }) => isSeen(seen, version))
-  return !isReplaced && !isRemoved && !writes.some(hasExpired)
+  if (isReplaced || isRemoved || hasExpired) return false
+  // The upkeep has removed the element at its former expiry, and did not know the run that had prolonged the value.
+  const isSweptEarly = writes.some((one) => ledger.isSweptWithout(one, ask.version))
+  return !ledger.exemptions.grant('touchOfUnknownRun', isSweptEarly)
 }
 
 /** Whether an element was written before the end, and each other call has either lost to `ask` or has seen both. */
-function hasOutlived(
-  { ledger, plan }: Scene,
-  entry: Entry,
-  ask: MadeOperation,
-  others: readonly MadeOperation[],
-): boolean {
+function hasOutlived({ ledger }: Scene, entry: Entry, ask: MadeOperation, others: readonly MadeOperation[]): boolean {
   const version = valueVersionOf(entry)
   if (unixMsFromHlc(version.time) >= endOf(ask) - ROUNDING_MS) return false
   const hasSeenEnd = ({ seen, version: { time } }: MadeOperation): boolean =>
     isSeen(seen, ask.version) && isSeen(seen, version) && unixMsFromHlc(time) > endOf(ask) + ROUNDING_MS
-  const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && one.version.time < ask.version.time
+  const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && isEarlier(one, ask)
   if (!others.every((one) => hasLost(one) || hasSeenEnd(one))) return false
-  // The marker goes without the word of forgotten members.
-  const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)
-  return !ledger.exemptions.grant('expiryOfForgottenMember', mayBeForgotten) && !ledger.isCornerCase(entry.key)
+  // The upkeep has removed the marker, and did not know the run that had written the element.
+  const markerWrites = ledger.writesOf(ask.marker?.key ?? '').filter(({ time }) => time > ask.version.time)
+  const isSweptEarly = markerWrites.some((one) => ledger.isSweptWithout(one, version))
+  return !ledger.exemptions.grant('expiryOfForgottenMember', isSweptEarly) && !ledger.isCornerCase(entry.key)
 }

@@ -17,19 +17,15 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
-import type { MadeOperation } from '../../oracle/value-ledger.ts'
 import { DeletedCounts } from './deleted-counts.ts'
 import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
+import { SweptMarkers } from './swept-markers.ts'
 
 /** By then each node has visited all values after the last operation, ms. */
 const MENDED_MS = 18_000
 /** Entries of one value may end so far apart, ms. */
 const APART_MS_MAX = 2_001
-/** So long after all nodes agree, the upkeep has removed the markers of that time, and all that they hid, ms. */
-const SWEPT_MS = 13_000
-/** A marker waits for the stable time to collect these removals, and then for the next visit, ms. */
-const VISITED_MS = 3_000
 
 export class MergedValues extends SceneChecker implements Checker {
   readonly id = 'I30'
@@ -37,9 +33,7 @@ export class MergedValues extends SceneChecker implements Checker {
     'a merged value is the sum of all increments that no reset had seen, and keeps each element that no removal had seen'
   readonly handles: Handles = { inputs: ['write'] }
   readonly #deletedCounts = new DeletedCounts(this.scene)
-  /** Key → when a node last held a removal of that value. */
-  readonly #removalsMs = new Map<string, number>()
-  #settledMs = 0
+  readonly #sweptMarkers = new SweptMarkers(this.scene)
 
   /** The node has just used the index of each value in the call, so another look changes nothing in the run. */
   stepped(node: SimNode, _now: Now, input: Input, _effects: readonly Effect[]): void {
@@ -58,20 +52,19 @@ export class MergedValues extends SceneChecker implements Checker {
   }
 
   sample(): void {
-    const { valueLedger, nodes, world } = this.scene
-    for (const { replica } of serving(nodes))
-      for (const key of valueLedger.keys)
-        if (replica.values.families.endedRowOf(key) >= 0) this.#removalsMs.set(key, world.nowMs)
+    const { valueLedger, nodes } = this.scene
+    const unswept = this.#sweptMarkers.sample()
+    if (unswept !== undefined) throw this.broken(unswept)
     for (const key of valueLedger.ending)
-      for (const { node, replica } of this.#isUnsure(key) ? [] : serving(nodes)) {
+      for (const { node, replica } of serving(nodes)) {
         const fault = replica.store.isApplying ? undefined : expiryFault(this.scene, replica, key, node.readMs())
         if (fault !== undefined) throw this.broken(`at ${node.name}, ${fault}`)
       }
   }
 
   settled(among: readonly SimNode[]): void {
-    const { valueLedger, world } = this.scene
-    this.#settledMs = world.nowMs
+    const { valueLedger } = this.scene
+    this.#sweptMarkers.settled()
     const [again] = valueLedger.repeated
     if (again !== undefined)
       throw this.broken(
@@ -79,7 +72,7 @@ export class MergedValues extends SceneChecker implements Checker {
       )
     for (const { node, replica } of serving(among))
       for (const key of valueLedger.keys)
-        if (!valueLedger.ending.has(key) && !this.#isUnsure(key)) this.#checkNumbers(node, replica, key, among)
+        if (!valueLedger.ending.has(key)) this.#checkNumbers(node, replica, key, among)
   }
 
   finish(): void {
@@ -90,26 +83,22 @@ export class MergedValues extends SceneChecker implements Checker {
         // A node whose clock is ahead has already ended the value, and may have begun another.
         const value = freshIndex(replica, key, node.readMs())
         if (world.nowMs - plan.lengthMs >= MENDED_MS && valueLedger.ending.has(key)) this.#checkEnds(node, value)
-        if (world.nowMs - this.#settledMs >= SWEPT_MS) this.#checkSwept(node, value)
       }
+    this.#sweptMarkers.finish()
   }
 
-  #isUnsure(key: string): boolean {
-    return this.isExempt('unrecordedValueCall', this.scene.valueLedger.unsure.has(key))
+  isUndecided(): boolean {
+    return this.#sweptMarkers.areAwaited
   }
 
   #checkNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {
     const { ledger, valueLedger } = this.scene
     const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
     const value = freshIndex(replica, key, 1)
-    // A call that exceeds a push travels in several, and the rest may be with a node that is away.
-    const isPartial = ({ version, seen }: MadeOperation): boolean =>
-      !covers(version) && covers({ origin: version.origin, time: (seen.get(version.origin) ?? version.time) + 1 })
     for (const element of valueLedger.elementsOf(key)) {
       const found = contentOf(value.element(element))
       const number = found instanceof Uint8Array ? Number(Buffer.from(found).toString()) : found
       if (number === valueLedger.expected(key, element, covers)) continue
-      if (this.isExempt('partlyReceivedDelete', valueLedger.resetsOf(key, element).some(isPartial))) continue
       const place = elementKeyOf(key, element)
       const held = ledger.isCornerCase(place) ? replica.store.held(place) : undefined
       const expected = valueLedger.expected(key, element, covers, held && valueVersionOf(held))
@@ -134,17 +123,5 @@ export class MergedValues extends SceneChecker implements Checker {
     const ends = entries.filter(Boolean).map(({ expiresAt = end }) => Math.min(expiresAt, end))
     if (Math.max(...ends) - Math.min(...ends) > APART_MS_MAX)
       throw this.broken(`${value.key} ends in parts at ${node.name}: ${ends.join(', ')}`)
-  }
-
-  /** The rule `sweep`. Without markers no entry is hidden. */
-  #checkSwept(node: SimNode, { key, markers, version }: Value): void {
-    if (markers.hidingId === '' && markers.deletedAt === 0) return
-    const awaitsRemovals = this.scene.world.nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS
-    const sinceMs = node.readMs() - SWEPT_MS
-    // A marker also waits until every member has the latest write of its value.
-    const times = [markers.end.at, version?.time ?? 0, ...markers.entries.map(({ time }) => time)]
-    const isRecent = times.some((time) => unixMsFromHlc(time) > sinceMs)
-    if (this.isExempt('markerWaits', awaitsRemovals || isRecent)) return
-    throw this.broken(`${node.name} still has a marker that has deleted or ended ${key}`)
   }
 }

@@ -1,0 +1,80 @@
+/**
+ * A part of I30, the rule `sweep`: once the nodes agree, they remove each marker that has deleted or ended a value. A run
+ * with such markers at its end continues until they are gone. Without markers no entry is hidden.
+ */
+
+import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
+import type { Replica } from '../../../src/core/replica.ts'
+import type { Value } from '../../../src/core/values/value.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { type Scene, serving } from '../../oracle/checker.ts'
+import { freshIndex } from '../../oracle/fresh-index.ts'
+
+/** So long after the nodes agree and a value has last changed, the upkeep has removed all that its markers hide, ms. */
+const SWEPT_MS = 13_000
+/** A marker waits for the stable time to collect these removals, and then for the next visit, ms. */
+const VISITED_MS = 3_000
+/** A value may still expire while its delete marker waits, and then needs another sweep, ms. */
+const AWAITED_MS_MAX = 3 * SWEPT_MS
+
+export class SweptMarkers {
+  readonly #scene: Scene
+  /** Key → when a node last held a removal of that value. */
+  readonly #removalsMs = new Map<string, number>()
+  /** The keys that have had markers ever since the end of the run. */
+  readonly #awaited = new Set<string>()
+  #settledMs = 0
+  #finishedMs = 0
+
+  constructor(scene: Scene) {
+    this.#scene = scene
+  }
+
+  get areAwaited(): boolean {
+    return this.#awaited.size > 0
+  }
+
+  settled(): void {
+    this.#settledMs = this.#scene.world.nowMs
+  }
+
+  finish(): void {
+    const { valueLedger, world } = this.#scene
+    this.#finishedMs = world.nowMs
+    for (const key of valueLedger.keys) if (this.#markedAt(key).length > 0) this.#awaited.add(key)
+  }
+
+  /** The first marker that is overdue, in words; `undefined` without one. */
+  sample(): string | undefined {
+    const { valueLedger, nodes, world } = this.#scene
+    for (const { replica } of serving(nodes))
+      for (const key of valueLedger.keys)
+        if (replica.values.families.endedRowOf(key) >= 0) this.#removalsMs.set(key, world.nowMs)
+    for (const key of this.#awaited) {
+      const marked = this.#markedAt(key)
+      const overdue = marked.find(({ node, value }) => this.#isOverdue(node, value))
+      if (overdue !== undefined) return `${overdue.node.name} still has a marker that has deleted or ended ${key}`
+      if (marked.length === 0) this.#awaited.delete(key)
+    }
+    return undefined
+  }
+
+  /** The nodes at which a marker has deleted or ended this value. */
+  #markedAt(key: string): readonly { readonly node: SimNode; readonly value: Value }[] {
+    const read = ({ node, replica }: { node: SimNode; replica: Replica }) => ({
+      node,
+      value: freshIndex(replica, key, node.readMs()),
+    })
+    const values = Array.from(serving(this.#scene.nodes), read)
+    return values.filter(({ value: { markers } }) => markers.hidingId !== '' || markers.deletedAt > 0)
+  }
+
+  #isOverdue(node: SimNode, { key, markers, version }: Value): boolean {
+    const { nowMs } = this.#scene.world
+    if (nowMs - this.#finishedMs > AWAITED_MS_MAX) return true
+    if (nowMs - this.#settledMs < SWEPT_MS || nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS) return false
+    // A marker also waits until every member has the latest write of its value.
+    const changedAt = Math.max(markers.end.at, version?.time ?? 0, ...markers.entries.map(({ time }) => time))
+    return unixMsFromHlc(changedAt) <= node.readMs() - SWEPT_MS
+  }
+}
