@@ -22,7 +22,7 @@ export const RECONFIGURATION_BUGS: readonly Mutant[] = [
     id: 'voters-set-unconfirmed',
     rule: 'confirm',
     text: 'A node that has restarted takes a self-named list for fixed, and confirms `voters set` by itself.',
-    file: 'src/core/election/standings.ts',
+    file: 'src/core/election/known-mode.ts',
     find: 'this.#selfNamedFounding = change.founding;',
     replace: ';',
   },

@@ -53,7 +53,7 @@ export class Autopilot {
     const { self, voters, standings, ownSeat, node } = this.#ports
     if (standings.departure === 'staying' || voters.state === 'unnamed') return false
     if (this.#isRunning || ownSeat.incoming.isPending(now)) return true
-    if (voters.seatOf(self) !== undefined) return standings.isSelfNamed && this.#canHandOver(now)
+    if (voters.seatOf(self) !== undefined) return standings.mode.isSelfNamed && this.#canHandOver(now)
     // The former voters may be the only nodes that know the decision.
     const reachable = voters.names.filter((voter) => node.linked.has(voter) && this.#canReconfigure(voter))
     return reachable.length > 0 && !reachable.some((voter) => standings.knowsList(voter))

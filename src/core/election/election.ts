@@ -208,7 +208,7 @@ export class Election {
     const { self, statusOf } = this.#ports
     const { names, majority } = this.#voters
     if (!names.includes(self)) return undefined
-    if (this.#standings.isSelfNamed) {
+    if (this.#standings.mode.isSelfNamed) {
       const reason = `the voter ${self} cannot hand over its seat, because too few of the voters ${names.join(', ')} are available`
       return this.#quorum(now).exists ? undefined : { code: 'ERR_NO_MAJORITY', reason }
     }
@@ -234,7 +234,7 @@ export class Election {
 
   /** Whether this node has a seat in a self-named list. */
   get hasMovableSeat(): boolean {
-    return this.#standings.isSelfNamed && this.#voters.seatOf(this.#ports.self) !== undefined
+    return this.#standings.mode.isSelfNamed && this.#voters.seatOf(this.#ports.self) !== undefined
   }
 
   /** The log takes no more records. */
@@ -245,7 +245,7 @@ export class Election {
   /** Takes in a record of the log, before the start. */
   replay(change: ElectionChange): void {
     this.#voters.replay(change)
-    this.#standings.replay(change)
+    this.#standings.mode.replay(change)
     this.#ownSeat.replay(change)
   }
 
@@ -278,7 +278,7 @@ export class Election {
   /** The changes whose replay leads to the present state. */
   *changes(): Iterable<ElectionChange> {
     yield* this.#voters.changes()
-    yield* this.#standings.changes()
+    yield* this.#standings.mode.changes()
     yield* this.#ownSeat.changes()
   }
 
@@ -416,7 +416,7 @@ export class Election {
 
   #handle(from: string, message: ElectionMessage, now: Now): void {
     // Commands that wait for the list need to know at once whether it is self-named.
-    if (message.kind === 'standing') this.#standings.learnMode(message.mode)
+    if (message.kind === 'standing') this.#standings.mode.learn(message.mode)
     if ('seats' in message) this.#learn(message.seats, now)
     switch (message.kind) {
       case 'hold':
@@ -529,7 +529,7 @@ export class Election {
 
   /** This node is the first to know of a list. */
   #announce(seats: Seats, isSelfNamed: boolean, now: Now): void {
-    this.#standings.learnMode({ founding: seats.founding, number: 0, isSelfNamed })
+    this.#standings.mode.learn({ founding: seats.founding, number: 0, isSelfNamed })
     this.#learn(seats, now)
   }
 

@@ -35,7 +35,7 @@ export class Quorum {
   get report(): QuorumReport {
     const available = this.voters('ready')
     const failuresTolerated = Math.max(0, available.length - this.#ports.voters.majority)
-    return { exists: this.exists, available, failuresTolerated, isSelfNamed: this.#standings.isSelfNamed }
+    return { exists: this.exists, available, failuresTolerated, isSelfNamed: this.#standings.mode.isSelfNamed }
   }
 
   /** Why a call has found no majority in time. */

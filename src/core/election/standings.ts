@@ -1,14 +1,15 @@
 /**
- * What this node and its peers tell each other about themselves: whether they can vote, whether they stop, and whether the
- * list is self-named. It is used to choose voters and to report on them, and never to count a vote. A node in the usual
- * state sends nothing more than changes, so an idle cluster stays silent.
+ * What this node and its peers tell each other about themselves: whether they can vote, whether they stop, and which list
+ * they know. It is used to choose voters and to report on them, and never to count a vote. A node in the usual state sends
+ * only changes, and reminders to peers that may have missed the list. So an idle cluster stays silent.
  */
 
-import type { Departure, ElectionChange, ListMode, Standing, VoteState } from '../protocol/election-message.ts'
+import type { Departure, Standing, VoteState } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { ElectionPorts } from './election-ports.ts'
+import { KnownMode } from './known-mode.ts'
 import type { OwnSeat } from './own-seat.ts'
-import { FOUNDING_GAP, NO_SEATS } from './voter-list.ts'
+import { NO_SEATS } from './voter-list.ts'
 
 /** A node repeats an unusual standing this often, ms. */
 const REPEAT_MS = 500
@@ -24,6 +25,7 @@ const USUAL: Condition = { vote: 'ready', departure: 'staying' }
 export class Standings {
   departure: Departure = 'staying'
   hasDiskFailed = false
+  readonly mode: KnownMode
   readonly #ports: ElectionPorts
   readonly #ownSeat: OwnSeat
   /** The latest standing of each linked peer. */
@@ -32,9 +34,6 @@ export class Standings {
   readonly #foundings = new Map<string, number>()
   /** Linked peers that may not know the present list → when they are told again, monotonic ms. */
   readonly #reminders = new Map<string, number>()
-  #mode: ListMode = { founding: 0, number: 0, isSelfNamed: false }
-  /** The founding of a list that has been self-named. Unlike the mode, it is in the log. */
-  #selfNamedFounding: number | undefined
   /** What the peers have last been told. */
   #told: Standing | undefined
   #repeatDueMs = 0
@@ -42,30 +41,7 @@ export class Standings {
   constructor(ports: ElectionPorts, ownSeat: OwnSeat) {
     this.#ports = ports
     this.#ownSeat = ownSeat
-  }
-
-  /** As far as this node has heard. The charter decides. */
-  get isSelfNamed(): boolean {
-    return this.#mode.founding === this.#ports.voters.seats.founding && this.#mode.isSelfNamed
-  }
-
-  /** Whether this node has ever seen the present list self-named, or one that it has replaced by reconfigurations. */
-  get hasBeenSelfNamed(): boolean {
-    return this.#descendsFromSelfNamed(this.#ports.voters.seats.founding)
-  }
-
-  /** Whether this node knows that an operator has fixed the voters. After a restart, neither this nor `isSelfNamed` may hold. */
-  get isFixed(): boolean {
-    const isHeard = this.#mode.founding === this.#ports.voters.seats.founding
-    return isHeard ? !this.#mode.isSelfNamed : !this.hasBeenSelfNamed
-  }
-
-  replay(change: ElectionChange): void {
-    if (change.kind === 'selfNamed') this.#selfNamedFounding = change.founding
-  }
-
-  *changes(): Iterable<ElectionChange> {
-    if (this.#selfNamedFounding !== undefined) yield { kind: 'selfNamed', founding: this.#selfNamedFounding }
+    this.mode = new KnownMode(ports)
   }
 
   /** A node of an older version tells nothing, and counts as ready. */
@@ -83,21 +59,6 @@ export class Standings {
   /** The peer has named the list of this founding. */
   heardList(from: string, founding: number): void {
     this.#foundings.set(from, Math.max(founding, this.#foundings.get(from) ?? 0))
-  }
-
-  learnMode(mode: ListMode): void {
-    const known = this.#mode
-    const order = mode.founding - known.founding || mode.number - known.number
-    // Voters of older versions begin without the charter that the others of their list have.
-    if (order > 0 || (order === 0 && mode.isSelfNamed)) this.#mode = mode
-    if (!mode.isSelfNamed || this.#descendsFromSelfNamed(mode.founding)) return
-    this.#selfNamedFounding = mode.founding
-    this.#ports.append({ kind: 'selfNamed', founding: mode.founding })
-  }
-
-  /** The rule `rank`: reconfigurations count the founding on by 1, and `set --again` leaves a gap. */
-  #descendsFromSelfNamed(founding: number): boolean {
-    return this.#selfNamedFounding !== undefined && founding < this.#selfNamedFounding + FOUNDING_GAP
   }
 
   heard(from: string, standing: Standing, now: Now): void {
@@ -156,9 +117,9 @@ export class Standings {
 
   #own(now: Now): Standing {
     const ownMode = this.#ownSeat.voter?.mode
-    if (ownMode !== undefined) this.learnMode(ownMode)
+    if (ownMode !== undefined) this.mode.learn(ownMode)
     const { seats } = this.#ports.voters
-    return { kind: 'standing', vote: this.#ownVote(now), departure: this.departure, mode: this.#mode, seats }
+    return { kind: 'standing', vote: this.#ownVote(now), departure: this.departure, mode: this.mode.latest, seats }
   }
 
   #ownVote({ monoMs }: Now): VoteState {

@@ -130,9 +130,9 @@ export class VoterCommands {
   /** An operator names voters although the cluster has some. A self-named list moves to these nodes, and stays there. */
   #fix(op: number, nodes: readonly string[], untilMs: number, now: Now): void {
     const { standings, voters, reconfigure, end } = this.#ports
-    const refusal = standings.isFixed ? this.#refusalOfFixed(nodes) : this.#refusalOfMove(nodes)
+    const refusal = standings.mode.isFixed ? this.#refusalOfFixed(nodes) : this.#refusalOfMove(nodes)
     // The rule `confirm`: this node may have missed a change of the list or of its charter.
-    if (refusal !== undefined || !standings.hasBeenSelfNamed) {
+    if (refusal !== undefined || !standings.mode.hasBeenSelfNamed) {
       end(op, refusal)
       return
     }
