@@ -15,7 +15,7 @@ import {
   type Version,
   valueVersionOf,
 } from '../model/entry.ts'
-import { isHiddenKey, isMarkerKey } from '../model/hidden-key.ts'
+import { isMarker } from '../model/hidden-key.ts'
 import type { OriginId } from '../model/origin.ts'
 import { completedVector, VersionVector } from '../model/version-vector.ts'
 import { batchesOf } from '../protocol/log-record.ts'
@@ -163,8 +163,8 @@ export class Resolution {
     if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++
-    // The rule `room`.
-    const needsRoom = lacksRoom && own?.kind === 'live'
+    // The rule `room`. A marker waits for the commit even then, as do some of the entries that it hides.
+    const needsRoom = lacksRoom && own?.kind === 'live' && !isMarker(key)
     if (isTaken && (needsRoom || this.#ownCovers(resolved))) {
       changes.overriding.push(resolved)
       return
@@ -178,7 +178,7 @@ export class Resolution {
   }
 
   #remove({ key, time, origin }: Entry, changes: Changes): void {
-    if (isHiddenKey(key) && isMarkerKey(key)) this.#lostMarkers.set(key, { time, origin })
+    if (isMarker(key)) this.#lostMarkers.set(key, { time, origin })
     else changes.removed.push(key)
   }
 
