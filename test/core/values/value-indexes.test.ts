@@ -1,6 +1,8 @@
 /** A pull changes markers and elements in any order, and the index learns of all these changes together. */
 
+import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { indexFault } from '../../../sim/checkers/values/kept-index.ts'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { encodeMarker } from '../../../src/core/values/markers.ts'
@@ -9,7 +11,7 @@ import { collectionOf } from '../../../src/core/values/value.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { KEY, MemoryNode } from './memory-node.ts'
 
-const [ORIGIN = ''] = ORIGINS
+const [ORIGIN = '', OTHER_ORIGIN = ''] = ORIGINS
 
 const memberKey = (name: string): string => elementKeyOf(KEY, `m${name}`)
 const markerKey = (run: string): string => shardPrefixOf(KEY, 'd') + run
@@ -40,4 +42,40 @@ it('shows a hidden member that is written again while one marker replaces anothe
 it('shows a hidden member whose marker goes together with another member', () => {
   const pull = [tombstone(markerKey('first'), 204, ORIGIN), tombstone(memberKey('shown'), 205, ORIGIN)]
   expect(membersAfter(pull)).toEqual(['hidden'])
+})
+
+/** A write of a pull. `back`: a marker hides the writes up to so many before it. */
+const pulledWrite = fc.record({
+  of: fc.constantFrom('member', 'marker'),
+  name: fc.constantFrom('a', 'b', 'c'),
+  isDelete: fc.boolean(),
+  back: fc.integer({ min: 1, max: 8 }),
+})
+
+it('keeps the index that a node would make from the same entries, whatever the pulls bring', () => {
+  const pulls = fc.array(fc.array(pulledWrite, { maxLength: 6 }), { maxLength: 8 })
+  const fillers = Array.from({ length: LISTED_ROWS_MAX }, (_, at) =>
+    liveEntry(memberKey(`filler${at}`), 1 + at, OTHER_ORIGIN, new Uint8Array()),
+  )
+  const property = fc.property(pulls, (writesOfPulls) => {
+    const node = new MemoryNode('run')
+    const all: Entry[] = [...fillers]
+    node.take(fillers)
+    for (const writes of writesOfPulls) {
+      const pull = writes.map(({ of, name, isDelete, back }, at) => {
+        const time = all.length + at + 1
+        if (isDelete) return tombstone(of === 'member' ? memberKey(name) : markerKey(name), time, ORIGIN)
+        if (of === 'member') return member(name, time)
+        // Rounded, so that different markers often hide the same entries.
+        const seenUpTo = time - back - ((time - back) % 4)
+        return liveEntry(markerKey(name), time, ORIGIN, encodeMarker({ seen: [[ORIGIN, seenUpTo]], deletedAt: time }))
+      })
+      all.push(...pull)
+      node.take(pull)
+      const fresh = new MemoryNode('fresh')
+      fresh.take(all)
+      expect(indexFault(node.value, fresh.value)).toBeUndefined()
+    }
+  })
+  fc.assert(property, { numRuns: 300 })
 })

@@ -110,7 +110,7 @@ export class ValueIndexes {
     const changed = new Set(changes.map(({ family }) => family))
     const hiding = [...changed].filter((family) => this.#hidesRows(family))
     for (const change of changes) this.#follow(change, nowMs)
-    for (const family of hiding) this.#showUnhiddenRows(family, nowMs)
+    for (const family of hiding) if (!this.#hidesRows(family)) this.#showUnhiddenRows(family, nowMs)
     for (const family of changed) {
       if (this.families.listIfSmall(family)) this.#forget(family)
       else this.#weigh(family)
@@ -121,11 +121,9 @@ export class ValueIndexes {
     return (this.#indexes.get(family)?.markers.hidingId ?? '') !== ''
   }
 
-  /** An index outlasts its last marker if it counts no hidden row. That count is exact only after all changes. */
+  /** The last marker has gone. After a sweep it has hidden nothing, and the index stays. */
   #showUnhiddenRows(family: IndexedFamily, nowMs: number): void {
-    const index = this.#indexes.get(family)
-    const lacksRows = index?.isComplete === true && index.hiddenCount > 0
-    if (!lacksRows || this.#hidesRows(family)) return
+    if (this.#indexes.get(family)?.hasAllRows === true) return
     this.#begin(family, nowMs)
     this.#reset.add(family.key)
   }
