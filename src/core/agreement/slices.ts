@@ -110,7 +110,7 @@ export class Slices {
     return this.#latest.get(key) ?? this.#former.get(key)
   }
 
-  /** `time`: the present, HLC. */
+  /** `time`: where the newest slice begins, HLC. Of the former generation, only open slices of the last second stay. */
   #forgetFormer(time: number): void {
     for (const [key, slice] of this.#former) {
       const { end, isFinished } = slice

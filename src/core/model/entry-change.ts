@@ -1,5 +1,6 @@
 /** A change of exactly one entry: the plain change of a client, or one that the core computes for a merged value. */
 
+import { REMOVED } from './entry.ts'
 import { unixMsFromHlc } from './hybrid-clock.ts'
 import type { ChangeOf, Delete, PlainChange } from './write-request.ts'
 
@@ -28,7 +29,7 @@ export function expiresAtOf(change: EntryChange, stamp: number): number | undefi
     case 'touchUntil':
       return change.expiresAt
     case 'removeVersion':
-      return 0
+      return REMOVED
     case 'delete':
       return undefined
   }

@@ -24,18 +24,17 @@ export type Life =
   /** A large value whose expiry marker has passed its time. */
   | 'expired'
 
-export interface LifeFacts {
-  /** Whether readers find any element. */
-  readonly exists: boolean
-  /** Whether the value has too many entries to write one for each, or has an expiry marker. */
-  readonly needsMarkers: boolean
-  /** Whether the time of its expiry marker has passed, and no later entry has another expiry. */
-  readonly hasEnded: boolean
-}
+/** The rows of a value, as a call finds them. */
+type Rows = Readonly<Pick<Transaction, 'element' | 'exists' | 'expiresAt' | 'isLarge' | 'stored'>>
 
-export function lifeOf({ exists, needsMarkers, hasEnded }: LifeFacts): Life {
-  if (!needsMarkers) return exists ? 'small' : 'absent'
-  if (exists) return 'large'
+function lifeOf(rows: Rows): Life {
+  // Other nodes may write expiry markers at the same time, and only a delete marker cancels those.
+  const hasAnyExpiryMarker = rows.element(EXPIRY_MARKER).shards.length > 0
+  const needsMarkers = hasAnyExpiryMarker || rows.isLarge
+  if (!needsMarkers) return rows.exists ? 'small' : 'absent'
+  if (rows.exists) return 'large'
+  // An entry with another expiry belongs to a later life of the key.
+  const hasEnded = rows.stored.markers.hasEnded && rows.expiresAt === undefined
   return hasEnded ? 'expired' : 'emptied'
 }
 
@@ -75,10 +74,7 @@ const WRITES: Readonly<Record<Life, Writes>> = {
 
 /** The row of the table for the present state of this value. */
 export function writesFor(value: Transaction): Writes {
-  // Other nodes may write expiry markers at the same time, and only a delete marker cancels those.
-  const hasAnyExpiryMarker = value.element(EXPIRY_MARKER).shards.length > 0
-  const hasEnded = value.stored.markers.hasEnded && value.expiresAt === undefined
-  return WRITES[lifeOf({ exists: value.exists, needsMarkers: hasAnyExpiryMarker || value.isLarge, hasEnded })]
+  return WRITES[lifeOf(value)]
 }
 
 /** The rule `inherit`: an entry that joins a value takes over its expiry, which `Transaction.put` sees to. */

@@ -4,7 +4,7 @@
  * versions take for a shard that counts nothing.
  */
 
-import type { Entry, EntryHead, LiveEntry, Version } from '../model/entry.ts'
+import { type Entry, type EntryHead, type LiveEntry, REMOVED, type Version } from '../model/entry.ts'
 import { DELETE_MARKER, elementOf, isMarkerKey, runOf } from '../model/hidden-key.ts'
 import { hlcFromUnixMs } from '../model/hybrid-clock.ts'
 import { parseJson } from '../model/json-text.ts'
@@ -121,7 +121,7 @@ function unionOf(markers: readonly Marker[]): ReadonlyMap<OriginId, number> {
 export function hides(markers: Markers, entry: EntryHead): boolean {
   if (markers.hidingId === '') return false
   const isAskedLater = markers.hasEnded && expiryOf(entry).askedAt > (markers.expiry?.askedAt ?? 0)
-  const end = isAskedLater && entry.expiresAt !== 0 ? markers.formerEnd : markers.end
+  const end = isAskedLater && entry.expiresAt !== REMOVED ? markers.formerEnd : markers.end
   return isDeleted(markers, entry) || (entry.renews ?? entry).time < end.at
 }
 
@@ -132,7 +132,7 @@ export function isDeleted({ deleted }: Markers, entry: EntryHead): boolean {
 
 /** Whether an entry or an event removes a marker, or something that the markers hide. Readers notice nothing of that. */
 export function isUpkeep(entry: Entry, markers: Markers): boolean {
-  return entry.expiresAt === 0 && (isMarkerKey(entry.key) || hides(markers, entry))
+  return entry.expiresAt === REMOVED && (isMarkerKey(entry.key) || hides(markers, entry))
 }
 
 /** HLC. */

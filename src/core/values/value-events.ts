@@ -1,6 +1,6 @@
 /** Turns the stored entries that have changed into the events that watchers get: of whole values, and of their elements. */
 
-import { type Entry, type LiveEntry, tombstone } from '../model/entry.ts'
+import { type Entry, type LiveEntry, REMOVED, tombstone } from '../model/entry.ts'
 import * as keys from '../model/hidden-key.ts'
 import { type ElementChange, elementEntryOf, type WatchEvent } from '../model/watch-event.ts'
 import type { Store } from '../store/store.ts'
@@ -35,7 +35,7 @@ export class ValueEvents {
   /** The events of all entries that have changed since a cursor. Any marker among them may have hidden or shown elements. */
   readonly sinceCursor = (entries: readonly Entry[]): readonly WatchEvent[] => {
     if (!this.#values.families.hasEverHeld) return entries
-    const markers = entries.filter(({ key, expiresAt }) => isMarker(key) && expiresAt !== 0)
+    const markers = entries.filter(({ key, expiresAt }) => keys.isMarker(key) && expiresAt !== REMOVED)
     const marked = markers.map(({ key }) => keys.ownerOf(key))
     return [...this.#eventsOf(entries, () => true), ...resetsOf(marked, () => true)]
   }
@@ -81,7 +81,8 @@ export class ValueEvents {
 
   /** The counts of a deleted value expire later than it, which changes nothing for readers. */
   #wasThere(key: string, expired: readonly Entry[]): boolean {
-    const isCount = (entry: Entry): boolean => entry.key !== key && keys.isShardKey(entry.key) && !isMarker(entry.key)
+    const isCount = (entry: Entry): boolean =>
+      entry.key !== key && keys.isShardKey(entry.key) && !keys.isMarker(entry.key)
     if (!expired.every(isCount)) return true
     const shardsOf = (element: string): readonly LiveEntry[] =>
       expired
@@ -120,11 +121,7 @@ function elementPrefixesOf(key: string): readonly string[] {
   return keys.COLLECTION_TYPES.map((type) => keys.elementKeyOf(key, keys.toElement(type, '')))
 }
 
-/** A removed element has the expiry 0, and has not expired. */
+/** The event of a removed element has an expiry too, but the element has not expired. */
 function isExpiry(event: Entry): event is Entry & { readonly expiresAt: number } {
-  return event.kind === 'tombstone' && event.expiresAt !== undefined && event.expiresAt !== 0
-}
-
-function isMarker(key: string): boolean {
-  return keys.isHiddenKey(key) && keys.isMarkerKey(key)
+  return event.kind === 'tombstone' && event.expiresAt !== undefined && event.expiresAt !== REMOVED
 }

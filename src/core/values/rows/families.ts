@@ -2,7 +2,7 @@
  * Groups the rows of the store by merged value. A *family* has the living hidden entries of a value, so removed and expired
  * ones cost readers nothing. Of those it keeps only the latest, which may be the version of the value.
  *
- * The rule `small`: a family of a few rows without markers is a linked list, first its ended row and then the living ones in
+ * The rule `listed`: a family of a few rows without markers is a linked list, first its ended row and then the living ones in
  * key order. It takes no room in the heap. Every other family has an object, and its value gets an index.
  */
 

@@ -1,5 +1,5 @@
 /**
- * A value whose family is a list. The rule `small`: it has no index, and the node keeps nothing of it between two calls.
+ * A value whose family is a list. The rule `listed`: it has no index, and the node keeps nothing of it between two calls.
  * Each call looks at its rows, in which the shards stand before the entries of elements.
  */
 
