@@ -106,17 +106,15 @@ export class ValueIndex implements Value {
     return read
   }
 
-  /**
-   * Moves on to this time, Unix ms. Returns false if a new index must take over, because other markers or an earlier time
-   * may show or hide any entry. When the last marker goes, the caller decides by `hasAllRows` after its updates.
-   */
+  /** Moves on to this time, Unix ms. Returns false if a new index must take over: other markers, or an earlier time, may show or hide any entry. */
   advanceTo(nowMs: number, haveMarkersChanged: boolean): boolean {
     if (nowMs < this.#nowMs) return false
     this.#nowMs = nowMs
     if (haveMarkersChanged || nowMs >= (this.markers.pending.expiresAt ?? NEVER_MS)) {
       const markers = this.#readMarkers()
       const hidesOthers = markers.hidingId !== this.markers.hidingId
-      if (hidesOthers && markers.hidingId !== '') return false
+      const hasNothingToShow = markers.hidingId === '' && this.isComplete && this.hiddenCount === 0
+      if (hidesOthers && !hasNothingToShow) return false
       this.markers = markers
     }
     for (const row of this.#expiries.takeExpired(nowMs)) this.update(row, this.#store.records.keyAt(row), 'changed')
@@ -154,11 +152,6 @@ export class ValueIndex implements Value {
   /** The living rows that readers do not find. */
   get hiddenCount(): number {
     return this.#livingCount - this.size
-  }
-
-  /** Whether readers find every living row, so that the end of a marker shows nothing new. */
-  get hasAllRows(): boolean {
-    return this.isComplete && this.hiddenCount === 0
   }
 
   get #livingCount(): number {

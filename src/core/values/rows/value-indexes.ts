@@ -110,7 +110,7 @@ export class ValueIndexes {
     const changed = new Set(changes.map(({ family }) => family))
     const hiding = [...changed].filter((family) => this.#hidesRows(family))
     for (const change of changes) this.#follow(change, nowMs)
-    for (const family of hiding) if (!this.#hidesRows(family)) this.#showUnhiddenRows(family, nowMs)
+    for (const family of hiding) this.#showUnhiddenRows(family, nowMs)
     for (const family of changed) {
       if (this.families.listIfSmall(family)) this.#forget(family)
       else this.#weigh(family)
@@ -121,9 +121,14 @@ export class ValueIndexes {
     return (this.#indexes.get(family)?.markers.hidingId ?? '') !== ''
   }
 
-  /** The last marker has gone. After a sweep it has hidden nothing, and the index stays. */
+  /**
+   * An index outlasts its last marker only if it counts no hidden row, both at that marker's change and after all changes.
+   * The first count misses rows whose changes are still to come, and the second misses entries that a shard has placed.
+   */
   #showUnhiddenRows(family: IndexedFamily, nowMs: number): void {
-    if (this.#indexes.get(family)?.hasAllRows === true) return
+    const index = this.#indexes.get(family)
+    const lacksRows = index?.isComplete === true && index.hiddenCount > 0
+    if (!lacksRows || this.#hidesRows(family)) return
     this.#begin(family, nowMs)
     this.#reset.add(family.key)
   }
