@@ -4,7 +4,7 @@
  * a node collected it ahead of the stable time. The upkeep of merged values collects by writes, which are remembered too.
  */
 
-import { type Entry, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
+import { type Entry, REMOVED, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
 import { isHiddenKey, isMarkerKey } from '../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
 import { compareRuns, nameOf, type OriginId, parseOrigin } from '../../src/core/model/origin.ts'
@@ -64,7 +64,9 @@ export class FloorsRaised {
   }
 
   #wrote(entries: readonly WrittenEntry[], members: Knowledge['members'], replica: Replica): void {
-    const sweeps = entries.filter(({ key, expiresAt }) => isHiddenKey(key) && (expiresAt === 0 || isMarkerKey(key)))
+    const sweeps = entries.filter(
+      ({ key, expiresAt }) => isHiddenKey(key) && (expiresAt === REMOVED || isMarkerKey(key)),
+    )
     if (sweeps.length === 0) return
     const knowledge = knowledgeOf(members, replica)
     for (const entry of sweeps) this.#sweeps.set(versionKey(entry), knowledge)

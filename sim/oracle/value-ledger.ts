@@ -42,6 +42,9 @@ export class ValueLedger {
   /** Operations that a node has made again, although it had seen the first attempt. */
   readonly repeated: MadeOperation[] = []
 
+  /** The errors with which nodes have refused calls because one of their own invariants failed. */
+  readonly internalErrors: string[] = []
+
   /** A node has made the operations of one call. */
   made(operations: readonly MadeOperation[]): void {
     const last = operations.at(-1)

@@ -3,6 +3,7 @@
  * seen and written. A call without an answer is repeated at another node, with its idempotency key.
  */
 
+import type { HearsayError } from '../../src/core/errors.ts'
 import type { Entry } from '../../src/core/model/entry.ts'
 import {
   DELETE_MARKER,
@@ -88,7 +89,11 @@ export class ValueCalls {
       const options = { idempotencyKey: { client: 'values', request }, triedForMs }
       // Some answers get lost, so the next node may have seen the first attempt.
       const isLost = attempt === 1 && request % LOST_EVERY === 0
-      node.host.write(partsOf(operation).map(changeOf), () => (isAnswered = !isLost), options)
+      const done = (error: HearsayError | undefined): void => {
+        isAnswered = !isLost
+        if (error?.code === 'ERR_INTERNAL') this.#ledger.internalErrors.push(`${node.name}: ${error.message}`)
+      }
+      node.host.write(partsOf(operation).map(changeOf), done, options)
       if (replica.run.isDurable) this.#record(call, replica, before)
       else this.#recordWhenMade(call, node, replica)
     }

@@ -76,7 +76,7 @@ function askedAtOf({ marker }: MadeOperation): number | undefined {
 
 /** Whether an element is missing, although no client has removed it and none of its entries has expired by itself. */
 function isLost(
-  { ledger, valueLedger }: Scene,
+  { ledger, valueLedger, plan }: Scene,
   value: Value,
   entry: Entry,
   ask: MadeOperation,
@@ -92,19 +92,25 @@ function isLost(
   if (isReplaced || isRemoved || hasExpired) return false
   // The upkeep has removed the element at its former expiry, and did not know the run that had prolonged the value.
   const isSweptEarly = writes.some((one) => ledger.isSweptWithout(one, ask.version))
-  return !ledger.exemptions.grant('touchOfUnknownRun', isSweptEarly)
+  return !ledger.exemptions.grant('touchOfUnknownRun', plan.forgetAfterMs !== undefined && isSweptEarly)
 }
 
 /** Whether an element was written before the end, and each other call has either lost to `ask` or has seen both. */
-function hasOutlived({ ledger }: Scene, entry: Entry, ask: MadeOperation, others: readonly MadeOperation[]): boolean {
+function hasOutlived(
+  { ledger, plan }: Scene,
+  entry: Entry,
+  ask: MadeOperation,
+  others: readonly MadeOperation[],
+): boolean {
   const version = valueVersionOf(entry)
   if (unixMsFromHlc(version.time) >= endOf(ask) - ROUNDING_MS) return false
   const hasSeenEnd = ({ seen, version: { time } }: MadeOperation): boolean =>
     isSeen(seen, ask.version) && isSeen(seen, version) && unixMsFromHlc(time) > endOf(ask) + ROUNDING_MS
   const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && isEarlier(one, ask)
   if (!others.every((one) => hasLost(one) || hasSeenEnd(one))) return false
-  // The upkeep has removed the marker, and did not know the run that had written the element.
+  // The marker goes without the word of forgotten members, at a node that does not know the author of the element.
+  const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)
   const markerWrites = ledger.writesOf(ask.marker?.key ?? '').filter(({ time }) => time > ask.version.time)
-  const isSweptEarly = markerWrites.some((one) => ledger.isSweptWithout(one, version))
+  const isSweptEarly = mayBeForgotten && markerWrites.some((one) => ledger.isSweptWithout(one, version))
   return !ledger.exemptions.grant('expiryOfForgottenMember', isSweptEarly) && !ledger.isCornerCase(entry.key)
 }

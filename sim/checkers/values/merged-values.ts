@@ -53,8 +53,8 @@ export class MergedValues extends SceneChecker implements Checker {
 
   sample(): void {
     const { valueLedger, nodes } = this.scene
-    const unswept = this.#sweptMarkers.sample()
-    if (unswept !== undefined) throw this.broken(unswept)
+    const finding = valueLedger.internalErrors[0] ?? this.#sweptMarkers.sample()
+    if (finding !== undefined) throw this.broken(finding)
     for (const key of valueLedger.ending)
       for (const { node, replica } of serving(nodes)) {
         const fault = replica.store.isApplying ? undefined : expiryFault(this.scene, replica, key, node.readMs())
