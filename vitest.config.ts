@@ -9,6 +9,7 @@ import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type Plugin } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { PATIENCE_MS } from './test/suites/patience.ts'
 
 const ALL = ['test/**/*.test.ts']
 const REPLACING_MODULES = ['test/platform/full-folder.test.ts']
@@ -70,6 +71,7 @@ export default defineConfig({
   test: {
     testTimeout: 180_000,
     hookTimeout: 180_000,
+    expect: { poll: { timeout: PATIENCE_MS, interval: 10 } },
     maxWorkers: 3,
     maxConcurrency: 8,
     // Most code runs for a few seconds only, so V8 saves more time when it compiles less than it loses by slower code.

@@ -2,13 +2,33 @@
 
 import { setTimeout } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
-import type { Lease } from '../../src/client/leases/lease.ts'
+import type { Lease, LeaseHolder } from '../../src/client/leases/lease.ts'
+import type { HearsayError } from '../../src/core/errors.ts'
+import type { HearsayNode } from '../../src/node/create-node.ts'
 import { describeTogether } from '../suites/cleanup.ts'
 import { eventually, startClient, startCluster, startNode, startVoter } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
 import { itNeeds } from '../suites/system.ts'
 
-const LEASE = { leaseMs: 2_000 } as const
+/** No pause of a busy machine ends this lease. */
+const LEASE = { leaseMs: 60_000 } as const
+/** Succeeds only if the former holder has released its `LEASE`. */
+const BEFORE_ITS_END = { ...LEASE, timeout: 45_000 } as const
+/** For tests that wait for the end of a lease. They must also pass if its holder loses it early. */
+const SHORT_LEASE = { leaseMs: 2_000 } as const
+
+/** A call that gives up before the voters have answered cannot know of the holder, so it is repeated. */
+async function refusalAt(node: HearsayNode): Promise<unknown> {
+  for (;;) {
+    const outcome = await node.acquire('job', { ...LEASE, timeout: 300 }).catch((error: HearsayError) => error)
+    if (!('code' in outcome) || outcome.code !== 'ERR_NO_MAJORITY') return outcome
+  }
+}
+
+async function holderAt(node: HearsayNode): Promise<LeaseHolder | undefined> {
+  for await (const holder of node.watchLease('job')) return holder
+  return undefined
+}
 
 describeTogether('a lease', () => {
   it('needs voters, which an operator names once', async () => {
@@ -61,7 +81,7 @@ describeTogether('a lease', () => {
     const first = await a.acquire('job', LEASE)
     expect(first.state).toBeUndefined()
     await first.save({ upTo: 7 })
-    await expect(b.acquire('job', { ...LEASE, timeout: 300 })).rejects.toMatchObject({
+    expect(await refusalAt(b)).toMatchObject({
       code: 'ERR_LEASE_HELD',
       message: expect.stringContaining('a holds'),
     })
@@ -79,8 +99,7 @@ describeTogether('a lease', () => {
   it('goes to the next holder at once when the node of the present one leaves the cluster', async () => {
     const [a, b, c] = await startCluster('abc')
     await a.setVoters(['a'])
-    const long = { leaseMs: 60_000 }
-    const held = await c.acquire('lock', long)
+    const held = await c.acquire('lock', LEASE)
     const steps: string[] = []
     const slowToEnd = async ({ ended }: Lease): Promise<void> => {
       steps.push('begun')
@@ -89,9 +108,9 @@ describeTogether('a lease', () => {
       await setTimeout(50)
       steps.push('ended')
     }
-    const work = c.lead('job', slowToEnd, long)
+    const work = c.lead('job', slowToEnd, LEASE)
     await eventually(() => steps.length === 1)
-    const next = Promise.all(['lock', 'job'].map((name) => b.acquire(name, { ...long, timeout: 20_000 })))
+    const next = Promise.all(['lock', 'job'].map((name) => b.acquire(name, BEFORE_ITS_END)))
     next.then(
       () => steps.push('next'),
       () => {},
@@ -105,27 +124,34 @@ describeTogether('a lease', () => {
   it('is granted and keeps its state after other nodes have taken the seats of most voters', async () => {
     const [a, b] = await startCluster('abcde')
     await a.setVoters(['a', 'b', 'c'])
-    const first = await a.acquire('job', LEASE)
-    await first.save('done')
-    await first.release()
+    const save = async (lease: Lease): Promise<Lease> => {
+      await lease.save('done')
+      return lease
+    }
+    const first = await a.lead('job', save, SHORT_LEASE)
     await Promise.all([a.replaceVoter('b', 'd'), a.replaceVoter('c', 'e')])
     await a.replaceVoter('a', 'b')
-    const second = await b.acquire('job', { ...LEASE, timeout: 8_000 })
+    const second = await b.acquire('job', SHORT_LEASE)
     expect([second.state, second.token > first.token]).toEqual(['done', true])
   })
 
   it('shows the token of its holder also after another node has taken the seat of a voter', async () => {
     const [a, b] = await startCluster('abcd')
     await a.setVoters(['a', 'b', 'c'])
-    const { token } = await b.acquire('job', LEASE)
-    await a.replaceVoter('c', 'd')
-    // The new voter has a greater number, and the holder renews the lease with it.
-    await eventually(() => b.status().leases?.some(({ number }) => number > token))
-    for await (const holder of a.watchLease('job')) {
+    // If a pause of the machine ends the lease, the seat moves back under a longer one.
+    for (let round = 0; ; round++) {
+      const lease = await b.acquire('job', { leaseMs: SHORT_LEASE.leaseMs * 2 ** round })
+      const { token } = lease
+      await (round % 2 === 0 ? a.replaceVoter('c', 'd') : a.replaceVoter('d', 'c'))
+      // The new voter has a greater number, and the holder renews the lease with it.
+      await eventually(() => !lease.isHeld || b.status().leases?.some(({ number }) => number > token))
+      const holder = await holderAt(a)
+      const { leaseTokens } = b.status()
+      if (!lease.isHeld) continue
       expect(holder).toEqual({ node: 'b', token })
-      break
+      expect(leaseTokens).toEqual([{ name: 'job', token }])
+      return
     }
-    expect(b.status().leaseTokens).toEqual([{ name: 'job', token }])
   })
 
   it('stays with work that waits for its end, and warns of work that returns at once', async () => {
@@ -143,8 +169,8 @@ describeTogether('a lease', () => {
       },
       LEASE,
     )
-    await expect(node.acquire('job', { ...LEASE, timeout: 300 })).rejects.toMatchObject({ code: 'ERR_LEASE_HELD' })
     await eventually(() => steps.length > 0)
+    expect(await refusalAt(node)).toMatchObject({ code: 'ERR_LEASE_HELD' })
     expect(steps).toEqual(['begin'])
     await node.close()
     await leading
@@ -163,16 +189,16 @@ describeTogether('a lease', () => {
     const results = await Promise.all([a, b, a, b].map((node) => node.lead('job', work, LEASE)))
     expect(results).toEqual([1, 1, 1, 1])
     await expect(a.lead('job', () => Promise.reject(new Error('no')), LEASE)).rejects.toThrow('no')
-    await expect(b.acquire('job', { ...LEASE, timeout: 1_000 })).resolves.toMatchObject({ isHeld: true })
+    await expect(b.acquire('job', BEFORE_ITS_END)).resolves.toMatchObject({ isHeld: true })
   })
 
   it('of a client goes back before the client closes', async () => {
     const node = await startVoter()
     const kv = startClient(node.url)
-    const lease = await kv.acquire('job', { leaseMs: 60_000 })
+    const lease = await kv.acquire('job', LEASE)
     expect(node.status().leaseTokens).toEqual([{ name: 'job', token: lease.token, client: '127.0.0.1' }])
     await lease.save({ upTo: 3 })
-    const next = node.acquire('job', { timeout: 20_000 })
+    const next = node.acquire('job', BEFORE_ITS_END)
     await lease.release()
     await kv.close()
     expect((await next).state).toEqual({ upTo: 3 })
@@ -183,21 +209,23 @@ describeTogether('a lease', () => {
     const program = `
     import { connect } from 'hearsay/client'
     const kv = connect('${node.url}')
-    const lease = await kv.acquire('job', { leaseMs: ${LEASE.leaseMs} })
-    console.log('token', lease.token, lease.isHeld)
-    lease.signal.addEventListener('abort', () => console.log('over', lease.isHeld))
-    await new Promise((resolve) => lease.signal.addEventListener('abort', resolve))
-    const again = await kv.acquire('job', { leaseMs: ${LEASE.leaseMs} })
+    const lease = await kv.acquire('job', { leaseMs: ${SHORT_LEASE.leaseMs} })
+    console.log('token', lease.token)
+    await lease.ended
+    console.log('over', lease.isHeld)
+    for await (const _ of process.stdin) break
+    const again = await kv.acquire('job', { leaseMs: ${SHORT_LEASE.leaseMs} })
     console.log('again', again.token)
     await kv.close()`
-    const paused = spawnProgram(process.execPath, ['--input-type=module', '-e', program])
-    const [, token] = await paused.until(/token (\d+) true/)
+    const paused = spawnProgram(process.execPath, ['--input-type=module', '-e', program], { stdio: 'pipe' })
+    const [, token] = await paused.until(/token (\d+)\n/)
     paused.pause()
-    const lease = await node.acquire('job', { ...LEASE, timeout: 3 * LEASE.leaseMs })
+    const lease = await node.acquire('job', BEFORE_ITS_END)
     expect(lease.token).toBeGreaterThan(Number(token))
     paused.resume()
     await paused.until(/over false/)
     await lease.release()
+    paused.write('compete again\n')
     const [, again] = await paused.until(/again (\d+)/)
     expect(Number(again)).toBeGreaterThan(lease.token)
   })

@@ -15,7 +15,7 @@ it('becomes the keeper if the browser refuses channels and locks', async () => {
   vi.stubGlobal('navigator', { locks: { request: refuse } })
   const kept = vi.fn()
   const tabs = joinBrowserTabs('notes', { kept, heard: () => {}, isOfUse: () => true })
-  await vi.waitFor(() => expect(kept).toHaveBeenCalledWith(true))
+  await expect.poll(() => kept).toHaveBeenCalledWith(true)
   tabs.post({ kind: 'saved' })
   tabs.close()
 })

@@ -9,6 +9,7 @@ import { partsOf } from '../../src/client/client-parts.ts'
 import { type Codec, json, string } from '../../src/client/codecs/codec.ts'
 import { connect } from '../../src/client/connect.ts'
 import type { WatchSink } from '../../src/client/store/byte-store.ts'
+import type { Store } from '../../src/client/store/store.ts'
 import { isCursor } from '../../src/client/store/watch-stream.ts'
 import { createNode } from '../../src/node/create-node.ts'
 import { DeviceMirror } from '../../src/offline/device-mirror.ts'
@@ -16,6 +17,14 @@ import { type Conflict, type OfflineMirror, offline } from '../../src/offline/in
 import type { DeviceStorage } from '../../src/offline/storage/device-storage.ts'
 import { until } from '../scenarios/served.ts'
 import { itOnDevice as it, NOWHERE } from '../suites/device-bench.ts'
+
+/** Both writes are one batch, so that no pause of the machine lets the value expire before its touch. */
+async function putAndProlong(node: Store, key: string, value: unknown, ttl: number): Promise<void> {
+  await node.batch([
+    { type: 'put', key, value, ttl },
+    { type: 'touch', key, ttl: 600_000 },
+  ])
+}
 
 /** Of two writes in one millisecond, either may win. */
 async function untilLater(): Promise<void> {
@@ -121,8 +130,7 @@ it('keeps a value to which a touch has given more time, also offline', async ({ 
   }
   const heard: unknown[] = []
   mirror.subscribe((key) => heard.push(mirror.get(key)))
-  await node.put('notes/status', 'online', { ttl: 300 })
-  await node.touch('notes/status', { ttl: 60_000 })
+  await putAndProlong(node, 'notes/status', 'online', 300)
   await until('the device asks at the first end', () => asked > 0)
   expect([mirror.get('status'), heard, asked]).toEqual(['online', ['online'], 1])
   await end()
@@ -137,8 +145,7 @@ it('shows a value again that was touched before the device went offline', async 
   const counted: WatchSink = { hasRoom: true, push: (item) => void (isCursor(item) && cursors++) }
   partsOf(client).bytes.watch({ gte: 'notes/' }, undefined, counted, () => {})
   await until('the watch has begun', () => cursors > 0)
-  await node.put('notes/status', 'online', { ttl: 4_000 })
-  await node.touch('notes/status', { ttl: 60_000 })
+  await putAndProlong(node, 'notes/status', 'online', 4_000)
   const before = cursors
   // The node does not tell of a touch that the cursor of the device includes.
   await until('a cursor includes the touch', () => cursors > before)
@@ -157,10 +164,11 @@ it('shows no value after its end once it is closed', async ({ node, device, end 
   const mirror = await device(client)
   await mirror.sync()
   partsOf(client).bytes.read = () => new Promise(() => {})
-  await node.put('notes/soon', 1, { ttl: 200 })
-  await node.touch('notes/soon', { ttl: 60_000 })
+  const heard = new Set<string>()
+  mirror.subscribe((key) => heard.add(key))
+  await putAndProlong(node, 'notes/soon', 1, 200)
   await node.put('notes/later', 2, { ttl: 1_500 })
-  await until('both values arrive', () => mirror.size === 2)
+  await until('both values arrive', () => heard.size === 2)
   // The first value has ended, and shows until the node answers.
   await new Promise((resolve) => setTimeout(resolve, 500))
   await end()

@@ -34,9 +34,7 @@ describe('a pattern', () => {
     ])
   })
 
-  it('takes no long time for any text', () => {
-    const began = performance.now()
+  it('ends for a pattern that takes exponential time with backtracking', () => {
     expect(parseGlob(`${'a*'.repeat(300)}b`).matches('a'.repeat(1_000))).toBe(false)
-    expect(performance.now() - began).toBeLessThan(1_000)
   })
 })

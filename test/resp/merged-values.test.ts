@@ -2,7 +2,7 @@
 
 import { Redis } from 'ioredis'
 import { createClient } from 'redis'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { connect } from '../../src/client/index.ts'
 import { createNode, type HearsayNode, type NodeOptions } from '../../src/node/create-node.ts'
 
@@ -58,8 +58,7 @@ describe('two nodes', () => {
     const [one, two, cut] = await pair()
     const reads = ['GET stock', 'HGETALL cart', 'SMEMBERS online', 'ZRANGE board 0 -1 WITHSCORES']
     const agree = async (expected: readonly unknown[]): Promise<void> => {
-      for (const { client } of [one, two])
-        await vi.waitFor(async () => expect(await ask(client, ...reads)).toEqual(expected), { timeout: 10_000 })
+      for (const { client } of [one, two]) await expect.poll(() => ask(client, ...reads)).toEqual(expected)
     }
     await ask(one.client, 'SET stock 100', 'HSET cart milk 1 tea 2', 'SADD online ada bob', 'ZADD board 5 ada 3 bob')
     await agree(['100', ['milk', '1', 'tea', '2'], ['ada', 'bob'], ['bob', '3', 'ada', '5']])
@@ -84,7 +83,7 @@ describe('two nodes', () => {
     const [one, two, cut] = await pair()
     // The first merged value needs every member.
     await ask(one.client, 'INCR other')
-    await vi.waitFor(async () => expect(await ask(two.client, 'GET other')).toEqual(['1']), { timeout: 10_000 })
+    await expect.poll(() => ask(two.client, 'GET other')).toEqual(['1'])
     await cut(true)
     const begin = 'SET calls 0 EX 60 NX'
     expect(await Promise.all([one, two].map(({ client }) => ask(client, begin, 'INCR calls', begin)))).toEqual([
@@ -92,7 +91,7 @@ describe('two nodes', () => {
       ['OK', 1, null],
     ])
     await cut(false)
-    await vi.waitFor(async () => expect(await ask(two.client, 'GET calls')).toEqual(['2']), { timeout: 10_000 })
+    await expect.poll(() => ask(two.client, 'GET calls')).toEqual(['2'])
     expect(await two.client.ttl('calls')).toBeGreaterThan(50)
   })
 })

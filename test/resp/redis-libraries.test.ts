@@ -20,6 +20,7 @@ import { io } from 'socket.io-client'
 import { describe, expect, it, vi } from 'vitest'
 import { atEnd } from '../suites/cleanup.ts'
 import { eventually, listen, startRedisNode } from '../suites/nodes.ts'
+import { PATIENCE_MS } from '../suites/patience.ts'
 import { redis } from './redis-socket.ts'
 
 const require = createRequire(import.meta.url)
@@ -122,7 +123,7 @@ describe('works with', () => {
           }
           expect([current, ttl > 50_000]).toEqual([2, true])
         },
-        { timeout: 10_000 },
+        { timeout: PATIENCE_MS },
       )
     expect(await call(fastify[0] as FastifyStore, 'decr')).toMatchObject({ current: 1 })
     await expect(limiters[0]?.consume('ada', 7)).rejects.toMatchObject({ consumedPoints: 11 })

@@ -1,14 +1,14 @@
 /**
- * Runs each benchmark at a tiny size in one process of the built code, and checks its rows. No test judges a figure.
+ * Runs each benchmark at a tiny size in its own process of the built code, and checks its rows. No test judges a figure.
  */
 
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { redisVersion } from '../../scripts/bench/redis-server.ts'
 import { findChromium } from '../../scripts/chromium.ts'
+import { scratchFolder } from '../suites/cleanup.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
@@ -79,32 +79,24 @@ function runBench(...flags: string[]): { status: number | null; stdout: string; 
 }
 
 describe.runIf(RUNS_SLOW_TESTS)('npm run bench', () => {
-  let reports: readonly BenchReport[]
-
-  beforeAll(() => {
-    const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-    const { status, stdout, stderr } = runBench(...Object.keys(ROWS), '--json', '--dir', folder, ...TINY)
+  it.each(Object.entries(ROWS))('%s prints its rows, and leaves no files', (name, rows) => {
+    const folder = scratchFolder()
+    const { status, stdout, stderr } = runBench(name, '--json', '--dir', folder, ...TINY)
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(readdirSync(folder)).toEqual([])
-    reports = stdout
-      .trimEnd()
-      .split('\n')
-      .map((line) => JSON.parse(line) as BenchReport)
-    return () => rmSync(folder, { recursive: true, force: true })
-  })
-
-  it.each(Object.entries(ROWS))('%s prints its rows', (name, rows) => {
-    const found = reports.find(({ bench }) => bench === name)?.rows ?? []
-    expect(found.map(({ what }) => what)).toEqual(rows)
-    for (const { hearsay } of found)
+    const report = JSON.parse(stdout) as BenchReport
+    expect(report.bench).toBe(name)
+    expect(report.rows.map(({ what }) => what)).toEqual(rows)
+    for (const { hearsay } of report.rows)
       expect(hearsay).toMatchObject({ median: expect.any(Number), rounds: expect.any(Array) })
   })
 
-  it('prints a table without --json', () => {
-    const { status, stdout } = runBench('get', ...TINY)
+  it('prints a table for each benchmark without --json', () => {
+    const { status, stdout } = runBench('get', 'client', ...TINY)
     expect(status).toBe(0)
     expect(stdout).toMatch(/hearsay +bare +ratio +goal/)
     expect(stdout).toMatch(/get, bytes +ns +\S+/)
+    expect(stdout).toContain('put, 3 in flight')
   })
 
   it('exits with 2 for an unknown benchmark, size or part', () => {

@@ -1,6 +1,7 @@
 /** A Chromium that starts little besides its page, and the waits of the tests that use it. */
 
 import { Chromium, findChromium } from '../../scripts/chromium.ts'
+import { PATIENCE_MS } from './patience.ts'
 
 const file = findChromium()
 export const HAS_CHROMIUM: boolean = file !== undefined
@@ -26,7 +27,7 @@ export function untilShown(
   property = 'innerText',
 ): Promise<string> {
   return browser.evaluate(`new Promise((resolve, reject) => {
-    const endMs = performance.now() + 20000
+    const endMs = performance.now() + ${PATIENCE_MS}
     const look = () => {
       const text = document.querySelector(${JSON.stringify(selector)})?.${property} ?? ''
       if (${pattern}.test(text)) resolve(text)

@@ -8,6 +8,7 @@ import type { Client, ConnectOptions } from '../../src/client/client.ts'
 import { connect } from '../../src/client/connect.ts'
 import { createNode, type HearsayNode, type NodeOptions, startNode as startUntil } from '../../src/node/create-node.ts'
 import { atEnd } from './cleanup.ts'
+import { PATIENCE_MS } from './patience.ts'
 
 export const QUIET = { listen: '127.0.0.1:0', logLevel: 'silent' } as const
 
@@ -70,5 +71,5 @@ export async function listen(server: Server): Promise<string> {
 
 /** Polls until the result is truthy, because the outside world does not call back. */
 export function eventually<T>(look: () => T | Promise<T>): Promise<T> {
-  return vi.waitUntil(look, { timeout: 20_000, interval: 5 })
+  return vi.waitUntil(look, { timeout: PATIENCE_MS, interval: 5 })
 }
