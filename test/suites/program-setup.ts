@@ -2,16 +2,17 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import { areBundlesCurrent, bundleAll } from '../../scripts/bundles.ts'
 import { noteCommit } from '../../scripts/commit-note.ts'
-import { bundlePages } from '../../scripts/page-bundle.ts'
-import { bundleProgram } from '../../scripts/program-bundle.ts'
 import { ROOT } from './doc-page.ts'
+
+/** All projects but the tests themselves, which run from their sources. `npm run build` checks their types. */
+const PROJECTS = ['src', 'src/dashboard', 'src/offline/browser', 'sim', 'scripts']
 
 export async function setup(): Promise<void> {
   const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
-  const { status } = spawnSync(process.execPath, [compiler, '-b'], { cwd: ROOT, stdio: 'inherit' })
+  const { status } = spawnSync(process.execPath, [compiler, '-b', ...PROJECTS], { cwd: ROOT, stdio: 'inherit' })
   if (status !== 0) throw new Error('the sources have type errors: see above')
-  await bundleProgram(ROOT)
-  await bundlePages(ROOT)
+  if (!areBundlesCurrent(ROOT)) await bundleAll(ROOT)
   noteCommit(ROOT)
 }
