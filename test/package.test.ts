@@ -21,7 +21,7 @@ async function runInRoot(
 }
 
 describeTogether('the package', () => {
-  it('holds the built code and its documents, and nothing else', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('holds the built code and its documents, and nothing else', async () => {
     // On Windows npm is a batch file, which only a shell runs.
     const pack = spawnProgram('npm pack --dry-run --json --ignore-scripts', [], { cwd: ROOT, shell: true })
     await pack.ended
@@ -59,7 +59,7 @@ describeTogether('the package', () => {
     expect([scripts.prepare, scripts.build]).toEqual(['npm run build', 'tsc -b && node dist/scripts/build-program.js'])
   })
 
-  it('has entries that publint finds no fault with', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('has entries that publint finds no fault with', async () => {
     const { messages } = await publint({ pkgDir: ROOT, strict: true, pack: false })
     expect(messages).toEqual([])
   })
@@ -145,21 +145,25 @@ describeTogether('the package', () => {
     ])
   })
 
-  it('tells an old Node.js in one sentence: by the command, in the clone, by import and by require', async () => {
-    const sentence = 'hearsay needs Node.js 20.19 or a later 20, or 22.12 or later, but this is Node.js 18.1.0.\n'
-    const age = `Object.defineProperty(process.versions, 'node', { value: '18.1.0' })`
-    const run = (...words: string[]) => runInRoot(process.execPath, '--import', `data:text/javascript,${age}`, ...words)
-    for (const file of ['dist/src/program/main.js', 'scripts/node-version/clone.js'])
-      expect(await run(file)).toEqual({ code: 1, stdout: '', stderr: sentence })
-    const load = `for (const name of ['hearsay', 'client', 'offline']) {
+  it.runIf(RUNS_SLOW_TESTS)(
+    'tells an old Node.js in one sentence: by the command, in the clone, by import and by require',
+    async () => {
+      const sentence = 'hearsay needs Node.js 20.19 or a later 20, or 22.12 or later, but this is Node.js 18.1.0.\n'
+      const age = `Object.defineProperty(process.versions, 'node', { value: '18.1.0' })`
+      const run = (...words: string[]) =>
+        runInRoot(process.execPath, '--import', `data:text/javascript,${age}`, ...words)
+      for (const file of ['dist/src/program/main.js', 'scripts/node-version/clone.js'])
+        expect(await run(file)).toEqual({ code: 1, stdout: '', stderr: sentence })
+      const load = `for (const name of ['hearsay', 'client', 'offline']) {
       const tell = (error) => console.log(error.message)
       import('./dist/src/library/' + name + '.js').catch(tell)
       try { require('./dist/src/commonjs/' + name + '.cjs') } catch (error) { tell(error) }
     }`
-    expect((await run('-e', load)).stdout).toBe(sentence.repeat(6))
-    // An old Node.js would refuse this import before the check runs.
-    expect(read('dist/src/library/hearsay.js')).not.toMatch(/import \{.*crc32.*\} from "node:zlib"/)
-  })
+      expect((await run('-e', load)).stdout).toBe(sentence.repeat(6))
+      // An old Node.js would refuse this import before the check runs.
+      expect(read('dist/src/library/hearsay.js')).not.toMatch(/import \{.*crc32.*\} from "node:zlib"/)
+    },
+  )
 
   it('brings no package that runs a script at its installation', () => {
     const lock = JSON.parse(read('package-lock.json')) as { packages: Record<string, Record<string, unknown>> }

@@ -93,97 +93,100 @@ function masked(text: string): string {
 }
 
 describeTogether('the demo', () => {
-  it('does what the tour in docs/ shows, and keeps all data of killed and stopped nodes', async () => {
-    const dir = scratchFolder()
-    const script = await start(dir)
-    // The hint must work for every verb, also for those without --url.
-    const assignment = IS_WINDOWS ? "\\$env:HEARSAY_URL='(.*)'" : 'export HEARSAY_URL=(.*)'
-    const hint = new RegExp(`^From another terminal in this folder: ${assignment}\\n +hearsay get `, 'm')
-    const [, url = ''] = hint.exec(script.output) ?? []
-    expect(script.output).toContain(`n1  ${url}  redis:`)
-    const [shownStart = '', shownCommands = ''] = TOUR.blocks('text')
-    const asShown = (text: string): string =>
-      masked(text.replaceAll(dir + sep, '.hearsay/').replaceAll(dir, '.hearsay'))
-    expect(asShown(script.output.slice(0, script.output.indexOf('\n\nTry:')))).toBe(asShown(shownStart))
-    const typed = [...shownCommands.matchAll(/^hearsay> (.*)$/gm)].map(([, line = '']) => line)
-    expect(typed.length).toBeGreaterThan(8)
-    expect(typed.pop()).toBe('quit')
-    let said = ''
-    for (const line of typed) said += `hearsay> ${line}\n${await script.ask(line)}`
-    expect(asShown(said)).toBe(asShown(shownCommands.slice(0, shownCommands.indexOf('hearsay> quit'))))
+  it.runIf(RUNS_SLOW_TESTS)(
+    'does what the tour in docs/ shows, and keeps all data of killed and stopped nodes',
+    async () => {
+      const dir = scratchFolder()
+      const script = await start(dir)
+      // The hint must work for every verb, also for those without --url.
+      const assignment = IS_WINDOWS ? "\\$env:HEARSAY_URL='(.*)'" : 'export HEARSAY_URL=(.*)'
+      const hint = new RegExp(`^From another terminal in this folder: ${assignment}\\n +hearsay get `, 'm')
+      const [, url = ''] = hint.exec(script.output) ?? []
+      expect(script.output).toContain(`n1  ${url}  redis:`)
+      const [shownStart = '', shownCommands = ''] = TOUR.blocks('text')
+      const asShown = (text: string): string =>
+        masked(text.replaceAll(dir + sep, '.hearsay/').replaceAll(dir, '.hearsay'))
+      expect(asShown(script.output.slice(0, script.output.indexOf('\n\nTry:')))).toBe(asShown(shownStart))
+      const typed = [...shownCommands.matchAll(/^hearsay> (.*)$/gm)].map(([, line = '']) => line)
+      expect(typed.length).toBeGreaterThan(8)
+      expect(typed.pop()).toBe('quit')
+      let said = ''
+      for (const line of typed) said += `hearsay> ${line}\n${await script.ask(line)}`
+      expect(asShown(said)).toBe(asShown(shownCommands.slice(0, shownCommands.indexOf('hearsay> quit'))))
 
-    await script.ask('del greeting n2')
-    await script.askUntil('get greeting', 'all agree: (nothing)')
-    await script.ask('partition n1,n2 | n3')
-    await script.ask('put brief 1 n3 --ttl 1h')
-    await script.askUntil('get brief n3', '1')
-    expect(await script.ask('get brief n1')).toBe('(nothing)\n')
-    expect(await script.ask('status')).toContain('network cut: n1,n2 | n3; the nodes differ')
-    expect(await script.ask('get brief --json n3')).toContain('"value":1')
-    expect(await script.ask('help')).toMatch(/staleness is .*\n.*equal contents hold /)
-    await script.ask('put offset -abc n2')
-    expect(await script.ask('GET offset n1')).toBe('"-abc"\n')
-    expect(await script.ask('put a')).toContain('put needs KEY VALUE [NODE]')
-    await script.ask('heal')
+      await script.ask('del greeting n2')
+      await script.askUntil('get greeting', 'all agree: (nothing)')
+      await script.ask('partition n1,n2 | n3')
+      await script.ask('put brief 1 n3 --ttl 1h')
+      await script.askUntil('get brief n3', '1')
+      expect(await script.ask('get brief n1')).toBe('(nothing)\n')
+      expect(await script.ask('status')).toContain('network cut: n1,n2 | n3; the nodes differ')
+      expect(await script.ask('get brief --json n3')).toContain('"value":1')
+      expect(await script.ask('help')).toMatch(/staleness is .*\n.*equal contents hold /)
+      await script.ask('put offset -abc n2')
+      expect(await script.ask('GET offset n1')).toBe('"-abc"\n')
+      expect(await script.ask('put a')).toContain('put needs KEY VALUE [NODE]')
+      await script.ask('heal')
 
-    // The dashboard of each node sends its orders to the demo, so it goes on when that node is killed.
-    const page = await fetch(url.replace('ws', 'http'), { headers: { accept: 'text/html' } })
-    const settings = /<meta name="hearsay" content="([^"]*)">/.exec(await page.text())?.[1] ?? ''
-    const { nodes, controls } = JSON.parse(settings.replaceAll('&quot;', '"'))
-    expect(nodes[0]).toEqual({ name: 'n1', url })
-    expect(await (await fetch(`${controls}/text`)).text()).toContain(`>${JSON.stringify(nodes)}</script>`)
-    const order = async (origin: string, what: object): Promise<string> => {
-      const headers = { origin, 'content-type': 'application/json' }
-      return (await fetch(`${controls}/control`, { method: 'POST', headers, body: JSON.stringify(what) })).text()
-    }
-    expect(await order('http://stranger.example', { do: 'kill', node: 'n1' })).toContain('ERR_NOT_ALLOWED')
-    // A second cut keeps the first one.
-    expect(await order(controls, { do: 'cut', nodes: [] })).toContain('ERR_USAGE')
-    expect(await order(controls, { do: 'cut', nodes: ['n3'] })).toContain('Cut: n1,n2 | n3.')
-    expect(await order(controls, { do: 'cut', nodes: ['n1'] })).toContain('Cut: n2 | n1 | n3.')
-    expect(await order(controls, { do: 'heal' })).toContain('The network is whole again')
-    for (const verb of ['pause', 'restart'])
-      expect(await order(controls, { do: verb, node: 'n9' })).toContain('no node is named')
-    expect(await order(controls, { do: 'quit' })).toContain('an order is one of')
+      // The dashboard of each node sends its orders to the demo, so it goes on when that node is killed.
+      const page = await fetch(url.replace('ws', 'http'), { headers: { accept: 'text/html' } })
+      const settings = /<meta name="hearsay" content="([^"]*)">/.exec(await page.text())?.[1] ?? ''
+      const { nodes, controls } = JSON.parse(settings.replaceAll('&quot;', '"'))
+      expect(nodes[0]).toEqual({ name: 'n1', url })
+      expect(await (await fetch(`${controls}/text`)).text()).toContain(`>${JSON.stringify(nodes)}</script>`)
+      const order = async (origin: string, what: object): Promise<string> => {
+        const headers = { origin, 'content-type': 'application/json' }
+        return (await fetch(`${controls}/control`, { method: 'POST', headers, body: JSON.stringify(what) })).text()
+      }
+      expect(await order('http://stranger.example', { do: 'kill', node: 'n1' })).toContain('ERR_NOT_ALLOWED')
+      // A second cut keeps the first one.
+      expect(await order(controls, { do: 'cut', nodes: [] })).toContain('ERR_USAGE')
+      expect(await order(controls, { do: 'cut', nodes: ['n3'] })).toContain('Cut: n1,n2 | n3.')
+      expect(await order(controls, { do: 'cut', nodes: ['n1'] })).toContain('Cut: n2 | n1 | n3.')
+      expect(await order(controls, { do: 'heal' })).toContain('The network is whole again')
+      for (const verb of ['pause', 'restart'])
+        expect(await order(controls, { do: verb, node: 'n9' })).toContain('no node is named')
+      expect(await order(controls, { do: 'quit' })).toContain('an order is one of')
 
-    // A killed node keeps its data, and is cut off again after its restart.
-    await script.ask('put a 1 n3')
-    expect(await order(new URL(page.url).origin, { do: 'kill', node: 'n3' })).toMatch(/n3 \(pid \d+\) is dead/)
-    expect(await (await fetch(`${controls}/nodes`)).json()).toMatchObject({
-      nodes: [{}, {}, { name: 'n3', error: {} }],
-    })
-    expect(await script.ask('kill n3')).toBe('n3 is already down\n')
-    expect(await script.ask('get a n3')).toContain('n3 is down, killed (SIGKILL)')
-    await script.ask('partition n3')
-    await script.ask('put a 2 n1')
-    expect(await script.ask('restart n3')).toMatch(/^n3 is up again after .+\nn3 can reach no other node\n$/)
-    expect(await script.ask('get a n3')).toBe('1\n')
-    expect(await script.ask('heal')).toContain('all nodes agree again')
-    expect(await script.ask('get a')).toBe('all agree: 2\n')
-    expect(await script.ask('pause n2 60')).toContain('n2 is suspended for 60 s')
-    await script.askUntil('status', 'n2   silent')
-    const [, , , restarted = 0] = script.pids()
-    process.kill(restarted, 'SIGKILL')
-    // Windows reports only an exit code for a process that another program has killed.
-    await script.program.until(
-      IS_WINDOWS ? /n2 ended unexpectedly \(exit code 1\)/ : /n2 ended unexpectedly \(SIGKILL\)/,
-    )
-    expect(await script.ask('status')).toMatch(/n2 +down +ended unexpectedly/)
-    expect(await script.quit()).toContain('n1, n3 have stopped.')
-    expect(script.program.end).toBe('exit code 0')
-    expect(script.pids()).toHaveLength(5)
-    expect(script.pids().filter(isAlive)).toEqual([])
+      // A killed node keeps its data, and is cut off again after its restart.
+      await script.ask('put a 1 n3')
+      expect(await order(new URL(page.url).origin, { do: 'kill', node: 'n3' })).toMatch(/n3 \(pid \d+\) is dead/)
+      expect(await (await fetch(`${controls}/nodes`)).json()).toMatchObject({
+        nodes: [{}, {}, { name: 'n3', error: {} }],
+      })
+      expect(await script.ask('kill n3')).toBe('n3 is already down\n')
+      expect(await script.ask('get a n3')).toContain('n3 is down, killed (SIGKILL)')
+      await script.ask('partition n3')
+      await script.ask('put a 2 n1')
+      expect(await script.ask('restart n3')).toMatch(/^n3 is up again after .+\nn3 can reach no other node\n$/)
+      expect(await script.ask('get a n3')).toBe('1\n')
+      expect(await script.ask('heal')).toContain('all nodes agree again')
+      expect(await script.ask('get a')).toBe('all agree: 2\n')
+      expect(await script.ask('pause n2 60')).toContain('n2 is suspended for 60 s')
+      await script.askUntil('status', 'n2   silent')
+      const [, , , restarted = 0] = script.pids()
+      process.kill(restarted, 'SIGKILL')
+      // Windows reports only an exit code for a process that another program has killed.
+      await script.program.until(
+        IS_WINDOWS ? /n2 ended unexpectedly \(exit code 1\)/ : /n2 ended unexpectedly \(SIGKILL\)/,
+      )
+      expect(await script.ask('status')).toMatch(/n2 +down +ended unexpectedly/)
+      expect(await script.quit()).toContain('n1, n3 have stopped.')
+      expect(script.program.end).toBe('exit code 0')
+      expect(script.pids()).toHaveLength(5)
+      expect(script.pids().filter(isAlive)).toEqual([])
 
-    const again = await start(dir, '--nodes', '2')
-    expect(again.output).toContain('Not started: n3 of an earlier start')
-    expect(await again.ask('get a')).toBe('all agree: 2\n')
+      const again = await start(dir, '--nodes', '2')
+      expect(again.output).toContain('Not started: n3 of an earlier start')
+      expect(await again.ask('get a')).toBe('all agree: 2\n')
 
-    // When the demo itself is killed, all its nodes end.
-    await again.ask('leave')
-    await again.program.until(/n1 ended normally/)
-    again.program.child.kill('SIGKILL')
-    await eventually(() => !again.pids().some(isAlive))
-  })
+      // When the demo itself is killed, all its nodes end.
+      await again.ask('leave')
+      await again.program.until(/n1 ended normally/)
+      again.program.child.kill('SIGKILL')
+      await eventually(() => !again.pids().some(isAlive))
+    },
+  )
 
   itNeeds('shell')('stops its nodes when npm was asked to stop, and has stopped only its shell', async () => {
     const [port] = await freePorts(1)

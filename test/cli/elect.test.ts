@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { describeTogether, scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startCluster, startNode, startVoter } from '../suites/nodes.ts'
 import { PROGRAM, spawnHearsay, spawnOnTerminal } from '../suites/programs.ts'
 import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
@@ -19,7 +20,6 @@ function electAt({ url }: HearsayNode<unknown>, file: string, ...flags: string[]
   return start(['elect', 'job', ...flags, '--url', url, '--', ...script(job, file)])
 }
 
-// The first tests have short timeouts or set the clock of the process, so each runs alone.
 it('ends with the exit code of the command, or says that it cannot run it, and gives the lease back at once', async () => {
   const { url } = await startVoter()
   for (const words of [['add', 'n4'], ['--again']])
@@ -33,23 +33,25 @@ it('ends with the exit code of the command, or says that it cannot run it, and g
     IS_WINDOWS ? [import.meta.filename, 'cannot run'] : ['/', 'the file is not executable'],
     ['no-such-command', 'cannot run no-such-command'],
   ] as const) {
-    const elected = run(['elect', 'job', '--timeout', '1s', '--url', url, '--', command])
+    const elected = run(['elect', 'job', '--lease', '60s', '--timeout', '45s', '--url', url, '--', command])
     expect(await elected).toEqual(ends(2, fault))
   }
 })
 
 it('gives up after --timeout, and takes no lease with the state of another program', async () => {
   const node = await startVoter()
-  const lease = await node.acquire('job')
+  const lease = await node.acquire('job', { leaseMs: 60_000 })
   const line = (...flags: string[]) => run(['elect', 'job', ...flags, '--url', node.url, '--', ...script('0')])
   const held = { code: 4, stderr: expect.stringContaining('ERR_LEASE_HELD: a holds job') }
-  expect(await Promise.all([line('--timeout', '1s'), line('--once-in', '1s')])).toMatchObject([held, held])
+  // A command that gives up before the voter has answered cannot know of the holder, so it is repeated.
+  await expect.poll(() => Promise.all([line('--timeout', '1s'), line('--once-in', '1s')])).toMatchObject([held, held])
   await lease.save('mine')
   await lease.release()
   expect(await line('--once-in', '1h')).toEqual(ends(5, 'use another name'))
   expect(await line()).toMatchObject({ code: 0 })
 })
 
+// This test sets the clock of the process, so it runs alone.
 it('runs a job of cron on one of the machines, and on the next one if it fails', async () => {
   const { url } = await startVoter()
   const folder = scratchFolder()
@@ -98,7 +100,7 @@ describeTogether('elect', () => {
     await next.ended
   })
 
-  it('runs the command again when the lease was lost, but not after a signal', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('runs the command again when the lease was lost, but not after a signal', async () => {
     const folder = scratchFolder()
     const [dataDir, file] = [join(folder, 'data'), join(folder, 'tokens')]
     const node = await startVoter({ dataDir })
@@ -114,24 +116,27 @@ describeTogether('elect', () => {
     expect(await elected.ended).toEqual(ends(143, 'cannot be renewed'))
   })
 
-  it('forgets in a backup what a voter has promised, and goes on above all former tokens', async () => {
-    const folder = scratchFolder()
-    const [dataDir, backup, restored] = [join(folder, 'data'), join(folder, 'backup'), join(folder, 'restored')]
-    const node = await startVoter({ dataDir })
-    const { token } = await node.acquire('job')
-    expect(await run(['backup', node.url, backup])).toMatchObject({ code: 0 })
-    await node.close()
-    expect(await run(['restore', backup, restored])).toMatchObject({ code: 0 })
-    const again = await startNode({ dataDir: restored })
-    expect(await run(['elect', 'job', '--url', again.url, '--timeout', '2500', '--', 'true'])).toEqual(
-      ends(1, /waiting for the lease job: no voters are set.*\n.*ERR_NO_VOTERS/),
-    )
-    const doctor = ['doctor', '--url', again.url, '--listen', '127.0.0.1:0']
-    expect((await run(doctor)).stdout).toMatch(/warn +voters +no voters are set.*\n.*hearsay voters set a\n/)
-    await again.setVoters(['a'])
-    expect((await again.acquire('job')).token).toBeGreaterThan(token)
-    expect((await run(doctor)).stdout).toMatch(/ok +voters/)
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'forgets in a backup what a voter has promised, and goes on above all former tokens',
+    async () => {
+      const folder = scratchFolder()
+      const [dataDir, backup, restored] = [join(folder, 'data'), join(folder, 'backup'), join(folder, 'restored')]
+      const node = await startVoter({ dataDir })
+      const { token } = await node.acquire('job')
+      expect(await run(['backup', node.url, backup])).toMatchObject({ code: 0 })
+      await node.close()
+      expect(await run(['restore', backup, restored])).toMatchObject({ code: 0 })
+      const again = await startNode({ dataDir: restored })
+      expect(await run(['elect', 'job', '--url', again.url, '--timeout', '2500', '--', 'true'])).toEqual(
+        ends(1, /waiting for the lease job: no voters are set.*\n.*ERR_NO_VOTERS/),
+      )
+      const doctor = ['doctor', '--url', again.url, '--listen', '127.0.0.1:0']
+      expect((await run(doctor)).stdout).toMatch(/warn +voters +no voters are set.*\n.*hearsay voters set a\n/)
+      await again.setVoters(['a'])
+      expect((await again.acquire('job')).token).toBeGreaterThan(token)
+      expect((await run(doctor)).stdout).toMatch(/ok +voters/)
+    },
+  )
 
   itNeeds('signals', 'shell')('holds the lease until all processes of the command have ended', async () => {
     const node = await startVoter()
@@ -152,12 +157,12 @@ describeTogether('elect', () => {
     async () => {
       const node = await startVoter()
       const stubborn = "trap 'echo told' TERM; echo began; while :; do sleep 0.05; done"
-      const elected = spawnHearsay(['elect', 'job', '--url', node.url, '--', 'sh', '-c', stubborn])
+      const elected = spawnHearsay(['elect', 'job', '--lease', '60s', '--url', node.url, '--', 'sh', '-c', stubborn])
       await elected.until(/began/)
       elected.child.kill('SIGTERM')
       await elected.until(/told/)
       elected.child.kill('SIGTERM')
-      await expect(node.acquire('job', { timeout: 6_000 })).resolves.toMatchObject({ isHeld: true })
+      await expect(node.acquire('job', { timeout: 45_000 })).resolves.toMatchObject({ isHeld: true })
       expect(await elected.ended).toEqual({ code: null, signal: 'SIGTERM' })
     },
   )

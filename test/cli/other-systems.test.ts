@@ -11,6 +11,7 @@ import type { Subprocess } from '../../scripts/subprocess.ts'
 import { batchCommandLine } from '../../src/cli/elect/windows-spawn.ts'
 import { quoteWord, splitLine, WINDOWS_ESCAPES } from '../../src/cli/terminal/shell-words.ts'
 import { atEnd, scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startVoter } from '../suites/nodes.ts'
 import { PROGRAM, spawnOnTerminal, spawnProgram } from '../suites/programs.ts'
 import { flagsLike, IS_WINDOWS, itLike, itNeeds } from '../suites/system.ts'
@@ -61,13 +62,13 @@ describe('elect on Windows', () => {
     return { elect, jobPid }
   }
 
-  itLike('win32')('ends the children of the command when the lease is lost', async () => {
+  itLike('win32').runIf(RUNS_SLOW_TESTS)('ends the children of the command when the lease is lost', async () => {
     const { elect, jobPid } = await loseLease(TOOLS)
     expect(elect.stderr.text).not.toContain('taskkill')
     expect(isAlive(jobPid)).toBe(false)
   })
 
-  itNeeds('linux')('ends the first process and warns if taskkill fails', async () => {
+  itNeeds('linux').runIf(RUNS_SLOW_TESTS)('ends the first process and warns if taskkill fails', async () => {
     const { elect } = await loseLease({ taskkill: 'echo Access is denied. >&2; exit 1' })
     expect(elect.stderr.text).toContain('may still run, because taskkill failed: Access is denied.')
   })
@@ -123,7 +124,7 @@ describe('the demo on Windows', () => {
     return { demo, hasNodeStopped: () => !isAlive(pid) && !existsSync(join(folder, 'demo/n1/LOCK')) }
   }
 
-  itLike('win32')('stops its nodes in order', async () => {
+  itLike('win32').runIf(RUNS_SLOW_TESTS)('stops its nodes in order', async () => {
     const { demo, hasNodeStopped } = await startDemo()
     demo.write('quit\n')
     await demo.ended

@@ -6,6 +6,7 @@ import type { Chromium } from '../../scripts/chromium.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { dashboardFiles } from '../../src/node/node-port.ts'
 import { HAS_CHROMIUM, startChromium, untilShown } from '../suites/browser.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { fill, SMALL } from '../suites/full-store.ts'
 import { eventually, QUIET, startClient, startNode } from '../suites/nodes.ts'
 
@@ -17,7 +18,7 @@ it('takes at most 100 kB to load, compressed', () => {
   expect(gzipSync(dashboardFiles()?.html ?? '').length).toBeLessThanOrEqual(GZIPPED_BYTES_MAX)
 })
 
-describe.skipIf(!HAS_CHROMIUM)('in Chromium', () => {
+describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
   let browser: Chromium
   let a: HearsayNode
   let b: HearsayNode

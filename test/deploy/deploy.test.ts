@@ -78,21 +78,24 @@ it('an update under Kubernetes pauses for five seconds after each pod', () => {
 })
 
 describe('real nodes', () => {
-  itNeeds('linux').each(ENGINES)('form a cluster with voters, a secret and a memory limit under %s', async (engine) => {
-    const { started, kv } = await deploy(engine)
-    await kv.put('stock', 1, { agree: true })
-    for (const container of started) {
-      const { spec, url, process } = container
-      const { status } = await viewOf(container)
-      expect(status.name).toBe(spec.name)
-      expect(status.voters).toEqual(started.map(({ spec }) => spec.name).toSorted())
-      expect(spec.dns.names).toContain(new URL(status.address).hostname)
-      expect(Math.floor((status.memory?.ownLimitBytes ?? 0) / 2 ** 20)).toBe(627)
-      expect(await passes(container, spec.liveness)).toBe(true)
-      expect((await fetch(`${url.replace('ws:', 'http:')}/kv/stock`)).status).toBe(401)
-      expect(process.stderr.text).not.toMatch(/HEARSAY_/)
-    }
-  })
+  itNeeds('linux').runIf(RUNS_SLOW_TESTS).each(ENGINES)(
+    'form a cluster with voters, a secret and a memory limit under %s',
+    async (engine) => {
+      const { started, kv } = await deploy(engine)
+      await kv.put('stock', 1, { agree: true })
+      for (const container of started) {
+        const { spec, url, process } = container
+        const { status } = await viewOf(container)
+        expect(status.name).toBe(spec.name)
+        expect(status.voters).toEqual(started.map(({ spec }) => spec.name).toSorted())
+        expect(spec.dns.names).toContain(new URL(status.address).hostname)
+        expect(Math.floor((status.memory?.ownLimitBytes ?? 0) / 2 ** 20)).toBe(627)
+        expect(await passes(container, spec.liveness)).toBe(true)
+        expect((await fetch(`${url.replace('ws:', 'http:')}/kv/stock`)).status).toBe(401)
+        expect(process.stderr.text).not.toMatch(/HEARSAY_/)
+      }
+    },
+  )
 
   itNeeds('linux').runIf(RUNS_SLOW_TESTS).each(ENGINES)(
     'keep their data when all are replaced at once under %s',

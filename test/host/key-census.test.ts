@@ -74,7 +74,7 @@ describe('the census of keys', () => {
         }
       }
     })
-    await fc.assert(law, { numRuns: depth(150, 5_000) })
+    await fc.assert(law, { numRuns: depth(15, 5_000, { ci: 866 }) })
   })
 
   it('reads no entry to count plain keys', () => {

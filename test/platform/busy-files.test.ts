@@ -3,6 +3,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { SystemError } from '../../src/core/ports.ts'
 import { retryWhileBusy, retryWhileBusySync } from '../../src/platform/busy-files.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 function pretend(platform: NodeJS.Platform): void {
   const real = process.platform
@@ -34,7 +35,7 @@ const FORMS: Readonly<Record<string, (attempt: Attempt) => Promise<unknown>>> = 
 }
 
 describe.each(Object.entries(FORMS))('the %s form', (_, retry) => {
-  it.each([
+  it.runIf(RUNS_SLOW_TESTS).each([
     ['succeeds once the file is free', 'win32', ['EPERM', 'EBUSY', 'EACCES'], undefined],
     ['does not retry another error', 'win32', ['ENOSPC'], 'ENOSPC'],
     ['does not retry on other systems', 'linux', ['EPERM'], 'EPERM'],

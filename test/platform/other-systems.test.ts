@@ -9,6 +9,7 @@ import { describe, expect } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import type { Subprocess } from '../../scripts/subprocess.ts'
 import { scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { startNode } from '../suites/nodes.ts'
 import { PROGRAM, spawnProgram } from '../suites/programs.ts'
 import { flagsLike, itLike, itNeeds } from '../suites/system.ts'
@@ -69,7 +70,7 @@ describe.each(['win32', 'darwin'] as const)('on %s', (platform) => {
     expect(readFileSync(join(folder, 'all.jsonl'), 'utf8')).toBe('')
   })
 
-  it('devices keep their changes apart, whatever their names are', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('devices keep their changes apart, whatever their names are', async () => {
     const names = ['Ada', 'ada', 'ADA', 'a*', 'a', 'a.', 'nul', 'COM1.x']
     const script = `${await withDevices()}
       const names = ${JSON.stringify(names)}
@@ -87,7 +88,7 @@ describe.each(['win32', 'darwin'] as const)('on %s', (platform) => {
     if (platform === 'win32') expect(folders.filter((name) => /\*|\.$|^nul$|^COM1\./.test(name))).toEqual([])
   })
 
-  it('a device finds its store after the one with a similar name was wiped', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('a device finds its store after the one with a similar name was wiped', async () => {
     const script = `${await withDevices()}
       const first = await device('Ada')
       const second = await device('ada')

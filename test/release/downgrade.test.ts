@@ -15,6 +15,7 @@ import { deliverAll, type ReplicaBench, runHeartbeats } from '../core/replica-be
 import { newFolder } from '../platform/folders.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
 import { atEnd } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, QUIET, startNode } from '../suites/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
@@ -91,17 +92,20 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     expect([old.status().voters, await old.get('stock')]).toEqual([['b'], 5])
   })
 
-  it('keeps the quorum of three automatic voters when the second one stops for its downgrade', async () => {
-    const dataDir = newFolder()
-    const a = await startNode({ name: 'a', dataDir })
-    const b = await startNode({ name: 'b', dataDir: newFolder(), seeds: [a.url] })
-    const c = await startNode({ name: 'c', dataDir: newFolder(), seeds: [a.url, b.url] })
-    await c.put('stock', 5, { agree: true })
-    await eventually(() => [a, b, c].every((node) => node.status().quorum?.failuresTolerated === 1))
-    await a.close()
-    await using old = await released().createNode({ ...QUIET, dataDir, name: 'a', seeds: [b.url, c.url] })
-    await eventually(() => old.status().isVoting && b.status().quorum?.failuresTolerated === 1)
-    await b.close()
-    expect([c.status().voters, await c.get('stock', { agree: true })]).toEqual([['a', 'b', 'c'], 5])
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'keeps the quorum of three automatic voters when the second one stops for its downgrade',
+    async () => {
+      const dataDir = newFolder()
+      const a = await startNode({ name: 'a', dataDir })
+      const b = await startNode({ name: 'b', dataDir: newFolder(), seeds: [a.url] })
+      const c = await startNode({ name: 'c', dataDir: newFolder(), seeds: [a.url, b.url] })
+      await c.put('stock', 5, { agree: true })
+      await eventually(() => [a, b, c].every((node) => node.status().quorum?.failuresTolerated === 1))
+      await a.close()
+      await using old = await released().createNode({ ...QUIET, dataDir, name: 'a', seeds: [b.url, c.url] })
+      await eventually(() => old.status().isVoting && b.status().quorum?.failuresTolerated === 1)
+      await b.close()
+      expect([c.status().voters, await c.get('stock', { agree: true })]).toEqual([['a', 'b', 'c'], 5])
+    },
+  )
 })

@@ -6,6 +6,7 @@ import { type Build, CURRENT, RELEASES, releasesWith } from '../../scripts/proof
 import type { HearsayError } from '../../src/core/errors.ts'
 import { checkMemory } from '../../src/diagnosis/memory.ts'
 import { atEnd, scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { FILLER, fill, SMALL } from '../suites/full-store.ts'
 import { eventually, QUIET, startClient, startCluster, startNode } from '../suites/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
@@ -40,7 +41,7 @@ describe.each(RELEASES)('$commit', (release) => {
 describe.each(RELEASES)('an absent node of $commit', (release) => {
   const released = useRelease(release)
 
-  it('catches up after the others have collected its missing deletes', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('catches up after the others have collected its missing deletes', async () => {
     const present = await startNode({ ...SMALL, name: 'present', backlogBytesMax: 1, backlogKeepMs: 1_000 })
     const options = { ...QUIET, name: 'old', dataDir: scratchFolder(), seeds: [present.url] }
     const before = await released().createNode(options)

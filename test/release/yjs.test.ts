@@ -5,6 +5,7 @@ import * as Y from 'yjs'
 import { type Build, CURRENT, releasesWith } from '../../scripts/proof/release.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
 import { atEnd, scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, QUIET, startNode } from '../suites/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
@@ -49,7 +50,7 @@ describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
     expect(old.text.toString()).toBe(current.text.toString())
   })
 
-  it('keeps every edit while the providers of both versions compact', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('keeps every edit while the providers of both versions compact', async () => {
     const node = await startNode()
     const editors = [await openEditor(released(), node.url), await openEditor(CURRENT, node.url)]
     const truth = new Y.Doc()

@@ -4,6 +4,7 @@ import type { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../sim/seeded-rng.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startClient, startCluster, startRedisNode } from '../suites/nodes.ts'
 import { HAS_REDIS, startRealRedis } from './real-redis.ts'
 import { redis, redisSocket } from './redis-socket.ts'
@@ -179,7 +180,7 @@ describe('a transaction on one key', () => {
     expect(await last(client, 'WATCH a b', 'UNWATCH', 'MULTI', 'SET a 1', 'EXEC')).toEqual(['OK'])
   })
 
-  it('writes nothing without a quorum, and says so', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('writes nothing without a quorum, and says so', async () => {
     const { nodes, clients } = await three()
     const [watching, pipelining] = [clients[2], redis(String(nodes[2].redisUrl))]
     await ask(watching, 'GETSET k old', 'WATCH k')

@@ -4,6 +4,7 @@ import type { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { FILLER, fill, SMALL } from '../suites/full-store.ts'
 import { eventually, startRedisNode } from '../suites/nodes.ts'
 import { redis, redisSocket } from './redis-socket.ts'
@@ -223,7 +224,7 @@ describe('a long reply', () => {
     await eventually(() => read(20).catch(() => false))
   })
 
-  it('that is built in slices is refused in the same way', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('that is built in slices is refused in the same way', async () => {
     const { client } = await start()
     for (let at = 0; at < 11_000; at += 500)
       await client.hset('h', ...Array.from({ length: 500 }, (_, field) => [at + field, 'x'.repeat(3_200)]).flat())

@@ -9,6 +9,7 @@ import type { Keyspace } from '../../src/resp/keyspace.ts'
 import { OrderedReplies } from '../../src/resp/ordered-replies.ts'
 import { ReplyWriter } from '../../src/resp/reply-writer.ts'
 import { SessionWrites } from '../../src/resp/session-writes.ts'
+import { depth } from '../suites/depth.ts'
 import { startClient, startRedisNode } from '../suites/nodes.ts'
 import { redisSocket } from './redis-socket.ts'
 
@@ -50,7 +51,7 @@ describe('pipelined commands', () => {
         for (const one of all) expected += await alone(one.split(','))
         expect(await together(all.flatMap((one) => one.split(',')))).toBe(expected.replaceAll('@db/1/', ''))
       }),
-      { numRuns: 60 },
+      { numRuns: depth(10, 60, { ci: 60 }) },
     )
   })
 

@@ -14,6 +14,7 @@ import type { Chromium } from '../../scripts/chromium.ts'
 import { HAS_CHROMIUM, startChromium } from '../suites/browser.ts'
 import { bundle } from '../suites/bundle.ts'
 import { describeTogether } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startCluster, startNode } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
 import { deleteAll, storeLaws } from '../suites/store-suite.ts'
@@ -27,7 +28,7 @@ it('keeps the client with the offline module small enough for a web page', async
   expect(gzipSync(await bundle('test/suites/device-page.js')).length).toBeLessThanOrEqual(GZIPPED_BYTES_MAX)
 })
 
-describe.skipIf(!HAS_CHROMIUM)('in Chromium', () => {
+describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
   const site = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<title>A page</title>'),
   )

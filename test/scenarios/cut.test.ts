@@ -7,6 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import { newFolder } from '../platform/folders.ts'
 import { HAS_CHROMIUM, startChromium, untilShown } from '../suites/browser.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually } from '../suites/nodes.ts'
 import { spawnHearsay } from '../suites/programs.ts'
 
@@ -15,7 +16,7 @@ const WHOLE = /^n1, n2 and n3 see each other/
 const TABS_MAX = 60
 const SHIFT = 8
 
-it.skipIf(!HAS_CHROMIUM)('cuts the network in the picture, heals it, and tells what was lost', async () => {
+it.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('cuts and heals the network, and tells what was lost', async () => {
   const [port] = await freePorts(1)
   const demo = spawnHearsay(['demo', '--port', String(port), '--dir', newFolder()])
   const browser = await startChromium()

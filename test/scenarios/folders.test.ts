@@ -26,7 +26,7 @@ function untilStable(nodes: readonly Served[]): Promise<void> {
 }
 
 describe('a node', () => {
-  it('with a wiped folder serves nothing until it has all entries again', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('with a wiped folder serves nothing until it has all entries again', async () => {
     const nodes = await servedTrio(PATIENT)
     const [n1, n2, n3] = nodes
     const former = (await n3.status()).origin

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startClient, startCluster, startVoter } from '../suites/nodes.ts'
 
 const agree = { agree: true } as const
@@ -18,28 +19,31 @@ function refuseLinks(node: HearsayNode, names: string): Promise<unknown> {
   return startClient(node.url, { discover: false }).admin.fault([...names])
 }
 
-it('moves agreed calls once each, keeps plain calls at its node, and reads its own writes', async () => {
-  const [a, , c] = await startVoters()
-  const kv = startClient<number>(c.url)
-  await kv.put('gone', 1, agree)
-  await refuseLinks(c, 'ab')
-  const [counts] = await Promise.all([
-    Promise.all([kv.update('count', addOne), kv.update('count', addOne)]),
-    kv.delete('gone', agree),
-    kv.put('plain', 1),
-  ])
-  expect([counts, await a.get('count', agree)]).toEqual([[4, 5], 5])
-  expect([kv.node, c.getSync('count'), c.getSync('plain'), a.getSync('plain')]).toEqual(['c', 3, 1, undefined])
-  expect([await kv.getMany(['count', 'plain']), await kv.has('gone')]).toEqual([[5, 1], false])
+it.runIf(RUNS_SLOW_TESTS)(
+  'moves agreed calls once each, keeps plain calls at its node, and reads its own writes',
+  async () => {
+    const [a, , c] = await startVoters()
+    const kv = startClient<number>(c.url)
+    await kv.put('gone', 1, agree)
+    await refuseLinks(c, 'ab')
+    const [counts] = await Promise.all([
+      Promise.all([kv.update('count', addOne), kv.update('count', addOne)]),
+      kv.delete('gone', agree),
+      kv.put('plain', 1),
+    ])
+    expect([counts, await a.get('count', agree)]).toEqual([[4, 5], 5])
+    expect([kv.node, c.getSync('count'), c.getSync('plain'), a.getSync('plain')]).toEqual(['c', 3, 1, undefined])
+    expect([await kv.getMany(['count', 'plain']), await kv.has('gone')]).toEqual([[5, 1], false])
 
-  await refuseLinks(c, '')
-  await eventually(() => c.getSync('count') === 5)
-  await refuseLinks(a, 'bc')
-  await refuseLinks(c, 'ab')
-  expect(await kv.get('count')).toBe(5)
-})
+    await refuseLinks(c, '')
+    await eventually(() => c.getSync('count') === 5)
+    await refuseLinks(a, 'bc')
+    await refuseLinks(c, 'ab')
+    expect(await kv.get('count')).toBe(5)
+  },
+)
 
-it('moves a candidate that waits, and keeps its lease on the other connection', async () => {
+it.runIf(RUNS_SLOW_TESTS)('moves a candidate that waits, and keeps its lease on the other connection', async () => {
   const [a, , c] = await startVoters()
   const kv = startClient(c.url)
   const former = await a.acquire('job')
@@ -62,7 +66,7 @@ it('passes over dead addresses and nodes of another cluster', async () => {
   expect([await kv.update('count', addOne), stranger.getSync('count')]).toEqual([4, undefined])
 })
 
-it('names the missing quorum if no node has one, and succeeds when one returns', async () => {
+it.runIf(RUNS_SLOW_TESTS)('names the missing quorum if no node has one, and succeeds when one returns', async () => {
   const [a, , c] = await startVoters()
   const kv = startClient<number>(c.url)
   await kv.has('count')

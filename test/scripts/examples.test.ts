@@ -46,7 +46,7 @@ describe('the example', () => {
     for (const node of nodes) await node.close()
   })
 
-  it('feature-flags applies a flag that is set on another process', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('feature-flags applies a flag that is set on another process', async () => {
     const [http1 = 0, http2 = 0, port1 = 0, port2 = 0] = await freePorts(4)
     const first = example('feature-flags', [http1, port1])
     await first.until(/http/)
@@ -64,7 +64,7 @@ describe('the example', () => {
     if (!IS_WINDOWS) expect(await Promise.all([end(first, 'SIGTERM'), end(second, 'SIGINT')])).toEqual([0, 0])
   })
 
-  it('workers share a node, and all have a flag that is set there', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('workers share a node, and all have a flag that is set there', async () => {
     const [http = 0, port = 0] = await freePorts(2)
     const service = example('workers', [http, port])
     await service.until(/(worker.*\n){2}/)

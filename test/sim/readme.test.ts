@@ -9,7 +9,7 @@ import { format } from 'node:util'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { sim } from '../../src/cli/verbs/sim.ts'
 import { run } from '../cli/command.ts'
-import { depth } from '../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const README = readFileSync(join(ROOT, 'sim/README.md'), 'utf8')
@@ -49,7 +49,7 @@ describe('the README of the simulator', () => {
     expect(stderr.mock.calls).toEqual([])
   })
 
-  it('shows the current output of a failing run', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('shows the current output of a failing run', async () => {
     const [, command = '', expected = ''] =
       /^\$ hearsay (sim replay .*)\n([\s\S]*)/.exec(
         blocks('console').find((block) => block.includes('is broken')) ?? '',

@@ -11,8 +11,12 @@ if (!['quick', 'ci', 'full'].includes(DEPTH)) throw new Error(`TEST_DEPTH must b
 
 export const RUNS_SLOW_TESTS: boolean = DEPTH !== 'quick'
 
-/** Chooses between the sample of a quick run and the full size. CI takes their geometric mean. */
-export function depth(sample: number, full: number): number {
+/**
+ * Chooses between the sample of a quick run and the full size. CI takes `ci`, by default the geometric mean of the two.
+ * Set `ci` when you lower a sample, so that CI does not check less.
+ */
+export function depth(sample: number, full: number, { ci }: { readonly ci?: number } = {}): number {
   if (DEPTH === 'quick') return sample
-  return DEPTH === 'full' ? full : Math.round(Math.sqrt(Math.max(1, sample) * full))
+  if (DEPTH === 'full') return full
+  return ci ?? Math.round(Math.sqrt(Math.max(1, sample) * full))
 }

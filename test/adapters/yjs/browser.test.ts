@@ -5,12 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Chromium } from '../../../scripts/chromium.ts'
 import { HAS_CHROMIUM, startChromium, untilShown } from '../../suites/browser.ts'
 import { bundle } from '../../suites/bundle.ts'
+import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { eventually, listen } from '../../suites/nodes.ts'
 import { NO_NODE, open, startStore } from './editors.ts'
 
 if (!HAS_CHROMIUM) process.stderr.write('No Chromium here (or CHROMIUM_PATH): the Yjs provider is not tried in one.\n')
 
-describe.skipIf(!HAS_CHROMIUM)('in Chromium', () => {
+describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
   let browser: Chromium
   let script: string
 

@@ -10,7 +10,7 @@ import { expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { bytes } from '../../../src/client/codecs/codec.ts'
 import { scratchFolder } from '../../suites/cleanup.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { eventually, startClient, startCluster } from '../../suites/nodes.ts'
 import { type Editor, NO_NODE, open, openDevice, PREFIX, remote, startLine } from './editors.ts'
 import { anEdit, applyEdit, contentOf, type Edit } from './random-edits.ts'
@@ -108,15 +108,19 @@ async function editTogether(editors: readonly Editor[], edits: readonly Edit[]):
   await Promise.all(editors.map(editAll))
 }
 
-it('loses no edit, whatever compactions, partitions and broken lines meet', {
-  timeout: depth(180_000, 3_600_000),
-}, async () => {
-  let runsWithCompaction = 0
-  const law = fc.asyncProperty(fc.array(aRound, { minLength: 4, maxLength: depth(4, 12) }), async (rounds) => {
-    if (await meet(rounds)) runsWithCompaction++
-  })
-  const numRuns = depth(1, 100)
-  // Real nodes do not repeat a run exactly, so a failure is not shrunk.
-  await fc.assert(law, { numRuns, endOnFailure: true })
-  expect(runsWithCompaction).toBeGreaterThanOrEqual(Math.floor(numRuns / 2))
-})
+it.runIf(RUNS_SLOW_TESTS)(
+  'loses no edit, whatever compactions, partitions and broken lines meet',
+  {
+    timeout: depth(180_000, 3_600_000),
+  },
+  async () => {
+    let runsWithCompaction = 0
+    const law = fc.asyncProperty(fc.array(aRound, { minLength: 4, maxLength: depth(4, 12) }), async (rounds) => {
+      if (await meet(rounds)) runsWithCompaction++
+    })
+    const numRuns = depth(1, 100)
+    // Real nodes do not repeat a run exactly, so a failure is not shrunk.
+    await fc.assert(law, { numRuns, endOnFailure: true })
+    expect(runsWithCompaction).toBeGreaterThanOrEqual(Math.floor(numRuns / 2))
+  },
+)

@@ -36,23 +36,26 @@ function circular(): object {
 }
 
 describeTogether('the Yjs provider', () => {
-  it('removes the cursor of an editor whose connection is lost, and shows it again when that returns', async () => {
-    const { url, store } = await startStore()
-    const line = await startLine(url)
-    const ada = await open(remote(line.url))
-    const bob = await open(store)
-    const removals: unknown[] = []
-    bob.provider.awareness.on('change', ({ removed }: { removed: number[] }, origin: unknown) => {
-      if (removed.length > 0) removals.push(origin)
-    })
-    ada.provider.awareness.setLocalState({ name: 'Ada' })
-    await eventually(() => bob.others().length === 1)
-    line.down()
-    await eventually(() => bob.others().length === 0)
-    expect(removals).toEqual([bob.provider])
-    line.up()
-    if (RUNS_SLOW_TESTS) await eventually(() => bob.others().length === 1)
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'removes the cursor of an editor whose connection is lost, and shows it again when that returns',
+    async () => {
+      const { url, store } = await startStore()
+      const line = await startLine(url)
+      const ada = await open(remote(line.url))
+      const bob = await open(store)
+      const removals: unknown[] = []
+      bob.provider.awareness.on('change', ({ removed }: { removed: number[] }, origin: unknown) => {
+        if (removed.length > 0) removals.push(origin)
+      })
+      ada.provider.awareness.setLocalState({ name: 'Ada' })
+      await eventually(() => bob.others().length === 1)
+      line.down()
+      await eventually(() => bob.others().length === 0)
+      expect(removals).toEqual([bob.provider])
+      line.up()
+      if (RUNS_SLOW_TESTS) await eventually(() => bob.others().length === 1)
+    },
+  )
 
   it('shows the others to a visitor whose token cannot ask for them', async () => {
     const node = await startNode({ secret: 'S'.repeat(40) })

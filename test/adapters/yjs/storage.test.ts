@@ -33,7 +33,7 @@ import {
 } from './editors.ts'
 
 describeTogether('a stored Yjs document', () => {
-  it.each(['empty', 'older'])('gives its text to a node that comes back %s', async (state) => {
+  it.runIf(RUNS_SLOW_TESTS).each(['empty', 'older'])('gives its text to a node that comes back %s', async (state) => {
     const [dataDir, backup] = [scratchFolder(), scratchFolder()]
     let node = await startNode({ dataDir })
     const listen = node.url.slice('ws://'.length)
@@ -164,7 +164,7 @@ describeTogether('a stored Yjs document', () => {
     expect(await store.count()).toBeLessThan(5)
   })
 
-  it('sends a paste over each line about once while several people type', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('sends a paste over each line about once while several people type', async () => {
     const { url, store } = await startStore()
     const clients = [1, 2, 3].map(() => startClient(url))
     const editors = await Promise.all(clients.map((kv) => open(kv.sub(PREFIX))))
@@ -302,7 +302,7 @@ describeTogether('a stored Yjs document', () => {
     expect(await read(store)).toBe(`${MANY}!`)
   })
 
-  it('takes a paste of 5 MB, and gives the room back after its delete', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('takes a paste of 5 MB, and gives the room back after its delete', async () => {
     const node = await startNode()
     const store = node.sub('', bytes)
     const ada = await open(startClient(node.url))

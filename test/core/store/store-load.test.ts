@@ -61,6 +61,6 @@ it('holds the same entries, counts and digests whether it loads values from the 
       }
       expect(factsOf(loaded)).toEqual(factsOf(merged))
     }),
-    { numRuns: depth(40, 400) },
+    { numRuns: depth(5, 400, { ci: 126 }) },
   )
 })

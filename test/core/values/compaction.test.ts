@@ -120,7 +120,7 @@ it('finds the right number at every moment', () => {
         for (const one of lives) assert.equal(one.node.total, expected(one.known))
       }
     }),
-    { numRuns: depth(300, 5_000) },
+    { numRuns: depth(30, 5_000, { ci: 1_225 }) },
   )
 })
 

@@ -6,6 +6,7 @@ import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { add, deleteAll, put, set } from '../../../src/core/values/operations.ts'
 import { readParts } from '../../../src/core/values/reading.ts'
 import { removeElement } from '../../../src/core/values/removals.ts'
+import { depth } from '../../suites/depth.ts'
 import { MemoryNode } from './memory-node.ts'
 
 const RUNS = ['a', 'b', 'c'] as const
@@ -84,7 +85,7 @@ describe('a merged value', () => {
         const totals = nodes.map((node) => node.total)
         expect(totals).toEqual(nodes.map(() => expected(operations)))
       }),
-      { numRuns: 500 },
+      { numRuns: depth(100, 500, { ci: 500 }) },
     )
   })
 
@@ -108,7 +109,7 @@ describe('a merged value', () => {
         const found = nodes.map((node) => new Set(readParts(node.value, { limit: 99 }, 999).elements.keys()))
         expect(found).toEqual(nodes.map(() => new Set(left.map(String))))
       }),
-      { numRuns: 300 },
+      { numRuns: depth(100, 300, { ci: 300 }) },
     )
   })
 })

@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { cluster, contentHash } from '../clusters.ts'
 import { absentMember, bringBack, KEEP_HEARTBEATS } from '../memory/short-memory.ts'
 import { linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
@@ -63,7 +63,7 @@ describe.each(WORKLOADS)('the entries of %s', (_, write) => {
     expect(second).toBeLessThan(1.3 * first)
   })
 
-  it('stay level above the backlog budget while a member is away, which then catches up', () => {
+  it.runIf(RUNS_SLOW_TESTS)('stay level above the backlog budget while a member is away, which then catches up', () => {
     const [a, b, c] = absentMember({ valueVisitMs: 2_000 }, [add('first')])
     const [first = 0, second] = peaksOf(60, (at) => write(a, at), a, b)
     expect(second).toBeLessThan(1.3 * first)
@@ -123,7 +123,7 @@ it('leaves the version of a plain value that has replaced a large one', () => {
 
 it('resets every deleted count that one pull brings back', () => {
   const [a, b] = cluster(['a', 'b'] as const)
-  const fields = Array.from({ length: depth(3_000, 70_000) }, (_, at) => `f${at}`)
+  const fields = Array.from({ length: depth(1_500, 70_000, { ci: 14_491 }) }, (_, at) => `f${at}`)
   const addToAll = (by: number): void => {
     for (let from = 0; from < fields.length; from += 1_000)
       b.change(...fields.slice(from, from + 1_000).map((element): Change => ({ kind: 'add', key: 'map', element, by })))
@@ -138,7 +138,7 @@ it('resets every deleted count that one pull brings back', () => {
   expect(fields.filter((field) => contentOf(b.value('map').element(field)) !== 1)).toEqual([])
 })
 
-it('sweeps while more large values change than it gets steps of background work', () => {
+it.runIf(RUNS_SLOW_TESTS)('sweeps while more large values change than it gets steps of background work', () => {
   const [a] = cluster(['a'] as const, { replica: { valueVisitMs: 2_000 } })
   const living = Array.from({ length: 80 }, (_, round) => {
     for (const key of ['a', 'b', 'c', 'd'].map((name) => name + round)) {

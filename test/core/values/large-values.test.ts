@@ -112,7 +112,7 @@ describe('a large value', () => {
         })
         expect(large).toEqual(small)
       }),
-      { numRuns: depth(15, 2_000) },
+      { numRuns: depth(2, 2_000, { ci: 173 }) },
     )
   })
 

@@ -8,6 +8,7 @@ import { elementKeyOf, shardPrefixOf } from '../../../src/core/model/hidden-key.
 import { encodeMarker } from '../../../src/core/values/markers.ts'
 import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
 import { collectionOf } from '../../../src/core/values/value.ts'
+import { depth } from '../../suites/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { KEY, MemoryNode } from './memory-node.ts'
 
@@ -77,5 +78,5 @@ it('keeps the index that a node would make from the same entries, whatever the p
       expect(indexFault(node.value, fresh.value)).toBeUndefined()
     }
   })
-  fc.assert(property, { numRuns: 300 })
+  fc.assert(property, { numRuns: depth(30, 300, { ci: 300 }) })
 })
