@@ -10,7 +10,7 @@ import { createNode } from '../../src/index.ts'
 import { offline } from '../../src/offline/index.ts'
 
 /** Features that the first release lacks. `agreement` means leases, agreed writes and Redis locks. */
-export type Feature = 'merged values' | 'agreement' | 'devices' | 'Yjs'
+export type Feature = 'merged values' | 'agreement' | 'devices' | 'Yjs' | 'memory limit'
 
 export interface Release {
   /** Also the name of its folder in `test/release`. */
@@ -24,10 +24,15 @@ export const FIRST_RELEASE: Release = { commit: '6be610f', features: [] }
 export const RELEASES: readonly Release[] = [
   FIRST_RELEASE,
   { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
+  { commit: '4caf57d4', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
 ]
 
 export function releasesWith(feature: Feature): readonly Release[] {
   return RELEASES.filter(({ features }) => features.includes(feature))
+}
+
+export function releasesWithout(feature: Feature): readonly Release[] {
+  return RELEASES.filter(({ features }) => !features.includes(feature))
 }
 
 /** The folder with the files of a release, relative to the repository. */

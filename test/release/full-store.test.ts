@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
-import { type Build, CURRENT, RELEASES, releasesWith } from '../../scripts/proof/release.ts'
+import { type Build, CURRENT, RELEASES, releasesWith, releasesWithout } from '../../scripts/proof/release.ts'
 import type { HearsayError } from '../../src/core/errors.ts'
 import { checkMemory } from '../../src/diagnosis/memory.ts'
 import { atEnd, scratchFolder } from '../suites/cleanup.ts'
@@ -17,7 +17,7 @@ function connect(build: Build, urls: string | string[]) {
   return client
 }
 
-describe.each(RELEASES)('$commit', (release) => {
+describe.each(releasesWithout('memory limit'))('$commit', (release) => {
   const released = useRelease(release)
 
   it('has a client that gets a retryable refusal which names the memory, and stays at its node', async () => {
