@@ -18,11 +18,21 @@ const TEXTS = {
     'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
-  aheadWriteOfRunningNode:
-    'a node leaves with a write that no other disk holds yet, whose running author has stamped it ahead of its clock',
+  writeOfRunningNode: 'a node leaves with a write that no other disk holds yet, because its author is still syncing it',
+  unsyncedWrite: 'an acknowledged write is missing, because its process ended before the next sync of the interval',
+  shutdownWithoutPeer: 'a node shuts down with the only copy of a write, because no peer took it within the time limit',
+  handOverToCrashedNode: 'a node shuts down with the only copy of a write, because the peer that took it has crashed',
+  logOfFailingDisk: 'a log exceeds its size limit, because its disk is damaged or may have failed a checkpoint',
+  deathAfterDisturbance: 'a running node is declared dead, because a process or the network was disturbed just before',
+  comparisonWithClockAhead: 'idle nodes compare their entries, because values have expired only by a clock far ahead',
+  upkeepWhileIdle: 'idle nodes exchange more than usual, because they still fold or remove entries of merged values',
   coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',
   answerOfStoppedProcess: 'a stale read is not judged, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
+  delayHiddenByWrongClock:
+    'the staleness is too low by the delay of the fastest heartbeat, because a clock is or was wrong',
+  writeUnknownToAuthor:
+    'a node does not account for a write under its own name, because a replaced disk or a duplicate node has it',
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',

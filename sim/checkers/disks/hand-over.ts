@@ -3,7 +3,7 @@
  * its entries.
  */
 
-import { lettersOf, nameOf } from '../../../src/core/model/origin.ts'
+import { lettersOf } from '../../../src/core/model/origin.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { Violation } from '../../history/violation.ts'
 import type { Checker, Scene } from '../../oracle/checker.ts'
@@ -18,13 +18,12 @@ export function handOver({ nodes, ledger }: Scene): Checker {
       const disks = nodes.filter((node) => node.name !== name).map((node) => seenIn(ledger.durableRecordsOf(node.name)))
       for (const [origin, time] of nodes.find((node) => node.name === name)?.host?.replica.coverage.latestWrites ??
         []) {
-        // The latest writes of running nodes may still be on their way to the authors' own disks.
-        const isTheirs = nameOf(origin) !== name && nodes.some((node) => node.host?.replica.origin === origin)
-        if (isTheirs || disks.some((seen) => (seen.get(origin) ?? 0) >= time)) continue
-        // A run stamps some writes under further origins, which have its letters.
+        if (disks.some((seen) => (seen.get(origin) ?? 0) >= time)) continue
+        // The latest writes of running nodes may still be on their way to the authors' own disks. A run stamps some
+        // writes under further origins, which have its letters.
         const isAuthor = ({ name: other, host }: SimNode): boolean =>
           other !== name && host !== undefined && lettersOf(host.replica.origin) === lettersOf(origin)
-        if (!ledger.exemptions.grant('aheadWriteOfRunningNode', nodes.some(isAuthor)))
+        if (!ledger.exemptions.grant('writeOfRunningNode', nodes.some(isAuthor)))
           throw new Violation(
             checker,
             `${name} has left, but no other disk holds the writes of ${origin} up to ${time}`,

@@ -26,11 +26,14 @@ export function lastWrites({ world, nodes, ledger }: Scene): Checker {
       if (!effects.some((effect) => effect.kind === 'reply' && effect.op === op)) return
       began.delete(name)
       const isLinked = host?.members().some(({ linked, status }) => linked && status === 'alive')
-      if (isLinked !== true || now.monoMs - sinceMs >= SHUTDOWN_MS_MAX) return
+      const isTimeUp = now.monoMs - sinceMs >= SHUTDOWN_MS_MAX
       const others = nodes.filter((node) => node.name !== name).map((node) => seenIn(ledger.recordsOf(node.name)))
-      for (const { atMs, seen } of crashed) if (world.nowMs < atMs + NEWS_MS) others.push(seen)
+      const justCrashed = crashed.filter(({ atMs }) => world.nowMs < atMs + NEWS_MS).map(({ seen }) => seen)
       for (const { key, origin, time } of ledger.promisedWrites(new Set([name]))) {
-        if (others.some((seen) => (seen.get(origin) ?? 0) >= time)) continue
+        const hasWrite = (seen: ReturnType<typeof seenIn>): boolean => (seen.get(origin) ?? 0) >= time
+        if (others.some(hasWrite)) continue
+        if (ledger.exemptions.grant('shutdownWithoutPeer', isLinked !== true || isTimeUp)) return
+        if (ledger.exemptions.grant('handOverToCrashedNode', justCrashed.some(hasWrite))) continue
         throw new Violation(checker, `${name} stops, but no other node has its write of ${key} at ${time}`)
       }
     },

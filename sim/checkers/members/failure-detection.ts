@@ -42,8 +42,9 @@ export class FailureDetection extends SceneChecker implements Checker {
     for (const effect of effects) {
       if (effect.kind !== 'log' || effect.text !== 'A member is dead') continue
       const { member: name } = effect.fields as { readonly member: string }
+      if (this.nodeOf(name)?.host === undefined) continue
       const ms = this.#undisturbedMs(node, name, PAUSE_BORNE_MS)
-      if (ms <= PEACE_MS) continue
+      if (this.isExempt('deathAfterDisturbance', ms <= PEACE_MS)) continue
       const pausedMs = Math.round(this.nodeOf(name)?.pausedMs ?? 0)
       const pause = pausedMs > 0 ? `, apart from the last ${pausedMs} ms, in which ${name} was paused` : ''
       throw this.broken(`${node.name} declares ${name} dead, but both ran undisturbed for ${ms} ms${pause}`)

@@ -112,5 +112,5 @@ function hasOutlived(
   const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)
   const markerWrites = ledger.writesOf(ask.marker?.key ?? '').filter(({ time }) => time > ask.version.time)
   const isSweptEarly = mayBeForgotten && markerWrites.some((one) => ledger.isSweptWithout(one, version))
-  return !ledger.exemptions.grant('expiryOfForgottenMember', isSweptEarly) && !ledger.isCornerCase(entry.key)
+  return !ledger.exemptions.grant('expiryOfForgottenMember', isSweptEarly) && !ledger.isCornerCase(entry.key, entry)
 }

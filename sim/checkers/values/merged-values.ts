@@ -100,7 +100,8 @@ export class MergedValues extends SceneChecker implements Checker {
       const number = found instanceof Uint8Array ? Number(Buffer.from(found).toString()) : found
       if (number === valueLedger.expected(key, element, covers)) continue
       const place = elementKeyOf(key, element)
-      const held = ledger.isCornerCase(place) ? replica.store.held(place) : undefined
+      const stored = replica.store.held(place)
+      const held = stored !== undefined && ledger.isCornerCase(place, stored) ? stored : undefined
       const expected = valueLedger.expected(key, element, covers, held && valueVersionOf(held))
       if (number === expected) continue
       const surplus = (number ?? Number.NaN) - (expected ?? 0)

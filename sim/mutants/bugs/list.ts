@@ -15,6 +15,7 @@ import { PRESENCE_BUGS } from './presence-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
+import { STALENESS_BUGS } from './staleness-bugs.ts'
 import { TOUCH_BUGS } from './touch-bugs.ts'
 import { VALUE_BUGS } from './value-bugs.ts'
 import { WATCH_BUGS } from './watch-bugs.ts'
@@ -34,6 +35,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   serving: SERVING_BUGS,
   absences: AWAY_BUGS,
   membership: PRESENCE_BUGS,
+  staleness: STALENESS_BUGS,
   sessions: SESSION_BUGS,
   watches: WATCH_BUGS,
   writes: WRITING_BUGS,

@@ -1,5 +1,6 @@
 /** The options and the state that the parts of a replica share. A part gets them as one parameter. */
 
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
@@ -42,6 +43,26 @@ export class ReplicaContext {
     const { isPending } = this.salvagedEntries
     if (isPending || this.run.isJoining || this.membership.isAlone) return undefined
     return this.membership.members.stableTime(this.effects.heartbeat)
+  }
+
+  /**
+   * How far this node may be behind, ms: it has every write that a member accepted longer ago. `undefined` without a
+   * stable time, because the node may then lack a member or the writes of a former run.
+   *
+   * It is the greater of two ages. Timestamps are exact while all clocks agree, even if this machine was suspended. The
+   * ages of heartbeats hold when clocks differ.
+   */
+  stalenessMs(now: Now): number | undefined {
+    if (this.stableTime() === undefined) return undefined
+    const { versionVector } = this.state.coverage
+    let stalenessMs = 0
+    for (const { heartbeat, ages } of this.membership.members.values()) {
+      const coveredTime = versionVector.get(heartbeat.origin)
+      const byTimestampsMs = now.wallMs - unixMsFromHlc(coveredTime)
+      const byHeartbeatsMs = ages.coveredAgeMs(coveredTime, now.monoMs)
+      stalenessMs = Math.max(stalenessMs, byTimestampsMs, byHeartbeatsMs)
+    }
+    return Number.isFinite(stalenessMs) ? Math.round(stalenessMs) : undefined
   }
 
   /** Whether an origin is the present run of a member or of this node. */

@@ -1,4 +1,4 @@
-/** Parts of the report on a node for `status`, the staleness of its reads, and the reports on lost updates. */
+/** Parts of the report on a node for `status`, and the reports on lost updates. */
 
 import type { Access } from '../../access/secret.ts'
 import type { Entry } from '../../core/model/entry.ts'
@@ -75,7 +75,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     salvage: replica.salvageRecovery.report,
     fingerprint: store.fingerprint(),
     stableTimeMs,
-    stalenessMs: stalenessMs(replica, now),
+    stalenessMs: replica.stalenessMs(now),
     stableTimeAwaits:
       stable !== undefined && stable >= expectedStableTime
         ? []
@@ -84,18 +84,6 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     memory: replica.memory.report,
     outOfSync: members.outOfSync(replica.state.earlyFloor, replica.coverage.versionVector),
   }
-}
-
-/**
- * Upper bound of the age of a read, ms: the version vector covers every older write of every member. `undefined`
- * without a stable time, because this node may then lack a member.
- */
-export function stalenessMs(replica: Replica, now: Now): number | undefined {
-  if (replica.stableTime() === undefined) return undefined
-  let coveredTime = hlcFromUnixMs(now.wallMs)
-  for (const { heartbeat } of replica.members.values())
-    coveredTime = Math.min(coveredTime, replica.coverage.versionVector.get(heartbeat.origin))
-  return Math.max(0, Math.round(now.wallMs) - unixMsFromHlc(coveredTime))
 }
 
 export function conflictReports(conflicts: readonly LostUpdate[]): readonly ConflictReport[] {

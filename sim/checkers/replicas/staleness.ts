@@ -1,0 +1,105 @@
+/**
+ * I37: `stalenessMs` is an upper bound. A node has every write that a member accepted longer ago than that, measured in
+ * true time. The bound is also useful: it is small again once all faults are over.
+ */
+
+import type { Entry } from '../../../src/core/model/entry.ts'
+import { nameOf } from '../../../src/core/model/origin.ts'
+import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { Replica } from '../../../src/core/replica.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { HeartbeatDelays } from '../../oracle/heartbeat-delays.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+/** Clocks and the reported staleness are rounded to whole milliseconds. */
+const ROUNDING_MS = 2
+/** In a cluster without faults, the staleness of every node is at most this, ms. */
+const CALM_STALENESS_MS_MAX = 5_000
+/** After the end of the run, every node must report such a staleness within this time, ms. */
+const CALM_WITHIN_MS = 15_000
+
+export class Staleness extends SceneChecker implements Checker {
+  readonly id = 'I37'
+  readonly rule =
+    'a node has every write that a member accepted longer ago than the staleness that it reports, and that staleness is small once all faults are over'
+  readonly handles: Handles = { inputs: ['tick', 'gossip', 'linkUp'], effects: ['write', 'gossip'] }
+  readonly #delays = new HeartbeatDelays()
+  /** Write → the true time at which its author logged it, ms. */
+  readonly #acceptedMs = new WeakMap<Entry, number>()
+  /** Nodes that have not reported a small staleness since the end of the run. */
+  readonly #awaited = new Set<SimNode>()
+  #finishedMs = Number.POSITIVE_INFINITY
+  /** Whether the wall clock of any node has been wrong in this run. */
+  #hasClockErred = false
+
+  stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
+    const { ledger, world } = this.scene
+    this.#hasClockErred ||= node.clock.offMs !== 0
+    this.#delays.noteOwn(node, world.nowMs)
+    if (input.kind === 'message' || input.kind === 'linkUp') this.#delays.noteReceived(node, world.nowMs)
+    for (const effect of effects) {
+      if (effect.kind !== 'append' || effect.record.kind !== 'write') continue
+      if (nameOf(effect.record.origin) !== node.name) continue
+      for (const written of effect.record.entries) {
+        const write = ledger.writeAt(written)
+        if (write !== undefined) this.#acceptedMs.set(write, world.nowMs)
+      }
+    }
+    // A heartbeat lowers the bound, so a wrong bound may last only until the next message.
+    const replica = node.host?.replica
+    if (input.kind === 'message' && node.isServing && replica !== undefined) this.#checkBound(node, replica, now)
+  }
+
+  sample(): void {
+    for (const { node, replica } of serving(this.scene.nodes)) {
+      const now = { wallMs: node.clock.wallMs(), monoMs: node.clock.monoMs() }
+      this.#hasClockErred ||= node.clock.offMs !== 0
+      this.#checkBound(node, replica, now)
+      if (this.#awaited.has(node)) this.#checkCalm(node, replica.stalenessMs(now))
+    }
+  }
+
+  finish(): void {
+    this.#finishedMs = this.scene.world.nowMs
+    for (const { node } of serving(this.scene.nodes)) this.#awaited.add(node)
+    this.sample()
+  }
+
+  isUndecided(): boolean {
+    return [...this.#awaited].some((node) => node.isServing)
+  }
+
+  #checkBound(node: SimNode, replica: Replica, now: Now): void {
+    const stalenessMs = replica.stalenessMs(now)
+    if (stalenessMs === undefined) return
+    const { ledger, world } = this.scene
+    for (const [origin, promised] of ledger.promised) {
+      const member = replica.members.get(nameOf(origin))
+      const write = ledger.firstWriteAfter(origin, replica.coverage.versionVector.get(origin))
+      if (member === undefined || write === undefined || write.time > promised) continue
+      const acceptedMs = this.#acceptedMs.get(write) ?? world.nowMs
+      const errorMs = world.nowMs - acceptedMs - stalenessMs - ROUNDING_MS
+      if (errorMs <= 0) continue
+      const unmeasurableMs = this.#delays.unmeasurableMs(node, member.heartbeat.origin, acceptedMs, world.nowMs)
+      if (this.isExempt('delayHiddenByWrongClock', this.#hasClockErred && errorMs <= unmeasurableMs)) continue
+      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, member.heartbeat.origin))) continue
+      const ageMs = Math.round(world.nowMs - acceptedMs)
+      throw this.broken(
+        `${node.name} reports a staleness of ${stalenessMs} ms, but lacks the write of ${write.key} that ${origin} accepted ${ageMs} ms ago`,
+      )
+    }
+  }
+
+  /** Whether the heartbeats of `run` cannot account for a write of an earlier run of its name. */
+  #isUnknownToAuthor(write: Entry, run: string): boolean {
+    const { ledger, duplicatedNames } = this.scene
+    return write.origin !== run && (ledger.wiped.hasStrayed(write) || duplicatedNames.has(nameOf(run)))
+  }
+
+  #checkCalm(node: SimNode, stalenessMs: number | undefined): void {
+    if (stalenessMs !== undefined && stalenessMs <= CALM_STALENESS_MS_MAX) this.#awaited.delete(node)
+    else if (this.scene.world.nowMs - this.#finishedMs > CALM_WITHIN_MS)
+      throw this.broken(`all faults are over, but ${node.name} still reports a staleness of ${stalenessMs} ms`)
+  }
+}

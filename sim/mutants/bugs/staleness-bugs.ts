@@ -1,0 +1,42 @@
+/** Bugs in the staleness that a node reports. */
+
+import type { Mutant } from './mutant.ts'
+
+export const STALENESS_BUGS: readonly Mutant[] = [
+  {
+    id: 'staleness-by-timestamps',
+    checker: 'I37',
+    scenario: 'stale-reads',
+    text: 'A node measures its staleness by timestamps alone, although they follow the fastest clock.',
+    file: 'src/core/membership/replica-context.ts',
+    find: 'Math.max(stalenessMs, byTimestampsMs, byHeartbeatsMs)',
+    replace: 'Math.max(stalenessMs, byTimestampsMs)',
+  },
+  {
+    id: 'staleness-by-arrival',
+    checker: 'I37',
+    scenario: 'stale-reads',
+    text: 'A node takes a delayed heartbeat for a new one.',
+    file: 'src/core/membership/heartbeat-ages.ts',
+    find: 'Math.min(this.#offsetMs, nowMs - this.#latestMs)',
+    replace: 'nowMs - this.#latestMs',
+  },
+  {
+    id: 'staleness-without-writes',
+    checker: 'I37',
+    scenario: 'stale-reads',
+    text: 'A heartbeat lowers the staleness although writes before it are missing.',
+    file: 'src/core/membership/heartbeat-ages.ts',
+    find: 'if (lastWrite <= coveredTime)',
+    replace: 'if (true)',
+  },
+  {
+    id: 'staleness-never-recovers',
+    checker: 'I37',
+    scenario: 'stale-reads',
+    text: "After a member's clock has stood still or run slowly, its heartbeats seem old for good.",
+    file: 'src/core/membership/heartbeat-ages.ts',
+    find: 'Math.max(byMembersClockMs, this.#nextAfterMs - this.#offsetMs)',
+    replace: 'byMembersClockMs',
+  },
+]

@@ -1,0 +1,80 @@
+/**
+ * The true time that heartbeats took to reach each node. Without synchronized clocks, no node can measure the delay that
+ * all heartbeats of a member share. This file computes that delay, which is the only error that I37 accepts.
+ */
+
+import { CLOCK_DRIFT_MAX } from '../../src/core/membership/heartbeat-ages.ts'
+import type { OriginId } from '../../src/core/model/origin.ts'
+import type { Heartbeat } from '../../src/core/protocol/message.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import { getOrInsert } from '../get-or-insert.ts'
+
+/** Two offsets of a clock are equal if they differ by less than this, ms. */
+const SAME_OFFSET_MS = 0.01
+
+interface Departure {
+  /** True time, ms. */
+  readonly atMs: number
+  /** How far the sender's wall clock was ahead of true time, ms. */
+  readonly senderOffsetMs: number
+}
+
+interface Arrival {
+  readonly departure: Departure
+  readonly delayMs: number
+  /** The receiver's monotonic clock minus true time, ms. */
+  readonly receiverOffsetMs: number
+}
+
+export class HeartbeatDelays {
+  /** Run → sequence number → the creation of that heartbeat. */
+  readonly #departures = new Map<OriginId, Map<number, Departure>>()
+  /** Process → run of a member → its heartbeats in the order of their arrival. */
+  readonly #arrivals = new WeakMap<object, Map<OriginId, Arrival[]>>()
+
+  /** Records the node's own heartbeat if it is new. `nowMs` is the true time. */
+  noteOwn({ host, clock }: SimNode, nowMs: number): void {
+    if (host === undefined) return
+    const { heartbeat } = host.replica
+    const own = getOrInsert(this.#departures, heartbeat.origin, () => new Map())
+    if (!own.has(heartbeat.sequence)) own.set(heartbeat.sequence, { atMs: nowMs, senderOffsetMs: clock.offMs })
+  }
+
+  /** Records the heartbeats of the node's members that are new. */
+  noteReceived({ host, clock }: SimNode, nowMs: number): void {
+    if (host === undefined) return
+    const receiverOffsetMs = clock.monoMs() - nowMs
+    for (const { heartbeat } of host.replica.members.values()) this.#arrive(host, heartbeat, nowMs, receiverOffsetMs)
+  }
+
+  /**
+   * By how much `node` may underestimate the age of the last heartbeat that `run` made before the true time `beforeMs`.
+   * This is the delay of the fastest heartbeat since either clock was last disturbed, plus the time that the node's
+   * monotonic clock has lost since.
+   */
+  unmeasurableMs({ host, clock }: SimNode, run: OriginId, beforeMs: number, nowMs: number): number {
+    const arrivals = (host && this.#arrivals.get(host)?.get(run)) ?? []
+    const earlier = arrivals.filter(({ departure }) => departure.atMs <= beforeMs)
+    const last = earlier.at(-1)
+    if (last === undefined) return 0
+    const steady = earlier.slice(earlier.findLastIndex((arrival) => !haveSameClocks(arrival, last)) + 1)
+    const lostMs = Math.max(0, last.receiverOffsetMs - (clock.monoMs() - nowMs))
+    const delaysMs = steady.map(({ departure, delayMs }) => delayMs + CLOCK_DRIFT_MAX * (beforeMs - departure.atMs))
+    return Math.min(...delaysMs) + lostMs
+  }
+
+  #arrive(receiver: object, { origin, sequence }: Heartbeat, nowMs: number, receiverOffsetMs: number): void {
+    const departure = this.#departures.get(origin)?.get(sequence)
+    if (departure === undefined) return
+    const byRun = getOrInsert(this.#arrivals, receiver, () => new Map<OriginId, Arrival[]>())
+    const arrivals = getOrInsert(byRun, origin, () => [])
+    if (arrivals.at(-1)?.departure === departure) return
+    arrivals.push({ departure, delayMs: nowMs - departure.atMs, receiverOffsetMs })
+  }
+}
+
+function haveSameClocks(one: Arrival, other: Arrival): boolean {
+  const isSenderSteady = Math.abs(one.departure.senderOffsetMs - other.departure.senderOffsetMs) < SAME_OFFSET_MS
+  const isReceiverSteady = Math.abs(one.receiverOffsetMs - other.receiverOffsetMs) < SAME_OFFSET_MS
+  return isSenderSteady && isReceiverSteady
+}

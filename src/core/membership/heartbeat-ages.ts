@@ -1,0 +1,80 @@
+/**
+ * Measures how long ago one run of a member made its heartbeats, without assuming that the two machines' clocks agree.
+ * A node that has all writes up to a heartbeat lacks none older than that heartbeat, so its age bounds the staleness.
+ *
+ * The arrival time alone would be too recent, because heartbeats wait in slow links and paused processes. So the member's
+ * clock supplies the time between its heartbeats, and the fastest heartbeat relates that clock to this node's monotonic
+ * clock. An age is too low by the delay of that fastest heartbeat, which no node can observe.
+ */
+
+import { HEARTBEAT_INTERVAL_MS, type Heartbeat } from '../protocol/message.ts'
+
+/**
+ * The member's clock may run slower than this node's by this share. Without the allowance, the ages would grow for as
+ * long as the drift lasts. NTP changes the speed of a clock by at most half of this.
+ */
+export const CLOCK_DRIFT_MAX = 0.001
+
+/** Heartbeats that wait for their writes. At this limit, a new one replaces the newest, and ages become coarser. */
+const UNCOVERED_MAX = 16
+
+interface UncoveredHeartbeat {
+  readonly lastWrite: number
+  /** When the member made it, in member time. */
+  readonly madeMs: number
+}
+
+/** *Member time* counts the ms since the first heartbeat by the member's clock, and never runs backwards. */
+export class HeartbeatAges {
+  /** The member's wall clock in its latest heartbeat, Unix ms. */
+  #latestWallMs: number | undefined
+  /** When the member made its latest heartbeat, in member time. */
+  #latestMs = 0
+  /** Converts member time to this node's monotonic time. No heartbeat was made after it arrived. */
+  #offsetMs = Number.POSITIVE_INFINITY
+  /** The member makes its next heartbeat after this, monotonic ms. */
+  #nextAfterMs = Number.NEGATIVE_INFINITY
+  /** When the member made the latest heartbeat whose writes this node is known to have, in member time. */
+  #coveredMs: number | undefined
+  /** Later heartbeats, oldest first. */
+  readonly #uncovered: UncoveredHeartbeat[] = []
+
+  /** Records a heartbeat that is newer than all before. `coveredTime` is the version vector's entry for its run. */
+  receive({ wallMs, lastWrite }: Heartbeat, coveredTime: number, nowMs: number): void {
+    const byMembersClockMs = this.#latestMs + this.#elapsedUntil(wallMs)
+    this.#latestWallMs = wallMs
+    this.#latestMs = Math.max(byMembersClockMs, this.#nextAfterMs - this.#offsetMs)
+    this.#offsetMs = Math.min(this.#offsetMs, nowMs - this.#latestMs)
+    if (this.#uncovered.length === UNCOVERED_MAX) this.#uncovered.pop()
+    this.#uncovered.push({ lastWrite, madeMs: this.#latestMs })
+    this.#coveredMs = this.#latestCoveredMs(coveredTime)
+    while (this.#uncovered[0] !== undefined && this.#uncovered[0].lastWrite <= coveredTime) this.#uncovered.shift()
+  }
+
+  /**
+   * The member has answered a probe that this node sent at `sentMs`, so all heartbeats that follow are younger. This
+   * corrects the ages after the member's clock has stood still or was set back.
+   */
+  probeAnswered(sentMs: number): void {
+    this.#nextAfterMs = sentMs
+  }
+
+  /** The age of the latest heartbeat whose writes `coveredTime` includes, ms. Infinite if there is none. */
+  coveredAgeMs(coveredTime: number, nowMs: number): number {
+    const madeMs = this.#latestCoveredMs(coveredTime)
+    return madeMs === undefined ? Number.POSITIVE_INFINITY : nowMs - (madeMs + this.#offsetMs)
+  }
+
+  #latestCoveredMs(coveredTime: number): number | undefined {
+    let coveredMs = this.#coveredMs
+    for (const { lastWrite, madeMs } of this.#uncovered) if (lastWrite <= coveredTime) coveredMs = madeMs
+    return coveredMs
+  }
+
+  /** The member time from the latest heartbeat to one with this wall clock, ms. */
+  #elapsedUntil(wallMs: number): number {
+    if (this.#latestWallMs === undefined) return 0
+    const wasSetBack = wallMs < this.#latestWallMs
+    return wasSetBack ? HEARTBEAT_INTERVAL_MS : (wallMs - this.#latestWallMs) * (1 + CLOCK_DRIFT_MAX)
+  }
+}
