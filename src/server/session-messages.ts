@@ -6,6 +6,7 @@
 import { HearsayError } from '../core/errors.ts'
 import type { HostApi } from '../host/host-api.ts'
 import type { ChannelMessage } from '../host/messages/messages.ts'
+import type { Serial } from '../host/messages/signals.ts'
 import type { Reply, Request } from '../wire/client/messages.ts'
 
 /** Subscriptions of one session. One more fails with `ERR_OVERLOADED`. */
@@ -24,6 +25,8 @@ interface Subscription {
 }
 
 export class SessionMessages {
+  /** Whether the client has asked for the serials of messages. Older clients cannot read them. */
+  sendsSerials = false
   readonly #options: SessionMessagesOptions
   readonly #subscriptions = new Map<number, Subscription>()
 
@@ -37,8 +40,8 @@ export class SessionMessages {
     const { messages, canTake } = this.#options
     const subscription: Subscription = {
       hasGap: false,
-      stop: messages.subscribe(prefix, (message) => {
-        if (canTake()) this.#send(id, subscription, message)
+      stop: messages.subscribe(prefix, (message, serial) => {
+        if (canTake()) this.#send(id, subscription, message, this.sendsSerials ? serial : undefined)
         else subscription.hasGap = true
       }),
     }
@@ -62,8 +65,8 @@ export class SessionMessages {
     for (const id of [...this.#subscriptions.keys()]) this.end(id)
   }
 
-  #send(id: number, subscription: Subscription, message?: ChannelMessage): void {
-    this.#options.reply({ kind: 'message', id, message, isGap: subscription.hasGap })
+  #send(id: number, subscription: Subscription, message?: ChannelMessage, serial?: Serial): void {
+    this.#options.reply({ kind: 'message', id, message, isGap: subscription.hasGap, serial })
     subscription.hasGap = false
   }
 }

@@ -1,9 +1,11 @@
 /** Messages whose earlier writes come late, or never. */
 
 import { expect, it } from 'vitest'
-import type { HearsayError } from '../../src/core/errors.ts'
+import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
 import { HeldMessages } from '../../src/host/messages/held-messages.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
+
+const SERIAL = { author: 'n1/1/0/0123456789', number: 1 }
 
 /** A node that never gets the writes before a message. */
 function stage() {
@@ -15,9 +17,13 @@ function stage() {
       void time.after(withinMs, () => done(undefined)),
   }
   const heard: string[] = []
-  const held = new HeldMessages(api, time, ({ channel }) => heard.push(`${channel} ${time.nowMs}`))
+  const held = new HeldMessages(api, time, time, ({ channel }) => heard.push(`${channel} ${time.nowMs}`))
   const publish = (channel: string, payloadBytes = 0): void =>
-    held.add('n1', { kind: 'message', isShard: false, channel, payload: new Uint8Array(payloadBytes), after: [] })
+    held.add(
+      'n1',
+      { kind: 'message', isShard: false, channel, payload: new Uint8Array(payloadBytes), after: [] },
+      SERIAL,
+    )
   return { time, api, heard, held, publish }
 }
 
@@ -45,11 +51,37 @@ it('a node whose disk is full delivers at once and in order, and waits again whe
   expect(heard).toEqual(['a 10', 'b 10', 'c 60010'])
 })
 
+/** The node ends each wait for writes at once, with this error. */
+function refusing(code: ErrorCode) {
+  const refused = stage()
+  refused.api.cover = (_, __, done) => void refused.time.after(0, () => done(new HearsayError(code, 'refused')))
+  return refused
+}
+
+it('a node that is stopping drops a message whose writes it lacks', async () => {
+  const { time, heard, publish } = refusing('ERR_CLOSED')
+  publish('a')
+  await time.advance(100_000)
+  expect(heard).toEqual([])
+})
+
+it.each(['ERR_NOT_READY', 'ERR_BEHIND', 'ERR_OVERLOADED'] as const)(
+  'a message waits for its writes although the node ends the wait with %s',
+  async (code) => {
+    const { time, api, heard, publish } = refusing(code)
+    publish('a')
+    await time.advance(950)
+    api.covers = () => true
+    await time.advance(1_000)
+    expect(heard).toEqual(['a 1000'])
+  },
+)
+
 it('loses messages that would wait when too many do, but none whose writes are here', async () => {
   const { time, heard, held, publish } = stage()
   for (let i = 0; i < 40; i++) publish(`a${i}`, 1 << 20)
   const message = { kind: 'message', isShard: false, channel: 'b', payload: new Uint8Array(0) } as const
-  held.add('n2', { ...message, after: [['n2/1/0/0123456789', 1]] })
+  held.add('n2', { ...message, after: [['n2/1/0/0123456789', 1]] }, SERIAL)
   expect(heard).toEqual(['b 0'])
   await time.advance(60_000)
   expect(heard.length).toBeLessThan(40)

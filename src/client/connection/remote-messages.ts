@@ -1,15 +1,21 @@
 /**
  * The subscriptions of a client to published messages. They outlive its connections: on the next one they go on, and each
- * reader learns that messages may be missing.
+ * reader learns that messages may be missing. A message may reach the next node only after the client has moved there, so
+ * each subscription drops the messages that are not newer than those from its former connections.
  */
 
 import { HearsayError } from '../../core/errors.ts'
 import type { Reply } from '../../wire/client/messages.ts'
+import { SERIALS } from '../../wire/peer/hello-features.ts'
 import type { MessageSink } from '../store/byte-store.ts'
 import type { RequestBatcher } from './request-batcher.ts'
 
 /** Open subscriptions of one client; a node serves no more. */
 const SUBSCRIPTIONS_MAX = 256
+/** A subscription remembers the latest messages of this many runs of nodes. Beyond that it forgets the first run. */
+const AUTHORS_MAX = 1_024
+
+type MessageReply = Extract<Reply, { kind: 'message' }>
 
 interface RemoteSubscription {
   readonly prefix: string
@@ -19,6 +25,10 @@ interface RemoteSubscription {
   id: number
   /** A node has passed messages on. */
   isBegun: boolean
+  /** Author → the highest number that the subscription has received. */
+  readonly latest: Map<string, number>
+  /** The same at the end of the previous connection. */
+  former: ReadonlyMap<string, number>
 }
 
 export class RemoteMessages {
@@ -36,7 +46,15 @@ export class RemoteMessages {
   open(prefix: string, sink: MessageSink, fail: (error: HearsayError) => void): () => void {
     if (this.#all.size >= SUBSCRIPTIONS_MAX)
       throw new HearsayError('ERR_OVERLOADED', `at most ${SUBSCRIPTIONS_MAX} subscriptions may be open`)
-    const subscription: RemoteSubscription = { prefix, sink, fail, id: 0, isBegun: false }
+    const subscription: RemoteSubscription = {
+      prefix,
+      sink,
+      fail,
+      id: 0,
+      isBegun: false,
+      latest: new Map(),
+      former: new Map(),
+    }
     if (this.#requestBatcher.getLink().status === 'open') this.#subscribe(subscription)
     this.#all.add(subscription)
     return () => this.#drop(subscription)
@@ -59,7 +77,10 @@ export class RemoteMessages {
 
   lost(): void {
     this.#byId.clear()
-    for (const subscription of this.#all) subscription.id = 0
+    for (const subscription of this.#all) {
+      subscription.id = 0
+      subscription.former = new Map(subscription.latest)
+    }
   }
 
   /** Handles a reply. Returns whether it belongs to a subscription. */
@@ -78,7 +99,11 @@ export class RemoteMessages {
   }
 
   #subscribe(subscription: RemoteSubscription): void {
-    const id = this.#requestBatcher.getLink().nextId()
+    const link = this.#requestBatcher.getLink()
+    const isFirst = this.#byId.size === 0
+    if (isFirst && link.node?.features.includes(SERIALS))
+      this.#requestBatcher.add({ kind: 'serials', id: link.nextId() })
+    const id = link.nextId()
     this.#requestBatcher.add({ kind: 'subscribe', id, prefix: subscription.prefix })
     subscription.id = id
     this.#byId.set(id, subscription)
@@ -95,10 +120,26 @@ export class RemoteMessages {
   }
 }
 
-function deliver(subscription: RemoteSubscription, { message, isGap }: Extract<Reply, { kind: 'message' }>): void {
+/** Older nodes send no serials, so their messages cannot be recognized. */
+function mayBeRepeated({ former }: RemoteSubscription, { serial }: MessageReply): boolean {
+  return serial !== undefined && serial.number <= (former.get(serial.author) ?? 0)
+}
+
+function remember({ latest }: RemoteSubscription, { serial }: MessageReply): void {
+  if (serial === undefined) return
+  latest.set(serial.author, Math.max(serial.number, latest.get(serial.author) ?? 0))
+  if (latest.size <= AUTHORS_MAX) return
+  const [first = ''] = latest.keys()
+  latest.delete(first)
+}
+
+function deliver(subscription: RemoteSubscription, reply: MessageReply): void {
+  const { message, isGap } = reply
   const { sink, isBegun } = subscription
   if (message !== undefined) {
     if (isGap) sink.gap()
+    if (mayBeRepeated(subscription, reply)) return
+    remember(subscription, reply)
     sink.push(message)
   } else if (isGap || isBegun) sink.gap()
   else {

@@ -4,12 +4,16 @@
  * them.
  */
 
+import type { HearsayError } from '../../core/errors.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
-import type { Clock } from '../../core/ports.ts'
+import type { Clock, Timers } from '../../core/ports.ts'
 import type { Published } from '../../wire/peer/signal-content.ts'
+import type { Serial } from './signals.ts'
 
 /** The writes may come with a long pull. No message waits for longer than this after it has arrived, ms. */
 const WAIT_MS_MAX = 60_000
+/** A node that cannot wait for the writes, for example because it is still joining, checks again after this time, ms. */
+const RETRY_MS = 100
 /** Bytes of waiting messages. Above it, further ones that would have to wait are lost. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024
 /** A message takes about so much memory beside its payload, bytes. */
@@ -19,11 +23,12 @@ const MESSAGE_BYTES = 500
 export interface WritesBefore {
   readonly isReplicating: boolean
   covers(seen: VectorEntries): boolean
-  cover(seen: VectorEntries, withinMs: number, done: () => void): void
+  cover(seen: VectorEntries, withinMs: number, done: (error: HearsayError | undefined) => void): void
 }
 
 interface Held {
   readonly message: Published
+  readonly serial: Serial
   readonly untilMs: number
   /** The wait is over, whether the writes have come or not. */
   isDue: boolean
@@ -32,26 +37,33 @@ interface Held {
 export class HeldMessages {
   readonly #api: WritesBefore
   readonly #clock: Pick<Clock, 'monoMs'>
-  readonly #deliver: (message: Published) => void
+  readonly #timers: Pick<Timers, 'after'>
+  readonly #deliver: (message: Published, serial: Serial) => void
   /** By author. The first message of each list waits for its writes, the others for the first. */
   readonly #waiting = new Map<string, Held[]>()
   #bytes = 0
 
-  constructor(api: WritesBefore, clock: Pick<Clock, 'monoMs'>, deliver: (message: Published) => void) {
+  constructor(
+    api: WritesBefore,
+    clock: Pick<Clock, 'monoMs'>,
+    timers: Pick<Timers, 'after'>,
+    deliver: (message: Published, serial: Serial) => void,
+  ) {
     this.#api = api
     this.#clock = clock
+    this.#timers = timers
     this.#deliver = deliver
   }
 
-  add(author: string, message: Published): void {
+  add(author: string, message: Published, serial: Serial): void {
     const { isReplicating } = this.#api
     const waiting = this.#waiting.get(author) ?? []
     if (waiting.length === 0 && (!isReplicating || this.#api.covers(message.after))) {
-      this.#deliver(message)
+      this.#deliver(message, serial)
       return
     }
     if (this.#bytes > HELD_BYTES_MAX) return
-    waiting.push({ message, untilMs: this.#clock.monoMs() + WAIT_MS_MAX, isDue: false })
+    waiting.push({ message, serial, untilMs: this.#clock.monoMs() + WAIT_MS_MAX, isDue: false })
     this.#waiting.set(author, waiting)
     this.#bytes += sizeOf(message)
     if (waiting.length === 1 || !isReplicating) this.#deliverReady(author, waiting)
@@ -59,14 +71,14 @@ export class HeldMessages {
 
   #deliverReady(author: string, waiting: Held[]): void {
     for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
-      const { message } = first
+      const { message, serial } = first
       if (!first.isDue && this.#api.isReplicating && !this.#api.covers(message.after)) {
         this.#waitFor(author, waiting, first)
         return
       }
       waiting.shift()
       this.#bytes -= sizeOf(message)
-      this.#deliver(message)
+      this.#deliver(message, serial)
     }
     // A former list may end after the next one has begun.
     if (this.#waiting.get(author) === waiting) this.#waiting.delete(author)
@@ -74,9 +86,12 @@ export class HeldMessages {
 
   #waitFor(author: string, waiting: Held[], first: Held): void {
     const leftMs = Math.max(0, first.untilMs - this.#clock.monoMs())
-    this.#api.cover(first.message.after, leftMs, () => {
-      first.isDue = true
-      this.#deliverReady(author, waiting)
+    this.#api.cover(first.message.after, leftMs, (error) => {
+      // The node will not receive the writes any more. Its subscribers learn of the gap when their connections end.
+      if (error?.code === 'ERR_CLOSED') return
+      first.isDue = error === undefined || this.#clock.monoMs() >= first.untilMs
+      if (first.isDue) this.#deliverReady(author, waiting)
+      else this.#timers.after(RETRY_MS, () => this.#deliverReady(author, waiting))
     })
   }
 }

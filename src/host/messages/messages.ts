@@ -8,13 +8,15 @@ import type { VectorEntries } from '../../core/model/version-vector.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import type { Published } from '../../wire/peer/signal-content.ts'
 import { HeldMessages, type WritesBefore } from './held-messages.ts'
-import type { Signals } from './signals.ts'
+import type { Serial, Signals } from './signals.ts'
 
 export type ChannelMessage = Pick<Published, 'channel' | 'payload'>
 type Message = ChannelMessage & Pick<Published, 'isShard'>
 
 /** Returns how many subscribers it has told. */
-type MessageListener = (message: Message) => number
+type MessageListener = (message: Message, serial: Serial) => number
+
+type MessageSignals = Pick<Signals, 'members' | 'nextSerial' | 'send' | 'listen'>
 
 interface MessagesHost extends WritesBefore {
   readonly valueBytesMax: number
@@ -23,24 +25,24 @@ interface MessagesHost extends WritesBefore {
 
 export class Messages {
   readonly #api: MessagesHost
-  readonly #signals: Pick<Signals, 'members' | 'send' | 'listen'>
+  readonly #signals: MessageSignals
   readonly #timers: Pick<Timers, 'afterTurn'>
   readonly #listeners = new Set<MessageListener>()
   /** Messages of this turn for other nodes. */
-  #outgoing: Message[] = []
+  #outgoing: { readonly message: Message; readonly serial: Serial }[] = []
 
   constructor(
     api: MessagesHost,
-    signals: Pick<Signals, 'members' | 'send' | 'listen'>,
+    signals: MessageSignals,
     clock: Pick<Clock, 'monoMs'>,
-    timers: Pick<Timers, 'afterTurn'>,
+    timers: Pick<Timers, 'after' | 'afterTurn'>,
   ) {
     this.#api = api
     this.#signals = signals
     this.#timers = timers
-    const held = new HeldMessages(api, clock, (message) => this.#deliver(message))
-    signals.listen((from, content) => {
-      if (content.kind === 'message') held.add(from, content)
+    const held = new HeldMessages(api, clock, timers, (message, serial) => this.#deliver(message, serial))
+    signals.listen((from, content, serial) => {
+      if (content.kind === 'message') held.add(from, content, serial)
     })
   }
 
@@ -51,10 +53,10 @@ export class Messages {
   }
 
   /** Calls `push` with the messages of all channels that begin with `prefix`. Returns a function that ends this. */
-  subscribe(prefix: string, push: (message: ChannelMessage) => void): () => void {
-    return this.listen(({ channel, payload, isShard }) => {
+  subscribe(prefix: string, push: (message: ChannelMessage, serial: Serial) => void): () => void {
+    return this.listen(({ channel, payload, isShard }, serial) => {
       if (isShard || !channel.startsWith(prefix)) return 0
-      push({ channel, payload })
+      push({ channel, payload }, serial)
       return 1
     })
   }
@@ -69,22 +71,24 @@ export class Messages {
 
   /** Sends to the subscribers of all nodes, and returns how many of them are at this one. */
   publish(message: Message): number {
+    const serial = this.#signals.nextSerial()
     if (this.#signals.members.length > 0) {
       // At the end of the turn the writes of the turn leave first, so no receiver has to wait for them.
       if (this.#outgoing.length === 0) this.#timers.afterTurn(() => this.#sendOutgoing())
-      this.#outgoing.push(message)
+      this.#outgoing.push({ message, serial })
     }
-    return this.#deliver(message)
+    return this.#deliver(message, serial)
   }
 
   #sendOutgoing(): void {
     const after = this.#api.recentWrites()
-    for (const message of this.#outgoing.splice(0)) this.#signals.send({ kind: 'message', ...message, after })
+    for (const { message, serial } of this.#outgoing.splice(0))
+      this.#signals.send({ kind: 'message', ...message, after }, undefined, serial)
   }
 
-  #deliver(message: Message): number {
+  #deliver(message: Message, serial: Serial): number {
     let count = 0
-    for (const listener of [...this.#listeners]) count += listener(message)
+    for (const listener of [...this.#listeners]) count += listener(message, serial)
     return count
   }
 }

@@ -13,8 +13,11 @@ const AUTHORS_MAX = 4_096
 
 /** The numbers of the signals of an author that have arrived. */
 interface Seen {
+  /** The highest relayed signal, and those shortly before it. Relayed signals take several paths, so they overtake each other. */
   highest: number
   readonly numbers: Set<number>
+  /** The highest published message that was not relayed. These arrive in order, so a lower one is a copy or outdated. */
+  highestDirect: number
 }
 
 interface SignalPorts {
@@ -26,8 +29,11 @@ interface SignalPorts {
   send(signal: Signal, to: Iterable<string>): void
 }
 
+/** Identifies a signal in the whole cluster. */
+export type Serial = Pick<Signal, 'author' | 'number'>
+
 /** `from`: the name of the node that has sent the signal. */
-type SignalListener = (from: string, content: SignalContent) => void
+type SignalListener = (from: string, content: SignalContent, serial: Serial) => void
 
 export class Signals {
   readonly #ports: SignalPorts
@@ -49,15 +55,20 @@ export class Signals {
     this.#listeners.push(listener)
   }
 
+  /** Reserves the serial of a signal that is sent later. */
+  nextSerial(): Serial {
+    return { author: this.#ports.author(), number: ++this.#sent }
+  }
+
   /** Sends to all nodes. With `to` it goes to that node alone if there is a link to it. */
-  send(content: SignalContent, to?: string): void {
+  send(content: SignalContent, to?: string, serial: Serial = this.nextSerial()): void {
     const peers = new Set(this.#ports.peers())
     const needed = to === undefined ? this.#ports.members() : [to]
     const isRelayed = needed.some((name) => !peers.has(name))
     const signal: Signal = {
       kind: 'signal',
-      author: this.#ports.author(),
-      number: ++this.#sent,
+      author: serial.author,
+      number: serial.number,
       isRelayed,
       content: encodeSignalContent(content),
     }
@@ -74,17 +85,29 @@ export class Signals {
     }
     const content = decodeSignalContent(signal.content)
     // Other versions send further kinds.
-    if (content !== undefined) for (const listener of this.#listeners) listener(nameOf(signal.author), content)
+    if (content === undefined) return
+    const { author, number, isRelayed } = signal
+    if (content.kind === 'message' && !isRelayed) {
+      const seen = this.#seenOf(author)
+      if (number <= seen.highestDirect) return
+      seen.highestDirect = number
+    }
+    for (const listener of this.#listeners) listener(nameOf(author), content, { author, number })
   }
 
-  #isNew({ author, number }: Signal): boolean {
+  #seenOf(author: OriginId): Seen {
     let seen = this.#seen.get(author)
     if (seen === undefined) {
-      seen = { highest: 0, numbers: new Set() }
+      seen = { highest: 0, numbers: new Set(), highestDirect: 0 }
       this.#seen.set(author, seen)
       const [oldest = ''] = this.#seen.keys()
       if (this.#seen.size > AUTHORS_MAX) this.#seen.delete(oldest)
     }
+    return seen
+  }
+
+  #isNew({ author, number }: Signal): boolean {
+    const seen = this.#seenOf(author)
     const { numbers } = seen
     if (number <= seen.highest - REMEMBERED_MAX || numbers.has(number)) return false
     numbers.add(number)
