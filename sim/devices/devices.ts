@@ -20,7 +20,6 @@ import { Device, type DeviceEvents, PREFIX, type Tab } from './device.ts'
 import { DeviceTruth } from './device-truth.ts'
 import { WriteRules } from './write-rules.ts'
 
-const SECONDS = 30
 /** Each of their values is written once. */
 const KEYS: readonly string[] = ['a', 'b', 'c']
 /** The values of these keys repeat. Devices change them seldom, so that their changes grow old. */
@@ -81,8 +80,8 @@ export class Devices implements DeviceEvents {
     )
   }
 
-  /** Returns the findings: none if all rules held. */
-  async run(): Promise<readonly string[]> {
+  /** The devices work for `forMs`. Returns the findings: none if all rules held. */
+  async run(forMs: number): Promise<readonly string[]> {
     const cluster = this.#cluster
     for (let i = 0; this.#lone !== undefined && i < BULK_KEYS; i++) await this.#writeBulk(i)
     const tabsOfEach = this.#chance(0.4) ? 2 : 1
@@ -96,7 +95,7 @@ export class Devices implements DeviceEvents {
     // Half of the seeds have no rare step of a kind, so that the others are not always excused.
     const steps = this.#steps().filter(([weight]) => weight > 1 || this.#chance(0.5))
     const total = steps.reduce((sum, [weight]) => sum + weight, 0)
-    for (const endMs = cluster.now() + SECONDS * 1_000; cluster.now() < endMs; ) {
+    for (const endMs = cluster.now() + forMs; cluster.now() < endMs; ) {
       await cluster.sleep(cluster.random() * 2 * PAUSE_MS)
       const device = this.#any(this.#devices)
       let roll = cluster.random() * total

@@ -16,6 +16,14 @@ const TEXTS = {
     'a node at its memory limit shows an entry of a reconciliation before its version vector covers it',
   garbageAwaitsConfirmation:
     'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
+  garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',
+  garbageBehindDelay: 'a node above its budget keeps old garbage, because heartbeats were late or a node was paused',
+  garbageBehindWrongClock: 'a node above its budget keeps old garbage, because a clock was wrong meanwhile',
+  floorByClockAhead: 'an early floor is ahead of real time, by no more than a wrong clock has been ahead',
+  admissionDuringMerge:
+    'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
+  dataOfBothSides: 'a node exceeds its bound for transfers, because separated nodes have accepted more data together',
+  limitNotYetRepeated: 'a node does not apply the limit of a member, because the announcement may have been lost',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   writeOfRunningNode: 'a node leaves with a write that no other disk holds yet, because its author is still syncing it',
@@ -43,6 +51,9 @@ const TEXTS = {
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
   deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
   expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
+  markerAheadOfClocks: 'a marker of a merged value stays, because a clock far ahead has stamped a write of that value',
+  mirrorAtNodeBehind: 'a mirror goes back, because its client has accepted the state of a node that is behind',
+  messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk takes no writes',
   unsavedDeviceChange: 'a change of a device is not judged, because its page or disk was lost before it was saved',
   failedDeviceDisk: 'the conflicts of a device are not judged, because its disk has failed',
 } as const

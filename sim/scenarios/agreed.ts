@@ -5,10 +5,11 @@
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
-import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
+import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Cast } from '../faults/family/fault-family.ts'
 import { familyOf } from '../faults/index.ts'
-import { AGREED_PREFIX, agreedCall, voters } from '../faults/node/agreed-calls.ts'
+import { AGREED_PREFIX, voters } from '../faults/node/agreed-calls.ts'
+import { drawAgreedCalls } from '../plan/agreed-workload.ts'
 import type { Step } from '../plan/plan.ts'
 import { clientNames, drawPlan, nodeNames, SWARM_DEFAULTS } from '../plan/swarm.ts'
 import { byTime } from '../plan/workload.ts'
@@ -98,8 +99,5 @@ function noVoters(rng: Rng, cast: Cast): readonly Step[] {
 }
 
 function randomCalls(rng: Rng, cast: Cast, everyMs: number): readonly Step[] {
-  const steps: Step[] = []
-  for (let atMs = NAMED_MS; atMs < LENGTH_MS; atMs += Math.ceil(pauseMs(rng, everyMs)))
-    steps.push({ kind: 'agreedCall', atMs, ...agreedCall.draw(rng, cast), key: Math.floor(atMs / KEY_MS) })
-  return steps
+  return drawAgreedCalls(rng, cast, { fromMs: NAMED_MS, untilMs: LENGTH_MS, everyMs, keyMs: KEY_MS })
 }

@@ -4,10 +4,9 @@
  */
 
 import { Devices, type Servers } from '../devices/devices.ts'
-import type { Fault } from '../faults/index.ts'
 import { Violation } from '../history/violation.ts'
 import { isClient } from '../network/place.ts'
-import { isOperation } from '../plan/plan.ts'
+import { isOperation, type Plan, type Step } from '../plan/plan.ts'
 import { drawPlan } from '../plan/swarm.ts'
 import type { Program } from '../program/program.ts'
 import { DEVICES_KEEP } from '../run/simulation.ts'
@@ -16,6 +15,7 @@ import type { StoryFamily } from './scenario.ts'
 const NODES = 3
 const SECONDS = 30
 const FAULTS: readonly string[] = ['partition', 'crash', 'reset', 'pause', 'hold', 'loss']
+const CLOCK_FAULTS: readonly string[] = ['skew', 'clockJump', 'drift', 'frozenClock']
 
 export const devices: StoryFamily = {
   name: 'devices',
@@ -23,21 +23,29 @@ export const devices: StoryFamily = {
   draw(seed) {
     const faults = serversOf(seed) === 'faulty' ? FAULTS : []
     const nodes = serversOf(seed) === 'lone' ? 1 : NODES
-    const { clocksMs: _, ...plan } = drawPlan({ seed, nodes, seconds: SECONDS, opsPerSecond: 1, faults })
-    const steps = plan.steps.flatMap((step) => (isOperation(step) ? [] : [withRightClock(step)]))
+    const plan = forDevices(drawPlan({ seed, nodes, seconds: SECONDS, opsPerSecond: 1, faults }))
+    const steps = plan.steps.filter((step) => !isOperation(step))
     const regions = plan.delayMs.regions.map((names) => names.filter((name) => !isClient(name)))
     return { ...plan, delayMs: { ...plan.delayMs, regions }, clients: 0, core: { nodes: [], links: [] }, steps }
   },
-  async program(cluster) {
-    const [finding] = await new Devices(cluster as Program, serversOf(cluster.seed)).run()
-    if (finding !== undefined) throw new Violation(DEVICES_KEEP, finding)
-  },
+  program: (cluster) => runDevices(cluster as Program, serversOf(cluster.seed), SECONDS * 1_000),
 }
 
-/** Devices tell the age of other writes by the clocks of nodes, so these are right in this scenario. */
-function withRightClock(fault: Fault): Fault {
-  if (fault.kind !== 'crash') return fault
-  const { bootClock: _, ...rest } = fault
+/** Throws the first finding of I31. */
+export async function runDevices(program: Program, servers: Servers, forMs: number): Promise<void> {
+  const [finding] = await new Devices(program, servers).run(forMs)
+  if (finding !== undefined) throw new Violation(DEVICES_KEEP, finding)
+}
+
+/** Devices tell the age of other writes by the clocks of nodes, so these are right in runs with devices. */
+export function forDevices({ clocksMs: _, ...plan }: Plan): Plan {
+  const steps = plan.steps.filter(({ kind }) => !CLOCK_FAULTS.includes(kind))
+  return { ...plan, steps: steps.map(withRightBootClock) }
+}
+
+function withRightBootClock(step: Step): Step {
+  if (step.kind !== 'crash' && step.kind !== 'powerLoss') return step
+  const { bootClock: _, ...rest } = step
   return rest
 }
 

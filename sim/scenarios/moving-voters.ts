@@ -4,11 +4,11 @@
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
-import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
+import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Cast } from '../faults/family/fault-family.ts'
 import { familyOf } from '../faults/index.ts'
-import { agreedCall } from '../faults/node/agreed-calls.ts'
 import { interrupt, voterCommand } from '../faults/node/moving-voters.ts'
+import { drawAgreedCalls } from '../plan/agreed-workload.ts'
 import type { Plan, Step } from '../plan/plan.ts'
 import { drawPlan, nodeNames, SWARM_DEFAULTS } from '../plan/swarm.ts'
 import { byTime } from '../plan/workload.ts'
@@ -56,10 +56,10 @@ function withMovingVoters(seed: number, workload: (rng: Rng, cast: Cast) => read
   // Under all usual faults a majority of the voters is seldom there for long.
   const share = anyOf(rng, [0, 0.1, 0.3, 1])
   const usual = plan.steps.filter(({ atMs }) => atMs >= NAMED_MS && rng() < share)
-  const naming: Step = { kind: 'voterCommand', atMs: FORMED_MS, forMs: 0, node: 'n1', voters: [] }
-  const changes = turn === 'lostDisk' ? withLostDisk(rng, cast, usual) : [...usual, ...moves(rng, cast)]
+  const changes =
+    turn === 'lostDisk' ? withLostDisk(rng, cast, usual) : [...usual, ...drawMoves(rng, cast, NAMED_MS, LENGTH_MS)]
   const trustDisk = turn === 'trustedDisks' && plan.fsync !== 'never'
-  const steps = [naming, ...changes, ...workload(rng, cast)].sort(byTime)
+  const steps = [selfNaming(FORMED_MS), ...changes, ...workload(rng, cast)].sort(byTime)
   return { ...plan, trustDisk, core: { nodes: [], links: [] }, steps }
 }
 
@@ -72,7 +72,7 @@ function namedAgain(seed: number): Plan {
   const former = nodeNames(4)
   const restart = { order: [anyOf(rng, former.slice(0, 3))], everyMs: 0, downMs: 500, isOrderly: true }
   const steps: readonly Step[] = [
-    { kind: 'voterCommand', atMs: FORMED_MS, forMs: 0, node: 'n1', voters: [] },
+    selfNaming(FORMED_MS),
     { kind: 'partition', atMs: NAMED_MS + 1_000, forMs: 8_000, parts: [former, ['n5']] },
     { kind: 'voterCommand', atMs: NAMED_MS + 2_000, forMs: 0, node: 'n5', voters: ['n5'], isAgain: true },
     {
@@ -92,12 +92,18 @@ function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly St
   const atMs = Math.round(between(rng, NAMED_MS, LENGTH_MS - 4_000))
   const lost = { kind, atMs, ...familyOf(kind).draw(rng, cast) } as Step
   const keepsThree = ({ kind }: Step): boolean => !['rollingRestart', 'leave', 'voterCommand'].includes(kind)
-  return [lost, ...[...usual, ...moves(rng, cast)].filter(keepsThree)]
+  return [lost, ...[...usual, ...drawMoves(rng, cast, NAMED_MS, LENGTH_MS)].filter(keepsThree)]
 }
 
-function moves(rng: Rng, cast: Cast): readonly Step[] {
+/** An operator lets the cluster name its voters itself. */
+export function selfNaming(atMs: number): Step {
+  return { kind: 'voterCommand', atMs, forMs: 0, node: 'n1', voters: [] }
+}
+
+/** Events that make self-named voters move, and failures in the middle of those moves. */
+export function drawMoves(rng: Rng, cast: Cast, fromMs: number, untilMs: number): readonly Step[] {
   const steps: Step[] = []
-  for (let atMs = NAMED_MS; atMs < LENGTH_MS - 2_000; atMs += Math.round(between(rng, 600, 2_400))) {
+  for (let atMs = fromMs; atMs < untilMs - 2_000; atMs += Math.round(between(rng, 600, 2_400))) {
     const blows = anyOf(rng, [0, 0, 1, 1, 2])
     for (let blow = 0; blow < blows; blow++)
       steps.push({ kind: 'interrupt', atMs: atMs - 1, ...interrupt.draw(rng, cast) })
@@ -132,15 +138,17 @@ function move(rng: Rng, cast: Cast, atMs: number): Step {
   }
 }
 
-function competition(rng: Rng): readonly Step[] {
+/** All nodes compete for a lease. Other steps name the voters. */
+export function drawCompetition(rng: Rng, atMs: number, forMs: number): Step {
   const leaseMs = Math.round(between(rng, 1_000, 3_000))
   const heldMs = anyOf(rng, [10, 100, 3_000])
-  return [{ kind: 'leases', atMs: FORMED_MS, forMs: LENGTH_MS, voters: [], leaseMs, heldMs }]
+  return { kind: 'leases', atMs, forMs, voters: [], leaseMs, heldMs }
+}
+
+function competition(rng: Rng): readonly Step[] {
+  return [drawCompetition(rng, FORMED_MS, LENGTH_MS)]
 }
 
 function calls(rng: Rng, cast: Cast): readonly Step[] {
-  const steps: Step[] = []
-  for (let atMs = NAMED_MS - 500; atMs < LENGTH_MS; atMs += Math.ceil(pauseMs(rng, 50)))
-    steps.push({ kind: 'agreedCall', atMs, ...agreedCall.draw(rng, cast), key: Math.floor(atMs / KEY_MS) })
-  return steps
+  return drawAgreedCalls(rng, cast, { fromMs: NAMED_MS - 500, untilMs: LENGTH_MS, everyMs: 50, keyMs: KEY_MS })
 }

@@ -12,19 +12,25 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { isOperation, type Step } from '../../plan/plan.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 
 /** A node samples its time with each heartbeat, and the clock of a peer counts for three more, ms. */
 const LATE_MS = 8_000
 /** The store rounds the time since which it holds a key down to a second. */
 const SPARED_WITHIN = (REPLICA_DEFAULTS.backlogSlackMs + 1_000) * HLC_PER_MS
-/** Faults after which a node may rightly consider old garbage recent, because a clock or a heartbeat is behind. */
-const DELAYING: ReadonlySet<string> = new Set(
-  'skew clockJump drift frozenClock resetClock hold clog bandwidth slow exponentialDelay replay pause'.split(' '),
-)
+/** The accounts of the backlog and of all memory differ by some bytes for each entry. */
+const ROUNDING_BYTES = 200
+/** During these faults a node may rightly consider old garbage recent, because a heartbeat or a clock is behind. */
+const DELAYS: ReadonlySet<string> = new Set('hold clog bandwidth slow exponentialDelay replay pause'.split(' '))
+const WRONG_CLOCKS: ReadonlySet<string> = new Set('skew clockJump drift frozenClock resetClock'.split(' '))
+/** These faults can put a clock ahead. */
 const CLOCK_FAULTS: ReadonlySet<string> = new Set(['skew', 'clockJump', 'drift'])
 
-/** A time in which a process has been above its budget, and able to collect, at every sample. */
+/** The memory of a store, and the part of it that is backlog. */
+type Usage = Pick<Replica['store'], 'memoryBytes' | 'backlogBytes'>
+
+/** A time in which a process has been above its budget at every sample. */
 interface Excess {
   readonly sinceMs: number
   /** The garbage at its beginning. */
@@ -32,6 +38,7 @@ interface Excess {
   /** For each member and sample, the times up to which the node had its writes, and the member those of all. */
   readonly cuts: Set<number>
   wasShort: boolean
+  wasSalvaging: boolean
 }
 
 export class BacklogBound extends SceneChecker implements Checker {
@@ -39,9 +46,20 @@ export class BacklogBound extends SceneChecker implements Checker {
   readonly rule = 'a node collects old garbage without waiting for members exactly when its backlog exceeds its budget'
   readonly handles: Handles = { effects: ['earlyFloor'] }
   readonly #keepMs = this.scene.plan.memory?.backlogKeepMs ?? REPLICA_DEFAULTS.backlogKeepMs
-  readonly #isPunctual = !this.scene.plan.steps.some(({ kind }) => DELAYING.has(kind))
   readonly #clockOffMs = Math.max(0, ...(this.scene.plan.clocksMs ?? []).map(Math.abs))
   readonly #excesses = new Map<Replica, Excess>()
+  /** Node → its store before the present step. */
+  readonly #before = new Map<SimNode, Usage>()
+
+  replayed(node: SimNode): void {
+    if (this.scene.plan.memory === undefined || this.#before.has(node)) return
+    const measure = (): void => {
+      const { memoryBytes = 0, backlogBytes = 0 } = node.host?.replica.store ?? {}
+      this.#before.set(node, { memoryBytes, backlogBytes })
+    }
+    measure()
+    node.beforeStep(measure)
+  }
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
     const replica = node.host?.replica
@@ -54,11 +72,9 @@ export class BacklogBound extends SceneChecker implements Checker {
   }
 
   sample(): void {
-    if (this.scene.plan.memory === undefined || !this.#isPunctual) return
+    if (this.scene.plan.memory === undefined) return
     for (const { node, replica } of serving(this.scene.nodes)) {
-      const { store, salvagedEntries } = replica
-      const isAbove = store.backlogBytes > this.#budgetOf(replica)
-      if (isAbove && !store.isApplying && !salvagedEntries.isPending) this.#checkExcess(node, replica)
+      if (replica.store.backlogBytes > this.#budgetOf(replica)) this.#checkExcess(node, replica)
       else this.#excesses.delete(replica)
     }
   }
@@ -74,26 +90,42 @@ export class BacklogBound extends SceneChecker implements Checker {
     return store.memoryBytes >= limit && store.backlogBytes > limit / 32
   }
 
-  /** The step has already collected a slice, so the check allows for all that the store can have held. */
-  #checkBudget({ name }: SimNode, { store, memory, options }: Replica): void {
-    const budget = this.scene.plan.memory?.backlogBytesMax
-    if (Number.isFinite(memory.limits.smallest.bytes)) return
-    const sliceBytes = options.sliceEntriesMax * (options.pieceBytesMax + 200)
-    if (budget === undefined || store.backlogBytes + sliceBytes <= budget)
-      throw this.broken(`${name} collects early with a backlog of ${store.backlogBytes} bytes; its budget is ${budget}`)
+  /** The step has already collected a slice, which counts as backlog here. */
+  #checkBudget(node: SimNode, { store, memory }: Replica): void {
+    const before = this.#before.get(node) ?? store
+    const collectedBytes = Math.max(0, before.memoryBytes - store.memoryBytes)
+    const backlogBytes = Math.max(before.backlogBytes, store.backlogBytes + collectedBytes)
+    const dataBytes = Math.max(before.memoryBytes - before.backlogBytes, store.memoryBytes - store.backlogBytes)
+    const limit = memory.limits.smallest.bytes
+    const roomBytes = Math.max(limit / 64, 0.97 * limit - dataBytes)
+    const budget = Math.min(this.scene.plan.memory?.backlogBytesMax ?? limit / 4, roomBytes)
+    if (backlogBytes + ROUNDING_BYTES <= budget)
+      throw this.broken(`${node.name} collects early with a backlog of ${backlogBytes} bytes; its budget is ${budget}`)
   }
 
-  /** A single clock that is ahead must not move the floor, unless the node has started alone with it. */
-  #checkFloor({ name, starts }: SimNode, replica: Replica, floor: number): void {
-    const wrongClocks = this.scene.plan.steps.filter(({ kind }) => CLOCK_FAULTS.has(kind))
-    const [only, second] = wrongClocks
-    const isFarJump = only?.kind === 'clockJump' && only.offMs > 2 * replica.options.maxClockSkewMs
-    if (only !== undefined && (second !== undefined || !isFarJump || starts > 1 || only.atMs < LATE_MS)) return
+  #checkFloor(node: SimNode, replica: Replica, floor: number): void {
     const floorMax = hlcFromUnixMs(SIM_EPOCH_MS + this.scene.world.nowMs + this.#clockOffMs - this.#keepMs + 1)
     if (floor <= floorMax) return
     const earlyMs = Math.round((floor - floorMax) / HLC_PER_MS)
     if (this.isExempt('floorAfterBootClock', earlyMs < this.#bootAheadMs)) return
-    throw this.broken(`${name} collects garbage ${earlyMs} ms before it has been kept for ${this.#keepMs} ms`)
+    if (this.isExempt('floorByClockAhead', earlyMs <= this.#followedAheadMs(node, replica))) return
+    throw this.broken(`${node.name} collects garbage ${earlyMs} ms before it has been kept for ${this.#keepMs} ms`)
+  }
+
+  /**
+   * How far the faults so far can have put the time of this node ahead. A single clock that jumps beyond the skew limit
+   * must not move the floor, unless the node has started alone with it.
+   */
+  #followedAheadMs({ starts }: SimNode, { options }: Replica): number {
+    const { plan, world, nodes } = this.scene
+    const faults = plan.steps.filter(({ kind, atMs }) => CLOCK_FAULTS.has(kind) && atMs <= world.nowMs)
+    const [first, second] = faults
+    if (first === undefined) return 0
+    const isFarJump = first.kind === 'clockJump' && first.offMs > 2 * options.maxClockSkewMs
+    if (isFarJump && second === undefined && starts === 1 && first.atMs >= LATE_MS) return 0
+    // A fast clock also shortens the time for which its node keeps garbage.
+    const hasDrift = faults.some(({ kind }) => kind === 'drift')
+    return Math.max(...nodes.map(({ clock }) => clock.aheadMostMs)) + (hasDrift ? this.#keepMs : 0)
   }
 
   /** How far a clock has been ahead at a restart so far. That is within the skew limit, so all nodes follow it. */
@@ -109,12 +141,13 @@ export class BacklogBound extends SceneChecker implements Checker {
     const ended = hlcFromUnixMs(SIM_EPOCH_MS + nowMs - this.#clockOffMs)
     const begin = (): Excess => {
       const garbage = store.all().filter((entry) => collectableFrom(entry) <= ended)
-      return { sinceMs: nowMs, garbage, cuts: new Set(), wasShort: true }
+      return { sinceMs: nowMs, garbage, cuts: new Set(), wasShort: true, wasSalvaging: false }
     }
     const excess = getOrInsert(this.#excesses, replica, begin)
     for (const { heartbeat } of members.values())
       excess.cuts.add(coverage.versionVector.get(heartbeat.origin)).add(heartbeat.localStableTime)
     excess.wasShort &&= this.#isShort(replica)
+    excess.wasSalvaging ||= replica.salvagedEntries.isPending
     if (nowMs - excess.sinceMs < this.#keepMs + LATE_MS) return
     this.#excesses.delete(replica)
     for (const entry of excess.garbage) {
@@ -122,9 +155,20 @@ export class BacklogBound extends SceneChecker implements Checker {
       if (!isHeld || (!excess.wasShort && this.#mayBeSpared(entry, excess))) continue
       const awaitsConfirmation = store.touchedCount > 0 && collectableFrom(entry) <= (replica.stableTime() ?? 0)
       if (this.isExempt('garbageAwaitsConfirmation', awaitsConfirmation && !excess.wasShort)) continue
+      if (this.isExempt('garbageAwaitsSalvage', excess.wasSalvaging)) continue
+      if (this.isExempt('garbageBehindDelay', this.#wasActive(DELAYS, excess))) continue
+      if (this.isExempt('garbageBehindWrongClock', this.#wasActive(WRONG_CLOCKS, excess))) continue
       const keptMs = Math.round(nowMs - excess.sinceMs)
       throw this.broken(`${name} has been above its budget for ${keptMs} ms, and still keeps the ended ${entry.key}`)
     }
+  }
+
+  /** Whether a fault of one of these kinds was active during the excess. */
+  #wasActive(kinds: ReadonlySet<string>, { sinceMs }: Excess): boolean {
+    const { plan, world } = this.scene
+    const overlaps = (step: Step): boolean =>
+      !isOperation(step) && step.atMs <= world.nowMs && step.atMs + step.forMs >= sinceMs
+    return plan.steps.some((step) => kinds.has(step.kind) && overlaps(step))
   }
 
   /** Whether the key may have existed when a member fell silent that has not seen its end. */

@@ -3,8 +3,10 @@
  * keys of a cache, and its transfers and the writes of its peers stay within their own bounds.
  */
 
-import { isHiddenKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
+import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
+import { elementKeyOf, isHiddenKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
+import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -12,15 +14,29 @@ import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
 import type { Call } from '../../history/history.ts'
 import { type Checker, type Handles, isMerged, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { isOperation } from '../../plan/plan.ts'
 
 /** A node looks at its transfers once a tick, and a message may arrive just below a bound, bytes. */
 const ONE_MORE_BYTES = 8_000
 /** Staged entries may take a node so far above its limit. */
 const TRANSFER_FACTOR = 1.25
+/** The most memory that an entry takes beside its key and value, bytes. */
+const ENTRY_BYTES = 110
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
-/** Steps after which all nodes still hold the entries of one history. */
-const SINGLE_HISTORY: ReadonlySet<string> = new Set(['move', 'put', 'delete', 'crash', 'slow'])
+/** Faults after which all nodes still hold the entries of one history. */
+const SINGLE_HISTORY: ReadonlySet<string> = new Set(['crash', 'slow'])
+
+type Write = Extract<Input, { kind: 'write' | 'agree' }>
+
+/** The state of a node just before it handles a write. */
+interface BeforeWrite {
+  readonly bytes: number
+  readonly limitBytes: number
+  readonly isApplying: boolean
+  /** The keys and elements that the write would add to the store. */
+  readonly newKeys: readonly string[]
+}
 
 export class MemoryBounds extends SceneChecker implements Checker {
   readonly id = 'I33'
@@ -30,23 +46,34 @@ export class MemoryBounds extends SceneChecker implements Checker {
   readonly #hasLimits = this.#memory?.limitsBytes.some((bytes) => bytes > 0) === true
   /** Without limits in the plan the checker needs no steps; with them it needs all. */
   readonly handles: Handles | undefined = this.#hasLimits ? undefined : {}
-  /** Only after a partition may the cluster have more data than any of its nodes has held. */
-  readonly #mayBeSplit = this.scene.plan.steps.some(({ kind }) => !SINGLE_HISTORY.has(kind))
-  /** Process → its store after the latest step. */
-  readonly #before = new WeakMap<Replica, { readonly bytes: number; readonly keys: number }>()
+  /** The first fault after which nodes may accept writes without knowing of each other's. */
+  readonly #split = this.scene.plan.steps.find((step) => !isOperation(step) && !SINGLE_HISTORY.has(step.kind))
+  readonly #beforeWrites = new WeakMap<Input, BeforeWrite>()
+  /** The latest process of each node, even if it has stopped. */
+  readonly #replicas = new Map<SimNode, Replica>()
   readonly #deletedByClients = new Set<string>()
   /** The most memory that the data of any node has taken. */
   #dataBytesMax = 0
+  /** The most memory that the data of all nodes would have taken together. Measured only when a node needs it. */
+  #mergedBytesMax = 0
+
+  replayed(node: SimNode): void {
+    if (!this.#hasLimits || node.host === undefined) return
+    if (!this.#replicas.has(node)) node.beforeStep((input) => this.#beforeStep(node, input))
+    this.#replicas.set(node, node.host.replica)
+  }
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     const replica = node.host?.replica
     if (replica === undefined) return
-    if (input.kind === 'write' || input.kind === 'agree')
+    const tombstones = ownTombstonesIn(effects, replica)
+    if (input.kind === 'write' || input.kind === 'agree') {
       for (const { kind, key } of input.changes) if (kind === 'delete') this.#deletedByClients.add(key)
-    if (input.kind === 'write') this.#checkAdmission(node, replica, input)
-    this.#checkEvictions(node, effects)
+      if (isAdmitted(input, effects)) this.#checkAdmission(node, replica, input, tombstones)
+    }
+    this.#checkEvictions(node, tombstones)
     this.#checkCeiling(node, replica)
-    this.#before.set(replica, { bytes: replica.store.memoryBytes, keys: replica.store.liveCount })
+    this.#checkTransfers(node, replica)
   }
 
   ended({ code, node: name }: Call): void {
@@ -61,54 +88,107 @@ export class MemoryBounds extends SceneChecker implements Checker {
   }
 
   settled(nodes: readonly SimNode[]): void {
-    if (this.scene.phase !== 'whole' || this.scene.plan.steps.some(({ kind }) => LOSSY.has(kind))) return
+    if (this.scene.phase !== 'whole') return
     const limits = nodes.map(({ memoryBytesMax }) => memoryBytesMax || Number.POSITIVE_INFINITY)
     const members = new Set(nodes.map(({ name }) => name))
+    const wasLossy = this.scene.plan.steps.some(({ kind }) => LOSSY.has(kind))
     for (const { node, replica } of serving(nodes)) {
       const { bytes } = replica.memory.limits.smallest
       const least = Math.min(...limits.filter((_, at) => nodes[at]?.isServing))
       const hasOtherMembers = [...replica.members.values()].some(({ name }) => !members.has(name))
-      if (bytes > least || (bytes < Math.min(...limits) && !hasOtherMembers))
+      const isTooLow = bytes < Math.min(...limits) && !hasOtherMembers
+      if (isTooLow || (bytes > least && !this.isExempt('limitNotYetRepeated', wasLossy)))
         throw this.broken(`${node.name} applies the limit ${bytes}, but the smallest of the members is ${least}`)
     }
   }
 
-  #checkAdmission({ name }: SimNode, replica: Replica, { changes }: Input & { kind: 'write' }): void {
-    const before = this.#before.get(replica)
-    const limit = replica.memory.limits.smallest.bytes
-    const isPlain = changes.every(({ key }) => !key.startsWith(RESERVED_PREFIX) && !isMerged(this.scene, key))
-    // A write also merges the committed entries of its keys.
-    if (before === undefined || !isPlain || replica.store.isApplying || this.#memory?.evictPrefixes.length !== 0) return
-    const hasGrown = replica.store.liveCount > before.keys && replica.store.memoryBytes > before.bytes
-    if (before.bytes >= limit && hasGrown)
-      throw this.broken(`${name} accepts a new key with ${before.bytes} bytes in use, and its limit is ${limit}`)
+  #beforeStep({ host }: SimNode, input: Input): void {
+    if (host === undefined || (input.kind !== 'write' && input.kind !== 'agree')) return
+    const { store, memory } = host.replica
+    const newKeys = input.changes.flatMap(storedKeysOf).filter((key) => store.held(key)?.kind !== 'live')
+    const limitBytes = memory.limits.smallest.bytes
+    this.#beforeWrites.set(input, { bytes: store.memoryBytes, limitBytes, isApplying: store.isApplying, newKeys })
   }
 
-  #checkEvictions({ name, host }: SimNode, effects: readonly Effect[]): void {
+  /** A node evicts first, and then admits the write if that has taken it below the limit. */
+  #checkAdmission({ name }: SimNode, { store }: Replica, input: Write, tombstones: readonly Entry[]): void {
+    const before = this.#beforeWrites.get(input)
+    if (before === undefined) return
+    // An agreed call writes later. A plain write is not made if it repeats an earlier one.
+    const added = before.newKeys.find((key) => input.kind === 'agree' || store.held(key)?.kind === 'live')
+    const freedBytesMax = tombstones.reduce((sum, tombstone) => sum + this.#freedBytesMax(tombstone), 0)
+    const bytes = before.bytes - freedBytesMax
+    if (added === undefined || bytes < before.limitBytes) return
+    if (this.isExempt('admissionDuringMerge', before.isApplying)) return
+    throw this.broken(
+      `${name} accepts the new key ${added} with ${bytes} bytes in use, and its limit is ${before.limitBytes}`,
+    )
+  }
+
+  #freedBytesMax(tombstone: Entry): number {
+    return Math.max(...this.scene.ledger.writesOf(tombstone.key).map(entrySize)) - entrySize(tombstone)
+  }
+
+  #checkEvictions({ name }: SimNode, tombstones: readonly Entry[]): void {
     const prefixes = this.#memory?.evictPrefixes ?? []
-    for (const effect of effects) {
-      if (effect.kind !== 'append' || effect.record.kind !== 'write') continue
-      if (effect.record.origin !== host?.replica.origin) continue
-      for (const entry of effect.record.entries) {
-        const key = isHiddenKey(entry.key) ? ownerOf(entry.key) : entry.key
-        // An agreed read repeats the state of its key as a write.
-        const isAsked = this.#deletedByClients.has(key) || key.startsWith(AGREED_PREFIX) || isMerged(this.scene, key)
-        if (entry.kind !== 'tombstone' || isAsked || prefixes.some((prefix) => key.startsWith(prefix))) continue
-        throw this.broken(`${name} deletes ${key}, which no client has deleted and which is no key of a cache`)
-      }
+    for (const tombstone of tombstones) {
+      const key = isHiddenKey(tombstone.key) ? ownerOf(tombstone.key) : tombstone.key
+      // Agreed reads and the upkeep of merged values write tombstones of their own. I32 and I30 find a wrong one.
+      const hasOwnChecker = key.startsWith(AGREED_PREFIX) || isMerged(this.scene, key)
+      const isCached = prefixes.some((prefix) => key.startsWith(prefix))
+      if (this.#deletedByClients.has(key) || hasOwnChecker || isCached) continue
+      throw this.broken(`${name} deletes ${key}, which no client has deleted and which is no key of a cache`)
     }
   }
 
   #checkCeiling({ name }: SimNode, replica: Replica): void {
-    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY } = replica.memory.report
-    const bytes = usedBytes + transferBytes
     const ceilingBytes = this.#memory?.ceilingBytes
-    if (ceilingBytes !== undefined && bytes > ceilingBytes + ONE_MORE_BYTES)
+    if (ceilingBytes === undefined) return
+    const { usedBytes, transferBytes } = replica.memory.report
+    if (usedBytes + transferBytes > ceilingBytes + ONE_MORE_BYTES)
       throw this.broken(
         `${name} uses ${usedBytes} bytes and ${transferBytes} for transfers, and its ceiling is ${ceilingBytes}`,
       )
-    const bytesMax = TRANSFER_FACTOR * Math.max(limitBytes, this.#dataBytesMax) + ONE_MORE_BYTES
-    if (!this.#mayBeSplit && bytes > bytesMax)
-      throw this.broken(`${name} uses ${bytes} bytes during a transfer, and its limit is ${limitBytes}`)
   }
+
+  #checkTransfers({ name }: SimNode, replica: Replica): void {
+    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY } = replica.memory.report
+    const fitsBeside = (dataBytes: number): boolean =>
+      usedBytes + transferBytes <= TRANSFER_FACTOR * Math.max(limitBytes, dataBytes) + ONE_MORE_BYTES
+    if (fitsBeside(this.#dataBytesMax)) return
+    const mayBeSplit = this.#split !== undefined && this.#split.atMs <= this.scene.world.nowMs
+    if (!fitsBeside(this.#mergedBytesMax)) this.#mergedBytesMax = Math.max(this.#mergedBytesMax, this.#mergedBytes())
+    if (this.isExempt('dataOfBothSides', mayBeSplit && fitsBeside(this.#mergedBytesMax))) return
+    throw this.broken(
+      `${name} uses ${usedBytes} bytes and ${transferBytes} for transfers, and its limit is ${limitBytes}`,
+    )
+  }
+
+  /** The memory of one store with the largest entry that any node has of each key. */
+  #mergedBytes(): number {
+    const sizes = new Map<string, number>()
+    for (const { store } of this.#replicas.values())
+      for (const entry of store.all()) sizes.set(entry.key, Math.max(entrySize(entry), sizes.get(entry.key) ?? 0))
+    return [...sizes.values()].reduce((sum, size) => sum + size + ENTRY_BYTES, 0)
+  }
+}
+
+/** The key in the store to which a change puts a value. The cluster's own keys have a reserve beyond the limit. */
+function storedKeysOf(change: Change): readonly string[] {
+  if (change.key.startsWith(RESERVED_PREFIX)) return []
+  if (change.kind === 'putElement') return [elementKeyOf(change.key, change.element)]
+  return change.kind === 'put' ? [change.key] : []
+}
+
+function isAdmitted({ op }: Write, effects: readonly Effect[]): boolean {
+  return !effects.some((effect) => effect.kind === 'refuse' && effect.op === op)
+}
+
+function ownTombstonesIn(effects: readonly Effect[], { origin }: Replica): readonly Entry[] {
+  const tombstones: Entry[] = []
+  for (const effect of effects) {
+    if (effect.kind !== 'append' || effect.record.kind !== 'write' || effect.record.origin !== origin) continue
+    for (const entry of effect.record.entries) if (entry.kind === 'tombstone') tombstones.push(entry)
+  }
+  return tombstones
 }

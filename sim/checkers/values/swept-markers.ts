@@ -9,6 +9,7 @@ import type { Value } from '../../../src/core/values/value.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Scene, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
+import { SIM_EPOCH_MS } from '../../time/world.ts'
 
 /** So long after the nodes agree and a value has last changed, the upkeep has removed all that its markers hide, ms. */
 const SWEPT_MS = 13_000
@@ -53,8 +54,10 @@ export class SweptMarkers {
     for (const key of this.#awaited) {
       const marked = this.#markedAt(key)
       const overdue = marked.find(({ node, value }) => this.#isOverdue(node, value))
-      if (overdue !== undefined) return `${overdue.node.name} still has a marker that has deleted or ended ${key}`
-      if (marked.length === 0) this.#awaited.delete(key)
+      const isExempt = overdue !== undefined && this.#isStampedAhead(overdue.value)
+      if (overdue !== undefined && !isExempt)
+        return `${overdue.node.name} still has a marker that has deleted or ended ${key}`
+      if (marked.length === 0 || isExempt) this.#awaited.delete(key)
     }
     return undefined
   }
@@ -69,12 +72,24 @@ export class SweptMarkers {
     return values.filter(({ value: { markers } }) => markers.hidingId !== '' || markers.deletedAt > 0)
   }
 
-  #isOverdue(node: SimNode, { key, markers, version }: Value): boolean {
+  #isOverdue(node: SimNode, value: Value): boolean {
     const { nowMs } = this.#scene.world
     if (nowMs - this.#finishedMs > AWAITED_MS_MAX) return true
-    if (nowMs - this.#settledMs < SWEPT_MS || nowMs - (this.#removalsMs.get(key) ?? 0) < VISITED_MS) return false
-    // A marker also waits until every member has the latest write of its value.
-    const changedAt = Math.max(markers.end.at, version?.time ?? 0, ...markers.entries.map(({ time }) => time))
-    return unixMsFromHlc(changedAt) <= node.readMs() - SWEPT_MS
+    const removalMs = this.#removalsMs.get(value.key) ?? 0
+    if (nowMs - this.#settledMs < SWEPT_MS || nowMs - removalMs < VISITED_MS) return false
+    return changedMsOf(value) <= node.readMs() - SWEPT_MS
   }
+
+  /** Whether a clock that was ahead has written the value, and the true time has not passed that write for long enough. */
+  #isStampedAhead(value: Value): boolean {
+    const { world, ledger } = this.#scene
+    const isRecent = changedMsOf(value) > SIM_EPOCH_MS + world.nowMs - SWEPT_MS
+    const hasClockJumped = this.#scene.nodes.some(({ clock }) => clock.aheadMostMs > SWEPT_MS)
+    return ledger.exemptions.grant('markerAheadOfClocks', isRecent && hasClockJumped)
+  }
+}
+
+/** A marker waits until every member has the latest write of its value. Returns the time of that write, Unix ms. */
+function changedMsOf({ markers, version }: Value): number {
+  return unixMsFromHlc(Math.max(markers.end.at, version?.time ?? 0, ...markers.entries.map(({ time }) => time)))
 }

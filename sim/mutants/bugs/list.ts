@@ -9,6 +9,7 @@ import { DISK_BUGS } from './disk-bugs.ts'
 import { ELECTION_BUGS } from './election-bugs.ts'
 import { EXCHANGE_BUGS } from './exchange-bugs.ts'
 import { MEMORY_BUGS } from './memory-bugs.ts'
+import { MIRROR_AND_MESSAGE_BUGS } from './mirror-and-message-bugs.ts'
 import type { Mutant } from './mutant.ts'
 import { ORDER_BUGS } from './order-bugs.ts'
 import { PRESENCE_BUGS } from './presence-bugs.ts'
@@ -38,6 +39,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   staleness: STALENESS_BUGS,
   sessions: SESSION_BUGS,
   watches: WATCH_BUGS,
+  'mirrors and messages': MIRROR_AND_MESSAGE_BUGS,
   writes: WRITING_BUGS,
   'merged values': VALUE_BUGS,
   devices: DEVICE_BUGS,

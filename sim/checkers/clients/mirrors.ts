@@ -1,0 +1,194 @@
+/**
+ * I42: a mirror shows only values that were written, and never an older value of a key than before. It lacks no change of
+ * its node for longer than `ageMs` admits, so in the end it equals its node. A closed mirror keeps its last state.
+ */
+
+import { compareWrites, type Entry } from '../../../src/core/model/entry.ts'
+import { isHiddenKey } from '../../../src/core/model/hidden-key.ts'
+import type { Host } from '../../../src/host/host.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import type { OpenedMirror } from '../../history/history.ts'
+import { type Checker, type Handles, isMerged } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+/** A change needs at most this time from a node to a mirror, and an expiry until the node's next tick, ms. */
+const ON_ITS_WAY_MS = 1_000
+/** A client gives up a silent connection after 8 s, and checks it every 2 s. */
+const SILENCE_MS_MAX = 11_000
+/** After the nodes have converged, a mirror must be in sync within this time, ms. */
+const SYNC_WITHIN_MS = 30_000
+
+interface Connection {
+  readonly client: string
+  readonly openedMs: number
+  readonly node: SimNode
+  /** The process of the node at that time. */
+  readonly host: Host | undefined
+}
+
+interface MirrorState extends OpenedMirror {
+  /** Key → the latest value that the mirror has shown, even if it has removed the key since. */
+  readonly latest: Map<string, string>
+  /** The keys that have had no value since the client accepted the state of a node that was behind. */
+  forgotten: Set<string>
+  /** Key → the time since which the node shows a change that the mirror lacks. */
+  readonly missedSinceMs: Map<string, number>
+  /** The connection on which the mirror was last in sync. */
+  source: Connection | undefined
+  receivedBytes: number
+  /** The client has received a frame after this time. */
+  heardMs: number
+  /** The contents of a mirror that has ended. */
+  lastState: string | undefined
+}
+
+export class Mirrors extends SceneChecker implements Checker {
+  readonly id = 'I42'
+  readonly rule =
+    'a mirror shows only written values, never goes back, and lacks no change of its node for longer than its age admits'
+  readonly handles: Handles = {}
+  readonly #mirrors: MirrorState[] = []
+  readonly #connections: Connection[] = []
+  /** An error in a listener of a mirror would not end the run, so the next sample reports it. */
+  #finding: string | undefined
+  #sampledMs = 0
+  #finishedMs = Number.POSITIVE_INFINITY
+
+  mirrorOpened(opened: OpenedMirror): void {
+    const state: MirrorState = {
+      ...opened,
+      latest: new Map(),
+      forgotten: new Set(),
+      missedSinceMs: new Map(),
+      source: undefined,
+      receivedBytes: 0,
+      heardMs: 0,
+      lastState: undefined,
+    }
+    this.#mirrors.push(state)
+    const { mirror } = opened
+    mirror.subscribe((key) => {
+      state.missedSinceMs.delete(key)
+      this.#finding ??= this.#faultOfChange(state, key)
+    })
+    void mirror.closed.then(({ code }) => {
+      state.lastState = JSON.stringify([...mirror])
+      if (code !== 'ERR_CLOSED') this.#finding ??= `the mirror of ${state.name} ends with ${code}`
+    })
+  }
+
+  mirrorConnected(client: string, name: string): void {
+    const node = this.nodeOf(name)
+    if (node !== undefined) this.#connections.push({ client, openedMs: this.scene.world.nowMs, node, host: node.host })
+  }
+
+  /** The client has learned that its new node is behind, and accepts the state of that node. */
+  fellBehind(client: string): void {
+    for (const state of this.#mirrors) if (state.name === client) state.forgotten = new Set(state.latest.keys())
+  }
+
+  sample(): void {
+    if (this.#finding !== undefined) throw this.broken(this.#finding)
+    for (const state of this.#mirrors) {
+      if (state.lastState !== undefined) this.#checkEnded(state)
+      else {
+        this.#observeConnection(state)
+        this.#compareWithNode(state)
+        this.#checkAge(state)
+      }
+    }
+    this.#sampledMs = this.scene.world.nowMs
+  }
+
+  finish(): void {
+    this.#finishedMs = this.scene.world.nowMs
+  }
+
+  isUndecided(): boolean {
+    const open = this.#mirrors.filter(({ lastState }) => lastState === undefined)
+    return open.some(({ mirror, missedSinceMs }) => mirror.ageMs > 0 || missedSinceMs.size > 0)
+  }
+
+  #faultOfChange({ name, prefix, mirror, latest, forgotten }: MirrorState, key: string): string | undefined {
+    const { ledger } = this.scene
+    const value = mirror.get(key)
+    if (!key.startsWith(prefix)) return `${name} mirrors ${prefix}, and shows ${key}`
+    // The nodes compute the contents of merged values, so those are only compared with the node.
+    if (value === undefined || isMerged(this.scene, key)) return undefined
+    if (ledger.requestedValues.get(key)?.has(value) !== true)
+      return `the mirror of ${name} shows ${show(value)} at ${key}, but no client wrote it`
+    const before = latest.get(key)
+    latest.set(key, value)
+    const wasForgotten = forgotten.delete(key)
+    if (before === undefined || !this.#isOlder(key, value, before)) return undefined
+    if (this.isExempt('mirrorAtNodeBehind', wasForgotten)) return undefined
+    if (this.#writesOf(key, before).some((write) => ledger.isCornerCase(key, write))) return undefined
+    return `the mirror of ${name} goes back from ${show(before)} to ${show(value)} at ${key}`
+  }
+
+  /** A mirror shows no versions, and some values are written several times. So all writes of both values are compared. */
+  #isOlder(key: string, value: string, other: string): boolean {
+    const writes = this.#writesOf(key, value)
+    const others = this.#writesOf(key, other)
+    const isBelowOthers = (write: Entry): boolean => others.every((one) => compareWrites(write, one) < 0)
+    return writes.length > 0 && others.length > 0 && writes.every(isBelowOthers)
+  }
+
+  #writesOf(key: string, value: string): readonly Entry[] {
+    return this.scene.ledger.writesOf(key).filter((write) => write.renews === undefined && textOf(write) === value)
+  }
+
+  #checkEnded({ name, mirror, lastState }: MirrorState): void {
+    if (JSON.stringify([...mirror]) !== lastState) throw this.broken(`the mirror of ${name} changes after its end`)
+    if (Number.isFinite(mirror.ageMs)) throw this.broken(`the mirror of ${name} has ended, but its age is finite`)
+  }
+
+  #observeConnection(state: MirrorState): void {
+    const { client, mirror } = state
+    if (client.traffic.receivedBytes > state.receivedBytes) state.heardMs = this.#sampledMs
+    state.receivedBytes = client.traffic.receivedBytes
+    const inSyncMs = this.scene.world.nowMs - mirror.ageMs
+    const source = this.#connections.findLast(({ client, openedMs }) => client === state.name && openedMs < inSyncMs)
+    // Another node need not have the changes of the former one.
+    if (source?.host !== state.source?.host) state.missedSinceMs.clear()
+    state.source = source
+  }
+
+  #compareWithNode(state: MirrorState): void {
+    const { source, mirror, prefix, missedSinceMs } = state
+    const { world, ledger, valueLedger, phase } = this.scene
+    if (source?.host === undefined || source.host !== source.node.host) return
+    if (!source.node.isServing || source.node.isPaused) return
+    for (const key of new Set([...ledger.keys, ...valueLedger.keys, ...mirror.keys()])) {
+      if (!key.startsWith(prefix) || isHiddenKey(key)) continue
+      // A read of a merged value makes the node take a step, which must not influence the run while faults strike.
+      if (phase === 'chaos' && isMerged(this.scene, key)) continue
+      const shown = source.host.reads.get(key)
+      if (mirror.get(key) === textOf(shown)) missedSinceMs.delete(key)
+      else if (!missedSinceMs.has(key)) missedSinceMs.set(key, world.nowMs)
+    }
+  }
+
+  #checkAge({ name, mirror, missedSinceMs, heardMs, source }: MirrorState): void {
+    const { nowMs } = this.scene.world
+    const { ageMs } = mirror
+    if (ageMs > 0 && nowMs > this.#finishedMs + SYNC_WITHIN_MS)
+      throw this.broken(`the mirror of ${name} is still not in sync at the end of the run`)
+    const completeUntilMs = ageMs > 0 ? nowMs - ageMs : Math.max(heardMs, nowMs - SILENCE_MS_MAX)
+    for (const [key, sinceMs] of missedSinceMs) {
+      if (sinceMs + ON_ITS_WAY_MS >= completeUntilMs) continue
+      const missed = `has missed a change of ${key} at ${source?.node.name} for ${Math.round(nowMs - sinceMs)} ms`
+      throw this.broken(
+        `the mirror of ${name} ${missed}: it shows ${show(mirror.get(key))}, and its age is ${ageMs} ms`,
+      )
+    }
+  }
+}
+
+function textOf(entry: Entry | undefined): string | undefined {
+  return entry?.kind === 'live' ? Buffer.from(entry.value).toString() : undefined
+}
+
+function show(value: string | undefined): string {
+  return value === undefined ? 'nothing' : JSON.stringify(value.slice(0, 40))
+}
