@@ -48,6 +48,7 @@ const TEXTS = {
     'an early floor is ahead of real time, because the nodes follow a clock that was ahead at a restart',
   leaseWithDriftingClock: 'two nodes may hold a lease together, because a clock runs at the wrong speed',
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
+  voterAwaitsLostMajority: 'voters keep asking each other in an idle cluster, because most of them lost their promises',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
   deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
   expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',

@@ -1,6 +1,6 @@
 /** Which voters of a plan may lose promises that they have written to their disks. */
 
-import type { Plan } from '../plan/plan.ts'
+import type { Plan, Step } from '../plan/plan.ts'
 
 const LOSING_FAULTS: ReadonlySet<string> = new Set([
   'emptyDisk',
@@ -12,6 +12,7 @@ const LOSING_FAULTS: ReadonlySet<string> = new Set([
   'lyingSync',
 ])
 
-export function nodesThatLosePromises({ steps }: Plan): ReadonlySet<string> {
-  return new Set(steps.flatMap((step) => (LOSING_FAULTS.has(step.kind) && 'node' in step ? [step.node] : [])))
+export function nodesThatLosePromises({ steps, isDiskless = false }: Plan): ReadonlySet<string> {
+  const losesPromises = ({ kind }: Step): boolean => LOSING_FAULTS.has(kind) || (isDiskless && kind === 'crash')
+  return new Set(steps.flatMap((step) => (losesPromises(step) && 'node' in step ? [step.node] : [])))
 }

@@ -3,6 +3,7 @@
  * agreed calls. Nobody names voters. No other fault strikes, so nothing excuses a lost lease or a long pause.
  */
 
+import { TOGETHER_MS } from '../../src/core/election/election-ports.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
 import { agreedCall } from '../faults/node/agreed-calls.ts'
@@ -26,17 +27,36 @@ const REPAIRED_MS = 4_500
 const KEY_MS = 1_000
 const CALL_EVERY_MS = 60
 const NODES_MAX = 6
-/** In one of this many seeds all nodes lose power. */
-const OUTAGE_EVERY = 10
+/** It makes the cluster name its voters. */
+const FIRST_CALL: Step = {
+  kind: 'agreedCall',
+  atMs: FIRST_CALL_MS,
+  forMs: 0,
+  node: 'n1',
+  how: 'read',
+  key: 0,
+  value: 0,
+}
+/** The plans of some seeds, by the remainder of the seed. */
+const SPECIAL_PLANS: Readonly<Record<number, (seed: number, rng: Rng) => Plan>> = {
+  0: outage,
+  3: scaleDown,
+  5: scaleToZero,
+  7: scaleDown,
+}
+const SPECIAL_EVERY = 10
+/** Plans with a single change end after this time, ms. */
+const SHORT_LENGTH_MS = 11_000
 
 export const deploys: StoryFamily = {
   name: 'deploys',
-  text: 'Nodes with and without disks are replaced by nodes with new names, and the cluster grows and shrinks. The voters follow, and no lease or agreed call notices. In every tenth seed all nodes lose power, and two of three return with trustDisk.',
+  text: 'Nodes with and without disks are replaced by nodes with new names, and the cluster grows and shrinks. The voters follow, and no lease or agreed call notices. In some seeds several idle nodes stop together, or all nodes stop or lose power and two of three return.',
   draw(seed) {
     const rng = new World(seed).rng('deploys')
     const nodes = anyOf(rng, [1, 3, 3, 3, 4, 5])
     const disks = anyOf(rng, ['none', 'none', 'all', 'some'] as const)
-    if (seed % OUTAGE_EVERY === 0) return outage(seed, rng)
+    const special = SPECIAL_PLANS[seed % SPECIAL_EVERY]
+    if (special !== undefined) return special(seed, rng)
     const fleet = new Fleet(rng, nodeNames(nodes), disks)
     while (fleet.nowMs < LENGTH_MS - QUIET_MS) fleet.change()
     const leaseMs = anyOf(rng, [3_000, 4_000])
@@ -63,11 +83,42 @@ function outage(seed: number, rng: Rng): Plan {
   return planWith({ seed, nodes: 3, clients: 0, lengthMs: LENGTH_MS, trustDisk: true, steps })
 }
 
+/** All nodes but one or two stop together. They are idle, so no hand-over of writes delays their exit. */
+function scaleDown(seed: number, rng: Rng): Plan {
+  const nodes = anyOf(rng, [3, 3, 3, 4, 5, 5])
+  const names = shuffled(rng, nodeNames(nodes))
+  const staying = names.slice(0, nodes === 3 ? 1 : anyOf(rng, [1, 2]))
+  const spreadMs = anyOf(rng, [0, 0, 0, 3, 30, 300, 1_000])
+  const ways = anyOf(rng, [['stop'], ['stop'], ['stop'], ['leave'], ['stop', 'leave']] as const)
+  const removals = names.slice(staying.length).map((node): Step => {
+    const atMs = FIRST_CHANGE_MS + Math.round(rng() * spreadMs)
+    return { kind: 'remove', atMs, forMs: 0, node, how: anyOf(rng, ways) }
+  })
+  const steps: Step[] = [
+    ...removals,
+    ...calls(rng, staying).filter(({ atMs }, at) => at % 4 === 0 && atMs < SHORT_LENGTH_MS),
+  ]
+  return planWith({ seed, nodes, clients: 0, lengthMs: SHORT_LENGTH_MS, isDiskless: rng() < 0.25, steps })
+}
+
+/** All three nodes stop together, and only the first two return, as the pods of a StatefulSet do. */
+function scaleToZero(seed: number, rng: Rng): Plan {
+  const spreadMs = anyOf(rng, [0, 3, 30, 300, TOGETHER_MS - 50])
+  const stopMs = (): number => FIRST_CHANGE_MS + Math.round(rng() * spreadMs)
+  const restart = { kind: 'rollingRestart', forMs: 3_000, everyMs: 0, downMs: 1_500, isOrderly: true } as const
+  const steps: Step[] = [
+    FIRST_CALL,
+    { ...restart, atMs: stopMs(), order: ['n1'] },
+    { ...restart, atMs: stopMs(), order: ['n2'] },
+    { kind: 'remove', atMs: stopMs(), forMs: 0, node: 'n3', how: 'stop' },
+    { kind: 'join', atMs: FIRST_CHANGE_MS + 4_000, forMs: 0, name: 'p4' },
+  ]
+  return planWith({ seed, nodes: 3, clients: 0, lengthMs: SHORT_LENGTH_MS, steps })
+}
+
 /** A call at a node that is not running has no effect. */
 function calls(rng: Rng, names: readonly string[]): readonly Step[] {
-  const steps: Step[] = [
-    { kind: 'agreedCall', atMs: FIRST_CALL_MS, forMs: 0, node: 'n1', how: 'read', key: 0, value: 0 },
-  ]
+  const steps: Step[] = [FIRST_CALL]
   for (let atMs = FIRST_CALL_MS; atMs < LENGTH_MS; atMs += Math.ceil(pauseMs(rng, CALL_EVERY_MS / 2))) {
     const call = agreedCall.draw(rng, { names, fsync: 'always' })
     steps.push({ kind: 'agreedCall', atMs, ...call, key: Math.floor(atMs / KEY_MS) })

@@ -15,6 +15,8 @@ import type { RespShared } from './resp-shared.ts'
 
 /** A command waits so long for the voters, ms. A voter that has just started grants nothing for up to 3 s. */
 const WAIT_MS = 4_000
+/** The same while the cluster has no voters. It names them when its youngest member has run for about 5 s. */
+const NAMING_WAIT_MS = 8_000
 /** No command gives up before the node has run so long, ms. A new cluster may need 6 s to name its voters. */
 const START_MS = 10_000
 
@@ -120,8 +122,9 @@ export function readAgreed(session: RespSession, key: string, found: (held: Live
 }
 
 /** Returns a function that tells how long the command may still wait for the voters, ms. */
-function beginWait({ clock, startedMs }: RespShared): () => number {
-  const untilMs = Math.max(clock.monoMs() + WAIT_MS, startedMs + START_MS)
+function beginWait({ api, clock, startedMs }: RespShared): () => number {
+  const waitMs = api.hasVoters ? WAIT_MS : NAMING_WAIT_MS
+  const untilMs = Math.max(clock.monoMs() + waitMs, startedMs + START_MS)
   return () => Math.ceil(untilMs - clock.monoMs())
 }
 

@@ -30,7 +30,9 @@ export class VoterLists extends SceneChecker implements Checker {
   /** The commands without an answer, by process and number. */
   readonly #open = new Map<string, OpenCommand>()
   /** The demand of the latest command that succeeded, and those of all commands that may have taken effect since. */
-  #possible: readonly Demand[] = [{ kind: 'selfNamed' }]
+  #possible: readonly Demand[] = [
+    this.scene.plan.voters === undefined ? { kind: 'selfNamed' } : { kind: 'fixed', nodes: this.scene.plan.voters },
+  ]
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     const idOf = (op: number): string => `${node.name} ${node.starts} ${op}`

@@ -10,7 +10,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../time/world.ts'
 import { anyOf, between, shuffled } from '../family/draw.ts'
 import type { FaultFamily, FaultStep } from '../family/fault-family.ts'
-import { A_TIME, NODES_THERE } from '../family/fields.ts'
+import { A_FLAG, A_TIME, NODES_THERE, optional } from '../family/fields.ts'
 import { repeat } from '../family/repeat.ts'
 
 export interface LeasesFault extends FaultStep {
@@ -20,6 +20,8 @@ export interface LeasesFault extends FaultStep {
   readonly leaseMs: number
   /** Mean time for which a holder keeps the lease. */
   readonly heldMs: number
+  /** Holders save no count, so the lease may outlive all disks of its voters. */
+  readonly isStateless?: boolean
 }
 
 export const LEASE_NAME = 'scheduler'
@@ -33,7 +35,7 @@ export const leases: FaultFamily<LeasesFault> = {
   text: 'an operator names voters, and nodes compete for a lease',
   isOrder: true,
   strikesMax: 1,
-  fields: { voters: NODES_THERE, leaseMs: A_TIME, heldMs: A_TIME },
+  fields: { voters: NODES_THERE, leaseMs: A_TIME, heldMs: A_TIME, isStateless: optional(A_FLAG) },
   draw(rng, { names }) {
     const seats = names.length < 3 ? 1 : names.length < 5 ? 3 : anyOf(rng, [3, 3, 5])
     return {
@@ -46,7 +48,8 @@ export const leases: FaultFamily<LeasesFault> = {
   words: ({ voters, leaseMs }) =>
     `nodes compete for a lease of ${leaseMs} ms${voters.length > 0 ? `; ${voters.join(', ')} vote` : ''}`,
   where: () => [],
-  strike({ voters, leaseMs, heldMs }, { world, nodes }) {
+  strike(fault, { world, nodes }) {
+    const { voters } = fault
     const rng = world.rng('holders')
     const candidates = new Map<string, Candidate>()
     const end = repeat(world, AGAIN_MS, () => {
@@ -58,7 +61,7 @@ export const leases: FaultFamily<LeasesFault> = {
           host.command({ kind: 'nameVoters', nodes: voters, isAgain: false }, () => {})
         const present = candidates.get(node.name)
         if (present?.host === host && !present.isOver) continue
-        candidates.set(node.name, new Candidate(world, node, host, leaseMs, heldMs, rng))
+        candidates.set(node.name, new Candidate(world, node, host, fault, rng))
       }
     })
     return () => {
@@ -75,6 +78,7 @@ class Candidate {
   readonly #handle: LeaseHandle
   readonly #world: World
   readonly #heldMs: number
+  readonly #isStateless: boolean
   readonly #rng: Rng
   #count = 0
 
@@ -82,14 +86,14 @@ class Candidate {
     world: World,
     node: SimNode,
     host: NonNullable<SimNode['host']>,
-    leaseMs: number,
-    heldMs: number,
+    { leaseMs, heldMs, isStateless = false }: LeasesFault,
     rng: Rng,
   ) {
     this.#world = world
     this.host = host
     this.#node = node
     this.#heldMs = heldMs
+    this.#isStateless = isStateless
     this.#rng = rng
     this.#handle = host.leases.compete(LEASE_NAME, leaseMs, (event) => this.#hear(event))
   }
@@ -109,6 +113,7 @@ class Candidate {
     else if (event.kind === 'held') {
       this.#count = Number(Buffer.from(event.state ?? []).toString() || '0')
       this.#world.schedule(this.#rng() * 2 * this.#heldMs, () => this.stop())
+      if (this.#isStateless) return
       // A save tells the voters the token again. Some holders are gone before they do so.
       if (this.#rng() < 0.5) this.#save()
       else this.#world.schedule(this.#rng() * SAVE_MS, () => this.#save())

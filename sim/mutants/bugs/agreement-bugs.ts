@@ -3,6 +3,7 @@
 import type { Mutant } from './mutant.ts'
 
 const AGREED = { checker: 'I32', scenario: 'agreed' } as const
+const FIRST_LEASES = { checker: 'I28', scenario: 'first-voters' } as const
 
 export const AGREEMENT_BUGS: readonly Mutant[] = [
   {
@@ -184,7 +185,47 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'seeds',
     text: 'A node that has lost its disk and is cut off names itself as the voter.',
     file: 'src/core/agreement/first-voters.ts',
-    find: 'this.#silentSeeds.length > 0',
+    find: 'silentSeeds.length > 0',
     replace: 'false',
+  },
+  {
+    ...AGREED,
+    id: 'voters-before-peers',
+    rule: 'peers',
+    text: 'A node that has restarted empty chooses voters before its former peers have found it.',
+    file: 'src/core/election/former-peers.ts',
+    find: 'REDIAL_MS_MAX + 1_000',
+    replace: '500',
+    scenario: 'first-voters',
+  },
+  {
+    ...FIRST_LEASES,
+    id: 'voters-set-before-peers',
+    rule: 'peers',
+    text: 'A node that has restarted empty follows `voters set` before its former peers have found it.',
+    file: 'src/core/election/founding.ts',
+    find: "kind === 'first' && ",
+    replace: 'false && ',
+    also: [
+      { file: 'src/core/election/voter-commands.ts', find: '!isAgain && this.#ports', replace: 'false && this.#ports' },
+    ],
+  },
+  {
+    ...FIRST_LEASES,
+    id: 'voters-before-peers-of-seed',
+    rule: 'peers',
+    text: 'A node names the voters of its option as soon as its seed has restarted empty.',
+    file: 'src/core/election/former-peers.ts',
+    find: ' || mayHaveMetSeed',
+    replace: '',
+  },
+  {
+    ...FIRST_LEASES,
+    id: 'option-before-leases-end',
+    rule: 'option',
+    text: 'A voter of the option that has lost its disk and is cut off waits only half of the longest lease.',
+    file: 'src/core/agreement/first-voters.ts',
+    find: 'LEASE_MS_MAX * VOTER_MARGIN',
+    replace: 'LEASE_MS_MAX / 2',
   },
 ]

@@ -30,10 +30,10 @@ export interface AgreementParts extends Omit<AgreementPorts, 'send' | 'nextAttem
 }
 
 export class Agreement {
+  readonly firstVoters: FirstVoters
   readonly #parts: AgreementParts
   readonly #ports: AgreementPorts
   readonly #voter: SliceVoter
-  readonly #firstVoters: FirstVoters
   readonly #coordinators = new Map<string, Coordinator>()
   /** Those that have news, or are due soon. */
   readonly #active = new Set<Coordinator>()
@@ -54,7 +54,7 @@ export class Agreement {
     }
     this.#ports = { ...parts, send, nextAttempt: () => ++this.#attempt }
     this.#voter = new SliceVoter(this.#ports, parts.slices, parts.stableTime)
-    this.#firstVoters = new FirstVoters(this.#ports)
+    this.firstVoters = new FirstVoters(this.#ports)
   }
 
   call(input: AgreeInput, now: Now): void {
@@ -77,11 +77,6 @@ export class Agreement {
     this.#active.add(coordinator)
   }
 
-  /** Answers the command when the cluster has voters, and names them if it has none. */
-  requestVoters(op: number, now: Now): void {
-    this.#firstVoters.request(op, now)
-  }
-
   receive(from: string, { clock, seats, messages }: AgreementBody, now: Now): void {
     this.#parts.node.state.clock.observe(clock, now.wallMs)
     this.#parts.election.learn(seats, now)
@@ -90,6 +85,7 @@ export class Agreement {
 
   /** This node stops. With `mayFinish`, calls that have written go on, since their callers could not repeat them elsewhere. */
   stop(mayFinish: boolean): void {
+    this.firstVoters.stop()
     for (const { calls } of this.#coordinators.values()) {
       const ended = [...calls.waiting].filter((call) => !(mayFinish && calls.hasWritten(call)))
       calls.refuse(ended, STOPPING)
@@ -98,7 +94,7 @@ export class Agreement {
 
   /** Follows each step of the replica. Calls and answers of one turn of the event loop go on together, at its end. */
   settle(input: Input, now: Now): void {
-    if (input.kind === 'tick') this.#firstVoters.tick(input.silentSeeds ?? [], now)
+    if (input.kind === 'tick') this.firstVoters.tick(now)
     if (!this.needsTurn && this.#coordinators.size === 0 && this.#outbox.size === 0 && !this.#voter.isWaiting) return
     if (input.kind === 'durable') this.#voter.durable(input.index)
     if (input.kind === 'turn' || input.kind === 'wake' || input.kind === 'tick') this.#proceed(input.kind, now)
@@ -127,7 +123,7 @@ export class Agreement {
   /** In a large cluster only some members are linked. */
   #reachVoters(now: Now): void {
     const { node, election } = this.#parts
-    if (!election.hasVoters) this.#firstVoters.ask(now)
+    if (!election.hasVoters) this.firstVoters.ask(now)
     for (const { node: voter } of election.seats.holders)
       if (voter !== node.options.name && !node.linked.has(voter)) node.effects.dial(voter)
   }
@@ -152,10 +148,10 @@ export class Agreement {
         break
       }
       case 'membersQuery':
-        this.#firstVoters.answer(from, message.attempt, now)
+        this.firstVoters.answer(from, message.attempt, now)
         break
       case 'members':
-        this.#firstVoters.answered(from, message, now)
+        this.firstVoters.answered(from, message, now)
         break
     }
   }
@@ -191,7 +187,7 @@ export class Agreement {
       const late = [...calls.waiting].filter((call) => now.monoMs >= call.untilMs || mustMove(call))
       if (late.length === 0) continue
       if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.trouble(now) })
-      else calls.refuse(late, { code: 'ERR_NO_VOTERS', reason: this.#firstVoters.reason(now) })
+      else calls.refuse(late, { code: 'ERR_NO_VOTERS', reason: this.firstVoters.reason(now) })
     }
   }
 

@@ -1,30 +1,43 @@
 /**
- * Names the voters of a cluster that has none, at its first agreed call or when a caller asks for them. Invariant: two nodes
- * never name different voters. A node names them only when every member has known the members that it knows itself, and the
- * choice follows from those. A node that is naming voters gives no answer.
+ * Decides when a cluster without voters gets its first ones: those of the option `voters` or of a waiting `setVoters`, or
+ * else a list that the cluster chooses at its first agreed call or on request. Invariant: two nodes never choose different
+ * voters. A node chooses only when every member has known the members that it knows itself, and the choice follows from
+ * those. A node that is naming voters gives no answer.
  */
 
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../election/election-ports.ts'
 import { SELF_NAMED_VOTERS } from '../election/voter-choice.ts'
-import { REDIAL_MS_MAX } from '../membership/dialer.ts'
+import type { Refusal } from '../errors.ts'
 import { isPresent } from '../membership/member-table.ts'
 import type { MembersAnswer } from '../protocol/agreement-message.ts'
-import type { Now } from '../protocol/step.ts'
+import type { NamingInput, Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
+import { WaitingNaming } from './waiting-naming.ts'
 
 const ASK_EVERY_MS = 1_000
-/** A request for voters fails after this time, ms. */
-const REQUEST_MS = 6_000
-/** A node that has restarted without a disk or seeds is dialled by its former peers within this time, ms. */
-const FOUND_BY_PEERS_MS = REDIAL_MS_MAX + 1_000
+/** A request for voters fails after this time, ms. Clients wait 10 s, and shall hear the reason. */
+const REQUEST_MS = 8_000
+/** Every lease of former voters has ended after this time, ms. */
+const LEASES_END_MS: number = LEASE_MS_MAX * VOTER_MARGIN
+/** Nodes with the option try in the order of their names, this far apart, so that only one list comes to exist, ms. */
+const TURN_MS = 500
 const ADVICE = 'or name the voters with `hearsay voters set NAME…`'
+const AWAITS_PEERS = 'this node has just started, and waits a few seconds for members of a former cluster'
+const AFTER_RESTORE = 'a lease from before the restore may still be held'
+const ABORTED: Refusal = { code: 'ERR_ABORTED', reason: 'the caller aborted the call' }
+const CLOSED: Refusal = { code: 'ERR_CLOSED', reason: 'the node is not running' }
 
 export class FirstVoters {
   readonly #ports: AgreementPorts
-  /** The seeds that lead to no member, as of the latest tick. */
-  #silentSeeds: readonly string[] = []
   /** Command → when it fails, monotonic ms. The host limits their number. */
   readonly #requests = new Map<number, number>()
+  /** The calls of `setVoters`, by their number. The host limits them too. */
+  readonly #namings = new Map<number, WaitingNaming>()
+  #option: WaitingNaming | undefined
+  /** The latest time at which a voter of the option was absent, monotonic ms. */
+  #absentMs = 0
+  /** The latest time at which the option had any obstacle, monotonic ms. */
+  #hinderedMs = 0
   #attempt = 0
   #askDueMs = 0
   /** Member → the members that it knows. */
@@ -34,22 +47,66 @@ export class FirstVoters {
     this.#ports = ports
   }
 
+  /** The node has begun to serve. It names the voters of its option unless the cluster has other fixed ones. */
+  followOption(now: Now): void {
+    const { options, effects } = this.#ports.node
+    const nodes = options.voters
+    if (nodes === undefined) return
+    this.#absentMs = now.monoMs
+    this.#hinderedMs = now.monoMs
+    this.#option = new WaitingNaming(this.#ports, {
+      nodes,
+      isAgain: false,
+      untilMs: Number.POSITIVE_INFINITY,
+      obstacle: (later) => this.#obstacleOfOption(nodes, later),
+      end: (refusal) => {
+        if (refusal === undefined || refusal.code === 'ERR_CLOSED') return
+        effects.log('warn', { voters: nodes }, `The option voters has no effect: ${refusal.reason}`)
+      },
+    })
+    this.#option.tick(now)
+  }
+
+  take(input: NamingInput, now: Now): void {
+    if (input.kind === 'abortNaming') {
+      this.#namings.get(input.op)?.cancel(ABORTED)
+      return
+    }
+    const { op, nodes, isAgain, withinMs } = input
+    const naming = new WaitingNaming(this.#ports, {
+      nodes,
+      isAgain,
+      untilMs: now.monoMs + withinMs,
+      obstacle: () => this.#absence(nodes),
+      end: (refusal) => {
+        this.#namings.delete(op)
+        this.#end(op, refusal)
+      },
+    })
+    this.#namings.set(op, naming)
+    naming.tick(now)
+  }
+
+  /** Answers the command when the cluster has voters, and chooses them if it has none. */
   request(op: number, { monoMs }: Now): void {
     this.#requests.set(op, monoMs + REQUEST_MS)
   }
 
-  tick(silentSeeds: readonly string[], now: Now): void {
-    this.#silentSeeds = silentSeeds
-    if (this.#requests.size === 0) return
-    const { node, election } = this.#ports
+  stop(): void {
+    this.#option?.cancel(CLOSED)
+    for (const naming of this.#namings.values()) naming.cancel(CLOSED)
+  }
+
+  tick(now: Now): void {
+    this.#option?.tick(now)
+    for (const naming of this.#namings.values()) naming.tick(now)
+    const { hasVoters } = this.#ports.election
     for (const [op, untilMs] of this.#requests) {
-      if (!election.hasVoters && now.monoMs < untilMs) continue
+      if (!hasVoters && now.monoMs < untilMs) continue
       this.#requests.delete(op)
-      if (election.hasVoters) node.effects.reply({ op, version: { time: 0, origin: '' } })
-      else node.effects.refuse(op, 'ERR_NO_VOTERS', this.reason(now))
+      this.#end(op, hasVoters ? undefined : { code: 'ERR_NO_VOTERS', reason: this.reason(now) })
     }
-    const hasWaitedForPeers = now.monoMs >= node.createdMs + FOUND_BY_PEERS_MS
-    if (this.#requests.size > 0 && hasWaitedForPeers && election.waitingNamings === 0) this.ask(now)
+    if (this.#requests.size > 0 && this.#namings.size === 0) this.ask(now)
   }
 
   /** A call waits for voters. */
@@ -86,8 +143,14 @@ export class FirstVoters {
   reason(now: Now): string {
     const missing = this.#missing.join(', ')
     const absent = `it names them when its members answer, and ${missing} did not: start, upgrade or forget them, ${ADVICE}`
-    const awaited = this.#ports.election.waitingNamings > 0 ? 'a call of setVoters waits for its members' : undefined
+    const awaited = this.#namings.size > 0 ? 'a call of setVoters waits for its members' : undefined
     return `the cluster has no voters yet: ${this.#obstacle(now) ?? awaited ?? absent}`
+  }
+
+  #end(op: number, refusal: Refusal | undefined): void {
+    const { effects } = this.#ports.node
+    if (refusal === undefined) effects.reply({ op, version: { time: 0, origin: '' } })
+    else effects.refuse(op, refusal.code, refusal.reason, refusal.maybeApplied)
   }
 
   /** Nodes of older versions choose in the same way. Zones count only in later reconfigurations. */
@@ -115,17 +178,65 @@ export class FirstVoters {
     return member.heartbeat.viewHash === ownView
   }
 
+  /** Why this node takes no part in choosing voters now. */
   #obstacle(now: Now): string | undefined {
     const { node, election } = this.#ports
-    const upMs = now.monoMs - node.createdMs
-    if (election.expected !== undefined) return `the option voters waits for ${election.expected.join(', ')}`
+    const { silentSeeds } = election.formerPeers
+    const { voters } = node.options
+    if (voters !== undefined) return `the option voters waits for ${voters.join(', ')}`
     if (election.isNaming) return 'this node is naming them'
-    if (election.isRestored && upMs < LEASE_MS_MAX * VOTER_MARGIN)
-      return 'a lease from before the restore may still be held'
+    if (election.isRestored && now.monoMs - node.createdMs < LEASES_END_MS) return AFTER_RESTORE
     // The rule `seeds`: this node may be cut off from a cluster that has voters, and have lost its disk or forgotten them.
-    if (this.#silentSeeds.length > 0 && this.#members.length < SELF_NAMED_VOTERS)
-      return `no member answers at the seeds ${this.#silentSeeds.join(', ')}: start them, ${ADVICE}`
-    return node.run.isActive ? undefined : 'this node is joining'
+    if (silentSeeds.length > 0 && this.#members.length < SELF_NAMED_VOTERS)
+      return `no member answers at the seeds ${silentSeeds.join(', ')}: start them, ${ADVICE}`
+    return node.run.isActive ? this.#awaitedPeers(now) : 'this node is joining'
+  }
+
+  #obstacleOfOption(voters: readonly string[], now: Now): string | undefined {
+    const { monoMs } = now
+    const absence = this.#absence(voters)
+    if (absence !== undefined) this.#absentMs = monoMs
+    // The rule `option`: former voters have granted nothing since the time when all listed ones were present.
+    const mayLeasesLast = monoMs - this.#absentMs < LEASES_END_MS
+    const formerLeases = mayLeasesLast ? this.#formerLeases() : undefined
+    const obstacle = absence ?? formerLeases ?? this.#awaitedPeers(now)
+    if (obstacle !== undefined) {
+      this.#hinderedMs = monoMs
+      return obstacle
+    }
+    const turn = this.#heardMembers.filter((name) => name < this.#ports.node.options.name).length
+    return monoMs - this.#hinderedMs < turn * TURN_MS ? 'other members try first' : undefined
+  }
+
+  #awaitedPeers(now: Now): string | undefined {
+    return this.#ports.election.formerPeers.mayStillArrive(now) ? AWAITS_PEERS : undefined
+  }
+
+  #absence(voters: readonly string[]): string | undefined {
+    const absent = this.#unheard(voters)
+    return absent.length === 0 ? undefined : `all of them must run, and ${absent.join(', ')} did not answer yet`
+  }
+
+  /** Why someone may hold a lease of voters that have lost their disks. */
+  #formerLeases(): string | undefined {
+    const { isRestored, formerPeers } = this.#ports.election
+    const end = `this wait ends after ${Math.round(LEASES_END_MS / 1_000)} s`
+    if (isRestored) return `${AFTER_RESTORE}; ${end}`
+    const silent = [...this.#unheard(this.#members), ...formerPeers.silentSeeds]
+    if (silent.length === 0) return undefined
+    return `${silent.join(', ')} did not answer yet, and may still count on a lease; ${end}`
+  }
+
+  #unheard(names: readonly string[]): readonly string[] {
+    const heard = new Set([this.#ports.node.options.name, ...this.#heardMembers])
+    return names.filter((name) => !heard.has(name))
+  }
+
+  /** The other members that are alive. A member that only the log names counts after a sign of life. */
+  get #heardMembers(): readonly string[] {
+    const { membership, linked } = this.#ports.node
+    const alive = [...membership.members.values()].filter(({ status }) => status === 'alive')
+    return alive.filter(({ name, heardMs, knownMs }) => heardMs > knownMs || linked.has(name)).map(({ name }) => name)
   }
 
   /** With this node, sorted. */

@@ -8,7 +8,7 @@ import { isPresent } from '../membership/member-table.ts'
 import { birthOf } from '../model/origin.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Charter } from './charter.ts'
-import { COMMAND_MS_MAX, type ElectionPorts } from './election-ports.ts'
+import { COMMAND_MS_MAX, type ElectionPorts, TOGETHER_MS } from './election-ports.ts'
 import type { OwnSeat } from './own-seat.ts'
 import { Quorum } from './quorum.ts'
 import type { Goal, Outcome, ReconfigurationOrder } from './reconfiguration.ts'
@@ -27,6 +27,8 @@ const PASSED_OVER_MS = 5_000
 interface AutopilotPorts extends ElectionPorts {
   readonly ownSeat: OwnSeat
   readonly standings: Standings
+  /** The longest round trip to a peer, ms. */
+  roundTripMs(): number
   reconfigure(order: Omit<ReconfigurationOrder, 'op'>, now: Now): void
 }
 
@@ -53,7 +55,8 @@ export class Autopilot {
     const { self, voters, standings, ownSeat, node } = this.#ports
     if (standings.departure === 'staying' || voters.state === 'unnamed') return false
     if (this.#isRunning || ownSeat.incoming.isPending(now)) return true
-    if (voters.seatOf(self) !== undefined) return standings.mode.isSelfNamed && this.#canHandOver(now)
+    if (voters.seatOf(self) !== undefined)
+      return standings.mode.isSelfNamed && (this.#canHandOver(now) || this.#awaitsOtherStops(now))
     // The former voters may be the only nodes that know the decision.
     const reachable = voters.names.filter((voter) => node.linked.has(voter) && this.#canReconfigure(voter))
     return reachable.length > 0 && !reachable.some((voter) => standings.knowsList(voter))
@@ -94,8 +97,16 @@ export class Autopilot {
     if (!isSelfNamed) return undefined
     this.#meetVoters()
     const choice = this.#choose(now)
-    if (choice === undefined) return undefined
-    return choice.isUrgent ? 0 : this.#ports.node.options.voterPatienceMs
+    return choice && this.#delayOfChoice(choice, now)
+  }
+
+  #delayOfChoice({ nodes, isUrgent }: Choice, now: Now): number {
+    const { voters, node } = this.#ports
+    if (!isUrgent) return node.options.voterPatienceMs
+    // The rule `together`: the last node may be about to stop too, and then the cluster would need just that one to return.
+    const shrinksToOne = nodes.length === 1 && voters.names.length > 1
+    const hasStoppedVoter = voters.names.some((voter) => this.#conditionOf(voter, now) === 'stopped')
+    return shrinksToOne && hasStoppedVoter ? TOGETHER_MS : 0
   }
 
   #hasWaited(delayMs: number, { monoMs }: Now): boolean {
@@ -127,7 +138,7 @@ export class Autopilot {
     // The rule `charter`: the copy of this voter may be outdated, but the one found under the lease is not.
     const choice = isSelfNamed ? this.#choose(now) : undefined
     if (choice === undefined) return undefined
-    const isDue = choice.isUrgent || this.#hasWaited(this.#ports.node.options.voterPatienceMs, now)
+    const isDue = this.#hasWaited(this.#delayOfChoice(choice, now), now)
     return isDue ? { nodes: choice.nodes, isSelfNamed } : undefined
   }
 
@@ -154,6 +165,14 @@ export class Autopilot {
     const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering')
     if (reachable.length < voters.majority) return false
     return ownSeat.voter?.isFrozen === true || this.#choose(now)?.isUrgent === true
+  }
+
+  /** The rule `together`: a voter that seems to stay may have begun to stop, and cannot hand over without this one. */
+  #awaitsOtherStops(now: Now): boolean {
+    const { standings, roundTripMs } = this.#ports
+    if (now.monoMs >= standings.departedMs + TOGETHER_MS + roundTripMs()) return false
+    const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering')
+    return reachable.some((voter) => standings.of(voter, now).departure === 'staying')
   }
 
   #choose(now: Now): Choice | undefined {

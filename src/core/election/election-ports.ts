@@ -5,6 +5,7 @@ import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { AgreedFacts, ElectionChange, ElectionMessage } from '../protocol/election-message.ts'
 import type { MemberStatus } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
+import type { FormerPeers } from './former-peers.ts'
 import type { VoterList } from './voter-list.ts'
 
 /** What this node has learned from the hellos of its peers. */
@@ -21,6 +22,7 @@ export interface ElectionPorts extends PeerFacts {
   /** Only `Election` changes the list, because other nodes and the disk must learn of each change. */
   readonly voters: Omit<VoterList, 'replay' | 'distrusted' | 'replaced' | 'learned'>
   readonly slices: SeatSlices
+  readonly formerPeers: Pick<FormerPeers, 'mayStillArrive'>
   /** Logs the change, and returns the index of its record. */
   append(change: ElectionChange): number
   send(to: string, message: ElectionMessage): void
@@ -58,6 +60,8 @@ export const LEASE_MS_MAX = 60_000
 export const SEATS_LEASE = 'hearsay/voters'
 /** A voter that has just frozen waits at most this long for agreed writes that are under way, ms. */
 export const DRAIN_MS = 300
+/** Nodes that begin to stop within this time of each other stop together, ms. */
+export const TOGETHER_MS = 500
 /** Commands that change the voters end within this time, ms. Callers wait 10 s by default, and shall hear the reason. */
 export const COMMAND_MS_MAX = 8_000
 /** Leases in the status of a voter. */

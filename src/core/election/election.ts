@@ -29,6 +29,7 @@ import {
   type SeatSlices,
   VOTES_MAX,
 } from './election-ports.ts'
+import { FormerPeers } from './former-peers.ts'
 import { LeaseWatcher } from './lease-watcher.ts'
 import { Mailbox } from './mailbox.ts'
 import { OwnSeat } from './own-seat.ts'
@@ -54,6 +55,7 @@ const RESERVED: Refusal = { code: 'ERR_INVALID_ARGUMENT', reason: `the voters us
 
 type LeaseOrder = Extract<LeaseInput, { readonly kind: 'compete' | 'watchLease' }>
 type VoterCommand = Extract<OperatorCommand, { readonly kind: 'nameVoters' | 'autoVoters' | 'replaceVoter' }>
+type CommandEnd = (refusal: Refusal | undefined) => void
 
 /** The other parts of the replica, as far as leases need them. */
 interface ElectionParts extends PeerFacts, Pick<ReconfigurationPorts, 'roundTripMs'> {
@@ -61,10 +63,7 @@ interface ElectionParts extends PeerFacts, Pick<ReconfigurationPorts, 'roundTrip
 }
 
 export class Election {
-  /** The option `voters`, set before the start. With it, calls wait for voters without a limit. */
-  expected: readonly string[] | undefined
-  /** Calls of `setVoters` in this process that wait for their nodes. */
-  waitingNamings = 0
+  readonly formerPeers: FormerPeers
   readonly #node: ReplicaContext
   readonly #ports: ReconfigurationPorts
   readonly #voters = new VoterList()
@@ -77,6 +76,8 @@ export class Election {
   readonly #calls = new Map<number, VoterCall>()
   /** Calls that began before this node has heard of any voters. */
   readonly #early = new Map<number, { readonly order: LeaseOrder; readonly untilMs: number }>()
+  /** Commands that this node has given itself → who hears of their end. */
+  readonly #ownCommands = new Map<number, CommandEnd>()
   #ownCall = FIRST_OWN_CALL
   /** Reconfigurations that this node has brought to an end. */
   #voterChanges = 0
@@ -90,6 +91,7 @@ export class Election {
   constructor(node: ReplicaContext, parts: ElectionParts) {
     const self = node.options.name
     this.#node = node
+    this.formerPeers = new FormerPeers(node)
     const mailbox = new Mailbox(node, parts, (from, message, now) => this.#handle(from, message, now))
     this.#mailbox = mailbox
     const ports: ElectionPorts = {
@@ -97,6 +99,7 @@ export class Election {
       self,
       node,
       voters: this.#voters,
+      formerPeers: this.formerPeers,
       append: (change) => this.#append(change),
       send: (to, message) => mailbox.send(to, message),
       sendAfter: (index, to, message) => mailbox.afterDisk(index, () => mailbox.send(to, message)),
@@ -109,6 +112,7 @@ export class Election {
       ...ports,
       roundTripMs: parts.roundTripMs,
       isAvailable: (voter, now) => this.#quorum(now).voters('ready').includes(voter),
+      isDeparting: (name, now) => this.#standings.of(name, now).departure !== 'staying',
       announce: (seats, isSelfNamed, now) => {
         this.#voterChanges++
         this.#announce(seats, isSelfNamed, now)
@@ -118,7 +122,7 @@ export class Election {
     const reconfigure = (order: Omit<ReconfigurationOrder, 'op'>, now: Now): void => this.#reconfigure(order, now)
     this.#ownSeat = new OwnSeat({ ...ports, replaced })
     this.#standings = new Standings(ports, this.#ownSeat)
-    this.#autopilot = new Autopilot({ ...ports, ownSeat: this.#ownSeat, standings: this.#standings, reconfigure })
+    this.#autopilot = new Autopilot({ ...this.#ports, ownSeat: this.#ownSeat, standings: this.#standings, reconfigure })
     this.#commands = new VoterCommands({
       ...ports,
       standings: this.#standings,
@@ -145,7 +149,8 @@ export class Election {
 
   /** For `votersWanted` of the status. */
   get wanted(): readonly string[] | undefined {
-    if (this.expected !== undefined || this.hasVoters) return this.expected
+    const { voters } = this.#node.options
+    if (voters !== undefined || this.hasVoters) return voters
     return this.#voters.ofBackup?.holders.map(({ node }) => node) ?? (this.#hasLackedVoters ? [] : undefined)
   }
 
@@ -221,6 +226,7 @@ export class Election {
   /** This node stops, leaves, or stays after all. It takes no new seat while it departs, and hands over the one it has. */
   depart(departure: Departure, now: Now): void {
     this.#standings.departure = departure
+    this.#standings.departedMs = now.monoMs
     this.#autopilot.hurry()
     this.#standings.tell(now)
     this.#autopilot.tick(now)
@@ -272,7 +278,8 @@ export class Election {
 
   /** The node stops in good order. */
   close(): void {
-    this.#ownSeat.close()
+    const standings = this.#standings
+    this.#ownSeat.close((voter) => standings.mode.isSelfNamed && standings.hasStoppedAlongside(voter))
   }
 
   /** The changes whose replay leads to the present state. */
@@ -341,6 +348,13 @@ export class Election {
     this.#read(now)
   }
 
+  /** As the command `nameVoters`, for a caller within the replica. */
+  nameVoters(nodes: readonly string[], isAgain: boolean, end: CommandEnd, now: Now): void {
+    const op = ++this.#ownCall
+    this.#ownCommands.set(op, end)
+    this.command({ kind: 'nameVoters', op, nodes, isAgain }, now)
+  }
+
   /** The cluster names its own first voters. The `absent` ones are a minority, and need not answer. */
   nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
     this.#commands.nameFirstVoters(nodes, absent, now)
@@ -386,8 +400,9 @@ export class Election {
   tick(now: Now): void {
     this.#look(now)
     for (const call of [...this.#calls.values()]) call.tick(now)
+    const expectsVoters = this.#node.options.voters !== undefined || this.isNaming
     for (const [op, { untilMs }] of this.#early)
-      if (now.monoMs >= untilMs && this.expected === undefined) {
+      if (now.monoMs >= untilMs && !expectsVoters) {
         this.#early.delete(op)
         this.#hasLackedVoters = true
         this.#end(op, NO_VOTERS)
@@ -577,8 +592,11 @@ export class Election {
 
   /** Ends the call or command. */
   #end(op: number, refusal?: Refusal): void {
+    const ownEnd = this.#ownCommands.get(op)
+    this.#ownCommands.delete(op)
     this.#calls.delete(op)
-    if (refusal === undefined) this.#node.effects.reply({ op, version: { time: 0, origin: '' } })
+    if (ownEnd !== undefined) ownEnd(refusal)
+    else if (refusal === undefined) this.#node.effects.reply({ op, version: { time: 0, origin: '' } })
     else this.#node.effects.refuse(op, refusal.code, refusal.reason, refusal.maybeApplied)
   }
 

@@ -40,11 +40,14 @@ export class Founding {
   }
 
   /** Asks again. Returns the reason when the founding has failed. */
-  tick({ monoMs }: Now): Refusal | undefined {
+  tick(now: Now): Refusal | undefined {
+    const { monoMs } = now
     if (monoMs >= this.#untilMs || this.#isOutdated) return this.#refusal()
     if (monoMs < this.#askDueMs) return undefined
-    this.#askDueMs = monoMs + ASK_EVERY_MS
     const { nodes, kind } = this.order
+    // The rule `peers`.
+    if (kind === 'first' && this.#ports.formerPeers.mayStillArrive(now)) return undefined
+    this.#askDueMs = monoMs + ASK_EVERY_MS
     for (const node of this.#missing) {
       const isSelfNamed = kind === 'selfNamed' && !this.#ports.featureSupport.lacks(node, 'reconfigure')
       const seat = nodes.indexOf(node)

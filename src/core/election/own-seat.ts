@@ -108,20 +108,22 @@ export class OwnSeat {
   }
 
   /** The node stops in good order. It votes no more, and names the voters that will know whether its disk is the latest. */
-  close(): void {
+  close(hasStoppedAlongside: (voter: string) => boolean): void {
     if (this.#voter?.isVoting !== true) return
     this.#voter.isVoting = false
     const { seat } = this.#voter
     const { node, voters, append } = this.#ports
-    const { seats, majority } = voters
+    const { majority } = voters
     // A voter that is there, or was there a moment ago, returns sooner than one that has been away for long.
-    const seenMs = (other: number): number => {
-      const name = seats.holders[other]?.node ?? ''
-      return node.linked.has(name) ? Number.MAX_SAFE_INTEGER : (node.membership.members.get(name)?.heardMs ?? -1)
+    const seenMs = (name: string): number => {
+      const isPresent = node.linked.has(name) || hasStoppedAlongside(name)
+      return isPresent ? Number.MAX_SAFE_INTEGER : (node.membership.members.get(name)?.heardMs ?? -1)
     }
-    const others = [...seats.holders.keys()].filter((other) => other !== seat)
+    // The rule `pair`: among equals the names decide, so voters that stop together choose each other.
+    const others = voters.names.filter((_, other) => other !== seat).sort()
     others.sort((one, other) => seenMs(other) - seenMs(one))
-    append({ kind: 'closed', witnesses: others.slice(0, majority - 1) })
+    const witnesses = others.slice(0, majority - 1).map((name) => voters.names.indexOf(name))
+    append({ kind: 'closed', witnesses })
   }
 
   /** The changes whose replay leads to the present state. */
@@ -138,6 +140,7 @@ export class OwnSeat {
   tick(now: Now): void {
     this.#voter?.tick(now.monoMs)
     this.#seatCheck?.tick(now)
+    this.#endSeatCheck(now)
     this.#recovery?.tick(now)
     this.#endRecovery(now)
     if (now.monoMs < this.#warnDueMs) return
@@ -338,10 +341,21 @@ export class OwnSeat {
 
   #endSeatCheck(now: Now): void {
     const check = this.#seatCheck
-    if (check?.result === undefined) return
+    if (check?.result === undefined || this.#mayHaveSuccessors(check, now)) return
     this.#seatCheck = undefined
     this.#witnesses = undefined
     this.#recover(check.seat, now, check.result === 'latest' ? check.witnesses : undefined)
+  }
+
+  /** The rule `single`: the disk may be a copy from before the seat moved, and only other members can tell. */
+  #mayHaveSuccessors(check: SeatCheck, now: Now): boolean {
+    const { voters, node, formerPeers } = this.#ports
+    const { trustDisk, hasSeeds, isOwnSeed = false } = node.options
+    const isSingle = voters.names.length === 1 && this.#voter?.charter?.isSelfNamed === true
+    if (!isSingle || trustDisk || !formerPeers.mayStillArrive(now)) return false
+    const members = [...node.membership.members.values()]
+    if (members.length === 0) return hasSeeds || isOwnSeed
+    return members.some(({ name }) => !check.hasHeard(name))
   }
 
   /** Draws a stamp for the seat, and asks the other voters what the seat has promised. */

@@ -44,6 +44,8 @@ export type Outcome =
 export interface ReconfigurationPorts extends ElectionPorts {
   /** Whether this voter is expected to answer. */
   isAvailable(voter: string, now: Now): boolean
+  /** Whether this node has said that it stops or leaves. */
+  isDeparting(name: string, now: Now): boolean
   /** The next list is decided. */
   announce(seats: Seats, isSelfNamed: boolean, now: Now): void
   /** The longest round trip to a peer, ms. */
@@ -179,7 +181,11 @@ export class Reconfiguration implements VoterCall {
   }
 
   #judgeInvitations(goal: Goal, round: Round<true>, now: Now): void {
+    const { isDeparting, statusOf } = this.#ports
+    // These will never accept, and the voters that stop have little time for another attempt.
+    const departed = round.missing.filter((node) => isDeparting(node, now) || statusOf(node) === 'left')
     if (round.missing.length === 0) this.#save({ phase: FROZEN }, now, (later) => this.#collect(goal, later))
+    else if (departed.length > 0) this.#end(failure(departed), now)
     else if (round.isLate(now)) this.#end(failure(round.missing), now)
   }
 

@@ -37,6 +37,8 @@ export class SeatCheck {
   readonly #ports: ElectionPorts
   /** Voters that have told which holders of seats they know. */
   readonly #heard = new Set<number>()
+  /** All nodes that have, with or without a seat. */
+  readonly #heardNodes = new Set<string>()
   #askDueMs = 0
 
   constructor(ports: ElectionPorts, seat: number, witnesses: Witnesses | undefined) {
@@ -67,6 +69,11 @@ export class SeatCheck {
   heard(from: string): void {
     const seat = this.#ports.voters.seatOf(from)
     if (seat !== undefined) this.#heard.add(seat)
+    this.#heardNodes.add(from)
+  }
+
+  hasHeard(name: string): boolean {
+    return this.#heardNodes.has(name)
   }
 
   /**

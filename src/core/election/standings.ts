@@ -6,7 +6,7 @@
 
 import type { Departure, Standing, VoteState } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
-import type { ElectionPorts } from './election-ports.ts'
+import { type ElectionPorts, TOGETHER_MS } from './election-ports.ts'
 import { KnownMode } from './known-mode.ts'
 import type { OwnSeat } from './own-seat.ts'
 import { NO_SEATS } from './voter-list.ts'
@@ -24,6 +24,8 @@ const USUAL: Condition = { vote: 'ready', departure: 'staying' }
 
 export class Standings {
   departure: Departure = 'staying'
+  /** When `departure` last changed, monotonic ms. */
+  departedMs = 0
   hasDiskFailed = false
   readonly mode: KnownMode
   readonly #ports: ElectionPorts
@@ -49,6 +51,12 @@ export class Standings {
     if (name === this.#ports.self) return { vote: this.#ownVote(now), departure: this.departure }
     const heard = this.#peers.get(name)
     return heard !== undefined && now.monoMs < heard.untilMs ? heard.standing : USUAL
+  }
+
+  /** Whether this member has stopped since, or just before, this node began to stop. */
+  hasStoppedAlongside(name: string): boolean {
+    const member = this.#ports.node.membership.members.get(name)
+    return member?.status === 'left' && member.statusChangedMs >= this.departedMs - TOGETHER_MS
   }
 
   /** Whether the peer has shown that it knows the present list. */

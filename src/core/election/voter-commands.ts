@@ -93,6 +93,8 @@ export class VoterCommands {
       send(from, { kind: 'seats', seats: voters.seats })
       return
     }
+    // The rule `peers`: this node may have forgotten the voters. The sender repeats its question.
+    if (!isAgain && this.#ports.formerPeers.mayStillArrive(now)) return
     const { stamp, index = 0 } = voters.nominated(founding, seat, () => {
       const nominee = { founding, seat, stamp: this.#ports.stamp(now), isAgain, isSelfNamed }
       return { ...nominee, index: append({ kind: 'nominee', ...nominee }) }

@@ -16,6 +16,12 @@ export interface ReplicaOptions {
    * counts.
    */
   readonly hasSeeds: boolean
+  /** Whether this node lists its own address as a seed. `hasSeeds` does not count that one. */
+  readonly isOwnSeed?: boolean
+  /** No earlier process had this address, as with a random port, so no former peer dials it. */
+  readonly isAddressNew?: boolean
+  /** The option `voters`. With it, calls wait for voters without a limit. */
+  readonly voters?: readonly string[] | undefined
   /** Whether this node keeps nothing on disk. */
   readonly isVolatile?: boolean
   /** The clock follows no timestamp that is further ahead of the machine's clock, ms. */
