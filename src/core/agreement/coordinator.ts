@@ -35,13 +35,14 @@ interface Asking {
 interface Confirming {
   readonly kind: 'confirming'
   readonly attempt: number
-  readonly answers: Map<string, Confirmed>
+  /** A grant counts as a confirmation if it has named the entry. */
+  readonly answers: Map<string, Confirmed | Grant>
 }
 
 /** The answers to an attempt so far. */
 interface Tally {
-  /** Grants whose writes this node has. */
-  readonly covered: readonly Grant[]
+  /** Voter → its grant, whose write this node has. */
+  readonly covered: ReadonlyMap<string, Grant>
   /** Voter → its grant, which names a write that this node lacks. */
   readonly lacking: ReadonlyMap<string, Grant>
   /** A grant under an outdated stamp counts as a denial. */
@@ -140,13 +141,13 @@ export class Coordinator {
   }
 
   #tally(phase: Asking, now: Now): Tally {
-    const covered: Grant[] = []
+    const covered = new Map<string, Grant>()
     const lacking = new Map<string, Grant>()
     let denials = 0
     for (const [voter, answer] of phase.answers) {
       if (answer.kind === 'denial' || !this.#ports.election.counts(voter, answer.stamp)) denials++
       else if (this.#lacksWritesOf(answer, now)) lacking.set(voter, answer)
-      else covered.push(answer)
+      else covered.set(voter, answer)
     }
     const awaited = now.monoMs >= this.dueMs ? 0 : this.#awaited(phase)
     return { covered, lacking, denials, awaited }
@@ -154,8 +155,8 @@ export class Coordinator {
 
   #verdictOn(tally: Tally, now: Now): Verdict {
     const { majority } = this.#ports.election
-    const grants = tally.covered.length + tally.lacking.size
-    if (tally.covered.length >= majority && this.#canRunCalls(tally)) return 'granted'
+    const grants = tally.covered.size + tally.lacking.size
+    if (tally.covered.size >= majority && this.#canRunCalls(tally)) return 'granted'
     if (now.monoMs >= this.dueMs) return 'timedOut'
     if (grants + tally.awaited < majority) return 'denied'
     return tally.denials > 0 || grants >= majority ? 'obstructed' : 'pending'
@@ -203,15 +204,17 @@ export class Coordinator {
     else this.#confirm(phase, now)
   }
 
-  /** The results of the calls rest on the present entry. Unless the voters agree on it, it is written again. */
+  /** The results of the calls rest on the present entry. Unless the voters agree on it, they must confirm it first. */
   #decideWithoutWrite(phase: Asking, { covered, awaited }: Tally, now: Now): void {
     const { node, election } = this.#ports
     const { state } = node
     const held = state.store.held(this.key)
     // The rule `expiry`.
     const isValid = held === undefined || !state.noticeExpired(held, now)
-    // The rule `same`. The rule `open`.
-    const agreeing = covered.filter((grant) => isSameWrite(grant.held, held) && !grant.isOpen)
+    // The rule `open`.
+    const settled = [...covered].filter(([, grant]) => !grant.isOpen)
+    // The rule `same`.
+    const agreeing = settled.filter(([, grant]) => isSameWrite(grant.held, held))
     const isAgreed = isValid && agreeing.length >= election.majority
     const hasCaller = phase.calls.some((call) => this.calls.waiting.has(call))
     if (isAgreed || !hasCaller) {
@@ -219,22 +222,30 @@ export class Coordinator {
       this.#commit()
       return
     }
-    // A further answer may make the write unnecessary.
+    // A further answer may make the confirmation unnecessary.
     if (isValid && awaited > 0) {
       this.#limitWait(now)
       return
     }
+    // The rule `kept`: no late write can replace the value, so it keeps its version.
+    const canKeep = isValid && held?.kind === 'live' && held.time <= endOf(phase) && settled.length >= election.majority
+    if (canKeep) this.#confirm(phase, now, agreeing)
+    else this.#writeBack(phase, now)
+  }
+
+  #writeBack(phase: Asking, now: Now): void {
     const isWritten = this.calls.rewrite(endOf(phase), now)
     if (isWritten) this.#confirm(phase, now)
     else this.#retry(phase, now)
   }
 
-  #confirm({ attempt, begin }: Asking, now: Now): void {
+  /** Asks the voters to confirm the present entry. `agreeing`: those whose grants have confirmed it already. */
+  #confirm({ attempt, begin }: Asking, now: Now, agreeing: Iterable<readonly [string, Grant]> = []): void {
     const { key } = this
-    const written = this.#ports.node.state.store.held(key)
-    invariant(written !== undefined && begin !== undefined, 'a coordinator writes only within a slice')
-    const { time, origin } = written
-    this.#phase = { kind: 'confirming', attempt, answers: new Map() }
+    const held = this.#ports.node.state.store.held(key)
+    invariant(held !== undefined && begin !== undefined, 'a coordinator has an entry confirmed only within a slice')
+    const { time, origin } = held
+    this.#phase = { kind: 'confirming', attempt, answers: new Map<string, Confirmed | Grant>(agreeing) }
     this.dueMs = now.monoMs + SLICE_MS
     this.#tellVoters({ kind: 'confirm', key, attempt, version: { time, origin } })
   }

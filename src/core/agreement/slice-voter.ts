@@ -96,7 +96,7 @@ export class SliceVoter {
       if (this.#early.length < WAITING_MAX) this.#early.push({ from, confirm, sinceMs })
       return
     }
-    const isConfirmed = this.#slices.isLatest(key, version.time) && this.#ports.election.mayConfirm(now.monoMs)
+    const isConfirmed = this.#slices.isLatest(key, attempt, version.time) && this.#ports.election.mayConfirm(now.monoMs)
     const stamp = isConfirmed ? this.#stamp(now) : undefined
     this.#slices.finish(key, attempt, version.time)
     this.#answer(from, { kind: 'confirmed', key, attempt, stamp }, version)

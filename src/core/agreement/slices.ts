@@ -94,9 +94,10 @@ export class Slices {
     slice.end = Math.max(time, slice.begin)
   }
 
-  /** Whether no slice of the key begins at or behind this time. The rule `latest`. */
-  isLatest(key: string, time: number): boolean {
-    return time > (this.#find(key)?.begin ?? this.#floor)
+  /** Whether the latest slice of the key is that of the attempt, or begins before this time. The rule `latest`. */
+  isLatest(key: string, attempt: number, time: number): boolean {
+    const slice = this.#find(key)
+    return slice?.attempt === attempt || time > (slice?.begin ?? this.#floor)
   }
 
   /** Up to this time, slices that are not finished may bring writes of the key. */

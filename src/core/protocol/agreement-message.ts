@@ -36,7 +36,7 @@ export interface Denial extends OfAttempt {
   readonly waitMs: number
 }
 
-/** The coordinator has made this write in its slice, and makes no further one. */
+/** The results of the coordinator rest on this write, which may be older than its slice. It makes no further one. */
 export interface Confirm extends OfAttempt {
   readonly kind: 'confirm'
   readonly version: Version

@@ -1,6 +1,7 @@
 /** Agreed calls step by step: what their callers hear. The simulator breaks each rule of the protocol. */
 
 import { describe, expect, it } from 'vitest'
+import type { Version } from '../../../src/core/model/entry.ts'
 import type { Put } from '../../../src/core/model/write-request.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
@@ -115,14 +116,45 @@ describe('an agreed write', () => {
     a.agree('k', create('v'))
     run(100, a, b)
     run(200, c)
+    // Only an unfinished slice makes a failed condition write the value back.
+    a.agree('k', { ...create('never'), ifVersion: { time: 1, origin: a.origin } })
+    deliverSent(a, b)
     isolate(a, b, c)
     a.write('k')
     c.step({ kind: 'agree', op: 100, key: 'k', changes: [create('rival')], withinMs: 5_000, failsEarly })
     c.step({ kind: 'turn' })
-    run(500, b, c)
+    run(2_000, b, c)
     linkAll(a, b, c)
     run(2_000, a, b, c)
     expect([outcome(c, 100), b.read('k')]).toEqual(['ERR_VERSION_CHANGED', left])
+  })
+
+  it('takes two round trips', () => {
+    const nodes = voters()
+    const [a] = nodes
+    const op = a.agree('k', create('v'))
+    for (let way = 0; way < 4; way++) {
+      deliverSent(...nodes)
+      for (const node of nodes) node.sync()
+    }
+    expect(outcome(a, op)).toBe('v')
+  })
+
+  it('is refused while 1,000 calls wait for its key', () => {
+    const [a, b, c] = voters()
+    isolate(a, b, c)
+    const ops = Array.from({ length: 1_001 }, () => a.agree('k', create('v')))
+    expect(a.refusals).toEqual([{ op: ops.at(-1), code: 'ERR_OVERLOADED' }])
+  })
+
+  it('waits at most ten minutes for the voters', () => {
+    const [a, b, c] = voters()
+    isolate(a, b, c)
+    a.step({ kind: 'agree', op: 100, key: 'k', changes: [create('v')], withinMs: 3_600_000 })
+    a.advance(599_000)
+    expect(outcome(a, 100)).toBeUndefined()
+    a.advance(1_000)
+    expect(outcome(a, 100)).toBe('ERR_NO_MAJORITY')
   })
 
   it('is refused for a merged value', () => {
@@ -136,6 +168,80 @@ describe('an agreed write', () => {
     const op = a.agree('k', create('v'))
     a.step({ kind: 'handOver', op: 99 })
     expect(outcome(a, op)).toBe('ERR_NOT_READY')
+  })
+})
+
+describe('the version of a value', () => {
+  function versionAt(node: ReplicaBench): Version {
+    const { time = 0, origin = '' } = node.replica.store.held('k') ?? {}
+    return { time, origin }
+  }
+
+  /** Only a and b have the lock, and a is cut off. So the calls of b need the vote of c, which lacks it. */
+  function lockOfBareMajority(): readonly [ReplicaBench, ReplicaBench, ReplicaBench, Version] {
+    const [a, b, c] = voters()
+    isolate(c, a, b)
+    a.agree('k', create('held'))
+    run(100, a, b)
+    isolate(a, b, c)
+    return [a, b, c, versionAt(a)]
+  }
+
+  /** Makes a call at b before c has heard of the lock, and runs both until it ends. */
+  function call(b: ReplicaBench, c: ReplicaBench, changes: readonly Put[]): string | undefined {
+    for (const node of [b, c]) node.sent = []
+    const op = b.agree('k', ...changes)
+    for (let ms = 0; ms < 2_000 && outcome(b, op) === undefined; ms++) {
+      deliverSent(b, c)
+      for (const node of [b, c]) node.sync()
+      if (ms > 10) for (const node of [b, c]) node.advance(1)
+    }
+    return outcome(b, op)
+  }
+
+  it('stays after a failed condition that needs a voter without the value', () => {
+    const [, b, c, version] = lockOfBareMajority()
+    expect(call(b, c, [create('rival')])).toBe('ERR_VERSION_CHANGED')
+    expect(versionAt(b)).toEqual(version)
+  })
+
+  it('reaches that voter before the call ends', () => {
+    const [, b, c, version] = lockOfBareMajority()
+    call(b, c, [create('rival')])
+    expect(versionAt(c)).toEqual(version)
+  })
+
+  it('stays after a read that needs a voter without the value', () => {
+    const [, b, c, version] = lockOfBareMajority()
+    expect(call(b, c, [])).toBe('held')
+    expect(versionAt(b)).toEqual(version)
+  })
+
+  it('stays when its own confirmations were lost', () => {
+    const [a, b, c] = voters()
+    const op = writeUnheard(a, b, c)
+    const version = versionAt(a)
+    deliverSent(a, b, c)
+    for (const voter of [b, c]) voter.sync()
+    isolate(a, b, c)
+    run(1_500, a)
+    linkAll(a, b, c)
+    run(1_000, a, b, c)
+    expect(a.agreed.get(op)).toMatchObject(version)
+  })
+
+  it('changes when a rival was cut off in its slice, since a late write must lose', () => {
+    const [a, b, c] = voters()
+    a.agree('k', create('held'))
+    run(100, a, b, c)
+    const version = versionAt(a)
+    c.agree('k', create('rival'))
+    deliverSent(a, b, c)
+    isolate(c, a, b)
+    const op = b.agree('k')
+    run(2_000, a, b)
+    expect(outcome(b, op)).toBe('held')
+    expect(versionAt(b).time).toBeGreaterThan(version.time)
   })
 })
 
@@ -203,6 +309,17 @@ describe('an agreed read', () => {
     linkAll(...all)
     run(1_000, ...all)
     expect([outcome(b, op), b.read('k')]).toEqual(['d', 'd'])
+  })
+
+  it('finds a value expired by the fastest clock, although the clock of its node is right', () => {
+    const [a, b, c] = voters()
+    a.agree('k', { ...create('v'), ttlMs: 30_000 })
+    run(100, a, b, c)
+    c.wallMs += 45_000
+    run(1_500, a, b, c)
+    const op = a.agree('k')
+    run(500, a, b, c)
+    expect(outcome(a, op)).toBe('')
   })
 
   it('finds a write that its node has missed', () => {
