@@ -46,10 +46,23 @@ const TEXTS = {
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
   floorAfterBootClock:
     'an early floor is ahead of real time, because the nodes follow a clock that was ahead at a restart',
-  leaseWithDriftingClock: 'two nodes may hold a lease together, because a clock runs at the wrong speed',
+  leaseWithDriftingClock:
+    'two nodes may hold a lease together, because the clocks of a holder and a voter drifted apart during it',
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
   voterAwaitsLostMajority: 'voters keep asking each other in an idle cluster, because most of them lost their promises',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
+  votersReplacedByOperator:
+    'a list of voters is not judged, because an operator has given one of its seats to another node',
+  votersNamedApart:
+    'nodes know different first voters, in a run whose operators named them and that has no agreed call',
+  waitForFirstVoters: 'an agreed call or a candidate waits long or fails, because the cluster has no voters yet',
+  agreedCallAfterCrash: 'an agreed call waits long or fails during a deploy, because a node has just crashed',
+  agreedCallAtStoppingNode: 'an agreed call is refused during a deploy, because its node is stopping or leaving',
+  agreedExpiryByFastestClock:
+    'an agreed call finds a value expired early, because the fastest clock has passed its expiry',
+  writeBackAfterInterruption:
+    'an agreed call gives a value a new version, because a slice was interrupted or a voter has restarted or moved',
+  conditionOnRewrittenValue: 'a failed condition on a version is not judged, because its value has a second version',
   deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
   expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
   markerAheadOfClocks: 'a marker of a merged value stays, because a clock far ahead has stamped a write of that value',

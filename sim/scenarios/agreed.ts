@@ -1,14 +1,14 @@
 /**
  * Programs at all nodes make agreed calls, under all usual faults. The seeds take turns: most run a race of
- * `agreed-races.ts`, some have a busy key while a voter loses its disk or its seat, and in some the cluster has no voters
- * yet. At most one disk is lost or goes back, as the promise demands of three voters.
+ * `agreed-races.ts`, some have a busy key while a voter loses its disk or its seat, in some all nodes compete for locks
+ * with a ttl, and in some the cluster has no voters yet. At most one disk is lost or goes back, as the promise demands of three voters.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Cast } from '../faults/family/fault-family.ts'
 import { familyOf } from '../faults/index.ts'
-import { AGREED_PREFIX, voters } from '../faults/node/agreed-calls.ts'
+import { AGREED_PREFIX, agreedCall, voters } from '../faults/node/agreed-calls.ts'
 import { drawAgreedCalls } from '../plan/agreed-workload.ts'
 import type { Step } from '../plan/plan.ts'
 import { clientNames, drawPlan, nodeNames, SWARM_DEFAULTS } from '../plan/swarm.ts'
@@ -25,11 +25,16 @@ const NAMED_MS = 2_000
 const KEY_MS = 4_000
 const PLAIN_WRITES = 9
 const FIRST_RACE_KEY = 50
+/** Rivals compete for a lock for so long, in rounds. The calls of a round begin within a few round trips. */
+const LOCK_MS = 1_000
+const ROUND_MS = 80
+const ROUND_SPREAD_MS = 6
 /** Share of races that run without the usual faults and delays, which often spoil their timing. */
 const CALM_SHARE = 0.6
 /** The usual faults could lose further disks. */
 const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind !== 'oldImage')
-const TURNS = [...RACES, 'busy', 'busy', 'busy', 'unnamed'] as const
+const TURNS = [...RACES, 'busy', 'busy', 'busy', 'unnamed', 'locks'] as const
+const WORKLOADS = { busy: busyKey, unnamed: noVoters, locks }
 
 export const agreed: StoryFamily = {
   name: 'agreed',
@@ -40,7 +45,7 @@ export const agreed: StoryFamily = {
     const nodes = turn === 'busy' ? anyOf(rng, [3, 4, 5]) : turn === 'unnamed' ? anyOf(rng, [2, 2, 3]) : 4
     const plan = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 1, faults: FAULTS })
     const cast = { names: nodeNames(nodes), fsync: plan.fsync }
-    const own = turn === 'busy' ? busyKey(rng, cast) : turn === 'unnamed' ? noVoters(rng, cast) : races(rng, cast, turn)
+    const own = typeof turn === 'string' ? WORKLOADS[turn](rng, cast) : races(rng, cast, turn)
     const isCalm = turn !== 'busy' && rng() < CALM_SHARE
     const usual = isCalm ? [] : plan.steps.filter(({ atMs }) => atMs >= NAMED_MS)
     const delayMs = isCalm ? { ...plan.delayMs, regions: [] } : plan.delayMs
@@ -68,6 +73,21 @@ function busyKey(rng: Rng, cast: Cast): readonly Step[] {
     ...randomCalls(rng, cast, 100),
     ...Array.from({ length: anyOf(rng, [0, PLAIN_WRITES]) }, (_, count) => plainWrite(rng, cast, count)),
   ]
+}
+
+/** In each round every node tries to take the lock, reads it, or frees it by its version. Other locks expire. */
+function locks(rng: Rng, cast: Cast): readonly Step[] {
+  const steps: Step[] = [{ kind: 'voters', atMs: FORMED_MS, ...voters.draw(rng, cast) }]
+  for (let roundMs = NAMED_MS; roundMs < LENGTH_MS / 2; roundMs += ROUND_MS) {
+    for (const node of cast.names) {
+      const atMs = roundMs + Math.round(between(rng, 0, ROUND_SPREAD_MS))
+      const how = anyOf(rng, ['create', 'create', 'create', 'create', 'create', 'read', 'read', 'delete'] as const)
+      const key = Math.floor(atMs / LOCK_MS)
+      const ttlMs = Math.round(between(rng, ROUND_MS / 2, 4 * ROUND_MS))
+      steps.push({ kind: 'agreedCall', atMs, ...agreedCall.draw(rng, cast), node, how, key, ttlMs })
+    }
+  }
+  return steps
 }
 
 /** A put, a delete, or a touch that takes the expiry away. */

@@ -1,13 +1,19 @@
 /**
  * I28: leases. No two holders get one token, and a holder that asked after another one had won gets a greater token.
- * Every later holder finds the state that one has saved. While clocks run at nearly the right speed, no two nodes
- * believe at one time that they hold a lease.
+ * Every later holder finds the state that one has saved. No two nodes believe at one time that they hold a lease,
+ * unless the clocks of the earlier holder and of a voter have drifted too far apart during that very lease.
  */
 
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+/** The manual allows each clock to run this much too fast or too slow. */
+const DRIFT_MAX = 0.047
+/** Within that tolerance, one clock counts at most this many times as much as another. */
+const RATIO_MAX = (1 + DRIFT_MAX) / (1 - DRIFT_MAX)
 
 interface Grant {
   readonly name: string
@@ -20,15 +26,28 @@ interface Grant {
   readonly wonMs: number
   /** By the monotonic clock of the node. */
   deadlineMs: number
+  readonly leaseMs: number
+  /** The voters that the node knew at its latest renewal. */
+  voters: readonly string[]
   isOver: boolean
+  /** The grants with which it may overlap, because a clock has drifted. */
+  readonly overlaps: Set<Grant>
 }
 
 interface Candidate {
   readonly name: string
+  readonly leaseMs: number
   readonly begunMs: number
   /** The count that it saves now. */
   saving: number | undefined
   savingSinceMs: number
+}
+
+interface Save {
+  readonly count: number
+  /** The true time of the answer. */
+  readonly atMs: number
+  readonly grant: Grant
 }
 
 export class Leases extends SceneChecker implements Checker {
@@ -38,24 +57,23 @@ export class Leases extends SceneChecker implements Checker {
   readonly handles: Handles = { inputs: ['compete', 'resign', 'saveLease'], effects: ['lease'] }
   readonly #candidates = new Map<string, Candidate>()
   readonly #grants: Grant[] = []
-  /** Lease name → counts that were saved, with the true time of the answer. */
-  readonly #saved = new Map<string, { readonly count: number; readonly atMs: number; readonly node: string }[]>()
-  /** Clocks that run a fifth too fast are beyond what leases allow. Then only the tokens protect. */
-  readonly #hasRightSpeed = !this.scene.plan.steps.some(({ kind }) => kind === 'drift')
+  /** By the name of the lease. */
+  readonly #saves = new Map<string, Save[]>()
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     const { nowMs } = this.scene.world
     const keyOf = (op: number): string => `${node.name} ${node.starts} ${op}`
-    if (input.kind === 'compete')
-      this.#candidates.set(keyOf(input.op), { name: input.name, begunMs: nowMs, saving: undefined, savingSinceMs: 0 })
-    else if (input.kind === 'saveLease') {
+    if (input.kind === 'compete') {
+      const { name, leaseMs } = input
+      this.#candidates.set(keyOf(input.op), { name, leaseMs, begunMs: nowMs, saving: undefined, savingSinceMs: 0 })
+    } else if (input.kind === 'saveLease') {
       const candidate = this.#candidates.get(keyOf(input.op))
       if (candidate !== undefined) {
         candidate.saving = countIn(input.value)
         candidate.savingSinceMs = nowMs
       }
     } else if (input.kind === 'resign') {
-      const grant = this.#grants.findLast((one) => one.node === node && one.host === node.host && one.op === input.op)
+      const grant = this.#grantOf(node, input.op)
       if (grant !== undefined) grant.isOver = true
     }
     for (const effect of effects) {
@@ -64,56 +82,23 @@ export class Leases extends SceneChecker implements Checker {
     }
   }
 
-  #mayOverlap(): boolean {
-    return this.isExempt('leaseWithDriftingClock', !this.#hasRightSpeed)
+  #grantOf(node: SimNode, op: number): Grant | undefined {
+    return this.#grants.findLast((one) => one.node === node && one.host === node.host && one.op === op)
   }
 
   #heard(node: SimNode, candidate: Candidate, op: number, event: LeaseEvent): void {
-    const { name } = candidate
+    const grant = this.#grantOf(node, op)
     if (event.kind === 'held') this.#won(node, candidate, op, event)
-    else if (event.kind === 'renewed' || event.kind === 'lost') {
-      const grant = this.#grants.findLast((one) => one.node === node && one.op === op)
-      if (grant === undefined) return
-      if (event.kind === 'lost') grant.isOver = true
-      else {
-        grant.deadlineMs = event.deadlineMs
-        const later = this.#grants.findLast((one) => one.name === name)
-        if (later !== grant && !this.#mayOverlap())
-          throw this.broken(
-            `${node.name} renews ${name} with ${grant.token} after ${later?.node.name} got ${later?.token}`,
-          )
-      }
-    } else if (event.kind === 'saved' && candidate.saving !== undefined) {
-      const all = this.#saved.get(name) ?? []
-      this.#saved.set(name, all)
-      const { saving: count, savingSinceMs } = candidate
-      const older = all.find((one) => one.count === count || (one.atMs < savingSinceMs && one.count > count))
-      if (older !== undefined)
-        throw this.broken(`${node.name} saves ${count} in ${name} after ${older.node} has saved ${older.count}`)
-      all.push({ count, atMs: this.scene.world.nowMs, node: node.name })
-    }
+    else if (grant === undefined) return
+    else if (event.kind === 'lost') grant.isOver = true
+    else if (event.kind === 'renewed') this.#renewed(grant, event.deadlineMs)
+    else if (event.kind === 'saved') this.#saved(grant, candidate)
   }
 
-  #won(
-    node: SimNode,
-    { name, begunMs }: Candidate,
-    op: number,
-    { token, deadlineMs, state }: Extract<LeaseEvent, { readonly kind: 'held' }>,
-  ): void {
-    for (const other of this.#grants) {
-      if (other.name !== name) continue
-      const who = `${node.name} gets ${name} with ${token}`
-      if (other.token === token) throw this.broken(`${who}, as ${other.node.name} before`)
-      const isLower = other.token > token && (other.wonMs < begunMs || !this.#mayOverlap())
-      if (isLower) throw this.broken(`${who} after ${other.node.name} got ${other.token}`)
-      if (believes(other) && !this.#mayOverlap())
-        throw this.broken(`${who} while ${other.node.name} holds it with ${other.token}`)
-    }
-    const count = countIn(state)
-    const missed = this.#saved.get(name)?.find((one) => one.atMs < begunMs && one.count > count)
-    if (missed !== undefined)
-      throw this.broken(`${node.name} finds ${count} in ${name}, and ${missed.node} had saved ${missed.count}`)
-    this.#grants.push({
+  #won(node: SimNode, candidate: Candidate, op: number, event: Extract<LeaseEvent, { readonly kind: 'held' }>): void {
+    const { name, leaseMs, begunMs } = candidate
+    const { token, deadlineMs } = event
+    const grant: Grant = {
       name,
       token,
       node,
@@ -122,9 +107,78 @@ export class Leases extends SceneChecker implements Checker {
       begunMs,
       wonMs: this.scene.world.nowMs,
       deadlineMs,
+      leaseMs,
+      voters: votersOf(node),
       isOver: false,
-    })
+      overlaps: new Set(),
+    }
+    for (const other of this.#grants) if (other.name === name) this.#compare(grant, other)
+    this.#judgeState(grant, countIn(event.state))
+    this.#grants.push(grant)
   }
+
+  /** `other` was won before. */
+  #compare(grant: Grant, other: Grant): void {
+    const who = `${grant.node.name} gets ${grant.name} with ${grant.token}`
+    if (other.token === grant.token) throw this.broken(`${who}, as ${other.node.name} before`)
+    const isLower = grant.token < other.token
+    if (isLower && (other.wonMs < grant.begunMs || !this.#mayOverlap(grant, other)))
+      throw this.broken(`${who} after ${other.node.name} got ${other.token}`)
+    if (!isLower && believes(other) && !this.#mayOverlap(other, grant))
+      throw this.broken(`${who} while ${other.node.name} holds it with ${other.token}`)
+  }
+
+  /**
+   * Whether a voter may have seen the lease of `earlier` end, although its holder has not. The voter's clock must have
+   * counted more than the tolerance allows in a whole lease time, since the holder last asked with success.
+   */
+  #mayOverlap(earlier: Grant, later: Grant): boolean {
+    const askedMs = earlier.node.clock.trueMsAt(earlier.deadlineMs - earlier.leaseMs)
+    const hasOutrun = ({ name, clock }: SimNode): boolean => {
+      const isVoter = earlier.voters.includes(name) || later.voters.includes(name)
+      return isVoter && clock.monoMs() - clock.monoMsAt(askedMs) > RATIO_MAX * earlier.leaseMs
+    }
+    if (!this.isExempt('leaseWithDriftingClock', believes(earlier) && this.scene.nodes.some(hasOutrun))) return false
+    earlier.overlaps.add(later)
+    later.overlaps.add(earlier)
+    return true
+  }
+
+  #judgeState(grant: Grant, count: number): void {
+    const { name, node, begunMs, token, overlaps } = grant
+    const isBefore = (save: Save): boolean =>
+      save.atMs < begunMs || (save.grant.token < token && !overlaps.has(save.grant))
+    const missed = this.#saves.get(name)?.find((save) => isBefore(save) && save.count > count)
+    if (missed !== undefined)
+      throw this.broken(
+        `${node.name} finds ${count} in ${name}, and ${missed.grant.node.name} had saved ${missed.count}`,
+      )
+  }
+
+  #renewed(grant: Grant, deadlineMs: number): void {
+    const { name, node, token } = grant
+    grant.deadlineMs = deadlineMs
+    grant.voters = votersOf(node)
+    const later = this.#grants.findLast((one) => one.name === name) ?? grant
+    if (later !== grant && !grant.overlaps.has(later))
+      throw this.broken(`${node.name} renews ${name} with ${token} after ${later.node.name} got ${later.token}`)
+  }
+
+  #saved(grant: Grant, { saving: count, savingSinceMs }: Candidate): void {
+    if (count === undefined) return
+    const { name, node } = grant
+    const saves = getOrInsert(this.#saves, name, () => [])
+    const older = saves.find((one) => one.count === count || (one.atMs < savingSinceMs && one.count > count))
+    if (older !== undefined)
+      throw this.broken(
+        `${node.name} saves ${count} in ${name} after ${older.grant.node.name} has saved ${older.count}`,
+      )
+    saves.push({ count, atMs: this.scene.world.nowMs, grant })
+  }
+}
+
+function votersOf({ host }: SimNode): readonly string[] {
+  return host?.replica.election.seats.holders.map(({ node }) => node) ?? []
 }
 
 function believes({ node, host, isOver, deadlineMs }: Grant): boolean {

@@ -25,7 +25,10 @@ interface Waiting {
 export class SmoothDeploys extends SceneChecker implements Checker {
   readonly id = 'I36'
   readonly rule = 'voters move without a lost lease, a failed agreed call or a long pause'
-  readonly handles: Handles = { inputs: ['compete', 'resign', 'agree'], effects: ['lease', 'agreed', 'refuse'] }
+  readonly handles: Handles = {
+    inputs: ['compete', 'resign', 'agree'],
+    effects: ['lease', 'agreed', 'refuse', 'election'],
+  }
   readonly #isSmooth =
     this.scene.plan.steps.some(({ kind }) => kind === 'remove') &&
     this.scene.plan.steps.every(({ kind }) => SMOOTH.has(kind))
@@ -34,9 +37,9 @@ export class SmoothDeploys extends SceneChecker implements Checker {
   readonly #candidates = new Map<string, Waiting>()
   #holder: string | undefined
   #leaseMs = 0
-  /** The lease has been free since then; never before the first grant, which may have to wait for the first voters. */
-  #freeSinceMs = Number.POSITIVE_INFINITY
-  #hasAnsweredCall = false
+  #freeSinceMs = 0
+  /** The true time at which a node first knew voters. */
+  #namedMs = Number.POSITIVE_INFINITY
   readonly #crashesMs = this.scene.plan.steps.flatMap((step) =>
     step.kind === 'remove' && step.how === 'crash' ? step.atMs : [],
   )
@@ -45,7 +48,8 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     if (!this.#isSmooth || this.scene.phase !== 'chaos') return
     const idOf = (op: number): string => `${node.name} ${op}`
     const waiting = { node, sinceMs: this.scene.world.nowMs }
-    if (input.kind === 'agree' && this.#hasAnsweredCall) this.#calls.set(idOf(input.op), waiting)
+    if (node.host?.replica.election.hasVoters === true) this.#namedMs = Math.min(this.#namedMs, waiting.sinceMs)
+    if (input.kind === 'agree') this.#calls.set(idOf(input.op), waiting)
     else if (input.kind === 'resign') this.#gone(idOf(input.op))
     else if (input.kind === 'compete') {
       this.#candidates.set(idOf(input.op), waiting)
@@ -85,7 +89,6 @@ export class SmoothDeploys extends SceneChecker implements Checker {
 
   #answered(id: string): void {
     const call = this.#calls.get(id)
-    this.#hasAnsweredCall = true
     this.#calls.delete(id)
     if (call !== undefined) this.#judgeCall(call)
   }
@@ -96,15 +99,20 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     const call = this.#calls.get(id)
     if (call === undefined) return
     this.#answered(id)
-    const isExpected = code === 'ERR_VERSION_CHANGED' || code === 'ERR_NOT_READY'
-    if (!isExpected && !this.#followsCrash(call.sinceMs, CALL_MS_AFTER_CRASH))
-      throw this.broken(`an agreed call at ${call.node.name} has failed: ${reason}`)
+    if (code === 'ERR_VERSION_CHANGED') return
+    if (this.isExempt('agreedCallAtStoppingNode', code === 'ERR_NOT_READY' && this.#isRemoved(call.node))) return
+    if (this.isExempt('waitForFirstVoters', code === 'ERR_NO_VOTERS' && call.sinceMs < this.#namedMs)) return
+    if (this.isExempt('agreedCallAfterCrash', this.#followsCrash(call.sinceMs, CALL_MS_AFTER_CRASH))) return
+    throw this.broken(`an agreed call at ${call.node.name} has failed: ${reason}`)
   }
 
   #judgeCall({ node, sinceMs }: Waiting): void {
-    const waitedMs = Math.round(this.scene.world.nowMs - sinceMs)
-    if (waitedMs > CALL_MS_MAX && !this.#followsCrash(this.scene.world.nowMs - CALL_MS_MAX, CALL_MS_AFTER_CRASH))
-      throw this.broken(`an agreed call at ${node.name} has waited for ${waitedMs} ms`)
+    const { nowMs } = this.scene.world
+    const waitedMs = Math.round(nowMs - sinceMs)
+    if (waitedMs <= CALL_MS_MAX) return
+    if (this.isExempt('waitForFirstVoters', nowMs - this.#namedMs <= CALL_MS_MAX)) return
+    if (this.isExempt('agreedCallAfterCrash', this.#followsCrash(nowMs - CALL_MS_MAX, CALL_MS_AFTER_CRASH))) return
+    throw this.broken(`an agreed call at ${node.name} has waited for ${waitedMs} ms`)
   }
 
   #judgeFreeLease(): void {
@@ -112,11 +120,15 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     const { nowMs } = this.scene.world
     const wantedSinceMs = Math.min(...Array.from(this.#candidates.values(), ({ sinceMs }) => sinceMs))
     const waitedMs = Math.round(nowMs - Math.max(this.#freeSinceMs, wantedSinceMs))
-    if (
-      waitedMs > FREE_SHARE_MAX * this.#leaseMs &&
-      !this.#followsCrash(nowMs, LEASE_SHARE_AFTER_CRASH * this.#leaseMs)
-    )
-      throw this.broken(`candidates have waited for ${waitedMs} ms while no node held the lease`)
+    const waitMsMax = FREE_SHARE_MAX * this.#leaseMs
+    if (waitedMs <= waitMsMax || this.#followsCrash(nowMs, LEASE_SHARE_AFTER_CRASH * this.#leaseMs)) return
+    if (this.isExempt('waitForFirstVoters', nowMs - this.#namedMs <= waitMsMax)) return
+    throw this.broken(`candidates have waited for ${waitedMs} ms while no node held the lease`)
+  }
+
+  #isRemoved({ name }: SimNode): boolean {
+    const { plan, world } = this.scene
+    return plan.steps.some((step) => step.kind === 'remove' && step.node === name && step.atMs <= world.nowMs)
   }
 
   /** Whether a node has crashed until now, and at most `withinMs` before `atMs`. */

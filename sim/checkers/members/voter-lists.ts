@@ -6,6 +6,7 @@
 import type { Seats } from '../../../src/core/protocol/election-message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -22,11 +23,14 @@ interface OpenCommand {
 export class VoterLists extends SceneChecker implements Checker {
   readonly id = 'I35'
   readonly rule = 'self-named voters follow the membership, and voters that an operator has named stay'
-  readonly handles: Handles = { inputs: ['nameVoters', 'autoVoters'], effects: ['election', 'reply', 'refuse'] }
-  /** `voters replace` gives a seat to another node within one founding. */
-  readonly #hasReplacements = this.scene.plan.steps.some(({ kind }) => kind === 'seat')
-  /** Founding → its voters. */
-  readonly #lists = new Map<number, string>()
+  readonly handles: Handles = {
+    inputs: ['nameVoters', 'autoVoters', 'replaceVoter'],
+    effects: ['election', 'reply', 'refuse'],
+  }
+  /** The nodes that `voters replace` was to give a seat, which changes a list within one founding. */
+  readonly #replacements = new Set<string>()
+  /** Founding → its voters, by seat. */
+  readonly #lists = new Map<number, readonly string[]>()
   /** The commands without an answer, by process and number. */
   readonly #open = new Map<string, OpenCommand>()
   /** The demand of the latest command that succeeded, and those of all commands that may have taken effect since. */
@@ -38,6 +42,7 @@ export class VoterLists extends SceneChecker implements Checker {
     const idOf = (op: number): string => `${node.name} ${node.starts} ${op}`
     if (input.kind === 'nameVoters') this.#begin(idOf(input.op), { kind: 'fixed', nodes: input.nodes })
     else if (input.kind === 'autoVoters') this.#begin(idOf(input.op), { kind: 'selfNamed' })
+    else if (input.kind === 'replaceVoter') this.#replacements.add(input.next)
     for (const effect of effects) {
       if (effect.kind === 'reply') this.#end(idOf(effect.op), 'done')
       else if (effect.kind === 'refuse') this.#end(idOf(effect.op), effect.maybeApplied ? 'maybe' : 'refused')
@@ -74,20 +79,26 @@ export class VoterLists extends SceneChecker implements Checker {
   }
 
   #learned({ name }: SimNode, { founding, holders }: Seats): void {
-    const voters = holders.map(({ node }) => node).join(', ')
-    const known = this.#lists.get(founding) ?? voters
-    this.#lists.set(founding, known)
-    if (known !== voters && !this.#hasReplacements)
-      throw this.broken(`${name} knows ${voters} as the voters of a founding, and another node ${known}`)
+    const voters = holders.map(({ node }) => node)
+    const known = getOrInsert(this.#lists, founding, () => voters)
+    if (`${known}` === `${voters}`) return
+    const isExplained = (voter: string, seat: number): boolean => voter === known[seat] || this.#replacements.has(voter)
+    if (this.isExempt('votersReplacedByOperator', voters.length === known.length && voters.every(isExplained))) return
+    throw this.broken(
+      `${name} knows ${voters.join(', ')} as the voters of a founding, and another node ${known.join(', ')}`,
+    )
   }
 
   /** Why the present voters fit no possible demand. */
   #trouble(): string | undefined {
-    if (this.#lists.size === 0 || this.#hasReplacements) return undefined
+    if (this.#lists.size === 0) return undefined
     for (const { node, replica } of serving(this.scene.nodes)) {
       const voters = replica.election.seats.holders.map((holder) => holder.node)
       const troubles = this.#possible.map((demand) => this.#misfit(voters, demand))
-      if (!troubles.includes(undefined)) return `${node.name} knows the voters ${voters.join(', ')}, ${troubles[0]}`
+      if (troubles.includes(undefined)) continue
+      const hasReplacement = voters.some((voter) => this.#replacements.has(voter))
+      if (this.isExempt('votersReplacedByOperator', hasReplacement)) continue
+      return `${node.name} knows the voters ${voters.join(', ')}, ${troubles[0]}`
     }
     return undefined
   }

@@ -1,64 +1,104 @@
 /**
- * I32: all agreed calls of a key fit one order that respects their beginnings and ends. A plain write, an expiry, and a
- * write that may have been applied can come at any later time, or never. A cluster names only one first list of
- * voters itself: every other list begins with the promises of a former one.
+ * I32: all agreed calls of a key fit one order that respects their beginnings and ends. A plain write, and a write that
+ * may have been applied, can come at any later time, or never. A value expires when its lifetime has passed, and keeps
+ * its version until then. A cluster names only one first list of voters itself: every other list begins with the
+ * promises of a former one.
  */
 
-import type { Entry } from '../../../src/core/model/entry.ts'
+import { type Entry, isSameWrite, type WrittenEntry } from '../../../src/core/model/entry.ts'
+import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import type { ElectionChange } from '../../../src/core/protocol/election-message.ts'
-import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { AgreeInput, Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
-import { isLinearizable, NO_VALUE, type RegisterCall } from '../../oracle/linearizability.ts'
+import { isLinearizable } from '../../oracle/linearizability.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { SIM_EPOCH_MS } from '../../time/world.ts'
+import { AgreedHistory, type Call, type CallEnd, textOf } from './agreed-history.ts'
+import { WriteBacks } from './write-backs.ts'
 
-interface Call {
-  readonly node: string
-  /** `undefined`: a read. */
-  readonly change: Change | undefined
-  readonly begin: number
-  readonly beginMs: number
-  /** Missing while the call may still take effect. */
-  end?: { readonly at: number; readonly atMs: number; readonly outcome: Outcome; readonly found: string }
+/** An agreed call without an answer, and the clocks of its node at its beginning, Unix ms. */
+interface OpenCall {
+  readonly call: Call
+  readonly wallMs: number
+  readonly hybridMs: number
 }
-
-type Outcome = 'done' | 'changed' | 'failed'
 
 export class AgreedCalls extends SceneChecker implements Checker {
   readonly id = 'I32'
-  readonly rule = 'all agreed calls of a key fit one order that respects their beginnings and ends'
-  readonly handles: Handles = { inputs: ['agree', 'write'], effects: ['agreed', 'refuse', 'election'] }
+  readonly rule =
+    'all agreed calls of a key fit one order that respects their beginnings and ends, in which a value keeps its version and its lifetime'
+  readonly handles: Handles = {
+    inputs: ['agree', 'write', 'agreement'],
+    effects: ['agreed', 'refuse', 'election', 'agreement'],
+  }
   readonly #byKey = new Map<string, Call[]>()
   /** By process and number. */
-  readonly #open = new Map<string, Call>()
+  readonly #open = new Map<string, OpenCall>()
+  readonly #writeBacks = new WriteBacks(this.scene)
   /** Founding → its first voters. */
   readonly #voters = new Map<number, string>()
   /** The foundings for which a reconfiguration has installed promises. */
   readonly #successors = new Set<number>()
   #events = 0
+  /** The latest time that the hybrid clock of a node has shown in a step of an agreed call, Unix ms. */
+  #latestHybridMs = 0
+  /** The most that the clock of any machine has been ahead of true time, ms. */
+  #aheadMostMs = 0
 
-  stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
-    const idOf = (op: number): string => `${node.name} ${node.starts} ${op}`
-    if (input.kind === 'agree') this.#open.set(idOf(input.op), this.#begin(node, input.key, input.changes[0]))
-    else if (input.kind === 'write')
-      for (const change of input.changes)
-        if (change.key.startsWith(AGREED_PREFIX) && change.kind !== 'touch') this.#begin(node, change.key, change)
-    for (const effect of effects) {
-      if (effect.kind === 'agreed') this.#end(idOf(effect.op), 'done', effect.entry)
-      else if (effect.kind === 'refuse' && !effect.maybeApplied)
-        this.#end(idOf(effect.op), effect.code === 'ERR_VERSION_CHANGED' ? 'changed' : 'failed')
-      else if (effect.kind === 'append' && effect.record.kind === 'election') this.#named(node, effect.record.change)
-    }
+  stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
+    if (input.kind === 'agree') this.#beginAgreed(node, input, now)
+    else if (input.kind === 'write') this.#beginPlain(node, input.changes)
+    else if (input.kind === 'message' && input.message.body.kind === 'agreement')
+      for (const message of input.message.body.messages) this.#writeBacks.received(node.name, message)
+    if (this.#open.size > 0) this.#latestHybridMs = Math.max(this.#latestHybridMs, hybridMsOf(node))
+    for (const effect of effects) this.#observe(node, effect)
+  }
+
+  replayed(node: SimNode): void {
+    if (this.#voters.size > 0) this.#writeBacks.forgot(unixMsOf(node))
   }
 
   finish(): void {
     for (const [key, calls] of this.#byKey) {
-      const history = calls.flatMap((call) => this.#registerCalls(key, call))
-      if (!isLinearizable(history))
-        throw this.broken(`the calls of ${key} fit no order:\n  ${history.map(({ words }) => words).join('\n  ')}`)
+      for (const call of calls) this.#judgeLifetime(key, call)
+      const history = new AgreedHistory(key, calls, this.scene.ledger)
+      if (isLinearizable(history.registerCalls('trueTime'))) continue
+      const byFastestClock = history.registerCalls('fastestClock')
+      if (this.isExempt('agreedExpiryByFastestClock', isLinearizable(byFastestClock))) continue
+      throw this.broken(`the calls of ${key} fit no order:\n  ${byFastestClock.map(({ words }) => words).join('\n  ')}`)
+    }
+  }
+
+  #observe(node: SimNode, effect: Effect): void {
+    if (effect.kind === 'agreed') this.#end(node, effect.op, 'done', effect.entry)
+    else if (effect.kind === 'refuse' && !effect.maybeApplied)
+      this.#end(node, effect.op, effect.code === 'ERR_VERSION_CHANGED' ? 'changed' : 'failed')
+    else if (effect.kind === 'send' && effect.message.body.kind === 'agreement') {
+      for (const message of effect.message.body.messages)
+        for (const to of effect.to) this.#writeBacks.sent(node.name, to, message)
+    } else if (effect.kind === 'append' && effect.record.kind === 'election') {
+      if (this.#byKey.size > 0 && takesSeat(effect.record.change)) this.#writeBacks.forgot(unixMsOf(node))
+      this.#named(node, effect.record.change)
+    } else if (effect.kind === 'append' && effect.record.kind === 'write')
+      for (const entry of effect.record.entries) this.#judgeWrite(node, entry)
+  }
+
+  #beginAgreed(node: SimNode, { op, key, changes }: AgreeInput, { wallMs }: Now): void {
+    // In a batch all conditions must hold, and the last change determines the result.
+    const ifVersion = changes.find((change) => change.ifVersion !== undefined)?.ifVersion
+    const last = changes.at(-1)
+    const call = this.#begin(node, key, last && { ...last, ifVersion })
+    this.#open.set(idOf(node, op), { call, wallMs, hybridMs: hybridMsOf(node) })
+  }
+
+  #beginPlain(node: SimNode, changes: readonly Change[]): void {
+    for (const change of changes) {
+      const isAgreedKey = change.key.startsWith(AGREED_PREFIX) || this.#byKey.has(change.key)
+      if (isAgreedKey && change.kind !== 'touch') this.#begin(node, change.key, change)
     }
   }
 
@@ -68,10 +108,49 @@ export class AgreedCalls extends SceneChecker implements Checker {
     return call
   }
 
-  #end(id: string, outcome: Outcome, entry?: Entry): void {
-    const call = this.#open.get(id)
-    if (call !== undefined)
-      call.end = { at: ++this.#events, atMs: this.scene.world.nowMs, outcome, found: textOf(entry) }
+  #end(node: SimNode, op: number, outcome: CallEnd['outcome'], entry?: Entry): void {
+    const open = this.#open.get(idOf(node, op))
+    if (open === undefined) return
+    this.#open.delete(idOf(node, op))
+    open.call.end = {
+      at: ++this.#events,
+      atMs: this.scene.world.nowMs,
+      outcome,
+      found: textOf(entry),
+      nodeUnixMs: leastUnixMsOf(node, open),
+      fastestUnixMs: this.#fastestUnixMs(),
+    }
+  }
+
+  /** A hybrid clock may be ahead of true time only as far as the clock of some machine has been. */
+  #fastestUnixMs(): number {
+    const { world, nodes } = this.scene
+    for (const { clock } of nodes) this.#aheadMostMs = Math.max(this.#aheadMostMs, clock.offMs, clock.aheadMostMs)
+    return Math.min(this.#latestHybridMs, SIM_EPOCH_MS + world.nowMs + this.#aheadMostMs)
+  }
+
+  /** A put expires its `ttl` after its timestamp. */
+  #judgeLifetime(key: string, { node, change, end }: Call): void {
+    if (change?.kind !== 'put' || change.keepsExpiry === true || end?.outcome !== 'done') return
+    const text = textOf(change)
+    const hasLifetime = ({ time, expiresAt }: Entry): boolean =>
+      expiresAt === (change.ttlMs === undefined ? undefined : unixMsFromHlc(time) + change.ttlMs)
+    const entries = this.scene.ledger.writesOf(key).filter((entry) => textOf(entry) === text)
+    if (!entries.some(hasLifetime))
+      throw this.broken(`${node} has written "${text}" to ${key}, but not with a ttl of ${change.ttlMs} ms`)
+  }
+
+  /** Each call writes its value once, so every further version of it is a write-back. */
+  #judgeWrite(node: SimNode, entry: WrittenEntry): void {
+    if (entry.kind !== 'live' || entry.renews !== undefined || !entry.key.startsWith(AGREED_PREFIX)) return
+    const text = textOf(entry)
+    const isFormer = (other: Entry): boolean => textOf(other) === text && !isSameWrite(other, entry)
+    const former = this.scene.ledger.writesOf(entry.key).filter(isFormer)
+    const versions = former.filter(({ renews }) => renews === undefined)
+    const writers = this.#byKey.get(entry.key)?.filter(({ change }) => textOf(change) === text) ?? []
+    if (versions.length < writers.length) return
+    const finding = this.#writeBacks.findingOf(node, entry, former)
+    if (finding !== undefined) throw this.broken(finding)
   }
 
   #named({ name, host }: SimNode, change: ElectionChange): void {
@@ -80,36 +159,32 @@ export class AgreedCalls extends SceneChecker implements Checker {
     if (founding === 0 || this.#voters.has(founding) || this.#successors.has(founding)) return
     const voters = holders.map(({ node }) => node).join(', ')
     const other = [...this.#voters.values()].find((former) => former !== voters)
-    if (other !== undefined && this.#byKey.size > 0)
+    if (other !== undefined && !this.isExempt('votersNamedApart', this.#byKey.size === 0))
       throw this.broken(`${name} knows the voters ${voters}, and another node ${other}`)
     this.#voters.set(founding, voters)
   }
-
-  #registerCalls(key: string, { node, change, begin, beginMs, end }: Call): readonly RegisterCall[] {
-    const { ledger } = this.scene
-    const call = (words: string, fits: RegisterCall['fits'], writes?: string, isSure = true): RegisterCall => {
-      const ended = isSure ? end : undefined
-      const times = `${beginMs.toFixed(1)} to ${ended?.atMs.toFixed(1) ?? '?'} ms`
-      return { words: `${times}, ${node}: ${words}`, begin, end: ended?.at, fits, writes }
-    }
-    if (end?.outcome === 'failed') return []
-    if (change === undefined)
-      return end === undefined ? [] : [call(`reads "${end.found}"`, (value) => value === end.found)]
-    const { ifVersion } = change
-    // A value may get a new version, so a condition on a version may fail for any value.
-    if (end?.outcome === 'changed')
-      return ifVersion === null ? [call('finds a value', (value) => value !== NO_VALUE)] : []
-    const written = textOf(change)
-    if (end === undefined && !ledger.writesOf(key).some((write) => textOf(write) === written)) return []
-    const expected =
-      ifVersion === undefined ? undefined : textOf(ifVersion === null ? undefined : ledger.writeAt(ifVersion))
-    const words = `writes "${written}"${expected === undefined ? '' : ` over "${expected}"`}`
-    const write = call(words, (value) => (expected ?? value) === value, written)
-    if (change.kind !== 'put' || change.ttlMs === undefined) return [write]
-    return [write, call(`"${written}" expires`, (value) => value === written, NO_VALUE, false)]
-  }
 }
 
-function textOf(write: Entry | Change | undefined): string {
-  return write !== undefined && 'value' in write ? Buffer.from(write.value ?? []).toString() : NO_VALUE
+function idOf({ name, starts }: SimNode, op: number): string {
+  return `${name} ${starts} ${op}`
+}
+
+/** The time of the node's hybrid clock alone, Unix ms. */
+function hybridMsOf({ host }: SimNode): number {
+  return host?.replica.readMs({ wallMs: 0, monoMs: 0 }) ?? 0
+}
+
+function unixMsOf(node: SimNode): number {
+  return Math.max(hybridMsOf(node), node.clock.wallMs())
+}
+
+/** The time that the node's clocks have shown at least since the call began. A machine's clock may have been set back. */
+function leastUnixMsOf(node: SimNode, { call, wallMs, hybridMs }: OpenCall): number {
+  const leastHybridMs = Math.min(hybridMs, hybridMsOf(node))
+  const wasSet = node.clock.changedMs >= call.beginMs
+  return wasSet ? leastHybridMs : Math.max(leastHybridMs, Math.floor(wallMs))
+}
+
+function takesSeat({ kind }: ElectionChange): boolean {
+  return kind === 'incoming' || kind === 'seat' || kind === 'resumed'
 }

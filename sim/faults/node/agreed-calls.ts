@@ -40,8 +40,8 @@ export const voters: FaultFamily<VotersFault> = {
     }),
 }
 
-/** `swap` and `delete` expect the version that their node shows. */
-const CALLS = ['read', 'swap', 'put', 'delete'] as const
+/** `swap` and `delete` expect the version that their node shows, and `create` expects no value. */
+const CALLS = ['read', 'swap', 'put', 'delete', 'create'] as const
 
 export interface AgreedCallFault extends FaultAt<'agreedCall'> {
   readonly how: (typeof CALLS)[number]
@@ -60,7 +60,7 @@ export const agreedCall: FaultFamily<AgreedCallFault> = {
   fields: { node: ANY_NODE, how: oneOf(CALLS), key: NUMBER, value: NUMBER, ttlMs: optional(aWhole(1, TTL_MS_MAX)) },
   draw: (rng, { names }) => ({
     node: anyOf(rng, names),
-    how: anyOf(rng, [...CALLS, 'read', 'read', 'swap', 'swap'] as const),
+    how: anyOf(rng, ['read', 'swap', 'put', 'delete', 'read', 'read', 'swap', 'swap'] as const),
     key: 0,
     value: Math.floor(rng() * 2 ** 40),
     ...(rng() < 0.2 ? { ttlMs: Math.ceil(between(rng, 1, TTL_MS_MAX)) } : {}),
@@ -78,7 +78,9 @@ export const agreedCall: FaultFamily<AgreedCallFault> = {
 function changeOf({ how, key: number, value, ttlMs }: AgreedCallFault, host: Host): Change {
   const key = AGREED_PREFIX + number
   const shown = host.reads.get(key)
-  const ifVersion = how === 'put' ? undefined : shown?.kind === 'live' ? valueVersionOf(shown) : null
+  const expectsValue = how !== 'create' && shown?.kind === 'live'
+  const expected = expectsValue ? valueVersionOf(shown) : null
+  const ifVersion = how === 'put' ? undefined : expected
   if (how === 'delete') return { kind: 'delete', key, ifVersion }
   return { kind: 'put', key, value: Buffer.from(value.toString(36)), ttlMs, ifVersion }
 }

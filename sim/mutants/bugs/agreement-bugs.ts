@@ -1,4 +1,4 @@
-/** Bugs in agreed calls: one for each rule in `src/core/agreement/README.md`. */
+/** Bugs in agreed calls: one for each rule in `src/core/agreement/README.md`, and some in conditions and expiry. */
 
 import type { Mutant } from './mutant.ts'
 
@@ -57,7 +57,7 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'latest',
     text: 'A voter confirms a write that a later slice has not seen.',
     file: 'src/core/agreement/slice-voter.ts',
-    find: 'this.#slices.isLatest(key, version.time)',
+    find: 'this.#slices.isLatest(key, attempt, version.time)',
     replace: 'true',
   },
   {
@@ -75,8 +75,8 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'same',
     text: 'A read ends although only a minority has its entry.',
     file: 'src/core/agreement/coordinator.ts',
-    find: 'isSameWrite(grant.held, held) && ',
-    replace: '',
+    find: 'isSameWrite(grant.held, held)',
+    replace: 'true',
   },
   {
     ...AGREED,
@@ -84,8 +84,67 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     rule: 'open',
     text: 'A read ends although an unfinished slice may still bring a write.',
     file: 'src/core/agreement/coordinator.ts',
-    find: ' && !grant.isOpen',
+    find: '!grant.isOpen',
+    replace: 'true',
+  },
+  {
+    ...AGREED,
+    id: 'needless-write-back',
+    rule: 'kept',
+    text: 'A value gets a new version only because a voter does not have it yet.',
+    file: 'src/core/agreement/coordinator.ts',
+    find: 'if (canKeep)',
+    replace: 'if (false)',
+  },
+  {
+    ...AGREED,
+    id: 'version-kept-beside-open-slice',
+    rule: 'kept',
+    text: 'A value keeps its version although an unfinished slice may still bring a write.',
+    file: 'src/core/agreement/coordinator.ts',
+    find: ' && settled.length >= election.majority',
     replace: '',
+  },
+  {
+    ...AGREED,
+    id: 'right-version-refused',
+    text: 'A condition fails for the right version if another node has written it.',
+    file: 'src/core/agreement/key-calls.ts',
+    find: 'meetsCondition(one, entry)',
+    replace: 'meetsCondition(one, entry) && (!one.ifVersion || one.ifVersion.origin === this.#ports.node.run.origin)',
+  },
+  {
+    ...AGREED,
+    id: 'agreed-value-expires-early',
+    text: 'An agreed call treats a value as expired 100 ms before its time.',
+    file: 'src/core/agreement/key-calls.ts',
+    find: 'noticeExpired(held, now)',
+    replace: 'noticeExpired({ ...held, expiresAt: held.expiresAt && held.expiresAt - 100 }, now)',
+  },
+  {
+    ...AGREED,
+    id: 'agreed-value-outlives-ttl',
+    text: 'An agreed call finds a value that has expired.',
+    file: 'src/core/agreement/key-calls.ts',
+    find: 'this.#ports.node.state.noticeExpired(held, now)',
+    replace: 'false',
+    also: [{ file: 'src/core/agreement/coordinator.ts', find: '!state.noticeExpired(held, now)', replace: 'true' }],
+  },
+  {
+    ...AGREED,
+    id: 'agreed-ttl-halved',
+    text: 'An agreed put gives its value half of its ttl.',
+    file: 'src/core/agreement/key-calls.ts',
+    find: 'withKeptExpiry(change, entry)',
+    replace: 'withKeptExpiry({ ...change, ttlMs: change.ttlMs && change.ttlMs >> 1 }, entry)',
+  },
+  {
+    ...AGREED,
+    id: 'write-back-without-expiry',
+    text: 'A value that is written back loses its expiry.',
+    file: 'src/core/agreement/key-calls.ts',
+    find: 'value: former.value, expiresAt: former.expiresAt',
+    replace: 'value: former.value',
   },
   {
     ...AGREED,

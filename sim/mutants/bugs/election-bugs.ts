@@ -37,6 +37,15 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     find: 'sent[majority - 1]',
     replace: 'sent[0]',
   },
+  // Its plan has clocks that drift, but at other nodes or times, or within the tolerance. They must not excuse the overlap.
+  {
+    ...LEASES,
+    id: 'lease-ends-early-at-voter',
+    text: 'A voter gives a lease to another candidate after half of its time.',
+    file: 'src/core/election/voter.ts',
+    find: 'nowMs + leaseMs * VOTER_MARGIN',
+    replace: 'nowMs + leaseMs / 2',
+  },
   {
     ...LEASES,
     id: 'token-again',

@@ -1,0 +1,131 @@
+/**
+ * Translates the agreed calls and plain writes of one key into calls on a register, which `linearizability.ts` can judge.
+ * The state of the register is the text of the value. An expiry is one more call, which cannot take effect before the
+ * lifetime of the value has passed.
+ */
+
+import { type Entry, isSameWrite, type Version } from '../../../src/core/model/entry.ts'
+import type { Change, Put } from '../../../src/core/model/write-request.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
+import type { Ledger } from '../../oracle/ledger.ts'
+import { NO_VALUE, type RegisterCall } from '../../oracle/linearizability.ts'
+import { SIM_EPOCH_MS } from '../../time/world.ts'
+
+export interface Call {
+  readonly node: string
+  /** `undefined`: a read. */
+  readonly change: Change | undefined
+  /** The number of the event, and its true time. */
+  readonly begin: number
+  readonly beginMs: number
+  /** Missing while the call may still take effect. */
+  end?: CallEnd
+}
+
+export interface CallEnd {
+  /** The number of the event, and its true time. */
+  readonly at: number
+  readonly atMs: number
+  readonly outcome: 'done' | 'changed' | 'failed'
+  readonly found: string
+  /** The clock of the call's node showed at least this time during the whole call, Unix ms. */
+  readonly nodeUnixMs: number
+  /** The latest time that any clock had shown until the end of the call, Unix ms. */
+  readonly fastestUnixMs: number
+}
+
+/** The clock by which a lifetime must have passed before a call may find the value expired. */
+export type ExpiryClock = 'trueTime' | 'fastestClock'
+
+/** Expiry times are whole milliseconds, rounded down. */
+const ROUNDING_MS = 1
+
+export class AgreedHistory {
+  readonly #key: string
+  readonly #calls: readonly Call[]
+  readonly #ledger: Ledger
+  /** In the order of their events. */
+  readonly #ends: readonly CallEnd[]
+  /** Text of a value → its entries, including write-backs and touches. */
+  readonly #entries = new Map<string, Entry[]>()
+
+  constructor(key: string, calls: readonly Call[], ledger: Ledger) {
+    this.#key = key
+    this.#calls = calls
+    this.#ledger = ledger
+    this.#ends = calls.flatMap(({ end }) => end ?? []).sort((one, other) => one.at - other.at)
+    for (const entry of ledger.writesOf(key)) getOrInsert(this.#entries, textOf(entry), () => []).push(entry)
+  }
+
+  registerCalls(clock: ExpiryClock): readonly RegisterCall[] {
+    return this.#calls.flatMap((call) => this.#translate(call, clock))
+  }
+
+  #translate(call: Call, clock: ExpiryClock): readonly RegisterCall[] {
+    const { change, end } = call
+    if (end?.outcome === 'failed') return []
+    if (change === undefined) {
+      if (end === undefined) return []
+      return [registerCall(call, `reads "${end.found}"`, (value) => value === end.found && this.#mayFind(call, value))]
+    }
+    if (end?.outcome === 'changed') return this.#failedCondition(call, change.ifVersion)
+    if (end === undefined && !this.#entries.has(textOf(change))) return []
+    const expiry = change.kind === 'put' ? this.#expiry(call, change, clock) : []
+    return [this.#write(call, change), ...expiry]
+  }
+
+  #write(call: Call, change: Change): RegisterCall {
+    const { ifVersion } = change
+    const written = textOf(change)
+    if (ifVersion === undefined) return registerCall(call, `writes "${written}"`, () => true, written)
+    const expected = ifVersion === null ? NO_VALUE : textOf(this.#ledger.writeAt(ifVersion))
+    const fits = (value: string): boolean => value === expected && this.#mayFind(call, value)
+    return registerCall(call, `writes "${written}" over "${expected}"`, fits, written)
+  }
+
+  #failedCondition(call: Call, ifVersion: Version | null | undefined): readonly RegisterCall[] {
+    if (ifVersion === null || ifVersion === undefined)
+      return [registerCall(call, 'finds a value', (value) => value !== NO_VALUE && this.#mayFind(call, value))]
+    const expected = this.#ledger.writeAt(ifVersion)
+    // A condition on anything but a value of this key always fails.
+    if (expected?.kind !== 'live' || expected.key !== this.#key) return []
+    const text = textOf(expected)
+    const isOtherVersion = (entry: Entry): boolean => entry.renews === undefined && !isSameWrite(entry, expected)
+    const hasOtherVersion = this.#entriesOf(text).some(isOtherVersion)
+    if (this.#ledger.exemptions.grant('conditionOnRewrittenValue', hasOtherVersion)) return []
+    return [registerCall(call, `does not find "${text}"`, (value) => value !== text)]
+  }
+
+  /** False if the value had expired by the clock of the call's node when the call began. */
+  #mayFind({ end }: Call, value: string): boolean {
+    if (end === undefined || value === NO_VALUE) return true
+    return this.#entriesOf(value).some(({ expiresAt }) => expiresAt === undefined || expiresAt > end.nodeUnixMs)
+  }
+
+  #expiry({ beginMs }: Call, put: Put, clock: ExpiryClock): readonly RegisterCall[] {
+    const text = textOf(put)
+    const expiresAt = Math.min(...this.#entriesOf(text).map((entry) => entry.expiresAt ?? Number.POSITIVE_INFINITY))
+    const dueMs = put.ttlMs === undefined ? expiresAt - SIM_EPOCH_MS : beginMs + put.ttlMs - ROUNDING_MS
+    const isDue = ({ atMs, fastestUnixMs }: CallEnd): boolean =>
+      atMs >= dueMs || (clock === 'fastestClock' && fastestUnixMs >= expiresAt)
+    const first = this.#ends.find(isDue)
+    if (first === undefined) return []
+    const words = `from ${Math.min(dueMs, first.atMs).toFixed(1)} ms: "${text}" may expire`
+    // It can precede the first call that ended when it was due, and no call that ended before.
+    return [{ words, begin: first.at - 0.5, end: undefined, fits: (value) => value === text, writes: NO_VALUE }]
+  }
+
+  #entriesOf(text: string): readonly Entry[] {
+    return this.#entries.get(text) ?? []
+  }
+}
+
+function registerCall(call: Call, words: string, fits: RegisterCall['fits'], writes?: string): RegisterCall {
+  const { node, begin, beginMs, end } = call
+  const times = `${beginMs.toFixed(1)} to ${end?.atMs.toFixed(1) ?? '?'} ms`
+  return { words: `${times}, ${node}: ${words}`, begin, end: end?.at, fits, writes }
+}
+
+export function textOf(write: Entry | Change | undefined): string {
+  return write !== undefined && 'value' in write ? Buffer.from(write.value ?? []).toString() : NO_VALUE
+}

@@ -1,0 +1,61 @@
+/**
+ * Part of I32: a value keeps its version and its expiry while nobody changes it. An agreed call may write the value back
+ * under a new version only to beat the late write of an interrupted slice. This class follows the messages of the
+ * voters, and knows up to which time such slices can reach.
+ */
+
+import { SLICE_UNLOGGED_MAX } from '../../../src/core/agreement/slice-voter.ts'
+import { SLICE } from '../../../src/core/agreement/slices.ts'
+import type { Entry } from '../../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
+import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import type { Scene } from '../../oracle/checker.ts'
+import { textOf } from './agreed-history.ts'
+
+export class WriteBacks {
+  readonly #scene: Scene
+  /** Voter and attempt → the end of a slice that the voter was asked for and has not finished, HLC. */
+  readonly #unfinished = new Map<string, number>()
+  /** No slice that a coordinator has asked for ends later, HLC. */
+  #latestEnd = 0
+  /** No interrupted slice ends later, and none that a voter must assume after it has lost its memory, HLC. */
+  #interruptedUpTo = 0
+
+  constructor(scene: Scene) {
+    this.#scene = scene
+  }
+
+  sent(from: string, to: string, message: AgreementMessage): void {
+    if (message.kind === 'confirmed') this.#unfinished.delete(`${from} ${message.attempt}`)
+    if (message.kind !== 'ask' || message.begin === undefined) return
+    for (const [id, end] of this.#unfinished) {
+      if (end > message.begin) continue
+      this.#interruptedUpTo = Math.max(this.#interruptedUpTo, end)
+      this.#unfinished.delete(id)
+    }
+    this.#unfinished.set(`${to} ${message.attempt}`, message.begin + SLICE)
+    this.#latestEnd = Math.max(this.#latestEnd, message.begin + SLICE)
+  }
+
+  received(voter: string, message: AgreementMessage): void {
+    if (message.kind === 'release') this.#unfinished.delete(`${voter} ${message.attempt}`)
+  }
+
+  /** A node restarts or takes a seat at this time of its clock, so it cannot tell which earlier slices were finished. */
+  forgot(unixMs: number): void {
+    const time = Math.max(hlcFromUnixMs(unixMs), this.#latestEnd)
+    this.#interruptedUpTo = Math.max(this.#interruptedUpTo, time + SLICE_UNLOGGED_MAX)
+  }
+
+  /** What is wrong with a write-back. `former`: the earlier entries of its value, including touches. */
+  findingOf({ name, host }: SimNode, entry: Entry, former: readonly Entry[]): string | undefined {
+    const what = `${name} writes "${textOf(entry)}" back to ${entry.key}`
+    if (!former.some(({ expiresAt }) => expiresAt === entry.expiresAt)) return `${what} with another expiry`
+    const known = former.filter((one) => one.renews === undefined && host?.replica.coverage.versionVector.covers(one))
+    const replacedTime = Math.max(0, ...known.map(({ time }) => time))
+    const mayMeetLateWrite = replacedTime < this.#interruptedUpTo
+    if (this.#scene.ledger.exemptions.grant('writeBackAfterInterruption', mayMeetLateWrite)) return undefined
+    return `${what} under a new version, although no slice was interrupted since it was written`
+  }
+}

@@ -1,0 +1,71 @@
+/** The checkers of leases and of agreed values excuse a wrong clock only where it has decided the result. */
+
+import { describe, expect, it } from 'vitest'
+import type { AgreedCallFault } from '../../sim/faults/node/agreed-calls.ts'
+import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
+import type { Step } from '../../sim/plan/plan.ts'
+import { runPlan } from '../../sim/run/run.ts'
+import { planWith } from '../../sim/scenarios/scenario.ts'
+
+const VOTERS = ['n1', 'n2', 'n3']
+
+/** Whether the run needs the exemption. It must break no invariant. */
+function needs(exemption: Exemption, nodes: number, lengthMs: number, steps: readonly Step[]): boolean {
+  const { violation, counts } = runPlan(planWith({ seed: 1, nodes, clients: 0, lengthMs, steps }))
+  expect(violation).toBeUndefined()
+  return counts[counterOf(exemption)] === 1
+}
+
+describe('a lease whose holder is cut off', () => {
+  /** Each node is cut off in turn, so the lease reaches n3 before its turn comes. */
+  function overlaps(holderRate: number, voterRate: number): boolean {
+    const drift = (node: string, rate: number): Step => ({ kind: 'drift', atMs: 1_000, forMs: 30_000, node, rate })
+    const cut = (node: string, at: number): Step => {
+      const others = VOTERS.filter((other) => other !== node)
+      return { kind: 'partition', atMs: 3_000 + 4_000 * at, forMs: 4_000, parts: [[node], others] }
+    }
+    const competition: Step = {
+      kind: 'leases',
+      atMs: 1_200,
+      forMs: 14_000,
+      voters: VOTERS,
+      leaseMs: 2_000,
+      heldMs: 1e6,
+    }
+    const drifts = VOTERS.map((node) => drift(node, node === 'n3' ? holderRate : voterRate))
+    return needs('leaseWithDriftingClock', 3, 15_000, [competition, ...drifts, ...VOTERS.map(cut)])
+  }
+
+  it('has one holder while the clocks are 4.7 % wrong in opposite directions', () => {
+    expect(overlaps(0.953, 1.047)).toBe(false)
+  })
+
+  it('may have two holders if the clock of the holder is much too slow', () => {
+    expect(overlaps(0.6, 1)).toBe(true)
+  })
+
+  it('may have two holders if the clocks of the voters are much too fast', () => {
+    expect(overlaps(1, 1.6)).toBe(true)
+  })
+})
+
+describe('an agreed value with a ttl', () => {
+  function expiresEarly(offMs: number): boolean {
+    const call = { kind: 'agreedCall', forMs: 0, key: 0, value: 1 } as const
+    const put: AgreedCallFault = { ...call, atMs: 2_500, node: 'n1', how: 'put', ttlMs: 1_500 }
+    return needs('agreedExpiryByFastestClock', 3, 5_000, [
+      { kind: 'voters', atMs: 1_500, forMs: 1_000, nodes: VOTERS },
+      put,
+      { kind: 'skew', atMs: 2_600, forMs: 1_000, node: 'n2', offMs },
+      { ...call, atMs: 3_000, node: 'n2', how: 'read' },
+    ])
+  }
+
+  it('ends early when a clock passes its expiry', () => {
+    expect(expiresEarly(2_000)).toBe(true)
+  })
+
+  it('needs no exemption for a fast clock that does not reach its expiry', () => {
+    expect(expiresEarly(200)).toBe(false)
+  })
+})
