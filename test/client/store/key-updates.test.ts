@@ -151,6 +151,14 @@ describe('waiting updates of one key', () => {
     expect(await register.outcomes(calls)).toEqual(['a', 'ERR_VALUE_TOO_LARGE: long', 'ab'])
   })
 
+  it('are refused beyond 10,000', async () => {
+    const register = new Register()
+    const kv = register.open()
+    const outcomes = await register.outcomes(Array.from({ length: 10_100 }, () => kv.update('k', addOne)))
+    expect(outcomes[9_999]).toBe(10_000)
+    expect(outcomes.at(-1)).toMatch(/^ERR_OVERLOADED/)
+  })
+
   it('are not held up by a later one whose function hangs', async () => {
     const register = new Register()
     const kv = register.open()

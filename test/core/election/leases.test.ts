@@ -33,7 +33,8 @@ it('grants a lease to one candidate, and to the next one with a greater token wh
   for (const bench of [a, b, c]) bench.unlink(d)
   run(LEASE_MS * 0.6, a, b, c)
   expect(tokens(a, second)).toEqual([])
-  run(LEASE_MS, a, b, c)
+  // The manual promises the next holder within 1.4 lease times.
+  run(LEASE_MS * 0.8, a, b, c)
   expect(tokens(a, second)).toHaveLength(1)
   expect(tokens(a, second)[0]).toBeGreaterThan(token)
 })

@@ -1,0 +1,12 @@
+/** A client remembers the versions that it has seen on a detour, for a limited number of keys. */
+
+import { expect, it } from 'vitest'
+import { KeysAhead } from '../../../src/client/connection/keys-ahead.ts'
+
+it('forgets the least recently used of more than 10,000 keys', () => {
+  const ahead = new KeysAhead()
+  const version = { time: 1, origin: 'n1/1' }
+  const keys = Array.from({ length: 10_000 }, (_, at) => `k${at}`)
+  for (const key of [...keys, 'k0', 'one more']) ahead.note(key, version)
+  expect(keys.filter((key) => !ahead.has(key))).toEqual(['k1'])
+})
