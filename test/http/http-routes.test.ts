@@ -247,10 +247,15 @@ describe('an answer that goes on', () => {
   it('ends with the token', async () => {
     const node = await aNode({ secret: SECRET })
     for (let at = 0; at < 40; at++) await node.put(`k/${at}`, new Uint8Array(500_000))
-    const headers = { authorization: `Bearer ${await node.token({ name: 'short', read: [''], ttl: 2_000 })}` }
-    const [list, watch] = await Promise.all(
-      ['kv/?prefix=k/', 'watch?prefix=none/'].map((path) => askOf(node)(path, { headers })),
-    )
+    const begin = async (ttl: number): Promise<Response[]> => {
+      const headers = { authorization: `Bearer ${await node.token({ name: 'short', read: [''], ttl })}` }
+      const paths = ['kv/?prefix=k/', 'watch?prefix=none/']
+      const answers = await Promise.all(paths.map((path) => askOf(node)(path, { headers })))
+      // On a busy machine the token may expire before the requests arrive.
+      const isTooLate = answers.some(({ ok }) => !ok) && ttl < 30_000
+      return isTooLate ? begin(2 * ttl) : answers
+    }
+    const [list, watch] = await begin(2_000)
     // Nobody reads the list until the watch has ended with the token.
     expect(await watch?.text()).toContain('ready')
     expect((await list?.text())?.slice(-1_000)).toContain('ERR_NOT_ALLOWED')

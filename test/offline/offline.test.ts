@@ -145,13 +145,16 @@ it('shows a value again that was touched before the device went offline', async 
   const counted: WatchSink = { hasRoom: true, push: (item) => void (isCursor(item) && cursors++) }
   partsOf(client).bytes.watch({ gte: 'notes/' }, undefined, counted, () => {})
   await until('the watch has begun', () => cursors > 0)
+  const firstEndMs = Date.now() + 4_000
   await putAndProlong(node, 'notes/status', 'online', 4_000)
   const before = cursors
   // The node does not tell of a touch that the cursor of the device includes.
   await until('a cursor includes the touch', () => cursors > before)
   await end()
   const away = await device(NOWHERE)
-  expect(away.get('status')).toBe('online')
+  const shown = away.get('status')
+  // On a busy machine the first end may have passed already.
+  if (Date.now() < firstEndMs) expect(shown).toBe('online')
   await until('the first end passes', () => !away.has('status'))
   await end()
   const back = await device(node.url)

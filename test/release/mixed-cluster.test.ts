@@ -85,7 +85,8 @@ describe('a cluster with a node of the first release', () => {
     const [, client] = clients as [Client, Client]
     const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('older version') }
     await expect(client.admin.setVoters(['old'])).rejects.toMatchObject(refusal)
-    await expect(client.acquire('job', { timeout: 500 })).rejects.toMatchObject(refusal)
+    // A call that gives up before the node has answered cannot know its version, so it is repeated.
+    await expect.poll(() => client.acquire('job', { timeout: 500 }).catch((error) => error)).toMatchObject(refusal)
     expect(client.status).toBe('open')
     await client.put('after', 1)
   })

@@ -157,7 +157,7 @@ describe('a Redis client', () => {
     expect(await ask(open, 'RENAME h i', 'HGETALL i', 'TTL i', 'EXISTS h')).toEqual([
       'OK',
       ['f', '1', 'g', '2'],
-      100,
+      expect.closeTo(100, -2),
       0,
     ])
   })

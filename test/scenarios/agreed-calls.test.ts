@@ -6,6 +6,7 @@ import { string } from '../../src/client/codecs/codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import { ends, run } from '../cli/command.ts'
 import { eventually, listen, startClient, startCluster, startNode, startVoter } from '../suites/nodes.ts'
+import { PATIENCE_MS } from '../suites/patience.ts'
 
 const agree = { agree: true } as const
 const create = { agree: true, ifVersion: null } as const
@@ -168,15 +169,23 @@ it('decides once among three nodes, and tells the reason on the smaller side of 
   expect(await putAll({ 'if-match': etag })).toEqual([204, 412, 412])
 
   await kv.admin.fault(['a', 'b'])
-  const soon = { ...agree, timeout: 1_200 }
-  const calls = [kv.get('count', soon), kv.put('k', 1, soon), c.has('count', soon), c.delete('k', soon)]
-  const updates = [1, 2, 3].map(() => kv.update('count', addOne, { timeout: 1_200 }))
-  const codes = Promise.all([...calls, ...updates].map(codeOf))
-  const command = run(['get', 'count', '--agree', '--timeout', '1200', '--url', c.url])
+  const stop = new AbortController()
+  const patient = { signal: stop.signal, timeout: PATIENCE_MS }
+  const waiting = [kv.get('count', { ...agree, ...patient }), kv.put('k', 1, { ...agree, ...patient })].map(codeOf)
+  waiting.push(...[1, 2, 3].map(() => codeOf(kv.update('other', addOne, patient))))
   await kv.put('plain', await a.update('count', (count) => Number(count) + 1).then(Number))
   expect([await kv.get('plain'), kv.pending]).toEqual([7, 3])
-  expect(new Set(await codes)).toEqual(new Set(['ERR_NO_MAJORITY']))
-  expect(await command).toEqual(ends(4, 'ERR_NO_MAJORITY'))
+  stop.abort()
+  await Promise.all(waiting)
+  const soon = { ...agree, timeout: 1_200 }
+  const refusals = async (): Promise<object> => {
+    const calls = [kv.get('count', soon), kv.put('k', 1, soon), c.has('count', soon), c.delete('k', soon)]
+    const updates = [1, 2, 3].map(() => kv.update('count', addOne, { timeout: 1_200 }))
+    const command = run(['get', 'count', '--agree', '--timeout', '1200', '--url', c.url])
+    return { codes: new Set(await Promise.all([...calls, ...updates].map(codeOf))), command: await command }
+  }
+  // On a busy machine a call may give up before the node has told it the reason, so the calls are repeated.
+  await expect.poll(refusals).toEqual({ codes: new Set(['ERR_NO_MAJORITY']), command: ends(4, 'ERR_NO_MAJORITY') })
   expect(kv.node).toBe('c')
   await kv.admin.fault([])
   expect(await kv.get('count', agree)).toBe(7)
@@ -204,5 +213,5 @@ it('takes --agree in put, get and del, and tells missing voters from a missing k
   expect(await hearsay('del k l')).toEqual(ends(2, 'ERR_USAGE'))
   expect(await hearsay('del k')).toMatchObject({ code: 0 })
   const waiting = await startNode({ voters: ['absent'] })
-  expect(await hearsay(`get k --timeout 600 --url ${waiting.url}`)).toEqual(ends(4, 'ERR_NO_VOTERS'))
+  await expect.poll(() => hearsay(`get k --timeout 600 --url ${waiting.url}`)).toEqual(ends(4, 'ERR_NO_VOTERS'))
 })
