@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { SWARM_DEFAULTS } from '../sim/plan/swarm.ts'
+import { brisk } from '../sim/scenarios/brisk.ts'
 import { type SeedReport, soak } from '../sim/soak/soak.ts'
 import { SoakTally } from '../sim/soak/soak-tally.ts'
 import { say } from './part.ts'
@@ -18,27 +19,32 @@ const argv = yargs(hideBin(process.argv))
   .usage('$0\n\nRuns seeds of every scenario, and checks that they reach what they are meant to test.')
   .option('from', { type: 'number', default: 1, describe: 'the first seed of each scenario' })
   .option('times', { type: 'number', default: 1, describe: 'run this many times the usual number of seeds' })
+  .option('brisk-times', { type: 'number', describe: 'the same for the scenario brisk; by default as --times' })
   .option('jobs', { type: 'number', default: availableParallelism(), describe: 'number of threads' })
   .option('counts', { type: 'boolean', default: false, describe: 'print the mean of every counter' })
   .strict()
   .parseSync()
 
 const total = new SoakTally()
+/** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
+const fullRuns = new SoakTally()
 const failures: string[] = []
 
 async function sweep(target: Target): Promise<void> {
   const { scenario, shortMemory } = target
   const flag = (scenario === undefined ? '' : ` --scenario ${scenario}`) + (shortMemory ? ' --short-memory' : '')
   const replayOf = (seed: number): string => `npm run sim -- replay ${seed}${flag}`
+  const isBrisk = scenario === brisk.name
   const tally = new SoakTally()
   const startedMs = performance.now()
   const report = (one: SeedReport): boolean => {
     tally.add(one)
     total.add(one)
+    if (!isBrisk) fullRuns.add(one)
     failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
     return true
   }
-  const seeds = target.seeds * argv.times
+  const seeds = target.seeds * (isBrisk ? (argv.briskTimes ?? argv.times) : argv.times)
   await soak({ shape: { ...SWARM_DEFAULTS, scenario, shortMemory }, from: argv.from, seeds, jobs: argv.jobs, report })
   const seconds = Math.round((performance.now() - startedMs) / 1_000)
   const meanOf = (name: string): string => `${name} ${((tally.counts[name] ?? 0) / tally.ran).toFixed(1)}`
@@ -51,7 +57,7 @@ async function sweep(target: Target): Promise<void> {
 }
 
 for (const target of TARGETS) await sweep(target)
-failures.push(...missedFaults(total), ...grownExemptions(total))
+failures.push(...missedFaults(total), ...new Set([...grownExemptions(fullRuns), ...grownExemptions(total)]))
 
 say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)

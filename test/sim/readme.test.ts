@@ -29,7 +29,7 @@ function masked(text: string): string {
 }
 
 describe('the README of the simulator', () => {
-  it.each(blocks('js'))('has a snippet that prints the stated output: %#', async (snippet) => {
+  it.runIf(RUNS_SLOW_TESTS).each(blocks('js'))('has a snippet that prints the stated output: %#', async (snippet) => {
     // The file must be inside the repository to find `hearsay/sim`, as it would in a user's project.
     mkdirSync(join(ROOT, '.hearsay'), { recursive: true })
     const folder = mkdtempSync(join(ROOT, '.hearsay/sim-readme-'))
@@ -61,7 +61,7 @@ describe('the README of the simulator', () => {
 
   it('names only existing flags', () => {
     const flags = new Set([...README.matchAll(/ --([a-z]+)/g)].map(([, name = '']) => name))
-    const known = [...Object.keys(sim.flags), 'help', 'words', 'update']
+    const known = [...Object.keys(sim.flags), 'help', 'words', 'update', 'times', 'brisk', 'every']
     expect([...flags].filter((flag) => !known.includes(flag))).toEqual([])
   })
 
