@@ -108,7 +108,7 @@ describeTogether('the package', () => {
     expect(JSON.parse(stdout)).toEqual([1, 2, 3].flatMap(() => Object.values(exported)))
   })
 
-  it('gives a program that requires Yjs a provider for that copy of Yjs', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('gives a program that requires Yjs a provider for that copy of Yjs', async () => {
     const ask = `require('hearsay').createNode({ listen: '127.0.0.1:0', logLevel: 'error' }).then(async (node) => {
       const provider = new (require('hearsay/yjs').HearsayProvider)(node, new (require('yjs').Doc)())
       provider.doc.getText().insert(0, 'a')

@@ -11,6 +11,7 @@ import { listen } from '../suites/nodes.ts'
 import { PROGRAM, spawnHearsay, spawnProgram } from '../suites/programs.ts'
 import { itNeeds } from '../suites/system.ts'
 import { run, startNode } from './command.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const records = (n: number): string => Array.from({ length: n }, (_, i) => `{"key":"k${i}","value":${i}}\n`).join('')
 
@@ -32,13 +33,16 @@ describeTogether('the program', () => {
     },
   )
 
-  itNeeds('shell')('shows English help in any locale, even if its working directory was deleted', async () => {
-    const script = 'mkdir gone && cd gone && rmdir ../gone && exec "$0" "$1" get --help'
-    const env = { PATH: process.env.PATH, LC_ALL: 'de_DE.UTF-8' }
-    const help = spawnProgram('sh', ['-c', script, process.execPath, PROGRAM], { cwd: scratchFolder(), env })
-    expect(await help.ended).toEqual({ code: 0, signal: null })
-    expect(help.stdout.text).toContain('[default: json]')
-  })
+  itNeeds('shell').runIf(RUNS_SLOW_TESTS)(
+    'shows English help in any locale, even if its working directory was deleted',
+    async () => {
+      const script = 'mkdir gone && cd gone && rmdir ../gone && exec "$0" "$1" get --help'
+      const env = { PATH: process.env.PATH, LC_ALL: 'de_DE.UTF-8' }
+      const help = spawnProgram('sh', ['-c', script, process.execPath, PROGRAM], { cwd: scratchFolder(), env })
+      expect(await help.ended).toEqual({ code: 0, signal: null })
+      expect(help.stdout.text).toContain('[default: json]')
+    },
+  )
 
   it('ends silently if the reader closes its output', async () => {
     const node = await startNode()
@@ -60,18 +64,21 @@ describeTogether('the program', () => {
     expect(get.stderr.text).toBe('')
   })
 
-  itNeeds('signals')('stores the lines that a stopped import has read, and shows where to continue', async () => {
-    const node = await startNode()
-    const load = spawnHearsay(['import', '--url', node.url])
-    const seen = node.watch({ key: 'k499' })
-    // A batch has 500 records, so the others wait.
-    load.write(records(650))
-    for await (const event of seen) if (event.type === 'put') break
-    load.child.kill('SIGINT')
-    expect(await load.ended).toEqual({ code: 130, signal: null })
-    expect(load.stderr.text).toMatch(/^imported (\d+) records; continue with --from-line \d+\n$/)
-    const [, imported] = /^imported (\d+) records/.exec(load.stderr.text) ?? []
-    expect(node.status().keys).toBe(Number(imported))
-    expect(load.stderr.text).toContain(`--from-line ${Number(imported) + 1}\n`)
-  })
+  itNeeds('signals').runIf(RUNS_SLOW_TESTS)(
+    'stores the lines that a stopped import has read, and shows where to continue',
+    async () => {
+      const node = await startNode()
+      const load = spawnHearsay(['import', '--url', node.url])
+      const seen = node.watch({ key: 'k499' })
+      // A batch has 500 records, so the others wait.
+      load.write(records(650))
+      for await (const event of seen) if (event.type === 'put') break
+      load.child.kill('SIGINT')
+      expect(await load.ended).toEqual({ code: 130, signal: null })
+      expect(load.stderr.text).toMatch(/^imported (\d+) records; continue with --from-line \d+\n$/)
+      const [, imported] = /^imported (\d+) records/.exec(load.stderr.text) ?? []
+      expect(node.status().keys).toBe(Number(imported))
+      expect(load.stderr.text).toContain(`--from-line ${Number(imported) + 1}\n`)
+    },
+  )
 })

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { REFUSED } from '../../src/core/ports.ts'
 import { DiskStage, NO_OP_EVENTS, put, type Started, textOf } from './disk-stage.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const SEED = 'seeds.test'
 
@@ -18,7 +19,7 @@ function answer(stage: DiskStage, nodes: readonly Started[]): void {
 }
 
 describe('two clusters behind one seed name with several addresses', () => {
-  it('merge into one cluster, and discovery dials break no existing link', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('merge into one cluster, and discovery dials break no existing link', async () => {
     const stage = new DiskStage()
     const pair = async (names: readonly string[]): Promise<Started[]> => {
       const nodes = names.map((name) => stage.host(name, undefined, [SEED]))

@@ -14,6 +14,7 @@ import { call } from '../suites/disk-suite.ts'
 import { spawnProgram } from '../suites/programs.ts'
 import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 import { newFolder } from './folders.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 /** The compiled module, so that another process can run it on every supported Node.js. */
 const DISK_MODULE = new URL('../../dist/src/platform/disk.js', import.meta.url).href
@@ -126,7 +127,7 @@ describe('folder lock', () => {
     await takeOver(folder)
   })
 
-  it.each([...new Set([process.platform, IS_WINDOWS ? 'win32' : 'darwin'])])(
+  it.runIf(RUNS_SLOW_TESTS).each([...new Set([process.platform, IS_WINDOWS ? 'win32' : 'darwin'])])(
     'refuses a thread while another thread holds the folder, and takes over once that thread has ended, on %s',
     async (platform) => {
       const folder = newFolder()

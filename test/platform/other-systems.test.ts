@@ -41,25 +41,28 @@ describe.each(['win32', 'darwin'] as const)('on %s', (platform) => {
     expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('ERR_FOLDER_IN_USE')
   })
 
-  it('a living holder keeps its folder after a cleaner has deleted the lock', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('a living holder keeps its folder after a cleaner has deleted the lock', async () => {
     const folder = scratchFolder()
     expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('held')
     rmSync(join(folder, 'data/LOCK'))
     expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('ERR_FOLDER_IN_USE')
   })
 
-  it('the lock of a dead process is taken over although another program has its pid', async () => {
-    const folder = scratchFolder()
-    const holder = startScript(folder, HOLD_FOLDER)
-    expect(await answerOf(holder)).toBe('held')
-    await holder.kill()
-    const lock = join(folder, 'data/LOCK')
-    // `ps` tells start times in seconds, so the other program must be older than this test.
-    writeFileSync(lock, JSON.stringify({ ...JSON.parse(readFileSync(lock, 'utf8')), pid: process.ppid }))
-    expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('held')
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'the lock of a dead process is taken over although another program has its pid',
+    async () => {
+      const folder = scratchFolder()
+      const holder = startScript(folder, HOLD_FOLDER)
+      expect(await answerOf(holder)).toBe('held')
+      await holder.kill()
+      const lock = join(folder, 'data/LOCK')
+      // `ps` tells start times in seconds, so the other program must be older than this test.
+      writeFileSync(lock, JSON.stringify({ ...JSON.parse(readFileSync(lock, 'utf8')), pid: process.ppid }))
+      expect(await answerOf(startScript(folder, HOLD_FOLDER))).toBe('held')
+    },
+  )
 
-  it('backup and export write their files, and replace them', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('backup and export write their files, and replace them', async () => {
     const { url } = await startNode()
     const folder = scratchFolder()
     for (const name of ['all.backup', 'all.jsonl']) writeFileSync(join(folder, name), 'old')

@@ -15,6 +15,7 @@ import { createNode, type HearsayNode } from '../../src/index.ts'
 import { eventually, QUIET } from '../suites/nodes.ts'
 import { urlOf } from '../suites/programs.ts'
 import { useRelease } from './unpacked-release.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const SEGMENT_BYTES = 4_096
 const FILLER_BYTES = 500_000
@@ -23,44 +24,47 @@ const MANY_MEMBERS = Array.from({ length: 2 * REPLICA_DEFAULTS.smallValueEntries
 /** The same content is written before the checkpoint and after it, since a start reads the two in different ways. */
 const PLACES = ['checkpoint/', 'segment/']
 
-describe.each(RELEASES)('the data folder of a killed node of $commit', (release) => {
-  const released = useRelease(release)
-  let dataDir: string
-  let shownByRelease: unknown[]
-  let node: HearsayNode
+describe.each(RUNS_SLOW_TESTS ? RELEASES : RELEASES.slice(-1))(
+  'the data folder of a killed node of $commit',
+  (release) => {
+    const released = useRelease(release)
+    let dataDir: string
+    let shownByRelease: unknown[]
+    let node: HearsayNode
 
-  beforeAll(async () => {
-    dataDir = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
-    shownByRelease = await fillFolder(released(), release, dataDir)
-    node = await createNode({ ...QUIET, dataDir })
-  })
-
-  afterAll(async () => {
-    await node?.close()
-    rmSync(dataDir, { recursive: true })
-  })
-
-  it('has the same keys, values, versions and expiries', async () => {
-    expect(await entriesOf(node)).toEqual(shownByRelease)
-  })
-
-  if (release.features.includes('merged values'))
-    it.each(PLACES)('has merged values in the %s that accept further changes', async (place) => {
-      const store = node.sub(place)
-      expect(await store.counter('counter').add(1)).toBe(6)
-      expect(await store.map('map').add('count', 1)).toBe(3)
-      expect(await store.ranking('ranking').add('ada', 1)).toBe(13)
-      expect(await store.set('large').size()).toBe(MANY_MEMBERS.length)
-      expect(await store.set('large deleted').values()).toEqual(new Set(['added after the delete']))
+    beforeAll(async () => {
+      dataDir = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
+      shownByRelease = await fillFolder(released(), release, dataDir)
+      node = await createNode({ ...QUIET, dataDir })
     })
 
-  if (release.features.includes('agreement'))
-    it.each(PLACES)('has the voters, an agreed value and the saved state of a lease in the %s', async (place) => {
-      expect(await node.update(`${place}agreed`, (count) => Number(count) + 1)).toBe(2)
-      await using lease = await node.acquire(`${place}lease`)
-      expect(lease.state).toEqual({ savedBy: expect.toSatisfy((token: number) => token < lease.token) })
+    afterAll(async () => {
+      await node?.close()
+      rmSync(dataDir, { recursive: true })
     })
-})
+
+    it('has the same keys, values, versions and expiries', async () => {
+      expect(await entriesOf(node)).toEqual(shownByRelease)
+    })
+
+    if (release.features.includes('merged values'))
+      it.each(PLACES)('has merged values in the %s that accept further changes', async (place) => {
+        const store = node.sub(place)
+        expect(await store.counter('counter').add(1)).toBe(6)
+        expect(await store.map('map').add('count', 1)).toBe(3)
+        expect(await store.ranking('ranking').add('ada', 1)).toBe(13)
+        expect(await store.set('large').size()).toBe(MANY_MEMBERS.length)
+        expect(await store.set('large deleted').values()).toEqual(new Set(['added after the delete']))
+      })
+
+    if (release.features.includes('agreement'))
+      it.each(PLACES)('has the voters, an agreed value and the saved state of a lease in the %s', async (place) => {
+        expect(await node.update(`${place}agreed`, (count) => Number(count) + 1)).toBe(2)
+        await using lease = await node.acquire(`${place}lease`)
+        expect(lease.state).toEqual({ savedBy: expect.toSatisfy((token: number) => token < lease.token) })
+      })
+  },
+)
 
 /** Runs the release in a process, and kills it after the last write. Returns the entries that it showed then. */
 async function fillFolder({ main, connect }: Build, { features }: Release, dataDir: string): Promise<unknown[]> {

@@ -11,7 +11,6 @@ import { folderOf, RELEASES } from '../../scripts/proof/release.ts'
 import { guardedEntries, readManifest } from '../../scripts/surface/package-entries.ts'
 import { exportsByEntry, readPublicTypes } from '../../scripts/surface/public-types.ts'
 import { EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
-import { start } from '../cli/command.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { ROOT } from '../suites/doc-page.ts'
 import { PROGRAM } from '../suites/programs.ts'
@@ -19,12 +18,15 @@ import { PROGRAM } from '../suites/programs.ts'
 let present: object
 
 beforeAll(async () => {
-  const ofCommand = await surfaceOf(RUNS_SLOW_TESTS ? commandOf(PROGRAM) : (argv, stdin) => start(argv, { stdin }))
+  const ofCommand = await surfaceOf(commandOf(PROGRAM))
   const { exports } = readPublicTypes(ROOT, guardedEntries(readManifest(ROOT)))
   present = { ...ofCommand, errors: EXIT_OF_ERROR, exports: exportsByEntry(exports) }
 })
 
-it.each(RELEASES)('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit', ({ commit }) => {
-  const released: object = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
-  expect(present).toMatchObject(released)
-})
+it.runIf(RUNS_SLOW_TESTS).each(RELEASES)(
+  'has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit',
+  ({ commit }) => {
+    const released: object = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
+    expect(present).toMatchObject(released)
+  },
+)

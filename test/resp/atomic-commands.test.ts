@@ -76,7 +76,7 @@ describe('a command on one string', () => {
     expect(replies).toEqual([moment, '6', -1])
   })
 
-  it.skipIf(!HAS_REDIS)('gets the replies of a real Redis, alone and in transactions', async () => {
+  it.runIf(RUNS_SLOW_TESTS && HAS_REDIS)('gets the replies of a real Redis, alone and in transactions', async () => {
     const clients = [await single(), redis(await startRealRedis())]
     const rng = seededRng(1)
     const pick = (lines: readonly string[]): string => lines[Math.floor(rng() * lines.length)] ?? ''
@@ -120,7 +120,7 @@ describe('a hot key', () => {
 })
 
 describe('a transaction on one key', () => {
-  it('loses no increment among three nodes', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('loses no increment among three nodes', async () => {
     const { clients } = await three()
     const addOne = async (client: Redis): Promise<unknown> => {
       const count = Number(await last(client, 'WATCH n', 'GET n'))

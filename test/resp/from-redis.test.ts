@@ -9,6 +9,7 @@ import { startRedisNode } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
 import { HAS_REDIS, startRealRedis } from './real-redis.ts'
 import { redis } from './redis-socket.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../scripts/examples/from-redis.js', import.meta.url))
 
@@ -52,7 +53,7 @@ describeTogether('the move from a Redis', () => {
     expect(ttls).toEqual([-1, expect.closeTo(1_000, -2), expect.closeTo(1_000, -2), -1])
   })
 
-  it('keeps an earlier copy if the node refuses the later one', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('keeps an earlier copy if the node refuses the later one', async () => {
     const [[source, from], [target, to]] = [await node(), await node({ valueBytesMax: 100, respPrefix: 'app/' })]
     await target.multi().set('text', 'old').hset('hash', 'f', 'old').sadd('set', 'old').expire('set', 1_000).exec()
     await source.set('text', 'x'.repeat(101))
@@ -91,7 +92,7 @@ describeTogether('the move from a Redis', () => {
     expect(await Promise.all(kept)).toEqual([['board', 'fields', 'grown'], 2_500, { f: 'old' }, '2'])
   })
 
-  it('ends with the code 2 if it cannot use the node', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('ends with the code 2 if it cannot use the node', async () => {
     const [[source, from], [, to]] = [await node(), await node({ secret: 'a-secret-of-at-least-thirty-two-letters' })]
     await source.set('a', '1')
     expect(await move(from, to)).toEqual({ code: 2, stdout: '', lines: [expect.stringMatching(/NOAUTH/)] })

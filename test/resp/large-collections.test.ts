@@ -6,7 +6,7 @@ import { anyOf } from '../../sim/faults/family/draw.ts'
 import { seededRng } from '../../sim/seeded-rng.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { atEnd } from '../suites/cleanup.ts'
-import { depth } from '../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startRedisNode } from '../suites/nodes.ts'
 import { HAS_REDIS, startRealRedis } from './real-redis.ts'
 import { redis } from './redis-socket.ts'
@@ -105,7 +105,7 @@ function drawCommand(rng: Rng): Words {
   )()
 }
 
-describe.runIf(HAS_REDIS)('random commands', () => {
+describe.runIf(RUNS_SLOW_TESTS && HAS_REDIS)('random commands', () => {
   it.each([
     [2, 1],
     [3, 2],
@@ -127,7 +127,7 @@ describe.runIf(HAS_REDIS)('random commands', () => {
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, index) => `m${index}`)
 
 describe('a command that needs several writes', () => {
-  it('moves a hash of more than 4 MiB, with its expiry', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('moves a hash of more than 4 MiB, with its expiry', async () => {
     const client = redis((await startRedisNode({ respAllow: ['local'] })).redisUrl)
     const fields = namesOf(60).flatMap((name) => [name, name.padEnd(100_000)])
     const calls = client.multi().hset('a', fields).expire('a', 1_000).rename('a', 'b').hlen('b').exists('a')
@@ -144,18 +144,21 @@ describe('a command that needs several writes', () => {
     expect([await client.keys('*'), await client.scard('a')]).toEqual([['a'], 10_001])
   })
 
-  it('removes a long range of scores, and tells listeners when the last member goes', async () => {
-    const { redisUrl } = await startRedisNode()
-    const [client, listener] = [redis(redisUrl), redis(redisUrl)]
-    const events: string[] = []
-    await client.zadd('window', ...namesOf(10_500).flatMap((name, index) => [index, name]))
-    await client.config('SET', 'notify-keyspace-events', 'KA')
-    await listener.on('message', (_, event) => events.push(event)).subscribe('__keyspace@0__:window')
-    const calls = [client.zremrangebyscore('window', '(0', 10_100), client.zrange('window', 0, 1)]
-    expect(await Promise.all(calls)).toEqual([10_100, ['m0', 'm10101']])
-    expect(await client.zremrangebyrank('window', 0, -1)).toBe(400)
-    await eventually(() => events.at(-1) === 'del')
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'removes a long range of scores, and tells listeners when the last member goes',
+    async () => {
+      const { redisUrl } = await startRedisNode()
+      const [client, listener] = [redis(redisUrl), redis(redisUrl)]
+      const events: string[] = []
+      await client.zadd('window', ...namesOf(10_500).flatMap((name, index) => [index, name]))
+      await client.config('SET', 'notify-keyspace-events', 'KA')
+      await listener.on('message', (_, event) => events.push(event)).subscribe('__keyspace@0__:window')
+      const calls = [client.zremrangebyscore('window', '(0', 10_100), client.zrange('window', 0, 1)]
+      expect(await Promise.all(calls)).toEqual([10_100, ['m0', 'm10101']])
+      expect(await client.zremrangebyrank('window', 0, -1)).toBe(400)
+      await eventually(() => events.at(-1) === 'del')
+    },
+  )
 })
 
 describe('the scripts of tagged caches', () => {

@@ -42,7 +42,7 @@ describe('at the memory limit', () => {
     },
   )
 
-  it('a command that the node writes in parts is refused as a whole', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('a command that the node writes in parts is refused as a whole', async () => {
     const { client } = await start({})
     const members = Array.from({ length: 12_000 }, (_, at) => `m${at}`)
     await client.sadd('source', members)
@@ -206,23 +206,26 @@ describe('a long reply', () => {
     return { node, client, read }
   }
 
-  it('is refused above the budget, and the connection stays usable', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('is refused above the budget, and the connection stays usable', async () => {
     const { client, read } = await startWithLargeField()
     await expect(read(10_000)).rejects.toThrow(TOO_MUCH)
     expect([(await read(20)).length, await client.ping()]).toEqual([20, 'PONG'])
   })
 
-  it('is refused while the unread replies of others fill the budget, but a single value is not', async () => {
-    const { node, client, read } = await startWithLargeField()
-    const { socket } = await redisSocket(node.redisUrl)
-    socket.pause()
-    socket.write(`HMGET h${' f'.repeat(30)}\n`)
-    await eventually(async () => (await client.info('commandstats')).includes('cmdstat_hmget'))
-    await expect(read(20)).rejects.toThrow(TOO_MUCH)
-    expect(await client.hget('h', 'f')).toHaveLength(MIB)
-    socket.destroy()
-    await eventually(() => read(20).catch(() => false))
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'is refused while the unread replies of others fill the budget, but a single value is not',
+    async () => {
+      const { node, client, read } = await startWithLargeField()
+      const { socket } = await redisSocket(node.redisUrl)
+      socket.pause()
+      socket.write(`HMGET h${' f'.repeat(30)}\n`)
+      await eventually(async () => (await client.info('commandstats')).includes('cmdstat_hmget'))
+      await expect(read(20)).rejects.toThrow(TOO_MUCH)
+      expect(await client.hget('h', 'f')).toHaveLength(MIB)
+      socket.destroy()
+      await eventually(() => read(20).catch(() => false))
+    },
+  )
 
   it.runIf(RUNS_SLOW_TESTS)('that is built in slices is refused in the same way', async () => {
     const { client } = await start()

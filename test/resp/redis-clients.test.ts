@@ -11,6 +11,7 @@ import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
 import { eventually, startRedisNode } from '../suites/nodes.ts'
 import { LOCALHOST } from '../transport/certificates.ts'
 import { redis, redisSocket } from './redis-socket.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 /** For a test that the load of others would disturb, or whose load would disturb others. */
 const ALONE = { concurrent: false }
@@ -269,7 +270,7 @@ describeTogether('a Redis client', () => {
     const heard: string[] = []
     await subscriber.subscribe('news', (text) => heard.push(text))
     await subscriber.pSubscribe('n*', (text, channel) => heard.push(`${channel}: ${text}`))
-    expect(await publisher.pubSubNumSub(['news', 'none'])).toEqual({ news: 1, none: 0 })
+    await expect.poll(() => publisher.pubSubNumSub(['news', 'none'])).toEqual({ news: 1, none: 0 })
     expect(await publisher.publish('news', 'hello')).toBe(0)
     await eventually(() => heard.length === 2)
     expect(heard).toEqual(['hello', 'news: hello'])
@@ -303,12 +304,12 @@ describeTogether('a Redis client', () => {
     await client.pipeline().set('c', '1').set('d', '1').incr('i').incr('i').exec()
     expect(await events()).toBe('new c, set c, new d, set d, new i, set i, set i')
     expect(await eventsOf(['set', 'a', '1'], ['set', 'a', '2'])).toBe('new a, set a, set a')
-    expect(await eventsOf(['set', 'b', '1', 'EX', '9'])).toBe('new b, set b, expire b')
-    expect(await eventsOf(['setex', 'a', '9', '1'], ['persist', 'a'])).toBe('set a, expire a, persist a')
-    expect(await eventsOf(['expire', 'a', '9'], ['getex', 'a'])).toBe('expire a')
+    expect(await eventsOf(['set', 'b', '1', 'EX', '900'])).toBe('new b, set b, expire b')
+    expect(await eventsOf(['setex', 'a', '900', '1'], ['persist', 'a'])).toBe('set a, expire a, persist a')
+    expect(await eventsOf(['expire', 'a', '900'], ['getex', 'a'])).toBe('expire a')
     expect(await eventsOf(['getex', 'a', 'PERSIST'], ['persist', 'a'])).toBe('persist a')
-    expect(await eventsOf(['getex', 'a', 'PX', '9000'], ['del', 'a'])).toBe('expire a, del a')
-    expect(await eventsOf(['del', 'a', 'b'], ['expire', 'a', '9'])).toBe('del b')
+    expect(await eventsOf(['getex', 'a', 'PX', '900000'], ['del', 'a'])).toBe('expire a, del a')
+    expect(await eventsOf(['del', 'a', 'b'], ['expire', 'a', '900'])).toBe('del b')
     expect(await eventsOf(['mset', 'a', '1', 'b', '1'])).toBe('new a, set a, new b, set b')
     await client.psetex('a', 1, '1')
     await eventually(() => heard.at(-1) === 'expired a')
@@ -391,7 +392,7 @@ describeTogether('a Redis client', () => {
     expect(await Promise.all(found)).toEqual([null, '1', '2'])
   })
 
-  it('reads and deletes many keys before its next command runs', ALONE, async () => {
+  it.runIf(RUNS_SLOW_TESTS)('reads and deletes many keys before its next command runs', ALONE, async () => {
     const client = redis((await startRedisNode({ respAllow: ['flush'] })).redisUrl)
     const keys = Array.from({ length: 10_001 }, (_, i) => `k${i}`)
     await client.mset(...keys.slice(0, 5_000).flatMap((key) => [key, '']))

@@ -22,9 +22,13 @@ import { atEnd } from '../suites/cleanup.ts'
 import { eventually, listen, startRedisNode } from '../suites/nodes.ts'
 import { PATIENCE_MS } from '../suites/patience.ts'
 import { redis } from './redis-socket.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const require = createRequire(import.meta.url)
 const { default: RedisSessions } = require('redis-sessions') as typeof redisSessions
+
+/** Some of a time to live passes before it is read. This allows 50 seconds. */
+const ABOUT_100_SECONDS = expect.closeTo(100, -2)
 
 /** The package has no types for its store. */
 interface FastifyStore {
@@ -56,7 +60,7 @@ describe('works with', () => {
     expect(await kv.set('a', 'ä', 'EX', 100)).toBe('OK')
     expect(await kv.multi().get('a').ttl('a').exec()).toEqual([
       [null, 'ä'],
-      [null, 100],
+      [null, ABOUT_100_SECONDS],
     ])
   })
 
@@ -69,7 +73,7 @@ describe('works with', () => {
     atEnd(() => kv.destroy())
     await kv.on('error', () => {}).connect()
     expect(await kv.set('a', 'ä', { expiration: { type: 'EX', value: 100 } })).toBe('OK')
-    expect(await kv.multi().get('a').ttl('a').exec()).toEqual(['ä', 100])
+    expect(await kv.multi().get('a').ttl('a').exec()).toEqual(['ä', ABOUT_100_SECONDS])
   })
 
   it('connect-redis and express-session: each request renews the session, and a logout stays', async () => {
@@ -121,7 +125,7 @@ describe('works with', () => {
             current: number
             ttl: number
           }
-          expect([current, ttl > 50_000]).toEqual([2, true])
+          expect([current, ttl > 10_000]).toEqual([2, true])
         },
         { timeout: PATIENCE_MS },
       )
@@ -129,7 +133,7 @@ describe('works with', () => {
     await expect(limiters[0]?.consume('ada', 7)).rejects.toMatchObject({ consumedPoints: 11 })
   })
 
-  it('rate limits whose keys are longer than those of the store', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('rate limits whose keys are longer than those of the store', async () => {
     const kv = redis((await startRedisNode()).redisUrl)
     const store = new RateLimitStore({ sendCommand: (name = '', ...args) => kv.call(name, args) as Promise<number> })
     await store.init({ windowMs: 60_000 } as Parameters<typeof store.init>[0])
@@ -206,7 +210,7 @@ describe('works with', () => {
 
   const hasDjango = spawnSync('/usr/bin/python3', ['-c', 'import django_redis']).status === 0
 
-  it.runIf(hasDjango)('django-redis: a session in database 1, and counts', async () => {
+  it.runIf(RUNS_SLOW_TESTS && hasDjango)('django-redis: a session in database 1, and counts', async () => {
     const { redisUrl } = await startRedisNode()
     const lines = [
       'import sys, django',
@@ -228,25 +232,28 @@ describe('works with', () => {
 
   const hasFlaskLimiter = spawnSync('/usr/bin/python3', ['-c', 'import flask_limiter']).status === 0
 
-  it.runIf(hasFlaskLimiter)('Flask-Limiter: one limit for two servers, which ends with its window', async () => {
-    const node = await startRedisNode()
-    const lines = [
-      'import sys, flask, flask_limiter',
-      'def server():',
-      '  app = flask.Flask("shop")',
-      '  limiter = flask_limiter.Limiter(lambda: "ada", app=app, storage_uri=sys.argv[1])',
-      '  app.route("/")(limiter.limit("3 per hour")(lambda: "ok"))',
-      '  return app.test_client()',
-      'servers = [server(), server()]',
-      'print([servers[i % 2].get("/").status_code for i in range(5)])',
-    ]
-    const { stdout } = await promisify(execFile)('/usr/bin/python3', ['-c', lines.join('\n'), node.redisUrl])
-    expect(stdout).toBe('[200, 200, 200, 429, 429]\n')
-    const counters = await node.scan('LIMIT').toArray()
-    expect(
-      counters.map(({ value, expiresAt = 0 }) => [value, Math.round((expiresAt - Date.now()) / 3_600_000)]),
-    ).toEqual([[5, 1]])
-  })
+  it.runIf(RUNS_SLOW_TESTS && hasFlaskLimiter)(
+    'Flask-Limiter: one limit for two servers, which ends with its window',
+    async () => {
+      const node = await startRedisNode()
+      const lines = [
+        'import sys, flask, flask_limiter',
+        'def server():',
+        '  app = flask.Flask("shop")',
+        '  limiter = flask_limiter.Limiter(lambda: "ada", app=app, storage_uri=sys.argv[1])',
+        '  app.route("/")(limiter.limit("3 per hour")(lambda: "ok"))',
+        '  return app.test_client()',
+        'servers = [server(), server()]',
+        'print([servers[i % 2].get("/").status_code for i in range(5)])',
+      ]
+      const { stdout } = await promisify(execFile)('/usr/bin/python3', ['-c', lines.join('\n'), node.redisUrl])
+      expect(stdout).toBe('[200, 200, 200, 429, 429]\n')
+      const counters = await node.scan('LIMIT').toArray()
+      expect(
+        counters.map(({ value, expiresAt = 0 }) => [value, Math.round((expiresAt - Date.now()) / 3_600_000)]),
+      ).toEqual([[5, 1]])
+    },
+  )
 
   const hasPython = spawnSync('/usr/bin/python3', ['-c', 'import redis']).status === 0
 

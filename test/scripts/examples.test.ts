@@ -97,53 +97,59 @@ describe('the example', () => {
     await greeted('world')
   })
 
-  it('shared-limit goes on at both sides of a partition, and then adds up their calls and guests', async () => {
-    const [url1 = '', url2 = ''] = urls
-    const programs = [url1, url2, url2].map((url) => example('shared-limit', [0, url]))
-    const addresses = await Promise.all(programs.map(async (program) => (await program.until(/http:\S+/))[0]))
-    const ask = async (at: number, name: string, method = 'GET'): Promise<string> =>
-      (await fetch(`${addresses[at]}/${name}`, { method })).text()
-    const hasCalls = (count: number) => (): Promise<boolean> =>
-      Promise.all(nodes.map((node) => node.counter('calls/ada').get())).then((all) => all.every((at) => at === count))
+  it.runIf(RUNS_SLOW_TESTS)(
+    'shared-limit goes on at both sides of a partition, and then adds up their calls and guests',
+    async () => {
+      const [url1 = '', url2 = ''] = urls
+      const programs = [url1, url2, url2].map((url) => example('shared-limit', [0, url]))
+      const addresses = await Promise.all(programs.map(async (program) => (await program.until(/http:\S+/))[0]))
+      const ask = async (at: number, name: string, method = 'GET'): Promise<string> =>
+        (await fetch(`${addresses[at]}/${name}`, { method })).text()
+      const hasCalls = (count: number) => (): Promise<boolean> =>
+        Promise.all(nodes.map((node) => node.counter('calls/ada').get())).then((all) => all.every((at) => at === count))
 
-    expect(await ask(0, 'ada')).toBe('ada: call 1 of 5. Here: ada\n')
-    await until('both nodes have the call', hasCalls(1))
-    const operator = connect(url1, { discover: false })
-    onTestFinished(() => operator.close())
-    await operator.admin.fault(['n2'])
-    expect(await ask(0, 'ada')).toBe('ada: call 2 of 5. Here: ada\n')
-    expect(await ask(0, 'eve')).toBe('eve: call 1 of 5. Here: ada, eve\n')
-    expect(await ask(1, 'ada')).toBe('ada: call 2 of 5. Here: ada\n')
-    expect(await ask(2, 'bob')).toBe('bob: call 1 of 5. Here: ada, bob\n')
+      expect(await ask(0, 'ada')).toBe('ada: call 1 of 5. Here: ada\n')
+      await until('both nodes have the call', hasCalls(1))
+      const operator = connect(url1, { discover: false })
+      onTestFinished(() => operator.close())
+      await operator.admin.fault(['n2'])
+      expect(await ask(0, 'ada')).toBe('ada: call 2 of 5. Here: ada\n')
+      expect(await ask(0, 'eve')).toBe('eve: call 1 of 5. Here: ada, eve\n')
+      expect(await ask(1, 'ada')).toBe('ada: call 2 of 5. Here: ada\n')
+      expect(await ask(2, 'bob')).toBe('bob: call 1 of 5. Here: ada, bob\n')
 
-    await operator.admin.fault([])
-    await until('the nodes have the calls of both sides', hasCalls(3))
-    expect(await ask(0, 'ada')).toBe('ada: call 4 of 5. Here: ada, bob, eve\n')
-    expect(await ask(0, 'bob', 'DELETE')).toBe('bob: call 2 of 5. Here: ada, eve\n')
-    expect(await ask(0, 'ada')).toBe('ada: call 5 of 5. Here: ada, eve\n')
-    expect(await ask(0, 'ada')).toBe('ada: no more than 5 calls in a minute\n')
-  })
+      await operator.admin.fault([])
+      await until('the nodes have the calls of both sides', hasCalls(3))
+      expect(await ask(0, 'ada')).toBe('ada: call 4 of 5. Here: ada, bob, eve\n')
+      expect(await ask(0, 'bob', 'DELETE')).toBe('bob: call 2 of 5. Here: ada, eve\n')
+      expect(await ask(0, 'ada')).toBe('ada: call 5 of 5. Here: ada, eve\n')
+      expect(await ask(0, 'ada')).toBe('ada: no more than 5 calls in a minute\n')
+    },
+  )
 
-  it('last-seats sells each seat once, and during a partition only on the side with most voters', async () => {
-    const third = await startNode({ name: 'n3', seeds: urls, faults: true })
-    await third.setVoters(['n1', 'n2', 'n3'])
-    const programs = [...urls, third.url].map((url) => example('last-seats', [0, url], { TIMEOUT_MS: '1500' }))
-    const addresses = await Promise.all(programs.map(async (program) => (await program.until(/http:\S+/))[0]))
-    const buy = async (at: number, name: string): Promise<string> =>
-      (await fetch(`${addresses[at]}/${name}`, { method: 'POST' })).text()
+  it.runIf(RUNS_SLOW_TESTS)(
+    'last-seats sells each seat once, and during a partition only on the side with most voters',
+    async () => {
+      const third = await startNode({ name: 'n3', seeds: urls, faults: true })
+      await third.setVoters(['n1', 'n2', 'n3'])
+      const programs = [...urls, third.url].map((url) => example('last-seats', [0, url], { TIMEOUT_MS: '1500' }))
+      const addresses = await Promise.all(programs.map(async (program) => (await program.until(/http:\S+/))[0]))
+      const buy = async (at: number, name: string): Promise<string> =>
+        (await fetch(`${addresses[at]}/${name}`, { method: 'POST' })).text()
 
-    await until('the voters vote', async () => (await buy(0, 'ada')) === 'ada has seat 1 of 3\n')
-    const { admin } = startClient(third.url, { discover: false })
-    await admin.fault(['n1', 'n2'])
-    const [bob, eve] = await Promise.all([buy(1, 'bob'), buy(2, 'eve')])
-    expect([bob, eve]).toEqual(['bob has seat 2 of 3\n', 'eve has no seat yet: ask again (ERR_NO_MAJORITY)\n'])
+      await until('the voters vote', async () => (await buy(0, 'ada')) === 'ada has seat 1 of 3\n')
+      const { admin } = startClient(third.url, { discover: false })
+      await admin.fault(['n1', 'n2'])
+      const [bob, eve] = await Promise.all([buy(1, 'bob'), buy(2, 'eve')])
+      expect([bob, eve]).toEqual(['bob has seat 2 of 3\n', 'eve has no seat yet: ask again (ERR_NO_MAJORITY)\n'])
 
-    await admin.fault([])
-    await until('the partition has healed', async () => (await buy(2, 'ada')) === 'ada has seat 1 of 3\n')
-    const answers = await Promise.all([buy(0, 'guest-0'), buy(1, 'guest-1'), buy(2, 'guest-2')])
-    const outcomes = answers.map((answer) => answer.replace(/^\S+ /, '').trim()).sort()
-    expect(outcomes).toEqual(['has seat 3 of 3', 'is too late: sold out', 'is too late: sold out'])
-  })
+      await admin.fault([])
+      await until('the partition has healed', async () => (await buy(2, 'ada')) === 'ada has seat 1 of 3\n')
+      const answers = await Promise.all([buy(0, 'guest-0'), buy(1, 'guest-1'), buy(2, 'guest-2')])
+      const outcomes = answers.map((answer) => answer.replace(/^\S+ /, '').trim()).sort()
+      expect(outcomes).toEqual(['has seat 3 of 3', 'is too late: sold out', 'is too late: sold out'])
+    },
+  )
 
   itNeeds('signals').runIf(RUNS_SLOW_TESTS)(
     'discovery drops a crashed instance at its expiry, and a stopped instance at once',

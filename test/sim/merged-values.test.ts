@@ -8,6 +8,7 @@ import { freshIndex } from '../../sim/oracle/fresh-index.ts'
 import type { Plan } from '../../sim/plan/plan.ts'
 import { runPlan } from '../../sim/run/run.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const FIELDS = 30
 
@@ -29,7 +30,7 @@ function observedRun(plan: Plan) {
 }
 
 describe('the checker of merged values', () => {
-  it('expects exactly those elements whose removals a node has not received', () => {
+  it.runIf(RUNS_SLOW_TESTS)('expects exactly those elements whose removals a node has not received', () => {
     const runs = [1, 2, 3, 4, 5, 6].map((seed) =>
       observedRun(
         planWith({
@@ -49,7 +50,7 @@ describe('the checker of merged values', () => {
     expect(runs.some(({ sizes }) => sizes.some((size) => size > 0 && size < FIELDS))).toBe(true)
   })
 
-  it('counts the additions that a node defers while its new origin is not durable', () => {
+  it.runIf(RUNS_SLOW_TESTS)('counts the additions that a node defers while its new origin is not durable', () => {
     const additions = Array.from({ length: 1_000 }, (_, at) => change(20_000 + 3 * at, 'add'))
     const partition = { kind: 'partition', atMs: 3_000, forMs: 17_000, parts: [['n1'], ['n2', 'n3']] } as const
     const plan = planWith({

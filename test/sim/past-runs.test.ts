@@ -5,6 +5,7 @@
 
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 /** The fields that the shrinker leaves in most plans. */
 const USUAL = {
@@ -557,6 +558,9 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
   },
 }
 
-it.each(Object.entries(RUNS))('%s', (_, plan) => {
+/** A quick run repeats only the last plans of the list. */
+const QUICK_RUNS = 5
+
+it.each(Object.entries(RUNS).slice(RUNS_SLOW_TESTS ? 0 : -QUICK_RUNS))('%s', (_, plan) => {
   expect(runPlan({ ...USUAL, ...plan }).violation?.message).toBeUndefined()
 })

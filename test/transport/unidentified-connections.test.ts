@@ -9,6 +9,7 @@ import type { ListenOptions } from '../../src/transport/ws-listener.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
 import { Witness } from '../suites/witness.ts'
 import { DIAL_OPTIONS, dialled, frameHeader, rawUpgrade, until, witnessed } from './sockets.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 /** Closes its link after a first frame that does not begin with `hey`. */
 class Owner extends Witness {
@@ -83,32 +84,35 @@ describe('a connection without a hello', () => {
     socket.destroy()
   })
 
-  it('closes when too many newer ones are open, also at a port with TLS; a link with a hello stays', async () => {
-    const secrets = readSecrets('S'.repeat(40), 'secret')
-    const access = { secrets: () => secrets }
-    const { port, saw } = await start({ tls: { ...access, certificate: undefined } })
-    const transport = createWsTransport({ ...DIAL_OPTIONS, path: '/' }, access)
-    const dial = async (frame: Uint8Array): Promise<Link> => {
-      const { link } = await dialled(port, transport)
-      link.send(frame)
-      return link
-    }
-    const known = await dial(Buffer.from('hey'))
-    await until(() => saw[0]?.frames.length === 1)
-    const { strangers, add } = silentStrangers(port)
-    await add(UNIDENTIFIED_CONNECTIONS_MAX)
-    expect(strangers.filter(({ destroyed }) => destroyed)).toEqual([])
-    await add(1)
-    await until(() => strangers[0]?.destroyed === true)
-    const late = await rawUpgrade(port, '/')
-    late.write(Buffer.concat([frameHeader(3), Buffer.from('hey')]))
-    await until(() => saw[1]?.frames.length === 1)
-    expect(strangers.filter(({ destroyed }) => destroyed)).toHaveLength(2)
-    await dial(Buffer.alloc(900_000))
-    await until(() => saw[2]?.isClosed === true)
-    expect(saw[2]?.reasons[0]).toContain('before the hello')
-    expect([saw[0]?.isClosed, saw[1]?.isClosed]).toEqual([false, false])
-    known.close('done')
-    late.destroy()
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'closes when too many newer ones are open, also at a port with TLS; a link with a hello stays',
+    async () => {
+      const secrets = readSecrets('S'.repeat(40), 'secret')
+      const access = { secrets: () => secrets }
+      const { port, saw } = await start({ tls: { ...access, certificate: undefined } })
+      const transport = createWsTransport({ ...DIAL_OPTIONS, path: '/' }, access)
+      const dial = async (frame: Uint8Array): Promise<Link> => {
+        const { link } = await dialled(port, transport)
+        link.send(frame)
+        return link
+      }
+      const known = await dial(Buffer.from('hey'))
+      await until(() => saw[0]?.frames.length === 1)
+      const { strangers, add } = silentStrangers(port)
+      await add(UNIDENTIFIED_CONNECTIONS_MAX)
+      expect(strangers.filter(({ destroyed }) => destroyed)).toEqual([])
+      await add(1)
+      await until(() => strangers[0]?.destroyed === true)
+      const late = await rawUpgrade(port, '/')
+      late.write(Buffer.concat([frameHeader(3), Buffer.from('hey')]))
+      await until(() => saw[1]?.frames.length === 1)
+      expect(strangers.filter(({ destroyed }) => destroyed)).toHaveLength(2)
+      await dial(Buffer.alloc(900_000))
+      await until(() => saw[2]?.isClosed === true)
+      expect(saw[2]?.reasons[0]).toContain('before the hello')
+      expect([saw[0]?.isClosed, saw[1]?.isClosed]).toEqual([false, false])
+      known.close('done')
+      late.destroy()
+    },
+  )
 })

@@ -221,7 +221,7 @@ describeTogether('a stored Yjs document', () => {
     expect(uploads).toHaveLength(1)
   })
 
-  it.each([
+  it.runIf(RUNS_SLOW_TESTS).each([
     ['after its sync', true],
     ['without waiting for its sync', false],
   ])('is compacted by a service that appends %s and closes', async (_, waits) => {
@@ -362,7 +362,7 @@ describe('a Yjs document on a device', () => {
     expect(await read(store)).toBe(expected)
   })
 
-  it('never has less text on a device, wherever a catch-up breaks off', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('never has less text on a device, wherever a catch-up breaks off', async () => {
     const { url, store } = await startStore()
     const original = scratchFolder()
     const paragraphs = Array.from({ length: 50 }, () => MANY.repeat(20))

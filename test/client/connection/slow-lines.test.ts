@@ -6,7 +6,7 @@ import { runProgram } from '../../../sim/program/run-program.ts'
 import { planWith } from '../../../sim/scenarios/scenario.ts'
 import type { Client } from '../../../src/client/client.ts'
 import { string } from '../../../src/client/codecs/codec.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { A, virtual } from '../../suites/virtual-client.ts'
 
 /** Simulated links show a frame only when it is whole, as those of browsers do. */
@@ -47,29 +47,32 @@ it('shows the small values of a mirror before a large one', () =>
     expect((await mirror.ready).size).toBe(3)
   }))
 
-it('goes on with a mirror where the line broke, in its first state and in missed changes, while keys change', async () => {
-  for (let seed = 1; seed <= depth(1, 60); seed++)
-    await onSlowLine(seed, async (cluster, slow, quick) => {
-      const { random } = cluster
-      const change = (i: number, isLarge = random() < 0.03): Promise<unknown> =>
-        random() < 0.2 ? quick.delete(`k${i}`) : quick.put(`k${i}`, String(random()).padEnd(isLarge ? 70_000 : 4_000))
-      const mirror = slow.mirror()
-      for (const phase of ['state', 'changes']) {
-        const back = cluster.disconnect(slow)
-        cluster.breakLink(slow)
-        for (let i = 0; i < 200; i++) await change(i)
-        back()
-        let links = 0
-        do {
-          for (let i = 0; i < 4; i++) await Promise.all([change(Math.floor(random() * 220)), cluster.sleep(1_000)])
-          expect(++links, phase).toBeLessThan(25)
-          if (mirror.ageMs > 0) cluster.breakLink(slow)
-        } while (mirror.ageMs > 0)
-        await cluster.sleep(8_000)
-        expect(new Map(mirror)).toEqual(new Map((await quick.scan().toArray()).map(({ key, value }) => [key, value])))
-      }
-    })
-})
+it.runIf(RUNS_SLOW_TESTS)(
+  'goes on with a mirror where the line broke, in its first state and in missed changes, while keys change',
+  async () => {
+    for (let seed = 1; seed <= depth(1, 60); seed++)
+      await onSlowLine(seed, async (cluster, slow, quick) => {
+        const { random } = cluster
+        const change = (i: number, isLarge = random() < 0.03): Promise<unknown> =>
+          random() < 0.2 ? quick.delete(`k${i}`) : quick.put(`k${i}`, String(random()).padEnd(isLarge ? 70_000 : 4_000))
+        const mirror = slow.mirror()
+        for (const phase of ['state', 'changes']) {
+          const back = cluster.disconnect(slow)
+          cluster.breakLink(slow)
+          for (let i = 0; i < 200; i++) await change(i)
+          back()
+          let links = 0
+          do {
+            for (let i = 0; i < 4; i++) await Promise.all([change(Math.floor(random() * 220)), cluster.sleep(1_000)])
+            expect(++links, phase).toBeLessThan(25)
+            if (mirror.ageMs > 0) cluster.breakLink(slow)
+          } while (mirror.ageMs > 0)
+          await cluster.sleep(8_000)
+          expect(new Map(mirror)).toEqual(new Map((await quick.scan().toArray()).map(({ key, value }) => [key, value])))
+        }
+      })
+  },
+)
 
 it('uses a token that takes longer than a dial may', async () => {
   const token = () => new Promise<string>((resolve) => time.after(6_000, () => resolve('late')))

@@ -131,7 +131,7 @@ describe('a checkpoint', () => {
           expect([again.replica.floor, again.replica.conflicts.count]).toEqual([node.replica.floor, 0])
         }
       }),
-      { numRuns: depth(20, 1_000) },
+      { numRuns: depth(5, 1_000, { ci: 141 }) },
     )
   })
 
@@ -181,7 +181,7 @@ describe('a frozen checkpoint', () => {
         expect(expected.filter((entry) => !replica.coverage.versionVector.covers(entry))).toEqual([])
         expect(node.replica.store.snapshotBytes).toBe(0)
       }),
-      { numRuns: depth(20, 1_000) },
+      { numRuns: depth(5, 1_000, { ci: 141 }) },
     )
   })
 

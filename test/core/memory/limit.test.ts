@@ -6,6 +6,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { checkpointOf, clusterWith, fill, heldKeysOf, keysOf, put, refusalOf, restarted } from './short-memory.ts'
+import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 
 const LIMIT = 50_000
 const LIMITED = { replica: { memoryBytesMax: LIMIT } }
@@ -178,7 +179,7 @@ describe('the rule `evict`', () => {
     expect(contentHash(b)).toBe(contentHash(a))
   })
 
-  it.each<[string, number, (key: string) => Change[]]>([
+  it.runIf(RUNS_SLOW_TESTS).each<[string, number, (key: string) => Change[]]>([
     ['values that are shorter than their tombstones', 3, (key) => [put(key, 8)]],
     [
       'small maps',

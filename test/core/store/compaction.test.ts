@@ -6,7 +6,7 @@ import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
 import { StagedEntries } from '../../../src/core/store/staged-entries.ts'
 import type { Store } from '../../../src/core/store/store.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { newStore, SEED, WITH_VALUES } from './stepped-store.ts'
 
@@ -80,7 +80,7 @@ describe('compaction', () => {
     expect(allocatedBytes(store)).toBeLessThan(store.memoryBytes + 3 * MIB)
   })
 
-  it('keeps a store with large chunks intact, and releases them all when it is emptied', () => {
+  it.runIf(RUNS_SLOW_TESTS)('keeps a store with large chunks intact, and releases them all when it is emptied', () => {
     const store = newStore()
     const entries = Array.from({ length: 100 }, (_, n) => put(store, `k${n}`, 500_000))
     expect(store.held('k99')?.value?.buffer.byteLength).toBe(32 * MIB)

@@ -57,7 +57,7 @@ const WORKLOADS: readonly (readonly [string, (node: ReplicaBench, at: number) =>
 ]
 
 describe.each(WORKLOADS)('the entries of %s', (_, write) => {
-  it('stay level', () => {
+  it.runIf(RUNS_SLOW_TESTS)('stay level', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { valueVisitMs: 2_000 } })
     const [first = 0, second] = peaksOf(60, (at) => write(a, at), a, b)
     expect(second).toBeLessThan(1.3 * first)
@@ -121,9 +121,9 @@ it('leaves the version of a plain value that has replaced a large one', () => {
   expect(a.replica.store.all()).toMatchObject([{ key: 'key', time }])
 })
 
-it('resets every deleted count that one pull brings back', () => {
+it.runIf(RUNS_SLOW_TESTS)('resets every deleted count that one pull brings back', () => {
   const [a, b] = cluster(['a', 'b'] as const)
-  const fields = Array.from({ length: depth(1_500, 70_000, { ci: 14_491 }) }, (_, at) => `f${at}`)
+  const fields = Array.from({ length: depth(3_000, 70_000) }, (_, at) => `f${at}`)
   const addToAll = (by: number): void => {
     for (let from = 0; from < fields.length; from += 1_000)
       b.change(...fields.slice(from, from + 1_000).map((element): Change => ({ kind: 'add', key: 'map', element, by })))

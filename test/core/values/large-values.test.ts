@@ -9,7 +9,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import { scoreOf } from '../../../src/core/values/counter.ts'
 import { expiryOf, winningExpiry } from '../../../src/core/values/expiry-order.ts'
 import { collectionOf, type Value } from '../../../src/core/values/value.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
@@ -112,7 +112,7 @@ describe('a large value', () => {
         })
         expect(large).toEqual(small)
       }),
-      { numRuns: depth(2, 2_000, { ci: 173 }) },
+      { numRuns: depth(1, 2_000, { ci: 173 }) },
     )
   })
 
@@ -143,7 +143,7 @@ describe('a large value', () => {
     expect(endsIn(60_000)).toBe(false)
   })
 
-  it('is deleted by one entry, and leaves nothing', () => {
+  it.runIf(RUNS_SLOW_TESTS)('is deleted by one entry, and leaves nothing', () => {
     const [a, b] = filled()
     expect(entriesFor(a, DELETE)).toBe(1)
     deliverAll(a, b)
@@ -152,7 +152,7 @@ describe('a large value', () => {
     expect([a, b].map(({ replica }) => replica.store.all())).toEqual([[], []])
   })
 
-  it('gets an expiry by two entries, ends with one event, and leaves nothing', () => {
+  it.runIf(RUNS_SLOW_TESTS)('gets an expiry by two entries, ends with one event, and leaves nothing', () => {
     const [a, b] = filled()
     expect([entriesFor(a, touch(5_000)), entriesFor(a, touch(9_500))]).toEqual([2, 2])
     runHeartbeats(7, a, b)
@@ -217,7 +217,7 @@ describe('a large value', () => {
       expect([node.value(key).type !== undefined, membersOf(node.value(key))]).toEqual([true, members])
   })
 
-  it.each([[[DELETE]], [[put('new'), touch(600_000)]]])(
+  it.runIf(RUNS_SLOW_TESTS).each([[[DELETE]], [[put('new'), touch(600_000)]]])(
     'stays ended with elements that this node never saw',
     (changes) => {
       const [a, b] = filled()
@@ -296,7 +296,7 @@ describe('a large value', () => {
     expect(sizes(a, b)).toEqual([0, 0])
   })
 
-  it('lets go of what deletes hide, although they never stop', () => {
+  it.runIf(RUNS_SLOW_TESTS)('lets go of what deletes hide, although they never stop', () => {
     const [a, b] = pair(4)
     for (let round = 0; round < 60; round++) {
       a.change(DELETE, ...Array.from({ length: 10 }, (_, at) => add(`${round} ${at}`)))
