@@ -32,8 +32,8 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
 export class ValueLedger {
   /** Key → element → its operations. Those on the whole value have the empty element. */
   readonly #operations = new Map<string, Map<string, MadeOperation[]>>()
-  /** Number of a call → the last write of each of its attempts. */
-  readonly #attempts = new Map<number, Version[]>()
+  /** Number of a call → the last operation of each attempt that a node has made. */
+  readonly #attempts = new Map<number, MadeOperation[]>()
   /** The values that clients have told to end. */
   readonly ending: Set<string> = new Set()
   /** The keys of all merged values. */
@@ -50,12 +50,21 @@ export class ValueLedger {
     const last = operations.at(-1)
     if (last === undefined) return
     const attempts = getOrInsert(this.#attempts, last.request, () => [])
-    if (attempts.some((version) => isSeen(last.seen, version))) this.repeated.push(last)
-    attempts.push(last.version)
+    if (attempts.some(({ version }) => isSeen(last.seen, version))) this.repeated.push(last)
+    attempts.push(last)
     this.keys.add(last.key)
     if (last.how === 'expire') this.ending.add(last.key)
     const elements = getOrInsert(this.#operations, last.key, () => new Map())
     for (const one of operations) getOrInsert(elements, one.element, () => []).push(one)
+  }
+
+  /** An addition that is among these writes twice, because two nodes have each made an attempt of its call. */
+  addedTwice(covers: (version: Version) => boolean): MadeOperation | undefined {
+    for (const attempts of this.#attempts.values()) {
+      const [, second] = attempts.filter(({ how, version }) => how === 'add' && covers(version))
+      if (second !== undefined) return second
+    }
+    return undefined
   }
 
   elementsOf(key: string): Iterable<string> {

@@ -1,9 +1,8 @@
 /**
  * Makes the planned operations on merged values, at the node of their client, and tells the ledger what each of them has
- * seen and written. A call without an answer is repeated at another node, with its idempotency key.
+ * seen and written. A call without an answer is repeated with its idempotency key, at the same node or at the next one.
  */
 
-import type { HearsayError } from '../../src/core/errors.ts'
 import type { Entry } from '../../src/core/model/entry.ts'
 import {
   DELETE_MARKER,
@@ -14,8 +13,10 @@ import {
   typeOf,
 } from '../../src/core/model/hidden-key.ts'
 import { lettersOf, type OriginId } from '../../src/core/model/origin.ts'
-import type { Change } from '../../src/core/model/write-request.ts'
+import type { Change, Written } from '../../src/core/model/write-request.ts'
 import type { Replica } from '../../src/core/replica.ts'
+import type { Host } from '../../src/host/host.ts'
+import type { WriteDone } from '../../src/host/host-api.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { ValueOperation } from '../history/operation.ts'
 import { freshIndex } from '../oracle/fresh-index.ts'
@@ -24,8 +25,11 @@ import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
 import type { Tally } from './tally.ts'
 
-/** One in so many calls gets no answer. */
+/** One in so many calls loses its first answer, and another one its first request. */
 const LOST_EVERY = 10
+const LOST_REQUEST_AT = 5
+/** One in so many calls is repeated at the node of its first attempt. */
+const SAME_NODE_EVERY = 3
 const ANSWER_WITHIN_MS = 1_500
 const ATTEMPTS = 3
 /** A call that waits for a deferred call on its key checks this often whether that one is made, ms. */
@@ -36,6 +40,8 @@ interface Call {
   readonly request: number
   readonly calledMs: number
   readonly attempt: number
+  /** The runs to which earlier attempts were sent. */
+  readonly triedRuns: ReadonlySet<string>
 }
 
 /** A call that waits at its node until the node's new origin is durable. */
@@ -70,37 +76,53 @@ export class ValueCalls {
 
   perform(operation: ValueOperation, node: string): void {
     const at = this.#nodes.findIndex(({ name }) => name === node)
-    if (at >= 0) this.#attempt({ operation, request: ++this.#calls, calledMs: this.#world.nowMs, attempt: 1 }, at)
+    if (at < 0) return
+    const request = ++this.#calls
+    this.#attempt({ operation, request, calledMs: this.#world.nowMs, attempt: 1, triedRuns: new Set() }, at)
   }
 
   #attempt(call: Call, at: number): void {
     const node = this.#nodes[at % this.#nodes.length]
-    const { operation, request, calledMs, attempt } = call
-    const triedForMs = attempt === 1 ? undefined : Math.ceil(this.#world.nowMs - calledMs)
+    const { operation, request, attempt } = call
+    const host = node?.isServing === true && !node.isPaused ? node.host : undefined
+    const triedRuns = new Set(call.triedRuns)
     let isAnswered = false
-    if (node?.host !== undefined && node.isServing && !node.isPaused) {
-      const { replica } = node.host
+    if (node !== undefined && host !== undefined) {
       // The node makes all deferred calls in one step, in which only their keys tell them apart.
-      if ([...this.#deferred].some((one) => one.replica === replica && one.key === operation.key)) {
+      if ([...this.#deferred].some((one) => one.replica === host.replica && one.key === operation.key)) {
         this.#world.schedule(QUEUED_MS, () => this.#attempt(call, at))
         return
       }
-      const before = this.#before(node, replica, operation)
-      const options = { idempotencyKey: { client: 'values', request }, triedForMs }
-      // Some answers get lost, so the next node may have seen the first attempt.
-      const isLost = attempt === 1 && request % LOST_EVERY === 0
-      const done = (error: HearsayError | undefined): void => {
-        isAnswered = !isLost
-        if (error?.code === 'ERR_INTERNAL') this.#ledger.internalErrors.push(`${node.name}: ${error.message}`)
+      triedRuns.add(host.run)
+      const losesRequest = attempt === 1 && request % LOST_EVERY === LOST_REQUEST_AT
+      const losesAnswer = attempt === 1 && request % LOST_EVERY === 0
+      const answered = (): void => {
+        isAnswered = !losesAnswer
       }
-      node.host.write(partsOf(operation).map(changeOf), done, options)
-      if (replica.run.isDurable) this.#record(call, replica, before)
-      else this.#recordWhenMade(call, node, replica)
+      if (!losesRequest) this.#send(call, node, host, answered)
     }
     if (attempt === ATTEMPTS) return
+    const staysAtNode = attempt === 1 && request % SAME_NODE_EVERY === 0
     this.#world.schedule(ANSWER_WITHIN_MS, () => {
-      if (!isAnswered) this.#attempt({ ...call, attempt: attempt + 1 }, at + 1)
+      if (!isAnswered) this.#attempt({ ...call, attempt: attempt + 1, triedRuns }, staysAtNode ? at : at + 1)
     })
+  }
+
+  #send(call: Call, node: SimNode, host: Host, answered: (written: Written | undefined) => void): void {
+    const { operation, request, calledMs, triedRuns } = call
+    const { replica } = host
+    const before = this.#before(node, replica, operation)
+    const triedForMs = triedRuns.size === 0 ? undefined : Math.ceil(this.#world.nowMs - calledMs)
+    const [triedAtRun] = triedRuns.size === 1 ? triedRuns : []
+    const options = { idempotencyKey: { client: 'values', request }, triedForMs, triedAtRun }
+    const done: WriteDone = (error, written) => {
+      if (error?.code === 'ERR_INTERNAL') this.#ledger.internalErrors.push(`${node.name}: ${error.message}`)
+      if (error === undefined && triedAtRun === host.run) this.#tally.count('valueCallsRetriedAtSameRun')
+      answered(written)
+    }
+    host.write(partsOf(operation).map(changeOf), done, options)
+    if (replica.run.isDurable) this.#record(call, replica, before)
+    else this.#recordWhenMade(call, node, replica)
   }
 
   /** The node makes the call in the step in which its origin becomes durable. If it crashes before, it makes none. */

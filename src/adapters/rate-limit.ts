@@ -10,6 +10,7 @@
 
 import { json } from '../client/codecs/codec.ts'
 import type { Store } from '../client/store/store.ts'
+import type { HearsayError } from '../core/errors.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
 import { settingsOf } from './store-settings.ts'
@@ -64,16 +65,23 @@ export class RateLimitStore {
     return entry && { totalHits: Number(entry.value), resetTime: toDate(entry.expiresAt) }
   }
 
-  /** Counts a hit. The first one opens the window. */
+  /**
+   * Counts a hit. The first one opens the window. If the client loses its node during the call, and the next node cannot tell
+   * whether the hit was counted, the result is the total that this node has. So a failover fails no request, and counts none twice.
+   */
   async increment(key: string): Promise<ClientHits> {
     const { deadline } = this.#breaker
     // A store usually serves the calls in their order, so one round trip is enough for both.
-    const [totalHits, entry] = await this.#run(key, (name) =>
+    const [sum, entry] = await this.#run(key, (name) =>
       Promise.all([
-        this.#store.counter(name).add(1, { ...deadline, ttl: this.#windowMs }),
+        this.#store
+          .counter(name)
+          .add(1, { ...deadline, ttl: this.#windowMs })
+          .catch(ignoreUnknownOutcome),
         this.#store.getEntry(name, deadline),
       ]),
     )
+    const totalHits = sum ?? Math.max(1, Number(entry?.value ?? 0))
     // A node that has just started defers writes, and then the read comes first.
     const resetTime = toDate(entry?.expiresAt) ?? (await this.get(key))?.resetTime
     return { totalHits, resetTime }
@@ -103,6 +111,12 @@ export class RateLimitStore {
     const zeros = text.split('\0').length - 1
     return this.#breaker.run(() => call(fitKey(this.#store, text, '', COUNTER_SPARE_BYTES + zeros)))
   }
+}
+
+/** If no node is reachable at all, the read beside the addition fails. */
+function ignoreUnknownOutcome(error: HearsayError): undefined {
+  const isUnknown = error.code === 'ERR_UNREACHABLE' && error.maybeApplied
+  if (!isUnknown) throw error
 }
 
 function toDate(unixMs: number | undefined): Date | undefined {

@@ -36,6 +36,16 @@ it.each([{ agree: false }, { agree: true }])('applies a write with %o at the nex
   expect(await second.get('key')).toBe(1)
 })
 
+it('applies an addition at the next node', async () => {
+  const [first, second] = [await startNode(), await startNode({ name: 'b' })]
+  const { kv, line } = await clientOnLine(first, second)
+  line.isLosing = true
+  const sum = kv.counter('visits').add(100)
+  await eventually(() => line.hasLost)
+  await first.close()
+  expect(await sum).toBe(100)
+})
+
 it('still doubts a write whose connection merely broke', async () => {
   const [first, second] = [await startNode(), await startNode({ name: 'b' })]
   const { kv, line } = await clientOnLine(first, second)

@@ -70,9 +70,13 @@ export class MergedValues extends SceneChecker implements Checker {
       throw this.broken(
         `${again.version.origin} has changed ${again.key} again, although it had seen the first attempt`,
       )
-    for (const { node, replica } of serving(among))
+    for (const { node, replica } of serving(among)) {
+      const twice = valueLedger.addedTwice((version) => replica.coverage.versionVector.covers(version))
+      if (twice !== undefined)
+        throw this.broken(`${node.name} has counted one addition of ${twice.number} to ${twice.key} twice`)
       for (const key of valueLedger.keys)
         if (!valueLedger.ending.has(key)) this.#checkNumbers(node, replica, key, among)
+    }
   }
 
   finish(): void {

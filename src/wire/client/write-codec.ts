@@ -3,7 +3,7 @@
 import type { Version } from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
 import { type Ack, type Change, newValueOf } from '../../core/model/write-request.ts'
-import { readKey, readValue, readVersion } from '../encoding/checked-fields.ts'
+import { readKey, readLabel, readValue, readVersion } from '../encoding/checked-fields.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import type { FrameWriter, Packable } from '../encoding/frame-writer.ts'
 import { ACKS_MAX, CHANGES_MAX, TRIED_MS_MAX, TTL_MS_MAX, WITHIN_MS_MAX } from '../encoding/limits.ts'
@@ -15,22 +15,29 @@ export const WRITE_FIELDS = 4
 /** The `ack` of an agreed write. */
 const AGREED = -2
 
-export function packWrite(type: number, { id, changes, ack, agree, withinMs, triedForMs }: WriteMessage): Packable[] {
-  return [type, id, (writer) => writeChanges(writer, changes), agree ? AGREED : packAck(ack), withinMs, triedForMs]
+export function packWrite(type: number, message: WriteMessage): Packable[] {
+  const { id, changes, ack, agree, withinMs, triedForMs, triedAtRun } = message
+  const tried = triedForMs === undefined || triedAtRun === undefined ? triedForMs : [triedForMs, triedAtRun]
+  return [type, id, (writer) => writeChanges(writer, changes), agree ? AGREED : packAck(ack), withinMs, tried]
 }
 
 export function readWrite(reader: FrameReader, id: number): WriteMessage {
   const changes = readChanges(reader)
   const ack = reader.integer(AGREED, ACKS_MAX, 'ack')
   if (ack !== AGREED && changes.some(keepsExpiry)) reader.fail('a ttlMs from 1 in a write that is not agreed')
+  const withinMs = reader.skipNil() ? undefined : reader.integer(0, WITHIN_MS_MAX, 'withinMs')
+  const namesRun = reader.isArray
+  if (namesRun) reader.array(2, 'tried')
+  const isFirstAttempt = !namesRun && reader.skipNil()
   return {
     kind: 'write',
     id,
     changes,
     ack: toAck(ack),
     agree: ack === AGREED || undefined,
-    withinMs: reader.skipNil() ? undefined : reader.integer(0, WITHIN_MS_MAX, 'withinMs'),
-    triedForMs: reader.skipNil() ? undefined : reader.integer(0, TRIED_MS_MAX, 'triedForMs'),
+    withinMs,
+    triedForMs: isFirstAttempt ? undefined : reader.integer(0, TRIED_MS_MAX, 'triedForMs'),
+    triedAtRun: namesRun ? readLabel(reader, 'run') : undefined,
   }
 }
 

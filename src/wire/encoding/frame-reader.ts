@@ -87,6 +87,12 @@ export class FrameReader {
     return token >= 0xc4 && token <= 0xc6
   }
 
+  /** Whether the next field is an array. */
+  get isArray(): boolean {
+    const token = this.#bytes[this.#at] ?? 0
+    return (token >= 0x90 && token <= 0x9f) || token === 0xdc || token === 0xdd
+  }
+
   /** Whether the next field is nil; skips it then. */
   skipNil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false

@@ -210,6 +210,14 @@ describe('a merged value', () => {
     expect(total(b, 'n')).toBe(4)
   })
 
+  it('refuses a repeated batch with an addition if another run may have made it', () => {
+    const [a] = cluster(['a', 'b'] as const)
+    runHeartbeats(10, a)
+    const options = { idempotencyKey: { client: 'c', request: 1 }, triedForMs: 10, triedAtRun: 'anotherrun' }
+    a.step({ kind: 'write', op: 901, changes: [set('plain', 'x'), add('n', 4)], options })
+    expect(a.refusals).toMatchObject([{ op: 901, code: 'ERR_UNREACHABLE', maybeApplied: true }])
+  })
+
   it('waits at its first write until every member understands it', () => {
     const [a, b] = [ReplicaBench.ready('a'), ReplicaBench.ready('b')]
     a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch'] })
