@@ -64,6 +64,15 @@ const TEXTS = {
     'an agreed call gives a value a new version, because a slice was interrupted or a voter has restarted or moved',
   conditionOnRewrittenValue: 'a failed condition on a version is not judged, because its value has a second version',
   deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
+  deletedCountShows:
+    'a count that a marker has deleted shows again, because its run went on counting and no node has reset it yet',
+  memberInsertedTwice:
+    'a removed member returns, because two nodes have each applied an attempt of its retried insertion',
+  versionOfMergedValue: 'a merged value shows a lower version at a node that has the higher one, whose entry has ended',
+  expiryBeforeClockReset: 'a value counts as expired before its time, at a node whose clock an operator has set back',
+  expiriesInOneMs:
+    'the markers decide the order of two expiries, because clients asked for both in the same millisecond',
+  contestedExpiry: 'one of several totals is accepted, because an element may or may not have expired',
   expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
   markerAheadOfClocks: 'a marker of a merged value stays, because a clock far ahead has stamped a write of that value',
   mirrorAtNodeBehind: 'a mirror goes back, because its client has accepted the state of a node that is behind',

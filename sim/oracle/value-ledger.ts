@@ -5,13 +5,16 @@
 
 import { compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
 import { elementKeyOf, shardPrefixOf } from '../../src/core/model/hidden-key.ts'
+import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import { birthOf, lettersOf, type OriginId } from '../../src/core/model/origin.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 import type { ValueOperation } from '../history/operation.ts'
+import { versionKey } from './wiped-writes.ts'
 
 export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'element' | 'number'> {
   /** The number of the call, which a repeated one keeps. */
   readonly request: number
+  readonly ttlMs: number | undefined
   /** The last write of the operation. */
   readonly version: Version
   /** All writes of its call, by their keys. A call that exceeds a push travels in several, so a node may have only some. */
@@ -29,12 +32,19 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
   readonly found: readonly Entry[]
 }
 
+/** An operation that has written the content of an element. */
+type ContentOperation = MadeOperation & { readonly plain: Version }
+
+type Covers = (version: Version) => boolean
+
 export class ValueLedger {
   /** Key → element → its operations. Those on the whole value have the empty element. */
   readonly #operations = new Map<string, Map<string, MadeOperation[]>>()
   /** Number of a call → the last operation of each attempt that a node has made. */
   readonly #attempts = new Map<number, MadeOperation[]>()
-  /** The values that clients have told to end. */
+  /** By `versionKey` of their last write. */
+  readonly #byVersion = new Map<string, MadeOperation>()
+  /** The values that clients have given an expiry. */
   readonly ending: Set<string> = new Set()
   /** The keys of all merged values. */
   readonly keys: Set<string> = new Set()
@@ -53,13 +63,14 @@ export class ValueLedger {
     if (attempts.some(({ version }) => isSeen(last.seen, version))) this.repeated.push(last)
     attempts.push(last)
     this.keys.add(last.key)
-    if (last.how === 'expire') this.ending.add(last.key)
+    this.#byVersion.set(versionKey(last.version), last)
+    if (Number.isFinite(endOf(last))) this.ending.add(last.key)
     const elements = getOrInsert(this.#operations, last.key, () => new Map())
     for (const one of operations) getOrInsert(elements, one.element, () => []).push(one)
   }
 
   /** An addition that is among these writes twice, because two nodes have each made an attempt of its call. */
-  addedTwice(covers: (version: Version) => boolean): MadeOperation | undefined {
+  addedTwice(covers: Covers): MadeOperation | undefined {
     for (const attempts of this.#attempts.values()) {
       const [, second] = attempts.filter(({ how, version }) => how === 'add' && covers(version))
       if (second !== undefined) return second
@@ -69,6 +80,16 @@ export class ValueLedger {
 
   elementsOf(key: string): Iterable<string> {
     return this.#operations.get(key)?.keys() ?? []
+  }
+
+  /** The operation whose caller was told this version. */
+  operationAt(version: Version): MadeOperation | undefined {
+    return this.#byVersion.get(versionKey(version))
+  }
+
+  /** The operations on all elements of a value. */
+  allOf(key: string): readonly MadeOperation[] {
+    return [...(this.#operations.get(key)?.values() ?? [])].flat()
   }
 
   /** The operations on one element. */
@@ -86,31 +107,67 @@ export class ValueLedger {
    * The number that a node must find if it covers these writes; `undefined` if it must find none. `outlived`: the version
    * of a content that may have outlived a newer delete, because that delete had not seen it.
    */
-  expected(
-    key: string,
-    element: string,
-    covers: (version: Version) => boolean,
-    outlived?: Version,
-  ): number | undefined {
-    const own = this.of(key, element)
-    const resets = this.resetsOf(key, element)
-    const countResets = resets.filter((one) => covers(countWriteOf(one, element)))
-    const added = own.filter((one) => {
+  expected(key: string, element: string, covers: Covers, outlived?: Version): number | undefined {
+    const added = this.countedAdditions(key, element, covers)
+    const content = this.contentOf(key, element, covers, outlived)
+    if (content === undefined && added.length === 0) return undefined
+    return added.reduce((sum, { number }) => sum + number, content?.number ?? 0)
+  }
+
+  /** The additions among these writes that no reset among them had seen. */
+  countedAdditions(key: string, element: string, covers: Covers): readonly MadeOperation[] {
+    const resets = this.resetsOf(key, element).filter((one) => covers(countWriteOf(one, element)))
+    return this.of(key, element).filter((one) => {
       const write = countWriteOf(one, element)
-      return one.how === 'add' && covers(write) && !countResets.some(({ seen }) => isSeen(seen, write))
+      return one.how === 'add' && covers(write) && !resets.some(({ seen }) => isSeen(seen, write))
     })
-    const contents = own
-      .flatMap(({ how, number, plain }) => (plain !== undefined && covers(plain) ? { how, number, plain } : []))
+  }
+
+  /** The operation whose content an element shows; `undefined` if a removal among these writes has ended it. */
+  contentOf(key: string, element: string, covers: Covers, outlived?: Version): ContentOperation | undefined {
+    const latest = this.latestContentOf(key, element, covers, outlived)
+    if (latest === undefined) return undefined
+    const removals = this.resetsOf(key, element).filter(({ how }) => how === 'remove' || how === 'delete')
+    const isEnded = removals.some((one) => covers(contentWriteOf(one, element)) && isSeen(one.seen, latest.plain))
+    return isEnded ? undefined : latest
+  }
+
+  /** The same without regard to removals; `undefined` if there is none, or if a plain delete has replaced it. */
+  latestContentOf(key: string, element: string, covers: Covers, outlived?: Version): ContentOperation | undefined {
+    const contents = this.of(key, element)
+      .filter((one): one is ContentOperation => one.plain !== undefined && covers(one.plain))
       .sort((a, b) => compareVersions(a.plain, b.plain))
     const latest = contents.find(({ plain }) => outlived && compareVersions(plain, outlived) === 0) ?? contents.at(-1)
-    const removals = resets.filter(({ how }) => how === 'remove' || how === 'delete')
-    const isEnded =
-      latest === undefined ||
-      latest.how === 'delete' ||
-      removals.some((one) => covers(contentWriteOf(one, element)) && isSeen(one.seen, latest.plain))
-    if (isEnded && added.length === 0) return undefined
-    return added.reduce((sum, { number }) => sum + number, isEnded ? 0 : latest.number)
+    return latest?.how === 'delete' ? undefined : latest
   }
+}
+
+/** The expiry that an operation asks for, Unix ms; infinite if it asks for none. */
+export function endOf({ how, version, number, ttlMs = Number.POSITIVE_INFINITY }: MadeOperation): number {
+  return unixMsFromHlc(version.time) + (how === 'expire' ? 1_000 * number : ttlMs)
+}
+
+/** The key of the entry that holds an addition or an inserted element. */
+export function placeOf({ how, key, element, version }: MadeOperation): string {
+  return how === 'add' ? shardPrefixOf(key, element) + lettersOf(version.origin) : elementKeyOf(key, element)
+}
+
+/** Whether a removal has written anything for this element. It writes nothing for one that is gone already. */
+export function writesRemovalOf({ key, writes, marker, version }: MadeOperation, element: string): boolean {
+  const hasReset = element !== '' && writes.has(shardPrefixOf(key, element) + lettersOf(version.origin))
+  return marker !== undefined || hasReset || writes.has(elementKeyOf(key, element))
+}
+
+/** All sums of these additions in which each run contributes its last ones: none, some or all of them. */
+export function suffixSumsByRun(additions: readonly MadeOperation[]): ReadonlySet<number> {
+  const byRun = new Map<string, number[]>()
+  for (const { version, number } of additions) getOrInsert(byRun, lettersOf(version.origin), () => []).push(number)
+  let sums = new Set([0])
+  for (const numbers of byRun.values()) {
+    const rests = numbers.map((_, from) => numbers.slice(from).reduce((a, b) => a + b))
+    sums = new Set([...sums].flatMap((sum) => [sum, ...rests.map((rest) => sum + rest)]))
+  }
+  return sums
 }
 
 /** The write by which an operation adds to the counts of an element, or resets them. */

@@ -12,7 +12,7 @@ const RESETS = 0.12
 const NUMBER_MAX = 50
 
 /** The choice of one operation, with its number unless any will do. */
-type Target = Pick<ValueOperation, 'how' | 'key' | 'element'> & { readonly number?: number }
+type Target = Pick<ValueOperation, 'how' | 'key' | 'element' | 'ttlMs'> & { readonly number?: number }
 
 /** `everyMs`: the mean time between two operations. */
 export function drawValueOperations(
@@ -92,4 +92,26 @@ export function drawLargeValue(rng: Rng, clients: readonly string[], untilMs: nu
     end(),
     end(),
   ]
+}
+
+/** The windows of two rate limits, ms. The long one is mostly still open when the nodes have settled. */
+const WINDOWS_MS = [3_000, 25_000] as const
+const LIMITED_EVERY_MS = 700
+
+/** Clients count hits in fixed windows, as a rate limiter does. */
+export function drawRateLimits(rng: Rng, clients: readonly string[], untilMs: number): readonly Operation[] {
+  return drawValueOperations(rng, clients, untilMs, LIMITED_EVERY_MS, () => {
+    const ttlMs = anyOf(rng, WINDOWS_MS)
+    return { how: 'add', key: `limit/${ttlMs}`, element: '', ttlMs }
+  })
+}
+
+/** Share of changes whose connection breaks, after which their client reconnects to the same node. */
+const RECONNECTING_SHARE = 0.06
+
+export function withReconnects(rng: Rng, operations: readonly Operation[]): readonly Operation[] {
+  return operations.map((one) => {
+    const reconnects = one.kind === 'change' && rng() < RECONNECTING_SHARE
+    return reconnects ? { ...one, loses: anyOf(rng, ['request', 'answer'] as const) } : one
+  })
 }

@@ -3,7 +3,7 @@
  * seen and written. A call without an answer is repeated with its idempotency key, at the same node or at the next one.
  */
 
-import type { Entry } from '../../src/core/model/entry.ts'
+import type { Entry, Version } from '../../src/core/model/entry.ts'
 import {
   DELETE_MARKER,
   EXPIRY_MARKER,
@@ -17,6 +17,7 @@ import type { Change, Written } from '../../src/core/model/write-request.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import type { Host } from '../../src/host/host.ts'
 import type { WriteDone } from '../../src/host/host-api.ts'
+import type { SimClient } from '../cluster/sim-client.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { ValueOperation } from '../history/operation.ts'
 import { freshIndex } from '../oracle/fresh-index.ts'
@@ -25,11 +26,8 @@ import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
 import type { Tally } from './tally.ts'
 
-/** One in so many calls loses its first answer, and another one its first request. */
+/** One in so many calls gets no answer to its first attempt. */
 const LOST_EVERY = 10
-const LOST_REQUEST_AT = 5
-/** One in so many calls is repeated at the node of its first attempt. */
-const SAME_NODE_EVERY = 3
 const ANSWER_WITHIN_MS = 1_500
 const ATTEMPTS = 3
 /** A call that waits for a deferred call on its key checks this often whether that one is made, ms. */
@@ -39,6 +37,7 @@ interface Call {
   readonly operation: ValueOperation
   readonly request: number
   readonly calledMs: number
+  readonly acknowledged: (node: string, version: Version) => void
   readonly attempt: number
   /** The runs to which earlier attempts were sent. */
   readonly triedRuns: ReadonlySet<string>
@@ -74,11 +73,12 @@ export class ValueCalls {
     this.#tally = tally
   }
 
-  perform(operation: ValueOperation, node: string): void {
-    const at = this.#nodes.findIndex(({ name }) => name === node)
+  perform(operation: ValueOperation, client: SimClient): void {
+    const at = this.#nodes.findIndex(({ name }) => name === client.node)
     if (at < 0) return
     const request = ++this.#calls
-    this.#attempt({ operation, request, calledMs: this.#world.nowMs, attempt: 1, triedRuns: new Set() }, at)
+    const call = { operation, request, calledMs: this.#world.nowMs, acknowledged: client.awaitValueChange() }
+    this.#attempt({ ...call, attempt: 1, triedRuns: new Set() }, at)
   }
 
   #attempt(call: Call, at: number): void {
@@ -94,25 +94,26 @@ export class ValueCalls {
         return
       }
       triedRuns.add(host.run)
-      const losesRequest = attempt === 1 && request % LOST_EVERY === LOST_REQUEST_AT
-      const losesAnswer = attempt === 1 && request % LOST_EVERY === 0
-      const answered = (): void => {
+      const losesRequest = attempt === 1 && operation.loses === 'request'
+      const losesAnswer = attempt === 1 && (operation.loses === 'answer' || request % LOST_EVERY === 0)
+      const answered = (written: Written | undefined): void => {
         isAnswered = !losesAnswer
+        if (isAnswered && written !== undefined) call.acknowledged(node.name, written.version)
       }
       if (!losesRequest) this.#send(call, node, host, answered)
     }
     if (attempt === ATTEMPTS) return
-    const staysAtNode = attempt === 1 && request % SAME_NODE_EVERY === 0
+    const staysAtNode = attempt === 1 && operation.loses !== undefined
     this.#world.schedule(ANSWER_WITHIN_MS, () => {
       if (!isAnswered) this.#attempt({ ...call, attempt: attempt + 1, triedRuns }, staysAtNode ? at : at + 1)
     })
   }
 
   #send(call: Call, node: SimNode, host: Host, answered: (written: Written | undefined) => void): void {
-    const { operation, request, calledMs, triedRuns } = call
+    const { operation, request, calledMs, attempt, triedRuns } = call
     const { replica } = host
     const before = this.#before(node, replica, operation)
-    const triedForMs = triedRuns.size === 0 ? undefined : Math.ceil(this.#world.nowMs - calledMs)
+    const triedForMs = attempt === 1 ? undefined : Math.ceil(this.#world.nowMs - calledMs)
     const [triedAtRun] = triedRuns.size === 1 ? triedRuns : []
     const options = { idempotencyKey: { client: 'values', request }, triedForMs, triedAtRun }
     const done: WriteDone = (error, written) => {
@@ -169,10 +170,10 @@ export class ValueCalls {
     const markerKind = operation.how === 'expire' ? EXPIRY_MARKER : DELETE_MARKER
     const marker = contentAt(shardPrefixOf(key, markerKind) + lettersOf(last.origin))
     const parts = partsOf(operation)
-    const made = parts.map(({ how, element, number }) => {
+    const made = parts.map(({ how, element, number, ttlMs }) => {
       const plain = how === 'add' ? undefined : contentAt(elementKeyOf(key, element))
       const version = parts.length > 1 ? (plain ?? last) : last
-      return { ...before, request, how, key, element, number, version, writes, plain, marker }
+      return { ...before, request, how, key, element, number, ttlMs, version, writes, plain, marker }
     })
     this.#ledger.made(made)
     this.#tally.count('valuesChanged')
@@ -195,11 +196,11 @@ function partsOf(operation: ValueOperation): readonly ValueOperation[] {
   return Array.from({ length: number }, (_, at) => ({ ...operation, element: element + at, number: content(at % 100) }))
 }
 
-function changeOf({ how, key, element, number }: ValueOperation): Change {
+function changeOf({ how, key, element, number, ttlMs }: ValueOperation): Change {
   const value = new Uint8Array(Buffer.from(typeOf(element) === 'set' ? '' : String(number)))
   switch (how) {
     case 'add':
-      return { kind: 'add', key, element, by: number }
+      return { kind: 'add', key, element, by: number, ttlMs }
     case 'put':
     case 'fill':
       return { kind: 'putElement', key, value, element }

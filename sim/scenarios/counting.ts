@@ -1,12 +1,19 @@
 /**
  * Clients count, and change maps, sets and rankings, while the network splits and nodes crash, restart and lose their disks. Every number
- * must be right on all nodes in the end.
+ * must be right on all nodes in the end. Clients also read and watch such values, and move between nodes.
  */
 
 import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
 import type { Fault } from '../faults/index.ts'
 import { clientNames, drawPlan, nodeNames } from '../plan/swarm.ts'
-import { drawAnyTarget, drawLargeValue, drawValueOperations } from '../plan/value-workload.ts'
+import { drawTracedOperations } from '../plan/traced-workload.ts'
+import {
+  drawAnyTarget,
+  drawLargeValue,
+  drawRateLimits,
+  drawValueOperations,
+  withReconnects,
+} from '../plan/value-workload.ts'
 import { byTime } from '../plan/workload.ts'
 import { World } from '../time/world.ts'
 import type { StoryFamily } from './scenario.ts'
@@ -62,7 +69,15 @@ export const counting: StoryFamily = {
     const parts = [[first, others[0] ?? ''], others.slice(1)]
     if (isForgetting) more.push({ kind: 'partition', atMs: 20_000, forMs: 25_000, parts })
     const later = plan.steps.filter(({ atMs }) => atMs >= FORMED_MS)
-    const steps = [...later, ...more, ...operations, ...large].sort(byTime)
+    const limits = drawRateLimits(new World(seed).rng('rate limits'), clientNames(NODES), plan.lengthMs)
+    const traced = drawTracedOperations(
+      new World(seed).rng('traced values'),
+      clientNames(NODES),
+      nodeNames(NODES),
+      plan.lengthMs,
+    )
+    const changes = withReconnects(new World(seed).rng('reconnects'), [...operations, ...limits, ...traced])
+    const steps = [...later, ...more, ...changes, ...large].sort(byTime)
     // Nodes that have forgotten each other, or have begun alone with an empty disk, meet at a seed. A core may lack one.
     const core = isForgetting || isLosing ? { nodes: [], links: [] } : plan.core
     return { ...plan, ...(isForgetting && { forgetAfterMs: FORGET_AFTER_MS }), core, steps }

@@ -4,10 +4,19 @@
  * readers see just before.
  */
 
-import { compareVersions, type Entry, type Version, valueVersionOf } from '../../../src/core/model/entry.ts'
+import {
+  compareVersions,
+  compareWrites,
+  type Entry,
+  isExpired,
+  type Version,
+  valueVersionOf,
+} from '../../../src/core/model/entry.ts'
+import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { formatIdempotencyKey } from '../../../src/core/model/idempotency-key.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
+import type { Replica } from '../../../src/core/replica.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import { Violation } from '../../history/violation.ts'
 import type { Checker, Scene } from '../../oracle/checker.ts'
@@ -16,12 +25,17 @@ import type { Ledger } from '../../oracle/ledger.ts'
 export function idempotency({ ledger }: Scene): Checker {
   /** Idempotency key → its writes. Nodes that had not yet seen each other's write may each have written the request. */
   const written = new Map<string, Version[]>()
-  /** Process → what its readers see of each key that changed since its start. */
+  /** Process → what its readers see of each key. */
   const processes = new WeakMap<object, Map<string, Entry>>()
   const checker: Checker = {
     id: 'I22',
     rule: 'a retried request is not written again at a node that has seen the first write, and a conditional write only happens while its condition holds',
     handles: { effects: ['notify'] },
+    replayed({ host }) {
+      if (host === undefined) return
+      const held = [...ledger.keys].flatMap((key) => host.replica.store.held(key) ?? [])
+      processes.set(host.replica, new Map(held.map((entry) => [entry.key, entry])))
+    },
     stepped({ name, host }, _now, input, effects) {
       if (host === undefined) return
       const found = getOrInsert(processes, host.replica, () => new Map())
@@ -48,7 +62,7 @@ export function idempotency({ ledger }: Scene): Checker {
         const former = versions.find((version) => host.replica.coverage.versionVector.covers(version))
         if (former !== undefined)
           throw new Violation(checker, `${name} writes ${last.key} again, although it has seen ${show(former)}`)
-        const broken = changes.find((change) => !mayBeWritten(change, found, ledger))
+        const broken = changes.find((change) => !isConditionMet(change, found.get(change.key), host.replica, ledger))
         if (broken !== undefined || effects.some((effect) => effect.kind === 'refuse' && effect.op === op))
           throw new Violation(checker, `${name} writes ${last.key}, although a condition does not hold`)
         // A removal keeps the version that it ends, so a node may know the version and not the removal.
@@ -60,14 +74,17 @@ export function idempotency({ ledger }: Scene): Checker {
   return checker
 }
 
-/** Whether the condition holds, or cannot be judged from outside. */
-function mayBeWritten({ key, ifVersion }: Change, shown: ReadonlyMap<string, Entry>, ledger: Ledger): boolean {
-  const before = shown.get(key)
-  if (ifVersion === undefined || before === undefined) return true
-  // An expired value disappears for readers before the node announces it, and nobody announces a touch.
-  if ([before, ...ledger.touchesOf(before)].some(({ expiresAt }) => expiresAt !== undefined)) return true
-  if (ifVersion === null) return before.kind === 'tombstone'
-  return before.kind === 'live' && compareVersions(valueVersionOf(before), ifVersion) === 0
+/** Whether the condition of a change held at a node that has just made it. `shown`: its latest event of the key before. */
+function isConditionMet({ ifVersion }: Change, shown: Entry | undefined, replica: Replica, ledger: Ledger): boolean {
+  if (ifVersion === undefined) return true
+  if (shown?.kind !== 'live') return ifVersion === null
+  // Nobody announces a touch, and an expired value disappears for readers before the node announces it.
+  const touches = ledger.touchesOf(shown).filter((touch) => replica.coverage.versionVector.covers(touch))
+  const current = touches.reduce((a, b) => (compareWrites(a, b) < 0 ? b : a), shown as Entry)
+  const nowMs = unixMsFromHlc(replica.state.clock.last)
+  if (ifVersion === null) return isExpired(current, nowMs)
+  // The stamp of the write may have carried the clock into the next millisecond.
+  return !isExpired(current, nowMs - 1) && compareVersions(valueVersionOf(shown), ifVersion) === 0
 }
 
 function show({ time, origin }: Version): string {

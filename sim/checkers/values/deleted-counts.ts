@@ -5,14 +5,14 @@
  * memory has removed the hidden shard before the new one arrived.
  */
 
-import { type Entry, isRemoval, type Version, valueVersionOf } from '../../../src/core/model/entry.ts'
+import { type Entry, isRemoval, valueVersionOf } from '../../../src/core/model/entry.ts'
 import { runOf, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { lettersOf, nameOf, type OriginId } from '../../../src/core/model/origin.ts'
 import { type CounterShard, decodeShard } from '../../../src/core/values/counter-shard.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
-import { getOrInsert } from '../../get-or-insert.ts'
 import type { Scene } from '../../oracle/checker.ts'
-import { isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
+import type { Ledger } from '../../oracle/ledger.ts'
+import { isSeen, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
 
 interface Start {
   readonly node: string
@@ -44,21 +44,12 @@ export class DeletedCounts {
 
   /** The sums that an element may have too much at these nodes. Other resets may have ended the beginning of each count. */
   mayStay(key: string, element: string, among: readonly SimNode[]): ReadonlySet<number> {
-    const { ledger, valueLedger } = this.#scene
-    const writes = [...ledger.keys]
-      .filter((place) => place.startsWith(shardPrefixOf(key, element)))
-      .flatMap((place) => ledger.writesOf(place))
-      .flatMap((one) => (one.kind === 'live' && !one.renews ? [{ ...one, shard: decodeShard(one.value) }] : []))
+    const { valueLedger } = this.#scene
     const deletes = valueLedger.of(key, '').filter(({ marker }) => marker !== undefined)
-    const byRun = new Map<string, number[]>()
-    for (const { how, version, number } of valueLedger.of(key, element))
-      if (how === 'add' && deletes.some((one) => this.#isMissed(one, version, writes, among)))
-        getOrInsert(byRun, lettersOf(version.origin), () => []).push(number)
-    let sums = new Set([0])
-    for (const numbers of byRun.values()) {
-      const rests = numbers.map((_, from) => numbers.slice(from).reduce((a, b) => a + b))
-      sums = new Set([...sums].flatMap((sum) => [sum, ...rests.map((rest) => sum + rest)]))
-    }
+    const isMissed = (addition: MadeOperation): boolean => deletes.some((one) => this.#isMissed(one, addition, among))
+    const sums = new Set(
+      suffixSumsByRun(valueLedger.of(key, element).filter((one) => one.how === 'add' && isMissed(one))),
+    )
     sums.delete(0)
     return sums
   }
@@ -71,22 +62,14 @@ export class DeletedCounts {
   }
 
   /** Whether the delete has seen the addition, a later shard still contains it, and the deleting node could not reset it. */
-  #isMissed(
-    deletion: MadeOperation,
-    addition: Version,
-    writes: readonly ShardWrite[],
-    among: readonly SimNode[],
-  ): boolean {
-    if (!isSeen(deletion.seen, addition)) return false
-    const [run, node] = [lettersOf(addition.origin), nameOf(deletion.version.origin)]
-    const at = writes.findLast((one) => runOf(one.key) === run && one.time <= addition.time)?.shard.at ?? 0
-    const isNamed = ({ shard }: ShardWrite): boolean => (shard.context?.seen.get(run)?.at ?? 0) >= at
-    const isCompaction = ({ shard }: ShardWrite): boolean => (shard.context?.compactedAt ?? 0) > 0
-    const later = writes
-      .filter((one) => !isSeen(deletion.seen, one))
-      .filter((one) => (runOf(one.key) === run ? one.shard.since <= at : isCompaction(one) && isNamed(one)))
+  #isMissed(deletion: MadeOperation, addition: MadeOperation, among: readonly SimNode[]): boolean {
+    if (!isSeen(deletion.seen, addition.version)) return false
+    const { ledger } = this.#scene
+    const node = nameOf(deletion.version.origin)
+    const later = continuedShards(ledger, deletion, addition)
     if (this.#orphaned.has(deletion) || !among.some(({ name }) => name === node)) return later.length > 0
     if (later.some((one) => this.#isGivenUpBefore(deletion, one))) return true
+    const { writes, isNamed } = countOf(ledger, addition)
     const resets = writes.filter((one) => !isSeen(deletion.seen, one) && isNamed(one) && !isCompaction(one))
     return this.#starts.some(
       ({ node: started, seen }) =>
@@ -96,4 +79,41 @@ export class DeletedCounts {
         !resets.some((one) => isSeen(seen, one)),
     )
   }
+}
+
+/** The shards that still contain an addition, and that the delete marker does not hide because it has not seen them. */
+export function continuedShards(
+  ledger: Ledger,
+  deletion: MadeOperation,
+  addition: MadeOperation,
+): readonly ShardWrite[] {
+  const run = lettersOf(addition.version.origin)
+  const { writes, at, isNamed } = countOf(ledger, addition)
+  return writes
+    .filter((one) => !isSeen(deletion.seen, one))
+    .filter((one) => (runOf(one.key) === run ? one.shard.since <= at : isCompaction(one) && isNamed(one)))
+}
+
+interface Count {
+  /** All shards that nodes have written for the element of an addition. */
+  readonly writes: readonly ShardWrite[]
+  /** The position of the addition in the count of its run. */
+  readonly at: number
+  /** Whether the context of a shard names the addition. */
+  isNamed(write: ShardWrite): boolean
+}
+
+function countOf(ledger: Ledger, { key, element, version }: MadeOperation): Count {
+  const prefix = shardPrefixOf(key, element)
+  const writes = [...ledger.keys]
+    .filter((place) => place.startsWith(prefix))
+    .flatMap((place) => ledger.writesOf(place))
+    .flatMap((one) => (one.kind === 'live' && !one.renews ? [{ ...one, shard: decodeShard(one.value) }] : []))
+  const run = lettersOf(version.origin)
+  const at = writes.findLast((one) => runOf(one.key) === run && one.time <= version.time)?.shard.at ?? 0
+  return { writes, at, isNamed: ({ shard }) => (shard.context?.seen.get(run)?.at ?? 0) >= at }
+}
+
+function isCompaction({ shard }: ShardWrite): boolean {
+  return (shard.context?.compactedAt ?? 0) > 0
 }

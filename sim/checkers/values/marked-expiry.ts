@@ -18,10 +18,10 @@ import { readMarkers } from '../../../src/core/values/markers.ts'
 import type { Value } from '../../../src/core/values/value.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
-import { isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
+import { endOf, isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
 
 /** The stamp of a call differs so much from the time from which its expiry counts, ms. */
-const ROUNDING_MS = 5
+export const ROUNDING_MS = 5
 
 /** The first wrong element of a value in words; `undefined` without one. `nowMs`: the clock of the replica. */
 export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: number): string | undefined {
@@ -40,7 +40,7 @@ export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: 
   for (const ask of marked) {
     const later = calls.filter((one) => one !== ask && !isSeen(ask.seen, one.version))
     const inMs = endOf(ask) - nowMs
-    const early = inMs > ROUNDING_MS && later.every((one) => isOverruled(one, ask))
+    const early = inMs > ROUNDING_MS && later.every((one) => isOverruled(scene, one, ask))
     const lost = early ? ask.found.find((one) => covers(one) && isLost(scene, value, one, ask, nowMs)) : undefined
     if (lost !== undefined) return `${key}${elementOf(lost.key)} has ended ${inMs} ms before its latest expiry`
     const kept = inMs < -ROUNDING_MS ? visible.find((one) => hasOutlived(scene, one, ask, later)) : undefined
@@ -49,24 +49,23 @@ export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: 
   return undefined
 }
 
-function endOf({ version, number }: MadeOperation): number {
-  return unixMsFromHlc(version.time) + 1_000 * number
-}
-
 /** Whether a call that `ask` has not seen loses to it, and has hidden nothing. */
-function isOverruled(call: MadeOperation, ask: MadeOperation): boolean {
-  return call.how !== 'delete' && !call.followsEnd && isEarlier(call, ask)
+function isOverruled(scene: Scene, call: MadeOperation, ask: MadeOperation): boolean {
+  return call.how !== 'delete' && !call.followsEnd && isEarlier(scene, call, ask)
 }
 
 /**
  * Within one millisecond the last stamp of a call depends on the number of its writes, so the times in the markers decide.
  * Of two requests at the very same time, the longer expiry counts as the later one.
  */
-function isEarlier(call: MadeOperation, ask: MadeOperation): boolean {
+function isEarlier({ ledger }: Scene, call: MadeOperation, ask: MadeOperation): boolean {
   const [callAt, askAt] = [askedAtOf(call), askedAtOf(ask)]
   const isSameMs = unixMsFromHlc(call.version.time) === unixMsFromHlc(ask.version.time)
-  if (!isSameMs || callAt === undefined || askAt === undefined) return call.version.time < ask.version.time
-  return callAt === askAt ? endOf(call) <= endOf(ask) : callAt < askAt
+  const isStampEarlier = call.version.time < ask.version.time
+  if (!isSameMs || callAt === undefined || askAt === undefined) return isStampEarlier
+  const isMarkerEarlier = callAt === askAt ? endOf(call) <= endOf(ask) : callAt < askAt
+  ledger.exemptions.grant('expiriesInOneMs', isMarkerEarlier !== isStampEarlier)
+  return isMarkerEarlier
 }
 
 /** HLC; `undefined` unless the call has written an expiry marker. */
@@ -96,17 +95,13 @@ function isLost(
 }
 
 /** Whether an element was written before the end, and each other call has either lost to `ask` or has seen both. */
-function hasOutlived(
-  { ledger, plan }: Scene,
-  entry: Entry,
-  ask: MadeOperation,
-  others: readonly MadeOperation[],
-): boolean {
+function hasOutlived(scene: Scene, entry: Entry, ask: MadeOperation, others: readonly MadeOperation[]): boolean {
+  const { ledger, plan } = scene
   const version = valueVersionOf(entry)
   if (unixMsFromHlc(version.time) >= endOf(ask) - ROUNDING_MS) return false
   const hasSeenEnd = ({ seen, version: { time } }: MadeOperation): boolean =>
     isSeen(seen, ask.version) && isSeen(seen, version) && unixMsFromHlc(time) > endOf(ask) + ROUNDING_MS
-  const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && isEarlier(one, ask)
+  const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && isEarlier(scene, one, ask)
   if (!others.every((one) => hasLost(one) || hasSeenEnd(one))) return false
   // The marker goes without the word of forgotten members, at a node that does not know the author of the element.
   const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)

@@ -18,6 +18,7 @@ import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { DeletedCounts } from './deleted-counts.ts'
+import { possibleTotals } from './expiring-totals.ts'
 import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
 import { SweptMarkers } from './swept-markers.ts'
@@ -74,8 +75,10 @@ export class MergedValues extends SceneChecker implements Checker {
       const twice = valueLedger.addedTwice((version) => replica.coverage.versionVector.covers(version))
       if (twice !== undefined)
         throw this.broken(`${node.name} has counted one addition of ${twice.number} to ${twice.key} twice`)
-      for (const key of valueLedger.keys)
-        if (!valueLedger.ending.has(key)) this.#checkNumbers(node, replica, key, among)
+      for (const key of valueLedger.keys) {
+        if (valueLedger.ending.has(key)) this.#checkExpiringNumbers(node, replica, key, among)
+        else this.#checkNumbers(node, replica, key, among)
+      }
     }
   }
 
@@ -100,8 +103,7 @@ export class MergedValues extends SceneChecker implements Checker {
     const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
     const value = freshIndex(replica, key, 1)
     for (const element of valueLedger.elementsOf(key)) {
-      const found = contentOf(value.element(element))
-      const number = found instanceof Uint8Array ? Number(Buffer.from(found).toString()) : found
+      const number = numberIn(value, element)
       if (number === valueLedger.expected(key, element, covers)) continue
       const place = elementKeyOf(key, element)
       const stored = replica.store.held(place)
@@ -111,6 +113,30 @@ export class MergedValues extends SceneChecker implements Checker {
       const surplus = (number ?? Number.NaN) - (expected ?? 0)
       if (this.isExempt('deletedCountStays', this.#deletedCounts.mayStay(key, element, among).has(surplus))) continue
       throw this.broken(`${node.name} finds ${number} in ${key}${element} instead of ${expected}`)
+    }
+  }
+
+  #checkExpiringNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {
+    const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
+    const nowMs = node.readMs()
+    const value = freshIndex(replica, key, nowMs)
+    for (const element of this.scene.valueLedger.elementsOf(key)) {
+      const number = numberIn(value, element) ?? 0
+      const totals = possibleTotals(this.scene, key, element, { covers, nowMs })
+      if (totals.has(number)) {
+        this.isExempt('contestedExpiry', totals.size > 1)
+        continue
+      }
+      const surpluses = [...this.#deletedCounts.mayStay(key, element, among)]
+      if (
+        this.isExempt(
+          'deletedCountStays',
+          surpluses.some((surplus) => totals.has(number - surplus)),
+        )
+      )
+        continue
+      const expected = [...totals].sort((a, b) => a - b).join(' or ')
+      throw this.broken(`${node.name} finds ${number} in ${key}${element}, which has an expiry, instead of ${expected}`)
     }
   }
 
@@ -129,4 +155,9 @@ export class MergedValues extends SceneChecker implements Checker {
     if (Math.max(...ends) - Math.min(...ends) > APART_MS_MAX)
       throw this.broken(`${value.key} ends in parts at ${node.name}: ${ends.join(', ')}`)
   }
+}
+
+function numberIn(value: Value, element: string): number | undefined {
+  const found = contentOf(value.element(element))
+  return found instanceof Uint8Array ? Number(Buffer.from(found).toString()) : found
 }

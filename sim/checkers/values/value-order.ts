@@ -1,0 +1,192 @@
+/**
+ * I40: no observer sees a merged value go back. An addition or a member that it has seen stays until a removal that had seen it,
+ * and then never returns. There are three kinds of observers: a session across all its nodes, which also knows its own changes and
+ * its events; the watches of a session; and all readers of one process. A session starts afresh after `ERR_BEHIND`.
+ *
+ * The checker judges the traced values of `oracle/traced-values.ts`. I10 checks that a watch ends at the latest state.
+ */
+
+import type { Entry, Version } from '../../../src/core/model/entry.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
+import type { Call, WatchEvents } from '../../history/history.ts'
+import type { Checker } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { elementOfPart, isTraced, type Part, partOf, partsIn } from '../../oracle/traced-values.ts'
+import { isSeen, type MadeOperation, placeOf, writesRemovalOf } from '../../oracle/value-ledger.ts'
+import { isRemovedAheadOf } from '../../oracle/write-fate.ts'
+import { continuedShards } from './deleted-counts.ts'
+
+interface Sighting {
+  readonly state: 'present' | 'removed'
+  /** When the observer learned this. Only reads that began later must reflect it. */
+  readonly atMs: number
+}
+
+/** Key → part → what the observer knows of it. */
+type Knowledge = Map<string, Map<Part, Sighting>>
+
+/** One value in the answer to a read, or in an event. */
+interface View {
+  readonly key: string
+  readonly parts: ReadonlySet<Part>
+  readonly node: string
+  readonly askedMs: number
+}
+
+export class ValueOrder extends SceneChecker implements Checker {
+  readonly id = 'I40'
+  readonly rule =
+    'reads and events of a merged value keep each change that their session or node has seen, and a removed part does not return'
+  /** By client. */
+  readonly #sessions = new Map<string, Knowledge>()
+  readonly #watches = new Map<string, Knowledge>()
+  /** By the host of a process. */
+  readonly #processes = new WeakMap<object, Knowledge>()
+  /** Open read → the host of the process that it went to. */
+  readonly #hosts = new WeakMap<Call, object>()
+
+  called(call: Call): void {
+    const isRead = call.operation.kind === 'get' || call.operation.kind === 'scan'
+    const host = isRead ? this.nodeOf(call.node)?.host : undefined
+    if (host !== undefined) this.#hosts.set(call, host)
+  }
+
+  ended(call: Call): void {
+    const host = this.#hosts.get(call)
+    if (call.outcome !== 'ok' || host === undefined) return
+    const { client, node, calledMs } = call
+    for (const [key, entry] of this.#tracedEntriesOf(call)) {
+      const view = { key, parts: partsIn(entry), node, askedMs: calledMs }
+      this.#judge(
+        `a reader of ${node}`,
+        getOrInsert(this.#processes, host, () => new Map()),
+        view,
+      )
+      this.#judge(client, knowledgeOf(this.#sessions, client), view)
+    }
+  }
+
+  watched({ client, node, entries }: WatchEvents): void {
+    const { nowMs } = this.scene.world
+    for (const entry of entries) {
+      if (!isTraced(entry.key)) continue
+      const view = { key: entry.key, parts: partsIn(entry), node, askedMs: nowMs }
+      const watch = knowledgeOf(this.#watches, client)
+      this.#judge(`the watch of ${client}`, watch, view)
+      // An event may be older than the answer to a read, so the session only learns from it.
+      for (const [part, { state }] of watch.get(entry.key) ?? []) this.#learn(client, entry.key, part, state)
+    }
+  }
+
+  valueChanged(client: string, version: Version): void {
+    const { valueLedger } = this.scene
+    const change = valueLedger.operationAt(version)
+    if (change === undefined || !isTraced(change.key)) return
+    if (isInsertion(change)) {
+      this.#learn(client, change.key, partOf(change), 'present')
+      return
+    }
+    for (const element of valueLedger.elementsOf(change.key)) {
+      if (!writesRemovalOf(change, element)) continue
+      const removed = valueLedger
+        .of(change.key, element)
+        .filter((one) => isInsertion(one) && isSeen(change.seen, one.version))
+      for (const one of removed) this.#learn(client, change.key, partOf(one), 'removed')
+    }
+  }
+
+  fellBehind(client: string): void {
+    this.#sessions.delete(client)
+    this.#watches.delete(client)
+  }
+
+  /** The traced values that a read has covered. A scan also covers those that it does not list. */
+  #tracedEntriesOf({ operation, entry, entries = [] }: Call): ReadonlyMap<string, Entry | undefined> {
+    const covered = new Map<string, Entry | undefined>()
+    if (operation.kind === 'get' && isTraced(operation.key)) covered.set(operation.key, entry)
+    if (operation.kind !== 'scan') return covered
+    const lastKey = entries.length < operation.limit ? undefined : entries.at(-1)?.key
+    for (const key of this.scene.valueLedger.keys) {
+      const isInPage = key.startsWith(operation.prefix) && (lastKey === undefined || key <= lastKey)
+      if (isTraced(key) && isInPage)
+        covered.set(
+          key,
+          entries.find((one) => one.key === key),
+        )
+    }
+    return covered
+  }
+
+  #learn(client: string, key: string, part: Part, state: Sighting['state']): void {
+    const sightings = getOrInsert(knowledgeOf(this.#sessions, client), key, () => new Map())
+    const former = sightings.get(part)?.state
+    if (former !== 'removed' && former !== state) sightings.set(part, { state, atMs: this.scene.world.nowMs })
+  }
+
+  #judge(observer: string, knowledge: Knowledge, view: View): void {
+    const { key, parts, node, askedMs } = view
+    const atMs = this.scene.world.nowMs
+    const sightings = getOrInsert(knowledge, key, () => new Map())
+    for (const [part, sighting] of sightings) {
+      const isUnchanged = parts.has(part) === (sighting.state === 'present')
+      if (isUnchanged || sighting.atMs > askedMs) continue
+      const attempts = this.#attemptsOf(key, part)
+      if (sighting.state === 'present' && this.#isRemoved(attempts)) {
+        sightings.set(part, { state: 'removed', atMs })
+        continue
+      }
+      const isExcused = sighting.state === 'present' ? this.#mayBeMissing(attempts, node) : this.#mayReturn(attempts)
+      if (!isExcused) {
+        const fault = sighting.state === 'present' ? 'lacks it, although no removal has seen it' : 'shows it again'
+        throw this.broken(`${observer} has seen "${part}" of ${key} as ${sighting.state}, and now ${node} ${fault}`)
+      }
+      sightings.delete(part)
+    }
+    for (const part of parts) {
+      if (sightings.has(part)) continue
+      if (this.#attemptsOf(key, part).length === 0)
+        throw this.broken(`${node} shows "${part}" in ${key}, which no client has added`)
+      sightings.set(part, { state: 'present', atMs })
+    }
+  }
+
+  /** The operations that have inserted this part: one, or several if nodes have repeated the call. */
+  #attemptsOf(key: string, part: Part): readonly MadeOperation[] {
+    return this.scene.valueLedger.of(key, elementOfPart(part)).filter((one) => isInsertion(one) && partOf(one) === part)
+  }
+
+  #isRemoved(attempts: readonly MadeOperation[]): boolean {
+    return attempts.some((one) => this.#removalsOf(one).length > 0)
+  }
+
+  #removalsOf({ key, element, version }: MadeOperation): readonly MadeOperation[] {
+    return this.scene.valueLedger.resetsOf(key, element).filter((one) => !isInsertion(one) && isSeen(one.seen, version))
+  }
+
+  #mayBeMissing(attempts: readonly MadeOperation[], node: string): boolean {
+    const { ledger } = this.scene
+    const seen = this.nodeOf(node)?.host?.replica.coverage.versionVector
+    return attempts.some((one) => {
+      if (this.isExempt('writeOnLostDisks', ledger.wiped.has(one.version))) return true
+      return seen !== undefined && isRemovedAheadOf(ledger, seen, placeOf(one), one.version)
+    })
+  }
+
+  #mayReturn(attempts: readonly MadeOperation[]): boolean {
+    const { ledger } = this.scene
+    if (this.isExempt('memberInsertedTwice', attempts.length > 1 && attempts[0]?.how === 'put')) return true
+    return attempts.some((one) => {
+      const markers = this.#removalsOf(one).filter(({ marker }) => marker !== undefined)
+      const isContinued = one.how === 'add' && markers.some((marker) => continuedShards(ledger, marker, one).length > 0)
+      return this.isExempt('deletedCountShows', isContinued) || ledger.isCornerCase(placeOf(one), one.version)
+    })
+  }
+}
+
+function isInsertion({ how }: MadeOperation): boolean {
+  return how === 'add' || how === 'put'
+}
+
+function knowledgeOf(byClient: Map<string, Knowledge>, client: string): Knowledge {
+  return getOrInsert(byClient, client, () => new Map())
+}
