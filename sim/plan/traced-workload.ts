@@ -1,6 +1,6 @@
 /**
  * Draws the operations on traced values, whose content reveals which changes it includes: clients change, read, scan and watch a
- * counter, a map, a ranking and a set, and move between nodes. I40 judges what they see.
+ * counter, a map, a ranking and a set, and move between nodes. I38 judges what they see.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'

@@ -1,4 +1,4 @@
-/** Clients publish messages and subscribe to them, and fail over between the nodes. I43 judges what they receive. */
+/** Clients publish messages and subscribe to them, and fail over between the nodes. I40 judges what they receive. */
 
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'

@@ -1,4 +1,4 @@
-/** Clients keep mirrors of the keys that the other workloads write, and fail over between the nodes. I42 judges them. */
+/** Clients keep mirrors of the keys that the other workloads write, and fail over between the nodes. I39 judges them. */
 
 import { string } from '../../src/client/codecs/codec.ts'
 import type { StatusChange } from '../../src/client/connection/connection.ts'

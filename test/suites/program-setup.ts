@@ -2,8 +2,6 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { areBundlesCurrent, bundleAll } from '../../scripts/bundles.ts'
-import { noteCommit } from '../../scripts/commit-note.ts'
 import { ROOT } from './doc-page.ts'
 
 /** All projects but the tests themselves, which run from their sources. `npm run build` checks their types. */
@@ -13,6 +11,10 @@ export async function setup(): Promise<void> {
   const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
   const { status } = spawnSync(process.execPath, [compiler, '-b', ...PROJECTS], { cwd: ROOT, stdio: 'inherit' })
   if (status !== 0) throw new Error('the sources have type errors: see above')
+
+  // These imports resolve to the compiled scripts, which may have been missing or outdated until now.
+  const { areBundlesCurrent, bundleAll } = await import('../../scripts/bundles.ts')
+  const { noteCommit } = await import('../../scripts/commit-note.ts')
   if (!areBundlesCurrent(ROOT)) await bundleAll(ROOT)
   noteCommit(ROOT)
 }

@@ -1,5 +1,5 @@
 /**
- * I43: a subscriber receives a message at most once, and a `gap` wherever it may have missed one that reached its node. A
+ * I40: a subscriber receives a message at most once, and a `gap` wherever it may have missed one that reached its node. A
  * node delivers a message only when it has the writes that were visible on the publisher's node, or a minute later.
  */
 
@@ -39,7 +39,7 @@ interface Received {
 }
 
 export class Messages extends SceneChecker implements Checker {
-  readonly id = 'I43'
+  readonly id = 'I40'
   readonly rule =
     'a subscriber receives a message at most once, after the writes before it, and a gap where its connection lost messages'
   readonly handles: Handles = {}

@@ -1,5 +1,5 @@
 /**
- * I42: a mirror shows only values that were written, and never an older value of a key than before. It lacks no change of
+ * I39: a mirror shows only values that were written, and never an older value of a key than before. It lacks no change of
  * its node for longer than `ageMs` admits, so in the end it equals its node. A closed mirror keeps its last state.
  */
 
@@ -43,7 +43,7 @@ interface MirrorState extends OpenedMirror {
 }
 
 export class Mirrors extends SceneChecker implements Checker {
-  readonly id = 'I42'
+  readonly id = 'I39'
   readonly rule =
     'a mirror shows only written values, never goes back, and lacks no change of its node for longer than its age admits'
   readonly handles: Handles = {}

@@ -1,5 +1,5 @@
 /**
- * I40: no observer sees a merged value go back. An addition or a member that it has seen stays until a removal that had seen it,
+ * I38: no observer sees a merged value go back. An addition or a member that it has seen stays until a removal that had seen it,
  * and then never returns. There are three kinds of observers: a session across all its nodes, which also knows its own changes and
  * its events; the watches of a session; and all readers of one process. A session starts afresh after `ERR_BEHIND`.
  *
@@ -34,7 +34,7 @@ interface View {
 }
 
 export class ValueOrder extends SceneChecker implements Checker {
-  readonly id = 'I40'
+  readonly id = 'I38'
   readonly rule =
     'reads and events of a merged value keep each change that their session or node has seen, and a removed part does not return'
   /** By client. */

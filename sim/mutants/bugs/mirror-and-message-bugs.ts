@@ -10,7 +10,7 @@ const HELD_MESSAGES = 'src/host/messages/held-messages.ts'
 const BUGS: readonly Mutant[] = [
   {
     id: 'mirror-ignores-deletes',
-    checker: 'I42',
+    checker: 'I39',
     text: 'A mirror keeps the keys that are deleted, evicted or expired.',
     file: MIRROR,
     find: 'this.#sizes.delete(key);\n            this.#remove(key);',
@@ -18,7 +18,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'mirror-stale-after-reset',
-    checker: 'I42',
+    checker: 'I39',
     text: 'After a reset, a mirror keeps the keys that the new state lacks.',
     file: MIRROR,
     find: 'if (!this.#sizes.has(key))',
@@ -26,7 +26,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'mirror-of-lagging-node',
-    checker: 'I42',
+    checker: 'I39',
     text: 'A mirror takes the state of a node that lacks writes which the mirror has shown.',
     file: 'src/client/connection/session-guarantees.ts',
     find: 'if (this.#seen.isEmpty)',
@@ -34,7 +34,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'mirror-age-without-silence',
-    checker: 'I42',
+    checker: 'I39',
     text: 'The age of a mirror leaves out the time for which its connection was silent before it broke.',
     file: WATCHES,
     find: 'this.#getLink().heardMs',
@@ -42,7 +42,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'message-before-its-writes',
-    checker: 'I43',
+    checker: 'I40',
     text: 'A message does not name the writes that were visible before it.',
     file: 'src/host/messages/messages.ts',
     find: 'this.#api.recentWrites()',
@@ -50,7 +50,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'message-at-shutdown',
-    checker: 'I43',
+    checker: 'I40',
     text: 'A node that is stopping delivers the messages whose writes it lacks.',
     file: HELD_MESSAGES,
     find: "if (error?.code === 'ERR_CLOSED')",
@@ -58,7 +58,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'message-copied',
-    checker: 'I43',
+    checker: 'I40',
     text: 'A node delivers each copy of a message that the network has duplicated.',
     file: 'src/host/messages/signals.ts',
     find: 'number <= seen.highestDirect',
@@ -66,7 +66,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'message-again-after-failover',
-    checker: 'I43',
+    checker: 'I40',
     text: 'A subscriber receives a message again if it reaches its next node late.',
     file: SUBSCRIPTIONS,
     find: 'if (mayBeRepeated(subscription, reply))',
@@ -74,7 +74,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'messages-without-gap',
-    checker: 'I43',
+    checker: 'I40',
     text: 'A subscriber is not told that it may have missed messages while it was disconnected.',
     file: SUBSCRIPTIONS,
     find: 'isGap || isBegun',
