@@ -74,14 +74,19 @@ export function allPages(): readonly DocPage[] {
   return paths.filter((path) => path.endsWith('.md')).map((path) => new DocPage(path.replaceAll(sep, '/')))
 }
 
+/** The anchor that code hosts generate for a heading. */
+export function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-')
+}
+
 /** The anchors that code hosts generate for headings, with a number for repeated ones, and all explicit anchors. */
 function anchors(text: string): readonly string[] {
   const times = new Map<string, number>()
   const ofHeadings = [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => {
-    const anchor = heading
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-')
+    const anchor = anchorOf(heading)
     const before = times.get(anchor) ?? 0
     times.set(anchor, before + 1)
     return before === 0 ? anchor : `${anchor}-${before}`
