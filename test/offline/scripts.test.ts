@@ -155,6 +155,17 @@ class Stage {
   }
 }
 
+/** Conflicts of different keys come in no particular order, which shifts with the timing of the simulation. */
+function withSortedConflicts(text: string): string {
+  const keyOf = (line: string): string => line.slice(0, line.indexOf(':'))
+  return text.replace(/^! conflict at .*(\n! conflict at .*)+/gm, (conflicts) =>
+    conflicts
+      .split('\n')
+      .sort((a, b) => keyOf(a).localeCompare(keyOf(b)))
+      .join('\n'),
+  )
+}
+
 it.each(readdirSync(FOLDER))('%s', async (name) => {
   const blocks = readFileSync(join(FOLDER, name), 'utf8').trimEnd().split('\n\n')
   const played: string[] = []
@@ -165,7 +176,7 @@ it.each(readdirSync(FOLDER))('%s', async (name) => {
       for (const block of blocks) {
         const [commands = ''] = block.split(RULE)
         for (const command of commands.split('\n')) if (!command.startsWith('#')) await stage.run(command)
-        played.push([commands, stage.lines.splice(0).join('\n')].filter(Boolean).join(RULE))
+        played.push([commands, withSortedConflicts(stage.lines.splice(0).join('\n'))].filter(Boolean).join(RULE))
       }
     },
   )

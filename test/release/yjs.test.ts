@@ -68,7 +68,8 @@ describe.each(releasesWith('Yjs'))('a Yjs document of $commit', (release) => {
     // Only writers compact. So each version compacts the other's updates, and then both write at once.
     await type(current)
     await eventually(async () => (await node.count()) < 30)
-    while ((await node.keys().toArray()).some((key) => !key.includes('_'))) {
+    const keysOfCurrent = new Set(await node.keys().toArray())
+    while ((await node.keys().toArray()).some((key) => keysOfCurrent.has(key))) {
       old.text.insert(0, LONG_TEXT)
       old.text.delete(0, LONG_TEXT.length)
       await type(old)
