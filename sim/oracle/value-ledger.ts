@@ -23,6 +23,8 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
   readonly plain: Version | undefined
   /** The version vector of the node before. */
   readonly seen: ReadonlyMap<OriginId, number>
+  /** Key → version of the entries that the node showed ahead of that vector, by the rule `room`. A marker does not hide them. */
+  readonly seenAhead: ReadonlyMap<string, Version>
   /** The marker that it wrote: an expiry marker for `expire`, otherwise a delete marker. */
   readonly marker: Entry | undefined
   /** Whether readers found no value before, and whether an expiry marker had ended a value of this key. */
@@ -119,7 +121,7 @@ export class ValueLedger {
     const resets = this.resetsOf(key, element).filter((one) => covers(countWriteOf(one, element)))
     return this.of(key, element).filter((one) => {
       const write = countWriteOf(one, element)
-      return one.how === 'add' && covers(write) && !resets.some(({ seen }) => isSeen(seen, write))
+      return one.how === 'add' && covers(write) && !resets.some((reset) => hasSeen(reset, one, write))
     })
   }
 
@@ -128,7 +130,7 @@ export class ValueLedger {
     const latest = this.latestContentOf(key, element, covers, outlived)
     if (latest === undefined) return undefined
     const removals = this.resetsOf(key, element).filter(({ how }) => how === 'remove' || how === 'delete')
-    const isEnded = removals.some((one) => covers(contentWriteOf(one, element)) && isSeen(one.seen, latest.plain))
+    const isEnded = removals.some((one) => covers(contentWriteOf(one, element)) && hasSeen(one, latest, latest.plain))
     return isEnded ? undefined : latest
   }
 
@@ -178,6 +180,14 @@ function countWriteOf({ key, writes, marker, version }: MadeOperation, element: 
 /** The write by which an operation ends the content of an element. */
 function contentWriteOf({ key, writes, marker, version }: MadeOperation, element: string): Version {
   return writes.get(elementKeyOf(key, element)) ?? marker ?? version
+}
+
+/** Whether the node of `reset` had the write by which `change` has added to an element, or has given it its content. */
+export function hasSeen(reset: MadeOperation, change: MadeOperation, write: Version): boolean {
+  if (isSeen(reset.seen, write)) return true
+  const isMarked = reset.element === '' && reset.marker !== undefined
+  const shown = isMarked ? undefined : reset.seenAhead.get(placeOf(change))
+  return shown !== undefined && compareVersions(shown, write) >= 0
 }
 
 export function isSeen(seen: ReadonlyMap<OriginId, number>, { origin, time }: Version): boolean {

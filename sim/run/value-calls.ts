@@ -3,7 +3,7 @@
  * seen and written. A call without an answer is repeated with its idempotency key, at the same node or at the next one.
  */
 
-import type { Entry, Version } from '../../src/core/model/entry.ts'
+import { type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
 import {
   DELETE_MARKER,
   EXPIRY_MARKER,
@@ -50,7 +50,7 @@ interface Deferred {
 }
 
 /** What a node has just before it makes a call. */
-interface Before extends Pick<MadeOperation, 'seen' | 'begins' | 'followsEnd' | 'found'> {
+interface Before extends Pick<MadeOperation, 'seen' | 'seenAhead' | 'begins' | 'followsEnd' | 'found'> {
   /** Origin → the time of its latest write, also if that is ahead of the clock. */
   readonly latest: ReadonlyMap<OriginId, number>
 }
@@ -150,6 +150,7 @@ export class ValueCalls {
     const elements = value !== undefined && how === 'expire' ? [...value.elements()] : []
     return {
       seen: new Map(versionVector.toEntries()),
+      seenAhead: entriesAhead(replica, key),
       latest: new Map(latestWrites.toEntries()),
       begins: value?.type === undefined,
       followsEnd: (value?.markers.end.at ?? 0) > 0,
@@ -179,6 +180,18 @@ export class ValueCalls {
     this.#tally.count('valuesChanged')
     if (marker !== undefined) this.#tally.count('markersWritten')
   }
+}
+
+/** Key → version of the entries of a value that a reconciliation has applied before its commit. */
+function entriesAhead({ coverage, store }: Replica, key: string): ReadonlyMap<string, Version> {
+  const ahead = new Map<string, Version>()
+  for (const origin of store.originIndex.origins)
+    for (const rows of store.originIndex.rowsAbove(origin, coverage.versionVector.get(origin)))
+      for (const row of rows) {
+        const entry = store.records.entryAt(row)
+        if (shownKeyOf(entry.key) === key) ahead.set(entry.key, valueVersionOf(entry))
+      }
+  return ahead
 }
 
 /** The entries that the node's own run has written since it had these latest writes, in the order of their writing. */

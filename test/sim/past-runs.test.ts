@@ -543,6 +543,21 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'put', atMs: 1613, client: 'c1', key: 'k8', value: 'v55', ifKnown: true },
     ],
   },
+  'I30: the field of a forgotten member outlives a removal in a map with an expiry': {
+    seed: 1,
+    nodes: 2,
+    clients: 2,
+    lengthMs: 36_000,
+    forgetAfterMs: 10_500,
+    steps: [
+      { kind: 'change', atMs: 3_000, client: 'c1', how: 'put', key: 'e0', element: 'fa', number: 1 },
+      { kind: 'change', atMs: 3_100, client: 'c1', how: 'expire', key: 'e0', element: '', number: 500 },
+      { kind: 'partition', atMs: 4_000, parts: [['n1'], ['n2']], forMs: 30_000 },
+      { kind: 'change', atMs: 20_000, client: 'c1', how: 'put', key: 'e0', element: 'fb', number: 6 },
+      { kind: 'change', atMs: 21_000, client: 'c2', how: 'put', key: 'e0', element: 'fb', number: 24 },
+      { kind: 'change', atMs: 22_000, client: 'c2', how: 'remove', key: 'e0', element: 'fb', number: 0 },
+    ],
+  },
   'L2: a replayed pull gets entries and vectors of the same instant': {
     seed: 12,
     nodes: 5,

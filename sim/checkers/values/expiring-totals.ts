@@ -22,8 +22,14 @@ export interface NodeView {
   readonly nowMs: number
 }
 
-/** The totals that a node may find in an element. A missing element counts as 0. */
-export function possibleTotals(scene: Scene, key: string, element: string, view: NodeView): ReadonlySet<number> {
+/** The totals that a node may find in an element. A missing element counts as 0. `outlived`: see `ValueLedger.expected`. */
+export function possibleTotals(
+  scene: Scene,
+  key: string,
+  element: string,
+  view: NodeView,
+  outlived?: Version,
+): ReadonlySet<number> {
   const { valueLedger } = scene
   const calls = valueLedger.allOf(key)
   const passedEnds = calls.map(endOf).filter((endMs) => endMs <= view.nowMs + ROUNDING_MS)
@@ -37,9 +43,9 @@ export function possibleTotals(scene: Scene, key: string, element: string, view:
     .of(key, element)
     .filter(({ how, version }) => how === 'add' && view.covers(version) && mayHaveExpired(version))
     .filter((one) => !isWindowOver(scene, one, calls, view) && !calls.some((ask) => hasEnded(ask, one, calls, view)))
-  const content = valueLedger.contentOf(key, element, view.covers)
+  const content = valueLedger.contentOf(key, element, view.covers, outlived)
   const bases = content === undefined ? [0] : [content.number]
-  const latestPut = valueLedger.latestContentOf(key, element, view.covers)
+  const latestPut = valueLedger.latestContentOf(key, element, view.covers, outlived)
   if (latestPut !== undefined && mayHaveExpired(latestPut.plain)) bases.push(0, latestPut.number)
   return new Set([...suffixSumsByRun(doubtful)].flatMap((sum) => bases.map((base) => base + certainSum + sum)))
 }

@@ -99,16 +99,13 @@ export class MergedValues extends SceneChecker implements Checker {
   }
 
   #checkNumbers(node: SimNode, replica: Replica, key: string, among: readonly SimNode[]): void {
-    const { ledger, valueLedger } = this.scene
+    const { valueLedger } = this.scene
     const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
     const value = freshIndex(replica, key, 1)
     for (const element of valueLedger.elementsOf(key)) {
       const number = numberIn(value, element)
       if (number === valueLedger.expected(key, element, covers)) continue
-      const place = elementKeyOf(key, element)
-      const stored = replica.store.held(place)
-      const held = stored !== undefined && ledger.isCornerCase(place, stored) ? stored : undefined
-      const expected = valueLedger.expected(key, element, covers, held && valueVersionOf(held))
+      const expected = valueLedger.expected(key, element, covers, this.#outlivedContent(replica, key, element))
       if (number === expected) continue
       const surplus = (number ?? Number.NaN) - (expected ?? 0)
       if (this.isExempt('deletedCountStays', this.#deletedCounts.mayStay(key, element, among).has(surplus))) continue
@@ -122,7 +119,10 @@ export class MergedValues extends SceneChecker implements Checker {
     const value = freshIndex(replica, key, nowMs)
     for (const element of this.scene.valueLedger.elementsOf(key)) {
       const number = numberIn(value, element) ?? 0
-      const totals = possibleTotals(this.scene, key, element, { covers, nowMs })
+      const view = { covers, nowMs }
+      let totals = possibleTotals(this.scene, key, element, view)
+      if (!totals.has(number))
+        totals = possibleTotals(this.scene, key, element, view, this.#outlivedContent(replica, key, element))
       if (totals.has(number)) {
         this.isExempt('contestedExpiry', totals.size > 1)
         continue
@@ -138,6 +138,13 @@ export class MergedValues extends SceneChecker implements Checker {
       const expected = [...totals].sort((a, b) => a - b).join(' or ')
       throw this.broken(`${node.name} finds ${number} in ${key}${element}, which has an expiry, instead of ${expected}`)
     }
+  }
+
+  /** The version of the content that a node holds, if it may have outlived a newer removal. That counts as an exemption. */
+  #outlivedContent({ store }: Replica, key: string, element: string): Version | undefined {
+    const place = elementKeyOf(key, element)
+    const held = store.held(place)
+    return held !== undefined && this.scene.ledger.isCornerCase(place, held) ? valueVersionOf(held) : undefined
   }
 
   #checkIndex(node: SimNode, replica: Replica, key: string): void {

@@ -12,7 +12,7 @@ import type { Call, WatchEvents } from '../../history/history.ts'
 import type { Checker } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { elementOfPart, isTraced, type Part, partOf, partsIn } from '../../oracle/traced-values.ts'
-import { isSeen, type MadeOperation, placeOf, writesRemovalOf } from '../../oracle/value-ledger.ts'
+import { hasSeen, isSeen, type MadeOperation, placeOf, writesRemovalOf } from '../../oracle/value-ledger.ts'
 import { isRemovedAheadOf } from '../../oracle/write-fate.ts'
 import { continuedShards } from './deleted-counts.ts'
 
@@ -159,8 +159,12 @@ export class ValueOrder extends SceneChecker implements Checker {
     return attempts.some((one) => this.#removalsOf(one).length > 0)
   }
 
-  #removalsOf({ key, element, version }: MadeOperation): readonly MadeOperation[] {
-    return this.scene.valueLedger.resetsOf(key, element).filter((one) => !isInsertion(one) && isSeen(one.seen, version))
+  #removalsOf(insertion: MadeOperation): readonly MadeOperation[] {
+    const { key, element, version } = insertion
+    const resets = this.scene.valueLedger.resetsOf(key, element)
+    return resets.filter(
+      (one) => !isInsertion(one) && hasSeen(one, insertion, insertion.writes.get(placeOf(insertion)) ?? version),
+    )
   }
 
   #mayBeMissing(attempts: readonly MadeOperation[], node: string): boolean {

@@ -1,0 +1,49 @@
+/** A node at its memory limit shows entries of a reconciliation before its version vector covers them, and may remove them. */
+
+import { expect, it } from 'vitest'
+import { type MadeOperation, placeOf, ValueLedger } from '../../sim/oracle/value-ledger.ts'
+import { tombstone } from '../../src/core/model/entry.ts'
+
+const ADDER = 'n1/1/7mz4fuhbsw/qnmdkkebr3'
+const REMOVER = 'n2/1/7mz4fuhbsw/abcdefghij'
+/** After the start of both runs, HLC. */
+const TIME = 2 ** 52
+
+function operation(step: number, origin: string, fields: Partial<MadeOperation>): MadeOperation {
+  return {
+    how: 'add',
+    key: 'h',
+    element: 'fa',
+    number: 0,
+    request: step,
+    ttlMs: undefined,
+    version: { origin, time: TIME + step },
+    writes: new Map(),
+    plain: undefined,
+    seen: new Map(),
+    seenAhead: new Map(),
+    marker: undefined,
+    begins: false,
+    followsEnd: false,
+    found: [],
+    ...fields,
+  }
+}
+
+/** One node adds 4 and then 9. Another one shows only the 4, ahead of its version vector, and removes it. */
+function totalAfter(removal: Partial<MadeOperation>): number | undefined {
+  const ledger = new ValueLedger()
+  const shown = operation(1, ADDER, { number: 4 })
+  ledger.made([shown])
+  ledger.made([operation(2, ADDER, { number: 9 })])
+  ledger.made([operation(3, REMOVER, { seenAhead: new Map([[placeOf(shown), shown.version]]), ...removal })])
+  return ledger.expected('h', 'fa', () => true)
+}
+
+it('expects a removal to end exactly the additions that its node showed ahead of its version vector', () => {
+  expect(totalAfter({ how: 'remove' })).toBe(9)
+})
+
+it('expects a delete marker to hide only what its version vector covers', () => {
+  expect(totalAfter({ how: 'delete', element: '', marker: tombstone('marker', TIME + 3, REMOVER) })).toBe(13)
+})
