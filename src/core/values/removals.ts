@@ -1,6 +1,6 @@
 /** Ends elements and counts. Each of these writes takes away what its node has seen, and nothing else. */
 
-import { type Counter, type ElementEntries, type RunShard, readCounter } from './counter.ts'
+import { type Counter, type ElementEntries, type RunShard, readCounter, resetOf } from './counter.ts'
 import type { Dot, Position } from './counter-shard.ts'
 import type { Transaction } from './transaction.ts'
 
@@ -52,7 +52,10 @@ export function resetUpTo(
   dots: readonly (readonly [run: string, dot: Dot])[],
 ): void {
   const positions = new Map<string, Position>()
-  for (const [run, { at, count }] of dots)
+  // The rule `carry`: the new context replaces the run's former one, which the counter lacks if a marker hides it.
+  const former = value.ownShard(element, counter).shard.context
+  const carried = (former && resetOf(former))?.seen ?? []
+  for (const [run, { at, count }] of [...dots, ...carried])
     if ((positions.get(run)?.at ?? -1) < at) positions.set(run, { at, count, isGone: false })
   // A reset wins over those that it has seen, also if the clock was set back.
   const time = Math.max(value.now, (counter.latest?.shard.context?.time ?? 0) + 1)

@@ -4,14 +4,14 @@
  */
 
 import { invariant } from '../errors.ts'
-import { type LiveEntry, liveEntry, valueVersionOf } from '../model/entry.ts'
+import { type Entry, type LiveEntry, liveEntry, REMOVED, valueVersionOf } from '../model/entry.ts'
 import type { ComputedChange } from '../model/entry-change.ts'
 import * as keys from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
-import { type Counter, type ElementEntries, isThere, type RunShard } from './counter.ts'
-import { type CounterShard, encodeShard } from './counter-shard.ts'
-import { type End, encodeMarker, type Marker, NO_END } from './markers.ts'
+import { type Counter, type ElementEntries, isThere, type RunShard, resetOf } from './counter.ts'
+import { type CounterShard, decodeShard, encodeShard, type ResetContext } from './counter-shard.ts'
+import { type End, encodeMarker, isDeleted, type Marker, NO_END } from './markers.ts'
 import type { Value } from './value.ts'
 
 /** The node that makes a call. */
@@ -28,6 +28,8 @@ export interface Writer {
     hasOlderMember(): boolean
     /** The time up to which the node has the writes of an origin. */
     seenOf(origin: string): number
+    /** The entry of a key, even if a marker hides it. */
+    stored(key: string): Entry | undefined
   }
 }
 
@@ -142,7 +144,19 @@ export class Transaction {
   ownShard(element: string, { shards }: Counter): RunShard {
     const { run, now } = this
     const own = shards.find((one) => one.run === run)
-    return own ?? { key: keys.shardPrefixOf(this.key, element) + run, run, shard: { since: now, at: 0, count: 0 } }
+    if (own !== undefined) return own
+    const key = keys.shardPrefixOf(this.key, element) + run
+    return { key, run, shard: { since: now, at: 0, count: 0, context: this.#hiddenReset(key) } }
+  }
+
+  /** The rule `carry`: the reset in a shard that a delete marker hides. The next shard of the run replaces that shard. */
+  #hiddenReset(key: string): ResetContext | undefined {
+    const { markers } = this.stored
+    if (markers.deleted.size === 0) return undefined
+    const entry = this.node.stored(key)
+    const isHidden = entry?.kind === 'live' && entry.expiresAt !== REMOVED && isDeleted(markers, entry)
+    const context = isHidden ? decodeShard(entry.value).context : undefined
+    return context && resetOf(context)
   }
 
   /** Writes that shard again, with these fields changed. */
