@@ -5,8 +5,8 @@ import { BACKUP_WAITING_BYTES_MAX } from '../../src/host/disk/backups.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
 import { openImage } from '../storage/log-fixture.ts'
-import { DiskStage, put } from './disk-stage.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { DiskStage, put } from './disk-stage.ts'
 
 const MIB = 2 ** 20
 

@@ -10,11 +10,11 @@ import { Worker } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Subprocess } from '../../scripts/subprocess.ts'
 import { openFolder } from '../../src/platform/disk.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { call } from '../suites/disk-suite.ts'
 import { spawnProgram } from '../suites/programs.ts'
 import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
 import { newFolder } from './folders.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 /** The compiled module, so that another process can run it on every supported Node.js. */
 const DISK_MODULE = new URL('../../dist/src/platform/disk.js', import.meta.url).href

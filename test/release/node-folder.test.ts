@@ -12,10 +12,10 @@ import { Subprocess } from '../../scripts/subprocess.ts'
 import type { Client, Store } from '../../src/client/index.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, QUIET } from '../suites/nodes.ts'
 import { urlOf } from '../suites/programs.ts'
 import { useRelease } from './unpacked-release.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const SEGMENT_BYTES = 4_096
 const FILLER_BYTES = 500_000

@@ -5,11 +5,11 @@ import type { Redis } from 'ioredis'
 import { expect, it } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { describeTogether } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { startRedisNode } from '../suites/nodes.ts'
 import { spawnProgram } from '../suites/programs.ts'
 import { HAS_REDIS, startRealRedis } from './real-redis.ts'
 import { redis } from './redis-socket.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../scripts/examples/from-redis.js', import.meta.url))
 

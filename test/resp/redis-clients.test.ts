@@ -8,10 +8,10 @@ import { createClient } from 'redis'
 import { describe, expect, it } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, startRedisNode } from '../suites/nodes.ts'
 import { LOCALHOST } from '../transport/certificates.ts'
 import { redis, redisSocket } from './redis-socket.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 /** For a test that the load of others would disturb, or whose load would disturb others. */
 const ALONE = { concurrent: false }

@@ -19,10 +19,10 @@ import { Server } from 'socket.io'
 import { io } from 'socket.io-client'
 import { describe, expect, it, vi } from 'vitest'
 import { atEnd } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually, listen, startRedisNode } from '../suites/nodes.ts'
 import { PATIENCE_MS } from '../suites/patience.ts'
 import { redis } from './redis-socket.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const require = createRequire(import.meta.url)
 const { default: RedisSessions } = require('redis-sessions') as typeof redisSessions

@@ -3,10 +3,10 @@
 import { describe, expect, it } from 'vitest'
 import { toElement } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
+import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { checkpointOf, clusterWith, fill, heldKeysOf, keysOf, put, refusalOf, restarted } from './short-memory.ts'
-import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 
 const LIMIT = 50_000
 const LIMITED = { replica: { memoryBytesMax: LIMIT } }
