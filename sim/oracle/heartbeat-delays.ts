@@ -24,6 +24,8 @@ interface Arrival {
   readonly delayMs: number
   /** The receiver's monotonic clock minus true time, ms. */
   readonly receiverOffsetMs: number
+  /** Whether the member itself has sent it. */
+  readonly isDirect: boolean
 }
 
 export class HeartbeatDelays {
@@ -40,11 +42,12 @@ export class HeartbeatDelays {
     if (!own.has(heartbeat.sequence)) own.set(heartbeat.sequence, { atMs: nowMs, senderOffsetMs: clock.offMs })
   }
 
-  /** Records the heartbeats of the node's members that are new. */
-  noteReceived({ host, clock }: SimNode, nowMs: number): void {
+  /** Records the heartbeats of the node's members that are new after a message of the peer `from`. */
+  noteReceived({ host, clock }: SimNode, from: string, nowMs: number): void {
     if (host === undefined) return
     const receiverOffsetMs = clock.monoMs() - nowMs
-    for (const { heartbeat } of host.replica.members.values()) this.#arrive(host, heartbeat, nowMs, receiverOffsetMs)
+    for (const { name, heartbeat } of host.replica.members.values())
+      this.#arrive(host, heartbeat, nowMs, { receiverOffsetMs, isDirect: name === from })
   }
 
   /**
@@ -56,20 +59,27 @@ export class HeartbeatDelays {
     const arrivals = (host && this.#arrivals.get(host)?.get(run)) ?? []
     const earlier = arrivals.filter(({ departure }) => departure.atMs <= beforeMs)
     const last = earlier.at(-1)
-    if (last === undefined) return 0
+    // The only heartbeat that a peer has passed on may be of any age, so the node must not rely on it.
+    const isOnlyHearsay = arrivals.length === 1 && last?.isDirect === false
+    if (last === undefined || isOnlyHearsay) return 0
     const steady = earlier.slice(earlier.findLastIndex((arrival) => !haveSameClocks(arrival, last)) + 1)
     const lostMs = Math.max(0, last.receiverOffsetMs - (clock.monoMs() - nowMs))
     const delaysMs = steady.map(({ departure, delayMs }) => delayMs + CLOCK_DRIFT_MAX * (beforeMs - departure.atMs))
     return Math.min(...delaysMs) + lostMs
   }
 
-  #arrive(receiver: object, { origin, sequence }: Heartbeat, nowMs: number, receiverOffsetMs: number): void {
+  #arrive(
+    receiver: object,
+    { origin, sequence }: Heartbeat,
+    nowMs: number,
+    how: Pick<Arrival, 'receiverOffsetMs' | 'isDirect'>,
+  ): void {
     const departure = this.#departures.get(origin)?.get(sequence)
     if (departure === undefined) return
     const byRun = getOrInsert(this.#arrivals, receiver, () => new Map<OriginId, Arrival[]>())
     const arrivals = getOrInsert(byRun, origin, () => [])
     if (arrivals.at(-1)?.departure === departure) return
-    arrivals.push({ departure, delayMs: nowMs - departure.atMs, receiverOffsetMs })
+    arrivals.push({ departure, delayMs: nowMs - departure.atMs, ...how })
   }
 }
 

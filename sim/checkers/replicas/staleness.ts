@@ -37,7 +37,8 @@ export class Staleness extends SceneChecker implements Checker {
     const { ledger, world } = this.scene
     this.#hasClockErred ||= node.clock.offMs !== 0
     this.#delays.noteOwn(node, world.nowMs)
-    if (input.kind === 'message' || input.kind === 'linkUp') this.#delays.noteReceived(node, world.nowMs)
+    if (input.kind === 'message') this.#delays.noteReceived(node, input.from, world.nowMs)
+    if (input.kind === 'linkUp') this.#delays.noteReceived(node, input.peer, world.nowMs)
     for (const effect of effects) {
       if (effect.kind !== 'append' || effect.record.kind !== 'write') continue
       if (nameOf(effect.record.origin) !== node.name) continue

@@ -22,6 +22,15 @@ export const STALENESS_BUGS: readonly Mutant[] = [
     replace: 'nowMs - this.#latestMs',
   },
   {
+    id: 'staleness-by-stored-heartbeat',
+    checker: 'I37',
+    scenario: 'stale-reads',
+    text: 'A restarted node takes the last heartbeat of an absent member for a new one.',
+    file: 'src/core/membership/heartbeat-ages.ts',
+    find: ' || !this.#hasRecentHeartbeat',
+    replace: '',
+  },
+  {
     id: 'staleness-without-writes',
     checker: 'I37',
     scenario: 'stale-reads',

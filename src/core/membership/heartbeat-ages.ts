@@ -5,6 +5,9 @@
  * The arrival time alone would be too recent, because heartbeats wait in slow links and paused processes. So the member's
  * clock supplies the time between its heartbeats, and the fastest heartbeat relates that clock to this node's monotonic
  * clock. An age is too low by the delay of that fastest heartbeat, which no node can observe.
+ *
+ * A peer may also pass on the last heartbeat of a member that has been silent for hours. So there are no ages until the node
+ * has received a heartbeat that is known to be recent.
  */
 
 import { HEARTBEAT_INTERVAL_MS, type Heartbeat } from '../protocol/message.ts'
@@ -17,6 +20,9 @@ export const CLOCK_DRIFT_MAX = 0.001
 
 /** Heartbeats that wait for their writes. At this limit, a new one replaces the newest, and ages become coarser. */
 const UNCOVERED_MAX = 16
+
+/** Who has sent a heartbeat: the member itself, or a peer that considers the member alive or not. */
+export type HeartbeatSource = 'member' | 'peerThatHearsIt' | 'peerThatMissesIt'
 
 interface UncoveredHeartbeat {
   readonly lastWrite: number
@@ -38,9 +44,12 @@ export class HeartbeatAges {
   #coveredMs: number | undefined
   /** Later heartbeats, oldest first. */
   readonly #uncovered: UncoveredHeartbeat[] = []
+  #hasRecentHeartbeat = false
 
   /** Records a heartbeat that is newer than all before. `coveredTime` is the version vector's entry for its run. */
-  receive({ wallMs, lastWrite }: Heartbeat, coveredTime: number, nowMs: number): void {
+  receive({ wallMs, lastWrite }: Heartbeat, source: HeartbeatSource, coveredTime: number, nowMs: number): void {
+    const isFirst = this.#latestWallMs === undefined
+    if (source === 'member' || (source === 'peerThatHearsIt' && !isFirst)) this.#hasRecentHeartbeat = true
     const byMembersClockMs = this.#latestMs + this.#elapsedUntil(wallMs)
     this.#latestWallMs = wallMs
     this.#latestMs = Math.max(byMembersClockMs, this.#nextAfterMs - this.#offsetMs)
@@ -59,10 +68,11 @@ export class HeartbeatAges {
     this.#nextAfterMs = sentMs
   }
 
-  /** The age of the latest heartbeat whose writes `coveredTime` includes, ms. Infinite if there is none. */
+  /** The age of the latest heartbeat whose writes `coveredTime` includes, ms. Infinite if it is unknown. */
   coveredAgeMs(coveredTime: number, nowMs: number): number {
     const madeMs = this.#latestCoveredMs(coveredTime)
-    return madeMs === undefined ? Number.POSITIVE_INFINITY : nowMs - (madeMs + this.#offsetMs)
+    if (madeMs === undefined || !this.#hasRecentHeartbeat) return Number.POSITIVE_INFINITY
+    return nowMs - (madeMs + this.#offsetMs)
   }
 
   #latestCoveredMs(coveredTime: number): number | undefined {

@@ -16,8 +16,8 @@ function heartbeatAt(madeMs: number, lastWrite = 0) {
 /** The ages after two heartbeats that arrived without delay, the last one at 1,000 ms. */
 function calibrated(): HeartbeatAges {
   const ages = new HeartbeatAges()
-  ages.receive(heartbeatAt(0), 0, 0)
-  ages.receive(heartbeatAt(1_000), 0, 1_000)
+  ages.receive(heartbeatAt(0), 'member', 0, 0)
+  ages.receive(heartbeatAt(1_000), 'member', 0, 1_000)
   return ages
 }
 
@@ -26,26 +26,40 @@ describe("the age of a member's heartbeat", () => {
     expect(new HeartbeatAges().coveredAgeMs(0, 0)).toBe(Number.POSITIVE_INFINITY)
   })
 
+  it('is infinite while peers only pass on heartbeats that they may have stored long ago', () => {
+    const ages = new HeartbeatAges()
+    ages.receive(heartbeatAt(0), 'peerThatHearsIt', 0, 60_000)
+    ages.receive(heartbeatAt(1_000), 'peerThatMissesIt', 0, 60_000)
+    expect(ages.coveredAgeMs(0, 60_000)).toBe(Number.POSITIVE_INFINITY)
+  })
+
+  it('is known once a peer that hears the member passes on a further heartbeat', () => {
+    const ages = new HeartbeatAges()
+    ages.receive(heartbeatAt(0), 'peerThatHearsIt', 0, 0)
+    ages.receive(heartbeatAt(1_000), 'peerThatHearsIt', 0, 1_000)
+    expect(ages.coveredAgeMs(0, 1_500)).toBeCloseTo(500, WITHIN_50_MS)
+  })
+
   it('grows while the member is silent, however far its clock is ahead', () => {
     expect(calibrated().coveredAgeMs(0, 13_000)).toBeCloseTo(12_000, WITHIN_50_MS)
   })
 
   it('includes the time that the heartbeat has waited on its way', () => {
     const ages = calibrated()
-    ages.receive(heartbeatAt(2_000), 0, 10_000)
+    ages.receive(heartbeatAt(2_000), 'member', 0, 10_000)
     expect(ages.coveredAgeMs(0, 10_000)).toBeCloseTo(8_000, WITHIN_50_MS)
   })
 
   it('is corrected when a later heartbeat shows that the first one was old', () => {
     const ages = new HeartbeatAges()
-    ages.receive(heartbeatAt(0), 0, 20_000)
-    ages.receive(heartbeatAt(21_000, 7), 0, 21_000)
+    ages.receive(heartbeatAt(0), 'member', 0, 20_000)
+    ages.receive(heartbeatAt(21_000, 7), 'member', 0, 21_000)
     expect(ages.coveredAgeMs(0, 21_000)).toBeCloseTo(21_000, WITHIN_50_MS)
   })
 
   it('counts only once the node has the writes before the heartbeat', () => {
     const ages = calibrated()
-    ages.receive(heartbeatAt(2_000, 7), 6, 2_000)
+    ages.receive(heartbeatAt(2_000, 7), 'member', 6, 2_000)
     expect(ages.coveredAgeMs(6, 2_500)).toBeCloseTo(1_500, WITHIN_50_MS)
     expect(ages.coveredAgeMs(7, 2_500)).toBeCloseTo(500, WITHIN_50_MS)
   })
@@ -55,7 +69,7 @@ describe("the age of a member's heartbeat", () => {
     const lagSeconds = 40
     for (let second = 2; second < 200; second++) {
       const coveredTime = Math.max(0, second - lagSeconds)
-      ages.receive(heartbeatAt(second * 1_000, second), coveredTime, second * 1_000)
+      ages.receive(heartbeatAt(second * 1_000, second), 'member', coveredTime, second * 1_000)
       const ageMs = ages.coveredAgeMs(coveredTime, second * 1_000)
       expect(ageMs).toBeGreaterThanOrEqual(Math.min(second - 1, lagSeconds) * 1_000)
       expect(ageMs).toBeLessThan(2 * lagSeconds * 1_000)
@@ -64,21 +78,22 @@ describe("the age of a member's heartbeat", () => {
 
   it("stays small when the member's clock is set back", () => {
     const ages = calibrated()
-    ages.receive(heartbeatAt(2_000 - 30_000), 0, 2_000)
+    ages.receive(heartbeatAt(2_000 - 30_000), 'member', 0, 2_000)
     expect(ages.coveredAgeMs(0, 2_000)).toBeCloseTo(0, WITHIN_50_MS)
   })
 
   it("stays small for a day although the member's clock runs slowly", () => {
     const ages = calibrated()
     const dayMs = 86_400_000
-    for (let nowMs = 2_000; nowMs <= dayMs; nowMs += 1_000) ages.receive(heartbeatAt(nowMs * 0.9995), 0, nowMs)
+    for (let nowMs = 2_000; nowMs <= dayMs; nowMs += 1_000)
+      ages.receive(heartbeatAt(nowMs * 0.9995), 'member', 0, nowMs)
     expect(ages.coveredAgeMs(0, dayMs)).toBeCloseTo(0, WITHIN_50_MS)
   })
 
   it("is small again after a probe, when the member's clock has stood still", () => {
     const ages = calibrated()
     ages.probeAnswered(30_000)
-    ages.receive(heartbeatAt(2_000), 0, 30_400)
+    ages.receive(heartbeatAt(2_000), 'member', 0, 30_400)
     expect(ages.coveredAgeMs(0, 30_400)).toBeCloseTo(400, WITHIN_50_MS)
   })
 })
