@@ -13,7 +13,7 @@ import type { VectorEntries } from '../core/model/version-vector.ts'
 import type { HostReads } from '../host/host-api.ts'
 import type { Reply } from '../wire/client/messages.ts'
 
-type Reads = Pick<HostReads, 'hasMergedValues' | 'isMerged' | 'latestWrites'>
+type Reads = Pick<HostReads, 'hasMergedValues' | 'isMerged' | 'newestWrites'>
 
 export class ValueDependencies {
   readonly #reads: Reads
@@ -50,7 +50,7 @@ export class ValueDependencies {
     if (upTo === 0) return undefined
     this.#shownUpTo = 0
     const news = new CausalContext()
-    for (const [origin, latest] of this.#reads.latestWrites()) {
+    for (const [origin, latest] of this.#reads.newestWrites()) {
       const version = { origin, time: Math.min(latest, upTo) }
       if (this.#told.includes(version)) continue
       this.#told.note(version)
