@@ -1,13 +1,14 @@
 /**
  * A circuit breaker for adapters in the path of a request. Calls wait while their node restarts, or while the client
  * switches to another node. If no node answers for `timeout`, the waiting calls fail, and further calls fail at once
- * until a node answers again. A busy node or a slow disk is no outage, because such a node still answers a probe.
+ * until a node answers again. A node that is busy, has a slow disk or is catching up is no outage, because it still
+ * answers a probe.
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
 import type { Store } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
-import { settingsOf } from './store-settings.ts'
+import { askAnyNode, settingsOf } from './store-settings.ts'
 
 /** Long enough for the restart of a node, and for the switch away from a frozen one. */
 const SILENCE_MS_DEFAULT = 3_000
@@ -60,8 +61,7 @@ export class CircuitBreaker {
 
   #probe(intervalMs: number): void {
     // Without a deadline a probe also hears a distant node, and fails only if other calls would not wait either.
-    if (this.#silentMs === 0)
-      this.#store.has('probe', { timeout: Number.POSITIVE_INFINITY }).then(this.#answered, this.#answered)
+    if (this.#silentMs === 0) askAnyNode(this.#store).then(this.#answered, this.#answered)
     this.#silentMs += intervalMs
     if (this.#silentMs < this.#timeoutMs) {
       // A read that misses its deadline makes the client check its link, and switch away from a frozen node.

@@ -62,7 +62,7 @@ export class RateLimitStore {
   /** Returns the hits of a client, or `undefined` if no window is open. */
   async get(key: string): Promise<ClientHits | undefined> {
     const entry = await this.#run(key, (name) => this.#store.getEntry(name, this.#breaker.deadline))
-    return entry && { totalHits: Number(entry.value), resetTime: toDate(entry.expiresAt) }
+    return entry && hitsOf(entry)
   }
 
   /**
@@ -78,13 +78,12 @@ export class RateLimitStore {
           .counter(name)
           .add(1, { ...deadline, ttl: this.#windowMs })
           .catch(ignoreUnknownOutcome),
-        this.#store.getEntry(name, deadline),
+        this.#store.getEntry(name, deadline).catch(ignoreLaggingNode),
       ]),
     )
-    const totalHits = sum ?? Math.max(1, Number(entry?.value ?? 0))
-    // A node that has just started defers writes, and then the read comes first.
-    const resetTime = toDate(entry?.expiresAt) ?? (await this.get(key))?.resetTime
-    return { totalHits, resetTime }
+    // The read may have failed after a failover, or have come first because a node that has just started defers writes.
+    const hits = entry?.expiresAt === undefined ? await this.get(key) : hitsOf(entry)
+    return { totalHits: sum ?? Math.max(1, hits?.totalHits ?? 0), resetTime: hits?.resetTime }
   }
 
   /**
@@ -119,6 +118,17 @@ function ignoreUnknownOutcome(error: HearsayError): undefined {
   if (!isUnknown) throw error
 }
 
-function toDate(unixMs: number | undefined): Date | undefined {
-  return unixMs === undefined ? undefined : new Date(unixMs)
+/** After this error the client accepts the state of its node, so the next read succeeds. */
+function ignoreLaggingNode(error: HearsayError): undefined {
+  if (error.code !== 'ERR_BEHIND') throw error
+}
+
+function hitsOf({
+  value,
+  expiresAt,
+}: {
+  readonly value: unknown
+  readonly expiresAt?: number | undefined
+}): ClientHits {
+  return { totalHits: Number(value), resetTime: expiresAt === undefined ? undefined : new Date(expiresAt) }
 }

@@ -1,7 +1,9 @@
 /** A client that moves to another node never sees a merged value go back, although its version names only the latest change. */
 
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
+import { KeyvHearsay } from '../../../src/adapters/keyv.ts'
+import { RateLimitStore } from '../../../src/adapters/rate-limit.ts'
 import { type Client, connectOver } from '../../../src/client/client.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Host } from '../../../src/host/host.ts'
@@ -37,17 +39,20 @@ async function withLaggingNode() {
   const kv = connectOver({ transport: net, timers: time, clock: time, rng: seededRng(1) })([URL], { discover: false })
   onTestFinished(() => void kv.close())
   await time.advance(10)
-  /** Moves the client to b, makes a call there, and lets b catch up a little later. */
-  const afterMove = async <T>(call: () => Promise<T>): Promise<T> => {
+  const moveToB = async (): Promise<void> => {
     net.kill(URL)
     startServer(net, time, URL, { host: b })
     await time.settle()
+  }
+  /** Moves the client to b, makes a call there, and lets b catch up a little later. */
+  const afterMove = async <T>(call: () => Promise<T>): Promise<T> => {
+    await moveToB()
     const result = call()
     await time.advance(LAG_MS)
     for (const end of toB) end.resume()
     return time.result(result, LAG_MS)
   }
-  return { time, kv, afterMove }
+  return { time, kv, moveToB, afterMove }
 }
 
 const READS: readonly (readonly [how: string, read: (kv: Client) => Promise<unknown>])[] = [
@@ -73,6 +78,37 @@ describe('a client that moves to a node which lacks an older addition', () => {
     await time.result(kv.get('board'), 10)
     await afterMove(() => kv.delete('board'))
     expect(await time.result(kv.get('board'), 10)).toBeUndefined()
+  })
+
+  it('publishes no message ahead of a write that waits', async () => {
+    const { time, kv, moveToB } = await withLaggingNode()
+    await time.result(kv.get('board'), 10)
+    await moveToB()
+    const published = vi.fn()
+    const calls = Promise.all([kv.put('news', 1), kv.publish('news', 1).then(published)])
+    await time.advance(LAG_MS)
+    expect(published).not.toHaveBeenCalled()
+    await time.result(calls, 3_000)
+  })
+
+  it.each<[string, (kv: Client) => Promise<unknown>]>([
+    ['a write of Keyv', (kv) => new KeyvHearsay(kv, { timeout: 1_000 }).set('ada', '1')],
+    ['a hit of a rate limit', (kv) => new RateLimitStore(kv, 'hits/', { timeout: 1_000 }).increment('ada')],
+  ])('completes %s although the node never catches up', async (_, call) => {
+    const { time, kv, moveToB } = await withLaggingNode()
+    await time.result(kv.get('board'), 10)
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    onTestFinished(() => void vi.useRealTimers())
+    await moveToB()
+    const outcome = call(kv).then(
+      () => 'done',
+      (error) => error.code,
+    )
+    for (let passedMs = 0; passedMs < 3_000; passedMs += 50) {
+      await time.advance(50)
+      vi.advanceTimersByTime(50)
+    }
+    expect(await outcome).toBe('done')
   })
 
   it('adds without waiting', async () => {
