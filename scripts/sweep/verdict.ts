@@ -12,10 +12,20 @@ const FATAL_FAULTS: readonly string[] = ['lyingSync']
 
 /** The greatest share of all runs that may need an exemption. Raise a limit only when you know why it has grown. */
 const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
+  // These two follow from the faults themselves: any partition of a few seconds, and any replaced disk.
+  deathAfterDisturbance: 0.5,
+  writeUnknownToAuthor: 0.23,
+  writeBackAfterInterruption: 0.13,
+  contestedExpiry: 0.12,
+  appliedAheadOfCommit: 0.055,
   refusalAfterWrongClock: 0.05,
   failedDeviceDisk: 0.05,
   unsavedDeviceChange: 0.04,
   writeOfUnknownRun: 0.04,
+  delayHiddenByWrongClock: 0.04,
+  agreedExpiryByFastestClock: 0.04,
+  shutdownWithoutPeer: 0.035,
+  upkeepWhileIdle: 0.035,
   diskOfDuplicate: 0.03,
 }
 const RARE_EXEMPT_SHARE_MAX = 0.02

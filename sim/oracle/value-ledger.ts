@@ -30,6 +30,8 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
   /** Whether readers found no value before, and whether an expiry marker had ended a value of this key. */
   readonly begins: boolean
   readonly followsEnd: boolean
+  /** The slowest clock of a running node at that moment, Unix ms. */
+  readonly slowestClockMs: number
   /** For `expire`, the entries of the elements that readers found before. */
   readonly found: readonly Entry[]
 }

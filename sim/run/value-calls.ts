@@ -50,7 +50,8 @@ interface Deferred {
 }
 
 /** What a node has just before it makes a call. */
-interface Before extends Pick<MadeOperation, 'seen' | 'seenAhead' | 'begins' | 'followsEnd' | 'found'> {
+interface Before
+  extends Pick<MadeOperation, 'seen' | 'seenAhead' | 'begins' | 'followsEnd' | 'slowestClockMs' | 'found'> {
   /** Origin → the time of its latest write, also if that is ahead of the clock. */
   readonly latest: ReadonlyMap<OriginId, number>
 }
@@ -154,6 +155,7 @@ export class ValueCalls {
       latest: new Map(latestWrites.toEntries()),
       begins: value?.type === undefined,
       followsEnd: (value?.markers.end.at ?? 0) > 0,
+      slowestClockMs: Math.min(...this.#nodes.flatMap((one) => (one.host === undefined ? [] : one.readMs()))),
       found: elements.flatMap((element) => value?.element(element).entry ?? []),
     }
   }

@@ -25,6 +25,7 @@ function operation(step: number, origin: string, fields: Partial<MadeOperation>)
     marker: undefined,
     begins: false,
     followsEnd: false,
+    slowestClockMs: 0,
     found: [],
     ...fields,
   }

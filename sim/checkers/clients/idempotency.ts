@@ -27,17 +27,24 @@ export function idempotency({ ledger }: Scene): Checker {
   const written = new Map<string, Version[]>()
   /** Process → what its readers see of each key. */
   const processes = new WeakMap<object, Map<string, Entry>>()
+  /** A node announces neither the entries of its log nor those that it copies while it joins. */
+  const readAll = (replica: Replica): void => {
+    const held = [...ledger.keys].flatMap((key) => replica.store.held(key) ?? [])
+    processes.set(replica, new Map(held.map((entry) => [entry.key, entry])))
+  }
   const checker: Checker = {
     id: 'I22',
     rule: 'a retried request is not written again at a node that has seen the first write, and a conditional write only happens while its condition holds',
-    handles: { effects: ['notify'] },
+    handles: { effects: ['notify', 'ready'] },
     replayed({ host }) {
-      if (host === undefined) return
-      const held = [...ledger.keys].flatMap((key) => host.replica.store.held(key) ?? [])
-      processes.set(host.replica, new Map(held.map((entry) => [entry.key, entry])))
+      if (host !== undefined) readAll(host.replica)
     },
     stepped({ name, host }, _now, input, effects) {
       if (host === undefined) return
+      if (effects.some(({ kind }) => kind === 'ready')) {
+        readAll(host.replica)
+        return
+      }
       const found = getOrInsert(processes, host.replica, () => new Map())
       const notices = effects.filter((effect) => effect.kind === 'notify')
       // The last notice is the write itself, but nobody announces a touch. Before it the node announces what a pull has

@@ -11,6 +11,7 @@ import type { Version } from '../../../src/core/model/entry.ts'
 import { EXPIRY_MARKER, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
+import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { ALARM } from '../../../src/core/values/markers.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { endOf, isSeen, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
@@ -34,20 +35,29 @@ export function possibleTotals(
   const calls = valueLedger.allOf(key)
   const passedEnds = calls.map(endOf).filter((endMs) => endMs <= view.nowMs + ROUNDING_MS)
   const latestEndMs = Math.max(0, ...passedEnds)
-  const mayHaveExpired = ({ time }: Version): boolean => unixMsFromHlc(time) <= latestEndMs + ROUNDING_MS
+  const mayHaveExpired = (call: MadeOperation): boolean => earliestMsOf(call) <= latestEndMs + ROUNDING_MS
   const counted = valueLedger.countedAdditions(key, element, view.covers)
-  const certain = counted.filter(({ version }) => !mayHaveExpired(version))
+  const certain = counted.filter((call) => !mayHaveExpired(call))
   const certainSum = certain.reduce((sum, { number }) => sum + number, 0)
   // A reset does not name an addition that has expired at its node, and another node may extend that expiry.
   const doubtful = valueLedger
     .of(key, element)
-    .filter(({ how, version }) => how === 'add' && view.covers(version) && mayHaveExpired(version))
+    .filter((call) => call.how === 'add' && view.covers(call.version) && mayHaveExpired(call))
     .filter((one) => !isWindowOver(scene, one, calls, view) && !calls.some((ask) => hasEnded(ask, one, calls, view)))
   const content = valueLedger.contentOf(key, element, view.covers, outlived)
   const bases = content === undefined ? [0] : [content.number]
   const latestPut = valueLedger.latestContentOf(key, element, view.covers, outlived)
-  if (latestPut !== undefined && mayHaveExpired(latestPut.plain)) bases.push(0, latestPut.number)
+  if (latestPut !== undefined && mayHaveExpired(latestPut)) bases.push(0, latestPut.number)
   return new Set([...suffixSumsByRun(doubtful)].flatMap((sum) => bases.map((base) => base + certainSum + sum)))
+}
+
+/**
+ * The earliest time at which any node can have received a call, by that node's clock, Unix ms. This is the call's timestamp,
+ * unless it is so far ahead that a node does not follow it.
+ */
+function earliestMsOf({ plain, version, slowestClockMs }: MadeOperation): number {
+  const stampMs = unixMsFromHlc((plain ?? version).time)
+  return stampMs > slowestClockMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
 }
 
 /** Whether the `ttl` of an addition has passed, in a value whose window nothing can extend: all its additions have that `ttl`. */
