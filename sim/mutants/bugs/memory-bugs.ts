@@ -31,8 +31,8 @@ const BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'A node also evicts keys outside the prefixes of the cache.',
     file: 'src/core/memory/eviction.ts',
-    find: '!isCached ||',
-    replace: '',
+    find: '!isCacheKey(options.evictPrefixes, entry.key)',
+    replace: 'false',
   },
   {
     id: 'evicts-locally',

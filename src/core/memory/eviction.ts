@@ -5,10 +5,10 @@
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
+import { isCacheKey } from '../model/cache-keys.ts'
 import { type Entry, entrySize } from '../model/entry.ts'
 import type { EntryChange } from '../model/entry-change.ts'
-import { isHiddenKey, ownerOf } from '../model/hidden-key.ts'
-import { RESERVED_PREFIX } from '../model/key.ts'
+import { shownKeyOf } from '../model/hidden-key.ts'
 import type { OriginId } from '../model/origin.ts'
 import { type Change, changeSize } from '../model/write-request.ts'
 import type { Now } from '../protocol/step.ts'
@@ -118,9 +118,8 @@ export class Eviction {
   /** The key of the entry's value, if that may be evicted and the entry is its latest change. */
   #evictableKeyOf(entry: Entry): string | undefined {
     const { options, state } = this.#context
-    const key = isHiddenKey(entry.key) ? ownerOf(entry.key) : entry.key
-    const isCached = options.evictPrefixes.some((prefix) => key.startsWith(prefix))
-    if (!isCached || key === '' || key.startsWith(RESERVED_PREFIX)) return undefined
+    if (!isCacheKey(options.evictPrefixes, entry.key)) return undefined
+    const key = shownKeyOf(entry.key)
     if (entry.kind === 'tombstone' || state.store.isLapsed(entry)) return undefined
     if (!this.#parts.values.families.has(key)) return key
     const { type, version } = this.#parts.values.at(key)

@@ -1,0 +1,12 @@
+/** The cache is the set of keys below the option `evictPrefixes`. */
+
+import { shownKeyOf } from './hidden-key.ts'
+import { RESERVED_PREFIX } from './key.ts'
+
+/** Whether a stored key, which may be the hidden key of a merged value, belongs to the cache. The cluster's own keys never do. */
+export function isCacheKey(evictPrefixes: readonly string[], storedKey: string): boolean {
+  if (evictPrefixes.length === 0) return false
+  const key = shownKeyOf(storedKey)
+  if (key === '' || key.startsWith(RESERVED_PREFIX)) return false
+  return evictPrefixes.some((prefix) => key.startsWith(prefix))
+}
