@@ -72,6 +72,7 @@ const TEXTS = {
   expiryBeforeClockReset: 'a value counts as expired before its time, at a node whose clock an operator has set back',
   expiriesInOneMs:
     'the markers decide the order of two expiries, because clients asked for both in the same millisecond',
+  evictedElement: 'an element lacks its earlier changes, because a node has evicted its value from a cache',
   contestedExpiry: 'one of several totals is accepted, because an element may or may not have expired',
   expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
   markerAheadOfClocks: 'a marker of a merged value stays, because a clock far ahead has stamped a write of that value',

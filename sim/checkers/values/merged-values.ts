@@ -18,6 +18,7 @@ import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { DeletedCounts } from './deleted-counts.ts'
+import { totalsAfterEviction } from './evicted-totals.ts'
 import { possibleTotals } from './expiring-totals.ts'
 import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
@@ -109,6 +110,7 @@ export class MergedValues extends SceneChecker implements Checker {
       if (number === expected) continue
       const surplus = (number ?? Number.NaN) - (expected ?? 0)
       if (this.isExempt('deletedCountStays', this.#deletedCounts.mayStay(key, element, among).has(surplus))) continue
+      if (this.isExempt('evictedElement', totalsAfterEviction(this.scene, key, element).has(number ?? 0))) continue
       throw this.broken(`${node.name} finds ${number} in ${key}${element} instead of ${expected}`)
     }
   }

@@ -1,0 +1,120 @@
+/**
+ * A member must catch up with a full store over a narrow link, while clients keep writing. Even on an idle link a copy
+ * takes longer than `backlogKeepMs`. Where the writes use more than half of the link, it also takes longer than they
+ * need to replace the whole store.
+ */
+
+import type { Rng } from '../../src/core/model/rng.ts'
+import { anyOf, between } from '../faults/family/draw.ts'
+import type { Fault } from '../faults/index.ts'
+import { CACHE_PREFIX, FullStoreWorkload } from '../plan/full-store-workload.ts'
+import type { MemoryPlan, Plan, Step } from '../plan/plan.ts'
+import { clientNames, nodeNames } from '../plan/swarm.ts'
+import { World } from '../time/world.ts'
+import { planWith, type StoryFamily } from './scenario.ts'
+
+const LIMIT_BYTES = 80_000
+/** As at a real node with the default limit. */
+const CEILING_BYTES = 1.25 * LIMIT_BYTES
+const LINK_BYTES_PER_SECOND = 16_000
+/** Heartbeats and digests are negligible on a real link, so this tiny one gets their bytes on top. */
+const UPKEEP_BYTES_PER_SECOND = 800
+/** The share of a link that the writes of all clients use together. */
+const WRITE_SHARES = [0.1, 0.3, 0.5, 0.6, 0.7, 0.8] as const
+const PIECE_BYTES = 1_024
+const KEEP_MS = 3_000
+
+const FILL_AT_MS = 2_500
+const NARROW_AT_MS = 5_000
+const ABSENT_AT_MS = 7_000
+/** Clients keep writing for this long after the member must have caught up. */
+const AFTER_MS = 4_000
+
+/** A member may need a reconciliation, a second one for the writes meanwhile, and a pull. */
+const COPIES_MAX = 3
+/** The time to reconnect, to compare digests, and to repeat a request. */
+const CONNECT_MS = 10_000
+
+interface Story {
+  /** After a `restart` a pull is enough. After an `outage` or a `partition` the clients have replaced the store. */
+  readonly absence: 'join' | 'restart' | 'outage' | 'partition'
+  /** A `table` is nearly full, has no eviction, and is overwritten in place. */
+  readonly store: 'cache' | 'table'
+}
+
+/** The remainder of the seed selects the story. */
+const STORIES: readonly [Story, ...Story[]] = [
+  { absence: 'join', store: 'cache' },
+  { absence: 'restart', store: 'cache' },
+  { absence: 'outage', store: 'cache' },
+  { absence: 'partition', store: 'cache' },
+  { absence: 'join', store: 'table' },
+  { absence: 'restart', store: 'table' },
+  { absence: 'outage', store: 'table' },
+  { absence: 'partition', store: 'table' },
+]
+
+export const fullCaches: StoryFamily = {
+  name: 'full-caches',
+  text: 'All stores are full, and writes use 10 to 80 % of each link. A member joins, or returns after a crash or a partition. It catches up while the writes continue.',
+  off: 'members do not yet catch up with a full store over a narrow link',
+  draw: drawFullCaches,
+}
+
+function drawFullCaches(seed: number): Plan {
+  const world = new World(seed)
+  const rng = world.rng('story')
+  const { absence, store } = STORIES[seed % STORIES.length] ?? STORIES[0]
+  const names = nodeNames(anyOf(rng, [2, 3]))
+  const nodes = absence === 'join' ? names.length - 1 : names.length
+  const writeBytesPerSecond = anyOf(rng, WRITE_SHARES) * LINK_BYTES_PER_SECOND
+  const writers = drawWriters(rng, absence, names.length)
+
+  const turnoverMs = (1_000 * LIMIT_BYTES) / writeBytesPerSecond
+  const fault = drawAbsence(rng, absence, names, absence === 'partition' ? writers.length * turnoverMs : turnoverMs)
+  const copyMs = (1_000 * LIMIT_BYTES) / (LINK_BYTES_PER_SECOND - writeBytesPerSecond)
+  const catchUpWithinMs = Math.round(CONNECT_MS + COPIES_MAX * copyMs)
+  const lengthMs = fault.atMs + fault.forMs + catchUpWithinMs + AFTER_MS
+
+  const workload = new FullStoreWorkload(world.rng('workload'), store, LIMIT_BYTES)
+  const bytesPerSecond = LINK_BYTES_PER_SECOND + UPKEEP_BYTES_PER_SECOND
+  const steps: Step[] = [
+    ...writers.map(
+      (client): Step => ({ kind: 'move', atMs: FILL_AT_MS - 500, client, node: client.replace('c', 'n') }),
+    ),
+    ...workload.fill('c1', FILL_AT_MS),
+    ...workload.steady(writers, NARROW_AT_MS, lengthMs, writeBytesPerSecond),
+    { kind: 'bandwidth', atMs: NARROW_AT_MS, forMs: lengthMs - NARROW_AT_MS, nodes: names, bytesPerSecond },
+    fault,
+  ]
+  const memory: MemoryPlan = {
+    limitsBytes: names.map(() => LIMIT_BYTES),
+    ceilingBytes: CEILING_BYTES,
+    backlogKeepMs: KEEP_MS,
+    evictPrefixes: store === 'cache' ? [CACHE_PREFIX] : [],
+  }
+  return planWith({ seed, nodes, lengthMs, memory, pieceBytesMax: PIECE_BYTES, catchUpWithinMs, steps })
+}
+
+/** One or all of the nodes that stay have a writing client. In a partition the last node has one too. */
+function drawWriters(rng: Rng, absence: Story['absence'], nodes: number): readonly string[] {
+  const staying = clientNames(anyOf(rng, [1, nodes - 1]))
+  return absence === 'partition' ? [...staying, `c${nodes}`] : staying
+}
+
+/** The last node is the absent one. `turnoverMs`: the time in which the clients of each side replace its store. */
+function drawAbsence(rng: Rng, absence: Story['absence'], names: readonly string[], turnoverMs: number): Fault {
+  const node = `n${names.length}`
+  const atMs = ABSENT_AT_MS
+  const longMs = Math.round(KEEP_MS + turnoverMs * between(rng, 1, 1.5))
+  switch (absence) {
+    case 'join':
+      return { kind: 'join', atMs, forMs: 0, name: node }
+    case 'restart':
+      return { kind: 'crash', atMs, forMs: Math.round(between(rng, 500, KEEP_MS)), node, isSilent: false }
+    case 'outage':
+      return { kind: 'crash', atMs, forMs: longMs, node, isSilent: false }
+    case 'partition':
+      return { kind: 'partition', atMs, forMs: longMs, parts: [names.slice(0, -1), [node]] }
+  }
+}
