@@ -66,7 +66,7 @@ export function watch(session: RespSession, args: Args): void {
   const added = [...named].filter((key) => !transaction.watched.has(key))
   const [key] = added
   if (shared.options.allowsLocal || key === undefined) {
-    for (const one of added) transaction.watched.set(one, keys.readKey(one))
+    for (const one of added) transaction.watch(one, keys.readKey(one))
     session.writer.simple('OK')
     return
   }
@@ -78,7 +78,7 @@ export function watch(session: RespSession, args: Args): void {
   if (!mayWrite(session.rights, key)) throw notAllowed(AGREED_READ)
   mustBePlain(session, key, 'ERR WATCH')
   readAgreed(session, key, (entry) => {
-    transaction.watched.set(key, entry)
+    transaction.watch(key, entry)
     transaction.hasFailedWatch = hadFailed
   })
 }

@@ -1,6 +1,6 @@
 /** `MULTI`, `EXEC` and `WATCH` of one client. */
 
-import type { LiveEntry } from '../core/model/entry.ts'
+import { type EntryHead, type LiveEntry, withoutValue } from '../core/model/entry.ts'
 import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
 
@@ -16,10 +16,10 @@ interface Queue {
 }
 
 /** Each key of the store with what the client has seen; `undefined`: no value. */
-export type Watched = ReadonlyMap<string, LiveEntry | undefined>
+export type Watched = ReadonlyMap<string, EntryHead | undefined>
 
 export class Transaction {
-  watched: Map<string, LiveEntry | undefined> = new Map()
+  watched: Map<string, EntryHead | undefined> = new Map()
   /** The client counts on a `WATCH` that is not in force, so its next transaction must not run. */
   hasFailedWatch = false
   #queue: Queue | undefined
@@ -66,6 +66,11 @@ export class Transaction {
     this.clear()
   }
 
+  /** Remembers only the version: the value would keep a chunk of the store alive. */
+  watch(key: string, entry: LiveEntry | undefined): void {
+    this.watched.set(key, entry && withoutValue(entry))
+  }
+
   unwatch(): void {
     this.watched = new Map()
     this.hasFailedWatch = false
@@ -77,6 +82,6 @@ export class Transaction {
   }
 }
 
-export function isSameValue(one: LiveEntry | undefined, other: LiveEntry | undefined): boolean {
+export function isSameValue(one: EntryHead | undefined, other: EntryHead | undefined): boolean {
   return one?.time === other?.time && one?.origin === other?.origin && one?.expiresAt === other?.expiresAt
 }

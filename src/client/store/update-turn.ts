@@ -276,7 +276,9 @@ export class UpdateTurn {
 }
 
 function baseOf(entry: Entry | undefined, confirmedFor: ReadonlySet<Update>): Base {
-  return { value: entry?.value, version: entry?.kind === 'live' ? valueVersionOf(entry) : null, confirmedFor }
+  // The function of an update may take long, and a view would keep a chunk of an embedded store alive.
+  const value = entry?.value?.slice()
+  return { value, version: entry?.kind === 'live' ? valueVersionOf(entry) : null, confirmedFor }
 }
 
 /** Whether the error would have hit any update of the key. */

@@ -91,7 +91,7 @@ export class WatchCursors {
 
   /**
    * The changes in `range` since `cursor`: for each key the latest entry. Many watchers that lost their node ask with
-   * one cursor, so the result is kept until the state changes.
+   * one cursor, so the result is kept until the state changes or the next tick.
    */
   changesSince(cursor: WatchCursor, range: KeyRange): Changes {
     const { store, coverage, clock, missedDeletesUpTo } = this.#state
@@ -104,6 +104,11 @@ export class WatchCursors {
       this.#lastResult = { cursor, state, changes }
     }
     return within(this.#lastResult.changes, range)
+  }
+
+  /** Drops the kept result, whose values keep chunks of the store alive. */
+  tick(): void {
+    this.#lastResult = undefined
   }
 
   /** The changes of all keys, sorted by key. */

@@ -18,6 +18,7 @@ import { compareKeys } from '../model/key.ts'
 import { inRange, type KeyRange, prefixRange } from '../model/key-range.ts'
 import { type ElementChange, elementEntryOf } from '../model/watch-event.ts'
 import type { Store } from '../store/store.ts'
+import { detachedEntry } from '../store/table/detached-values.ts'
 import { contentOf } from './counter.ts'
 import type { MergedValues } from './merged-values.ts'
 import { type MergedType, mergedTypeOf } from './reading.ts'
@@ -60,6 +61,11 @@ export function withValue(entry: Entry, wantValue = true): Entry {
   return entry instanceof CollectionEntry
     ? liveEntry(entry.key, entry.time, entry.origin, entry.value, 0, entry.expiresAt)
     : entry
+}
+
+/** The entry for a queue: it keeps no chunk of the store alive, and the JSON of a merged value is not made yet. */
+export function queuedEntry(entry: Entry): Entry {
+  return entry instanceof CollectionEntry ? entry : detachedEntry(entry)
 }
 
 export class VisibleEntries {

@@ -7,7 +7,7 @@
 
 import { copyBytes } from './copy-bytes.ts'
 
-const SLAB_BYTES = 1024
+export const SLAB_BYTES = 1024
 /** Longer values get an array of their own, bytes. */
 const SHARED_BYTES_MAX = 256
 

@@ -1,0 +1,21 @@
+/**
+ * A value that is read from the store is a view, which keeps a whole chunk of up to 32 MiB alive. Whoever keeps a value
+ * beyond the present turn detaches it first, so that it costs its own size.
+ */
+
+import { type Entry, liveEntry } from '../../model/entry.ts'
+import { SLAB_BYTES, ValueSlab } from './value-slab.ts'
+
+const slab = new ValueSlab()
+
+/** Returns a copy if the value is a view of a larger buffer, and otherwise the value itself. */
+export function detachedValue(value: Uint8Array): Uint8Array {
+  return value.buffer.byteLength > value.length + SLAB_BYTES ? slab.copy(value) : value
+}
+
+export function detachedEntry(entry: Entry): Entry {
+  if (entry.kind === 'tombstone') return entry
+  const value = detachedValue(entry.value)
+  if (value === entry.value) return entry
+  return liveEntry(entry.key, entry.time, entry.origin, value, entry.prior, entry.expiresAt, entry.renews)
+}
