@@ -98,7 +98,7 @@ function snapshotOf(records: readonly LogRecord[]): LogRecord[] {
   const replica = replicaAfter(records)
   const own = records.findLast((record) => record.kind === 'origin')
   const taken: LogRecord[] = []
-  for (const record of { [Symbol.iterator]: () => replica.snapshot() ?? [].values() }) {
+  for (const record of { [Symbol.iterator]: () => replica.snapshot() }) {
     // `replicaAfter` starts a run of its own, which is not part of the log.
     taken.push(record.kind === 'origin' && own !== undefined ? own : record)
     if (record.kind === 'vector') taken.push(...unfinished(records))

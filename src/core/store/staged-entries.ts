@@ -4,10 +4,14 @@
  * little more memory than its data.
  */
 
-import { compareEntries, type Entry } from '../model/entry.ts'
+import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
+import { ENTRY_DISK_BYTES } from './indexes/origin-index.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
+
+/** The entries of one slice are in memory twice until it is merged, so a slice ends at this size. */
+const SLICE_BYTES_MAX = 2 ** 20
 
 /** A pull or reconciliation that is not committed yet. */
 export interface UnfinishedExchange {
@@ -23,6 +27,8 @@ export class StagedEntries {
   readonly #taken: Cursor = { next: 0 }
   /** Entries that `take` and `takeKey` have returned. */
   takenCount = 0
+  /** The approximate size in a checkpoint of the entries that are left. Other classes only read it. */
+  diskBytes = 0
   /** The memory that the store's indexes will take for the entries that are left. */
   #indexBytes = 0
   #isNew: (entry: Entry) => boolean = () => true
@@ -38,7 +44,8 @@ export class StagedEntries {
     if (former !== undefined && compareEntries(former, entry) >= 0) return
     if (former === undefined) this.#table.add(entry)
     else this.#table.records.replace(row, entry)
-    this.#indexBytes += indexBytesOf(entry) - indexBytesOf(former)
+    if (former !== undefined) this.#count(former, -1)
+    this.#count(entry, 1)
     this.newestTime = Math.max(this.newestTime, entry.time)
   }
 
@@ -52,14 +59,21 @@ export class StagedEntries {
     return entry !== undefined && this.#isNew(entry) ? entry : undefined
   }
 
-  /** The next entries, at most `max`. Fewer mean that these were the last. */
+  /** Whether all entries have been taken. */
+  get isDrained(): boolean {
+    return this.#table.size === 0
+  }
+
+  /** The next slice of at most `max` entries, or all that are left if `max` is `Infinity`. */
   take(max: number): Entry[] {
+    const bytesMax = Number.isFinite(max) ? SLICE_BYTES_MAX : max
+    const bytesBefore = this.diskBytes
     const entries: Entry[] = []
-    while (entries.length < max) {
+    while (entries.length < max && bytesBefore - this.diskBytes < bytesMax) {
       const entry = this.#table.next(this.#taken)
       if (entry === undefined) break
       this.#table.discard(this.#taken.next - 1)
-      this.#indexBytes -= indexBytesOf(entry)
+      this.#count(entry, -1)
       if (this.#isNew(entry)) entries.push(entry)
     }
     this.takenCount += entries.length
@@ -71,7 +85,7 @@ export class StagedEntries {
     const entry = this.get(key)
     if (entry === undefined) return undefined
     this.#table.discard(this.#table.rowOf(key))
-    this.#indexBytes -= indexBytesOf(entry)
+    this.#count(entry, -1)
     this.takenCount++
     return entry
   }
@@ -89,9 +103,10 @@ export class StagedEntries {
   [Symbol.iterator](): Iterator<Entry> {
     return this.#table.values()
   }
-}
 
-function indexBytesOf(entry: Entry | undefined): number {
-  if (entry === undefined) return 0
-  return INDEXED_BYTES + (entry.kind === 'tombstone' || entry.expiresAt !== undefined ? QUEUED_BYTES : 0)
+  #count(entry: Entry, sign: 1 | -1): void {
+    const isQueued = entry.kind === 'tombstone' || entry.expiresAt !== undefined
+    this.#indexBytes += sign * (INDEXED_BYTES + (isQueued ? QUEUED_BYTES : 0))
+    this.diskBytes += sign * (ENTRY_DISK_BYTES + entrySize(entry))
+  }
 }

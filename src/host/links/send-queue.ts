@@ -7,6 +7,7 @@ import type { Link } from '../../core/ports.ts'
 
 /** Sent frames that may stay at the front of the list before it is copied. */
 const SENT_MAX = 1_024
+const SENT: Uint8Array = new Uint8Array(0)
 
 export class SendQueue {
   readonly #link: Link
@@ -37,7 +38,9 @@ export class SendQueue {
    */
   drain(aheadBytesMax: number = this.#aheadBytesMax): void {
     while (this.#waitingBytes > 0 && this.#link.queuedBytes <= aheadBytesMax) {
-      const frame = this.#waiting[this.#at++] as Uint8Array
+      const frame = this.#waiting[this.#at] as Uint8Array
+      // A sent frame no longer counts as queued, so the list must not keep its memory.
+      this.#waiting[this.#at++] = SENT
       this.#waitingBytes -= frame.length
       this.#link.send(frame)
     }

@@ -44,11 +44,6 @@ export class LogPositions {
     return this.appended - this.#reported
   }
 
-  /** Whether any record was reported durable since the log was opened. */
-  get hasReported(): boolean {
-    return this.#reportedIndex > 0
-  }
-
   get unsyncedBytes(): number {
     return this.#written - this.#synced
   }

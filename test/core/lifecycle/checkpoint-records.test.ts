@@ -72,9 +72,7 @@ class Reader {
   #isFrozen = false
 
   constructor(node: ReplicaBench) {
-    const checkpoint = node.replica.snapshot()
-    if (checkpoint === undefined) throw new Error('a joining node has no checkpoint')
-    this.checkpoint = checkpoint
+    this.checkpoint = node.replica.snapshot()
     this.#node = node
     this.#base = node.records.length
     this.#logged = this.#base
@@ -223,6 +221,42 @@ describe('a checkpoint that begins during a pull', () => {
     deliverAll(a, b)
     reader.read()
     for (const log of [reader.folder, reader.mixed]) expect(entriesOf(replayed(a, log))).toEqual(entriesOf(b))
+  })
+
+  /** A new node has staged the first pieces of its copy. */
+  function joining(): readonly [ReplicaBench, ReplicaBench] {
+    const replica = { ...SMALL_RECORDS, pieceWindow: 2 }
+    const source = ReplicaBench.ready('b', { replica })
+    source.writeAll(KEYS.map((key) => put(key, 100)))
+    const joiner = ReplicaBench.ready('a', { replica: { ...replica, hasSeeds: true } })
+    linkAll(joiner, source)
+    deliverOnce(joiner, source)
+    joiner.advance(100)
+    deliverUntilStaged(3, joiner, source)
+    return [joiner, source]
+  }
+
+  it('lets a joining node join again after a crash', () => {
+    const [joiner] = joining()
+    const restarted = new ReplicaBench('a', { log: checkpointOf(joiner), replica: { hasSeeds: true } })
+    expect(restarted.replica.isJoining).toBe(true)
+  })
+
+  it.each([0, 1, 100])('is complete if the node joins after %i more of its records', (count) => {
+    const [joiner, source] = joining()
+    const reader = new Reader(joiner)
+    reader.readUntil('stage')
+    reader.read(count)
+    deliverAll(joiner, source)
+    reader.read()
+    expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
+  })
+
+  it('counts staged entries as live only until their pull is abandoned', () => {
+    const [joiner, source] = joining()
+    expect(joiner.replica.checkpointBytes).toBeGreaterThan(300)
+    unlinkAll(joiner, source)
+    expect(joiner.replica.checkpointBytes).toBe(0)
   })
 
   it('does not let the entries of an abandoned pull displace those of the next one in a backup', () => {

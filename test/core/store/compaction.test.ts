@@ -114,6 +114,14 @@ describe('compaction', () => {
 })
 
 describe('staged entries', () => {
+  it('leave in slices of about 1 MiB, so that large values are never all in memory twice', () => {
+    const staged = new StagedEntries(SEED)
+    for (let n = 1; n <= 5; n++) staged.push(entryOf(`k${n}`, n, 600_000))
+    const lengths: number[] = []
+    while (!staged.isDrained) lengths.push(staged.take(500).length)
+    expect(lengths).toEqual([2, 2, 1])
+  })
+
   it('are each taken once and intact, in any mix of slices and single keys', () => {
     const someTakes = fc.array(fc.tuple(fc.nat(20), fc.nat(199)), { maxLength: 20 })
     fc.assert(

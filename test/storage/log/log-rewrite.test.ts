@@ -163,37 +163,6 @@ describe('a log rewrite', () => {
     expect(filesOf(running.on.disk.names()).checkpoints).toHaveLength(1)
   })
 
-  it('waits for minutes while the state gives no snapshot', () => {
-    const on = bench()
-    const running = run(on)
-    running.put()
-    on.time.runUntilIdle()
-    running.state.hasSnapshot = false
-    running.failOnce('sync', FIRST)
-    running.put()
-    pass(on, 60_000)
-    expect([running.failures, running.broken.length]).toEqual([[], 1])
-    running.state.hasSnapshot = true
-    expectWhole(running)
-  })
-
-  it('gives up when the state gives no snapshot and no record was durable, because that cannot change', () => {
-    const on = bench()
-    const running = run(on, { state: { endTurn: () => {}, liveBytes: () => 0, snapshot: () => undefined } })
-    running.failOnce('sync', FIRST)
-    running.put()
-    pass(on, 60_000)
-    expect(running.failures).toMatchObject([{ code: 'ERR_DISK_FAILED' }])
-  })
-
-  it('gives up in the end when the state never gives a snapshot', () => {
-    const on = bench()
-    const running = runBroken(on, { state: { endTurn: () => {}, liveBytes: () => 0, snapshot: () => undefined } })
-    on.time.runUntilIdle()
-    expect(running.failures).toMatchObject([{ code: 'ERR_DISK_FAILED' }])
-    expect(on.time.nowMs).toBeGreaterThan(300_000)
-  })
-
   // The system has made the disk read-only, or a user has changed the folder's permissions.
   it.each(['EROFS', 'EACCES'])('succeeds after a moment of %s, and fails for good when the error stays', (code) => {
     const well = run(bench())

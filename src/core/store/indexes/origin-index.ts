@@ -10,7 +10,7 @@ import type { EntryList } from '../table/frozen-entries.ts'
 import { SortedRows } from './sorted-rows.ts'
 
 /** Approximate size on disk of an entry without its key and value, bytes. */
-const ENTRY_BYTES = 14
+export const ENTRY_DISK_BYTES = 14
 
 interface Tail {
   readonly count: number
@@ -37,13 +37,13 @@ export class OriginIndex {
       this.#entriesByOrigin.set(origin, originEntries)
     }
     originEntries.put(row, time)
-    this.bytes += ENTRY_BYTES + size
+    this.bytes += ENTRY_DISK_BYTES + size
   }
 
   /** A row is about to lose the entry that `add` was told of. */
   remove(row: number, origin: OriginId, time: number, size: number): void {
     const originEntries = this.#entriesByOrigin.get(origin)
-    this.bytes -= ENTRY_BYTES + size
+    this.bytes -= ENTRY_DISK_BYTES + size
     originEntries?.remove(row, time)
     if (originEntries?.size === 0) this.#entriesByOrigin.delete(origin)
   }

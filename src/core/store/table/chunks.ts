@@ -20,7 +20,13 @@ const CHUNK_WORDS_MIN = 256
 const LARGE_STORE_WORDS = 8 * MIB_WORDS
 const LARGE_CHUNK_WORDS_MIN = 8 * MIB_WORDS
 /** A large chunk is at most this share of the store, because a few of them may be mostly dead or await the engine. */
-const LARGE_CHUNK_SHARE = 1 / 16
+const LARGE_CHUNK_SHARE = 1 / 32
+
+/** The size of the chunks of a store with this many bytes of records, unless a single record needs more. */
+export function largeChunkBytes(liveBytes: number): number {
+  const shareWords = Math.floor((liveBytes / 4) * LARGE_CHUNK_SHARE)
+  return 4 * Math.min(CHUNK_WORDS_MAX, Math.max(LARGE_CHUNK_WORDS_MIN, shareWords))
+}
 
 export class Chunks {
   /** Two views of each chunk. */
@@ -122,8 +128,7 @@ export class Chunks {
       throw new HearsayError('ERR_OVERLOADED', 'a node holds at most 16 GiB of keys and values up to 4 KiB')
     const liveWords = this.usedWords - this.deadWords
     const isLarge = liveWords + recordWords >= LARGE_STORE_WORDS
-    const share = Math.max(LARGE_CHUNK_WORDS_MIN, Math.floor(liveWords * LARGE_CHUNK_SHARE))
-    const wanted = isLarge ? share : Math.min(MIB_WORDS, this.usedWords)
+    const wanted = isLarge ? largeChunkBytes(4 * liveWords) / 4 : Math.min(MIB_WORDS, this.usedWords)
     const length = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted))
     // glibc returns a freed buffer to the system only if it has 32 MiB or more. Untouched pages cost no memory.
     const buffer = new ArrayBuffer(4 * (isLarge ? CHUNK_WORDS_MAX : length))
