@@ -86,12 +86,13 @@ const someRenewal = fc.option(record({ time: someTime, origin: someOrigin }), { 
 
 /** `mayBeExpired`: a tombstone may carry the expiry of its value, as in messages to watchers. */
 function entryOf(time: number, origin: OriginId, mayBeExpired = false, mayRenew = false): fc.Arbitrary<Entry> {
+  const someFlag = mayRenew ? fc.boolean() : fc.constant(false)
   return fc
-    .tuple(someKey, fc.option(someValue, { nil: undefined }), priorOf(time), someExpiry, someRenewal)
-    .map(([key, value, prior, expiresAt, renews]) =>
+    .tuple(someKey, fc.option(someValue, { nil: undefined }), priorOf(time), someExpiry, someRenewal, someFlag)
+    .map(([key, value, prior, expiresAt, renews, isAgreed]) =>
       value === undefined
-        ? tombstone(key, time, origin, prior, mayBeExpired ? expiresAt : undefined)
-        : liveEntry(key, time, origin, value, prior, expiresAt, mayRenew ? renews : undefined),
+        ? tombstone(key, time, origin, prior, mayBeExpired ? expiresAt : undefined, isAgreed)
+        : liveEntry(key, time, origin, value, prior, expiresAt, mayRenew ? renews : undefined, isAgreed),
     )
 }
 

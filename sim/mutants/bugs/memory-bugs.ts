@@ -31,7 +31,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'A node also evicts keys outside the prefixes of the cache.',
     file: 'src/core/memory/eviction.ts',
-    find: '!isCacheKey(options.evictPrefixes, entry.key)',
+    find: '!isEvictable(options.evictPrefixes, entry)',
     replace: 'false',
   },
   {

@@ -82,7 +82,9 @@ export class KeyCalls {
       former?.kind === 'live'
         ? ({ kind: 'putUntil', key, value: former.value, expiresAt: former.expiresAt } as const)
         : ({ kind: 'delete', key } as const)
-    if (!this.#ports.writes.writeWithin(change, end, now)) return false
+    // Reading a cached value must not exempt it from eviction.
+    const isAgreed = former?.kind !== 'live' || former.isAgreed === true
+    if (!this.#ports.writes.writeWithin(change, end, now, isAgreed)) return false
     this.#written = this.#held
     for (const [call, { outcome, entry }] of this.#results)
       if (isSameEntry(entry, former)) this.#results.set(call, { outcome, entry: this.#written })

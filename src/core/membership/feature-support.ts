@@ -9,6 +9,8 @@ import { nameOf, type OriginId } from '../model/origin.ts'
 import type { MemberTable } from './member-table.ts'
 
 export class FeatureSupport {
+  /** Whether a peer with `evictPrefixes` has linked since the start. */
+  hasEvictingPeer = false
   /** Name of a member → its linked run, and the features that this run knows. */
   readonly #known = new Map<string, { readonly run: OriginId; readonly features: readonly Feature[] }>()
 

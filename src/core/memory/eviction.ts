@@ -5,7 +5,7 @@
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
-import { isCacheKey } from '../model/cache-keys.ts'
+import { isEvictable } from '../model/cache-keys.ts'
 import { type Entry, entrySize } from '../model/entry.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { shownKeyOf } from '../model/hidden-key.ts'
@@ -118,7 +118,7 @@ export class Eviction {
   /** The key of the entry's value, if that may be evicted and the entry is its latest change. */
   #evictableKeyOf(entry: Entry): string | undefined {
     const { options, state } = this.#context
-    if (!isCacheKey(options.evictPrefixes, entry.key)) return undefined
+    if (!isEvictable(options.evictPrefixes, entry)) return undefined
     const key = shownKeyOf(entry.key)
     if (entry.kind === 'tombstone' || state.store.isLapsed(entry)) return undefined
     if (!this.#parts.values.families.has(key)) return key

@@ -1,5 +1,6 @@
 /** The cache is the set of keys below the option `evictPrefixes`. */
 
+import type { Entry } from './entry.ts'
 import { shownKeyOf } from './hidden-key.ts'
 import { RESERVED_PREFIX } from './key.ts'
 
@@ -9,4 +10,9 @@ export function isCacheKey(evictPrefixes: readonly string[], storedKey: string):
   const key = shownKeyOf(storedKey)
   if (key === '' || key.startsWith(RESERVED_PREFIX)) return false
   return evictPrefixes.some((prefix) => key.startsWith(prefix))
+}
+
+/** Whether the cache may give up this entry. The rule `agreed`: what an agreed call has written is no part of the cache. */
+export function isEvictable(evictPrefixes: readonly string[], entry: Pick<Entry, 'key' | 'isAgreed'>): boolean {
+  return entry.isAgreed !== true && isCacheKey(evictPrefixes, entry.key)
 }

@@ -25,7 +25,9 @@ import {
 } from '../../wire/peer/codec.ts'
 import {
   AGREE,
+  AGREED_FLAG,
   ELECTION,
+  EVICTS,
   formatFeatures,
   formatProof,
   parseFounders,
@@ -34,6 +36,7 @@ import {
   SIGNALS,
   VOLATILE,
 } from '../../wire/peer/hello-features.ts'
+import { withoutAgreedFlags } from '../../wire/peer/older-peers.ts'
 import { LinkChoice, type PeerLink } from './link-choice.ts'
 import { type DialPurpose, hasProof, hostOf, isProofValid, type OwnNode, refusalOf } from './link-refusal.ts'
 import { LinkSilence, type SilenceLimits, SilentLinks } from './link-silence.ts'
@@ -158,6 +161,8 @@ interface PeerLinksOptions extends OwnNode {
   readonly access: Access
   /** This node keeps nothing on disk. */
   readonly isVolatile?: boolean
+  /** Whether this node has `evictPrefixes`. */
+  evicts?(): boolean
 }
 
 export class PeerLinks {
@@ -271,7 +276,9 @@ export class PeerLinks {
       if (body.kind === 'election' && !connection.words.has(ELECTION)) continue
       if (body.kind === 'agreement' && !connection.words.has(AGREE)) continue
       frame ??= encodeMessage(message)
-      this.#transmit(connection, frame, URGENT_MESSAGES.has(body.kind))
+      const readable = connection.words.has(AGREED_FLAG) ? body : withoutAgreedFlags(body)
+      const sent = readable === body ? frame : encodeMessage({ ...message, body: readable })
+      this.#transmit(connection, sent, URGENT_MESSAGES.has(body.kind))
       if (!BACKGROUND_MESSAGES.has(body.kind)) connection.usedMs = this.#options.clock.monoMs()
     }
   }
@@ -384,7 +391,8 @@ export class PeerLinks {
     connection.sentFounders = this.#options.founders()
     const features = formatFeatures({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed })
     const more = this.#options.isVolatile ? [VOLATILE] : []
-    connection.link.send(this.#hello([...features, SIGNALS, RENEWALS, ELECTION, ...more]))
+    if (this.#options.evicts?.()) more.push(EVICTS)
+    connection.link.send(this.#hello([...features, SIGNALS, RENEWALS, ELECTION, AGREED_FLAG, ...more]))
   }
 
   #hello(features: readonly string[]): Uint8Array {

@@ -1,12 +1,12 @@
 /** The entries in a record. Every write takes this path, so the code is written for speed. */
 
 import { invariant } from '../../core/errors.ts'
-import { type Entry, liveEntry, renewal, tombstone, type WrittenEntry } from '../../core/model/entry.ts'
+import { type Entry, hasAgreedFlag, liveEntry, renewal, tombstone, type WrittenEntry } from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
 import type { OriginTable } from '../../core/protocol/origin-table.ts'
 import { type Field, putBytes, putText, putTime, putVarint, textBound, VARINT_BYTES_MAX } from './field.ts'
 import type { FieldReader } from './field-reader.ts'
-import { EXPIRES, HAS_PRIOR, LIVE, RENEWS, TIME_BYTES } from './record-type.ts'
+import { AGREED, EXPIRES, HAS_PRIOR, LIVE, RENEWS, TIME_BYTES } from './record-type.ts'
 
 /** Kind, author, time, prior, expiry, and the version that a touch renews. */
 const ENTRY_BYTES_MAX: number = 1 + 2 * VARINT_BYTES_MAX + 4 * TIME_BYTES
@@ -58,7 +58,8 @@ function putEntry(table: OriginTable, entry: WrittenEntry, bytes: Buffer, at: nu
     (isLive ? LIVE : 0) |
     (prior === 0 ? 0 : HAS_PRIOR) |
     (expiresAt === undefined ? 0 : EXPIRES) |
-    (renews === undefined ? 0 : RENEWS)
+    (renews === undefined ? 0 : RENEWS) |
+    (hasAgreedFlag(entry) ? AGREED : 0)
   at = putVarint(bytes, at + 1, table.indexOf(entry.origin))
   at = putTime(bytes, at, entry.time)
   if (prior !== 0) {
@@ -83,17 +84,18 @@ export function readEntry(reader: FieldReader): WrittenEntry {
   const expires = (kind & EXPIRES) !== 0
   const isTouch = (kind & RENEWS) !== 0
   const hasPrior = (kind & HAS_PRIOR) !== 0
-  if (kind > (LIVE | HAS_PRIOR | EXPIRES | RENEWS) || (!isLive && (isTouch ? hasPrior : expires))) reader.breakUnknown()
+  const isAgreed = (kind & AGREED) !== 0
+  const needsValue = isTouch ? hasPrior || isAgreed : expires
+  if (kind > (LIVE | HAS_PRIOR | EXPIRES | RENEWS | AGREED) || (needsValue && !isLive)) reader.breakUnknown()
   const origin = reader.origin()
   const time = reader.time()
   const prior = hasPrior ? readPrior(time, reader) : 0
   const expiresAt = expires ? reader.time() : undefined
   const renews = isTouch ? { origin: reader.origin(), time: reader.time() } : undefined
   const key = readKey(reader)
-  if (!isLive) {
-    return renews === undefined ? tombstone(key, time, origin, prior) : renewal(key, time, origin, expiresAt, renews)
-  }
-  return liveEntry(key, time, origin, reader.bytes(), prior, expiresAt, renews)
+  if (isLive) return liveEntry(key, time, origin, reader.bytes(), prior, expiresAt, renews, isAgreed)
+  if (renews !== undefined) return renewal(key, time, origin, expiresAt, renews)
+  return tombstone(key, time, origin, prior, undefined, isAgreed)
 }
 
 export function readPrior(time: number, reader: FieldReader): number {

@@ -1,6 +1,6 @@
 /** Packs and reads pushes. By hand, because a node sends one for each turn in which it writes. */
 
-import { type Entry, renewal, type WrittenEntry } from '../../core/model/entry.ts'
+import { type Entry, hasAgreedFlag, renewal, type WrittenEntry } from '../../core/model/entry.ts'
 import { HLC_MAX } from '../../core/model/hybrid-clock.ts'
 import {
   formatIdempotencyKey,
@@ -10,7 +10,7 @@ import {
 } from '../../core/model/idempotency-key.ts'
 import type { IdempotentWrites, Push } from '../../core/protocol/message.ts'
 import { readLabel, readOrigin, readTime } from '../encoding/checked-fields.ts'
-import { readContent, timeSincePrior, touchOf } from '../encoding/entry-codec.ts'
+import { readAgreedFlag, readContent, timeSincePrior, touchOf } from '../encoding/entry-codec.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import type { FrameWriter, Packable } from '../encoding/frame-writer.ts'
 import { ENTRIES_MAX, HOPS_MAX } from '../encoding/limits.ts'
@@ -31,7 +31,8 @@ function writeEntries(writer: FrameWriter, { after, entries }: Push): void {
   writer.array(entries.length)
   for (const entry of entries) {
     const { key, time, value, expiresAt, renews } = entry
-    writer.array(renews === undefined ? 5 : 7)
+    const isAgreed = hasAgreedFlag(entry)
+    writer.array((renews === undefined ? 5 : 7) + Number(isAgreed))
     writer.write(time - before)
     writer.write(key)
     writer.write(value)
@@ -41,6 +42,7 @@ function writeEntries(writer: FrameWriter, { after, entries }: Push): void {
       writer.write(renews.origin)
       writer.write(renews.time)
     }
+    if (isAgreed) writer.write(true)
     before = time
   }
 }
@@ -93,11 +95,13 @@ export function readPush(reader: FrameReader): Push {
   let upTo = after
   const entries: WrittenEntry[] = []
   for (let i = 0; i < length; i++) {
-    const fields = reader.arrayLength(7, 'fields of an entry')
-    if (fields !== 5 && fields !== 7) reader.fail('5 fields of an entry of a push, or 7 of a touch')
+    const fields = reader.arrayLength(8, 'fields of an entry')
+    if (fields < 5) reader.fail('5 fields of an entry of a push, or 7 of a touch')
     upTo += reader.integer(1, HLC_MAX - upTo, 'timeDelta')
-    const entry = readContent(reader, upTo, origin, fields === 7)
-    entries.push(fields === 5 ? entry : readTouch(reader, entry))
+    const isTouch = fields >= 7
+    const content = readContent(reader, upTo, origin, isTouch)
+    const entry = isTouch ? readTouch(reader, content) : content
+    entries.push(fields === 6 || fields === 8 ? readAgreedFlag(reader, entry) : entry)
   }
   const hops = reader.integer(0, HOPS_MAX, 'hops')
   return { kind: 'push', origin, after, upTo, entries, hops, idempotencyKeys: readIdempotencyKeys(reader, entries) }

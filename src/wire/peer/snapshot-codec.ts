@@ -9,7 +9,7 @@ import type { Piece } from '../../core/protocol/message.ts'
 import type { SketchSummary } from '../../core/protocol/reconcile-message.ts'
 import type { ResponderState } from '../../core/protocol/responder-state.ts'
 import { readHash, readOrigin, readTime, skipNils } from '../encoding/checked-fields.ts'
-import { packEntries, packVector, readEntries, readVector } from '../encoding/entry-codec.ts'
+import { packPeerEntries, packVector, readEntries, readVector } from '../encoding/entry-codec.ts'
 import type { Field } from '../encoding/field.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import type { Packable } from '../encoding/frame-writer.ts'
@@ -19,7 +19,7 @@ import { readEstimator } from '../encoding/uint32-lists.ts'
 
 export function packPiece(piece: Piece): Packable[] {
   const table = new OriginTable()
-  const entries = packEntries(piece.entries, table)
+  const entries = packPeerEntries(piece.entries, table)
   const end = packState(piece.finalState, table)
   return [piece.exchange, piece.responder, piece.index, table.pack(), entries, ...end]
 }
@@ -55,7 +55,7 @@ export const ENTRIES: Field<readonly Entry[]> = {
   width: 2,
   pack: (entries) => {
     const table = new OriginTable()
-    const packed = packEntries(entries, table)
+    const packed = packPeerEntries(entries, table)
     return [table.pack(), packed]
   },
   read: (reader) => readEntries(reader, readOrigins(reader), false),

@@ -215,7 +215,9 @@ class Body {
       const value = (kind & 1) === 0 ? undefined : Uint8Array.from(this.#take(this.#varint()))
       if (value === undefined && renews !== undefined)
         return { kind: 'renewal', key, time, origin, value, expiresAt, renews }
-      return { kind: value === undefined ? 'tombstone' : 'live', key, time, origin, value, prior, expiresAt, renews }
+      const isAgreed = (kind & 16) === 0 ? undefined : true
+      const fields = { key, time, origin, value, prior, expiresAt, renews, isAgreed }
+      return { kind: value === undefined ? 'tombstone' : 'live', ...fields }
     })
   }
 

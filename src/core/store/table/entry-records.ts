@@ -13,6 +13,7 @@ import { copyWords } from './copy-bytes.ts'
 import { type EntryList, FrozenEntries, LISTED_MAX } from './frozen-entries.ts'
 import { isKeyAt, writeKey } from './key-bytes.ts'
 import {
+  AGREED,
   CHUNK_BITS,
   chunkOf,
   FLAG_BITS,
@@ -229,8 +230,9 @@ export class EntryRecords extends RecordReader {
   }
 
   /** Writes the origin, the flags and the optional fields of the record at `at`. Returns the word at which its key begins. */
-  #putOptions(words: Int32Array, at: number, { origin, prior, expiresAt, renews }: EntryHead, flags: number): number {
-    words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags
+  #putOptions(words: Int32Array, at: number, entry: EntryHead, flags: number): number {
+    const { origin, prior, expiresAt, renews, isAgreed } = entry
+    words[at + 1] = (this.#numberOf(origin) << FLAG_BITS) | flags | (isAgreed ? AGREED : 0)
     let next = at + HEAD_WORDS
     if (prior !== 0) {
       putFloat(words, next, prior)

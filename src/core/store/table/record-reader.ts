@@ -28,11 +28,12 @@ export const HAS_PRIOR = 2
 export const HAS_EXPIRY = 4
 export const HAS_LONG_VALUE = 8
 export const RENEWS = 16
+export const AGREED = 32
 /** Only the key is still needed. */
-export const RETIRED = 32
+export const RETIRED = 64
 /** An entry, or what a codec has made of the value, may still refer to these bytes. */
-export const SHOWN = 64
-export const FLAG_BITS = 7
+export const SHOWN = 128
+export const FLAG_BITS = 8
 
 const float = new Float64Array(1)
 const halves = new Int32Array(float.buffer)
@@ -105,10 +106,11 @@ export class RecordReader {
       expiresAt = floatAt(words, at)
       at += 2
     }
-    if (flags & TOMBSTONE) return tombstone(key, time, origin, prior, expiresAt)
+    const isAgreed = (flags & AGREED) !== 0
+    if (flags & TOMBSTONE) return tombstone(key, time, origin, prior, expiresAt, isAgreed)
     let renews: Version | undefined
     if (flags & RENEWS) renews = { time: floatAt(words, at), origin: this.origins[words[at + 2] ?? 0] ?? '' }
-    return liveEntry(key, time, origin, value, prior, expiresAt, renews)
+    return liveEntry(key, time, origin, value, prior, expiresAt, renews, isAgreed)
   }
 
   #valueOf(reference: number): Uint8Array {
