@@ -24,11 +24,19 @@ export interface Timers {
 export interface SystemError extends Error {
   /** `ENOSPC`, `EIO`, … */
   readonly code?: string | undefined
+  /** The negated number of the error, as Node.js reports it. */
+  readonly errno?: number | undefined
 }
+
+/**
+ * EDQUOT on Linux, and on macOS and the BSDs. libuv has no name for it, so its `code` is `UNKNOWN` or a text such as
+ * `Unknown system error -122`. Neither number is an error of files on the other systems.
+ */
+const QUOTA_ERRNOS: readonly (number | undefined)[] = [-122, -69]
 
 /** Whether the error says that the disk or its user's quota is full. */
 export function isFull(error: SystemError | undefined): boolean {
-  return error?.code === 'ENOSPC' || error?.code === 'EDQUOT'
+  return error?.code === 'ENOSPC' || error?.code === 'EDQUOT' || QUOTA_ERRNOS.includes(error?.errno)
 }
 
 export type Done = (error: SystemError | undefined) => void

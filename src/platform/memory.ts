@@ -1,6 +1,7 @@
 /** The memory that this process may use, and the default limits of a node that follow from it. */
 
 import { totalmem } from 'node:os'
+import { type CgroupLimits, cgroupLimits } from './cgroup-limits.ts'
 
 /** Node.js, the code, buffers of links and of the log, and the heap of a busy node, bytes. */
 const PROCESS_BYTES = 128 * 2 ** 20
@@ -15,10 +16,22 @@ export interface MemoryBounds {
   readonly memoryCeilingBytes: number
 }
 
-/** The limit of the container, or else the memory of the machine, bytes. */
-export function availableMemoryBytes(): number {
-  // Without a container limit, Node.js reports 0, `undefined` or a huge number, depending on its version.
-  return Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())
+/** The hard limit of the container, or else the memory of the machine, bytes. */
+export function availableMemoryBytes({ hardBytes, softBytes }: CgroupLimits = cgroupLimits()): number {
+  // Node.js also knows limits other than cgroups. Without any it reports 0, `undefined` or a huge number.
+  const reportedBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY
+  const isSoft = softBytes.includes(reportedBytes)
+  return Math.min(hardBytes, isSoft ? Number.POSITIVE_INFINITY : reportedBytes, totalmem())
+}
+
+/** The resident size of this process; `undefined` if the system does not reveal it at the moment. */
+export function residentBytes(): number | undefined {
+  try {
+    return process.memoryUsage.rss()
+  } catch {
+    // On Linux this opens a file in /proc, which fails while the process has no free file descriptor.
+    return undefined
+  }
 }
 
 /** `givenBytes`: the option `memoryBytesMax`; 0 switches both bounds off. */

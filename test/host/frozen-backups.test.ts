@@ -1,7 +1,7 @@
 /** A backup of a node whose writes outrun its reader. */
 
 import { describe, expect, it } from 'vitest'
-import { BACKUP_WAITING_BYTES_MAX } from '../../src/host/disk/backups.ts'
+import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
 import { openImage } from '../storage/log-fixture.ts'
@@ -27,7 +27,7 @@ describe('a frozen backup', () => {
       const chunks = [backup.next(20_000) ?? new Uint8Array()]
       await putAll('b')
       const large = 'x'.repeat(MIB)
-      for (let bytes = 0; bytes < BACKUP_WAITING_BYTES_MAX; bytes += MIB) {
+      for (let bytes = 0; bytes < HOST_DEFAULTS.backupQueueBytesMax; bytes += MIB) {
         put(host, 'large', large)
         await stage.time.advance(1)
       }

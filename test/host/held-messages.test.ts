@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
+import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { HeldMessages } from '../../src/host/messages/held-messages.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
@@ -17,7 +18,9 @@ function stage() {
       void time.after(withinMs, () => done(undefined)),
   }
   const heard: string[] = []
-  const held = new HeldMessages(api, time, time, ({ channel }) => heard.push(`${channel} ${time.nowMs}`))
+  const held = new HeldMessages(api, time, time, HOST_DEFAULTS.heldMessageBytesMax, ({ channel }) =>
+    heard.push(`${channel} ${time.nowMs}`),
+  )
   const publish = (channel: string, payloadBytes = 0): void =>
     held.add(
       'n1',

@@ -6,6 +6,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { availableMemoryBytes, memoryBounds } from '../../src/platform/memory.ts'
 
 const MIB = 2 ** 20
+const NO_CGROUP = { hardBytes: Number.POSITIVE_INFINITY, softBytes: [] }
 const someAvailable = fc.integer({ min: 64 * MIB, max: 2 ** 44 })
 
 afterEach(() => {
@@ -15,12 +16,22 @@ afterEach(() => {
 describe('the available memory', () => {
   it('is the limit of the container', () => {
     vi.spyOn(process, 'constrainedMemory').mockReturnValue(100 * MIB)
-    expect(availableMemoryBytes()).toBe(100 * MIB)
+    expect(availableMemoryBytes(NO_CGROUP)).toBe(100 * MIB)
   })
 
   it.each([0, undefined, 2 ** 64])('is that of the machine if Node.js reports a container limit of %s', (reported) => {
     vi.spyOn(process, 'constrainedMemory').mockReturnValue(reported as number)
-    expect(availableMemoryBytes()).toBe(totalmem())
+    expect(availableMemoryBytes(NO_CGROUP)).toBe(totalmem())
+  })
+
+  it('is the limit of a parent group that Node.js overlooks', () => {
+    vi.spyOn(process, 'constrainedMemory').mockReturnValue(200 * MIB)
+    expect(availableMemoryBytes({ hardBytes: 100 * MIB, softBytes: [] })).toBe(100 * MIB)
+  })
+
+  it('is never a soft limit', () => {
+    vi.spyOn(process, 'constrainedMemory').mockReturnValue(100 * MIB)
+    expect(availableMemoryBytes({ hardBytes: 200 * MIB, softBytes: [100 * MIB] })).toBe(200 * MIB)
   })
 })
 

@@ -1,11 +1,13 @@
 /** Turns errors of `node:fs` into messages for users, without the name of the failed system call. */
 
 import { createServer } from 'node:net'
+import { isFull } from '../../core/ports.ts'
 import { isPortServed } from '../../transport/port-probe.ts'
 
 /** Returns a reason such as `ENOENT: no such file or directory`. */
 export function reasonOf(error: Error): string {
-  const { syscall, message } = error as NodeJS.ErrnoException
+  const { code, syscall, message } = error as NodeJS.ErrnoException
+  if (isFull(error) && code !== 'ENOSPC') return 'EDQUOT: the disk quota is exceeded'
   const at = syscall === undefined ? -1 : message.lastIndexOf(`, ${syscall}`)
   return at < 0 ? message : message.slice(0, at)
 }

@@ -16,9 +16,7 @@ import type { Owner } from '../../storage/format/segment.ts'
 
 /** Backups at one time. One more fails with `ERR_OVERLOADED`. */
 export const BACKUPS_MAX = 4
-/** Logged records that wait for one backup, in bytes (estimated). With more, the next tick freezes the backup. */
-export const BACKUP_WAITING_BYTES_MAX: number = 32 * 1024 * 1024
-/** So it does when logged records crowd out the entries of the store by this factor: the backup might never end. */
+/** A backup is also frozen when logged records crowd out the entries of the store by this factor: the backup might never end. */
 const LOGGED_RATIO_MAX = 3
 /** With more waiting records than this, the writes outpace the client. */
 const OUTPACED_BYTES: number = 1024 * 1024
@@ -42,6 +40,8 @@ export interface Backup {
 
 export interface BackupsOptions {
   readonly owner: Owner
+  /** Logged records that may wait for one backup (estimated). With more, the next tick freezes the backup. */
+  readonly waitingBytesMax: number
   readonly rng: Rng
   readonly clock: Pick<Clock, 'monoMs'>
   /** Records that rebuild the store; `undefined` while a joining node has no complete one. */
@@ -163,7 +163,7 @@ class OpenBackup implements Backup {
 
   get #isOverrun(): boolean {
     const crowdingBytes = this.#loggedBytes - LOGGED_RATIO_MAX * this.#stateBytes
-    return Math.max(this.#waitingBytes, crowdingBytes) > BACKUP_WAITING_BYTES_MAX
+    return Math.max(this.#waitingBytes, crowdingBytes) > this.#options.waitingBytesMax
   }
 
   /** At this instant, the store must hold exactly what the records so far describe. */

@@ -14,8 +14,6 @@ import type { Serial } from './signals.ts'
 const WAIT_MS_MAX = 60_000
 /** A node that cannot wait for the writes, for example because it is still joining, checks again after this time, ms. */
 const RETRY_MS = 100
-/** Bytes of waiting messages. Above it, further ones that would have to wait are lost. */
-const HELD_BYTES_MAX = 32 * 1024 * 1024
 /** A message takes about so much memory beside its payload, bytes. */
 const MESSAGE_BYTES = 500
 
@@ -41,17 +39,21 @@ export class HeldMessages {
   readonly #deliver: (message: Published, serial: Serial) => void
   /** By author. The first message of each list waits for its writes, the others for the first. */
   readonly #waiting = new Map<string, Held[]>()
+  /** Above this size, further messages that would have to wait are lost. */
+  readonly #bytesMax: number
   #bytes = 0
 
   constructor(
     api: WritesBefore,
     clock: Pick<Clock, 'monoMs'>,
     timers: Pick<Timers, 'after'>,
+    bytesMax: number,
     deliver: (message: Published, serial: Serial) => void,
   ) {
     this.#api = api
     this.#clock = clock
     this.#timers = timers
+    this.#bytesMax = bytesMax
     this.#deliver = deliver
   }
 
@@ -62,7 +64,7 @@ export class HeldMessages {
       this.#deliver(message, serial)
       return
     }
-    if (this.#bytes > HELD_BYTES_MAX) return
+    if (this.#bytes > this.#bytesMax) return
     waiting.push({ message, serial, untilMs: this.#clock.monoMs() + WAIT_MS_MAX, isDue: false })
     this.#waiting.set(author, waiting)
     this.#bytes += sizeOf(message)

@@ -36,11 +36,12 @@ export class Messages {
     signals: MessageSignals,
     clock: Pick<Clock, 'monoMs'>,
     timers: Pick<Timers, 'after' | 'afterTurn'>,
+    heldBytesMax: number,
   ) {
     this.#api = api
     this.#signals = signals
     this.#timers = timers
-    const held = new HeldMessages(api, clock, timers, (message, serial) => this.#deliver(message, serial))
+    const held = new HeldMessages(api, clock, timers, heldBytesMax, (message, serial) => this.#deliver(message, serial))
     signals.listen((from, content, serial) => {
       if (content.kind === 'message') held.add(from, content, serial)
     })

@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../core/errors.ts'
-import type { SystemError } from '../../core/ports.ts'
+import { isFull, type SystemError } from '../../core/ports.ts'
 import type { Progress, WatchCursor } from '../../core/state/watch-cursors.ts'
 import type { Change } from '../change.ts'
 import type { StoreLine, StoreLines } from './store-lines.ts'
@@ -65,8 +65,8 @@ export interface Journal {
 /** Why a device cannot save, as the application sees it. */
 export function toStorageError(cause: unknown): HearsayError {
   if (cause instanceof HearsayError) return cause
-  const { name, code, message } = (cause ?? {}) as Partial<SystemError>
-  const isFull = name === 'QuotaExceededError' || code === 'ENOSPC' || code === 'EDQUOT'
+  const { name, message } = (cause ?? {}) as Partial<SystemError>
+  const lacksRoom = name === 'QuotaExceededError' || isFull(cause as SystemError | undefined)
   const why = `the device cannot save: ${message || name}`
-  return new HearsayError(isFull ? 'ERR_DISK_FULL' : 'ERR_DISK_FAILED', why, { cause })
+  return new HearsayError(lacksRoom ? 'ERR_DISK_FULL' : 'ERR_DISK_FAILED', why, { cause })
 }
