@@ -57,7 +57,6 @@ const STORIES: readonly [Story, ...Story[]] = [
 export const fullCaches: StoryFamily = {
   name: 'full-caches',
   text: 'All stores are full, and writes use 10 to 80 % of each link. A member joins, or returns after a crash or a partition. It catches up while the writes continue.',
-  off: 'members do not yet catch up with a full store over a narrow link',
   draw: drawFullCaches,
 }
 

@@ -18,6 +18,7 @@ export type {
   Quantiles,
   QuorumReport,
   SampleReport,
+  SlowLinkReport,
   StatusReport,
   SyncReport,
 } from '../core/protocol/report.ts'

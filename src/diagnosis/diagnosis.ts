@@ -8,6 +8,7 @@ import { checkDisks, checkMembers, checkSeeds, checkStaleness } from './members.
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
+import { checkSlowLinks } from './slow-links.ts'
 import { checkVoters } from './voters.ts'
 
 /** `voters`: the statuses of voters that are not among the inspected nodes. */
@@ -27,6 +28,7 @@ export function diagnose(
     ...checkClocks(inspections),
     ...checkStaleness(inspections),
     ...checkDisks(inspections),
+    ...checkSlowLinks(inspections),
     ...checkMemory(inspections),
   ]
 }

@@ -30,8 +30,8 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     text: 'A requester whose pull is unsafe sends another pull instead of reconciling.',
     scenario: AWAY,
     file: 'src/core/sync/anti-entropy.ts',
-    find: "this.#reconciliation.enqueue(from, 'unsafe');",
-    replace: 'this.#pullRequester.enqueue(from);',
+    find: 'if (isSafe)',
+    replace: 'if (true)',
   },
   {
     id: 'floor-not-taken-over',

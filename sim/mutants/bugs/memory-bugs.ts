@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.ts'
 
 const GUARD = 'src/core/memory/memory-guard.ts'
 const BACKLOG = 'src/core/memory/backlog.ts'
+const ROOM = 'src/core/memory/transfer-room.ts'
 const RESOLUTION = 'src/core/reconcile/resolution.ts'
 
 const BUGS: readonly Mutant[] = [
@@ -49,17 +50,17 @@ const BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'A pull stages a second copy of the whole store.',
     file: 'src/core/sync/anti-entropy.ts',
-    find: 'if (this.#hasPullOutgrownMemory)',
-    replace: 'if (false)',
+    find: 'new Staging(context, memory.transfers, id)',
+    replace: "new Staging(context, { shortage: 'none', fitsTwice: () => true }, id)",
   },
   {
     id: 'reconciliation-of-any-size',
     rule: 'room',
     checker: 'I33',
     text: 'A reconciliation stages a second copy of the whole store.',
-    file: RESOLUTION,
-    find: "lacksRoom && own?.kind === 'live'",
-    replace: 'false',
+    file: 'src/core/reconcile/reconciliation.ts',
+    find: 'this.#memory.transfers',
+    replace: "{ shortage: 'none', fitsTwice: () => true }",
   },
   {
     id: 'no-ceiling',
@@ -71,13 +72,34 @@ const BUGS: readonly Mutant[] = [
     replace: 'true',
   },
   {
-    id: 'pins-without-ceiling',
-    rule: 'ceiling',
+    id: 'copies-of-any-size',
+    rule: 'successor',
     checker: 'I33',
-    text: 'Until the next tick, a pull keeps all chunks that the store releases.',
-    file: GUARD,
-    find: 'this.#pinnedBytes > 0 &&',
-    replace: 'false &&',
+    text: 'A responder copies every value that is replaced during an exchange.',
+    scenario: 'full-caches',
+    file: ROOM,
+    find: 'isShard || this.fitsTwice(key, this.shortage)',
+    replace: 'true',
+  },
+  {
+    id: 'successor-not-sent',
+    rule: 'successor',
+    checker: 'I7',
+    text: 'A responder sends neither a replaced value nor its successor.',
+    scenario: 'full-caches',
+    file: 'src/core/store/store-snapshot.ts',
+    find: 'this.#lostValues.has(copy)',
+    replace: 'false',
+  },
+  {
+    id: 'other-keys-pay',
+    rule: 'transfers',
+    checker: 'L1',
+    text: 'Keys outside the cache become visible ahead of the commit before eviction makes room for them.',
+    scenario: 'full-caches',
+    file: ROOM,
+    find: "(shortage === 'cache' && !this.isCached(key))",
+    replace: 'false',
   },
   {
     id: 'early-within-budget',
@@ -162,4 +184,4 @@ const BUGS: readonly Mutant[] = [
   },
 ]
 
-export const MEMORY_BUGS: readonly Mutant[] = BUGS.map((bug) => ({ ...bug, scenario: 'sessions' }))
+export const MEMORY_BUGS: readonly Mutant[] = BUGS.map((bug) => ({ scenario: 'sessions', ...bug }))

@@ -91,7 +91,7 @@ export class Shutdown {
     if (members.length === 0) return
     const heldUpTo = Math.max(...members.map(({ comparedUpTo }) => comparedUpTo))
     const get = (origin: OriginId): number => (this.#isOwn(origin) ? heldUpTo : Number.POSITIVE_INFINITY)
-    const writes = state.store.originIndex.notCoveredBy({ get }).length
+    const writes = state.store.originIndex.countNotCoveredBy({ get })
     if (writes === 0) return
     // The last node of a cluster that stops as a whole has no member to ask.
     const level = members.every(({ status }) => status === 'left') ? 'info' : 'warn'

@@ -16,6 +16,7 @@ import { DeadlineHeap } from '../store/indexes/deadline-heap.ts'
 import type { MergedValues } from '../values/merged-values.ts'
 import { BACKLOG_SHARE } from './backlog.ts'
 import type { MemoryLimits } from './memory-limits.ts'
+import type { TransferRoom } from './transfer-room.ts'
 
 /**
  * A node evicts before a write above the first share of the limit, and by itself above the second. So the node that takes
@@ -33,6 +34,7 @@ const EXAMINED_MAX = 16_384
 
 interface Parts {
   readonly limits: MemoryLimits
+  readonly transfers: TransferRoom
   readonly values: MergedValues
   readonly writes: { writeOwn(read: () => readonly EntryChange[], now: Now): void }
   /** Whether the node may write on its own now. */
@@ -112,7 +114,7 @@ export class Eviction {
     const { memoryBytes, backlogBytes } = this.#context.state.store
     const limit = this.#parts.limits.smallest.bytes
     const countedBytes = Math.max(0, Math.min(backlogBytes, BACKLOG_SHARE * limit) - FREE_BACKLOG_SHARE * limit)
-    return memoryBytes - backlogBytes + countedBytes - share * limit
+    return memoryBytes - backlogBytes + countedBytes + this.#parts.transfers.chargedBytes - share * limit
   }
 
   /** The key of the entry's value, if that may be evicted and the entry is its latest change. */

@@ -13,6 +13,7 @@ import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
 import { Backlog } from './backlog.ts'
 import { MemoryLimits } from './memory-limits.ts'
+import { TransferRoom } from './transfer-room.ts'
 
 /** Transfers may exceed the limit by this share. A cache is always nearly full, and must be able to serve a new node. */
 const TRANSFER_SHARE = 1 / 4
@@ -46,22 +47,15 @@ interface Parts {
   hasMergedValue(key: string): boolean
   /** The memory of the pull or reconciliation that this node receives, bytes. */
   stagedBytes(): number
-  /** The parts of the store that only the pulls of peers still need. */
-  pinnedBytes(): number
-  /** Whether the pull of a peer keeps all chunks that the store had at its start. */
-  pinsChunks(): boolean
 }
 
 export class MemoryGuard {
   readonly counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
   readonly limits: MemoryLimits
   readonly backlog: Backlog
+  readonly transfers: TransferRoom
   readonly #context: ReplicaContext
   readonly #parts: Parts
-  /** The latest result of `Parts.pinnedBytes`, which visits all chunks, and `releasedChunks` at that moment. */
-  #pins = { bytes: 0, releasedChunks: 0 }
-  /** The dead space that stays because of a pull, as of the latest tick. */
-  #uncompactedBytes = 0
   #reserveUsedBytes = 0
   #reserveRenewedMs = 0
   #loggedState: MemoryReport['state'] = 'ok'
@@ -71,40 +65,22 @@ export class MemoryGuard {
     this.#context = context
     this.#parts = parts
     this.limits = new MemoryLimits(context)
+    this.transfers = new TransferRoom(context, this.limits, parts.stagedBytes)
     this.backlog = new Backlog(context, this.limits)
-  }
-
-  /** Between two ticks, a bulk delete can move most of the store out of the chunks that a pull pins. */
-  get #pinnedBytes(): number {
-    if (this.#pins.releasedChunks !== this.#context.state.store.records.releasedChunks) this.measurePins()
-    return this.#pins.bytes
-  }
-
-  measurePins(): void {
-    const { releasedChunks } = this.#context.state.store.records
-    this.#pins = { bytes: this.#parts.pinnedBytes(), releasedChunks }
-  }
-
-  get #snapshotBytes(): number {
-    return this.#pinnedBytes + this.#uncompactedBytes + this.#context.state.store.snapshotBytes
-  }
-
-  get #transferBytes(): number {
-    return this.#snapshotBytes + this.#parts.stagedBytes()
   }
 
   get #isFull(): boolean {
     const limit = this.limits.smallest.bytes
     if (limit === Number.POSITIVE_INFINITY) return false
     const memoryBytes = Math.max(this.#context.state.store.memoryBytes, EMPTY_STORE_BYTES)
-    return memoryBytes >= limit || memoryBytes + this.#transferBytes >= (1 + TRANSFER_SHARE) * limit
+    return memoryBytes >= limit || memoryBytes + this.transfers.usedBytes >= (1 + TRANSFER_SHARE) * limit
   }
 
   get isExhausted(): boolean {
     const { options, state } = this.#context
     if (options.memoryCeilingBytes === 0 || this.limits.ownBytes === 0) return false
     const ceiling = Math.max(options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
-    return state.store.memoryBytes + this.#transferBytes >= ceiling
+    return state.store.memoryBytes + this.transfers.usedBytes >= ceiling
   }
 
   get report(): MemoryReport {
@@ -112,7 +88,7 @@ export class MemoryGuard {
     const { bytes, member } = this.limits.smallest
     return {
       usedBytes: state.store.memoryBytes,
-      transferBytes: this.#transferBytes,
+      transferBytes: this.transfers.usedBytes,
       limitBytes: finite(bytes),
       limitedBy: member,
       ownLimitBytes: this.limits.ownBytes || undefined,
@@ -148,20 +124,11 @@ export class MemoryGuard {
     return this.#isFull ? this.#refusal() : undefined
   }
 
-  /** The rule `room`: whether the store and these staged entries exceed the limit together. */
-  lacksRoomFor(stagedBytes: number): boolean {
-    return this.#context.state.store.memoryBytes + stagedBytes > this.limits.smallest.bytes
-  }
-
-  /** Whether the staged entries of a pull, or the copies of a backup, take more than transfers may. */
-  isOutgrownBy(stagedBytes: number): boolean {
-    const shareBytes = TRANSFER_SHARE * this.limits.smallest.bytes
-    return stagedBytes > shareBytes && this.lacksRoomFor(stagedBytes - shareBytes)
-  }
-
-  /** The rule `room`: whether a pull with these staged entries must end. At the ceiling it would get no further piece. */
-  endsPullWith(stagedBytes: number): boolean {
-    return this.isOutgrownBy(stagedBytes) || (stagedBytes > 0 && this.isExhausted)
+  /** Whether the copies of a backup take more than transfers may. */
+  isOutgrownBy(copiedBytes: number): boolean {
+    const limit = this.limits.smallest.bytes
+    const freeBytes = Math.max(0, limit - this.#context.state.store.memoryBytes)
+    return copiedBytes > freeBytes + TRANSFER_SHARE * limit
   }
 
   /** The rule `ceiling`: whether the node drops a push or a piece with these entries. A later pull brings them. */
@@ -174,12 +141,7 @@ export class MemoryGuard {
 
   /** The rule `ceiling`: whether the exchanges that keep snapshots must end. */
   get hasNoRoomForSnapshots(): boolean {
-    return this.#snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.isExhausted
-  }
-
-  /** The rule `ceiling`: whether the pulls of peers must end, since they keep chunks that the store has released. */
-  get hasNoRoomForPins(): boolean {
-    return this.#pinnedBytes > 0 && this.hasNoRoomForSnapshots
+    return this.#context.state.store.snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.isExhausted
   }
 
   /** Before each record of the log: there are no ticks yet, and a replay overwrites as much as a running node. */
@@ -192,12 +154,7 @@ export class MemoryGuard {
   tick({ monoMs }: Now): void {
     const { state, effects } = this.#context
     const { store } = state
-    const isNearLimit = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
-    // Emptying a pinned chunk frees nothing and copies its records, which takes several times the memory of the writes.
-    const postponesCompaction = isNearLimit && this.#parts.pinsChunks()
-    store.records.isTight = isNearLimit && !postponesCompaction
-    this.#uncompactedBytes = postponesCompaction ? store.records.excessBytes : 0
-    this.measurePins()
+    store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
     if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
       this.#reserveRenewedMs = monoMs
       this.#reserveUsedBytes = 0
@@ -246,7 +203,7 @@ export class MemoryGuard {
     const { options, state } = this.#context
     const { bytes, member } = this.limits.smallest
     const owner = member === options.name ? 'this node' : `the member ${member}`
-    const used = `entries take ${inMiB(state.store.memoryBytes + this.#transferBytes)}`
+    const used = `entries take ${inMiB(state.store.memoryBytes + this.transfers.usedBytes)}`
     const backlog = `${inMiB(state.store.backlogBytes)} of them deleted or expired`
     const reason = `the memory limit of ${owner} (${inMiB(bytes)}) is reached: ${used}, ${backlog}`
     return { code: 'ERR_MEMORY_FULL', reason }

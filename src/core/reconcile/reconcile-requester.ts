@@ -7,7 +7,7 @@
  * The work is done in slices; a request without an answer is repeated.
  */
 
-import { encodedSize } from '../model/entry.ts'
+import { type Entry, encodedSize } from '../model/entry.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { SetHash } from '../model/set-hash.ts'
 import type { PullClaim } from '../protocol/message.ts'
@@ -42,8 +42,8 @@ export interface ReconcileOutcome {
   readonly send?: readonly ReconcileBody[]
   /** Whether the requester needs background work. */
   readonly isBusy?: boolean
-  /** Set when the requester has just taken its own snapshot: the summary of the responder's. */
-  readonly remote?: SketchSummary
+  /** Set when the requester has just taken its own snapshot. */
+  readonly snapshots?: Snapshots
   /** The responder's entries of some more keys that differ. */
   readonly answers?: Answers
 }
@@ -73,7 +73,7 @@ export class ReconcileFigures {
 }
 
 /** The snapshots of both sides, from the responder's first answer on. */
-interface Snapshots {
+export interface Snapshots {
   readonly remote: SketchSummary
   readonly own: ReconcileSnapshot
   /**
@@ -197,10 +197,10 @@ export class ReconcileRequester {
     this.bytes += bytes.length + 100
     this.#request = undefined
     if (summary === undefined) return this.#compareCells(remoteCells)
-    const own = this.#store.takeReconcileSnapshot(() => true)
+    const own = this.#store.takeReconcileSnapshot({ omitsValue: () => true })
     this.#snapshots = { remote: summary, own, proof: own.sum.clone() }
     const isEqual = own.sum.toHex() === summary.sum && own.entries.size === summary.count
-    return { ...(isEqual ? this.#finish() : this.#compareCells(remoteCells)), remote: summary }
+    return { ...(isEqual ? this.#finish() : this.#compareCells(remoteCells)), snapshots: this.#snapshots }
   }
 
   #compareCells(remoteCells: Cells): ReconcileOutcome {
@@ -304,7 +304,10 @@ export class ReconcileRequester {
     const { summary } = this.#store
     const former = own.entries.entriesOf(k)
     for (const entry of [...former.entries, ...former.omitted]) summary.addTo(proof, entry, -1)
-    const held = entries.filter((entry) => entry === greatestOf(entries, entry.key))
+    // No search follows another one, so nothing reads these entries again.
+    if (this.#search !== undefined) own.entries.dismiss(k)
+    const isSuccessor = ({ key }: Entry): boolean => omitted.some((entry) => entry.key === key)
+    const held = entries.filter((entry) => entry === greatestOf(entries, entry.key) && !isSuccessor(entry))
     for (const entry of [...held, ...omitted]) summary.addTo(proof, entry, 1)
   }
 

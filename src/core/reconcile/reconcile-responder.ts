@@ -24,6 +24,7 @@ import type { ResponderState } from '../protocol/responder-state.ts'
 import { CELLS_MAX } from '../sketch/cell-mapping.ts'
 import type { ReconcileSnapshot } from '../store/reconcile-snapshot.ts'
 import type { Store } from '../store/store.ts'
+import type { SnapshotOptions } from '../store/store-snapshot.ts'
 import { PART_WORDS, RangeSums } from './range-sums.ts'
 
 /** Snapshots at a time, about 1 MB each plus the entries that change under them. */
@@ -36,11 +37,9 @@ const SLICE_KEYS = 4_000
 export type ReconcileLimits = Pick<ReplicaOptions, 'pieceBytesMax' | 'snapshotTimeoutMs'>
 
 /** What a new exchange begins with. */
-export interface Opening {
+export interface Opening extends Pick<SnapshotOptions, 'omitsValue' | 'mayCopy'> {
   /** The vectors and the floor of this instant. */
   readonly state: ResponderState
-  /** Whether the requester gets this entry without its value. */
-  omitsValue(entry: Entry): boolean
 }
 
 interface ServedExchange {
@@ -135,7 +134,7 @@ export class ReconcileResponder {
     if (opening === undefined) return undefined
     this.count++
     this.forgetPeer(peer)
-    const snapshot = this.#store.takeReconcileSnapshot(opening.omitsValue)
+    const snapshot = this.#store.takeReconcileSnapshot(opening)
     const served = { exchange, snapshot, state: opening.state, requestedMs: nowMs }
     this.#served.set(peer, served)
     return served

@@ -6,6 +6,7 @@
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { Staging } from '../memory/staging.ts'
 import {
   collectableFrom,
   type Entry,
@@ -22,8 +23,7 @@ import { batchesOf } from '../protocol/log-record.ts'
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
-import type { StagedEntries } from '../store/staged-entries.ts'
-import type { SnapshotEntries } from '../store/store-snapshot.ts'
+import type { SnapshotEntries, StoreSnapshot } from '../store/store-snapshot.ts'
 import { RowSet } from '../store/table/row-set.ts'
 import { resolveKey } from './resolve-key.ts'
 
@@ -31,12 +31,12 @@ import { resolveKey } from './resolve-key.ts'
 export type Answers = ReadonlyMap<number, SnapshotEntries>
 
 export interface ResolutionOrder {
-  readonly exchange: number
+  readonly staging: Staging
+  /** This node's snapshot. */
+  readonly own: StoreSnapshot
   readonly remote: ResponderState
   /** The part of the responder's version vector that its answer leaves out, since this node has the same. */
   readonly rest: VersionVector | undefined
-  /** Whether the node lacks the memory to keep a value beside a staged entry that will replace it. */
-  lacksRoom(stagedBytes: number): boolean
   /** Whether the node must not take more values at all. */
   isExhausted(): boolean
 }
@@ -49,7 +49,7 @@ interface Changes {
 }
 
 export class Resolution {
-  readonly staged: StagedEntries
+  readonly staging: Staging
   readonly counts: { -readonly [K in 'unexplained' | 'differed' | 'taken' | 'removed']: Comparison[K] } = {
     unexplained: 0,
     differed: 0,
@@ -62,8 +62,6 @@ export class Resolution {
   readonly #order: ResolutionOrder
   /** This node's version vector at the instant of its snapshot. */
   readonly #seenBefore: VersionVector
-  /** Origin → the times of the entries that the snapshot held above that vector. Only the rule `room` leaves such entries. */
-  readonly #heldAhead = new Map<OriginId, Set<number>>()
   readonly #remoteVector: Pick<VersionVector, 'get'>
   /** The rows that have got an entry of the responder without the commit. */
   readonly #overriddenRows = new RowSet()
@@ -78,42 +76,43 @@ export class Resolution {
   constructor(context: ReplicaContext, order: ResolutionOrder) {
     this.#context = context
     this.#order = order
-    this.staged = context.state.store.stage()
+    this.staging = order.staging
     this.#seenBefore = new VersionVector(context.state.coverage.versionVector.toEntries())
     this.#remoteVector = completedVector(order.remote.versionVector, order.rest)
     this.#floor = order.remote.floor
-    for (const origin of context.state.store.originIndex.origins) {
-      const times = Array.from(this.#rowsAboveSeen(origin), (row) => context.state.store.records.timeAt(row))
-      if (times.length > 0) this.#heldAhead.set(origin, new Set(times))
-    }
-  }
-
-  get exchange(): number {
-    return this.#order.exchange
   }
 
   take(answers: Answers, now: Now): void {
     const { store } = this.#context.state
     const changes: Changes = { removed: [], overriding: [], staged: [] }
     this.isPartial ||= this.#order.isExhausted()
-    const lacksRoom = this.isPartial || this.#order.lacksRoom(this.staged.memoryBytes)
     for (const [k, { entries, omitted }] of answers) {
       const keys = new Set([...store.summary.keysOf(k), ...[...entries, ...omitted].map(({ key }) => key)])
       for (const key of keys) {
-        const expired = omitted.find((entry) => entry.key === key)
-        if (expired !== undefined) this.#resolveOmitted(expired, changes)
-        else this.#resolve(key, greatestOf(entries, key), lacksRoom, changes)
+        const remote = greatestOf(entries, key)
+        const ended = omitted.find((entry) => entry.key === key)
+        if (remote === undefined && ended !== undefined) this.#resolveOmitted(ended, changes)
+        else this.#resolve(key, remote, changes)
       }
     }
     this.counts.differed += answers.size
-    this.#apply(this.isPartial ? this.#withoutGrowth(changes) : changes, now)
+    if (this.isPartial) this.#applyWithoutGrowth(changes, now)
+    else this.#apply(changes, now)
   }
 
-  #withoutGrowth({ removed, overriding }: Changes): Changes {
-    const { store } = this.#context.state
-    const isNoLarger = ({ key, value }: Entry): boolean =>
-      (value?.length ?? 0) <= (store.held(key)?.value?.length ?? -1)
-    return { removed, overriding: overriding.filter(isNoLarger), staged: [] }
+  #apply({ removed, overriding, staged }: Changes, now: Now): void {
+    this.#override(removed, overriding, now)
+    const merged = this.staging.take(staged, now)
+    for (const { key } of [...overriding, ...merged]) {
+      const row = this.#context.state.store.rowOf(key)
+      if (row >= 0) this.#overriddenRows.add(row)
+    }
+  }
+
+  #applyWithoutGrowth({ removed, overriding, staged }: Changes, now: Now): void {
+    const fitting = overriding.filter((entry) => this.staging.growthBytesOf(entry) <= 0)
+    this.#override(removed, fitting, now)
+    this.staging.takeWithoutGrowth(staged, now)
   }
 
   /**
@@ -130,13 +129,13 @@ export class Resolution {
       for (const row of this.#rowsAboveSeen(origin)) {
         if (records.timeAt(row) > upTo) break
         // An entry of the snapshot was compared, so silence means that the responder holds it too.
-        if (this.#heldAhead.get(origin)?.has(records.timeAt(row))) continue
+        if (!this.#order.own.hasChanged(row)) continue
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
         if (own.kind === 'live' && !isAnswered) removed.add(own.key)
       }
     }
-    this.#apply({ removed: [...removed], overriding: [], staged: [] }, now)
+    this.#override([...removed], [], now)
     const { versionVector, latestWrites } = this.#order.remote
     return { versionVector, latestWrites, floor: this.#floor }
   }
@@ -149,12 +148,12 @@ export class Resolution {
   }
 
   #isReplacedOrKept(own: Entry): boolean {
-    const remote = this.staged.get(own.key)
+    const remote = this.staging.entries.get(own.key)
     if (remote === undefined) return false
     return isSameWrite(valueVersionOf(own), valueVersionOf(remote)) || mergeEntry(own, remote) !== own
   }
 
-  #resolve(key: string, remote: Entry | undefined, lacksRoom: boolean, changes: Changes): void {
+  #resolve(key: string, remote: Entry | undefined, changes: Changes): void {
     const own = this.#context.state.store.held(key)
     const resolved = resolveKey(own, remote, this.#ownCovers, this.#remoteCovers)
     const greatest = remote === undefined ? own : mergeEntry(own, remote)
@@ -163,9 +162,7 @@ export class Resolution {
     if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++
-    // The rule `room`. A marker waits for the commit even then, as do some of the entries that it hides.
-    const needsRoom = lacksRoom && own?.kind === 'live' && !isMarker(key)
-    if (isTaken && (needsRoom || this.#ownCovers(resolved))) {
+    if (isTaken && this.#ownCovers(resolved)) {
       changes.overriding.push(resolved)
       return
     }
@@ -182,7 +179,7 @@ export class Resolution {
     else changes.removed.push(key)
   }
 
-  /** The rule `omit`: the entry counts as merged and collected at once. */
+  /** The rules `omit` and `successor`: an entry that has expired or left the responder's store counts as merged and collected at once. */
   #resolveOmitted(expired: Entry, changes: Changes): void {
     const own = this.#context.state.store.held(expired.key)
     const isHeld = isSameWrite(own, expired)
@@ -197,10 +194,8 @@ export class Resolution {
     this.#floor = Math.max(this.#floor, Math.min(time, this.#context.state.clock.last))
   }
 
-  #apply({ removed, overriding, staged }: Changes, now: Now): void {
+  #override(removed: readonly string[], overriding: readonly Entry[], now: Now): void {
     const { options, state, effects } = this.#context
-    for (const entry of staged) this.staged.push(entry)
-    if (staged.length > 0) effects.append({ kind: 'stage', exchange: this.exchange, entries: staged })
     if (removed.length + overriding.length === 0) return
     // Exchange 0 leaves the staged entries alone.
     const record = { kind: 'reconciled', exchange: 0, versionVector: [], latestWrites: [], floor: this.#floor } as const
@@ -209,7 +204,6 @@ export class Resolution {
     if (overriding.length > 0) effects.append({ ...record, removed: [], entries: overriding })
     effects.notify(state.override(removed, overriding, now))
     state.adoptFloor(this.#floor)
-    for (const { key } of overriding) this.#overriddenRows.add(state.store.rowOf(key))
     this.counts.removed += removed.length
   }
 }

@@ -121,8 +121,8 @@ export class WatchCursors {
     const written = local?.above ?? coverage.latestWrites.toEntries()
     const knownUpTo = knownTimes(cursor, local?.above)
     if (this.#mayMissSome(cursor.at, written, knownUpTo)) return 'lost'
+    if (store.originIndex.countNotCoveredBy({ get: knownUpTo }) > CHANGES_MAX) return 'lost'
     const fresh = store.originIndex.notCoveredBy({ get: knownUpTo })
-    if (fresh.length > CHANGES_MAX) return 'lost'
     const cursorMs = unixMsFromHlc(cursor.at)
     const changes = new Map<string, Entry>()
     for (const { time, origin, event } of store.collected.removals) {

@@ -95,6 +95,11 @@ export class StagedEntries {
     return this.#table.memoryBytes + this.#indexBytes
   }
 
+  /** Reads the entries in the order of their arrival; `undefined` until another one arrives. */
+  next(cursor: Cursor): Entry | undefined {
+    return this.#table.next(cursor)
+  }
+
   keys(): Iterable<string> {
     return this.#table.keys()
   }

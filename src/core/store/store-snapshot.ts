@@ -3,14 +3,24 @@
  * changes, so its memory follows the changes, and is at most that of the store at that instant.
  */
 
-import { type Entry, withoutValue } from '../model/entry.ts'
+import { compareEntries, type Entry, type EntryHead, withoutValue } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 import { RowSet } from './table/row-set.ts'
 
+/** A reader of a former state, which the store informs of each change until its `release`. */
+export interface Snapshot {
+  /** The memory of its copies, bytes. */
+  readonly memoryBytes: number
+  /** The row still holds `former`, and is about to get `next`. Without `former`, the row has just got a new key. */
+  note(row: number, former: EntryHead | undefined, next: EntryHead | undefined): void
+}
+
 export interface SnapshotOptions {
   /** Whether the reader needs only the version of this entry. */
   omitsValue(entry: Entry): boolean
+  /** Whether there is memory for a copy of this value; by default there is. If not, only its version is kept. */
+  mayCopy?(entry: Entry): boolean
   /** Set for a reader that only calls `next`, and needs no rows below this one. Visited entries are then not copied. */
   readonly onlyFromRow?: number
 }
@@ -18,11 +28,11 @@ export interface SnapshotOptions {
 /** The entries under one key hash. */
 export interface SnapshotEntries {
   readonly entries: Entry[]
-  /** These have an empty value in place of their own. */
+  /** These have an empty value in place of their own. If `entries` has the same key, that is a later entry. */
   readonly omitted: Entry[]
 }
 
-export class StoreSnapshot {
+export class StoreSnapshot implements Snapshot {
   /** The number of entries at the instant. */
   readonly size: number
   readonly #held: EntryTable
@@ -34,6 +44,10 @@ export class StoreSnapshot {
   /** Rows of `#copies` without their values, and those that `next` had returned before they were copied. */
   readonly #omittedCopies = new RowSet()
   readonly #visitedCopies = new RowSet()
+  /** Rows of `#copies` whose values the reader needs, but for which there was no memory. */
+  readonly #lostValues = new RowSet()
+  /** Rows of the store for which the reader will not ask again. */
+  readonly #dismissed = new RowSet()
   readonly #rowsEnd: number
   readonly #rowCursor: Cursor
   #nextCopy = 0
@@ -51,16 +65,29 @@ export class StoreSnapshot {
     return this.#copies.memoryBytes
   }
 
-  /** The store is about to replace or remove `former`, or has just given the row to a new key. */
-  note(row: number, former: Entry | undefined): void {
+  note(row: number, former: EntryHead | undefined): void {
     if (this.#changed.has(row)) return
     this.#changed.add(row)
     const isVisited = row < this.#rowCursor.next
-    if (former === undefined || (isVisited && this.#options.onlyFromRow !== undefined)) return
-    const isOmitted = this.#options.omitsValue(former)
-    const copy = this.#copies.add(isOmitted ? withoutValue(former) : former)
-    if (isOmitted) this.#omittedCopies.add(copy)
+    const isFinished = this.#dismissed.has(row) || (isVisited && this.#options.onlyFromRow !== undefined)
+    if (former === undefined || isFinished) return
+    const entry = this.#held.records.entryAt(row)
+    const needsValue = !this.#options.omitsValue(entry)
+    const keepsValue = needsValue && this.#options.mayCopy?.(entry) !== false
+    const copy = this.#copies.add(keepsValue ? entry : withoutValue(entry))
+    if (!keepsValue) this.#omittedCopies.add(copy)
+    if (needsValue && !keepsValue) this.#lostValues.add(copy)
     if (isVisited) this.#visitedCopies.add(copy)
+  }
+
+  /** Whether this row of the store has changed between the instant and the release. */
+  hasChanged(row: number): boolean {
+    return this.#changed.has(row)
+  }
+
+  /** The reader needs the entries with this sketch key no longer, so they are not copied when they change. */
+  dismiss(k: number): void {
+    for (const row of this.#held.rowsOf(k)) this.#dismissed.add(row)
   }
 
   /** The entries with this sketch key. */
@@ -74,7 +101,11 @@ export class StoreSnapshot {
     }
     for (const copy of this.#copies.rowsOf(k)) {
       const list = this.#omittedCopies.has(copy) ? found.omitted : found.entries
-      list.push(this.#copies.records.entryAt(copy))
+      const entry = this.#copies.records.entryAt(copy)
+      list.push(entry)
+      // The rule `successor`.
+      const successor = this.#lostValues.has(copy) ? this.#held.get(entry.key) : undefined
+      if (successor !== undefined && compareEntries(successor, entry) >= 0) found.entries.push(successor)
     }
     return found
   }

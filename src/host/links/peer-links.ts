@@ -91,7 +91,7 @@ const BACKGROUND_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
   ...(['gossip', 'probe', 'probeAck', 'forgottenRuns', 'digest', 'inSync', 'push', 'ihave', 'graft', 'prune'] as const),
 ])
 const URGENT_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
-  ...(['gossip', 'probe', 'probeAck', 'election'] as const),
+  ...(['gossip', 'probe', 'probeAck', 'election', 'pausePushes'] as const),
 ])
 
 /** Maximum of remembered pairs of peer and error. Repeated errors are counted, and logged at level `debug` only. */

@@ -12,7 +12,7 @@ import type { LostUpdate } from '../../core/state/lost-updates.ts'
 
 type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'floorMs' | 'conflicts' | 'fingerprint'
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
-type OtherFacts = 'origin' | 'parked' | 'salvage' | 'members' | 'memory' | 'outOfSync'
+type OtherFacts = 'origin' | 'parked' | 'salvage' | 'members' | 'memory' | 'outOfSync' | 'slowLinks'
 type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | OtherFacts>
 
 /**
@@ -46,6 +46,7 @@ export const RECOVERING_STATUS: ReplicaStatus = {
   members: { alive: 0, suspect: 0, dead: 0, left: 0 },
   memory: undefined,
   outOfSync: [],
+  slowLinks: [],
 }
 
 /** The part of a status that comes from the replica. */
@@ -82,6 +83,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
         : members.blockingStableTime(expectedStableTime, replica.heartbeat, replica.coverage.versionVector),
     members: counts,
     memory: replica.memory.report,
+    slowLinks: replica.slowLinks.reports,
     outOfSync: members.outOfSync(replica.state.earlyFloor, replica.coverage.versionVector),
   }
 }

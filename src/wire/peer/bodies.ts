@@ -169,6 +169,8 @@ const BODIES: Rows = {
   memoryLimits: [29, { limits: list(MEMORY_LIMIT, MEMBERS_MAX + 1) }],
   silences: [30, { silences: list(SILENCE, MEMBERS_MAX) }],
   leanEntriesReply: [31, { ...ENTRIES_REPLY, omitted: ENTRIES }],
+  pausePushes: [33, { exchange: EXCHANGE }],
+  slowLink: [34, { sentBytesPerSecond: AMOUNT, writtenBytesPerSecond: AMOUNT }],
 }
 
 /** Returns the number of the message, and its packed fields. */

@@ -52,15 +52,16 @@ describe('a nearly full node', () => {
 })
 
 describe('a node at its ceiling', () => {
-  it('ends the pull of a peer without waiting for a tick, when deletes move the store out of the pinned chunks', () => {
+  it('continues the pull of a peer within its ceiling, when most of the store is deleted', () => {
     const limits = { memoryBytesMax: 0.75 * DATA_BYTES, memoryCeilingBytes: 0.95 * DATA_BYTES }
     const [a, b] = cluster(['a', 'b'] as const, { replica: limits })
     a.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
     beginPull(a, b)
     for (const key of KEYS.filter((_, at) => at % 3 > 0)) a.write(key)
     a.receive(b, { ...PULL, nextPiece: 1 })
-    expect(a.bodies('exchangeEnded')).toEqual([{ kind: 'exchangeEnded', exchange: PULL.exchange }])
-    expect(a.replica.memory.report.transferBytes).toBe(0)
+    const { usedBytes, transferBytes } = a.replica.memory.report
+    expect(a.bodies('exchangeEnded')).toEqual([])
+    expect(usedBytes + transferBytes).toBeLessThan(limits.memoryCeilingBytes)
   })
 })
 

@@ -254,7 +254,7 @@ describe('the rule `room`', () => {
     expect(peakBytes).toBeLessThan(1.3 * LIMIT)
   })
 
-  it('keeps the values of a reconciliation that broke off, when their pushes arrive during the next one', () => {
+  it('keeps the values of a pull that broke off, when their pushes arrive during a reconciliation', () => {
     const [a, b, x] = cluster(['a', 'b', 'x'] as const, { replica: { memoryBytesMax: LIMIT, pieceBytesMax: 1_000 } })
     const keys = keysOf('k', 45)
     const newValuesOf = ({ replica }: ReplicaBench): number =>
@@ -271,6 +271,8 @@ describe('the rule `room`', () => {
     while (newValuesOf(b) < 10) expect(deliverOnce(a, b)).toBe(true)
     unlinkAll(a, b)
     linkAll(a, b)
+    // As if a had collected garbage early, which makes the next pull unsafe.
+    a.replica.state.adoptFloor(a.replica.state.clock.last)
     while (b.bodies('entriesRequest').length === 0) expect(deliverOnce(a, b)).toBe(true)
     for (const { message } of delayed) b.step({ kind: 'message', from: 'x', message })
     deliverAll(a, b)

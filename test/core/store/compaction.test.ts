@@ -99,18 +99,6 @@ describe('compaction', () => {
     expect(store.held('c')?.value?.buffer.byteLength).toBe(32 * MIB)
     expect(textOf(store.all())).toBe(textOf(entries))
   })
-
-  it('counts the released chunks that a frozen list still keeps', () => {
-    const store = newStore()
-    for (let n = 0; n < 100; n++) put(store, `k${n}`, 30_000)
-    const list = store.originIndex.notCoveredBy(NOTHING_SEEN)
-    expect(store.records.bytesPinnedBy([list])).toBe(0)
-    for (let n = 0; n < 100; n++) store.clear(`k${n}`)
-    while (store.advance());
-    const pinnedBytes = store.records.bytesPinnedBy([list])
-    expect(pinnedBytes).toBeGreaterThan(100 * 30_000 - MIB)
-    expect(store.records.bytesPinnedBy([list, list])).toBe(pinnedBytes)
-  })
 })
 
 describe('staged entries', () => {

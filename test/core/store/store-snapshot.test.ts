@@ -41,7 +41,7 @@ describe('a snapshot of a store', () => {
         const sum = store.summary.sum.toHex()
         const cells = store.summary.sketch.prefix(100)
         const estimator = store.summary.sketch.estimator()
-        const snapshot = store.takeReconcileSnapshot(() => false)
+        const snapshot = store.takeReconcileSnapshot({ omitsValue: () => false })
         for (const step of after) {
           expect(foundIn(snapshot.entries, store)).toEqual(held)
           bench.step(step)

@@ -3,10 +3,10 @@
  * proportional to their number and not to the store.
  */
 
+import type { Entry } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import type { VersionVector } from '../../model/version-vector.ts'
 import type { EntryRecords } from '../table/entry-records.ts'
-import type { EntryList } from '../table/frozen-entries.ts'
 import { SortedRows } from './sorted-rows.ts'
 
 /** Approximate size on disk of an entry without its key and value, bytes. */
@@ -48,10 +48,30 @@ export class OriginIndex {
     if (originEntries?.size === 0) this.#entriesByOrigin.delete(origin)
   }
 
-  /** A list of all entries that `seen` does not cover, those of one origin by rising time. It never changes. */
-  notCoveredBy(seen: Pick<VersionVector, 'get'>): EntryList {
-    const parts = [...this.#entriesByOrigin.keys()].map((origin) => this.rowsAbove(origin, seen.get(origin)))
-    return this.#records.listOf(parts.flat())
+  /** The number of entries that `seen` does not cover. */
+  countNotCoveredBy(seen: Pick<VersionVector, 'get'>): number {
+    let count = 0
+    for (const [origin, rows] of this.#entriesByOrigin)
+      count += rows.size - rows.rankAt(rows.seekAbove(seen.get(origin)))
+    return count
+  }
+
+  /** These entries, those of one origin by rising time. A reader of many entries needs a `PullSnapshot`. */
+  notCoveredBy(seen: Pick<VersionVector, 'get'>): Entry[] {
+    const parts = [...this.origins].flatMap((origin) => this.rowsAbove(origin, seen.get(origin)))
+    return parts.flatMap((rows) => Array.from(rows, (row) => this.#records.entryAt(row)))
+  }
+
+  /** The time of the author's latest entry; −1 if there is none. */
+  lastTimeOf(origin: OriginId): number {
+    const rows = this.#entriesByOrigin.get(origin)
+    return rows === undefined ? -1 : this.#timeOf(rows.last)
+  }
+
+  /** Visits the rows of an author's entries above `time`, oldest first, until `visit` returns false. */
+  walkAbove(origin: OriginId, time: number, visit: (row: number) => boolean): void {
+    const rows = this.#entriesByOrigin.get(origin)
+    rows?.walk(rows.seekAbove(time), false, visit)
   }
 
   /** The origins of all held entries. */
@@ -61,9 +81,8 @@ export class OriginIndex {
 
   /** The row of the author's first entry above `time`; −1 if there is none. */
   firstAbove(origin: OriginId, time: number): number {
-    const rows = this.#entriesByOrigin.get(origin)
     let first = -1
-    rows?.walk(rows.seekAbove(time), false, (row) => {
+    this.walkAbove(origin, time, (row) => {
       first = row
       return false
     })

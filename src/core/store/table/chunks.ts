@@ -37,8 +37,6 @@ export class Chunks {
   /** Invariant: `deadWords` ≤ `usedWords`, and both are sums over all chunks. */
   usedWords = 0
   deadWords = 0
-  /** Chunks released so far. Other classes only read it. */
-  releasedCount = 0
   /** A view of the chunk that `withRoomFor` returned last. */
   view: DataView = new DataView(NO_BYTES.buffer)
   readonly #dead: number[] = []
@@ -95,7 +93,6 @@ export class Chunks {
     this.words[chunk] = NO_WORDS
     this.bytes[chunk] = NO_BYTES
     this.#freeNumbers.push(chunk)
-    this.releasedCount++
     return true
   }
 

@@ -1,6 +1,6 @@
 /**
  * The memory of all held entries. A row is the number of a key for as long as the store holds it; the row finds the
- * present record of the key. A new version gets a new record if lists and values that were read before may still use the
+ * present record of the key. A new version gets a new record if values that were read before may still use the
  * former one, which stays as dead space. When too much of the memory is dead, each change moves the next few living
  * records out of the chunk with the fewest of them, until the chunk can go.
  */
@@ -10,7 +10,6 @@ import type { OriginId } from '../../model/origin.ts'
 import { LoggedValues } from '../../protocol/logged-values.ts'
 import { Chunks } from './chunks.ts'
 import { copyWords } from './copy-bytes.ts'
-import { type EntryList, FrozenEntries, LISTED_MAX } from './frozen-entries.ts'
 import { isKeyAt, writeKey } from './key-bytes.ts'
 import {
   AGREED,
@@ -62,8 +61,6 @@ export class EntryRecords extends RecordReader {
   #rows = 0
   readonly #freeRows: number[] = []
   readonly #chunks = new Chunks()
-  /** Lists may refer to the records below this position of each chunk. */
-  #listed: readonly number[] = []
   readonly #freeLongValues: number[] = []
   /** Words of the records that only keep the key of a retired row. */
   #retiredWords = 0
@@ -84,13 +81,6 @@ export class EntryRecords extends RecordReader {
   get liveBytes(): number {
     const { usedWords, deadWords } = this.#chunks
     return 4 * (usedWords - deadWords - this.#retiredWords) + this.#longValueBytes
-  }
-
-  /** The dead space that the table would reclaim if it were tight, bytes. */
-  get excessBytes(): number {
-    const { usedWords, deadWords } = this.#chunks
-    const toleratedWords = ((usedWords - deadWords) * TIGHT_DEAD_SHARE_MAX) / (1 - TIGHT_DEAD_SHARE_MAX)
-    return 4 * Math.max(0, Math.floor(deadWords - toleratedWords - IDLE_DEAD_WORDS_MIN))
   }
 
   /** Adds an entry and returns its row. */
@@ -115,7 +105,7 @@ export class EntryRecords extends RecordReader {
     const words = this.words[chunk] ?? NO_WORDS
     const at = wordOf(reference)
     const layout = layoutOf(entry)
-    const isKnown = at < (this.#listed[chunk] ?? 0) || ((words[at + 1] ?? 0) & SHOWN) !== 0
+    const isKnown = ((words[at + 1] ?? 0) & SHOWN) !== 0
     if (isKnown || ((words[at + 1] ?? 0) & (LAYOUT | HAS_LONG_VALUE)) !== layout) return false
     const keyBytes = keyBytesAt(words, at)
     const { length } = entry.value ?? NO_BYTES
@@ -183,26 +173,6 @@ export class EntryRecords extends RecordReader {
   compact(): boolean {
     if (this.#chunks.deadWords < IDLE_DEAD_WORDS_MIN) return false
     return (this.#leaving >= 0 || this.#hasTooMuchDeadSpace) && this.#reclaim(SLICE_WORDS)
-  }
-
-  /** Rises with each chunk that the table releases. */
-  get releasedChunks(): number {
-    return this.#chunks.releasedCount
-  }
-
-  /** The bytes of the buffers that only these lists still keep. */
-  bytesPinnedBy(lists: Iterable<EntryList>): number {
-    const buffers = new Set<Uint8Array>()
-    for (const list of lists) if (list instanceof FrozenEntries) list.reader.collectReleased(this, buffers)
-    return [...buffers].reduce((sum, { length }) => sum + length, 0)
-  }
-
-  /** The present entries of these rows. Nobody may change the arrays afterwards. */
-  listOf(rows: readonly Uint32Array[]): EntryList {
-    const length = rows.reduce((sum, part) => sum + part.length, 0)
-    if (length <= LISTED_MAX) return rows.flatMap((part) => Array.from(part, (row) => this.entryAt(row)))
-    this.#listed = this.#chunks.used.slice()
-    return new FrozenEntries(this.freeze(), rows)
   }
 
   #write(row: number, entry: EntrySource): number {

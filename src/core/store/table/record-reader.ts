@@ -5,8 +5,7 @@
  * then key and value. A long value stands outside as an array; the record has its number.
  *
  * A reference counts the words before the record, plus one: the chunk in its upper bits, the position in the lower
- * ones. Nobody changes a record that a reader may know, except its row and its last two flags. So a copy of the lists of
- * this reader still finds the records of its time, whatever happens to the store.
+ * ones. Nobody changes a record that a reader may know, except its row and its last two flags.
  */
 
 import { type Entry, type EntryHead, liveEntry, tombstone, type Version } from '../../model/entry.ts'
@@ -180,23 +179,6 @@ export class RecordReader {
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
     const at = wordOf(reference)
     return ((words[at + 2] ?? 0) >>> 0) + ((words[at + 3] ?? 0) & TIME_HIGH_MASK) * TWO_32
-  }
-
-  /** Adds the buffers that this reader keeps although `present` has released them. */
-  collectReleased(present: RecordReader, buffers: Set<Uint8Array>): void {
-    for (const [chunk, bytes] of this.bytes.entries()) if (bytes !== present.bytes[chunk]) buffers.add(bytes)
-    for (const [at, value] of this.longValues.entries()) if (value !== present.longValues[at]) buffers.add(value)
-  }
-
-  /** The reader of the records as they are now. */
-  protected freeze(): RecordReader {
-    const frozen = new RecordReader()
-    frozen.words = this.words.slice()
-    frozen.bytes = this.bytes.slice()
-    frozen.longValues = this.longValues.slice()
-    frozen.origins = this.origins
-    frozen.references = this.references.freeze()
-    return frozen
   }
 }
 

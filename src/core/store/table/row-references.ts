@@ -1,7 +1,6 @@
 /**
  * The reference of each row's record. The numbers stand in parts of bounded size: a single array would be copied when it
- * grows, which with a million rows takes longer than the event loop may be held. For the same reason a list of all
- * records takes no copy of them: `freeze` shares the parts, and the next change copies its part.
+ * grows, which with a million rows takes longer than the event loop may be held.
  */
 
 const PART_BITS = 12
@@ -13,9 +12,7 @@ const NO_ROWS: Uint32Array = new Uint32Array(0)
 
 export class RowReferences {
   /** All parts but the first have `PART_ROWS` rows. */
-  #parts: Uint32Array[] = [new Uint32Array(FIRST_PART_ROWS_MIN)]
-  /** The parts that `freeze` has shared, until they are copied. */
-  #shared: (Uint32Array | undefined)[] = []
+  readonly #parts: Uint32Array[] = [new Uint32Array(FIRST_PART_ROWS_MIN)]
 
   /** 0 for a row without a record. */
   get(row: number): number {
@@ -27,21 +24,12 @@ export class RowReferences {
     const number = row >>> PART_BITS
     let part = this.#parts[number] ?? NO_ROWS
     const isFull = (row & PART_MASK) >= part.length
-    if (isFull || part === this.#shared[number]) {
+    if (isFull) {
       const former = part
-      part = new Uint32Array(number > 0 ? PART_ROWS : former.length * (isFull ? 2 : 1))
+      part = new Uint32Array(number > 0 ? PART_ROWS : 2 * former.length)
       part.set(former)
       this.#parts[number] = part
-      this.#shared[number] = undefined
     }
     part[row & PART_MASK] = reference
-  }
-
-  /** All references as they are now. Nobody may change the result. */
-  freeze(): RowReferences {
-    const frozen = new RowReferences()
-    frozen.#parts = this.#parts.slice()
-    this.#shared = this.#parts.slice()
-    return frozen
   }
 }

@@ -1,0 +1,96 @@
+/**
+ * Receives and logs the entries of one pull or reconciliation. They stay invisible until the commit, unless memory is
+ * too short to keep them beside the values that they replace. The rule `room` then merges them ahead of the commit.
+ */
+
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { Entry } from '../model/entry.ts'
+import { isHiddenKey, isMarker } from '../model/hidden-key.ts'
+import type { Now } from '../protocol/step.ts'
+import type { StagedEntries, UnfinishedExchange } from '../store/staged-entries.ts'
+import type { Shortage, TransferRoom } from './transfer-room.ts'
+
+export class Staging implements UnfinishedExchange {
+  readonly exchange: number
+  readonly entries: StagedEntries
+  /** The number of entries that were merged instead of staged. Other classes only read it. */
+  mergedAhead = 0
+  readonly #context: ReplicaContext
+  readonly #room: TransferRoom
+  /** For each degree of shortage, how far `#mergeStagedDeletes` has examined the staged entries. */
+  readonly #examined = { cache: { next: 0 }, all: { next: 0 } }
+
+  constructor(context: ReplicaContext, room: TransferRoom, exchange: number) {
+    this.#context = context
+    this.#room = room
+    this.exchange = exchange
+    this.entries = context.state.store.stage()
+  }
+
+  /** Takes the entries of one message. Returns those that it has merged instead of staged. */
+  take(entries: readonly Entry[], now: Now): readonly Entry[] {
+    // A joining node has nothing to replace, and must stay empty until its commit.
+    const shortage = this.#context.run.isJoining ? 'none' : this.#room.shortage
+    const staged: Entry[] = []
+    const ahead: Entry[] = []
+    for (const entry of entries) {
+      if (this.#goesAhead(entry, shortage)) ahead.push(entry)
+      else staged.push(entry)
+    }
+    for (const entry of staged) this.entries.push(entry)
+    if (staged.length > 0) this.#context.effects.append({ kind: 'stage', exchange: this.exchange, entries: staged })
+    this.mergedAhead += ahead.length
+    this.#merge(ahead, now)
+    if (shortage !== 'none') this.#mergeStagedDeletes(shortage, entries.length, now)
+    return ahead
+  }
+
+  /** The rule `ceiling`: merges those entries that need no memory, and drops the others. No commit may follow. */
+  takeWithoutGrowth(entries: readonly Entry[], now: Now): void {
+    const fitting = entries.filter((entry) => this.#goesAhead(entry, 'all') && this.growthBytesOf(entry) <= 0)
+    this.#merge(fitting, now)
+  }
+
+  /** How much longer the value of this entry is than the one in the store. Positive if the store has none. */
+  growthBytesOf({ key, value }: Entry): number {
+    return (value?.length ?? 0) - (this.#context.state.store.held(key)?.value?.length ?? -1)
+  }
+
+  #goesAhead({ key }: Entry, shortage: Shortage): boolean {
+    // A marker waits for the commit in any case, as do some of the entries that it hides.
+    if (this.#room.fitsTwice(key, shortage) || isMarker(key)) return false
+    // In the store a new key competes with the others by its age, so two caches that meet both keep the newest keys.
+    // A new element waits, since eviction would delete a merged value of which only a part has arrived.
+    const isEvictable = this.#room.isCached(key) && !isHiddenKey(key)
+    return isEvictable || this.#context.state.store.held(key)?.kind === 'live'
+  }
+
+  /**
+   * Merges a slice of the entries that were staged before the shortage, as far as that frees most of a value. Typically
+   * these are the deletes that made room at the responder for the keys that arrive now. They remain staged too.
+   */
+  #mergeStagedDeletes(shortage: 'cache' | 'all', arrivedCount: number, now: Now): void {
+    const { sliceEntriesMax, pieceBytesMax } = this.#context.options
+    const freeing: Entry[] = []
+    let bytesLeft = pieceBytesMax
+    for (let left = sliceEntriesMax + 2 * arrivedCount; left > 0 && bytesLeft > 0; left--) {
+      const entry = this.entries.next(this.#examined[shortage])
+      if (entry === undefined) break
+      const valueBytes = entry.value?.length ?? 0
+      const freesMost = -this.growthBytesOf(entry) > valueBytes
+      if (!freesMost || !this.#goesAhead(entry, shortage)) continue
+      freeing.push(entry)
+      bytesLeft -= valueBytes
+    }
+    this.#merge(freeing, now)
+  }
+
+  #merge(arrived: readonly Entry[], now: Now): void {
+    const { state, effects, run } = this.#context
+    const entries = state.newOf(arrived, run.origin)
+    if (entries.length === 0) return
+    // A commit that belongs to no exchange and claims nothing only merges its own entries.
+    effects.append({ kind: 'commit', exchange: 0, entries, versionVector: [], latestWrites: [], floor: 0 })
+    effects.notify(state.merge(entries, now))
+  }
+}

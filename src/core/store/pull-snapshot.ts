@@ -1,0 +1,153 @@
+/**
+ * The entries that a version vector did not cover at one instant, read once while writes continue. A cursor walks the
+ * store's index by origin, so an unchanged entry costs no memory. An unread entry is copied when it changes, and copies
+ * are read first. They therefore accumulate only while the store is written faster than the snapshot is read.
+ */
+
+import { type Entry, type EntryHead, encodedSize } from '../model/entry.ts'
+import type { OriginId } from '../model/origin.ts'
+import type { VersionVector } from '../model/version-vector.ts'
+import { DeadlineHeap } from './indexes/deadline-heap.ts'
+import type { OriginIndex } from './indexes/origin-index.ts'
+import type { Snapshot } from './store-snapshot.ts'
+import { EntryRecords } from './table/entry-records.ts'
+import { RowSet } from './table/row-set.ts'
+
+export interface PullSnapshotOptions {
+  /** Must not change while the snapshot is read. */
+  readonly seen: Pick<VersionVector, 'get'>
+  /** Whether there is memory for a copy of this entry. If not, the reader gets the entry that has replaced it. */
+  mayCopy(entry: Entry): boolean
+}
+
+/** The unread entries of an origin have times in (`readUpTo`, `lastTime`]. */
+interface OriginCursor {
+  readonly origin: OriginId
+  readUpTo: number
+  readonly lastTime: number
+}
+
+/** The entries of one `take`. */
+class Batch {
+  readonly entries: Entry[] = []
+  #bytesLeft: number
+
+  constructor(bytesMax: number) {
+    this.#bytesLeft = bytesMax
+  }
+
+  get isFull(): boolean {
+    return this.#bytesLeft <= 0
+  }
+
+  add(entry: Entry): void {
+    this.entries.push(entry)
+    this.#bytesLeft -= encodedSize(entry)
+  }
+}
+
+export class PullSnapshot implements Snapshot {
+  readonly #records: EntryRecords
+  readonly #index: OriginIndex
+  readonly #seen: PullSnapshotOptions['seen']
+  readonly #mayCopy: PullSnapshotOptions['mayCopy']
+  readonly #cursorOf = new Map<OriginId, OriginCursor>()
+  readonly #cursors: readonly OriginCursor[]
+  /** The indexes of the unfinished cursors, by their time. The oldest entries go first, as eviction takes them first. */
+  readonly #unfinished = new DeadlineHeap()
+  /** Rows that lie ahead of a cursor, but whose entry arrived after the instant. */
+  readonly #lateRows = new RowSet()
+  /** Rows whose unread entry was replaced without a copy. */
+  readonly #replacedRows = new RowSet()
+  readonly #copies = new EntryRecords()
+  readonly #copyRows: number[] = []
+
+  constructor(records: EntryRecords, index: OriginIndex, { seen, mayCopy }: PullSnapshotOptions) {
+    this.#records = records
+    this.#index = index
+    this.#seen = seen
+    this.#mayCopy = mayCopy
+    for (const origin of index.origins) {
+      const cursor = { origin, readUpTo: seen.get(origin), lastTime: index.lastTimeOf(origin) }
+      if (cursor.readUpTo >= cursor.lastTime) continue
+      this.#unfinished.add(cursor.readUpTo, this.#cursorOf.size)
+      this.#cursorOf.set(origin, cursor)
+    }
+    this.#cursors = [...this.#cursorOf.values()]
+  }
+
+  get memoryBytes(): number {
+    return this.#copies.liveBytes
+  }
+
+  get isDone(): boolean {
+    return this.#copyRows.length + this.#replacedRows.size + this.#unfinished.size === 0
+  }
+
+  note(row: number, former: EntryHead | undefined, next: EntryHead | undefined): void {
+    const wasLate = this.#lateRows.delete(row)
+    if (this.#isAheadOfCursor(next)) this.#lateRows.add(row)
+    const isUnread = this.#replacedRows.has(row) || (!wasLate && this.#isAheadOfCursor(former))
+    if (!isUnread) return
+    const entry = this.#records.entryAt(row)
+    // The rule `successor`. A key that leaves the store has none, and the reader may hold an older value of it.
+    if (next !== undefined && !this.#mayCopy(entry)) {
+      this.#replacedRows.add(row)
+      return
+    }
+    this.#replacedRows.delete(row)
+    this.#copyRows.push(this.#copies.add(entry))
+  }
+
+  /** Reads further entries, up to the one that passes `bytesMax`. Each key comes once. The values are views. */
+  take(bytesMax: number): readonly Entry[] {
+    const batch = new Batch(bytesMax)
+    // The rule `copiesFirst`.
+    this.#takeCopies(batch)
+    this.#takeSuccessors(batch)
+    while (!batch.isFull && this.#unfinished.size > 0) this.#advanceOldestCursor(batch)
+    return batch.entries
+  }
+
+  #isAheadOfCursor(entry: EntryHead | undefined): boolean {
+    if (entry === undefined) return false
+    const cursor = this.#cursorOf.get(entry.origin)
+    return cursor !== undefined && entry.time > cursor.readUpTo && entry.time <= cursor.lastTime
+  }
+
+  #takeCopies(batch: Batch): void {
+    while (!batch.isFull) {
+      const copy = this.#copyRows.pop()
+      if (copy === undefined) return
+      batch.add(this.#copies.entryAt(copy))
+      this.#copies.free(copy)
+    }
+  }
+
+  #takeSuccessors(batch: Batch): void {
+    let row = 0
+    while (!batch.isFull && this.#replacedRows.size > 0) {
+      row = this.#replacedRows.takeFrom(row)
+      const successor = this.#records.entryAt(row)
+      if (successor.time > this.#seen.get(successor.origin)) batch.add(successor)
+    }
+  }
+
+  #advanceOldestCursor(batch: Batch): void {
+    const number = this.#unfinished.take() ?? -1
+    const cursor = this.#cursors[number]
+    if (cursor === undefined) return
+    this.#index.walkAbove(cursor.origin, cursor.readUpTo, (row) => {
+      const time = this.#records.timeAt(row)
+      if (time > cursor.lastTime) return false
+      // A cloned process can give two entries one version, and the cursor cannot stop between them.
+      if (batch.isFull && time > cursor.readUpTo) {
+        this.#unfinished.add(time, number)
+        return false
+      }
+      cursor.readUpTo = time
+      if (!this.#lateRows.has(row)) batch.add(this.#records.entryAt(row))
+      return true
+    })
+  }
+}
