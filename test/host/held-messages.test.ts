@@ -1,6 +1,7 @@
 /** Messages whose earlier writes come late, or never. */
 
 import { expect, it } from 'vitest'
+import { simulate } from '../../sim/index.ts'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { HeldMessages } from '../../src/host/messages/held-messages.ts'
@@ -88,4 +89,22 @@ it('loses messages that would wait when too many do, but none whose writes are h
   expect(heard).toEqual(['b 0'])
   await time.advance(60_000)
   expect(heard.length).toBeLessThan(40)
+})
+
+it("a message waits for a third node's write although the clock of its publisher is far ahead", async () => {
+  const { error } = await simulate({
+    seconds: 10,
+    faults: [{ kind: 'clockJump', atMs: 4_000, forMs: 5_000, node: 'n2', offMs: 3_600_000 }],
+    async workload(cluster) {
+      const subscriber = cluster.connect('n3')
+      const received = subscriber.subscribe('news')[Symbol.asyncIterator]().next()
+      await cluster.sleep(5_000)
+      cluster.hold('n1', 'n3')
+      await cluster.connect('n1').put('article', 'text', { ack: 2 })
+      await cluster.connect('n2').publish('news', 'article')
+      await received
+      expect(await subscriber.get('article')).toBe('text')
+    },
+  })
+  expect(error).toBeUndefined()
 })
