@@ -5,7 +5,6 @@
 
 import { compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
 import { elementKeyOf, shardPrefixOf } from '../../src/core/model/hidden-key.ts'
-import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import { birthOf, lettersOf, type OriginId } from '../../src/core/model/origin.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 import type { ValueOperation } from '../history/operation.ts'
@@ -32,6 +31,10 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
   readonly followsEnd: boolean
   /** The slowest clock of a running node at that moment, Unix ms. */
   readonly slowestClockMs: number
+  /** The same for the clocks of their machines, which do not follow the timestamps of peers. */
+  readonly slowestWallMs: number
+  /** The clock of its own node, Unix ms. The timestamp is later if it replaces an entry that is far ahead. */
+  readonly clockMs: number
   /** For `expire`, the entries of the elements that readers found before. */
   readonly found: readonly Entry[]
 }
@@ -147,8 +150,8 @@ export class ValueLedger {
 }
 
 /** The expiry that an operation asks for, Unix ms; infinite if it asks for none. */
-export function endOf({ how, version, number, ttlMs = Number.POSITIVE_INFINITY }: MadeOperation): number {
-  return unixMsFromHlc(version.time) + (how === 'expire' ? 1_000 * number : ttlMs)
+export function endOf({ how, clockMs, number, ttlMs = Number.POSITIVE_INFINITY }: MadeOperation): number {
+  return clockMs + (how === 'expire' ? 1_000 * number : ttlMs)
 }
 
 /** The key of the entry that holds an addition or an inserted element. */

@@ -12,6 +12,7 @@ import {
   shownKeyOf,
   typeOf,
 } from '../../src/core/model/hidden-key.ts'
+import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import { lettersOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Change, Written } from '../../src/core/model/write-request.ts'
 import type { Replica } from '../../src/core/replica.ts'
@@ -51,7 +52,10 @@ interface Deferred {
 
 /** What a node has just before it makes a call. */
 interface Before
-  extends Pick<MadeOperation, 'seen' | 'seenAhead' | 'begins' | 'followsEnd' | 'slowestClockMs' | 'found'> {
+  extends Pick<
+    MadeOperation,
+    'seen' | 'seenAhead' | 'begins' | 'followsEnd' | 'slowestClockMs' | 'slowestWallMs' | 'found'
+  > {
   /** Origin → the time of its latest write, also if that is ahead of the clock. */
   readonly latest: ReadonlyMap<OriginId, number>
 }
@@ -149,13 +153,15 @@ export class ValueCalls {
     const { versionVector, latestWrites } = replica.coverage
     const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
     const elements = value !== undefined && how === 'expire' ? [...value.elements()] : []
+    const running = this.#nodes.filter(({ host }) => host !== undefined)
     return {
       seen: new Map(versionVector.toEntries()),
       seenAhead: entriesAhead(replica, key),
       latest: new Map(latestWrites.toEntries()),
       begins: value?.type === undefined,
       followsEnd: (value?.markers.end.at ?? 0) > 0,
-      slowestClockMs: Math.min(...this.#nodes.flatMap((one) => (one.host === undefined ? [] : one.readMs()))),
+      slowestClockMs: Math.min(...running.map((one) => one.readMs())),
+      slowestWallMs: Math.min(...running.map(({ clock }) => clock.wallMs())),
       found: elements.flatMap((element) => value?.element(element).entry ?? []),
     }
   }
@@ -173,10 +179,11 @@ export class ValueCalls {
     const markerKind = operation.how === 'expire' ? EXPIRY_MARKER : DELETE_MARKER
     const marker = contentAt(shardPrefixOf(key, markerKind) + lettersOf(last.origin))
     const parts = partsOf(operation)
+    const clockMs = unixMsFromHlc(replica.state.clock.last)
     const made = parts.map(({ how, element, number, ttlMs }) => {
       const plain = how === 'add' ? undefined : contentAt(elementKeyOf(key, element))
       const version = parts.length > 1 ? (plain ?? last) : last
-      return { ...before, request, how, key, element, number, ttlMs, version, writes, plain, marker }
+      return { ...before, request, how, key, element, number, ttlMs, clockMs, version, writes, plain, marker }
     })
     this.#ledger.made(made)
     this.#tally.count('valuesChanged')

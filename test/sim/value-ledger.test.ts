@@ -26,6 +26,8 @@ function operation(step: number, origin: string, fields: Partial<MadeOperation>)
     begins: false,
     followsEnd: false,
     slowestClockMs: 0,
+    slowestWallMs: 0,
+    clockMs: 0,
     found: [],
     ...fields,
   }

@@ -53,11 +53,11 @@ export function possibleTotals(
 
 /**
  * The earliest time at which any node can have received a call, by that node's clock, Unix ms. This is the call's timestamp,
- * unless it is so far ahead that a node does not follow it.
+ * unless it is so far ahead of a machine's clock that its node does not follow it.
  */
-function earliestMsOf({ plain, version, slowestClockMs }: MadeOperation): number {
+function earliestMsOf({ plain, version, slowestClockMs, slowestWallMs }: MadeOperation): number {
   const stampMs = unixMsFromHlc((plain ?? version).time)
-  return stampMs > slowestClockMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
+  return stampMs > slowestWallMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
 }
 
 /** Whether the `ttl` of an addition has passed, in a value whose window nothing can extend: all its additions have that `ttl`. */
