@@ -7,6 +7,7 @@
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { messageOf, refuse, type Say, say } from './part.ts'
+import { catchUp, catchUpMixed } from './proof/catch-up.ts'
 import { death } from './proof/death.ts'
 import { deploys } from './proof/deploys.ts'
 import { memory } from './proof/memory.ts'
@@ -23,6 +24,14 @@ interface Proof {
 }
 
 const PROOFS: Readonly<Record<string, Proof>> = {
+  'catch-up': {
+    about: 'a new and a returning node copy a full cache while writes use 10, 50 and 80 % of the link',
+    run: catchUp,
+  },
+  'catch-up-mixed': {
+    about: 'nodes of releases catch up with this version under writes, and the reverse',
+    run: catchUpMixed,
+  },
   death: { about: 'detection of a killed node and of a paused node, five nodes', run: death },
   deploys: {
     about: 'rolling deploys of three nodes without disks, with new names, under competing locks',
@@ -48,7 +57,7 @@ const PROOFS: Readonly<Record<string, Proof>> = {
   secrets: { about: 'three nodes of the first release get a secret, and then another one, under writes', run: secrets },
 }
 
-const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(8)} ${about}`)
+const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(14)} ${about}`)
 const argv = yargs(hideBin(process.argv))
   .scriptName('proof')
   .usage(`$0 [names…]\n\n${list.join('\n')}`)
@@ -57,7 +66,7 @@ const argv = yargs(hideBin(process.argv))
   .option('sessions', { type: 'number', describe: 'memory: new sessions of 4 kB a second' })
   .option('seed', { type: 'number', describe: 'memory: repeats the faults of an earlier run' })
   .option('plot', { type: 'string', describe: 'memory: the file for the plot, SVG (default: in the temporary folder)' })
-  .option('release', { type: 'string', describe: 'upgrade: the commit of one release, instead of all' })
+  .option('release', { type: 'string', describe: 'upgrade, catch-up-mixed: the commit of one release, instead of all' })
   .strictOptions()
   .parseSync()
 
