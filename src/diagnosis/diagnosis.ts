@@ -4,7 +4,7 @@ import type { StatusReport } from '../core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
-import { checkDisks, checkMembers, checkSeeds, checkStaleness } from './members.ts'
+import { checkDisks, checkMembers, checkReadiness, checkSeeds, checkStaleness } from './members.ts'
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
@@ -20,6 +20,7 @@ export function diagnose(
   const isMajorityMissing = ofVoters.some(({ verdict }) => verdict === 'fail')
   return [
     ...checkSeeds(inspections),
+    ...checkReadiness(inspections),
     ...checkMembers(inspections),
     ...ofVoters,
     ...(isMajorityMissing ? [] : checkQuorum(inspections.map(({ status }) => status))),

@@ -36,6 +36,16 @@ export function checkSeeds(inspections: readonly NodeInspection[]): readonly Fin
   })
 }
 
+/** Finds nodes that serve, but are not ready because they may lack data. */
+export function checkReadiness(inspections: readonly NodeInspection[]): readonly Finding[] {
+  return inspections.flatMap(({ status: { name, state, awaitedMembers = [] } }) => {
+    if (state !== 'running' || awaitedMembers.length === 0) return []
+    const what = `${name} is not ready: it is still catching up with ${namesOrCount(awaitedMembers)}`
+    const advice = 'stop no other node until it is ready; if this lasts, check its memory, its disk and its network'
+    return findingsOf('members')('warn', what, advice)
+  })
+}
+
 /** Finds members that are missing. A cut between running nodes is one finding, however many of them miss each other. */
 export function checkMembers(inspections: readonly NodeInspection[]): readonly Finding[] {
   const up = inspections.filter(({ members }) => members.length > 0)

@@ -51,8 +51,11 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     'hearsay_node_state',
     'State of the node: 1 for the current state, 0 for all others.',
     ['recovering', 'joining', 'running', 'read-only', 'stopped'],
-    // A node that has met no member must not take the place of another one yet.
-    ({ state, unmetSeeds }) => (unmetSeeds === undefined ? state : 'joining'),
+    // A node that has met no member, or is catching up, must not take the place of another one yet.
+    ({ state, unmetSeeds, awaitedMembers = [] }) => {
+      const isCatchingUp = state === 'running' && awaitedMembers.length > 0
+      return unmetSeeds !== undefined || isCatchingUp ? 'joining' : state
+    },
   ),
   states(
     'hearsay_disk_state',

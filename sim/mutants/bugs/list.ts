@@ -13,6 +13,7 @@ import { MIRROR_AND_MESSAGE_BUGS } from './mirror-and-message-bugs.ts'
 import type { Mutant } from './mutant.ts'
 import { ORDER_BUGS } from './order-bugs.ts'
 import { PRESENCE_BUGS } from './presence-bugs.ts'
+import { READINESS_BUGS } from './readiness-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
@@ -35,6 +36,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   'log and encodings': DISK_BUGS,
   serving: SERVING_BUGS,
   absences: AWAY_BUGS,
+  readiness: READINESS_BUGS,
   membership: PRESENCE_BUGS,
   staleness: STALENESS_BUGS,
   sessions: SESSION_BUGS,

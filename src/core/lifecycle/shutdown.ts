@@ -10,7 +10,7 @@ import type { ReplicaContext } from '../membership/replica-context.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
 import type { Now } from '../protocol/step.ts'
 import type { HandOver } from './hand-over.ts'
-import { MEET_MS } from './join.ts'
+import { MEET_MS } from './readiness.ts'
 
 /** The limit for the hand-over, ms. Supervisors kill a process that takes much longer to stop. */
 export const SHUTDOWN_MS_MAX = 3_000

@@ -1,0 +1,85 @@
+/**
+ * A part of I19: when a node becomes ready, it has the writes that its peers had at its start. If the faults of the plan
+ * delay no message for long, it also has all but the latest writes of its peers, and of their peers.
+ */
+
+import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
+import type { Replica } from '../../../src/core/replica.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { type Scene, serving } from '../../oracle/checker.ts'
+import { isOperation, type Step } from '../../plan/plan.ts'
+
+/** A ready node may lack the writes of so many samples, which are a second apart. */
+const RECENT_SAMPLES = 6
+/** On a slower link, heartbeats wait too long behind the data. */
+const BYTES_PER_SECOND_MIN = 4_000
+const PROMPT_FAULTS: ReadonlySet<string> = new Set(['join', 'crash', 'fullDisk', 'partition'])
+
+/** The writes and links of each serving process at one moment. */
+type Sample = ReadonlyMap<Replica, { readonly writes: VectorEntries; readonly peers: readonly string[] }>
+
+export class ReadyNodes {
+  readonly #scene: Scene
+  readonly #isPrompt: boolean
+  readonly #hasPartitions: boolean
+  /** For each node that is not ready yet, the cluster at its start. */
+  readonly #atStart = new Map<SimNode, Sample>()
+  #recent: readonly Sample[] = []
+
+  constructor(scene: Scene) {
+    this.#scene = scene
+    this.#isPrompt = scene.plan.steps.every(isPrompt)
+    this.#hasPartitions = scene.plan.steps.some(({ kind }) => kind === 'partition')
+  }
+
+  started(node: SimNode): void {
+    this.#atStart.set(node, this.#sample())
+  }
+
+  sample(): void {
+    if (this.#isPrompt) this.#recent = [...this.#recent, this.#sample()].slice(-RECENT_SAMPLES)
+  }
+
+  /** Judges the first step in which the node is ready. Returns the finding, if any. */
+  judgeReady(node: SimNode, replica: Replica): string | undefined {
+    const atStart = this.#atStart.get(node)
+    if (atStart === undefined) return undefined
+    this.#atStart.delete(node)
+    for (const { node: other, replica: peer } of serving(this.#scene.nodes)) {
+      const known = replica.members.get(other.name)?.heartbeat
+      // A duplicate node may have the link.
+      if (known?.origin !== peer.origin || this.#scene.duplicatedNames.has(other.name)) continue
+      const early = replica.linked.has(other.name) ? (atStart.get(peer)?.writes ?? []) : []
+      const due = [...early, ...this.#olderWritesOf(peer, replica)]
+      const lacked = due.find(([origin, time]) => replica.coverage.versionVector.get(origin) < time)
+      if (lacked !== undefined)
+        return `${node.name} is ready, but lacks the write of ${lacked.join(' at ')}, which ${other.name} has`
+    }
+    return undefined
+  }
+
+  #olderWritesOf(peer: Replica, replica: Replica): VectorEntries {
+    const older = this.#recent.at(-RECENT_SAMPLES)?.get(peer)
+    if (older === undefined) return []
+    if (replica.linked.has(peer.options.name)) return older.writes
+    const isKnownThroughPeer = older.peers.some((name) => replica.linked.has(name) && peer.linked.has(name))
+    if (!isKnownThroughPeer) return []
+    // Without a way to link to a member, a node learns only of that member's own writes, from its heartbeats.
+    const canLink = !this.#hasPartitions && replica.membership.topology.isMesh
+    return canLink ? older.writes : older.writes.filter(([origin]) => origin === peer.origin)
+  }
+
+  #sample(): Sample {
+    return new Map(
+      [...serving(this.#scene.nodes)].map(({ replica }) => [
+        replica,
+        { writes: replica.coverage.latestWrites.toEntries(), peers: [...replica.linked] },
+      ]),
+    )
+  }
+}
+
+function isPrompt(step: Step): boolean {
+  if (step.kind === 'bandwidth') return step.bytesPerSecond >= BYTES_PER_SECOND_MIN
+  return isOperation(step) || PROMPT_FAULTS.has(step.kind)
+}

@@ -1,0 +1,40 @@
+/** Bugs of readiness. Each breaks a rule of `src/core/lifecycle/README.md`. */
+
+import type { Mutant } from './mutant.ts'
+
+const COMMON = { checker: 'I19', scenario: 'stuck-source', file: 'src/core/lifecycle/readiness.ts' }
+
+export const READINESS_BUGS: readonly Mutant[] = [
+  {
+    ...COMMON,
+    id: 'ready-after-one-member',
+    rule: 'peers',
+    text: 'A starting node is ready when it has compared with one of its peers.',
+    find: 'if (linked.has(name))',
+    replace: 'if (linked.has(name)) return this.#antiEntropy.compared.size === 0; if (false)',
+  },
+  {
+    ...COMMON,
+    id: 'ready-before-links',
+    rule: 'reach',
+    text: 'A starting node does not wait for links to the members that its seed has named.',
+    find: 'nowMs < this.#linkDeadlineMs(member)',
+    replace: 'false',
+  },
+  {
+    ...COMMON,
+    id: 'ready-despite-heartbeats',
+    rule: 'announced',
+    text: 'A starting node is ready although heartbeats announce writes that it lacks.',
+    find: 'versionVector.get(heartbeat.origin) >= heartbeat.lastWrite',
+    replace: 'versionVector !== undefined',
+  },
+  {
+    ...COMMON,
+    id: 'ready-with-old-copy',
+    rule: 'recent',
+    text: 'A starting node is ready with a copy that began long ago.',
+    find: 'now.monoMs - this.#roundStartedMs > this.#roundMsMax',
+    replace: 'false',
+  },
+]

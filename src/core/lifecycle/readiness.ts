@@ -1,0 +1,136 @@
+/**
+ * Decides when a starting node has the data of its reachable members, so that a supervisor may stop another node in
+ * exchange for it. Readiness is never withdrawn: after a partition, both sides would drop out of service.
+ * `README.md` in this folder has the rules.
+ */
+
+import { isPresent, type Member } from '../membership/member-table.ts'
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import type { Now } from '../protocol/step.ts'
+import type { AntiEntropy } from '../sync/anti-entropy.ts'
+
+/** A starting node normally links to a running member within this time, ms. */
+export const MEET_MS = 1_000
+/** If the first round of comparisons takes longer, its results are outdated, ms. */
+const FIRST_ROUND_MS_MAX = 2_000
+/** A peer may end a pull, so the node asks again at this interval, ms. */
+const PULL_EVERY_MS = 500
+/** A write that has not arrived after this time is no longer just in flight, ms. */
+const IN_FLIGHT_MS_MAX = 5_000
+
+export class Readiness {
+  /** The members that keep this node from being ready, as of the latest `check`. */
+  awaited: readonly string[] = []
+  readonly #context: ReplicaContext
+  readonly #antiEntropy: AntiEntropy
+  /** The members whose latest announced write this node has had at some moment of this round. */
+  readonly #current = new Set<string>()
+  /** Member → until when the node waits for a link that has closed or was refused, monotonic ms. */
+  readonly #linkDeadlinesMs = new Map<string, number>()
+  #startedMs = 0
+  #roundStartedMs = 0
+  #roundMsMax = FIRST_ROUND_MS_MAX
+  #nextPullMs = 0
+
+  constructor(context: ReplicaContext, antiEntropy: AntiEntropy) {
+    this.#context = context
+    this.#antiEntropy = antiEntropy
+  }
+
+  /** The log has been read. */
+  start(nowMs: number): void {
+    this.#startedMs = nowMs
+    this.#roundStartedMs = nowMs
+    // A node with data sends a digest on each new link, which usually makes a pull unnecessary.
+    if (!this.#context.run.isJoining) this.#nextPullMs = nowMs + PULL_EVERY_MS
+  }
+
+  /** A link that breaks during a long transfer must not make the node ready. */
+  linkDown(peer: string, nowMs: number): void {
+    this.#linkDeadlinesMs.set(peer, nowMs + this.#context.options.joinTimeoutMs)
+  }
+
+  /** No process listens at this address, so the node need not wait for its member. */
+  dialRefused(address: string, nowMs: number): void {
+    for (const { name, heartbeat } of this.#context.membership.members.values())
+      if (heartbeat.address === address) this.#linkDeadlinesMs.set(name, nowMs)
+  }
+
+  /** Updates `awaited` and pulls from these members. Visits all members, so it is not called in every step. */
+  check(now: Now): void {
+    this.awaited = this.#findAwaited(now.monoMs)
+    // The rule `recent`.
+    const isOutdated = now.monoMs - this.#roundStartedMs > this.#roundMsMax
+    if (this.awaited.length === 0 && isOutdated) this.#startNextRound(now.monoMs)
+    if (now.monoMs >= this.#nextPullMs) this.#pull(now)
+  }
+
+  /** The live members whose writes have been missing here for seconds. This also finds a ready node that is stuck. */
+  get behind(): readonly string[] {
+    const { membership, state } = this.#context
+    const isFarAhead = ({ status, heartbeat }: Member): boolean => {
+      const coveredTime = state.coverage.versionVector.get(heartbeat.origin)
+      const lagMs = unixMsFromHlc(heartbeat.closedTime) - unixMsFromHlc(coveredTime)
+      return isPresent(status) && coveredTime < heartbeat.lastWrite && lagMs > IN_FLIGHT_MS_MAX
+    }
+    const ahead = [...membership.members.values()].filter(isFarAhead).map(({ name }) => name)
+    return [...new Set([...this.awaited, ...ahead])].sort()
+  }
+
+  /** Each round may take twice as long, so that many distant members cannot keep the node unready for ever. */
+  #startNextRound(nowMs: number): void {
+    if (this.#antiEntropy.compared.size > 0) this.#roundMsMax *= 2
+    this.#antiEntropy.compared.clear()
+    this.#current.clear()
+    this.#roundStartedMs = nowMs
+    this.#nextPullMs = nowMs
+    this.awaited = this.#findAwaited(nowMs)
+  }
+
+  #findAwaited(nowMs: number): readonly string[] {
+    const { membership, state } = this.#context
+    const awaited: string[] = []
+    for (const member of membership.members.values()) {
+      const { name, heartbeat } = member
+      const hasLastWrite = state.coverage.versionVector.get(heartbeat.origin) >= heartbeat.lastWrite
+      if (hasLastWrite && heartbeat.sequence > 0) this.#current.add(name)
+      if (this.#isAwaited(member, nowMs)) awaited.push(name)
+    }
+    return awaited.sort()
+  }
+
+  #isAwaited(member: Member, nowMs: number): boolean {
+    const { linked, membership } = this.#context
+    const { name, status, heartbeat } = member
+    if (heartbeat.joining || status === 'left') return false
+    // The rule `announced`.
+    if (isKnownToRun(member) && linked.size > 0 && !this.#current.has(name)) return true
+    if (this.#antiEntropy.compared.has(name)) return false
+    // The rule `peers`.
+    if (linked.has(name)) return true
+    return membership.topology.wants(name) && nowMs < this.#linkDeadlineMs(member)
+  }
+
+  /** The rule `reach`. */
+  #linkDeadlineMs(member: Member): number {
+    const { name, knownMs } = member
+    const { joinTimeoutMs } = this.#context.options
+    const patienceMs = isKnownToRun(member) ? joinTimeoutMs : Math.min(MEET_MS, joinTimeoutMs)
+    return this.#linkDeadlinesMs.get(name) ?? Math.max(knownMs, this.#startedMs) + patienceMs
+  }
+
+  /** Digests are never equal while clients write, so only a pull is sure to complete a comparison. */
+  #pull(now: Now): void {
+    this.#nextPullMs = now.monoMs + PULL_EVERY_MS
+    for (const peer of this.awaited) {
+      const isNeeded = (): boolean => !this.#antiEntropy.compared.has(peer) || !this.#current.has(peer)
+      if (this.#context.linked.has(peer)) this.#antiEntropy.pullFrom(peer, now, isNeeded)
+    }
+  }
+}
+
+/** A heartbeat with the sequence 0 comes from a log, so its member may be long gone. */
+function isKnownToRun({ status, heartbeat }: Member): boolean {
+  return isPresent(status) && heartbeat.sequence > 0
+}

@@ -1,0 +1,100 @@
+/** The rules of readiness in `src/core/lifecycle/README.md`. */
+
+import { describe, expect, it } from 'vitest'
+import { cluster, isolate } from '../clusters.ts'
+import { restarted } from '../memory/short-memory.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+
+function isReady({ readyCount, replica }: ReplicaBench): boolean {
+  return readyCount > 0 && replica.awaitedMembers.length === 0
+}
+
+/** The joiner has copied from a node that lacks the key `k`, and has no link to the healthy node yet. */
+function copyOfStuckNode(): Record<'stuck' | 'healthy' | 'joiner', ReplicaBench> {
+  const [stuck, healthy] = cluster(['stuck', 'healthy'] as const)
+  healthy.write('k', 'v')
+  healthy.sent = []
+  const joiner = ReplicaBench.ready('joiner', { wallMs: stuck.wallMs, replica: { hasSeeds: true } })
+  linkAll(stuck, joiner)
+  runHeartbeats(2, stuck, joiner)
+  return { stuck, healthy, joiner }
+}
+
+describe('a node that has copied from a stuck member', () => {
+  it('serves, but awaits the other member', () => {
+    const { joiner } = copyOfStuckNode()
+    expect(joiner.readyCount).toBe(1)
+    expect(joiner.replica.awaitedMembers).toEqual(['healthy'])
+  })
+
+  it('is ready once it has the data of that member', () => {
+    const { stuck, healthy, joiner } = copyOfStuckNode()
+    linkAll(healthy, joiner)
+    runHeartbeats(1, stuck, healthy, joiner)
+    expect(isReady(joiner)).toBe(true)
+    expect(joiner.read('k')).toBe('v')
+  })
+
+  it('waits without a timeout while that member is linked, and for a while after the link breaks', () => {
+    const { stuck, healthy, joiner } = copyOfStuckNode()
+    linkAll(healthy, joiner)
+    runHeartbeats(30, stuck, joiner)
+    unlinkAll(healthy, joiner)
+    runHeartbeats(2, stuck, joiner)
+    expect(isReady(joiner)).toBe(false)
+    runHeartbeats(4, stuck, joiner)
+    expect(isReady(joiner)).toBe(true)
+  })
+
+  it('does not wait for a member whose address refuses connections', () => {
+    const { stuck, joiner } = copyOfStuckNode()
+    joiner.step({ kind: 'dialRefused', address: 'ws://healthy' })
+    runHeartbeats(1, stuck, joiner)
+    expect(isReady(joiner)).toBe(true)
+  })
+})
+
+describe('a returning node', () => {
+  it('is ready after a second if it is cut off', () => {
+    const [a] = cluster(['a', 'b'] as const)
+    const again = restarted(a, a.records)
+    again.advance(900)
+    expect(isReady(again)).toBe(true)
+  })
+
+  it('is ready when all nodes restart with different data', () => {
+    const nodes = cluster(['a', 'b', 'c'] as const)
+    for (const node of nodes) node.write(node.name, 'v')
+    const again = nodes.map((node) => restarted(node, node.records))
+    linkAll(...again)
+    runHeartbeats(1, ...again)
+    expect(again.filter(isReady)).toHaveLength(3)
+  })
+
+  it('becomes ready although writes are always in flight', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(c, a, b)
+    const again = restarted(c, c.records)
+    for (const peer of [a, b]) linkAll(peer, again)
+    for (let round = 0; round < 20; round++) {
+      for (const node of [a, b]) node.write(`${node.name}${round}`, 'v')
+      for (const node of [a, b, again]) node.advance(100)
+      deliverOnce(a, b, again)
+    }
+    expect(isReady(again)).toBe(true)
+  })
+})
+
+it('a ready node that falls behind stays ready, and names the member until it has caught up', () => {
+  const [a, b] = cluster(['a', 'b'] as const)
+  b.write('k', 'v')
+  for (let beat = 0; beat < 6; beat++) {
+    b.advance(1_200)
+    b.sent = b.sent.filter(({ message }) => message.body.kind === 'gossip')
+    deliverAll(a, b)
+  }
+  expect(isReady(a)).toBe(true)
+  expect(a.replica.behindMembers).toEqual(['b'])
+  runHeartbeats(5, a, b)
+  expect(a.replica.behindMembers).toEqual([])
+})
