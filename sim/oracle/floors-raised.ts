@@ -14,6 +14,7 @@ import type { Message } from '../../src/core/protocol/message.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { getOrInsert } from '../get-or-insert.ts'
+import { bytesOutsideCache, isCached } from './cache-usage.ts'
 import { versionKey } from './wiped-writes.ts'
 
 /** What a node knew at one moment. */
@@ -28,7 +29,12 @@ interface Raise extends Knowledge {
   readonly floor: number
   /** `early`: the node did not wait for the stable time. `short`: for lack of memory it spared no keys either. */
   readonly kind: 'stable' | 'early' | 'short'
+  /** Set if the node collected only its cache, which excuses nothing for other keys. */
+  readonly cachePrefixes: readonly string[] | undefined
 }
+
+/** A write that ends the value of its key. */
+export type Death = Version & Pick<Entry, 'key' | 'isAgreed'>
 
 interface Omission {
   /** The version vector of the sender. */
@@ -56,11 +62,13 @@ export class FloorsRaised {
     note(members, record)
     if (replica === undefined) return
     if (record.kind === 'write' && nameOf(record.origin) === node) this.#wrote(record.entries, members, replica)
-    if (record.kind !== 'floor' && record.kind !== 'earlyFloor') return
-    const isShort = replica.store.memoryBytes > SHORT_SHARE * replica.memory.limits.smallest.bytes
+    if (record.kind !== 'floor' && record.kind !== 'earlyFloor' && record.kind !== 'cacheFloor') return
+    const cachePrefixes = record.kind === 'cacheFloor' ? record.cachePrefixes : undefined
+    const usedBytes = record.kind === 'earlyFloor' ? bytesOutsideCache(replica) : replica.store.memoryBytes
+    const isShort = usedBytes > SHORT_SHARE * replica.memory.limits.smallest.bytes
     const earlyKind = isShort ? 'short' : 'early'
     const kind = record.kind === 'floor' ? 'stable' : earlyKind
-    this.#raises.push({ ...knowledgeOf(members, replica), floor: record.floor, kind })
+    this.#raises.push({ ...knowledgeOf(members, replica), floor: record.floor, kind, cachePrefixes })
   }
 
   #wrote(entries: readonly WrittenEntry[], members: Knowledge['members'], replica: Replica): void {
@@ -75,9 +83,11 @@ export class FloorsRaised {
   sent({ body }: Message, replica: Replica | undefined): void {
     if (body.kind !== 'leanEntriesReply' || replica === undefined) return
     const seen = new VersionVector(replica.coverage.versionVector.toEntries())
-    const { earlyFloor } = replica.state
-    for (const entry of body.omitted)
+    const { state, options } = replica
+    for (const entry of body.omitted) {
+      const earlyFloor = Math.max(state.earlyFloor, isCached(options.evictPrefixes, entry) ? state.cacheFloor : 0)
       getOrInsert(this.#omissions, versionKey(entry), () => []).push({ seen, earlyFloor })
+    }
   }
 
   /** After recovery the log of a node holds only these records. */
@@ -92,7 +102,7 @@ export class FloorsRaised {
    * the first node that collected the tombstone had not seen `write`, and knew neither its run nor a later one as a
    * member. `isStray`: the author lost the write with its disk, so later runs of the author do not know of it.
    */
-  mayOutlive(write: Version, death: Version, grave: number, isStray: boolean): boolean {
+  mayOutlive(write: Version, death: Death, grave: number, isStray: boolean): boolean {
     const first = this.#raises.find((raise) => hasCollected(raise, death, grave))
     return first !== undefined && isUnknownTo(first, write, isStray)
   }
@@ -101,7 +111,7 @@ export class FloorsRaised {
    * Whether a value may end by the expiry of `former`, from the floor `grave` on, although `touch` has renewed it. True
    * if any node let the value expire and knew neither the touch nor its run.
    */
-  mayEndBefore(touch: Version, former: Version, grave: number): boolean {
+  mayEndBefore(touch: Version, former: Death, grave: number): boolean {
     return this.#raises.some((raise) => hasCollected(raise, former, grave) && isUnknownTo(raise, touch, false))
   }
 
@@ -109,7 +119,7 @@ export class FloorsRaised {
    * Whether a node collected `death` early, without having seen the older `write` of its key. A node that omits it in a
    * reconciliation makes its peer collect it, which is allowed if the author of the write lags.
    */
-  isCollectedAheadOf(write: Version, death: Version, grave: number): boolean {
+  isCollectedAheadOf(write: Version, death: Death, grave: number): boolean {
     if (this.#earlyRaisesWithout(write, death, grave).length > 0) return true
     const omissions = this.#omissions.get(versionKey(death)) ?? []
     return omissions.some(({ seen, earlyFloor }) => !seen.covers(write) && seen.get(write.origin) < earlyFloor)
@@ -122,7 +132,7 @@ export class FloorsRaised {
   }
 
   /** The rule `short`: whether a node spared nothing of what `deletion` had ended, although it had not seen `write`. */
-  isGivenUpBefore(deletion: Version, write: Version): boolean {
+  isGivenUpBefore(deletion: Death, write: Version): boolean {
     return this.#earlyRaisesWithout(write, deletion, deletion.time).some(({ kind }) => kind === 'short')
   }
 
@@ -138,7 +148,7 @@ export class FloorsRaised {
     })
   }
 
-  #earlyRaisesWithout(write: Version, death: Version, grave: number): readonly Raise[] {
+  #earlyRaisesWithout(write: Version, death: Death, grave: number): readonly Raise[] {
     const early = this.#raises.filter(({ kind }) => kind !== 'stable')
     return early.filter((raise) => hasCollected(raise, death, grave) && !raise.seen.covers(write))
   }
@@ -152,7 +162,8 @@ function knowledgeOf(members: Knowledge['members'], { coverage }: Replica): Know
   return { members: new Map(members), seen: new VersionVector(coverage.versionVector.toEntries()) }
 }
 
-function hasCollected({ floor, seen }: Raise, death: Version, grave: number): boolean {
+function hasCollected({ floor, seen, cachePrefixes }: Raise, death: Death, grave: number): boolean {
+  if (cachePrefixes !== undefined && !isCached(cachePrefixes, death)) return false
   return floor >= grave && seen.covers(death)
 }
 

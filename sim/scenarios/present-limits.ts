@@ -3,6 +3,7 @@
  * together with the limit that it describes.
  */
 
+import { AGREED_PREFIX } from '../faults/node/agreed-calls.ts'
 import type { MemoryPlan } from '../plan/plan.ts'
 
 interface PresentLimits {
@@ -12,10 +13,9 @@ interface PresentLimits {
 
 export const PRESENT_LIMITS: PresentLimits = {
   /**
-   * Only plain keys are in the cache. Eviction deletes the values of agreed calls like any others, so an evicted lock is
-   * granted twice. It also misjudges the size of maps and sets, so a cache of merged values refuses writes.
+   * The merged values are outside the cache, because I30 and I38 could not check them as closely if they were evicted.
    */
-  evictPrefixes: ['k'],
+  evictPrefixes: ['k', AGREED_PREFIX],
   /**
    * Nodes have no ceiling. Eviction makes no room for transfers, so a full cache at its ceiling never catches up, and two
    * full caches never converge.

@@ -1,10 +1,11 @@
 /**
- * Sessions come and go while one member is away, and memory is short. Each seed tells one of six stories, which
+ * Sessions come and go while one member is away, and memory is short. Each seed tells one of seven stories, which
  * together need every rule of `src/core/memory`.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, pauseMs } from '../faults/family/draw.ts'
+import { AGREED_PREFIX } from '../faults/node/agreed-calls.ts'
 import type { MemoryPlan, Step } from '../plan/plan.ts'
 import { nodeNames } from '../plan/swarm.ts'
 import { World } from '../time/world.ts'
@@ -111,7 +112,38 @@ const allAtOnce: Tell = (_, backMs) => {
   return { memory, steps: [slow, ...fill('c1'), ...fill('c2'), ...fill('c3')] }
 }
 
-const STORIES: readonly Tell[] = [deadMember, twoSites, rewrite, overflow, bothFull, allAtOnce]
+/**
+ * A cache of tiny values, pages and maps turns over during a partition. It must not cost the other keys a delete or a
+ * touch, nor evict a lock. One batch is larger than the limit.
+ */
+const busyCache: Tell = (rng, backMs) => {
+  const tooLarge = Array.from({ length: 80 }, (_, at) => ({ key: `bulk/${at}`, value: `${at}`.padEnd(400, '.') }))
+  const steps: Step[] = [
+    { kind: 'voters', atMs: BEGIN_MS, forMs: 4_000, nodes: nodeNames(NODES) },
+    { kind: 'agreedCall', atMs: AWAY_AT_MS - 500, forMs: 0, node: 'n2', how: 'create', key: 0, value: 1 },
+    put('c1', 'login', BEGIN_MS, 9_000),
+    { kind: 'batch', atMs: AWAY_AT_MS + 1_000, client: 'c3', changes: [{ key: 'login', ttlMs: 200_000 }] },
+    put('c3', 'order', AWAY_AT_MS + 1_500, undefined),
+    { kind: 'delete', atMs: AWAY_AT_MS + 2_000, client: 'c1', key: 'order' },
+    { kind: 'batch', atMs: BEGIN_MS + 500, client: 'c2', changes: tooLarge },
+    partition(backMs),
+  ]
+  const everyMs = anyOf(rng, [30, 80])
+  for (let atMs = AWAY_AT_MS - 2_000; atMs < backMs; atMs += everyMs) steps.push(cacheWrite(rng, atMs))
+  const limitsBytes = nodeNames(NODES).map(() => LIMIT_BYTES / 2)
+  return { memory: { limitsBytes, backlogKeepMs: LONG_KEEP_MS, evictPrefixes: ['cache/', AGREED_PREFIX] }, steps }
+}
+
+function cacheWrite(rng: Rng, atMs: number): Step {
+  const key = `cache/${atMs}`
+  return anyOf<Step>(rng, [
+    put('c1', key, atMs, rng() < 0.5 ? undefined : 2_000),
+    { kind: 'put', atMs, client: 'c1', key, value: `${atMs}` },
+    { kind: 'change', atMs, client: 'c1', how: anyOf(rng, ['put', 'add'] as const), key, element: 'fa', number: 1 },
+  ])
+}
+
+const STORIES: readonly Tell[] = [deadMember, twoSites, rewrite, overflow, bothFull, allAtOnce, busyCache]
 
 function crash(backMs: number): Step & { kind: 'crash' } {
   return { kind: 'crash', atMs: AWAY_AT_MS, forMs: backMs - AWAY_AT_MS, node: 'n3', isSilent: false }

@@ -71,6 +71,16 @@ export interface Queued {
   readonly args: Args
 }
 
+/** About the memory that an argument of a write needs beside its own bytes. */
+const ARGUMENT_BYTES = 40
+
+/** Estimates the memory that these commands add to the store. */
+function growthBytesOf(commands: readonly Queued[]): number {
+  let bytes = 0
+  for (const { args } of commands) for (const arg of args.slice(1)) bytes += ARGUMENT_BYTES + arg.length
+  return bytes
+}
+
 export class RespSession implements Subscriber, ReplyHolder {
   readonly id: number
   readonly shared: RespShared
@@ -386,9 +396,8 @@ export class RespSession implements Subscriber, ReplyHolder {
   /** Runs the commands of a transaction in one turn of this node. */
   executeHere(commands: readonly Queued[], incremented: ReadonlySet<string | undefined>): void {
     const { api } = this.shared
-    const mayGrow =
-      api.memory.state !== 'ok' && commands.some(({ definition }) => definition.flags?.includes('denyoom'))
-    const refusal = mayGrow ? api.refusalOfGrowth() : undefined
+    const growing = commands.filter(({ definition }) => definition.flags?.includes('denyoom'))
+    const refusal = growing.length > 0 ? api.refusalOfGrowth(growthBytesOf(growing)) : undefined
     if (refusal !== undefined) throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(refusal)}`)
     this.#incremented = incremented
     try {

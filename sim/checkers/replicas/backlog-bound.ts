@@ -1,15 +1,18 @@
 /**
  * I34: above its budget, a node keeps garbage only for `backlogKeepMs`, except that of keys which an absent member may
- * know. It collects nothing early within the budget, or before that time.
+ * know. It collects nothing early within the budget, or before that time. Keys outside the cache are judged as if there
+ * were no cache. The garbage of the cache may go sooner, but only at the limit.
  */
 
-import { collectableFrom, type Entry, isSameEntry } from '../../../src/core/model/entry.ts'
+import { collectableFrom, type Entry, entrySize, isSameEntry } from '../../../src/core/model/entry.ts'
+import { isMarker } from '../../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS, hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
+import { isCached, type Usage, usageOutsideCache } from '../../oracle/cache-usage.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation, type Step } from '../../plan/plan.ts'
@@ -27,8 +30,23 @@ const WRONG_CLOCKS: ReadonlySet<string> = new Set('skew clockJump drift frozenCl
 /** These faults can put a clock ahead. */
 const CLOCK_FAULTS: ReadonlySet<string> = new Set(['skew', 'clockJump', 'drift'])
 
-/** The memory of a store, and the part of it that is backlog. */
-type Usage = Pick<Replica['store'], 'memoryBytes' | 'backlogBytes'>
+/** The rules `gap` and `recent`: the shares of the limit above which a cache collects any garbage, and that of this time, ms. */
+const FULL_SHARE = 0.99
+const RECENT_SHARE = 17 / 16
+const RECENT_MS = 3_000
+/** The most memory that a write adds beside its key and value: usually, and if it gives a merged value an index, bytes. */
+const ENTRY_BYTES_MAX = 160
+const INDEX_BYTES = 2_500
+
+/** The garbage of the cache is judged by the whole store, and other garbage by the rest. */
+type Scope = 'cache' | 'other'
+
+/** A node before the present step. */
+interface Before extends Usage {
+  readonly cacheGarbageBytes: number
+  readonly cacheBacklogBytes: number
+  readonly transferBytes: number
+}
 
 /** A time in which a process has been above its budget at every sample. */
 interface Excess {
@@ -44,58 +62,77 @@ interface Excess {
 export class BacklogBound extends SceneChecker implements Checker {
   readonly id = 'I34'
   readonly rule = 'a node collects old garbage without waiting for members exactly when its backlog exceeds its budget'
-  readonly handles: Handles = { effects: ['earlyFloor'] }
+  readonly handles: Handles = { effects: ['earlyFloor', 'cacheFloor'] }
   readonly #keepMs = this.scene.plan.memory?.backlogKeepMs ?? REPLICA_DEFAULTS.backlogKeepMs
   readonly #clockOffMs = Math.max(0, ...(this.scene.plan.clocksMs ?? []).map(Math.abs))
-  readonly #excesses = new Map<Replica, Excess>()
-  /** Node → its store before the present step. */
-  readonly #before = new Map<SimNode, Usage>()
+  readonly #excesses = { cache: new Map<Replica, Excess>(), other: new Map<Replica, Excess>() }
+  readonly #before = new Map<SimNode, Before>()
+  readonly #measured = new Set<SimNode>()
 
   replayed(node: SimNode): void {
-    if (this.scene.plan.memory === undefined || this.#before.has(node)) return
-    const measure = (): void => {
-      const { memoryBytes = 0, backlogBytes = 0 } = node.host?.replica.store ?? {}
-      this.#before.set(node, { memoryBytes, backlogBytes })
-    }
-    measure()
-    node.beforeStep(measure)
+    if (this.scene.plan.memory === undefined || this.#measured.has(node)) return
+    this.#measured.add(node)
+    node.beforeStep(() => {
+      const replica = node.host?.replica
+      if (replica === undefined) return
+      const { memoryBytes, backlogBytes, cacheGarbageBytes, cacheBacklogBytes } = replica.store
+      const transferBytes = replica.memory.transfers.usedBytes
+      this.#before.set(node, { memoryBytes, backlogBytes, cacheGarbageBytes, cacheBacklogBytes, transferBytes })
+    })
   }
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
     const replica = node.host?.replica
     if (replica === undefined) return
     for (const effect of effects) {
-      if (effect.kind !== 'append' || effect.record.kind !== 'earlyFloor') continue
-      this.#checkBudget(node, replica)
-      this.#checkFloor(node, replica, effect.record.floor)
+      const record = effect.kind === 'append' ? effect.record : undefined
+      if (record?.kind !== 'earlyFloor' && record?.kind !== 'cacheFloor') continue
+      if (record.kind === 'cacheFloor' && this.#isTooFullFor(record.floor, node, replica, effects)) continue
+      this.#checkBudget(node, replica, record.kind === 'cacheFloor' ? 'cache' : 'other')
+      this.#checkFloor(node, replica, record.floor)
     }
   }
 
   sample(): void {
     if (this.scene.plan.memory === undefined) return
-    for (const { node, replica } of serving(this.scene.nodes)) {
-      if (replica.store.backlogBytes > this.#budgetOf(replica)) this.#checkExcess(node, replica)
-      else this.#excesses.delete(replica)
-    }
+    for (const { node, replica } of serving(this.scene.nodes))
+      for (const scope of ['cache', 'other'] as const) {
+        const usage = usageOf(replica, scope)
+        if (usage.backlogBytes > this.#budgetOf(replica, usage)) this.#checkExcess(node, replica, scope, usage)
+        else this.#excesses[scope].delete(replica)
+      }
   }
 
-  #budgetOf(replica: Replica): number {
+  /** Whether the step may have left the node without room for the garbage of its cache up to this floor. */
+  #isTooFullFor(floor: number, node: SimNode, replica: Replica, effects: readonly Effect[]): boolean {
+    const { memoryBytes = 0, transferBytes = 0 } = this.#before.get(node) ?? {}
+    const transferBytesMax = Math.max(transferBytes, replica.memory.report.transferBytes)
+    const peakBytes = memoryBytes + transferBytesMax + addedBytesMax(effects)
+    const isRecent = replica.linked.size > 0 && floor > replica.state.clock.last - RECENT_MS * HLC_PER_MS
+    return peakBytes >= (isRecent ? RECENT_SHARE : FULL_SHARE) * replica.memory.limits.smallest.bytes
+  }
+
+  #budgetOf(replica: Replica, usage: Usage): number {
     const budget = this.scene.plan.memory?.backlogBytesMax ?? replica.memory.limits.smallest.bytes / 4
-    return this.#isShort(replica) ? 0 : budget
+    return this.#isShort(replica, usage) ? 0 : budget
   }
 
-  /** Whether the node refuses writes, and a backlog that is worth mentioning is one of the reasons. */
-  #isShort({ store, memory }: Replica): boolean {
+  /** Whether these entries fill the node, and a backlog that is worth mentioning is one of the reasons. */
+  #isShort({ memory }: Replica, { memoryBytes, backlogBytes }: Usage): boolean {
     const limit = memory.limits.smallest.bytes
-    return store.memoryBytes >= limit && store.backlogBytes > limit / 32
+    return memoryBytes >= limit && backlogBytes > limit / 32
   }
 
   /** The step has already collected a slice, which counts as backlog here. */
-  #checkBudget(node: SimNode, { store, memory }: Replica): void {
-    const before = this.#before.get(node) ?? store
-    const collectedBytes = Math.max(0, before.memoryBytes - store.memoryBytes)
-    const backlogBytes = Math.max(before.backlogBytes, store.backlogBytes + collectedBytes)
-    const dataBytes = Math.max(before.memoryBytes - before.backlogBytes, store.memoryBytes - store.backlogBytes)
+  #checkBudget(node: SimNode, replica: Replica, scope: Scope): void {
+    const { memory } = replica
+    const after = usageOf(replica, scope)
+    const whole = this.#before.get(node)
+    if (whole === undefined) throw this.broken(`${node.name} collects early in a run without memory options`)
+    const before = scope === 'cache' ? whole : outsideCacheBefore(whole, after, replica)
+    const collectedBytes = Math.max(0, before.memoryBytes - after.memoryBytes)
+    const backlogBytes = Math.max(before.backlogBytes, after.backlogBytes + collectedBytes)
+    const dataBytes = Math.max(before.memoryBytes - before.backlogBytes, after.memoryBytes - after.backlogBytes)
     const limit = memory.limits.smallest.bytes
     const roomBytes = Math.max(limit / 64, 0.97 * limit - dataBytes)
     const budget = Math.min(this.scene.plan.memory?.backlogBytesMax ?? limit / 4, roomBytes)
@@ -135,21 +172,23 @@ export class BacklogBound extends SceneChecker implements Checker {
     return Math.max(0, ...past.map((step) => ('bootClock' in step ? (step.bootClock?.offMs ?? 0) : 0)))
   }
 
-  #checkExcess({ name }: SimNode, replica: Replica): void {
+  #checkExcess({ name }: SimNode, replica: Replica, scope: Scope, usage: Usage): void {
     const { store, members, coverage } = replica
     const { nowMs } = this.scene.world
     const ended = hlcFromUnixMs(SIM_EPOCH_MS + nowMs - this.#clockOffMs)
     const begin = (): Excess => {
-      const garbage = store.all().filter((entry) => collectableFrom(entry) <= ended)
+      const isInScope = (entry: Entry): boolean =>
+        isCached(replica.options.evictPrefixes, entry) === (scope === 'cache')
+      const garbage = store.all().filter((entry) => collectableFrom(entry) <= ended && isInScope(entry))
       return { sinceMs: nowMs, garbage, cuts: new Set(), wasShort: true, wasSalvaging: false }
     }
-    const excess = getOrInsert(this.#excesses, replica, begin)
+    const excess = getOrInsert(this.#excesses[scope], replica, begin)
     for (const { heartbeat } of members.values())
       excess.cuts.add(coverage.versionVector.get(heartbeat.origin)).add(heartbeat.localStableTime)
-    excess.wasShort &&= this.#isShort(replica)
+    excess.wasShort &&= this.#isShort(replica, usage)
     excess.wasSalvaging ||= replica.salvagedEntries.isPending
     if (nowMs - excess.sinceMs < this.#keepMs + LATE_MS) return
-    this.#excesses.delete(replica)
+    this.#excesses[scope].delete(replica)
     for (const entry of excess.garbage) {
       const isHeld = isSameEntry(store.held(entry.key), entry)
       if (!isHeld || (!excess.wasShort && this.#mayBeSpared(entry, excess))) continue
@@ -176,4 +215,28 @@ export class BacklogBound extends SceneChecker implements Checker {
     const firstTime = Math.min(...this.scene.ledger.writesOf(entry.key).map(({ time }) => time))
     return [...cuts].some((cut) => cut < collectableFrom(entry) && firstTime <= cut + SPARED_WITHIN)
   }
+}
+
+function usageOf(replica: Replica, scope: Scope): Usage {
+  const { memoryBytes, backlogBytes } = replica.store
+  return scope === 'cache' ? { memoryBytes, backlogBytes } : usageOutsideCache(replica)
+}
+
+/** Reading all entries before each step would be too slow, so the living values of the cache count as unchanged. */
+function outsideCacheBefore(before: Before, outsideAfter: Usage, { store }: Replica): Usage {
+  const livingBytes = store.memoryBytes - store.cacheGarbageBytes - outsideAfter.memoryBytes
+  return {
+    memoryBytes: before.memoryBytes - before.cacheGarbageBytes - livingBytes,
+    backlogBytes: before.backlogBytes - before.cacheBacklogBytes,
+  }
+}
+
+function addedBytesMax(effects: readonly Effect[]): number {
+  let bytes = 0
+  for (const effect of effects) {
+    if (effect.kind !== 'append' || !('entries' in effect.record)) continue
+    for (const entry of effect.record.entries)
+      bytes += entrySize(entry) + ENTRY_BYTES_MAX + (isMarker(entry.key) ? INDEX_BYTES : 0)
+  }
+  return bytes
 }

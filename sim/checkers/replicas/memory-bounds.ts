@@ -1,17 +1,19 @@
 /**
  * I33: a node stays within its memory limit. It accepts no new key above the smallest limit of the members, evicts only
- * keys of a cache, and its transfers and the writes of its peers stay within their own bounds.
+ * keys of a cache, and its transfers and the writes of its peers stay within their own bounds. A cache makes room for
+ * each write instead of refusing it, stays nearly full, and never gives up an agreed value.
  */
 
 import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, isHiddenKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
-import type { Change } from '../../../src/core/model/write-request.ts'
+import { type Change, changeSize } from '../../../src/core/model/write-request.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
 import type { Call } from '../../history/history.ts'
+import { bytesOutsideCache, isCached } from '../../oracle/cache-usage.ts'
 import { type Checker, type Handles, isMerged, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation } from '../../plan/plan.ts'
@@ -22,6 +24,14 @@ const ONE_MORE_BYTES = 8_000
 const TRANSFER_FACTOR = 1.25
 /** The most memory that an entry takes beside its key and value, bytes. */
 const ENTRY_BYTES = 110
+/** No accepted write takes the entries outside the cache beyond this multiple of the limit. */
+const OVERSHOOT_FACTOR = 9 / 8
+/** After a turn, a node with values to evict is below this multiple, or is getting there. */
+const CACHE_FACTOR = 17 / 16
+/** The marker of an evicted large value needs an index before its elements go, bytes. */
+const TURN_SLACK_BYTES = 3_000
+/** A node neither evicts nor refuses a small write below this share of its limit. */
+const NEARLY_FULL_SHARE = 0.9
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
 /** Faults after which all nodes still hold the entries of one history. */
@@ -31,9 +41,12 @@ type Write = Extract<Input, { kind: 'write' | 'agree' }>
 
 /** The state of a node just before it handles a write. */
 interface BeforeWrite {
+  /** At the limit, the memory outside the cache; below it, all memory. */
   readonly bytes: number
   readonly limitBytes: number
   readonly isApplying: boolean
+  /** Whether the write deletes more bytes of values than it puts. */
+  readonly isExchange: boolean
   /** The keys and elements that the write would add to the store. */
   readonly newKeys: readonly string[]
 }
@@ -49,6 +62,8 @@ export class MemoryBounds extends SceneChecker implements Checker {
   /** The first fault after which nodes may accept writes without knowing of each other's. */
   readonly #split = this.scene.plan.steps.find((step) => !isOperation(step) && !SINGLE_HISTORY.has(step.kind))
   readonly #beforeWrites = new WeakMap<Input, BeforeWrite>()
+  /** The memory of each process before the first write of its present turn. */
+  readonly #bytesBeforeTurn = new WeakMap<Replica, number>()
   /** The latest process of each node, even if it has stopped. */
   readonly #replicas = new Map<SimNode, Replica>()
   readonly #deletedByClients = new Set<string>()
@@ -68,10 +83,13 @@ export class MemoryBounds extends SceneChecker implements Checker {
     if (replica === undefined) return
     const tombstones = ownTombstonesIn(effects, replica)
     if (input.kind === 'write' || input.kind === 'agree') {
-      for (const { kind, key } of input.changes) if (kind === 'delete') this.#deletedByClients.add(key)
-      if (isAdmitted(input, effects)) this.#checkAdmission(node, replica, input, tombstones)
+      for (const { kind, key } of input.changes)
+        if (kind === 'delete' && input.kind === 'write') this.#deletedByClients.add(key)
+      if (isAdmitted(input, effects)) this.#checkAdmission(node, replica, input)
+      if (isRefusedForMemory(input, effects)) this.#checkRefusal(node, replica, input)
     }
-    this.#checkEvictions(node, tombstones)
+    if (input.kind === 'turn') this.#checkRoomMade(node, replica)
+    this.#checkEvictions(node, replica, tombstones)
     this.#checkCeiling(node, replica)
     this.#checkTransfers(node, replica)
   }
@@ -107,37 +125,68 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const { store, memory } = host.replica
     const newKeys = input.changes.flatMap(storedKeysOf).filter((key) => store.held(key)?.kind !== 'live')
     const limitBytes = memory.limits.smallest.bytes
-    this.#beforeWrites.set(input, { bytes: store.memoryBytes, limitBytes, isApplying: store.isApplying, newKeys })
+    const bytes = store.memoryBytes < limitBytes ? store.memoryBytes : bytesOutsideCache(host.replica)
+    const isExchange = input.changes.reduce((sum, change) => sum + addedValueBytes(change, store), 0) < 0
+    this.#beforeWrites.set(input, { bytes, limitBytes, isExchange, isApplying: store.isApplying, newKeys })
+    if (!host.replica.isTurnOpen) this.#bytesBeforeTurn.set(host.replica, store.memoryBytes)
   }
 
-  /** A node evicts first, and then admits the write if that has taken it below the limit. */
-  #checkAdmission({ name }: SimNode, { store }: Replica, input: Write, tombstones: readonly Entry[]): void {
+  #checkAdmission({ name }: SimNode, replica: Replica, input: Write): void {
+    const { store } = replica
     const before = this.#beforeWrites.get(input)
     if (before === undefined) return
     // An agreed call writes later. A plain write is not made if it repeats an earlier one.
     const added = before.newKeys.find((key) => input.kind === 'agree' || store.held(key)?.kind === 'live')
-    const freedBytesMax = tombstones.reduce((sum, tombstone) => sum + this.#freedBytesMax(tombstone), 0)
-    const bytes = before.bytes - freedBytesMax
-    if (added === undefined || bytes < before.limitBytes) return
+    if (added === undefined || before.isExchange) return
+    if (Math.max(before.bytes, store.memoryBytes) < before.limitBytes) return
+    const bytesAfter = bytesOutsideCache(replica)
+    if (!before.isApplying && bytesAfter > OVERSHOOT_FACTOR * before.limitBytes + ONE_MORE_BYTES)
+      throw this.broken(
+        `${name} accepts a write that takes it to ${bytesAfter} bytes; its limit is ${before.limitBytes}`,
+      )
+    // Before the write, a cache may have finished a collection of other garbage.
+    const bytes = replica.options.evictPrefixes.length > 0 ? Math.min(before.bytes, bytesAfter) : before.bytes
+    if (bytes < before.limitBytes) return
     if (this.isExempt('admissionDuringMerge', before.isApplying)) return
     throw this.broken(
       `${name} accepts the new key ${added} with ${bytes} bytes in use, and its limit is ${before.limitBytes}`,
     )
   }
 
-  #freedBytesMax(tombstone: Entry): number {
-    return Math.max(...this.scene.ledger.writesOf(tombstone.key).map(entrySize)) - entrySize(tombstone)
+  #checkRefusal({ name }: SimNode, replica: Replica, { changes }: Write): void {
+    const { transferBytes, limitBytes = 0 } = replica.memory.report
+    const writtenBytes = changes.reduce((sum, change) => sum + ENTRY_BYTES + changeSize(change), 0)
+    const bytes = bytesOutsideCache(replica) + writtenBytes
+    if (bytes < NEARLY_FULL_SHARE * limitBytes && bytes + transferBytes < TRANSFER_FACTOR * limitBytes)
+      throw this.broken(`${name} refuses a write with ${bytes} bytes outside its cache; its limit is ${limitBytes}`)
   }
 
-  #checkEvictions({ name }: SimNode, tombstones: readonly Entry[]): void {
+  /** A cache accepts writes above its limit, so it must pay for them by the end of the turn. */
+  #checkRoomMade({ name }: SimNode, replica: Replica): void {
+    const { store, memory } = replica
+    const limitBytes = memory.limits.smallest.bytes
+    const bytesBefore = this.#bytesBeforeTurn.get(replica) ?? Number.POSITIVE_INFINITY
+    this.#bytesBeforeTurn.delete(replica)
+    if (store.memoryBytes <= Math.max(bytesBefore, CACHE_FACTOR * limitBytes + TURN_SLACK_BYTES)) return
+    if (bytesOutsideCache(replica) >= NEARLY_FULL_SHARE * limitBytes) return
+    if (this.isExempt('admissionDuringMerge', store.isApplying)) return
+    throw this.broken(`the cache of ${name} grows to ${store.memoryBytes} bytes, and its limit is ${limitBytes}`)
+  }
+
+  #checkEvictions({ name }: SimNode, replica: Replica, tombstones: readonly Entry[]): void {
     const prefixes = this.#memory?.evictPrefixes ?? []
     for (const tombstone of tombstones) {
       const key = isHiddenKey(tombstone.key) ? ownerOf(tombstone.key) : tombstone.key
-      // Agreed reads and the upkeep of merged values write tombstones of their own. I32 and I30 find a wrong one.
-      const hasOwnChecker = key.startsWith(AGREED_PREFIX) || isMerged(this.scene, key)
-      const isCached = prefixes.some((prefix) => key.startsWith(prefix))
-      if (this.#deletedByClients.has(key) || hasOwnChecker || isCached) continue
-      throw this.broken(`${name} deletes ${key}, which no client has deleted and which is no key of a cache`)
+      const isAgreedKey = key.startsWith(AGREED_PREFIX)
+      if (this.#deletedByClients.has(key)) continue
+      if (isAgreedKey && isCached(prefixes, tombstone)) throw this.broken(`${name} evicts the agreed value ${key}`)
+      // Agreed calls and the upkeep of merged values write tombstones of their own. I32 and I30 find a wrong one.
+      if (isAgreedKey || isMerged(this.scene, key)) continue
+      if (!isCached(prefixes, tombstone))
+        throw this.broken(`${name} deletes ${key}, which no client has deleted and which is no key of a cache`)
+      const { usedBytes, transferBytes, limitBytes = 0 } = replica.memory.report
+      if (usedBytes + transferBytes + ONE_MORE_BYTES < NEARLY_FULL_SHARE * limitBytes)
+        throw this.broken(`${name} evicts ${key} down to ${usedBytes} bytes, and its limit is ${limitBytes}`)
     }
   }
 
@@ -178,6 +227,15 @@ function storedKeysOf(change: Change): readonly string[] {
   if (change.key.startsWith(RESERVED_PREFIX)) return []
   if (change.kind === 'putElement') return [elementKeyOf(change.key, change.element)]
   return change.kind === 'put' ? [change.key] : []
+}
+
+function addedValueBytes(change: Change, store: Replica['store']): number {
+  if (change.kind === 'delete') return -(store.held(change.key)?.value?.length ?? 0)
+  return changeSize(change) - change.key.length
+}
+
+function isRefusedForMemory({ op }: Write, effects: readonly Effect[]): boolean {
+  return effects.some((effect) => effect.kind === 'refuse' && effect.op === op && effect.code === 'ERR_MEMORY_FULL')
 }
 
 function isAdmitted({ op }: Write, effects: readonly Effect[]): boolean {

@@ -58,7 +58,9 @@ export class DeletedCounts {
   #isGivenUpBefore(deletion: MadeOperation, shard: ShardWrite): boolean {
     const { ledger } = this.#scene
     const isSweep = (write: Entry): boolean => isRemoval(write) && isSeen(deletion.seen, valueVersionOf(write))
-    return ledger.writesOf(shard.key).some(isSweep) && ledger.isGivenUpBefore(deletion.version, shard)
+    return (
+      ledger.writesOf(shard.key).some(isSweep) && ledger.isGivenUpBefore({ ...deletion.version, key: shard.key }, shard)
+    )
   }
 
   /** Whether the delete has seen the addition, a later shard still contains it, and the deleting node could not reset it. */

@@ -1,11 +1,13 @@
 /**
  * Bounds the backlog: the tombstones and expired values that wait for the stable time. Above its budget, a node collects
  * the garbage that it has kept for `backlogKeepMs` without waiting for the members. Each node decides alone, and neither
- * the membership nor the stable time changes. `README.md` in this folder has the rules.
+ * the membership nor the stable time changes. The rule `apart`: keys outside the cache are judged as if there were no
+ * cache. `README.md` in this folder has the rules.
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
-import { type Collection, isDue } from '../model/collection.ts'
+import { isEvictable } from '../model/cache-keys.ts'
+import { type Collection, collectionUpTo, isDue } from '../model/collection.ts'
 import { collectableFrom, type Entry } from '../model/entry.ts'
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
@@ -26,6 +28,18 @@ const PAUSE_MS = 2 * HEARTBEAT_INTERVAL_MS
 const HEARD_MS = 3 * HEARTBEAT_INTERVAL_MS
 /** The number of samples that span `backlogKeepMs`, at most. */
 const SAMPLES_MAX = 60
+/** The rule `recent`: a healthy member receives a write within this time, HLC. */
+const RECENT_TIME = 3 * HEARTBEAT_INTERVAL_MS * HLC_PER_MS
+/** A full cache collects this share of the time that its garbage spans, and then checks whether that was enough. */
+const COLLECTED_SPAN_SHARE = 1 / 8
+/** The removals of hidden elements may take a node this share above its limit. */
+const REMOVALS_SHARE = 1 / 16
+
+/** The memory of some entries, and the part of it that is backlog. */
+interface Usage {
+  readonly memoryBytes: number
+  readonly backlogBytes: number
+}
 
 /** The run of a member, and the time up to which this node has its writes. */
 type Cut = readonly [run: OriginId, time: number]
@@ -41,13 +55,15 @@ interface Sample {
 export class Backlog {
   readonly #context: ReplicaContext
   readonly #limits: MemoryLimits
+  readonly #cacheBytes: () => number
   readonly #slack: number
   /** Oldest first. Once the process has run for `backlogKeepMs`, the first one is the latest that is so old. */
   readonly #samples: Sample[] = []
   #latest: Sample | undefined
   #monoMs = 0
 
-  constructor(context: ReplicaContext, limits: MemoryLimits) {
+  constructor(context: ReplicaContext, limits: MemoryLimits, cacheBytes: () => number) {
+    this.#cacheBytes = cacheBytes
     this.#context = context
     this.#limits = limits
     this.#slack = context.options.backlogSlackMs * HLC_PER_MS
@@ -55,14 +71,35 @@ export class Backlog {
 
   /** The rule `budget`, bytes; `Infinity` if the node never collects early. */
   get budgetBytes(): number {
+    return this.#budgetOf(this.#outsideCache)
+  }
+
+  /** Whether the upkeep may remove more hidden elements before the former removals are collected. */
+  get hasRoomForRemovals(): boolean {
+    const { store } = this.#context.state
+    const limit = this.#limits.smallest.bytes
+    return store.garbageBytes < REMOVALS_SHARE * limit || store.memoryBytes < (1 + REMOVALS_SHARE) * limit
+  }
+
+  /** A member that lacks writes up to this time is out of sync. A busy cache also collects what members have yet to confirm. */
+  get outOfSyncFloor(): number {
+    const { earlyFloor, cacheFloor, clock } = this.#context.state
+    return Math.max(earlyFloor, Math.min(cacheFloor, clock.last - this.#context.options.backlogKeepMs * HLC_PER_MS))
+  }
+
+  get #outsideCache(): Usage {
+    const { memoryBytes, backlogBytes, cacheBacklogBytes } = this.#context.state.store
+    return { memoryBytes: memoryBytes - this.#cacheBytes(), backlogBytes: backlogBytes - cacheBacklogBytes }
+  }
+
+  #budgetOf(usage: Usage): number {
     const { backlogBytesMax } = this.#context.options
     if (backlogBytesMax === 0) return Number.POSITIVE_INFINITY
-    return Math.min(backlogBytesMax ?? BACKLOG_SHARE * this.#limits.smallest.bytes, this.#roomBytes)
+    return Math.min(backlogBytesMax ?? BACKLOG_SHARE * this.#limits.smallest.bytes, this.#roomOf(usage))
   }
 
   /** The memory that the data leaves for the backlog. */
-  get #roomBytes(): number {
-    const { memoryBytes, backlogBytes } = this.#context.state.store
+  #roomOf({ memoryBytes, backlogBytes }: Usage): number {
     const limit = this.#limits.smallest.bytes
     return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - (memoryBytes - backlogBytes))
   }
@@ -88,8 +125,8 @@ export class Backlog {
   }
 
   /** The rule `short`: whether the backlog no longer fits beside the data. */
-  get #isShort(): boolean {
-    return this.#context.state.store.backlogBytes > this.#roomBytes
+  #isShort(usage: Usage): boolean {
+    return usage.backlogBytes > this.#roomOf(usage)
   }
 
   /**
@@ -100,20 +137,63 @@ export class Backlog {
   earlyCollection(stableFloor: number | undefined): Collection | undefined {
     const overdue = this.overdueGarbage()
     if (overdue === undefined) return undefined
-    const awaited = this.#isShort ? stableFloor : this.#context.stableTime()
+    const awaited = this.#isShort(this.#outsideCache) ? stableFloor : this.#context.stableTime()
     return overdue.floor > (awaited ?? 0) ? overdue : undefined
   }
 
-  /** The garbage that has waited for long enough; `undefined` within the budget. */
+  /** The same for the garbage of the cache alone. */
+  earlyCacheCollection(): Collection | undefined {
+    const overdue = this.overdueCacheGarbage()
+    if (overdue === undefined || this.#isShort(this.#context.state.store)) return overdue
+    return overdue.floor > (this.#context.stableTime() ?? 0) ? overdue : undefined
+  }
+
+  /** The rule `gap`: the oldest part of the garbage of the cache, for a node that has no room to keep it any longer. */
+  oldestOfCache(mayBeRecent: boolean): Collection | undefined {
+    const { state, options } = this.#context
+    if (!this.canCollectCache) return undefined
+    const present = this.#present
+    const floorMax = mayBeRecent ? present : present - RECENT_TIME
+    const oldest = state.store.oldestCollectableOfCache
+    if (oldest > floorMax) return undefined
+    const floor = Math.min(floorMax, oldest + Math.ceil(COLLECTED_SPAN_SHARE * (present - oldest)))
+    return { ...collectionUpTo(floor), cachePrefixes: options.evictPrefixes }
+  }
+
+  /** False if the cache has no garbage, if early collection is off, or if a wrong clock has stamped all of that garbage. */
+  get canCollectCache(): boolean {
+    const { state, options } = this.#context
+    return options.backlogBytesMax !== 0 && state.store.oldestCollectableOfCache <= this.#present
+  }
+
+  /** The rule `clocks`: this node's time, as far as the members follow it, HLC. */
+  get #present(): number {
+    const { state, options } = this.#context
+    const aheadMax = (PAUSE_MS + options.maxClockSkewMs) * HLC_PER_MS
+    return Math.min(state.clock.last, (this.#latest?.time ?? state.clock.last) + aheadMax)
+  }
+
+  /** The garbage that has waited for long enough; `undefined` while that outside the cache is within the budget. */
   overdueGarbage(): Collection | undefined {
-    const { state, options, salvagedEntries } = this.#context
-    const { backlogBytes } = state.store
+    return this.#overdue(this.#outsideCache)
+  }
+
+  /** The garbage of the cache that has waited for long enough; `undefined` while the whole backlog is within the budget. */
+  overdueCacheGarbage(): Collection | undefined {
+    const { state, options } = this.#context
+    const overdue = options.evictPrefixes.length === 0 ? undefined : this.#overdue(state.store)
+    return overdue && { ...overdue, cachePrefixes: options.evictPrefixes }
+  }
+
+  #overdue(usage: Usage): Collection | undefined {
+    const { options, salvagedEntries } = this.#context
     const [oldest] = this.#samples
-    if (backlogBytes <= this.budgetBytes || oldest === undefined || this.#latest === undefined) return undefined
+    if (usage.backlogBytes <= this.#budgetOf(usage) || oldest === undefined || this.#latest === undefined)
+      return undefined
     if (this.#latest.runMs - oldest.runMs < options.backlogKeepMs) return undefined
     const floor = Math.min(oldest.time, this.#latest.time)
     // The rule `short`: rather than refuse writes for days, the node gives up the spared keys too.
-    const isShort = this.#isShort
+    const isShort = this.#isShort(usage)
     // Salvaged entries may still turn out to be older values of the keys that are deleted here.
     if (salvagedEntries.isPending && !isShort) return undefined
     const cuts = isShort ? [] : this.#laggingSince()
@@ -125,15 +205,22 @@ export class Backlog {
    * There are none unless this node has collected ahead of the stable time.
    */
   omissionFor(peer: string, seen: Pick<VersionVector, 'get'>): (entry: Entry) => boolean {
+    const { state, options } = this.#context
+    const omitsAny = this.#omissionAt(state.earlyFloor, peer, seen)
+    const omitsCached = this.#omissionAt(state.cacheFloor, peer, seen)
+    return (entry) => omitsAny(entry) || (omitsCached(entry) && isEvictable(options.evictPrefixes, entry))
+  }
+
+  #omissionAt(earlyFloor: number, peer: string, seen: Pick<VersionVector, 'get'>): (entry: Entry) => boolean {
     const { state, featureSupport } = this.#context
-    const isAhead = state.earlyFloor > (this.#context.stableTime() ?? 0)
+    const isAhead = earlyFloor > (this.#context.stableTime() ?? 0)
     if (!isAhead || this.#latest === undefined || !featureSupport.has(peer, 'memory')) return () => false
     // After its commit the peer has the writes of both sides.
     const others = this.#cuts().filter(([run]) => nameOf(run) !== peer)
     const cuts = others.map(([run, time]) => Math.max(time, seen.get(run)))
-    const present = cuts.filter((cut) => cut >= state.earlyFloor)
+    const present = cuts.filter((cut) => cut >= earlyFloor)
     const floor = Math.min(this.#latest.time, ...present) - this.#slack
-    const omission = { floor, cuts: cuts.filter((cut) => cut < state.earlyFloor), slack: this.#slack }
+    const omission = { floor, cuts: cuts.filter((cut) => cut < earlyFloor), slack: this.#slack }
     return (entry) =>
       entry.expiresAt !== undefined && isDue(omission, collectableFrom(entry), state.store.heldSince(entry.key))
   }

@@ -1,130 +1,199 @@
 /**
- * Deletes the keys that a cache gives up near the memory limit. The rule `evict`: only keys with a prefix of the option
- * `evictPrefixes`, the least recently written or touched first. They are deleted by ordinary writes, since a
- * key that one node merely dropped would look deleted to the next reconciliation.
+ * Makes the cache pay when memory is short. Two bounds apply once writes are made, and their size is
+ * known. The rule `evict`: everything but the garbage of the cache stays below 94 % of the limit. The rule `gap`: that
+ * garbage gets what is left below the limit. The bounds are separate because the tombstone of a short value is larger
+ * than the value, so that each eviction would otherwise cause further ones.
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
-import { isEvictable } from '../model/cache-keys.ts'
-import { type Entry, entrySize } from '../model/entry.ts'
+import type { Collection } from '../model/collection.ts'
 import type { EntryChange } from '../model/entry-change.ts'
-import { shownKeyOf } from '../model/hidden-key.ts'
-import type { OriginId } from '../model/origin.ts'
-import { type Change, changeSize } from '../model/write-request.ts'
-import type { Now } from '../protocol/step.ts'
-import { DeadlineHeap } from '../store/indexes/deadline-heap.ts'
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import type { Input, Now } from '../protocol/step.ts'
+import type { GarbageCollector } from '../state/garbage-collector.ts'
 import type { MergedValues } from '../values/merged-values.ts'
 import { BACKLOG_SHARE } from './backlog.ts'
-import type { MemoryLimits } from './memory-limits.ts'
-import type { TransferRoom } from './transfer-room.ts'
+import { EvictionOrder } from './eviction-order.ts'
+import { EvictionWrites } from './eviction-writes.ts'
+import type { MemoryGuard } from './memory-guard.ts'
 
 /**
- * A node evicts before a write above the first share of the limit, and by itself above the second. So the node that takes
- * the writes usually acts alone, and its peers do not delete the same keys again.
+ * The shares of the limit at which eviction begins: after writes of clients, at a tick, and after any other input. The
+ * node that accepts the writes therefore usually acts alone, and its peers do not delete the same keys again.
  */
 const WRITER_SHARE = 0.94
 const IDLE_SHARE = 0.96
-/** Garbage up to this share of the limit fits between those shares and the limit. */
-const FREE_BACKLOG_SHARE = 0.035
-/** The memory of an entry beside its key and value, bytes. */
-const ENTRY_BYTES = 70
-
-/** One write makes the node examine at most so many entries. */
-const EXAMINED_MAX = 16_384
+const FULL_SHARE = 0.99
+/** Eviction frees a little more than necessary, so that not every write has to evict. */
+const TARGET_SHARE = 0.93
+/** The rule `recent`: garbage that linked members may not have received yet can take the node to this share. */
+const RECENT_SHARE = 17 / 16
+/** Nothing can be evicted while a pull is merged. Once clients have added this share, the node finishes the merge at once. */
+const UNPAID_SHARE_MAX = 1 / 32
+/** To keep pace, a step may visit one row for so many bytes that it has added. Freeing 70 bytes takes up to five visits. */
+const BYTES_PER_VISIT = 7
 
 interface Parts {
-  readonly limits: MemoryLimits
-  readonly transfers: TransferRoom
+  readonly memory: MemoryGuard
   readonly values: MergedValues
-  readonly writes: { writeOwn(read: () => readonly EntryChange[], now: Now): void }
-  /** Whether the node may write on its own now. */
-  mayWrite(): boolean
+  readonly collector: GarbageCollector
+  readonly writes: { writeOwn(read: () => readonly EntryChange[], now: Now): void; endTurn(): void }
+  mayWrite(isForClient: boolean): boolean
+  endApplying(now: Now): void
 }
 
 export class Eviction {
-  readonly counters = { keysEvicted: 0 }
+  readonly counters: EvictionWrites['counters']
   readonly #context: ReplicaContext
   readonly #parts: Parts
-  /** Origin → the time up to which its entries were examined. Later entries of an origin have later times. */
-  readonly #examinedUpTo = new Map<OriginId, number>()
-  /** Whether the latest slice stopped with more to free. */
-  #hasMore = false
+  readonly #order: EvictionOrder
+  readonly #evictionWrites: EvictionWrites
+  /** Whether eviction has begun, and has not reached `TARGET_SHARE` yet. */
+  #isEvicting = false
+  /** Whether the latest step found nothing to free, although the node is at its limit. */
+  #isStuck = false
+  /** `#usedBytes` after the previous `settle`. */
+  #formerBytes = Number.POSITIVE_INFINITY
+  /** What clients have added while a pull was merged. */
+  #unpaidBytes = 0
 
   constructor(context: ReplicaContext, parts: Parts) {
+    const { store } = context.state
     this.#context = context
     this.#parts = parts
+    this.#order = new EvictionOrder(store, parts.values.families, context.options.evictPrefixes)
+    this.#evictionWrites = new EvictionWrites(store, parts.values, this.#order)
+    this.counters = this.#evictionWrites.counters
   }
 
-  /** Makes room before a client's write. The slice grows with the write, so that eviction keeps pace. */
-  makeRoomFor(changes: readonly Change[], now: Now): void {
-    if (!this.#isDue(WRITER_SHARE)) return
-    const bytes = changes.reduce((sum, change) => sum + ENTRY_BYTES + changeSize(change), 0)
-    this.#evict(Math.min(this.#context.options.sliceEntriesMax + (2 * bytes) / ENTRY_BYTES, EXAMINED_MAX), now)
+  /** The memory of all entries of the cache, with its garbage. */
+  get cacheBytes(): number {
+    return this.#order.livingBytes + this.#context.state.store.cacheGarbageBytes
   }
 
-  /** With each tick, and as background work. */
-  continue(now: Now): void {
-    if (this.#isDue(this.#hasMore ? WRITER_SHARE : IDLE_SHARE)) this.#evict(this.#context.options.sliceEntriesMax, now)
-    else this.#hasMore = false
+  /** The memory that the cache can give up for a write. */
+  get reclaimableBytes(): number {
+    return this.#isStuck ? 0 : this.cacheBytes
   }
 
-  #isDue(share: number): boolean {
-    return this.#context.options.evictPrefixes.length > 0 && this.#excessBytes(share) > 0 && this.#parts.mayWrite()
+  /** Eviction usually waits for the end of the turn, unless its writes have already filled the node. */
+  beforeWrite(now: Now): void {
+    if (this.#context.options.evictPrefixes.length > 0 && this.#isAbove(FULL_SHARE)) this.settle('write', now)
   }
 
-  #evict(entriesMax: number, now: Now): void {
-    const { values, writes } = this.#parts
-    const deletes = this.#choose(entriesMax).map((key): Change => ({ kind: 'delete', key }))
-    if (deletes.length > 0) writes.writeOwn(() => values.compute(deletes, now).changes, now)
-    if (this.#hasMore) this.#context.effects.scheduleWork()
-  }
-
-  /** Returns the keys to delete next, after examining at most `entriesMax` entries. */
-  #choose(entriesMax: number): readonly string[] {
-    const { store } = this.#context.state
-    const oldest = new DeadlineHeap()
-    const queueNext = (origin: OriginId): void => {
-      const row = store.originIndex.firstAbove(origin, this.#examinedUpTo.get(origin) ?? -1)
-      if (row >= 0) oldest.add(store.records.timeAt(row), row)
-    }
-    for (const origin of store.originIndex.origins) queueNext(origin)
-    const keys = new Set<string>()
-    // A little more than necessary, so that not every write has to evict.
-    let wantedBytes = this.#excessBytes(WRITER_SHARE - (IDLE_SHARE - WRITER_SHARE) / 2)
-    for (let left = entriesMax; left > 0 && wantedBytes > 0 && oldest.size > 0; left--) {
-      const entry = store.records.entryAt(oldest.take() ?? 0)
-      this.#examinedUpTo.set(entry.origin, entry.time)
-      queueNext(entry.origin)
-      const key = this.#evictableKeyOf(entry)
-      if (key === undefined || keys.has(key)) continue
-      keys.add(key)
-      const entryCount = this.#parts.values.families.has(key) ? Math.max(1, this.#parts.values.at(key).size) : 1
-      wantedBytes -= entryCount * (ENTRY_BYTES + entrySize(entry))
-    }
-    this.#hasMore = wantedBytes > 0 && oldest.size > 0
-    this.counters.keysEvicted += keys.size
-    return [...keys]
-  }
-
-  /**
-   * Garbage counts only beyond its free share and up to its usual budget. The tombstone of a short value is larger than
-   * the value, so otherwise each eviction would cause further ones.
-   */
-  #excessBytes(share: number): number {
-    const { memoryBytes, backlogBytes } = this.#context.state.store
-    const limit = this.#parts.limits.smallest.bytes
-    const countedBytes = Math.max(0, Math.min(backlogBytes, BACKLOG_SHARE * limit) - FREE_BACKLOG_SHARE * limit)
-    return memoryBytes - backlogBytes + countedBytes + this.#parts.transfers.chargedBytes - share * limit
-  }
-
-  /** The key of the entry's value, if that may be evicted and the entry is its latest change. */
-  #evictableKeyOf(entry: Entry): string | undefined {
+  /** At the end of each step but those of writes. */
+  settle(input: Input['kind'], now: Now): void {
     const { options, state } = this.#context
-    if (!isEvictable(options.evictPrefixes, entry)) return undefined
-    const key = shownKeyOf(entry.key)
-    if (entry.kind === 'tombstone' || state.store.isLapsed(entry)) return undefined
-    if (!this.#parts.values.families.has(key)) return key
-    const { type, version } = this.#parts.values.at(key)
-    return type !== undefined && (version?.time ?? 0) <= entry.time ? key : undefined
+    if (options.evictPrefixes.length === 0) return
+    const isForClient = input === 'write' || input === 'turn'
+    const addedBytes = Math.max(0, this.#usedBytes - this.#formerBytes)
+    if (!state.store.isApplying) this.#unpaidBytes = 0
+    else if (isForClient && this.#isAbove(WRITER_SHARE)) this.#unpaidBytes += addedBytes
+    if (this.#unpaidBytes > UNPAID_SHARE_MAX * this.#limitBytes) this.#parts.endApplying(now)
+    this.#isStuck &&= this.#isAbove(1)
+    if (this.#isAbove(TARGET_SHARE) && !state.store.isApplying && this.#parts.mayWrite(isForClient)) {
+      const backgroundShare = input === 'tick' ? IDLE_SHARE : FULL_SHARE
+      this.#isEvicting ||= this.#excessBytes(isForClient ? WRITER_SHARE : backgroundShare) > 0
+      const isBackground = input === 'tick' || input === 'backgroundWork'
+      if (addedBytes > 0 || isBackground) this.#makeRoom(Math.max(addedBytes, this.#unpaidBytes), now)
+    }
+    this.#isEvicting &&= this.#excessBytes(TARGET_SHARE) > 0
+    this.#formerBytes = this.#usedBytes
+  }
+
+  /** Does one slice of work. While the node is full, it does as much more as the added bytes call for. */
+  #makeRoom(addedBytes: number, now: Now): void {
+    const { options, effects } = this.#context
+    const visitsMax = options.sliceEntriesMax + addedBytes / BYTES_PER_VISIT
+    this.#isStuck = false
+    for (let visits = 0; visits < (this.#isAbove(FULL_SHARE) ? visitsMax : options.sliceEntriesMax); ) {
+      const visited = this.#collect(now) || this.#evict(now)
+      if (visited === 0) {
+        this.#isStuck = this.#isAbove(1) && !this.#parts.memory.backlog.canCollectCache
+        return
+      }
+      visits += visited
+    }
+    effects.scheduleWork()
+  }
+
+  /** Collects a slice of garbage if that is due. Returns the number of rows visited. */
+  #collect(now: Now): number {
+    const { state } = this.#context
+    const { store } = state
+    const { collector, writes } = this.#parts
+    const isFull = this.#isAbove(FULL_SHARE)
+    if (!isFull && !this.#isEvicting) return 0
+    const changesBefore = store.changes
+    // Expired values must count as garbage before living ones are evicted, and watchers must hear of them before they go.
+    if (store.nextExpiry <= state.unixMs(now)) collector.lapse(now)
+    else if (!isFull) return 0
+    else if (store.isCollecting) collector.collect()
+    else {
+      const collection = this.#nextCollection()
+      if (collection === undefined) return 0
+      // A replay must find all writes that the collection has seen before its record.
+      writes.endTurn()
+      collector.collectEarly(collection)
+    }
+    return 1 + store.changes - changesBefore
+  }
+
+  #nextCollection(): Collection | undefined {
+    const { state, linked } = this.#context
+    const { backlog, transfers } = this.#parts.memory
+    const bytes = this.#bytesAfterEviction
+    if (state.store.cacheGarbageBytes === 0 || bytes <= FULL_SHARE * this.#limitBytes) return undefined
+    // Above the limit, transfers come first: they need that room to stay atomic for the keys outside the cache.
+    const hasRoomForRecent = bytes + transfers.usedBytes - transfers.chargedBytes <= RECENT_SHARE * this.#limitBytes
+    return backlog.oldestOfCache(linked.size === 0 || !hasRoomForRecent)
+  }
+
+  /** The memory that the pending evictions will leave. Garbage is not collected for what they are about to free. */
+  get #bytesAfterEviction(): number {
+    const willEvict = this.#isEvicting && this.#evictionWrites.hasMore
+    const pendingBytes = willEvict ? Math.max(0, this.#excessBytes(TARGET_SHARE)) : 0
+    return this.#usedBytes - pendingBytes
+  }
+
+  /** Evicts a slice of values if that is due. Returns the number of rows visited. */
+  #evict(now: Now): number {
+    const { options, state } = this.#context
+    const { writes, values } = this.#parts
+    if (!this.#isEvicting) return 0
+    values.indexes.update(unixMsFromHlc(state.clock.last))
+    const bytes = this.#excessBytes(TARGET_SHARE)
+    if (bytes <= 0 || !this.#evictionWrites.hasMore) return 0
+    writes.endTurn()
+    const { changes, rowsLeft } = this.#evictionWrites.nextSlice(bytes, options.sliceEntriesMax, now)
+    writes.writeOwn(() => changes, now)
+    return options.sliceEntriesMax - rowsLeft
+  }
+
+  get #limitBytes(): number {
+    return this.#parts.memory.limits.smallest.bytes
+  }
+
+  /** All memory for which the cache makes room. */
+  get #usedBytes(): number {
+    return this.#context.state.store.memoryBytes + this.#parts.memory.transfers.chargedBytes
+  }
+
+  #isAbove(share: number): boolean {
+    return this.#usedBytes >= share * this.#limitBytes
+  }
+
+  /** The bytes to evict in order to reach this share of the limit. */
+  #excessBytes(share: number): number {
+    const { cacheGarbageBytes } = this.#context.state.store
+    return this.#usedBytes - cacheGarbageBytes + this.#keptGarbageBytes - share * this.#limitBytes
+  }
+
+  /** The garbage of the cache for which the node evicts, because it cannot collect it. At most the usual budget. */
+  get #keptGarbageBytes(): number {
+    const { state } = this.#context
+    if (this.#parts.memory.backlog.canCollectCache) return 0
+    const gapBytes = (FULL_SHARE - IDLE_SHARE) * this.#limitBytes
+    return Math.max(0, Math.min(state.store.cacheGarbageBytes, BACKLOG_SHARE * this.#limitBytes) - gapBytes)
   }
 }

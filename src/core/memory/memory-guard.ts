@@ -5,12 +5,10 @@
 
 import type { Refusal } from '../errors.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
-import { elementKeyOf, shardPrefixOf } from '../model/hidden-key.ts'
-import { RESERVED_PREFIX } from '../model/key.ts'
-import { lettersOf } from '../model/origin.ts'
-import { type Change, changeSize, newValueOf } from '../model/write-request.ts'
+import type { Change } from '../model/write-request.ts'
 import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
+import { Admission, type AdmissionParts } from './admission.ts'
 import { Backlog } from './backlog.ts'
 import { MemoryLimits } from './memory-limits.ts'
 import { TransferRoom } from './transfer-room.ts'
@@ -21,20 +19,8 @@ const TRANSFER_SHARE = 1 / 4
 const SNAPSHOT_SHARE_MIN = 1 / 16
 /** Above this share of the limit the store tolerates less dead space. */
 const TIGHT_SHARE = 2 / 3
-/** The reserve of a full node is this share of the limit, and is renewed after this time, ms. */
-const RESERVE_SHARE = 1 / 16
-const RESERVE_RENEWED_MS = 60_000
-/** A larger entry below `hearsay/` counts as data, bytes. */
-const CLUSTER_ENTRY_BYTES_MAX = 4_096
-/** The memory of a small entry beside its key and value, bytes. */
-const ENTRY_BYTES = 110
-/** Even an empty store exceeds a limit of a few bytes, which clients set to test their handling of a full one. */
-const EMPTY_STORE_BYTES = 100
 /** The log tells of a change of the state at most this often, ms. */
 const LOGGED_EVERY_MS = 10_000
-
-/** `reserve`: the change needs a new entry, but must work at the limit. */
-type Growth = 'none' | 'reserve' | 'data'
 
 const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
   ok: 'The node is below its memory limit again, and accepts all writes',
@@ -43,8 +29,9 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
     'Memory is exhausted: the node accepts no more values from other nodes, and falls behind. Delete keys, or give it more memory',
 }
 
-interface Parts {
-  hasMergedValue(key: string): boolean
+interface Parts extends AdmissionParts {
+  /** The memory of all entries of the cache. */
+  cacheBytes(): number
   /** The memory of the pull or reconciliation that this node receives, bytes. */
   stagedBytes(): number
 }
@@ -55,25 +42,16 @@ export class MemoryGuard {
   readonly backlog: Backlog
   readonly transfers: TransferRoom
   readonly #context: ReplicaContext
-  readonly #parts: Parts
-  #reserveUsedBytes = 0
-  #reserveRenewedMs = 0
+  readonly #admission: Admission
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
 
   constructor(context: ReplicaContext, parts: Parts) {
     this.#context = context
-    this.#parts = parts
     this.limits = new MemoryLimits(context)
     this.transfers = new TransferRoom(context, this.limits, parts.stagedBytes)
-    this.backlog = new Backlog(context, this.limits)
-  }
-
-  get #isFull(): boolean {
-    const limit = this.limits.smallest.bytes
-    if (limit === Number.POSITIVE_INFINITY) return false
-    const memoryBytes = Math.max(this.#context.state.store.memoryBytes, EMPTY_STORE_BYTES)
-    return memoryBytes >= limit || memoryBytes + this.transfers.usedBytes >= (1 + TRANSFER_SHARE) * limit
+    this.backlog = new Backlog(context, this.limits, parts.cacheBytes)
+    this.#admission = new Admission(context, this.limits, this.transfers, parts)
   }
 
   get isExhausted(): boolean {
@@ -101,27 +79,18 @@ export class MemoryGuard {
 
   get #state(): MemoryReport['state'] {
     if (this.isExhausted) return 'exhausted'
-    return this.#isFull ? 'full' : 'ok'
+    return this.#admission.isFull ? 'full' : 'ok'
   }
 
-  /** The rule `refuse`: why a client cannot make these changes now; `undefined` if it can. */
-  refusalOf(changes: readonly Change[]): Refusal | undefined {
-    if (!this.#isFull) return undefined
-    let reserveBytes = 0
-    for (const change of changes) {
-      const growth = this.#growthOf(change)
-      if (growth === 'data') return this.#refusal()
-      if (growth === 'reserve') reserveBytes += ENTRY_BYTES + changeSize(change)
-    }
-    const isReserveLeft = this.#reserveUsedBytes < RESERVE_SHARE * this.limits.smallest.bytes
-    if (reserveBytes > 0 && !isReserveLeft) return this.#refusal()
-    this.#reserveUsedBytes += reserveBytes
-    return undefined
+  /** Why a client cannot make these changes now; `undefined` if it can. `isAdmitted`: as in `WriteRequestOptions`. */
+  refusalOf(changes: readonly Change[], isAdmitted = false): Refusal | undefined {
+    const hasRoom = isAdmitted ? this.#admission.admitPart(changes) : this.#admission.admit(changes)
+    return hasRoom ? undefined : this.#refusal()
   }
 
-  /** Why a client cannot add data now; `undefined` if it can. */
-  refusalOfGrowth(): Refusal | undefined {
-    return this.#isFull ? this.#refusal() : undefined
+  /** Why a client cannot add this much data now; `undefined` if it can. */
+  refusalOfGrowth(bytes = 0): Refusal | undefined {
+    return this.#admission.hasRoomFor(bytes) ? undefined : this.#refusal()
   }
 
   /** Whether the copies of a backup take more than transfers may. */
@@ -155,47 +124,13 @@ export class MemoryGuard {
     const { state, effects } = this.#context
     const { store } = state
     store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
-    if (monoMs - this.#reserveRenewedMs >= RESERVE_RENEWED_MS) {
-      this.#reserveRenewedMs = monoMs
-      this.#reserveUsedBytes = 0
-    }
+    this.#admission.tick(monoMs)
     if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return
     this.#loggedState = this.#state
     this.#loggedMs = monoMs
     const { usedBytes, limitBytes, limitedBy } = this.report
     const level = this.#loggedState === 'ok' ? 'info' : 'warn'
     effects.log(level, { usedBytes, limitBytes, limitedBy }, STATE_TEXTS[this.#loggedState])
-  }
-
-  #growthOf(change: Change): Growth {
-    const { state, run } = this.#context
-    const { store } = state
-    const { key } = change
-    switch (change.kind) {
-      case 'touch':
-      case 'removeElement':
-        return 'none'
-      case 'delete':
-        return store.held(key) !== undefined || this.#parts.hasMergedValue(key) ? 'none' : 'reserve'
-      case 'add': {
-        const ownShard = store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))
-        if (ownShard?.kind === 'live') return 'none'
-        // The first addition of this run to a counter that exists.
-        return change.element === '' && this.#parts.hasMergedValue(key) ? 'reserve' : 'data'
-      }
-      case 'put':
-      case 'putElement': {
-        const held = store.held(change.kind === 'put' ? key : elementKeyOf(key, change.element))
-        if ((newValueOf(change)?.length ?? 0) <= (held?.value?.length ?? -1)) return 'none'
-        return key.startsWith(RESERVED_PREFIX) && this.#hasRoomForClusterKey(change) ? 'reserve' : 'data'
-      }
-    }
-  }
-
-  /** These entries may stay for ever, so the renewed reserve alone would not bound them. */
-  #hasRoomForClusterKey(change: Change): boolean {
-    const excessBytes = this.#context.state.store.memoryBytes - (1 + TRANSFER_SHARE) * this.limits.smallest.bytes
-    return changeSize(change) <= CLUSTER_ENTRY_BYTES_MAX && excessBytes < 0
   }
 
   #refusal(): Refusal {
@@ -205,7 +140,8 @@ export class MemoryGuard {
     const owner = member === options.name ? 'this node' : `the member ${member}`
     const used = `entries take ${inMiB(state.store.memoryBytes + this.transfers.usedBytes)}`
     const backlog = `${inMiB(state.store.backlogBytes)} of them deleted or expired`
-    const reason = `the memory limit of ${owner} (${inMiB(bytes)}) is reached: ${used}, ${backlog}`
+    const problem = this.#admission.isFull ? 'is reached' : 'leaves no room for a write of this size'
+    const reason = `the memory limit of ${owner} (${inMiB(bytes)}) ${problem}: ${used}, ${backlog}`
     return { code: 'ERR_MEMORY_FULL', reason }
   }
 }

@@ -7,6 +7,8 @@ export interface Collection {
   readonly cuts: readonly number[]
   /** A member may have received writes for this long after its cut. */
   readonly slack: number
+  /** If set, the collection drops only the garbage of the cache with these prefixes. */
+  readonly cachePrefixes?: readonly string[]
 }
 
 /** A collection up to a stable time, which spares nothing. */

@@ -12,4 +12,6 @@ export interface RowObserver {
   readonly memoryBytes?: number
   /** The memory of living entries that the observer knows to be garbage, bytes. */
   readonly backlogBytes?: number
+  /** The part of that which belongs to the cache. */
+  readonly cacheBacklogBytes?: number
 }

@@ -10,6 +10,7 @@ import { typeOf, VALUE_TYPES } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { lettersOf } from '../model/origin.ts'
 import type { Change, ChangeResult, PlainChange } from '../model/write-request.ts'
+import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
@@ -26,6 +27,8 @@ import type { Value } from './value.ts'
 /** The rule `older`: such versions ignore markers. While a member has one, only values that it would not take get them. */
 const OLDER_ELEMENTS_MAX = 10_000
 
+type ValueOptions = Pick<ReplicaOptions, 'smallValueEntriesMax' | 'evictPrefixes'>
+
 export interface ComputedChanges {
   readonly changes: readonly EntryChange[]
   readonly results: readonly ChangeResult[] | undefined
@@ -39,10 +42,11 @@ export class MergedValues {
   readonly #run: OwnRun
   readonly #node: Writer['node']
 
-  constructor(state: ReplicaState, run: OwnRun, smallMax: number, hasOlderMember: () => boolean) {
+  constructor(state: ReplicaState, run: OwnRun, options: ValueOptions, hasOlderMember: () => boolean) {
+    const smallMax = options.smallValueEntriesMax
     this.#state = state
     this.#run = run
-    this.indexes = new ValueIndexes(state.store, smallMax)
+    this.indexes = new ValueIndexes(state.store, smallMax, options.evictPrefixes)
     this.families = this.indexes.families
     this.#node = {
       isLarge: (entries) => entries > smallMax && (entries > OLDER_ELEMENTS_MAX || !hasOlderMember()),

@@ -84,7 +84,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     members: counts,
     memory: replica.memory.report,
     slowLinks: replica.slowLinks.reports,
-    outOfSync: members.outOfSync(replica.state.earlyFloor, replica.coverage.versionVector),
+    outOfSync: members.outOfSync(replica.memory.backlog.outOfSyncFloor, replica.coverage.versionVector),
   }
 }
 

@@ -63,6 +63,7 @@ export const RECORD_FIELDS: Readonly<Record<StoredRecord['kind'], Field<StoredRe
     member: { origin: RUN, address: TEXT },
     reconciled: { exchange: TIME, entries: ENTRIES, removed: list({ ...TEXT, read: readKey }), ...RESPONDER_STATE },
     floor: { floor: TIME },
+    cacheFloor: { floor: TIME, cuts: list(TIME), slack: TIME, cachePrefixes: list(TEXT) },
     forgottenRuns: { runs: RUNS },
     clock: { to: TIME },
     base: { records: TIME },

@@ -113,6 +113,39 @@ describe('the rule `refuse`', () => {
     expect(node.read('k0000')).toBeDefined()
   })
 
+  it('accepts a put together with the delete of a larger value, as in a logout', () => {
+    expect(refusalOf(fullNode(), put('ended', 4, 60_000), { kind: 'delete', key: 'k0000' })).toBeUndefined()
+  })
+
+  it.each<[string, (key: string) => Change]>([
+    ['puts', (key) => put(key, 1)],
+    ['additions', (key) => ({ ...ADD, key })],
+    ['deletes of unknown keys', (key) => ({ kind: 'delete', key })],
+    ['members', (name) => ({ kind: 'putElement', key: 's', element: toElement('set', name), value: Uint8Array.of() })],
+  ])('refuses a batch of %s that would take the node far above its limit', (_, changeOf) => {
+    expect(refusalOf(ReplicaBench.ready('a', LIMITED), ...keysOf('k', 1_000).map(changeOf))).toBe(FULL)
+  })
+
+  it('bounds the memory that first expiries add to tiny values, and still renews expiries', () => {
+    const node = ReplicaBench.ready('a', LIMITED)
+    for (const key of keysOf('k', 800)) node.writeAll([put(key, 1)])
+    for (const key of keysOf('k', 800)) node.write(key, undefined, 60_000)
+    expect(node.replica.store.memoryBytes).toBeLessThan(1.15 * LIMIT)
+    expect(refusalOf(node, { kind: 'touch', key: 'k0000', ttlMs: 90_000 })).toBeUndefined()
+  })
+
+  it('removes the elements of a deleted large set in parts that fit', () => {
+    const [node] = cluster(['a'] as const, { replica: { memoryBytesMax: LIMIT, sliceEntriesMax: 10 } })
+    for (const element of keysOf('m', 700))
+      node.writeAll([{ kind: 'putElement', key: 's', element, value: Uint8Array.of() }])
+    node.write('s')
+    for (let second = 0; second < 40; second++) {
+      runHeartbeats(1, node)
+      expect(node.replica.store.memoryBytes).toBeLessThan(1.15 * LIMIT)
+    }
+    expect(node.replica.store.heldCount).toBe(0)
+  })
+
   it('refuses an agreed write, but no agreed read', () => {
     const node = fullNode()
     const write = node.agree('new', { kind: 'put', key: 'new', value: Uint8Array.of(1) })

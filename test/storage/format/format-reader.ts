@@ -125,6 +125,10 @@ class Body {
         return { kind: 'end', through: this.#time() }
       case 14:
         return { kind: 'election', change: this.#change() }
+      case 15: {
+        const [floor, cuts, slack] = [this.#time(), this.#list(() => this.#time()), this.#time()]
+        return { kind: 'cacheFloor', floor, cuts, slack, cachePrefixes: this.#list(() => this.#text()) }
+      }
       default:
         throw new Error(`type ${type}`)
     }

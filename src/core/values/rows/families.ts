@@ -27,7 +27,7 @@ const FAMILY_BYTES = 16
 const ROW_BYTES = 8
 const OBJECT_BYTES = 2_500
 /** The memory of a row in the store, beside its key and value. */
-const STORED_ROW_BYTES = 70
+export const STORED_ROW_BYTES = 70
 const SHARD = '+'.charCodeAt(0)
 const MARKER_LETTERS: readonly number[] = ['d'.charCodeAt(0), 'e'.charCodeAt(0)]
 const NO_NAME = new Uint8Array(0)
@@ -126,6 +126,13 @@ export class Families implements RowObserver {
   rowsOf(key: string): readonly (Uint32Array | readonly number[])[] {
     const found = this.find(key)
     return typeof found === 'number' ? [this.#livingRowsFrom(found)] : found.rows.list()
+  }
+
+  /** One living row of a value, or `NO_ROW`. */
+  anyLivingRowOf(key: string): number {
+    const found = this.find(key)
+    if (typeof found === 'number') return this.firstLivingOf(found)
+    return found.markers[0] ?? (found.rows.size > 0 ? found.rows.first : NO_ROW)
   }
 
   /** The row of the latest entry that has ended, or `NO_ROW`. */

@@ -5,6 +5,7 @@
  */
 
 import { invariant } from '../../errors.ts'
+import { isCacheKey } from '../../model/cache-keys.ts'
 import type { Entry } from '../../model/entry.ts'
 import { isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
@@ -31,13 +32,18 @@ export class ValueIndexes {
   readonly arrived: ArrivedShard[] = []
   /** The memory of the living entries that markers hide. Other classes only read it. */
   hiddenBytes = 0
+  /** The part of that which belongs to the cache. */
+  cacheHiddenBytes = 0
+  /** The values of the cache whose markers have hidden further entries. Eviction takes them. */
+  readonly hidingInCache: Set<IndexedFamily> = new Set()
+  readonly #evictPrefixes: readonly string[]
   readonly #sources: IndexSources
   readonly #smallMax: number
   readonly #indexes = new Map<IndexedFamily, ValueIndex>()
   readonly #incomplete = new Set<IndexedFamily>()
   /** The families that were not large when they got their index, oldest first. */
   readonly #cached = new Set<IndexedFamily>()
-  readonly #hiddenBytesOf = new Map<IndexedFamily, number>()
+  readonly #hiddenOf = new Map<IndexedFamily, { readonly count: number; readonly bytes: number }>()
   /** The keys of the values whose markers have hidden or shown elements. */
   readonly #reset = new Set<string>()
   /** The family for which a caller waits. */
@@ -45,7 +51,8 @@ export class ValueIndexes {
   #hasBegun = false
 
   /** `smallMax`: a value with more entries is large. */
-  constructor(store: Store, smallMax: number) {
+  constructor(store: Store, smallMax: number, evictPrefixes: readonly string[] = []) {
+    this.#evictPrefixes = evictPrefixes
     this.families = new Families(store)
     this.#sources = { store, families: this.families, scores: new RowNumbers(Float64Array) }
     this.#smallMax = smallMax
@@ -200,8 +207,14 @@ export class ValueIndexes {
     const index = this.#indexes.get(family)
     const hiddenCount = index === undefined || index.markers.hidingId === '' ? 0 : index.hiddenCount
     const bytes = hiddenCount <= 0 ? 0 : Math.round((family.bytes * hiddenCount) / family.rows.size)
-    this.hiddenBytes += bytes - (this.#hiddenBytesOf.get(family) ?? 0)
-    if (bytes > 0) this.#hiddenBytesOf.set(family, bytes)
-    else this.#hiddenBytesOf.delete(family)
+    const former = this.#hiddenOf.get(family)
+    const addedBytes = bytes - (former?.bytes ?? 0)
+    this.hiddenBytes += addedBytes
+    if (bytes > 0) this.#hiddenOf.set(family, { count: hiddenCount, bytes })
+    else this.#hiddenOf.delete(family)
+    if (!isCacheKey(this.#evictPrefixes, family.key)) return
+    this.cacheHiddenBytes += addedBytes
+    if (hiddenCount > (former?.count ?? 0)) this.hidingInCache.add(family)
+    if (bytes === 0) this.hidingInCache.delete(family)
   }
 }

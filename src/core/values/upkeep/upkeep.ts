@@ -7,6 +7,7 @@
  * All work is done in slices that keep pace with the writes.
  */
 
+import { isCacheKey } from '../../model/cache-keys.ts'
 import type { Collection } from '../../model/collection.ts'
 import type { EntryChange } from '../../model/entry-change.ts'
 import { elementOf, isHiddenKey, isMarkerKey, ownerOf, runOf, shownKeyOf } from '../../model/hidden-key.ts'
@@ -50,6 +51,9 @@ export interface UpkeepPorts {
   stableTime(): number | undefined
   /** The garbage that waits for no member, because the backlog exceeds its budget. */
   overdueGarbage(): Collection | undefined
+  overdueCacheGarbage(): Collection | undefined
+  /** The removal of a small element needs more memory than the element, until it is collected. */
+  hasRoomForRemovals(): boolean
   /** `read` finds all writes of clients before it. */
   writeOwn(read: () => readonly EntryChange[], now: Now): void
 }
@@ -61,6 +65,8 @@ export class Upkeep implements RowObserver {
   readonly #pace: SlicePace
   readonly #stableTime = new ConfirmedStableTime()
   #horizon: Horizon = { stable: 0, isHeld: true, early: undefined, hasEnded: () => false }
+  /** The horizon for the values of the cache, which stop waiting first. It is never behind `#horizon`. */
+  #cacheHorizon: Horizon = this.#horizon
   /** The letters of the present runs. */
   #runs: ReadonlySet<string> = new Set()
   /** Run that is no member's present run → HLC at which this node noticed it. */
@@ -73,6 +79,7 @@ export class Upkeep implements RowObserver {
   /** The shards of counters that wait for a visit, and those of them that belong to deleted counters. */
   readonly #dueRows = new RowSet()
   readonly #deletedRows = new RowSet()
+  readonly #deletedCacheRows = new RowSet()
   readonly #sweeps = new Map<IndexedFamily, Sweep>()
   /** The sweeps of this run's own markers. They wait for no round, so that their garbage stays small. */
   readonly #ownSweeps = new Set<Sweep>()
@@ -97,9 +104,17 @@ export class Upkeep implements RowObserver {
     return this.#ports.values.indexes.hiddenBytes + RESET_SHARD_BYTES * this.#deletedRows.size
   }
 
+  get cacheBacklogBytes(): number {
+    return this.#ports.values.indexes.cacheHiddenBytes + RESET_SHARD_BYTES * this.#deletedCacheRows.size
+  }
+
   /** The check of the change tells whether the row is still one of a deleted counter. */
   rowChanged(row: number): void {
-    this.#deletedRows.delete(row)
+    this.#unmarkDeleted(row)
+  }
+
+  #unmarkDeleted(row: number): void {
+    if (this.#deletedRows.delete(row)) this.#deletedCacheRows.delete(row)
   }
 
   /** Does the work that belongs to a step with this input. Returns whether background work should follow. */
@@ -137,12 +152,13 @@ export class Upkeep implements RowObserver {
   #tick(now: Now): void {
     const { options } = this.#ports
     const runs = this.#ports.runs()
-    const formerUpTo = waitedUpTo(this.#horizon)
+    const formerUpTo = waitedUpTo(this.#cacheHorizon)
     this.#noteRuns(runs)
     this.#horizon = this.#presentHorizon()
+    this.#cacheHorizon = { ...this.#horizon, early: this.#ports.overdueCacheGarbage() ?? this.#horizon.early }
     const holdChanges = this.holds.takeChanges(runs, this.#horizon.stable)
     if (holdChanges.length > 0) this.#ports.writeOwn(() => holdChanges, now)
-    const upTo = waitedUpTo(this.#horizon)
+    const upTo = waitedUpTo(this.#cacheHorizon)
     if (upTo !== formerUpTo) for (const sweep of this.#ownSweeps) this.#dueSweeps.add(sweep)
     // While the horizon stands still, another round would find nothing to do.
     if (now.monoMs >= this.#nextRoundMs && this.#nextDueRow === NO_ROW && upTo !== this.#roundUpTo) {
@@ -201,6 +217,10 @@ export class Upkeep implements RowObserver {
     const isHeld = stableTime === undefined || this.holds.exist
     const hasEnded = (run: string): boolean => !isHeld && !this.#runs.has(run) && this.#endOf(run) <= stable
     return { stable, isHeld, early: this.#ports.overdueGarbage(), hasEnded }
+  }
+
+  #horizonOf(key: string): Horizon {
+    return isCacheKey(this.#ports.options.evictPrefixes, key) ? this.#cacheHorizon : this.#horizon
   }
 
   #endOf(run: string): number {
@@ -267,6 +287,7 @@ export class Upkeep implements RowObserver {
       const row = this.#ports.state.store.rowOf(key)
       this.#dueRows.add(row)
       if (isDeleted) this.#deletedRows.add(row)
+      if (isDeleted && isCacheKey(this.#ports.options.evictPrefixes, key)) this.#deletedCacheRows.add(row)
     }
   }
 
@@ -277,7 +298,7 @@ export class Upkeep implements RowObserver {
       const row = this.#dueRows.takeFrom(this.#nextDueRow)
       this.#nextDueRow = row === NO_ROW ? NO_ROW : row + 1
       if (row === NO_ROW) return
-      this.#deletedRows.delete(row)
+      this.#unmarkDeleted(row)
       const key = state.store.stateOf(row) === 'living' ? state.store.records.keyAt(row) : ''
       if (!isHiddenKey(key) || isMarkerKey(key)) continue
       const value = transactionOf(ownerOf(key))
@@ -288,13 +309,13 @@ export class Upkeep implements RowObserver {
       if (visited.has(counterKey)) continue
       visited.add(counterKey)
       // A compaction would take in counts that the rule `recount` has still to reset.
-      if (value.stored.markers.deleted.size === 0) compact(value, element, this.#horizon, options.endedShardsMax)
+      if (value.stored.markers.deleted.size === 0) compact(value, element, this.#horizonOf(key), options.endedShardsMax)
       if (element === '' && !value.exists) leaveEmptyShard(value)
     }
   }
 
   #advanceSweeps(transactionOf: TransactionOf, max: number): void {
-    const { values, state } = this.#ports
+    const { values, state, options } = this.#ports
     let left = max
     for (const sweep of this.#dueSweeps) {
       if (left <= 0) return
@@ -307,7 +328,12 @@ export class Upkeep implements RowObserver {
       }
       const value = transactionOf(family.key)
       const { hiddenCount } = values.indexes.indexOf(family, unixMsFromHlc(state.clock.last))
-      left -= sweep.advance(value, hiddenCount, this.#horizon, left)
+      // The rule `overshoot` of the memory limit: a long sweep continues in a later round.
+      if (hiddenCount > options.sliceEntriesMax && !this.#ports.hasRoomForRemovals()) {
+        this.#dueSweeps.delete(sweep)
+        continue
+      }
+      left -= sweep.advance(value, hiddenCount, this.#horizonOf(family.key), left)
       // A sweep that is under way goes behind the others.
       this.#dueSweeps.delete(sweep)
       if (!sweep.isUnderWay) continue

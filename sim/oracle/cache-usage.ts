@@ -1,0 +1,35 @@
+/** Tells the entries of a cache from all others, without the accounts that the product keeps of them. */
+
+import { type Entry, entrySize } from '../../src/core/model/entry.ts'
+import { shownKeyOf } from '../../src/core/model/hidden-key.ts'
+import type { Replica } from '../../src/core/replica.ts'
+
+/** The least memory of an entry beside its key and value, if it stays and if it ends, bytes. */
+const LASTING_BYTES = 70
+const ENDING_BYTES = 110
+
+/** The memory of some entries, and the part of it that is backlog. */
+export type Usage = Pick<Replica['store'], 'memoryBytes' | 'backlogBytes'>
+
+export function isCached(prefixes: readonly string[], { key, isAgreed }: Pick<Entry, 'key' | 'isAgreed'>): boolean {
+  return isAgreed !== true && prefixes.some((prefix) => shownKeyOf(key).startsWith(prefix))
+}
+
+/** About the memory that a node would use without its cache. Reads all entries. */
+export function bytesOutsideCache({ store, options }: Replica): number {
+  if (options.evictPrefixes.length === 0) return store.memoryBytes
+  let bytes = store.memoryBytes
+  for (let row = 0; row < store.records.rowsEnd; row++) {
+    const entry = store.records.isUsed(row) ? store.records.entryAt(row) : undefined
+    if (entry === undefined || !isCached(options.evictPrefixes, entry)) continue
+    const isLasting = entry.kind === 'live' && entry.expiresAt === undefined
+    const extraKeyBytes = store.stateOf(row) === 'living' ? Buffer.byteLength(entry.key) - entry.key.length : 0
+    bytes -= entrySize(entry) + extraKeyBytes + (isLasting ? LASTING_BYTES : ENDING_BYTES)
+  }
+  return bytes
+}
+
+export function usageOutsideCache(replica: Replica): Usage {
+  const { backlogBytes, cacheBacklogBytes } = replica.store
+  return { memoryBytes: bytesOutsideCache(replica), backlogBytes: backlogBytes - cacheBacklogBytes }
+}

@@ -1,0 +1,106 @@
+/**
+ * The living entries of the cache, least recently written first, however and in whatever order they have arrived. A
+ * merged value has its turn when the last of its rows leaves the queue, so its latest change decides.
+ */
+
+import { shownKeyOf } from '../model/hidden-key.ts'
+import { isEvictableRow } from '../store/collection-queues.ts'
+import { QUEUED_BYTES } from '../store/indexed-bytes.ts'
+import { SortedRows } from '../store/indexes/sorted-rows.ts'
+import type { RowObserver, RowState } from '../store/row-observer.ts'
+import type { Store } from '../store/store.ts'
+import { RowSet } from '../store/table/row-set.ts'
+import { type Families, type IndexedFamily, NO_ROW, STORED_ROW_BYTES } from '../values/rows/families.ts'
+
+/** The memory of a row in the queue, bytes. */
+const ORDERED_BYTES = 6
+
+export class EvictionOrder implements RowObserver {
+  /** About the memory of the living entries of the cache. Other classes only read it. */
+  livingBytes = 0
+  readonly #store: Store
+  readonly #families: Families
+  readonly #prefixes: readonly string[]
+  readonly #living = new RowSet()
+  /** The living rows that have left the queue. Most belong to merged values with a later change. */
+  readonly #passed = new RowSet()
+  readonly #queue = new SortedRows((row) => this.#store.records.timeAt(row))
+  /** A late row of each large value, so that its older rows need not search for one again. */
+  readonly #lateRows = new WeakMap<IndexedFamily, number>()
+  /** Whether the row that is changing was in the queue. */
+  #wasQueued = false
+
+  constructor(store: Store, families: Families, prefixes: readonly string[]) {
+    this.#store = store
+    this.#families = families
+    this.#prefixes = prefixes
+    if (prefixes.length > 0) store.observe(this)
+  }
+
+  get memoryBytes(): number {
+    return ORDERED_BYTES * this.#living.size
+  }
+
+  get isEmpty(): boolean {
+    return this.#queue.size === 0
+  }
+
+  rowWillChange(row: number): void {
+    if (!this.#living.delete(row)) return
+    this.livingBytes -= this.bytesAt(row)
+    this.#wasQueued = !this.#passed.delete(row)
+    if (this.#wasQueued) this.#queue.remove(row, this.#store.records.timeAt(row))
+  }
+
+  rowChanged(row: number, _was: RowState, is: RowState): void {
+    const { records } = this.#store
+    if (is === 'living' && isEvictableRow(this.#prefixes, records, row)) {
+      this.#living.add(row)
+      this.livingBytes += this.bytesAt(row)
+      this.#queue.put(row, records.timeAt(row))
+    } else if (this.#wasQueued && this.#passed.size > 0) this.requeue(shownKeyOf(records.keyAt(row)))
+    this.#wasQueued = false
+  }
+
+  /** Takes the oldest row from the queue. Returns the key of its value, unless the value has a later row. */
+  takeOldest(): string | undefined {
+    const { records } = this.#store
+    const row = this.#queue.first
+    this.#queue.remove(row, records.timeAt(row))
+    this.#passed.add(row)
+    const key = shownKeyOf(records.keyAt(row))
+    return this.#families.has(key) && this.#hasQueuedRow(key) ? undefined : key
+  }
+
+  /** Makes sure that a value has a row in the queue. Without one, it would never be evicted. */
+  requeue(key: string): void {
+    for (const row of [this.#store.rowOf(key), this.#families.anyLivingRowOf(key)])
+      if (row !== NO_ROW && this.#passed.delete(row)) this.#queue.put(row, this.#store.records.timeAt(row))
+  }
+
+  /** About the memory of a living row. */
+  bytesAt(row: number): number {
+    const { records } = this.#store
+    const expiryBytes = records.expiryAt(row) === Number.POSITIVE_INFINITY ? 0 : QUEUED_BYTES
+    records.locateKey(row)
+    return STORED_ROW_BYTES + expiryBytes + records.keyEnd - records.keyStart + records.valueLengthAt(row)
+  }
+
+  #hasQueuedRow(key: string): boolean {
+    const { records } = this.#store
+    if (this.#isQueued(this.#store.rowOf(key))) return true
+    const family = this.#families.indexedOf(key)
+    const known = (family && this.#lateRows.get(family)) ?? NO_ROW
+    if (this.#isQueued(known) && shownKeyOf(records.keyAt(known)) === key) return true
+    let latest = NO_ROW
+    for (const rows of [...this.#families.rowsOf(key), family?.markers ?? []])
+      for (const row of rows)
+        if (this.#isQueued(row) && (latest === NO_ROW || records.timeAt(row) > records.timeAt(latest))) latest = row
+    if (family !== undefined) this.#lateRows.set(family, latest)
+    return latest !== NO_ROW
+  }
+
+  #isQueued(row: number): boolean {
+    return row !== NO_ROW && this.#living.has(row) && !this.#passed.has(row)
+  }
+}

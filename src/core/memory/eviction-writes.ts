@@ -1,0 +1,123 @@
+/**
+ * Computes the writes that evict values. The rule `whole`: they free all memory of a merged value without waiting for any
+ * member, whereas a client's delete leaves counts and hidden elements for the upkeep.
+ */
+
+import type { EntryChange } from '../model/entry-change.ts'
+import { isMarkerKey } from '../model/hidden-key.ts'
+import type { Now } from '../protocol/step.ts'
+import type { Store } from '../store/store.ts'
+import { hides } from '../values/markers.ts'
+import type { MergedValues } from '../values/merged-values.ts'
+import { NO_ROW } from '../values/rows/families.ts'
+import { eachRow } from '../values/rows/value-index.ts'
+import type { EvictionOrder } from './eviction-order.ts'
+
+/** The writes of one slice, and what is left of its two limits. */
+interface Slice {
+  readonly changes: EntryChange[]
+  rowsLeft: number
+  bytesLeft: number
+}
+
+/** One look at all rows of a large value that was deleted or has expired. */
+interface Purge {
+  readonly key: string
+  readonly rows: Iterator<number>
+}
+
+export class EvictionWrites {
+  readonly counters = { keysEvicted: 0 }
+  readonly #store: Store
+  readonly #values: MergedValues
+  readonly #order: EvictionOrder
+  #purge: Purge | undefined
+
+  constructor(store: Store, values: MergedValues, order: EvictionOrder) {
+    this.#store = store
+    this.#values = values
+    this.#order = order
+  }
+
+  get hasMore(): boolean {
+    return this.#purge !== undefined || this.#values.indexes.hidingInCache.size > 0 || !this.#order.isEmpty
+  }
+
+  /** The writes that free about `bytes`, as far as `rowsMax` rows allow. Hidden elements go before any living value. */
+  nextSlice(bytes: number, rowsMax: number, now: Now): Readonly<Slice> {
+    const slice: Slice = { changes: [], rowsLeft: rowsMax, bytesLeft: bytes }
+    this.#purge ??= this.#nextPurge()
+    if (this.#purge === undefined) this.#evictOldest(slice, now)
+    else this.#removeHidden(this.#purge, slice)
+    return slice
+  }
+
+  #evictOldest(slice: Slice, now: Now): void {
+    while (hasRoom(slice) && !this.#order.isEmpty) {
+      slice.rowsLeft--
+      const key = this.#order.takeOldest()
+      if (key === undefined) continue
+      if (this.#values.families.has(key)) this.#evictMerged(key, slice, now)
+      else {
+        this.counters.keysEvicted++
+        this.#end('delete', this.#store.rowOf(key), slice)
+      }
+    }
+  }
+
+  #evictMerged(key: string, slice: Slice, now: Now): void {
+    const values = this.#values
+    const plainRow = this.#store.rowOf(key)
+    const hasPlainValue = plainRow !== NO_ROW && this.#store.stateOf(plainRow) === 'living'
+    // The rule `agreed` covers the increments of an agreed number.
+    if (hasPlainValue && this.#store.records.headAt(plainRow).isAgreed) return
+    if (values.at(key).type !== undefined) this.counters.keysEvicted++
+    const family = values.families.indexedOf(key)
+    if (family !== undefined && values.writer(now).node.isLarge(family.rows.size)) {
+      // A marker hides the value at once, and the next slices purge it.
+      for (const change of values.compute([{ kind: 'delete', key }], now).changes) slice.changes.push(change)
+      slice.bytesLeft -= family.bytes
+      return
+    }
+    if (hasPlainValue) this.#end('delete', plainRow, slice)
+    for (const row of eachRow([...values.families.rowsOf(key), family?.markers ?? []])) {
+      slice.rowsLeft--
+      this.#end('removeVersion', row, slice)
+    }
+  }
+
+  #nextPurge(): Purge | undefined {
+    const { hidingInCache } = this.#values.indexes
+    const [family] = hidingInCache
+    if (family === undefined) return undefined
+    hidingInCache.delete(family)
+    return { key: family.key, rows: eachRow(family.rows.list()) }
+  }
+
+  #removeHidden({ key, rows }: Purge, slice: Slice): void {
+    const { records } = this.#store
+    const { markers, prefix } = this.#values.at(key)
+    while (hasRoom(slice)) {
+      slice.rowsLeft--
+      const { done, value: row } = rows.next()
+      if (done === true) {
+        this.#purge = undefined
+        this.#order.requeue(key)
+        return
+      }
+      if (this.#store.stateOf(row) !== 'living' || !hides(markers, records.headAt(row))) continue
+      // The row may belong to another key by now.
+      const rowKey = records.keyAt(row)
+      if (rowKey.startsWith(prefix) && !isMarkerKey(rowKey)) this.#end('removeVersion', row, slice)
+    }
+  }
+
+  #end(kind: 'delete' | 'removeVersion', row: number, slice: Slice): void {
+    slice.changes.push({ kind, key: this.#store.records.keyAt(row) })
+    slice.bytesLeft -= this.#order.bytesAt(row)
+  }
+}
+
+function hasRoom({ rowsLeft, bytesLeft }: Slice): boolean {
+  return rowsLeft > 0 && bytesLeft > 0
+}
