@@ -10,9 +10,7 @@ const TEXTS = {
   writeOfLaggingMember:
     'a value outlives a delete, whose tombstone a node above its budget collected before the value arrived',
   touchOfLaggingMember: 'a value expires despite a touch, at a node above its budget that did not have to spare it',
-  removedBeforeCommit:
-    'a value is missing, because a reconciliation has removed it and has not yet committed the newer write',
-  appliedAheadOfCommit: 'a node at its memory limit shows an entry of a transfer before its version vector covers it',
+  appliedAheadOfCommit: 'a node at its memory limit shows a change of a transfer before its version vector covers it',
   garbageAwaitsConfirmation:
     'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
   garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',

@@ -39,8 +39,8 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     text: "After a reconciliation the requester does not take over the responder's collection floor, so it does not know which tombstones it may lack.",
     scenario: AWAY,
     file: 'src/core/reconcile/resolution.ts',
-    find: 'this.#floor = order.remote.floor;',
-    replace: 'this.#floor = 0;',
+    find: 'order.remote.floor',
+    replace: '0',
   },
   {
     id: 'floor-not-logged',

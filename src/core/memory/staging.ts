@@ -27,14 +27,17 @@ export class Staging implements UnfinishedExchange {
     this.entries = context.state.store.stage()
   }
 
+  /** A joining node has nothing to replace, and must stay empty until its commit. */
+  get shortage(): Shortage {
+    return this.#context.run.isJoining ? 'none' : this.#room.shortage
+  }
+
   /** Takes the entries of one message. Returns those that it has merged instead of staged. */
-  take(entries: readonly Entry[], now: Now): readonly Entry[] {
-    // A joining node has nothing to replace, and must stay empty until its commit.
-    const shortage = this.#context.run.isJoining ? 'none' : this.#room.shortage
+  take(entries: readonly Entry[], now: Now, shortage: Shortage = this.shortage): readonly Entry[] {
     const staged: Entry[] = []
     const ahead: Entry[] = []
     for (const entry of entries) {
-      if (this.#goesAhead(entry, shortage)) ahead.push(entry)
+      if (this.goesAhead(entry, shortage)) ahead.push(entry)
       else staged.push(entry)
     }
     for (const entry of staged) this.entries.push(entry)
@@ -47,16 +50,17 @@ export class Staging implements UnfinishedExchange {
 
   /** The rule `ceiling`: merges those entries that need no memory, and drops the others. No commit may follow. */
   takeWithoutGrowth(entries: readonly Entry[], now: Now): void {
-    const fitting = entries.filter((entry) => this.#goesAhead(entry, 'all') && this.growthBytesOf(entry) <= 0)
+    const fitting = entries.filter((entry) => this.goesAhead(entry, 'all') && this.#growthBytesOf(entry) <= 0)
     this.#merge(fitting, now)
   }
 
   /** How much longer the value of this entry is than the one in the store. Positive if the store has none. */
-  growthBytesOf({ key, value }: Entry): number {
+  #growthBytesOf({ key, value }: Entry): number {
     return (value?.length ?? 0) - (this.#context.state.store.held(key)?.value?.length ?? -1)
   }
 
-  #goesAhead({ key }: Entry, shortage: Shortage): boolean {
+  /** Whether a change of this key takes effect ahead of the commit. */
+  goesAhead({ key }: Entry, shortage: Shortage): boolean {
     // A marker waits for the commit in any case, as do some of the entries that it hides.
     if (this.#room.fitsTwice(key, shortage) || isMarker(key)) return false
     // In the store a new key competes with the others by its age, so two caches that meet both keep the newest keys.
@@ -77,8 +81,8 @@ export class Staging implements UnfinishedExchange {
       const entry = this.entries.next(this.#examined[shortage])
       if (entry === undefined) break
       const valueBytes = entry.value?.length ?? 0
-      const freesMost = -this.growthBytesOf(entry) > valueBytes
-      if (!freesMost || !this.#goesAhead(entry, shortage)) continue
+      const freesMost = -this.#growthBytesOf(entry) > valueBytes
+      if (!freesMost || !this.goesAhead(entry, shortage)) continue
       freeing.push(entry)
       bytesLeft -= valueBytes
     }

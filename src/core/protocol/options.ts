@@ -68,7 +68,7 @@ export interface ReplicaOptions {
   readonly slicesKept: number
   /** The shortest time between two pushes of this node's writes, ms; 0: one push each turn of the event loop. */
   readonly pushDelayMs: number
-  /** A push ends at the entry that passes this many bytes. */
+  /** A push ends with the call that passes this many bytes. */
   readonly pushBytesMax: number
   /** A piece of a pull, or an answer in a reconciliation, ends at the entry that passes this many bytes. */
   readonly pieceBytesMax: number

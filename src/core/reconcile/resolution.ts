@@ -1,8 +1,6 @@
 /**
- * Applies the answers of one reconciliation as they arrive, so that no step handles more than one message. What a pull
- * could have brought is staged, and becomes visible with the commit of the responder's vectors. The rest cannot be
- * expressed by a merge, and is applied at once: it is mostly the removal of values that the responder has seen deleted.
- * Each such step leaves a valid state, because it raises the collection floor.
+ * Judges the answers of one reconciliation as they arrive, so that no step handles more than one message. It stages the
+ * responder's entries that have won, and the removal of the own values that have lost. Both take effect with the commit.
  */
 
 import type { ReplicaContext } from '../membership/replica-context.ts'
@@ -16,15 +14,15 @@ import {
   type Version,
   valueVersionOf,
 } from '../model/entry.ts'
-import { isMarker } from '../model/hidden-key.ts'
 import type { OriginId } from '../model/origin.ts'
 import { completedVector, VersionVector } from '../model/version-vector.ts'
-import { batchesOf } from '../protocol/log-record.ts'
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
+import { isRemovedBy } from '../store/staged-removals.ts'
 import type { SnapshotEntries, StoreSnapshot } from '../store/store-snapshot.ts'
 import { RowSet } from '../store/table/row-set.ts'
+import { Removals } from './removals.ts'
 import { resolveKey } from './resolve-key.ts'
 
 /** Key hash → the responder's entries. */
@@ -43,8 +41,9 @@ export interface ResolutionOrder {
 
 /** The changes that one answer causes. */
 interface Changes {
-  readonly removed: string[]
-  readonly overriding: Entry[]
+  readonly removed: Entry[]
+  /** Touches that the version vector already covers, so that only damage explains why the node lacks them. */
+  readonly repaired: Entry[]
   readonly staged: Entry[]
 }
 
@@ -65,10 +64,7 @@ export class Resolution {
   readonly #remoteVector: Pick<VersionVector, 'get'>
   /** The rows that have got an entry of the responder without the commit. */
   readonly #overriddenRows = new RowSet()
-  /** Key → the version of a marker that has lost. It goes last, since it may hide entries that only the commit replaces. */
-  readonly #lostMarkers = new Map<string, Version>()
-  /** Up to this time the node lacks entries that it will cover: the responder has collected or omitted them. */
-  #floor: number
+  readonly #removals: Removals
   readonly #ownCovers = (version: Version): boolean => this.#context.state.coverage.versionVector.covers(version)
   readonly #remoteCovers = ({ origin, time }: Version): boolean => this.#remoteVector.get(origin) >= time
 
@@ -79,12 +75,12 @@ export class Resolution {
     this.staging = order.staging
     this.#seenBefore = new VersionVector(context.state.coverage.versionVector.toEntries())
     this.#remoteVector = completedVector(order.remote.versionVector, order.rest)
-    this.#floor = order.remote.floor
+    this.#removals = new Removals(context, order.staging, order.remote.floor)
   }
 
   take(answers: Answers, now: Now): void {
     const { store } = this.#context.state
-    const changes: Changes = { removed: [], overriding: [], staged: [] }
+    const changes: Changes = { removed: [], repaired: [], staged: [] }
     this.isPartial ||= this.#order.isExhausted()
     for (const [k, { entries, omitted }] of answers) {
       const keys = new Set([...store.summary.keysOf(k), ...[...entries, ...omitted].map(({ key }) => key)])
@@ -96,22 +92,24 @@ export class Resolution {
       }
     }
     this.counts.differed += answers.size
+    this.counts.removed += changes.removed.length
     if (this.isPartial) this.#applyWithoutGrowth(changes, now)
     else this.#apply(changes, now)
   }
 
-  #apply({ removed, overriding, staged }: Changes, now: Now): void {
-    this.#override(removed, overriding, now)
-    const merged = this.staging.take(staged, now)
-    for (const { key } of [...overriding, ...merged]) {
+  #apply({ removed, repaired, staged }: Changes, now: Now): void {
+    const { shortage } = this.staging
+    this.#removals.take(removed, shortage, now)
+    this.#repair(repaired, now)
+    const merged = this.staging.take(staged, now, shortage)
+    for (const { key } of [...repaired, ...merged]) {
       const row = this.#context.state.store.rowOf(key)
       if (row >= 0) this.#overriddenRows.add(row)
     }
   }
 
-  #applyWithoutGrowth({ removed, overriding, staged }: Changes, now: Now): void {
-    const fitting = overriding.filter((entry) => this.staging.growthBytesOf(entry) <= 0)
-    this.#override(removed, fitting, now)
+  #applyWithoutGrowth({ removed, staged }: Changes, now: Now): void {
+    this.#removals.take(removed, 'all', now)
     this.staging.takeWithoutGrowth(staged, now)
   }
 
@@ -122,8 +120,7 @@ export class Resolution {
   finish(now: Now): ResponderState {
     const { store, coverage } = this.#context.state
     const { records } = store
-    const removed = new Set<string>()
-    for (const [key, version] of this.#lostMarkers) if (isSameWrite(store.held(key), version)) removed.add(key)
+    const removed: Entry[] = []
     for (const [origin, remoteTime] of this.#order.remote.versionVector) {
       const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
       for (const row of this.#rowsAboveSeen(origin)) {
@@ -132,12 +129,14 @@ export class Resolution {
         if (!this.#order.own.hasChanged(row)) continue
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
-        if (own.kind === 'live' && !isAnswered) removed.add(own.key)
+        const isStaged = isRemovedBy(this.staging.entries.removals.get(own.key), own)
+        if (own.kind === 'live' && !isAnswered && !isStaged) removed.push(own)
       }
     }
-    this.#override([...removed], [], now)
+    this.counts.removed += removed.length
+    this.#removals.take(removed, 'none', now)
     const { versionVector, latestWrites } = this.#order.remote
-    return { versionVector, latestWrites, floor: this.#floor }
+    return { versionVector, latestWrites, floor: this.#removals.floor }
   }
 
   /** The rows with entries of this origin that the node did not cover at its snapshot, oldest first. */
@@ -163,7 +162,7 @@ export class Resolution {
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++
     if (isTaken && this.#ownCovers(resolved)) {
-      changes.overriding.push(resolved)
+      changes.repaired.push(resolved)
       return
     }
     // `finish` needs the entries that a push has brought meanwhile too.
@@ -171,12 +170,7 @@ export class Resolution {
     if (isRemoteKept && !this.#seenBefore.covers(remote)) changes.staged.push(remote)
     // The commit replaces a value by a greater entry, and by nothing else.
     const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
-    if (!isReplaced) this.#remove(own, changes)
-  }
-
-  #remove({ key, time, origin }: Entry, changes: Changes): void {
-    if (isMarker(key)) this.#lostMarkers.set(key, { time, origin })
-    else changes.removed.push(key)
+    if (!isReplaced) changes.removed.push(own)
   }
 
   /** The rules `omit` and `successor`: an entry that has expired or left the responder's store counts as merged and collected at once. */
@@ -186,25 +180,28 @@ export class Resolution {
     if (isHeld) return
     this.#raiseFloor(collectableFrom(expired))
     const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
-    if (own?.kind === 'live' && resolved !== own) this.#remove(own, changes)
+    if (own?.kind === 'live' && resolved !== own) changes.removed.push(own)
   }
 
   /** A floor in the future would make every pull unsafe until then. */
   #raiseFloor(time: number): void {
-    this.#floor = Math.max(this.#floor, Math.min(time, this.#context.state.clock.last))
+    this.#removals.floor = Math.max(this.#removals.floor, Math.min(time, this.#context.state.clock.last))
   }
 
-  #override(removed: readonly string[], overriding: readonly Entry[], now: Now): void {
-    const { options, state, effects } = this.#context
-    if (removed.length + overriding.length === 0) return
-    // Exchange 0 leaves the staged entries alone.
-    const record = { kind: 'reconciled', exchange: 0, versionVector: [], latestWrites: [], floor: this.#floor } as const
-    for (const keys of batchesOf(removed, (key) => key.length, options.pieceBytesMax))
-      if (keys.length > 0) effects.append({ ...record, removed: keys, entries: [] })
-    if (overriding.length > 0) effects.append({ ...record, removed: [], entries: overriding })
-    effects.notify(state.override(removed, overriding, now))
-    state.adoptFloor(this.#floor)
-    this.counts.removed += removed.length
+  /** A commit would skip these entries, since they are not new. */
+  #repair(entries: readonly Entry[], now: Now): void {
+    if (entries.length === 0) return
+    const { state, effects } = this.#context
+    effects.append({
+      kind: 'reconciled',
+      exchange: 0,
+      removed: [],
+      entries,
+      versionVector: [],
+      latestWrites: [],
+      floor: 0,
+    })
+    effects.notify(state.override([], entries, now))
   }
 }
 

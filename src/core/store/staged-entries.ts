@@ -8,6 +8,7 @@ import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
 import { ENTRY_DISK_BYTES } from './indexes/origin-index.ts'
+import { StagedRemovals } from './staged-removals.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 /** The entries of one slice are in memory twice until it is merged, so a slice ends at this size. */
@@ -22,6 +23,8 @@ export interface UnfinishedExchange {
 export class StagedEntries {
   /** HLC; 0 without any entry. */
   newestTime = 0
+  /** The store applies the removal of a key before its entry. */
+  readonly removals: StagedRemovals
   readonly #table: EntryTable
   /** `take` has returned the entries before this cursor. */
   readonly #taken: Cursor = { next: 0 }
@@ -34,6 +37,7 @@ export class StagedEntries {
   #isNew: (entry: Entry) => boolean = () => true
 
   constructor(seed: KeySeed) {
+    this.removals = new StagedRemovals(seed)
     this.#table = new EntryTable(seed)
   }
 
@@ -61,7 +65,7 @@ export class StagedEntries {
 
   /** Whether all entries have been taken. */
   get isDrained(): boolean {
-    return this.#table.size === 0
+    return this.#table.size + this.removals.size === 0
   }
 
   /** The next slice of at most `max` entries, or all that are left if `max` is `Infinity`. */
@@ -92,7 +96,7 @@ export class StagedEntries {
 
   /** The memory that the entries will take in the store. */
   get memoryBytes(): number {
-    return this.#table.memoryBytes + this.#indexBytes
+    return this.#table.memoryBytes + this.#indexBytes + this.removals.memoryBytes
   }
 
   /** Reads the entries in the order of their arrival; `undefined` until another one arrives. */
@@ -100,8 +104,9 @@ export class StagedEntries {
     return this.#table.next(cursor)
   }
 
-  keys(): Iterable<string> {
-    return this.#table.keys()
+  *keys(): Iterable<string> {
+    yield* this.removals.keys()
+    yield* this.#table.keys()
   }
 
   /** All entries, whether new or not. */

@@ -58,6 +58,7 @@ export const RECORD_FIELDS: Readonly<Record<StoredRecord['kind'], Field<StoredRe
   ...structs<Exclude<StoredRecord, WriteRecord>>({
     origin: { origin: RUN },
     stage: { exchange: TIME, entries: ENTRIES },
+    stageRemovals: { exchange: TIME, removals: ENTRIES },
     commit: { exchange: TIME, entries: ENTRIES, ...RESPONDER_STATE },
     vector: { versionVector: VECTOR },
     member: { origin: RUN, address: TEXT },

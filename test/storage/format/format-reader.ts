@@ -97,6 +97,8 @@ class Body {
         return { kind: 'write', origin: this.#table[0] ?? '', upTo: this.#time(), entries: this.#entries() }
       case 3:
         return { kind: 'stage', exchange: this.#time(), entries: this.#entries() }
+      case 16:
+        return { kind: 'stageRemovals', exchange: this.#time(), removals: this.#entries() }
       case 4: {
         const commit = { kind: 'commit', exchange: this.#time(), entries: this.#entries(), ...this.#state() }
         return (commit.exchange === 0 && earlyFloor(commit.versionVector, commit.floor)) || commit

@@ -1,0 +1,43 @@
+/** I42: a node has all writes of a batch or none of them, in memory and in every prefix of its log. */
+
+import { valueVersionOf } from '../../../src/core/model/entry.ts'
+import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
+
+export class WholeBatches extends SceneChecker implements Checker {
+  readonly id = 'I42'
+  readonly rule = 'a node has all writes of a batch or none, and a reconciliation removes nothing before its commit'
+  readonly handles: Handles = { effects: ['write', 'reconciled'] }
+
+  stepped({ name }: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
+    const { batches, shortages } = this.scene.ledger
+    for (const effect of effects) {
+      if (effect.kind !== 'append') continue
+      const { record } = effect
+      if (record.kind === 'reconciled') {
+        const early = record.removed.find((key) => shortages.removers.get(key)?.has(name) !== true)
+        if (early !== undefined) throw this.broken(`${name} removes ${early} before the commit, with ample memory`)
+      }
+      if (record.kind !== 'write') continue
+      const last = batches.of({ origin: record.origin, time: record.upTo }).at(-1)
+      if (last !== undefined && last.time > record.upTo)
+        throw this.broken(`${name} logs a batch of ${record.origin} up to ${record.upTo}, without ${last.key}`)
+    }
+  }
+
+  sample(): void {
+    for (const { node } of serving(this.scene.nodes)) this.#check(node)
+  }
+
+  replayed(node: SimNode): void {
+    this.#check(node)
+  }
+
+  #check({ name, host }: SimNode): void {
+    const held = new Map(host?.replica.store.all().map((entry) => [entry.key, valueVersionOf(entry)]))
+    const torn = this.scene.ledger.batches.tornIn(held, () => true)
+    if (torn !== undefined) throw this.broken(`${name} holds ${torn}`)
+  }
+}

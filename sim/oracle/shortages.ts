@@ -1,0 +1,106 @@
+/**
+ * Finds the versions that may be visible ahead of a version vector, because a node had no memory to keep their key
+ * twice: a requester has merged them before its commit, or a responder has sent them in place of older entries.
+ */
+
+import { isCacheKey } from '../../src/core/model/cache-keys.ts'
+import { collectableFrom, type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
+import { VersionVector } from '../../src/core/model/version-vector.ts'
+import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import type { Body } from '../../src/core/protocol/message.ts'
+import type { Effect, Input } from '../../src/core/protocol/step.ts'
+import type { Replica } from '../../src/core/replica.ts'
+import { getOrInsert } from '../get-or-insert.ts'
+import { versionKey } from './wiped-writes.ts'
+
+/** Keys outside the cache are affected only above this multiple of the limit. */
+const OTHER_KEYS_FACTOR = 1.125
+
+/** The figures of one process. Times are numbers of its steps. */
+class Process {
+  /** The exchanges that it has answered, with the step and the version vector of their first request. */
+  readonly served = new Map<number, { readonly beganAt: number; readonly seen: VersionVector }>()
+  readonly #replica: Replica
+  #step = 0
+  /** The latest step that began or ended with too little memory for the keys of the cache, and for other keys. */
+  readonly #shortAt = { cache: -1, other: -1 }
+  /** The node has reached its ceiling, and has begun no reconciliation since. It then applies all that needs no memory. */
+  #wasExhausted = false
+
+  constructor(replica: Replica) {
+    this.#replica = replica
+  }
+
+  stepped(input: Input): void {
+    const { store, memory, coverage } = this.#replica
+    const body = input.kind === 'message' ? input.message.body : undefined
+    const share = (store.memoryBytes + memory.transfers.usedBytes) / memory.limits.smallest.bytes
+    this.#step++
+    if (share > 1) this.#shortAt.cache = this.#step + 1
+    if (share > OTHER_KEYS_FACTOR) this.#shortAt.other = this.#step + 1
+    if (body?.kind === 'reconcileRequest') this.#wasExhausted = false
+    if (memory.isExhausted) this.#wasExhausted = true
+    const begun = body && exchangeBegunBy(body)
+    if (begun === undefined || this.served.has(begun)) return
+    this.served.set(begun, { beganAt: this.#step, seen: new VersionVector(coverage.versionVector.toEntries()) })
+  }
+
+  isShortFor(key: string, since: number = this.#step): boolean {
+    const isCached = isCacheKey(this.#replica.options.evictPrefixes, key)
+    return this.#wasExhausted || this.#shortAt[isCached ? 'cache' : 'other'] >= since
+  }
+}
+
+export class Shortages {
+  /** Key → the nodes that have removed its value ahead of a commit, or replaced it by garbage. */
+  readonly removers: Map<string, Set<string>> = new Map()
+  readonly #ahead = new Set<string>()
+  readonly #processes = new WeakMap<Replica, Process>()
+
+  excuses(version: Version): boolean {
+    return this.#ahead.has(versionKey(version))
+  }
+
+  stepped(replica: Replica, input: Input, effects: readonly Effect[]): void {
+    if (!Number.isFinite(replica.memory.limits.smallest.bytes)) return
+    const process = getOrInsert(this.#processes, replica, () => new Process(replica))
+    process.stepped(input)
+    for (const effect of effects) {
+      if (effect.kind === 'append') this.#logged(replica.options.name, process, effect.record)
+      if (effect.kind === 'send') this.#sent(effect.to, process, effect.message.body)
+    }
+  }
+
+  #logged(node: string, process: Process, record: LogRecord): void {
+    if (record.kind === 'reconciled')
+      for (const key of record.removed) if (process.isShortFor(key)) this.#removed([node], key)
+    if (record.kind !== 'commit' || record.exchange !== 0) return
+    for (const entry of record.entries) if (process.isShortFor(entry.key)) this.#wentAhead([node], entry)
+  }
+
+  #sent(peers: readonly string[], process: Process, body: Body): void {
+    if (body.kind !== 'piece' && body.kind !== 'leanEntriesReply') return
+    const served = process.served.get(body.exchange)
+    if (served === undefined) return
+    const wasShortFor = ({ key }: Entry): boolean => process.isShortFor(key, served.beganAt)
+    for (const entry of body.entries)
+      if (!served.seen.covers(entry) && wasShortFor(entry)) this.#wentAhead(peers, entry)
+    if (body.kind === 'piece') return
+    for (const { key } of body.omitted.filter(wasShortFor)) this.#removed(peers, key)
+  }
+
+  #wentAhead(nodes: readonly string[], entry: Entry): void {
+    this.#ahead.add(versionKey(entry)).add(versionKey(valueVersionOf(entry)))
+    if (Number.isFinite(collectableFrom(entry))) this.#removed(nodes, entry.key)
+  }
+
+  #removed(nodes: readonly string[], key: string): void {
+    for (const node of nodes) getOrInsert(this.removers, key, () => new Set()).add(node)
+  }
+}
+
+function exchangeBegunBy(body: Body): number | undefined {
+  const isFirstPull = body.kind === 'pull' && body.nextPiece === 0
+  const isFirstComparison = body.kind === 'cellsRequest' && body.from === 0
+  return isFirstPull || isFirstComparison ? body.exchange : undefined
+}

@@ -1,0 +1,72 @@
+/**
+ * Removes the values that have lost in one reconciliation. They stay visible until its commit, unless the rule `room`
+ * needs their memory sooner.
+ */
+
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { Staging } from '../memory/staging.ts'
+import type { Shortage } from '../memory/transfer-room.ts'
+import { type Entry, encodedSize } from '../model/entry.ts'
+import { batchesOf } from '../protocol/log-record.ts'
+import type { Now } from '../protocol/step.ts'
+import { removalOf } from '../store/staged-removals.ts'
+
+export class Removals {
+  /** Up to this time the node lacks entries that it will cover: the responder has collected or omitted them. */
+  floor: number
+  readonly #context: ReplicaContext
+  readonly #staging: Staging
+  /** For each degree of shortage, how far `#nextStaged` has read. */
+  readonly #examined = { cache: { next: 0 }, all: { next: 0 } }
+
+  constructor(context: ReplicaContext, staging: Staging, floor: number) {
+    this.#context = context
+    this.#staging = staging
+    this.floor = floor
+  }
+
+  take(values: readonly Entry[], shortage: Shortage, now: Now): void {
+    const removals = values.map(removalOf)
+    const goesAhead = (removal: Entry): boolean => this.#staging.goesAhead(removal, shortage)
+    this.#stage(removals.filter((removal) => !goesAhead(removal)))
+    if (shortage !== 'none') this.#removeAhead([...removals, ...this.#nextStaged(shortage)].filter(goesAhead), now)
+  }
+
+  #stage(all: readonly Entry[]): void {
+    const { effects, options } = this.#context
+    const { exchange, entries } = this.#staging
+    for (const removal of all) entries.removals.push(removal)
+    for (const removals of batchesOf(all, encodedSize, options.pieceBytesMax))
+      if (removals.length > 0) effects.append({ kind: 'stageRemovals', exchange, removals })
+  }
+
+  /** A slice of the removals that were staged before the shortage. */
+  #nextStaged(shortage: 'cache' | 'all'): readonly Entry[] {
+    const slice: Entry[] = []
+    while (slice.length < this.#context.options.sliceEntriesMax) {
+      const removal = this.#staging.entries.removals.next(this.#examined[shortage])
+      if (removal === undefined) break
+      slice.push(removal)
+    }
+    return slice
+  }
+
+  /** The floor rises with these removals, and so tells peers that a pull from this node is not enough. */
+  #removeAhead(removals: readonly Entry[], now: Now): void {
+    const { state, effects } = this.#context
+    const removed = state.keysRemovedBy(removals)
+    if (removed.length === 0) return
+    const { floor } = this
+    effects.append({
+      kind: 'reconciled',
+      exchange: 0,
+      removed,
+      entries: [],
+      versionVector: [],
+      latestWrites: [],
+      floor,
+    })
+    effects.notify(state.override(removed, [], now))
+    state.adoptFloor(floor)
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The values that a reconciliation has found to be deleted, although their tombstones no longer exist. A removal has
+ * the form of a tombstone with the version of the value itself, and ends only that value. So a write of the key between
+ * the comparison and the commit stays.
+ */
+
+import { type Entry, isSameWrite, tombstone, valueVersionOf } from '../model/entry.ts'
+import type { KeySeed } from '../sketch/key-hash.ts'
+import { type Cursor, EntryTable } from './table/entry-table.ts'
+
+export function removalOf(value: Entry): Entry {
+  const { time, origin } = valueVersionOf(value)
+  return tombstone(value.key, time, origin)
+}
+
+export function isRemovedBy(removal: Entry | undefined, stored: Entry | undefined): boolean {
+  return stored?.kind === 'live' && isSameWrite(removal, valueVersionOf(stored))
+}
+
+export class StagedRemovals {
+  readonly #table: EntryTable
+  readonly #taken: Cursor = { next: 0 }
+
+  constructor(seed: KeySeed) {
+    this.#table = new EntryTable(seed)
+  }
+
+  get size(): number {
+    return this.#table.size
+  }
+
+  get memoryBytes(): number {
+    return this.#table.memoryBytes
+  }
+
+  push(removal: Entry): void {
+    const row = this.#table.rowOf(removal.key)
+    if (row < 0) this.#table.add(removal)
+    else this.#table.records.replace(row, removal)
+  }
+
+  get(key: string): Entry | undefined {
+    return this.size === 0 ? undefined : this.#table.get(key)
+  }
+
+  /** Reads the removals in the order of their arrival; `undefined` until another one arrives. */
+  next(cursor: Cursor): Entry | undefined {
+    return this.#table.next(cursor)
+  }
+
+  keys(): Iterable<string> {
+    return this.#table.keys()
+  }
+
+  /** After the commit: takes up to `max` removals out of the table. */
+  take(max: number): Entry[] {
+    const removals: Entry[] = []
+    while (removals.length < max) {
+      const removal = this.#table.next(this.#taken)
+      if (removal === undefined) break
+      this.#table.discard(this.#taken.next - 1)
+      removals.push(removal)
+    }
+    return removals
+  }
+
+  takeKey(key: string): Entry | undefined {
+    const removal = this.get(key)
+    if (removal !== undefined) this.#table.discard(this.#table.rowOf(key))
+    return removal
+  }
+}
