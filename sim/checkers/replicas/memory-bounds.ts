@@ -185,8 +185,9 @@ export class MemoryBounds extends SceneChecker implements Checker {
       if (!isCached(prefixes, tombstone))
         throw this.broken(`${name} deletes ${key}, which no client has deleted and which is no key of a cache`)
       const { usedBytes, transferBytes, limitBytes = 0 } = replica.memory.report
-      if (usedBytes + transferBytes + ONE_MORE_BYTES < NEARLY_FULL_SHARE * limitBytes)
-        throw this.broken(`${name} evicts ${key} down to ${usedBytes} bytes, and its limit is ${limitBytes}`)
+      const keptBytes = usedBytes - replica.store.cacheGarbageBytes
+      if (keptBytes + transferBytes + ONE_MORE_BYTES < NEARLY_FULL_SHARE * limitBytes)
+        throw this.broken(`${name} evicts ${key} down to ${keptBytes} bytes, and its limit is ${limitBytes}`)
     }
   }
 
