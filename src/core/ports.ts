@@ -145,3 +145,12 @@ export interface Logger {
   /** Faults that the node cannot repair by itself. */
   error(fields: object, text: string): void
 }
+
+/** The memory of the container or machine, bytes. */
+export interface ContainerMemory {
+  readonly availableBytes: number
+  /** Whether the process, whose entries take so much, is about to be killed because of them. */
+  isOutgrownBy(entryBytes: number): boolean
+  /** The size of a container whose default limit has room for these entries. */
+  neededFor(entryBytes: number): number
+}

@@ -18,8 +18,11 @@ type Reporting = StatusReport & { readonly memory: MemoryReport }
 export function checkMemory(views: readonly NodeView[]): readonly Finding[] {
   const statuses = views.map(({ status }) => status)
   const reporting = statuses.filter((status): status is Reporting => status.memory !== undefined)
+  const absent = views.flatMap(({ members }) => members.filter(({ status }) => status === 'dead' || status === 'left'))
+  const down = absent.map(({ name }) => name).filter((name) => !statuses.some((status) => status.name === name))
   return [
-    ...checkLimits(reporting),
+    ...checkLimits(reporting, down),
+    ...reporting.flatMap(checkOwnLimit),
     ...checkBacklogs(reporting),
     ...checkOutOfSync(reporting),
     ...checkEvictPrefixes(reporting),
@@ -56,7 +59,7 @@ export function isNearBudget({ backlogBytes, backlogBudgetBytes = Number.POSITIV
 }
 
 /** All nodes hold the same data under the same limit, so one finding stands for all that are in one state. */
-function checkLimits(all: readonly Reporting[]): readonly Finding[] {
+function checkLimits(all: readonly Reporting[], down: readonly string[]): readonly Finding[] {
   const inState = (state: MemoryReport['state']): readonly Reporting[] =>
     all.filter(({ memory }) => memory.state === state)
   const nearlyFull = inState('ok').filter(({ memory }) => isNearLimit(memory))
@@ -71,10 +74,10 @@ function checkLimits(all: readonly Reporting[]): readonly Finding[] {
     ...aboutFullest(inState('full'), (names, memory) => {
       const refused = count(sumOf(all, 'writesRefusedForMemory'), 'write')
       const what = `writes that add data are refused at ${names}: ${limitWords(memory)}; ${refused} refused so far`
-      return found('fail', what, limitAdvice(memory))
+      return found('fail', what, limitAdvice(memory, down))
     }),
     ...aboutFullest(nearlyFull, (names, memory) =>
-      found('warn', `memory is nearly full at ${names}: ${limitWords(memory)}`, limitAdvice(memory)),
+      found('warn', `memory is nearly full at ${names}: ${limitWords(memory)}`, limitAdvice(memory, down)),
     ),
   ]
   if (problems.length > 0) return problems
@@ -97,7 +100,20 @@ function limitWords(memory: MemoryReport): string {
   return `entries take ${usageWords(memory)}${owner}${transferWords(memory)}`
 }
 
-function limitAdvice({ limitedBy, usedBytes, backlogBytes, evictPrefixes }: MemoryReport): string {
+/** A node that was already serving when it met its cluster holds back a limit that is too small. */
+function checkOwnLimit({ name, memory }: Reporting): readonly Finding[] {
+  const { ownLimitBytes, usedBytes, limitBytes = Number.POSITIVE_INFINITY } = memory
+  if (ownLimitBytes === undefined || ownLimitBytes >= Math.min(usedBytes, limitBytes)) return []
+  const what = `the limit of ${name} (${size(ownLimitBytes)}) does not apply, because entries take ${size(usedBytes)}`
+  return [found('warn', what, `restart ${name} with more memory, or a higher memoryBytesMax`)]
+}
+
+/** `down`: the members that are not running. */
+function limitAdvice(memory: MemoryReport, down: readonly string[]): string {
+  const { limitedBy = '', usedBytes, backlogBytes, evictPrefixes, limitBytes = 0, ownLimitBytes } = memory
+  const isBelowOwn = limitBytes < (ownLimitBytes ?? Number.POSITIVE_INFINITY)
+  if (isBelowOwn && down.includes(limitedBy))
+    return `${limitedBy} is down, but its limit still applies: start it with a higher memoryBytesMax; if it is permanently gone, run: hearsay forget ${limitedBy}`
   const remedies = [
     ...(4 * backlogBytes > usedBytes ? [`${size(backlogBytes)} are deleted or expired, and await collection`] : []),
     ...(evictPrefixes.length > 0 ? [`eviction frees only keys below ${listWords(evictPrefixes)}`] : []),

@@ -2,6 +2,8 @@
 
 import type { MemberStatus } from '../core/protocol/message.ts'
 
+export { size } from '../core/model/byte-size.ts'
+
 /** Matches the password in `ws://ada:secret@host` and in `ada:secret@host:7070`. */
 const PASSWORD = /(?<=:\/\/[^\s/:@]*:)[^\s/@]+(?=@)|(?<=[^\s/:@]:)[^\s/@,]+(?=@[^\s/@,]+:\d)/g
 
@@ -34,16 +36,6 @@ export function duration(ms: number): string {
   if (ms < 3_600_000) return `${Math.round(ms / 60_000)} min`
   if (ms < 172_800_000) return `${(ms / 3_600_000).toFixed(1)} h`
   return `${Math.round(ms / 86_400_000)} days`
-}
-
-const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB']
-
-/** `512 bytes`, `1.5 KiB`, `256 MiB` */
-export function size(bytes: number): string {
-  if (bytes < 1_024) return count(Math.round(bytes), 'byte')
-  const power = Math.min(Math.floor(Math.log2(bytes) / 10), SIZE_UNITS.length)
-  const amount = bytes / 1_024 ** power
-  return `${Number(amount.toFixed(amount < 100 ? 1 : 0))} ${SIZE_UNITS[power - 1]}`
 }
 
 /** `+3 ms`, `−1 min` */

@@ -1,12 +1,17 @@
 /** The memory that this process may use, and the default limits of a node that follow from it. */
 
 import { totalmem } from 'node:os'
+import type { ContainerMemory } from '../core/ports.ts'
 import { type CgroupLimits, cgroupLimits } from './cgroup-limits.ts'
 
 /** Node.js, the code, buffers of links and of the log, and the heap of a busy node, bytes. */
 const PROCESS_BYTES = 128 * 2 ** 20
 /** The least memory that counts as available for entries, however small the container is, bytes. */
 const USABLE_BYTES_MIN = 32 * 2 ** 20
+/** A store addresses 16 GiB, which must hold the entries at the ceiling together with their dead space, bytes. */
+const USABLE_BYTES_MAX = 15 * 2 ** 30
+/** Above this share of the available memory, the next allocations may get the process killed. */
+const RESIDENT_SHARE_MAX = 0.9
 /** The rest is room for transfers, for dead space in the store, and for buffers that the engine has not freed yet. */
 const LIMIT_SHARE = 0.7
 const CEILING_SHARE = 0.85
@@ -36,9 +41,26 @@ export function residentBytes(): number | undefined {
 
 /** `givenBytes`: the option `memoryBytesMax`; 0 switches both bounds off. */
 export function memoryBounds(givenBytes: number | undefined, availableBytes: number): MemoryBounds {
-  const usableBytes = Math.max(availableBytes - PROCESS_BYTES, USABLE_BYTES_MIN)
+  const usableBytes = Math.min(Math.max(availableBytes - PROCESS_BYTES, USABLE_BYTES_MIN), USABLE_BYTES_MAX)
   return {
     memoryBytesMax: givenBytes ?? Math.floor(LIMIT_SHARE * usableBytes),
     memoryCeilingBytes: givenBytes === 0 ? 0 : Math.floor(CEILING_SHARE * usableBytes),
+  }
+}
+
+/** The least value to which an upgraded node raises its default limit. In a small container the default is cautious. */
+export function raisedLimitBytesMin(availableBytes: number): number {
+  const halfBytes = Math.floor(Math.min(availableBytes, USABLE_BYTES_MAX) / 2)
+  return Math.max(halfBytes, memoryBounds(undefined, availableBytes).memoryCeilingBytes)
+}
+
+export function containerMemory(availableBytes: number): ContainerMemory {
+  const safeBytes = raisedLimitBytesMin(availableBytes)
+  return {
+    availableBytes,
+    // The resident size alone would mislead: it includes garbage, and pages of files that the system can drop.
+    isOutgrownBy: (entryBytes) =>
+      entryBytes > safeBytes && (residentBytes() ?? 0) > RESIDENT_SHARE_MAX * availableBytes,
+    neededFor: (entryBytes) => PROCESS_BYTES + entryBytes / LIMIT_SHARE,
   }
 }

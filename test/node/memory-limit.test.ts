@@ -1,9 +1,10 @@
 /** A full store as programs, HTTP clients and operators see it. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Logger } from '../../src/core/ports.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { run } from '../cli/command.ts'
+import { newFolder } from '../platform/folders.ts'
 import { FILLER, fill, SMALL } from '../suites/full-store.ts'
 import { eventually, startClient, startNode } from '../suites/nodes.ts'
 
@@ -74,6 +75,16 @@ describe('the command line at a full store', () => {
     expect(stdout).toMatch(/^refused +1 write /m)
   })
 
+  it('advises forgetting a stopped member whose limit is reached', async () => {
+    const large = await startNode()
+    const small = await startNode({ ...SMALL, name: 'small', seeds: [large.url], dataDir: newFolder() })
+    await eventually(() => large.status().memory?.limitedBy === 'small')
+    await small.close()
+    await fill(large)
+    const { stdout } = await run(['doctor', '--url', large.url])
+    expect(stdout.replace(/\s+/g, ' ')).toContain('small is down, but its limit still applies')
+  })
+
   it('fails the check of the doctor', async () => {
     const { code, stdout } = await run(['doctor', '--url', (await startFull()).url])
     expect([code, stdout]).toEqual([1, expect.stringMatching(/^fail +memory +writes that add data are refused at a/m)])
@@ -134,6 +145,26 @@ describe('a starting node', () => {
     await startNode({ memoryBytesMax, logger: { debug() {}, info: log, warn: log, error: log } })
     return lines.join('\n')
   }
+
+  it('is refused with both figures if its limit is below the data, and does not stay a member', async () => {
+    const member = await startNode()
+    await member.put('page', 'x'.repeat(102_400))
+    const start = startNode({ name: 'tiny', seeds: [member.url], memoryBytesMax: 512 })
+    await expect(start).rejects.toThrow(/is 512 bytes, but the data of the cluster takes 100 KiB/)
+    await eventually(() => member.members().length === 1)
+  })
+
+  it('stops with the memory that it needs if its log outgrows the container, and loses nothing', async () => {
+    const dataDir = newFolder()
+    const large = await startNode({ dataDir, fsync: 'never' })
+    for (let page = 0; page < 32; page++) await large.put(`pages/${page}`, 'x'.repeat(1_000_000))
+    await large.close()
+    const container = vi.spyOn(process, 'constrainedMemory').mockReturnValue(32 * 2 ** 20)
+    onTestFinished(() => container.mockRestore())
+    await expect(startNode({ dataDir })).rejects.toThrow(/the 32 MiB .* up to 30.5 MiB, so give the node \d+ MiB/)
+    container.mockRestore()
+    expect(await (await startNode({ dataDir })).count()).toBe(32)
+  })
 
   it('logs its memory limit', async () => {
     expect(await logOf(2 ** 20)).toContain('"memoryLimit":"1 MiB"')

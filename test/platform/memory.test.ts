@@ -61,6 +61,11 @@ describe('the memory bounds', () => {
     )
   })
 
+  it('stay within the 16 GiB that a store addresses, with transfers and dead space', () => {
+    const { memoryBytesMax } = memoryBounds(undefined, 2 ** 40)
+    expect((1.25 * memoryBytesMax) / (7 / 8)).toBeLessThan(16 * 2 ** 30)
+  })
+
   it('are both off with a limit of 0', () => {
     expect(memoryBounds(0, 512 * MIB)).toEqual({ memoryBytesMax: 0, memoryCeilingBytes: 0 })
   })

@@ -112,7 +112,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const wasLossy = this.scene.plan.steps.some(({ kind }) => LOSSY.has(kind))
     for (const { node, replica } of serving(nodes)) {
       const { bytes } = replica.memory.limits.smallest
-      const least = Math.min(...limits.filter((_, at) => nodes[at]?.isServing))
+      const least = Math.min(...limits.filter((_, at) => mustApplyLimit(nodes[at])))
       const hasOtherMembers = [...replica.members.values()].some(({ name }) => !members.has(name))
       const isTooLow = bytes < Math.min(...limits) && !hasOtherMembers
       if (isTooLow || (bytes > least && !this.isExempt('limitNotYetRepeated', wasLossy)))
@@ -221,6 +221,13 @@ export class MemoryBounds extends SceneChecker implements Checker {
       for (const entry of store.all()) sizes.set(entry.key, Math.max(entrySize(entry), sizes.get(entry.key) ?? 0))
     return [...sizes.values()].reduce((sum, size) => sum + size + ENTRY_BYTES, 0)
   }
+}
+
+/** A node that already served when it met its cluster holds back a limit below the data. */
+function mustApplyLimit(node: SimNode | undefined): boolean {
+  if (node?.isServing !== true || node.host === undefined) return false
+  const { memory, store } = node.host.replica
+  return !memory.limits.isHeldBack || store.memoryBytes - store.backlogBytes <= node.memoryBytesMax
 }
 
 /** The key in the store to which a change puts a value. The cluster's own keys have a reserve beyond the limit. */

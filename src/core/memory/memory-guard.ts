@@ -5,6 +5,7 @@
 
 import type { Refusal } from '../errors.ts'
 import type { ReplicaContext } from '../membership/replica-context.ts'
+import { size } from '../model/byte-size.ts'
 import type { Change } from '../model/write-request.ts'
 import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
@@ -138,18 +139,14 @@ export class MemoryGuard {
     const { options, state } = this.#context
     const { bytes, member } = this.limits.smallest
     const owner = member === options.name ? 'this node' : `the member ${member}`
-    const used = `entries take ${inMiB(state.store.memoryBytes + this.transfers.usedBytes)}`
-    const backlog = `${inMiB(state.store.backlogBytes)} of them deleted or expired`
+    const used = `entries take ${size(state.store.memoryBytes + this.transfers.usedBytes)}`
+    const backlog = `${size(state.store.backlogBytes)} of them deleted or expired`
     const problem = this.#admission.isFull ? 'is reached' : 'leaves no room for a write of this size'
-    const reason = `the memory limit of ${owner} (${inMiB(bytes)}) ${problem}: ${used}, ${backlog}`
+    const reason = `the memory limit of ${owner} (${size(bytes)}) ${problem}: ${used}, ${backlog}`
     return { code: 'ERR_MEMORY_FULL', reason }
   }
 }
 
 function finite(bytes: number): number | undefined {
   return Number.isFinite(bytes) ? Math.round(bytes) : undefined
-}
-
-function inMiB(bytes: number): string {
-  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
 }

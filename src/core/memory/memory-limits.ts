@@ -19,11 +19,19 @@ export interface SmallestLimit {
   readonly member: string | undefined
 }
 
+type Note = Pick<MemoryLimit, 'run' | 'bytes'>
+
 const NO_LIMIT: SmallestLimit = { bytes: Number.POSITIVE_INFINITY, member: undefined }
 
 export class MemoryLimits {
   readonly #context: ReplicaContext
+  /** The limit that this node announces. */
   #own: MemoryLimit
+  /** The limit of this node while it may not apply yet (`starting-limit.ts`), bytes. */
+  #heldBackBytes: number | undefined
+  /** The limit is a default that was raised. The log notes it as none, so that the next start may raise it too. */
+  #isRaised = false
+  #loggedOwnBytes = 0
   /** The latest announcement of each other name. It applies while its run is that of the member. */
   readonly #announced = new Map<string, MemoryLimit>()
   /** The announcements that the log has. */
@@ -37,22 +45,67 @@ export class MemoryLimits {
     this.#own = { run: '', sequence: 1, bytes: context.options.memoryBytesMax }
   }
 
-  /** The limit of this node, bytes; 0: none. */
+  /** The limit of this node, even if it is held back, bytes; 0: none. */
   get ownBytes(): number {
-    return this.#own.bytes
+    return this.#heldBackBytes ?? this.#own.bytes
+  }
+
+  /** The limit of this node according to its log, bytes; 0: none. */
+  get loggedOwnBytes(): number {
+    return this.#loggedOwnBytes
+  }
+
+  get isHeldBack(): boolean {
+    return this.#heldBackBytes !== undefined
+  }
+
+  /** A node without members harms nobody by applying a limit that it holds back. */
+  get #appliedOwnBytes(): number {
+    return this.#context.membership.members.size === 0 ? this.ownBytes : this.#own.bytes
   }
 
   get smallest(): SmallestLimit {
     const { membership, options } = this.#context
     if (this.#membershipVersion === membership.members.membershipVersion) return this.#smallest
     this.#membershipVersion = membership.members.membershipVersion
-    this.#smallest = this.#own.bytes === 0 ? NO_LIMIT : { bytes: this.#own.bytes, member: options.name }
+    const ownBytes = this.#appliedOwnBytes
+    this.#smallest = ownBytes === 0 ? NO_LIMIT : { bytes: ownBytes, member: options.name }
     for (const { run, bytes } of this.#applying())
       if (bytes > 0 && bytes < this.#smallest.bytes) this.#smallest = { bytes, member: nameOf(run) }
     return this.#smallest
   }
 
+  /** The limit that any run of this member has announced last, bytes; `Infinity` if none. */
+  latestOf(member: string): number {
+    return this.#announced.get(member)?.bytes || Number.POSITIVE_INFINITY
+  }
+
+  /** Before the first link: announces `formerBytes` instead of this node's limit, until `release`. */
+  holdBack(formerBytes: number): void {
+    this.#heldBackBytes = this.#own.bytes
+    this.#own = { ...this.#own, bytes: formerBytes }
+    this.#membershipVersion = -1
+  }
+
+  /** Replaces the default limit that is held back. */
+  raise(bytes: number): void {
+    this.#heldBackBytes = bytes
+    this.#isRaised = true
+    this.#membershipVersion = -1
+  }
+
+  release(): void {
+    this.#announce(this.ownBytes)
+  }
+
+  /** An operator sets the limit of a running node, and it applies at once. */
   setOwn(bytes: number): void {
+    this.#isRaised = false
+    this.#announce(bytes)
+  }
+
+  #announce(bytes: number): void {
+    this.#heldBackBytes = undefined
     this.#own = { run: this.#context.run.origin, sequence: this.#own.sequence + 1, bytes }
     this.#membershipVersion = -1
     this.#send([...this.#context.linked], [this.#own])
@@ -60,6 +113,7 @@ export class MemoryLimits {
 
   recover({ notes }: MemberNotesRecord): void {
     for (const [name, bytes] of notes) {
+      if (name === this.#context.options.name) this.#loggedOwnBytes = bytes
       const run = this.#context.membership.members.get(name)?.heartbeat.origin
       if (run === undefined) continue
       // Any announcement of this run is at least as recent as the log.
@@ -72,7 +126,7 @@ export class MemoryLimits {
 
   /** For a checkpoint. */
   records(): readonly MemberNotesRecord[] {
-    return recordsOf(this.#applying())
+    return recordsOf([...(this.#loggedOwnBytes > 0 ? [this.#ownNote] : []), ...this.#applying()])
   }
 
   /** Tells a peer all limits. */
@@ -98,9 +152,21 @@ export class MemoryLimits {
     const unlogged = this.#applying().filter((limit) => !this.#logged.has(limit))
     for (const limit of unlogged) this.#logged.add(limit)
     for (const record of recordsOf(unlogged)) effects.append(record)
+    this.#logOwn()
     const round = effects.heartbeat.sequence / (REPEAT_HEARTBEATS * membership.heartbeatsPerRelay)
     const peer = Number.isInteger(round) ? [...linked][round % linked.size] : undefined
     if (peer !== undefined) this.tell(peer)
+  }
+
+  get #ownNote(): Note {
+    return { run: this.#context.run.origin, bytes: this.#loggedOwnBytes }
+  }
+
+  #logOwn(): void {
+    const bytes = this.#isRaised ? 0 : this.#appliedOwnBytes
+    if (bytes === this.#loggedOwnBytes || this.#context.run.isJoining) return
+    this.#loggedOwnBytes = bytes
+    for (const record of recordsOf([this.#ownNote])) this.#context.effects.append(record)
   }
 
   /** A run that never had a limit has nothing to announce. */
@@ -128,7 +194,7 @@ export class MemoryLimits {
   }
 }
 
-function recordsOf(limits: readonly MemoryLimit[]): readonly MemberNotesRecord[] {
+function recordsOf(limits: readonly Note[]): readonly MemberNotesRecord[] {
   const notes = limits.map(({ run, bytes }) => [nameOf(run), bytes] as const)
   return notes.length === 0 ? [] : [{ kind: 'memberNotes', topic: 'memoryBytesMax', notes }]
 }

@@ -38,6 +38,8 @@ export interface ReplicaOptions {
   readonly memoryBytesMax: number
   /** The memory at which the node takes no more values from peers either, since the process would be killed; 0: none. */
   readonly memoryCeilingBytes: number
+  /** The least value to which an upgraded node raises a default limit that is too small, bytes; 0: the limit is no default. */
+  readonly raisedLimitBytesMin: number
   /** The budget for garbage that waits for lagging members, bytes; 0: no limit; `undefined`: a quarter of the memory limit. */
   readonly backlogBytesMax: number | undefined
   /** Above that budget, the node keeps garbage only for this long, ms. */

@@ -169,6 +169,7 @@ const BODIES: Rows = {
   memoryLimits: [29, { limits: list(MEMORY_LIMIT, MEMBERS_MAX + 1) }],
   silences: [30, { silences: list(SILENCE, MEMBERS_MAX) }],
   leanEntriesReply: [31, { ...ENTRIES_REPLY, omitted: ENTRIES }],
+  memoryUse: [32, { dataBytes: AMOUNT, limitBytes: AMOUNT }],
   pausePushes: [33, { exchange: EXCHANGE }],
   slowLink: [34, { sentBytesPerSecond: AMOUNT, writtenBytesPerSecond: AMOUNT }],
 }

@@ -1,0 +1,179 @@
+/**
+ * Decides whether the limit with which a node starts may apply. The smallest limit evicts keys and refuses writes on all
+ * members, so a node holds back a new one until it knows that the data fits. It stops for a wrong limit only before it
+ * serves: no message of a peer can stop a running node. `README.md` in this folder has the rules.
+ */
+
+import type { ReplicaContext } from '../membership/replica-context.ts'
+import { size } from '../model/byte-size.ts'
+import type { MemoryUse } from '../protocol/message.ts'
+import type { MemoryGuard } from './memory-guard.ts'
+
+/** A limit of at least this share of another one counts as the same: defaults differ a little between equal machines. */
+const SAME_SHARE = 0.95
+/** A restart may lower the limit to this share of the data. A missing digit or unit is far below it. */
+const LOWERED_SHARE_MIN = 0.5
+/** The data of an upgraded node takes at most this share of its limit. */
+const UPGRADED_SHARE_MAX = 0.875
+
+/** `overdue`: the limit is held back and too small, but the node already serves. */
+type State = 'heldBack' | 'overdue' | 'decided'
+
+interface Progress {
+  readonly isServing: boolean
+  readonly isReady: boolean
+  /** The memory of the pull that the node receives, bytes. */
+  readonly stagedBytes: number
+}
+
+export class StartingLimit {
+  readonly #context: ReplicaContext
+  readonly #memory: MemoryGuard
+  #state: State = 'decided'
+  /** The node started without data, and is not yet part of the cluster that its seeds lead to. */
+  #isNewcomer = false
+  /** The most data that a peer has reported, bytes. */
+  #reportedDataBytes = 0
+  /** The smallest limit that the log or a peer has reported, bytes. */
+  #reportedLimitBytes = Number.POSITIVE_INFINITY
+
+  constructor(context: ReplicaContext, memory: MemoryGuard) {
+    this.#context = context
+    this.#memory = memory
+  }
+
+  get isHeldBack(): boolean {
+    return this.#state !== 'decided' && this.#memory.limits.isHeldBack
+  }
+
+  /** The log has been read, and the node has no links yet. */
+  start(): void {
+    const { options, state, membership, run } = this.#context
+    const { limits } = this.#memory
+    if (limits.ownBytes === 0) return
+    this.#isNewcomer = run.isJoining || (membership.isAlone && state.store.heldCount === 0)
+    const formerBytes = this.#isNewcomer ? 0 : limits.loggedOwnBytes
+    if (formerBytes > 0) this.#reportedLimitBytes = formerBytes
+    this.#state = 'heldBack'
+    limits.holdBack(formerBytes)
+    this.settle({ isServing: false, isReady: !options.hasSeeds && membership.members.size === 0, stagedBytes: 0 })
+  }
+
+  /** Tells a new peer what its limit must hold. */
+  tell(peer: string): void {
+    const { effects, featureSupport, run } = this.#context
+    const dataBytes = this.#ownDataBytes
+    if (run.isJoining || dataBytes <= 0 || !featureSupport.has(peer, 'catchUp')) return
+    const { limits } = this.#memory
+    // The limit of the peer's former run has just ceased to apply, but the store may have been filled up to it.
+    const leastBytes = Math.min(limits.smallest.bytes, limits.latestOf(peer))
+    effects.send([peer], { kind: 'memoryUse', dataBytes, limitBytes: Number.isFinite(leastBytes) ? leastBytes : 0 })
+  }
+
+  receive({ dataBytes, limitBytes }: MemoryUse): void {
+    this.#reportedDataBytes = Math.max(this.#reportedDataBytes, dataBytes)
+    if (limitBytes > 0) this.#reportedLimitBytes = Math.min(this.#reportedLimitBytes, limitBytes)
+  }
+
+  /** After each step while the limit is held back: applies it, raises it, or stops the node. */
+  settle(progress: Progress): void {
+    const { limits } = this.#memory
+    const dataBytes = this.#dataBytes(progress)
+    this.#raiseAfterUpgrade(dataBytes)
+    // The rule `same`.
+    const isNoLower = limits.ownBytes >= SAME_SHARE * this.#clusterLimitBytes
+    const fits = limits.ownBytes >= this.#neededBytes(dataBytes)
+    // An exhausted cache can only catch up once the limit makes it evict.
+    const isDue = progress.isReady || this.#memory.isExhausted
+    if (isNoLower || (fits && isDue)) this.#apply()
+    else if (!fits && progress.isServing) this.#warn(dataBytes)
+    else if (!fits) this.#stop(dataBytes)
+  }
+
+  get #ownDataBytes(): number {
+    const { store } = this.#context.state
+    return Math.round(store.memoryBytes - store.backlogBytes)
+  }
+
+  get #clusterLimitBytes(): number {
+    const { membership } = this.#context
+    const appliedBytes = membership.members.size > 0 ? this.#memory.limits.smallest.bytes : Number.POSITIVE_INFINITY
+    return Math.min(this.#reportedLimitBytes, appliedBytes)
+  }
+
+  /** The data of the cluster, as far as this node knows it. */
+  #dataBytes({ isReady, stagedBytes }: Progress): number {
+    if (isReady) return this.#ownDataBytes
+    if (!this.#context.run.isJoining) return Math.max(this.#ownDataBytes, this.#reportedDataBytes)
+    // Older versions report nothing. The copy includes garbage, so it is only the second choice.
+    return this.#reportedDataBytes || stagedBytes + this.#ownDataBytes
+  }
+
+  #neededBytes(dataBytes: number): number {
+    const { options, membership } = this.#context
+    // The rule `fit`.
+    if (this.#isNewcomer) return membership.members.size > 0 ? dataBytes : 0
+    const isHarmless = membership.members.size === 0 && options.evictPrefixes.length === 0
+    // The rule `lower`.
+    return isHarmless ? 0 : LOWERED_SHARE_MIN * dataBytes
+  }
+
+  /** The rule `raise`. Garbage counts here, since it also makes a node refuse writes. */
+  #raiseAfterUpgrade(dataBytes: number): void {
+    const { options, state } = this.#context
+    const { limits } = this.#memory
+    const neededBytes = Math.ceil(Math.max(dataBytes, state.store.memoryBytes) / UPGRADED_SHARE_MAX)
+    if (neededBytes > limits.ownBytes && this.#isUpgrade)
+      limits.raise(Math.max(neededBytes, options.raisedLimitBytesMin))
+  }
+
+  /** Whether a default limit meets data that was written without one. */
+  get #isUpgrade(): boolean {
+    const { options, featureSupport, linked } = this.#context
+    const { memoryBytesMax, raisedLimitBytesMin, evictPrefixes } = options
+    const clusterBytes = this.#clusterLimitBytes
+    const isLimitedAnyway = memoryBytesMax >= SAME_SHARE * clusterBytes
+    if (raisedLimitBytesMin === 0 || evictPrefixes.length > 0 || isLimitedAnyway) return false
+    if (!this.#isNewcomer) return this.#memory.limits.loggedOwnBytes === 0
+    // Without a disk, a node recognizes an upgrade by its peers: they know no limits, or have raised theirs.
+    const havePeersRaised = Math.abs(clusterBytes / raisedLimitBytesMin - 1) <= 1 - SAME_SHARE
+    return havePeersRaised || [...linked].some((peer) => featureSupport.lacks(peer, 'memory'))
+  }
+
+  #apply(): void {
+    const { effects, options } = this.#context
+    const { limits } = this.#memory
+    const memoryLimit = size(limits.ownBytes)
+    if (limits.ownBytes > options.memoryBytesMax) {
+      const text =
+        'The data was written without a memory limit and is too large for the default, so the node raises its limit. Give it more memory, or set memoryBytesMax'
+      effects.log('warn', { memoryLimit, defaultLimit: size(options.memoryBytesMax) }, text)
+    }
+    if (this.#state === 'overdue') effects.log('info', { memoryLimit }, 'The memory limit of this node applies now')
+    this.#state = 'decided'
+    limits.release()
+  }
+
+  #warn(dataBytes: number): void {
+    if (this.#state === 'overdue') return
+    this.#state = 'overdue'
+    const fields = { memoryLimit: size(this.#memory.limits.ownBytes), data: size(dataBytes) }
+    const text =
+      'The memory limit of this node is below the data of its cluster, so it does not apply. Raise memoryBytesMax'
+    this.#context.effects.log('warn', fields, text)
+  }
+
+  #stop(dataBytes: number): void {
+    const { effects, membership, run } = this.#context
+    this.#state = 'decided'
+    // As a dead member, the node would hold back garbage collection and count in every majority.
+    if (this.#isNewcomer) membership.forget(run.origin, 'its memory limit is too small')
+    const limit = size(this.#memory.limits.ownBytes)
+    const data = `${run.isJoining && this.#reportedDataBytes === 0 ? 'at least ' : ''}${size(dataBytes)}`
+    const advice = this.#isNewcomer
+      ? 'give it the same memory and memoryBytesMax as the other members'
+      : `raise memoryBytesMax or the memory of the container; a restart can lower the limit to ${size(this.#neededBytes(dataBytes))}, but no further`
+    const reason = `the memory limit of this node is ${limit}, but the data of the cluster takes ${data}: ${advice}`
+    effects.add({ kind: 'stop', code: 'ERR_MEMORY_FULL', reason })
+  }
+}

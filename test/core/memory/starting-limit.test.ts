@@ -1,0 +1,132 @@
+/** The rules for the limit of a starting node in `src/core/memory/README.md`. */
+
+import { describe, expect, it } from 'vitest'
+import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
+import { linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { checkpointOf, clusterWith, fill, keysOf, put, refusalOf } from './short-memory.ts'
+
+type Options = Partial<ReplicaOptions>
+
+const LIMIT = 50_000
+const CACHE = { memoryBytesMax: LIMIT, evictPrefixes: ['k'], pieceBytesMax: 1_000 }
+const SMALL_DEFAULT = { memoryBytesMax: 20_000, memoryCeilingBytes: 25_000, raisedLimitBytesMin: 60_000 }
+const KEYS = 40
+const STOPPED = ['ERR_MEMORY_FULL']
+
+/** Two nodes with about 43 kB of data. */
+function pairWith(options: Options): Record<'a' | 'b', ReplicaBench> {
+  const { a, b } = clusterWith({ a: options, b: options })
+  a.writeAll(keysOf('k', KEYS).map((key) => put(key)))
+  runHeartbeats(2, a, b)
+  return { a, b }
+}
+
+function newcomer(name: string, { wallMs }: ReplicaBench, options: Options): ReplicaBench {
+  return ReplicaBench.ready(name, { wallMs, randomSeed: 1, replica: { ...options, hasSeeds: true } })
+}
+
+function restart({ name, wallMs, records }: ReplicaBench, replica: Options, log = records): ReplicaBench {
+  return ReplicaBench.ready(name, { wallMs, log, replica })
+}
+
+function meet(node: ReplicaBench, ...members: readonly ReplicaBench[]): void {
+  for (const member of members) linkAll(member, node)
+  runHeartbeats(3, node, ...members)
+}
+
+describe('a joining node', () => {
+  it.each([
+    ['reports', true],
+    ['does not report', false],
+  ])('stops with a limit below the data of a cluster that %s it, and evicts nothing', (_, reports) => {
+    const { a, b } = pairWith(CACHE)
+    const small = newcomer('small', a, { ...CACHE, memoryBytesMax: 30_000 })
+    if (!reports) small.features = ['memory']
+    meet(small, a, b)
+    expect(small.stops).toEqual(STOPPED)
+    expect(a.replica.memory.report.limitBytes).toBe(LIMIT)
+    expect(a.replica.store.liveCount).toBe(KEYS)
+  })
+
+  it('lowers the limit of the cluster if the data fits', () => {
+    const { a, b } = pairWith({})
+    meet(newcomer('c', a, { memoryBytesMax: LIMIT }), a, b)
+    expect(a.replica.memory.report.limitedBy).toBe('c')
+  })
+
+  it('joins a store that is far above the same limit', () => {
+    const { a, b } = clusterWith({ a: { memoryBytesMax: LIMIT }, b: { memoryBytesMax: LIMIT } })
+    const keys = [...fill(a, 'a'), ...fill(b, 'b')]
+    runHeartbeats(2, a, b)
+    const c = newcomer('c', a, { memoryBytesMax: LIMIT })
+    meet(c, a, b)
+    expect(c.stops).toEqual([])
+    expect(c.replica.store.liveCount).toBe(keys.length)
+  })
+
+  it('keeps running if it began alone, and holds back its limit until the data fits', () => {
+    const { a, b } = pairWith(CACHE)
+    const small = newcomer('small', a, { ...CACHE, memoryBytesMax: 10_000 })
+    runHeartbeats(6, small, a, b)
+    expect(small.replica.memory.report.limitBytes).toBe(10_000)
+    meet(small, a, b)
+    expect(small.stops).toEqual([])
+    expect(a.replica.store.liveCount).toBe(KEYS)
+    a.writeAll(keysOf('k', KEYS).map((key) => ({ kind: 'delete', key })))
+    runHeartbeats(2, small, a, b)
+    expect(a.replica.memory.report.limitedBy).toBe('small')
+  })
+})
+
+describe('a restarting member', () => {
+  it('stops with a mistyped limit', () => {
+    expect(restart(pairWith(CACHE).b, { ...CACHE, memoryBytesMax: 512 }).stops).toEqual(STOPPED)
+  })
+
+  it('stops with a mistyped limit although its own disk has no entries', () => {
+    const { a, b } = clusterWith({ a: CACHE, b: CACHE })
+    unlinkAll(a, b)
+    a.writeAll(keysOf('k', KEYS).map((key) => put(key)))
+    const again = restart(b, { ...CACHE, memoryBytesMax: 512 })
+    meet(again, a)
+    expect(again.stops).toEqual(STOPPED)
+    expect(a.replica.store.liveCount).toBe(KEYS)
+  })
+
+  it('shrinks a cache with half the limit', () => {
+    const { a, b } = pairWith(CACHE)
+    unlinkAll(a, b)
+    meet(restart(b, { ...CACHE, memoryBytesMax: LIMIT / 2 }), a)
+    expect(a.replica.memory.report.limitBytes).toBe(LIMIT / 2)
+  })
+})
+
+describe('a default limit below the data', () => {
+  it('is raised after an upgrade, and again at the next restart', () => {
+    const { b } = pairWith({})
+    const upgraded = restart(b, SMALL_DEFAULT)
+    runHeartbeats(3, upgraded)
+    const again = restart(upgraded, SMALL_DEFAULT, checkpointOf(upgraded))
+    runHeartbeats(3, again)
+    for (const node of [upgraded, again]) {
+      expect(node.replica.memory.report.limitBytes).toBe(60_000)
+      expect(refusalOf(node, put('new'))).toBeUndefined()
+    }
+  })
+
+  it('is raised on a node without a disk that joins a version without limits', () => {
+    const { a, b } = pairWith({ pieceBytesMax: 1_000 })
+    const c = newcomer('c', a, SMALL_DEFAULT)
+    for (const node of [a, b, c]) node.features = []
+    meet(c, a, b)
+    expect(c.stops).toEqual([])
+    expect(refusalOf(c, put('new'))).toBeUndefined()
+  })
+
+  it('is not raised on a node that has been filled up to it', () => {
+    const { a } = clusterWith({ a: SMALL_DEFAULT })
+    fill(a)
+    for (const log of [a.records, checkpointOf(a)])
+      expect(restart(a, SMALL_DEFAULT, log).replica.memory.report.limitBytes).toBe(20_000)
+  })
+})
