@@ -11,6 +11,7 @@ import { catchUp, catchUpMixed } from './proof/catch-up.ts'
 import { death } from './proof/death.ts'
 import { deploys } from './proof/deploys.ts'
 import { memory } from './proof/memory.ts'
+import { FAULT_KINDS } from './proof/memory/fault-plan.ts'
 import { merged } from './proof/merged.ts'
 import { pages } from './proof/pages.ts'
 import { secrets } from './proof/secrets.ts'
@@ -38,7 +39,7 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     run: deploys,
   },
   memory: {
-    about: 'three nodes with a limit of 256 MiB are killed, paused, cut off and replaced under load, for 30 minutes',
+    about: 'three full caches in containers of 384 MiB endure faults and demanding clients, for 45 minutes',
     run: memory,
   },
   merged: {
@@ -64,6 +65,8 @@ const argv = yargs(hideBin(process.argv))
   .option('rounds', { type: 'number', describe: 'death, merged, pages, text: number of faults; deploys: their number' })
   .option('seconds', { type: 'number', describe: 'memory, upgrade, secrets: duration of the writes, s' })
   .option('sessions', { type: 'number', describe: 'memory: new sessions of 4 kB a second' })
+  .option('cache-kb', { type: 'number', describe: 'memory: writes to the cache, kB a second' })
+  .option('faults', { type: 'array', choices: FAULT_KINDS, describe: 'memory: begins with these faults' })
   .option('seed', { type: 'number', describe: 'memory: repeats the faults of an earlier run' })
   .option('plot', { type: 'string', describe: 'memory: the file for the plot, SVG (default: in the temporary folder)' })
   .option('release', { type: 'string', describe: 'upgrade, catch-up-mixed: the commit of one release, instead of all' })

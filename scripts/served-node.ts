@@ -14,6 +14,8 @@ export interface ServeOptions {
   /** The program, for another version than this one. */
   readonly main?: string
   readonly env?: Readonly<Record<string, string>>
+  /** A command that starts the node, for example in a cgroup. It must not fork. */
+  readonly inside?: readonly string[]
 }
 
 export class ServedNode extends Subprocess {
@@ -21,8 +23,12 @@ export class ServedNode extends Subprocess {
   #client: Client<string> | undefined
 
   /** Resolves when the node is ready. If the node ends before, rejects with its last error. */
-  static async start(scope: Scope, { flags = [], main = COMMAND_LINE, env }: ServeOptions): Promise<ServedNode> {
-    const node = new ServedNode(process.execPath, [...EXIT_WITH_PARENT_FLAGS, main, 'serve', ...flags], {
+  static async start(
+    scope: Scope,
+    { flags = [], main = COMMAND_LINE, env, inside = [] }: ServeOptions,
+  ): Promise<ServedNode> {
+    const [program = '', ...args] = [...inside, process.execPath, ...EXIT_WITH_PARENT_FLAGS, main, 'serve', ...flags]
+    const node = new ServedNode(program, args, {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     })

@@ -4,7 +4,7 @@ import { connect, string } from '../../src/client/index.ts'
 import type { Scope } from '../scope.ts'
 import { FollowedLoad } from './followed-load.ts'
 import { type Build, type Release, unpackRelease } from './release.ts'
-import { type FlagsOf, ServedCluster } from './served-cluster.ts'
+import { ServedCluster } from './served-cluster.ts'
 
 interface ReleaseCluster {
   readonly released: Build
@@ -16,7 +16,7 @@ interface ReleaseCluster {
 interface ReleaseClusterOptions {
   /** For the client of this version. */
   readonly secret?: string
-  readonly flagsOf?: FlagsOf
+  readonly flagsOf?: (at: number) => readonly string[]
   /** The pause of each lane of the load after a key. Without one, the load uses all processor time. */
   readonly pauseMs?: number
 }
@@ -28,7 +28,7 @@ export async function startReleaseCluster(
 ): Promise<ReleaseCluster> {
   const released = await unpackRelease(release)
   scope.defer(released.remove)
-  const cluster = await ServedCluster.start(scope, { main: released.main }, flagsOf)
+  const cluster = await ServedCluster.start(scope, { main: released.main }, (at) => ({ flags: flagsOf?.(at) ?? [] }))
   const old = released.connect(cluster.urls, { codec: string })
   const closeOldClient = (): Promise<void> => old.close()
   scope.defer(closeOldClient)

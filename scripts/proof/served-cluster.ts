@@ -10,28 +10,30 @@ import { until } from '../until.ts'
 export const NODES = 3
 const SETTLE_MS = 30_000
 
-/** Flags that a node gets at each of its starts, by its index. */
-export type FlagsOf = (at: number) => readonly string[]
+/** Options that a node gets at each of its starts, by its index. */
+export type OptionsOf = (at: number) => ServeOptions
 
 export class ServedCluster {
   readonly urls: readonly string[]
   /** Holds the data folders, each under the name of its node. */
   readonly folder: string
   readonly nodes: ServedNode[] = []
+  /** The names with which the nodes start. */
+  readonly names: string[] = Array.from({ length: NODES }, (_, at) => `n${at + 1}`)
   readonly #scope: Scope
   readonly #addresses: readonly string[]
-  readonly #flagsOf: FlagsOf
+  readonly #optionsOf: OptionsOf
 
-  private constructor(scope: Scope, ports: readonly number[], flagsOf: FlagsOf) {
+  private constructor(scope: Scope, ports: readonly number[], optionsOf: OptionsOf) {
     this.#scope = scope
-    this.#flagsOf = flagsOf
+    this.#optionsOf = optionsOf
     this.#addresses = ports.map((port) => `127.0.0.1:${port}`)
     this.urls = this.#addresses.map((address) => `ws://${address}`)
     this.folder = scope.folder('proof')
   }
 
-  static async start(scope: Scope, options: ServeOptions, flagsOf: FlagsOf = () => []): Promise<ServedCluster> {
-    const cluster = new ServedCluster(scope, await freePorts(NODES), flagsOf)
+  static async start(scope: Scope, options: ServeOptions, optionsOf: OptionsOf = () => ({})): Promise<ServedCluster> {
+    const cluster = new ServedCluster(scope, await freePorts(NODES), optionsOf)
     await Promise.all(cluster.urls.map((_, at) => cluster.restart(at, options)))
     return cluster
   }
@@ -39,11 +41,16 @@ export class ServedCluster {
   /** Stops a node if it runs, and starts it with these options. Nodes count from 0. */
   async restart(at: number, options: ServeOptions = {}): Promise<void> {
     await this.nodes[at]?.stop()
-    const name = `n${at + 1}`
-    const own = ['--name', name, '--listen', this.#addresses[at] ?? '', '--data-dir', join(this.folder, name)]
+    const name = this.names[at] ?? ''
+    const lasting = this.#optionsOf(at)
+    const own = ['--name', name, '--listen', this.#addresses[at] ?? '', '--data-dir', this.dataDirOf(at)]
     const common = ['--seeds', this.#addresses.join(), '--log-level', 'warn']
-    const flags = [...own, ...common, ...this.#flagsOf(at), ...(options.flags ?? [])]
-    this.nodes[at] = await ServedNode.start(this.#scope, { ...options, flags })
+    const flags = [...own, ...common, ...(lasting.flags ?? []), ...(options.flags ?? [])]
+    this.nodes[at] = await ServedNode.start(this.#scope, { ...lasting, ...options, flags })
+  }
+
+  dataDirOf(at: number): string {
+    return join(this.folder, this.names[at] ?? '')
   }
 
   /** Resolves when every node has a link to all others. */

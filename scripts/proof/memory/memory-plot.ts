@@ -28,7 +28,10 @@ const FAULT_COLORS: Readonly<Record<FaultKind, string>> = {
   kill: '#f6c6c0',
   pause: '#fbe7a8',
   partition: '#c8e6c9',
-  replace: '#d9ccf0',
+  wipe: '#d9ccf0',
+  replace: '#bfe0f5',
+  abandon: '#e0cdb8',
+  backup: '#e2e2e2',
 }
 
 export function memoryPlot(plot: Plot): string {
@@ -51,7 +54,7 @@ function legend(): string[] {
     ...Object.entries(FAULT_COLORS).map(([name, color]) => [name, `<path d="M0 -10h20v12h-20z" fill="${color}"/>`]),
   ]
   return marks.map(([name, mark], at) => {
-    return `<g transform="translate(${LEFT + 110 * at} 42)">${mark}<text x="26">${name}</text></g>`
+    return `<g transform="translate(${LEFT + 92 * at} 42)">${mark}<text x="26">${name}</text></g>`
   })
 }
 

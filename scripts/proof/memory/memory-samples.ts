@@ -1,6 +1,7 @@
-/** Samples the memory of each node once a second, as Linux and as the node count it, and sums the counters of all runs. */
+/** Samples the memory of each node, as Linux and as the node count it, and its disk use. Sums the counters of all runs. */
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, type StatusReport } from '../../../src/client/index.ts'
 import { storeErrorOf } from '../../chaos/ledger.ts'
@@ -10,6 +11,8 @@ import type { Scope } from '../../scope.ts'
 import type { ServedCluster } from '../served-cluster.ts'
 
 const INTERVAL_MS = 1_000
+/** The peak at the end of a checkpoint is brief. */
+const DISK_INTERVAL_MS = 100
 
 export interface Sample {
   /** Since the first sample. */
@@ -24,6 +27,11 @@ export class MemorySamples {
   readonly byNode: readonly Sample[][]
   /** The greatest resident memory of each node, also between two samples. */
   readonly peakBytes: number[]
+  readonly peakDiskBytes: number[]
+  /** The greatest `countedBytes` of any node. */
+  peakCountedBytes = 0
+  /** The memory of the entries, in all samples since the first eviction. */
+  readonly fullStoreBytes: number[] = []
   /** The latest stable time that each node has reported, ms since 1970. */
   readonly stableTimesMs: number[]
   readonly #beganMs = machineMs()
@@ -34,6 +42,7 @@ export class MemorySamples {
     this.#cluster = cluster
     this.byNode = cluster.urls.map(() => [])
     this.peakBytes = cluster.urls.map(() => 0)
+    this.peakDiskBytes = cluster.urls.map(() => 0)
     this.stableTimesMs = cluster.urls.map(() => 0)
     const clients = cluster.urls.map((url) => scope.keep(connect(url, { discover: false, timeout: 2 * INTERVAL_MS })))
     const stop = startLanes(clients.length, async (_, node) => {
@@ -41,6 +50,8 @@ export class MemorySamples {
       await Promise.all([status?.then((report) => this.#add(node, report)), sleep(INTERVAL_MS)])
     })
     scope.defer(stop)
+    const diskTimer = setInterval(() => this.#measureDisks(), DISK_INTERVAL_MS)
+    scope.defer(() => clearInterval(diskTimer))
   }
 
   get elapsedMs(): number {
@@ -61,8 +72,20 @@ export class MemorySamples {
     if (status !== undefined && memory !== undefined) this.#latestOfRuns.set(status.origin, status)
     if (status !== undefined) this.stableTimesMs[node] = status.stableTimeMs ?? 0
     const countedBytes = memory && memory.usedBytes + memory.transferBytes
+    this.peakCountedBytes = Math.max(this.peakCountedBytes, countedBytes ?? 0)
+    if (memory !== undefined && this.total('keysEvicted') > 0) this.fullStoreBytes.push(memory.usedBytes)
     this.byNode[node]?.push({ atMs: this.elapsedMs, residentBytes: this.residentBytes(node), countedBytes })
     this.peakBytes[node] = Math.max(this.peakBytes[node] ?? 0, this.#figureOf(node, 'VmHWM') ?? 0)
+  }
+
+  #measureDisks(): void {
+    for (const [node, peakBytes] of this.peakDiskBytes.entries()) {
+      const folder = this.#cluster.dataDirOf(node)
+      const names = existsSync(folder) ? readdirSync(folder) : []
+      let bytes = 0
+      for (const name of names) bytes += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0
+      this.peakDiskBytes[node] = Math.max(peakBytes, bytes)
+    }
   }
 
   #figureOf(node: number, name: 'VmRSS' | 'VmHWM'): number | undefined {

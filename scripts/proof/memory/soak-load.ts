@@ -30,6 +30,7 @@ const COUNTERS = 10
 const CHECKED_LANES = 4
 const CHECKED_REST_MS = 160
 const CALL_MS = 10_000
+const BARRIER_MS = 30_000
 /** A deleted value that came back on some nodes only must be gone again after this time. */
 const REPAIR_MS_MAX = 60_000
 
@@ -58,7 +59,7 @@ export class SoakLoad {
 
   async start(sessionsPerSecond: number): Promise<void> {
     for (let from = 0; from < PAGES; from += PAGES_PER_BATCH)
-      await this.#anyNode()[0].batch(putsOf('page/', from, PAGES_PER_BATCH, PAGE_VALUE), {
+      await this.anyNode()[0].batch(putsOf('page/', from, PAGES_PER_BATCH, PAGE_VALUE), {
         ack: 'all',
         timeout: 60_000,
       })
@@ -68,7 +69,7 @@ export class SoakLoad {
 
   resumeChecked(): void {
     this.#stopChecked = startLanes(CHECKED_LANES, async () => {
-      this.outcomes.add(await this.records.write(...this.#anyNode()))
+      this.outcomes.add(await this.records.write(...this.anyNode()))
       await this.#increment()
       await sleep(CHECKED_REST_MS)
     })
@@ -89,7 +90,7 @@ export class SoakLoad {
       await sleep(1_000)
       views = await readViews()
     }
-    await this.records.check(views, this.#anyNode()[0])
+    await this.records.check(views, this.anyNode()[0])
     for (const [node, client] of this.#clients.entries()) {
       for (const [at, tally] of this.#tallies.entries())
         tally.check(`counter ${at} of n${node + 1}`, await client.counter(`counter/${at}`).get())
@@ -97,6 +98,13 @@ export class SoakLoad {
       for await (const entries of client.admin.scanEntries({ prefix: 'page/' })) pages += entries.length
       if (pages !== PAGES) throw new Error(`n${node + 1} has ${pages} of ${PAGES} pages`)
     }
+  }
+
+  /** Whether a new write of each node, and therefore all its earlier ones, reaches the disks of all nodes in time. */
+  async reachesAllDisks(): Promise<boolean> {
+    const options = { ack: this.#clients.length, timeout: BARRIER_MS }
+    const writes = this.#clients.map((client, node) => this.succeeds(client.put(`barrier/${node}`, '', options)))
+    return (await Promise.all(writes)).every(Boolean)
   }
 
   #startSessions(perSecond: number): void {
@@ -108,17 +116,18 @@ export class SoakLoad {
       const puts = putsOf('session/', next, SESSIONS_PER_BATCH, SESSION_VALUE, SESSION_TTL_MS)
       next += SESSIONS_PER_BATCH
       await sleep(dueMs - machineMs())
-      if (await this.#succeeds(this.#anyNode()[0].batch(puts))) this.sessions += puts.length
+      if (await this.succeeds(this.anyNode()[0].batch(puts))) this.sessions += puts.length
     })
   }
 
   async #increment(): Promise<void> {
     const at = Math.floor(this.#rng() * COUNTERS)
-    const call = this.#anyNode()[0].counter(`counter/${at}`).add(1)
-    if (await this.#succeeds(this.#tallies[at]?.record(call) ?? call)) this.increments++
+    const call = this.anyNode()[0].counter(`counter/${at}`).add(1)
+    if (await this.succeeds(this.#tallies[at]?.record(call) ?? call)) this.increments++
   }
 
-  async #succeeds(call: Promise<unknown>): Promise<boolean> {
+  /** Counts the outcome of a call. */
+  async succeeds(call: Promise<unknown>): Promise<boolean> {
     const outcome = await call.then(
       () => 'ok',
       (error) => storeErrorOf(error).code,
@@ -127,7 +136,7 @@ export class SoakLoad {
     return outcome === 'ok'
   }
 
-  #anyNode(): readonly [client: Client<string>, node: number] {
+  anyNode(): readonly [client: Client<string>, node: number] {
     const node = [...this.serving][Math.floor(this.#rng() * this.serving.size)] ?? 0
     return [this.#clients[node] as Client<string>, node]
   }

@@ -52,7 +52,7 @@ export class LeaseWorkload implements Workload {
 }
 
 /** Checks the grants of one lease. All holders are in this process, so they share a clock. */
-class Contest {
+export class Contest {
   grants = 0
   readonly #name: string
   #latest: Lease | undefined
@@ -63,7 +63,7 @@ class Contest {
     this.#name = name
   }
 
-  async hold({ client }: Caller, work: (lease: Lease) => Promise<void>): Promise<StepOutcome> {
+  async hold({ client }: Pick<Caller, 'client'>, work: (lease: Lease) => Promise<void>): Promise<StepOutcome> {
     await using lease = await client.acquire(this.#name, { leaseMs: LEASE_MS, timeout: WAIT_MS })
     // The grant may have arrived after its end, if this process had to wait for a processor.
     if (!lease.isHeld) return 'retry'

@@ -1,0 +1,68 @@
+/**
+ * A memory limit for the process of one node: a child of this process's control group, which the kernel enforces. Where
+ * none can be created, the node is only told that it has this much memory.
+ */
+
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { messageOf, type Say } from '../../part.ts'
+import type { Scope } from '../../scope.ts'
+import type { ServeOptions } from '../../served-node.ts'
+
+const V1_FILES = { limit: 'memory.limit_in_bytes', swap: 'memory.swappiness', events: 'memory.oom_control' }
+const V2_FILES = { limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' }
+const REMOVE_ATTEMPTS = 100
+const REMOVE_PAUSE_MS = 50
+
+export interface Container {
+  readonly isEnforced: boolean
+  /** Starts a node inside. */
+  readonly options: ServeOptions
+  /** The processes that the kernel has killed for lack of memory. */
+  kills(): number
+}
+
+/** The scope removes the container, after the processes that were started later. */
+export function createContainer(say: Say, scope: Scope, name: string, bytes: number): Container {
+  try {
+    return createCgroup(scope, name, bytes)
+  } catch (error) {
+    say(`WARNING: no cgroup for ${name}, so the kernel does not enforce its container (${messageOf(error)})`)
+    const preload = `--import=data:text/javascript,process.constrainedMemory=()=>${bytes}`
+    // V8 chooses this size of its young generation in a small container.
+    return {
+      isEnforced: false,
+      options: { env: { NODE_OPTIONS: `${preload} --max-semi-space-size=1` } },
+      kills: () => 0,
+    }
+  }
+}
+
+function createCgroup(scope: Scope, name: string, bytes: number): Container {
+  const membership = readFileSync('/proc/self/cgroup', 'utf8')
+  const v1Group = /^\d+:memory:(.*)$/m.exec(membership)?.[1]
+  const v2Group = /^0::(.*)$/m.exec(membership)?.[1] ?? ''
+  const [parent, files] = v1Group === undefined ? [v2Group, V2_FILES] : [join('memory', v1Group), V1_FILES]
+  const folder = join('/sys/fs/cgroup', parent, `hearsay-soak-${process.pid}-${name}`)
+  mkdirSync(folder)
+  scope.defer(() => removeCgroup(folder))
+  writeFileSync(join(folder, files.limit), `${bytes}`, { flag: 'r+' })
+  if (existsSync(join(folder, files.swap))) writeFileSync(join(folder, files.swap), '0')
+  return {
+    isEnforced: true,
+    options: { inside: ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', folder] },
+    kills: () => Number(/^oom_kill (\d+)$/m.exec(readFileSync(join(folder, files.events), 'utf8'))?.[1] ?? 0),
+  }
+}
+
+/** A killed process needs a moment to leave its group. The pauses block, because an exiting process awaits nothing. */
+function removeCgroup(folder: string): void {
+  for (let attempt = 1; existsSync(folder); attempt++) {
+    try {
+      rmdirSync(folder)
+    } catch (error) {
+      if (attempt === REMOVE_ATTEMPTS) throw error
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, REMOVE_PAUSE_MS)
+    }
+  }
+}

@@ -1,0 +1,48 @@
+/** Carries out the faults of the soak. */
+
+import { execFile } from 'node:child_process'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { COMMAND_LINE } from '../../../src/cli/demo/spawn-node.ts'
+import type { ServedCluster } from '../served-cluster.ts'
+import { type Fault, LOSING_DISK, VETERAN } from './fault-plan.ts'
+
+/** Returns the function that ends the fault. */
+export async function inject(cluster: ServedCluster, { kind, victim }: Fault): Promise<() => unknown> {
+  const node = cluster.nodes[victim]
+  const name = cluster.names[victim] ?? ''
+  const refuse = (names: readonly string[]): Promise<void> =>
+    cluster.withClient(victim, (client) => client.admin.fault(names))
+  switch (kind) {
+    case 'partition':
+      await refuse(cluster.names.filter((other) => other !== name))
+      return () => refuse([])
+    case 'pause':
+      node?.pause()
+      return () => node?.resume()
+    case 'backup':
+      return () => backUp(cluster, victim)
+    case 'kill':
+    case 'wipe':
+    case 'replace':
+    case 'abandon':
+      await node?.kill()
+      if (LOSING_DISK.includes(kind)) rmSync(cluster.dataDirOf(victim), { recursive: true })
+      if (kind === 'replace' || kind === 'abandon') cluster.names[victim] = `n${victim + 1}-after-${node?.child.pid}`
+      return async () => {
+        await cluster.restart(victim)
+        if (kind === 'replace') await cluster.withClient(VETERAN, (client) => client.admin.forget(name))
+      }
+  }
+}
+
+/** Rejects unless the backup succeeds and is intact. */
+async function backUp(cluster: ServedCluster, node: number): Promise<void> {
+  const hearsay = (...args: string[]): Promise<unknown> =>
+    promisify(execFile)(process.execPath, [COMMAND_LINE, ...args])
+  const file = join(cluster.folder, 'soak.backup')
+  await hearsay('backup', cluster.urls[node] ?? '', file)
+  await hearsay('log', 'verify', file)
+  rmSync(file)
+}
