@@ -9,6 +9,7 @@ import { size } from '../model/byte-size.ts'
 import type { Change } from '../model/write-request.ts'
 import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
+import { deadShareMaxAt } from '../store/table/dead-space.ts'
 import { Admission, type AdmissionParts } from './admission.ts'
 import { Backlog } from './backlog.ts'
 import { MemoryLimits } from './memory-limits.ts'
@@ -18,8 +19,6 @@ import { TransferRoom } from './transfer-room.ts'
 const TRANSFER_SHARE = 1 / 4
 /** Smaller snapshots stay even at the ceiling, since an exchange may bring the deletes that end the shortage. */
 const SNAPSHOT_SHARE_MIN = 1 / 16
-/** Above this share of the limit the store tolerates less dead space. */
-const TIGHT_SHARE = 2 / 3
 /** The log tells of a change of the state at most this often, ms. */
 const LOGGED_EVERY_MS = 10_000
 
@@ -118,13 +117,14 @@ export class MemoryGuard {
   beforeReplay(): void {
     const { store } = this.#context.state
     const { ownBytes } = this.limits
-    store.records.isTight = ownBytes > 0 && store.memoryBytes > TIGHT_SHARE * ownBytes
+    store.records.deadShareMax = deadShareMaxAt(ownBytes > 0 ? store.memoryBytes / ownBytes : 0)
   }
 
   tick({ monoMs }: Now): void {
     const { state, effects } = this.#context
     const { store } = state
-    store.records.isTight = store.memoryBytes > TIGHT_SHARE * this.limits.smallest.bytes
+    const fullness = (store.memoryBytes + this.transfers.usedBytes) / this.limits.smallest.bytes
+    store.records.deadShareMax = deadShareMaxAt(fullness)
     this.#admission.tick(monoMs)
     if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return
     this.#loggedState = this.#state

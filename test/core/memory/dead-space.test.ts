@@ -47,7 +47,7 @@ describe('a nearly full node', () => {
     node.writeAll(KEYS.map((key) => put(key, VALUE_BYTES)))
     overwrite(node, 1)
     const replayed = new ReplicaBench('a', { ...NEARLY_FULL, log: node.records })
-    expect(replayed.replica.store.records.isTight).toBe(true)
+    expect(replayed.replica.store.records.deadShareMax).toBe(1 / 8)
   })
 })
 

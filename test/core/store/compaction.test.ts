@@ -41,11 +41,11 @@ function allocatedBytes({ records }: Store): number {
 describe('compaction', () => {
   it('changes no entry, no frozen list, no snapshot and no value that was handed out', () => {
     fc.assert(
-      fc.property(fc.nat(), fc.boolean(), (seed, isTight) => {
+      fc.property(fc.nat(), fc.constantFrom(1 / 3, 1 / 8, 1 / 32), (seed, deadShareMax) => {
         const rng = seededRng(seed)
         const below = (max: number): number => Math.floor(rng() * max)
         const store = newStore()
-        store.records.isTight = isTight
+        store.records.deadShareMax = deadShareMax
         const held = new Map<string, Entry>()
         const reads: [found: Iterable<Entry>, expected: string][] = []
         const readAll = (): void => {

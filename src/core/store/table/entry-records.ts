@@ -10,6 +10,7 @@ import type { OriginId } from '../../model/origin.ts'
 import { LoggedValues } from '../../protocol/logged-values.ts'
 import { Chunks } from './chunks.ts'
 import { copyWords } from './copy-bytes.ts'
+import { deadShareMaxAt } from './dead-space.ts'
 import { isKeyAt, writeKey } from './key-bytes.ts'
 import {
   AGREED,
@@ -39,9 +40,6 @@ const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
 const VALUE_BYTES_MAX = 16 * 1024 * 1024
 /** The same in a store of several GiB, which needs the room in its chunks for short values. */
 const SHORT_VALUE_BYTES_MAX = 4_096
-/** Above this share of dead space, chunks are emptied: usually, and near the memory limit. */
-const DEAD_SHARE_MAX = 1 / 3
-const TIGHT_DEAD_SHARE_MAX = 1 / 8
 /** Less dead space is left to later writes, words. */
 const IDLE_DEAD_WORDS_MIN = 2 ** 18
 /** Words of records that one slice of `compact` examines. */
@@ -68,8 +66,8 @@ export class EntryRecords extends RecordReader {
   /** The chunk whose living records are moved out, and the position reached in it. */
   #leaving = -1
   #leavingAt = 0
-  /** Memory is short, so the table tolerates less dead space, and writes take longer. */
-  isTight = false
+  /** Above this share of dead space, chunks are emptied. */
+  deadShareMax: number = deadShareMaxAt(0)
 
   constructor() {
     super()
@@ -234,22 +232,18 @@ export class EntryRecords extends RecordReader {
     const size = sizeAt(words, at)
     if (this.#chunks.kill(chunk, size)) this.#released(chunk)
     // To keep pace, a change must examine more words than it leaves behind, divided by the share of dead space.
-    if (this.#hasTooMuchDeadSpace) this.#reclaim(size + size / this.#deadShareMax)
-  }
-
-  get #deadShareMax(): number {
-    return this.isTight ? TIGHT_DEAD_SHARE_MAX : DEAD_SHARE_MAX
+    if (this.#hasTooMuchDeadSpace) this.#reclaim(size + size / this.deadShareMax)
   }
 
   get #hasTooMuchDeadSpace(): boolean {
-    return this.#chunks.deadWords > this.#deadShareMax * this.#chunks.usedWords
+    return this.#chunks.deadWords > this.deadShareMax * this.#chunks.usedWords
   }
 
   /** Moves living records until it has examined this many words. Returns false if no chunk is worth the work. */
   #reclaim(examined: number): boolean {
     const chunks = this.#chunks
     if (this.#leaving < 0) {
-      this.#leaving = chunks.chooseToEmpty(this.#deadShareMax / 2)
+      this.#leaving = chunks.chooseToEmpty(this.deadShareMax / 2)
       this.#leavingAt = 0
     }
     const chunk = this.#leaving

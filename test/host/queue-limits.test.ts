@@ -1,0 +1,52 @@
+/** The queues of a host keep no more memory than their limits allow. */
+
+import { expect, it } from 'vitest'
+import type { Disk, Link } from '../../src/core/ports.ts'
+import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
+import { SendQueue } from '../../src/host/links/send-queue.ts'
+import { survivorsOf } from '../suites/garbage.ts'
+import { DiskStage, put, textOf } from './disk-stage.ts'
+
+/** Delays each write to the disk by the present result of `delayMs`. */
+function slowDown(stage: DiskStage, disk: Disk, delayMs: () => number): Disk {
+  const open = disk.open.bind(disk)
+  disk.open = (name, create, done) =>
+    open(name, create, (error, file) => {
+      const write = file?.write.bind(file)
+      if (file !== undefined) file.write = (...what) => void stage.time.after(delayMs(), () => write?.(...what))
+      done(error, file)
+    })
+  return disk
+}
+
+it("a node with a slow disk queues a limited amount of its peer's writes, and pulls the rest later", async () => {
+  const stage = new DiskStage()
+  let delayMs = 0
+  const disk = slowDown(stage, stage.disk().mount(), () => delayMs)
+  const slow = stage.host('a', disk, [], { limits: { ...HOST_DEFAULTS, logQueueBytesMax: 10_000 } })
+  const peer = stage.host('b', undefined, ['a'])
+  await stage.time.advance(3_000)
+  delayMs = 2_000
+  for (let n = 1; n <= 50; n++) {
+    put(peer.host, `k${n}`, 'x'.repeat(1_000))
+    await stage.time.advance(10)
+  }
+  expect(slow.host.logPendingBytes).toBeLessThan(12_000)
+  delayMs = 0
+  await stage.time.advance(10_000)
+  expect(textOf(slow.host, 'k50')).toHaveLength(1_000)
+})
+
+it('a send queue frees a sent frame while others still wait', async () => {
+  const link = { queuedBytes: 1, send: (): void => void link.queuedBytes++ }
+  const queue = new SendQueue(link as Partial<Link> as Link, 0)
+  const frames = Array.from({ length: 3 }, () => {
+    const frame = new Uint8Array(100)
+    queue.send(frame, false)
+    return new WeakRef(frame)
+  })
+  link.queuedBytes = 0
+  queue.drain()
+  expect(await survivorsOf(frames.slice(0, 1))).toBe(0)
+  expect(queue.queuedBytes).toBe(201)
+})
