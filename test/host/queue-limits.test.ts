@@ -23,18 +23,30 @@ it("a node with a slow disk queues a limited amount of its peer's writes, and pu
   const stage = new DiskStage()
   let delayMs = 0
   const disk = slowDown(stage, stage.disk().mount(), () => delayMs)
-  const slow = stage.host('a', disk, [], { limits: { ...HOST_DEFAULTS, logQueueBytesMax: 10_000 } })
+  const slow = stage.host('a', disk, [], { limits: { ...HOST_DEFAULTS, logQueueBytesMax: 1_000_000 } })
   const peer = stage.host('b', undefined, ['a'])
   await stage.time.advance(3_000)
   delayMs = 2_000
   for (let n = 1; n <= 50; n++) {
-    put(peer.host, `k${n}`, 'x'.repeat(1_000))
+    put(peer.host, `k${n}`, 'x'.repeat(50_000))
     await stage.time.advance(10)
   }
-  expect(slow.host.logPendingBytes).toBeLessThan(12_000)
+  expect(slow.host.logPendingBytes).toBeLessThan(1_100_000)
   delayMs = 0
+  await stage.time.advance(15_000)
+  expect(textOf(slow.host, 'k50')).toHaveLength(50_000)
+})
+
+it('a joining node copies at the pace of its disk, and drops no piece', async () => {
+  const stage = new DiskStage()
+  const source = stage.host('a', undefined)
+  await stage.time.advance(1_000)
+  for (let n = 1; n <= 100; n++) put(source.host, `k${n}`, 'x'.repeat(30_000))
+  const disk = slowDown(stage, stage.disk().mount(), () => 200)
+  const joiner = stage.host('b', disk, ['a'], { limits: { ...HOST_DEFAULTS, logQueueBytesMax: 2_000_000 } })
   await stage.time.advance(10_000)
-  expect(textOf(slow.host, 'k50')).toHaveLength(1_000)
+  expect(textOf(joiner.host, 'k100')).toHaveLength(30_000)
+  expect(joiner.host.status().counters.contentsShed).toBe(0)
 })
 
 it('a send queue frees a sent frame while others still wait', async () => {

@@ -1,13 +1,13 @@
 /** Prints the figures of a soak, and judges those that only the whole run can show. */
 
 import { quantile } from '../../bench/rounds.ts'
-import type { Say } from '../../part.ts'
-import { VETERAN } from './fault-plan.ts'
 import type { Counts } from '../../chaos/counts.ts'
+import type { Say } from '../../part.ts'
 import type { ServedCluster } from '../served-cluster.ts'
 import type { Application } from './application.ts'
 import type { CacheLoad } from './cache-load.ts'
 import type { Container } from './container.ts'
+import { VETERAN } from './fault-plan.ts'
 import type { FaultSpan } from './memory-plot.ts'
 import type { MemorySamples } from './memory-samples.ts'
 import type { SoakLoad } from './soak-load.ts'

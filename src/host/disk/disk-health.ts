@@ -22,7 +22,7 @@ const CONTENT_MESSAGES: ReadonlySet<Body['kind']> = new Set([
   'leanEntriesReply',
 ] as const)
 /** Messages that request such entries from a peer. */
-const REQUEST_MESSAGES: ReadonlySet<Body['kind']> = new Set([
+export const REQUEST_MESSAGES: ReadonlySet<Body['kind']> = new Set([
   'pull',
   'cellsRequest',
   'sumsRequest',

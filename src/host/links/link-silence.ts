@@ -32,7 +32,13 @@ export class LinkSilence {
     this.heardMs = nowMs
   }
 
-  /** Whether bytes have arrived since the latest call. */
+  /** The bytes of a complete frame must not be mistaken for a long frame that is still arriving. */
+  frameArrived(nowMs: number): void {
+    this.heardMs = nowMs
+    this.#receivedBytes = this.#link.receivedBytes
+  }
+
+  /** Whether bytes have arrived since the latest call or frame. */
   hasNewBytes(): boolean {
     const before = this.#receivedBytes
     this.#receivedBytes = this.#link.receivedBytes

@@ -402,7 +402,7 @@ export class PeerLinks {
 
   #frame(connection: Connection, bytes: Uint8Array): void {
     if (!this.#connections.has(connection)) return
-    connection.silence.heardMs = this.#options.clock.monoMs()
+    connection.silence.frameArrived(this.#options.clock.monoMs())
     this.counters.peerBytesReceived += bytes.length
     if (connection.isInOtherZone) this.counters.farBytesReceived += bytes.length
     let decoded: PeerHello | Signal | Message
