@@ -1,36 +1,32 @@
 /**
- * `/kv/KEY`: the value of a key as raw bytes, for curl, shell scripts and languages without a client. `/kv/` lists entries
- * as lines of JSON, in the format of `hearsay ls --values --json`. `?field=` and `?member=` change one element of a map,
+ * `/kv/KEY`: the value of a key as raw bytes, for curl, shell scripts and languages without a client.
+ * `?field=` and `?member=` change one element of a map,
  * set or ranking. No request replaces such a value by a plain one. With `?agree`, the voters decide on a request and its
  * conditions.
  */
 
-import { AGREED_READ, mayRead, mayReadRange, mayWrite, notAllowed } from '../access/rights.ts'
+import { AGREED_READ, mayRead, mayWrite, notAllowed } from '../access/rights.ts'
 import { toMs } from '../client/calls/time-span.ts'
 import { textOf } from '../client/codecs/codec.ts'
 import { changesType, typeChangeWords } from '../client/merged-type.ts'
-import { entryLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
-import type { DeleteOptions, Scan, Store, StoreEntry, Written } from '../client/store/store.ts'
+import type { DeleteOptions, Store, StoreEntry, Written } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
 import type { Version } from '../core/model/entry.ts'
 import { parseJson } from '../core/model/json-text.ts'
-import { prefixRange } from '../core/model/key-range.ts'
 import type { Ack } from '../core/model/write-request.ts'
 import type { MergedType } from '../core/values/reading.ts'
 import type { HostApi } from '../host/host-api.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import { TTL_MS_MAX } from '../wire/encoding/limits.ts'
 import type { Admitted } from './http-access.ts'
-import { errorAnswer, errorLine, NO_BODY, READ_METHODS, SAFE_HEADERS, wrongMethod } from './http-error.ts'
+import { errorAnswer, NO_BODY, SAFE_HEADERS, wrongMethod } from './http-error.ts'
 
 export const KEY_PATH = '/kv/'
 const BYTES = 'application/octet-stream'
-/** Lines that are sent together. */
-const PIECE_CHARS = 64 * 1024
 /** Attempts of an agreed write whose conditions still hold after other writes. Then it fails with `ERR_OVERLOADED`. */
 const ATTEMPTS_MAX = 32
 
-type KeyStore = Pick<Store<Uint8Array>, 'getEntry' | 'put' | 'delete' | 'scan' | 'map' | 'set' | 'ranking'>
+type KeyStore = Pick<Store<Uint8Array>, 'getEntry' | 'put' | 'delete' | 'map' | 'set' | 'ranking'>
 type TypeAt = (key: string) => MergedType | undefined
 
 const CURES: Readonly<Record<MergedType, string>> = {
@@ -50,11 +46,6 @@ export async function answerKey(
   const { method, query, headers } = request
   const typeAt: TypeAt = (at) => reads.mergedTypes({ gte: at, lte: at }, false, 1)[0]?.[1]
   const part = ['field', 'member'].find((name) => query.has(name))
-  if (key === '') {
-    checkQuery(query, ['prefix', 'limit', 'after'])
-    if (method === 'GET' || method === 'HEAD') return list(query, client, store, typeAt)
-    return wrongMethod(request, READ_METHODS, ': a write needs a key, as in /kv/KEY')
-  }
   switch (method) {
     case 'GET':
     case 'HEAD': {
@@ -194,59 +185,6 @@ function isAgreed(query: URLSearchParams): boolean {
 
 function versionChanged(): HearsayError {
   return new HearsayError('ERR_VERSION_CHANGED', 'the key does not have the expected version')
-}
-
-async function list(
-  query: URLSearchParams,
-  client: Pick<Admitted, 'rights'>,
-  store: KeyStore,
-  typeAt: TypeAt,
-): Promise<HttpAnswer> {
-  const prefix = query.get('prefix') ?? ''
-  const after = query.get('after')
-  const limit = query.get('limit')
-  if (limit !== null && !/^[1-9]\d{0,14}$/.test(limit))
-    throw new HearsayError('ERR_USAGE', `limit must be a positive integer, not ${JSON.stringify(limit)}`)
-  const range = { prefix, ...(after !== null && { gt: after }), ...(limit !== null && { limit: Number(limit) }) }
-  const checkRights = (): void => {
-    if (!mayReadRange(client.rights, prefixRange(prefix))) throw notAllowed('reading all keys with this prefix')
-  }
-  checkRights()
-  const scan = store.scan(range)
-  const pieces = linesOf(scan, checkRights, typeAt)
-  // A wrong prefix fails here, and not within the answer.
-  const first = await pieces.next()
-  const body = joined(first, pieces)
-  const closed = (): void => void scan.return?.()
-  return { status: 200, contentType: 'application/x-ndjson; charset=utf-8', headers: SAFE_HEADERS, body, closed }
-}
-
-async function* joined(first: IteratorResult<string>, rest: AsyncGenerator<string>): AsyncGenerator<string> {
-  try {
-    if (first.done !== true) yield first.value
-    yield* rest
-  } catch (error) {
-    if (!(error instanceof HearsayError)) throw error
-    // The status is sent already, so the last line tells the error.
-    yield errorLine(error)
-  }
-}
-
-/** `checkRights` throws when the token of the client has ended. */
-async function* linesOf(
-  entries: Scan<StoreEntry<Uint8Array>>,
-  checkRights: () => void,
-  typeAt: TypeAt,
-): AsyncGenerator<string> {
-  let piece = ''
-  for await (const entry of entries) {
-    piece += `${entryLine(entry, valueMember(entry.value, jsonLine(entry.value)), typeAt(entry.key))}\n`
-    if (piece.length < PIECE_CHARS) continue
-    yield piece
-    checkRights()
-    piece = ''
-  }
-  if (piece !== '') yield piece
 }
 
 /**

@@ -3,6 +3,7 @@
  * dashboard. Everything but the page itself obeys the rights of the client.
  */
 
+import type { StreamReader } from '../budget/stream-reader.ts'
 import type { Store } from '../client/store/store.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { DashboardSettings } from '../diagnosis/cluster-views.ts'
@@ -11,6 +12,7 @@ import type { HttpAnswer, HttpRequest, OnHttp } from '../transport/http-requests
 import { type Admitted, checkStatusRight, type HttpAccessOptions, httpAccess } from './http-access.ts'
 import { errorAnswer, READ_METHODS, SAFE_HEADERS, wrongMethod } from './http-error.ts'
 import { answerKey, KEY_PATH } from './http-keys.ts'
+import { answerList } from './http-list.ts'
 import { answerMemory, MEMORY_PATH } from './http-memory.ts'
 import { type DashboardPage, pageAnswer, wantsPage } from './http-page.ts'
 import { answerView, VIEW_PATHS, type ViewPath, type Views } from './http-views.ts'
@@ -18,6 +20,8 @@ import { answerWatch, brokenWatch, WATCH_PATH } from './http-watch.ts'
 
 interface HttpRoutesOptions extends HttpAccessOptions {
   readonly store: Store<Uint8Array>
+  /** The same store, whose watches go at the pace of this reader. */
+  storeFor(reader: StreamReader): Store<Uint8Array>
   readonly views: Views
   /** The page of the dashboard; `undefined`: the node has none. */
   page(): DashboardPage | undefined
@@ -82,11 +86,14 @@ async function serve(
 ): Promise<HttpAnswer> {
   const { api, store, views, metered } = options
   try {
-    if (!request.admit()) throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
+    // An operator needs the metrics most when the node is full.
+    if (route !== 'metrics' && !request.admit())
+      throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady
+    if (request.path === KEY_PATH) return answerList(request, client, api, options.timers)
     if (route === 'key') return await answerKey(request, client, store, api)
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
-    if (route === 'watch') return answerWatch(request, client, store, options.timers)
+    if (route === 'watch') return answerWatch(request, client, options.storeFor(request.connection), options.timers)
     if (route === 'memory') return await answerMemory(request, client.rights, api)
     if (route !== 'metrics') return await answerView(route, request, client.rights, views)
     checkStatusRight(client.rights)

@@ -9,7 +9,7 @@
 
 import { mayReadRange, notAllowed } from '../access/rights.ts'
 import { eventLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
-import type { Store, Watch } from '../client/store/store.ts'
+import type { Store, Watch, WatchEvent } from '../client/store/store.ts'
 import { NO_CURSOR, parseResumePoint } from '../client/store/watch-resume.ts'
 import { HearsayError } from '../core/errors.ts'
 import { prefixRange } from '../core/model/key-range.ts'
@@ -79,21 +79,30 @@ async function* events(
 ): AsyncGenerator<string> {
   try {
     if (padding !== '') yield padding
+    const arrived: string[] = []
+    // A suspended generator keeps its variables. An event passes through none, or an idle watch would hold its last value.
+    const arrive = ({ done, value }: IteratorResult<WatchEvent<Uint8Array>>): void => {
+      if (done !== true) arrived.push(eventText(value, watch))
+    }
+    const awaitEvent = (): Promise<void> => watch.next().then(arrive)
     while (true) {
-      const next = watch.next()
+      const next = awaitEvent()
       const isSilent = silenceBefore(next, timers)
       // Some libraries ignore an id without data, and others hand out the empty event.
       while (await isSilent()) yield `id: ${idOf(watch.cursor)}\nevent: cursor\ndata: {"type":"cursor"}\n\n`
-      const result = await next
-      if (result.done === true) return
-      const { value: event } = result
-      const id = 'cursor' in event ? event.cursor : watch.cursor
-      const line = eventLine(event, (value) => valueMember(value, jsonLine(value)))
-      yield `id: ${idOf(id)}\nevent: ${event.type}\ndata: ${line}\n\n`
+      await next
+      if (arrived.length === 0) return
+      yield arrived.pop() ?? ''
     }
   } catch (error) {
     yield* brokenBy(error)
   }
+}
+
+function eventText(event: WatchEvent<Uint8Array>, watch: Watch<Uint8Array>): string {
+  const id = 'cursor' in event ? event.cursor : watch.cursor
+  const line = eventLine(event, (value) => valueMember(value, jsonLine(value)))
+  return `id: ${idOf(id)}\nevent: ${event.type}\ndata: ${line}\n\n`
 }
 
 async function* brokenBy(error: unknown): AsyncGenerator<string> {

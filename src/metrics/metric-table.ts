@@ -3,6 +3,7 @@
  * docs/monitoring.md repeats the table, and a test compares the two. A metric has no samples while its value is unknown.
  */
 
+import type { ConnectionsReport } from '../budget/connection-budget.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import type { ActivityReport } from '../host/reports/activity-report.ts'
 import type { DurationCounts } from '../host/reports/duration-histogram.ts'
@@ -10,7 +11,7 @@ import type { DurationCounts } from '../host/reports/duration-histogram.ts'
 /** The reports of a node, read at one moment. */
 export interface NodeReading {
   readonly status: StatusReport
-  readonly activity: ActivityReport
+  readonly activity: ActivityReport & { readonly connections?: ConnectionsReport }
 }
 
 export interface Sample {
@@ -166,6 +167,31 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     'hearsay_lost_updates_total',
     'Values overwritten by a concurrent write whose author had not seen them.',
     ({ status }) => ifRead(status, status.conflicts),
+  ),
+  gauge(
+    'hearsay_clients',
+    'Open client connections of all protocols.',
+    ({ activity }) => activity.connections?.clients,
+  ),
+  gauge(
+    'hearsay_connection_memory_bytes',
+    'Memory that client connections hold.',
+    ({ activity }) => activity.connections?.usedBytes,
+  ),
+  gauge(
+    'hearsay_connection_budget_bytes',
+    'Memory budget for all client connections.',
+    ({ activity }) => activity.connections?.budgetBytes,
+  ),
+  counter(
+    'hearsay_clients_disconnected_total',
+    'Clients that were disconnected because of the memory that they held.',
+    ({ activity }) => activity.connections?.disconnected,
+  ),
+  counter(
+    'hearsay_clients_refused_total',
+    'Clients that were refused because the node had its maximum of connections.',
+    ({ activity }) => activity.connections?.refused,
   ),
   gauge('hearsay_watches', 'Open watches at this node.', ({ activity }) => activity.watches),
   gauge('hearsay_leases_held', 'Leases that callers of this node hold.', ({ activity }) => activity.leasesHeld),

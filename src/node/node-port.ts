@@ -6,6 +6,8 @@
 import { readFileSync } from 'node:fs'
 import type { PageRule } from '../access/pages.ts'
 import type { Access } from '../access/secret.ts'
+import type { ConnectionAccount } from '../budget/connection-account.ts'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import { connectWith } from '../client/connect-with-secrets.ts'
 import type { Link, LinkEvents, Logger } from '../core/ports.ts'
@@ -14,6 +16,7 @@ import type { Host } from '../host/host.ts'
 import { READ_METHODS, SAFE_HEADERS, wrongMethod } from '../http/http-error.ts'
 import type { DashboardPage } from '../http/http-page.ts'
 import { httpRoutes } from '../http/http-routes.ts'
+import type { MeteredNode } from '../metrics/metrics-registry.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
 import { createSessions } from '../server/session.ts'
 import type { HttpAnswer, HttpRequest, OnHttp } from '../transport/http-requests.ts'
@@ -43,17 +46,23 @@ interface NodePortOptions {
 
 export class NodePort {
   #host: Host | undefined
-  #serveClient: ((link: Link) => LinkEvents) | undefined
+  #serveClient: ReturnType<typeof createSessions> | undefined
   #routes: OnHttp = () => undefined
   #views: ClusterViews | undefined
   #hasStarted = false
+  readonly #budget: ConnectionBudget
+
+  constructor(budget: ConnectionBudget) {
+    this.#budget = budget
+  }
 
   listen(address: ReturnType<typeof parseListen>, access: NodeAccess, logger: Logger): Promise<Listening> {
     return listenWs({
       ...LINK_LIMITS,
       ...address,
       connectionsMax: CONNECTIONS_MAX,
-      onLink: (path, link) => this.#accept(path, link),
+      budget: this.#budget,
+      onLink: (path, link, account) => this.#accept(path, link, account),
       onHttp: (request) =>
         answerHealth(request, () => this.#unready) ?? this.#routes(request) ?? answerEarly(request, this.#host),
       tls: access.takesTls ? access : undefined,
@@ -70,15 +79,16 @@ export class NodePort {
       nodes: () => host.members().flatMap(({ name, address }) => (address === '' ? [] : [{ name, url: address }])),
     })
     this.#host = host
-    this.#serveClient = createSessions({ ...common, frameBytesMax: FRAME_BYTES_MAX })
+    this.#serveClient = createSessions({ ...common, budget: this.#budget, frameBytesMax: FRAME_BYTES_MAX })
     this.#views = views
     this.#routes = httpRoutes({
       ...common,
       store: embeddedStore(host, bytes, async () => {}),
+      storeFor: (reader) => embeddedStore(host, bytes, async () => {}, undefined, reader),
       views,
       page: dashboardFiles,
       pageSettings: dashboard,
-      metered: host,
+      metered: meteredNode(host, this.#budget),
     })
   }
 
@@ -96,13 +106,21 @@ export class NodePort {
     this.#views?.close()
   }
 
-  #accept(path: string, link: Link): LinkEvents | 'busy' | undefined {
+  #accept(path: string, link: Link, account: ConnectionAccount): LinkEvents | 'busy' | undefined {
     // A joining node needs its links to peers to get ready. Until then, clients may only ask for its status. A web page
     // is never a peer.
     if (path === '/peer' && link.page === undefined)
       return this.#host?.isListening === true ? (this.#host.accept(link) ?? 'busy') : 'busy'
     // A proxy may pass a path of its own on, such as `/tools/hearsay/`.
-    return path.endsWith('/') ? (this.#serveClient?.(link) ?? 'busy') : undefined
+    return path.endsWith('/') ? (this.#serveClient?.(link, account) ?? 'busy') : undefined
+  }
+}
+
+export function meteredNode(host: Host, budget: ConnectionBudget): MeteredNode {
+  return {
+    name: host.name,
+    status: () => host.status(),
+    activity: () => ({ ...host.activity(), connections: budget.report }),
   }
 }
 

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import { arch, release, type } from 'node:os'
 import { isLoopback } from '../access/host-name.ts'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
 import type { Host } from '../host/host.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
@@ -20,6 +21,7 @@ const CONNECTIONS_MAX = 10_000
 export async function openRedisPort(
   host: Host,
   settings: NodeSettings,
+  budget: ConnectionBudget,
   logger: Logger,
   tls: TlsOptions | undefined,
 ): Promise<Listening | undefined> {
@@ -44,12 +46,15 @@ export async function openRedisPort(
     timers: systemTimers,
     logger,
     options,
+    budget,
   })
   if (resp === undefined) return undefined
   const listening = await listenTcp({
     ...parseListen(resp),
     connectionsMax: CONNECTIONS_MAX,
     onConnection: createSessions(),
+    refusal: '-ERR max number of clients reached\r\n',
+    budget,
     tls,
     logger,
   })

@@ -114,7 +114,7 @@ function executeAtomically(session: RespSession, commands: readonly Queued[], wa
 const replyAborted: Reply = (writer) => writer.nullArray()
 
 function onDraft(session: RespSession, key: string, held: LiveEntry | undefined, run: () => void): Step {
-  const replies = session.beginItems()
+  const replies = session.memory.beginItems()
   replies.version = session.writer.version
   const draft = new Draft(key, held, session.shared.clock.wallMs(), replies)
   session.draft = draft

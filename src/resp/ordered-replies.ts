@@ -16,6 +16,7 @@ export interface ReplySlot {
 export class OrderedReplies {
   readonly writer: ReplyWriter
   readonly #send: (bytes: Buffer) => void
+  readonly #flushed: () => void
   readonly #timers: Pick<Timers, 'afterTurn'>
   /** Before the replies in the writer. */
   #slots: ReplySlot[] = []
@@ -25,7 +26,13 @@ export class OrderedReplies {
   #isFlushDue = false
 
   /** `checkGrowth`: as for a `ReplyWriter`. */
-  constructor(timers: Pick<Timers, 'afterTurn'>, send: (bytes: Buffer) => void, checkGrowth?: () => void) {
+  constructor(
+    timers: Pick<Timers, 'afterTurn'>,
+    send: (bytes: Buffer) => void,
+    flushed: () => void = () => {},
+    checkGrowth?: (bytes: number) => void,
+  ) {
+    this.#flushed = flushed
     this.writer = new ReplyWriter(checkGrowth)
     this.#timers = timers
     this.#send = send
@@ -80,6 +87,7 @@ export class OrderedReplies {
     if (this.#slots.length === 0 && this.writer.length > 0)
       for (const buffer of this.writer.take()) buffers.push(buffer)
     this.#sendAll(buffers)
+    this.#flushed()
   }
 
   /** Short buffers share one write to the socket. To join long ones would need their memory twice. */

@@ -28,6 +28,9 @@ const STRANGER_WORD_BYTES_MAX = 16 * 1024
 /** Redis takes no longer argument, whatever its settings. */
 const WORD_BYTES_MAX = 512 * 1024 * 1024
 
+/** The object of an argument, or of a chunk that waits. */
+const BUFFER_OBJECT_BYTES = 100
+
 const LF = 10
 const CR = 13
 const STAR = 0x2a
@@ -48,6 +51,11 @@ export class RequestParser {
   isTrusted = false
   #bytes: Buffer = EMPTY
   #at = 0
+  /** Chunks behind `#bytes`. They are joined only when they complete an argument, so a long one is copied once. */
+  #chunks: Buffer[] = []
+  #chunkBytes = 0
+  /** Bytes that the present argument lacks in `#bytes`. */
+  #lackingBytes = 0
   /** Arguments that the present command still lacks. */
   #missing = 0
   #args: Buffer[] = []
@@ -64,8 +72,35 @@ export class RequestParser {
     this.#argBytesMax = wordBytesMax
   }
 
+  /** The memory of the commands that `next` has not returned yet. */
+  get heldBytes(): number {
+    const objects = this.#chunks.length + this.#args.length
+    return this.#bytes.length - this.#at + this.#chunkBytes + this.#argBytes + BUFFER_OBJECT_BYTES * objects
+  }
+
   push(chunk: Buffer): void {
-    this.#bytes = this.#at === this.#bytes.length ? chunk : Buffer.concat([this.#bytes.subarray(this.#at), chunk])
+    if (this.#at === this.#bytes.length && this.#chunks.length === 0) {
+      this.#bytes = chunk
+      this.#at = 0
+      return
+    }
+    this.#chunks.push(chunk)
+    this.#chunkBytes += chunk.length
+  }
+
+  /** Drops the arguments of the command that is arriving, and marks it as too long. */
+  dropCommand(): void {
+    if (this.#missing === 0) return
+    this.#isTooLong = true
+    this.#args = this.#args.slice(0, 1)
+    this.#argBytes = 0
+    this.#lackingBytes = 0
+  }
+
+  /** Frees the parsed bytes, unless most of them are still needed. An idle client must not keep its last request. */
+  trim(): void {
+    if (2 * this.#at <= this.#bytes.length) return
+    this.#bytes = this.#at === this.#bytes.length ? EMPTY : Buffer.from(this.#bytes.subarray(this.#at))
     this.#at = 0
   }
 
@@ -79,7 +114,19 @@ export class RequestParser {
   /** The command that `next` will return. */
   peek(): Parsed | undefined {
     this.#peeked ??= this.#parse()
+    if (this.#peeked === undefined && this.#chunks.length > 0 && this.#chunkBytes >= this.#lackingBytes) {
+      this.#joinChunks()
+      this.#peeked = this.#parse()
+    }
     return this.#peeked
+  }
+
+  #joinChunks(): void {
+    this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), ...this.#chunks])
+    this.#at = 0
+    this.#chunks = []
+    this.#chunkBytes = 0
+    this.#lackingBytes = 0
   }
 
   #parse(): Parsed | undefined {
@@ -131,6 +178,11 @@ export class RequestParser {
     const length = usual ?? toInteger(line, 1)
     if (length === undefined || length < 0 || length > WORD_BYTES_MAX) return 'invalid bulk length'
     if (length > STRANGER_WORD_BYTES_MAX && !this.isTrusted) return 'unauthenticated bulk length'
+    if (this.#isTooLong) {
+      this.#skipped = length + 2
+      this.#missing--
+      return undefined
+    }
     if (length > this.#argBytesMax || this.#argBytes + length > COMMAND_BYTES_MAX) {
       this.#isTooLong = true
       this.#skipped = length + 2
@@ -140,6 +192,7 @@ export class RequestParser {
     const end = this.#at + length
     if (end + 2 > this.#bytes.length) {
       this.#at = start
+      this.#lackingBytes = end + 2 - this.#bytes.length
       return 'more'
     }
     this.#add(this.#wordAt(this.#at, length))

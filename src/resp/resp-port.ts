@@ -1,8 +1,8 @@
 /** The side of a node that Redis clients use. Every node has it, since subscribers at other nodes may ask it. */
 
+import type { ConnectionAccount } from '../budget/connection-account.ts'
 import type { LinkEvents } from '../core/ports.ts'
 import type { Signals } from '../host/messages/signals.ts'
-import { ReplyMemory } from '../server/reply-memory.ts'
 import { COMMANDS } from './commands/table.ts'
 import { DatabaseSizes } from './database-sizes.ts'
 import { PortCounts } from './port-counts.ts'
@@ -12,12 +12,12 @@ import { RespSession } from './resp-session.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
 import { ScanCursors } from './scan-cursors.ts'
 
-type RespPortOptions = Pick<RespShared, 'api' | 'clock' | 'timers' | 'logger' | 'options'> & {
+type RespPortOptions = Pick<RespShared, 'api' | 'clock' | 'timers' | 'logger' | 'options' | 'budget'> & {
   readonly signals: Signals
 }
 
 /** Serves the client behind a connection. */
-type OnConnection = (link: RespLink) => LinkEvents
+type OnConnection = (link: RespLink, account: ConnectionAccount) => LinkEvents
 
 /**
  * Begins to answer other nodes about subscribers. A node that has a port also calls the returned function, once: from then
@@ -38,14 +38,13 @@ function createSessions(port: RespPortOptions, channels: Channels): OnConnection
     counts: new PortCounts(clock),
     sizes: new DatabaseSizes(api.reads, timers, options.prefix),
     startedMs: clock.monoMs(),
-    replyMemory: new ReplyMemory(api, clock),
     cursors: new ScanCursors(api.reads),
   }
   const all = new Set<RespSession>()
   let count = 0
-  return (link) => {
+  return (link, account) => {
     shared.counts.connections++
-    const session = new RespSession(++count, link, shared, all, COMMANDS)
+    const session = new RespSession(++count, link, account, shared, all, COMMANDS)
     all.add(session)
     return {
       opened: () => {},

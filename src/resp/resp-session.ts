@@ -5,17 +5,20 @@
  */
 
 import type { Rights } from '../access/rights.ts'
+import { SMALL_BYTES } from '../budget/budget-size.ts'
+import type { ConnectionAccount, Holder } from '../budget/connection-account.ts'
+import { MessageQueue } from '../budget/message-queue.ts'
 import { invariant } from '../core/errors.ts'
 import type { Change } from '../core/model/write-request.ts'
-import { FREE_REPLY_BYTES, type ReplyHolder } from '../server/reply-memory.ts'
 import type { WriteReply } from './command-batch.ts'
+import { CommandMemory, NO_ROOM } from './command-memory.ts'
 import { incrementedKey, writesZero } from './counter-start.ts'
 import type { Draft } from './draft.ts'
 import { Keyspace } from './keyspace.ts'
 import { OrderedReplies, type ReplySlot } from './ordered-replies.ts'
 import type { Subscriber } from './pubsub/channels.ts'
 import { Subscriptions } from './pubsub/subscriptions.ts'
-import { type Reply, ReplyWriter } from './reply-writer.ts'
+import { BUFFER_BYTES, type Reply, ReplyWriter } from './reply-writer.ts'
 import { type Args, type Parsed, RequestParser } from './request-parser.ts'
 import { RespAccess } from './resp-access.ts'
 import { ALLOWED_LOCALLY, errorText, RespError } from './resp-error.ts'
@@ -25,14 +28,12 @@ import { Transaction } from './transaction.ts'
 
 /** Replies that may wait for writes. Above it, the session reads no more commands. */
 const WAITING_MAX = 16_384
-/** Bytes of replies that the client has not read. Above it, the session reads no more commands. */
-const UNREAD_BYTES_MAX = 4 * 1024 * 1024
+/** The same for the bytes of those writes. */
+const WRITING_BYTES_MAX = 4 * 1024 * 1024
+/** The objects of a command that waits for the log. */
+const WAITING_COMMAND_BYTES = 128
 /** Bytes of the replies of one transaction, or behind one write. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024
-/** The same as above for messages, which the node cannot hold back. Above it, the session ends. */
-const MESSAGE_BYTES_MAX = 32 * 1024 * 1024
-/** A command that computes with all elements of a value needs about this much heap for each, bytes. */
-const ELEMENT_HEAP_BYTES = 200
 /** Of an unknown command and of its arguments, in the error. */
 const SHOWN_CHARS_MAX = 128
 
@@ -81,7 +82,11 @@ function growthBytesOf(commands: readonly Queued[]): number {
   return bytes
 }
 
-export class RespSession implements Subscriber, ReplyHolder {
+export class RespSession implements Subscriber, Holder {
+  readonly protocol = 'redis'
+  /** The end of the stream would close the connection before the waiting commands have run. */
+  readonly readsAhead = false
+  readonly memory: CommandMemory
   readonly id: number
   readonly shared: RespShared
   readonly link: RespLink
@@ -102,6 +107,7 @@ export class RespSession implements Subscriber, ReplyHolder {
   silence: 'none' | 'next' | 'all' = 'none'
   /** While it is set, commands read and write it in place of the store, and reply to its writer. */
   draft: Draft | undefined = undefined
+  readonly #account: ConnectionAccount
   readonly #replies: OrderedReplies
   readonly #parser: RequestParser
   readonly #commands: ReadonlyMap<string, CommandDefinition>
@@ -112,21 +118,19 @@ export class RespSession implements Subscriber, ReplyHolder {
   #isRunning = false
   /** The replies that were unsent when the running command began, bytes. */
   #earlierBytes = 0
-  /** The heap that the running command needs beside its reply, bytes. */
-  #workBytes = 0
-  /** The items of a reply that is built in slices. */
-  #items: ReplyWriter | undefined
+  /** A read whose reply waits for room in the budget, with the size of its arguments. */
+  #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
   /** The name of the latest command. The parser repeats the object of an equal one. */
   #latestWord: Buffer | undefined
   #latestName = ''
-  /** Messages that arrived while a command ran. They must not stand within its reply. */
-  #messages: (() => void)[] = []
+  readonly #messages: MessageQueue
 
   constructor(
     id: number,
     link: RespLink,
+    account: ConnectionAccount,
     shared: RespShared,
     all: ReadonlySet<RespSession>,
     commands: ReadonlyMap<string, CommandDefinition>,
@@ -135,6 +139,9 @@ export class RespSession implements Subscriber, ReplyHolder {
     this.link = link
     this.shared = shared
     this.all = all
+    this.#account = account
+    this.memory = new CommandMemory(account, shared)
+    this.#messages = new MessageQueue(account)
     this.#commands = commands
     this.access = new RespAccess(shared, link.remote, () => link.cut())
     this.keys = new Keyspace(shared, this)
@@ -142,7 +149,10 @@ export class RespSession implements Subscriber, ReplyHolder {
     this.#replies = new OrderedReplies(
       shared.timers,
       (bytes) => link.send(bytes),
-      () => this.#checkMemory(this.#isRunning ? this.#replies.bytes - this.#earlierBytes : 0),
+      () => account.update(),
+      (bytes) => {
+        if (this.#isRunning) this.memory.checkReply(this.#replies.bytes - this.#earlierBytes, bytes)
+      },
     )
     this.writes = new SessionWrites({
       ...shared,
@@ -152,6 +162,7 @@ export class RespSession implements Subscriber, ReplyHolder {
       fill: (slot, version, reply, commands) => this.#fill(slot, version, reply, commands),
     })
     this.#parser = new RequestParser(shared.api.valueBytesMax)
+    account.holder = this
   }
 
   get writer(): ReplyWriter {
@@ -172,52 +183,43 @@ export class RespSession implements Subscriber, ReplyHolder {
     return this.#blocks > 0
   }
 
+  get standingBytes(): number {
+    const nameBytes = this.name.length + this.library.name.length + this.library.version.length
+    return nameBytes + this.subscriptions.bytes + this.transaction.watchedBytes
+  }
+
+  get arrivingBytes(): number {
+    return this.#parser.heldBytes + this.transaction.queuedBytes + (this.#postponed?.bytes ?? 0)
+  }
+
+  get workingBytes(): number {
+    const commands = this.#replies.waiting + this.writes.joinedCommands
+    const commandBytes = this.#account.isClosed ? 0 : WAITING_COMMAND_BYTES * commands + this.memory.bytes
+    return this.writes.waitingBytes + commandBytes
+  }
+
   get unsentBytes(): number {
-    return this.#replies.bytes + this.link.queuedBytes + this.#workBytes + (this.#items?.length ?? 0)
+    return this.#replies.bytes
   }
 
-  disconnectStalled(): void {
-    this.#disconnect('Closed a Redis client that does not read its replies, because other clients need the memory')
-  }
-
-  #disconnect(reason: string): void {
-    this.shared.logger.warn({ client: this.link.remote }, reason)
-    this.#isClosing = true
-    this.link.cut()
-  }
-
-  /** A writer for the items of a reply that is built in slices. It throws when there is no memory for more. */
-  beginItems(): ReplyWriter {
-    const items: ReplyWriter = new ReplyWriter(() => this.#checkMemory(items.length))
-    this.#items = items
-    return items
-  }
-
-  /** Throws unless the running command has the memory to compute with this many further elements at once. */
-  reserveElements(count: number): void {
-    this.#workBytes += count * ELEMENT_HEAP_BYTES
-    this.#checkMemory(this.#workBytes)
-  }
-
-  /** `commandBytes`: the memory of one command. A single value is never refused. */
-  #checkMemory(commandBytes: number): void {
-    const { api, replyMemory } = this.shared
-    if (commandBytes <= api.valueBytesMax + FREE_REPLY_BYTES || !replyMemory.isShortFor(this)) return
-    const budget = `${Math.round(replyMemory.budgetBytes / 2 ** 20)} MiB`
-    throw new RespError(
-      `ERR the reply needs too much memory: the unread replies of all clients may take ${budget}. Read in parts, as with SCAN, HSCAN, SSCAN or ZSCAN`,
-    )
+  get hasWaitingRequests(): boolean {
+    return !this.#isClosing && (this.#isPaused || this.isBlocked)
   }
 
   frame(chunk: Buffer): void {
     if (this.#isClosing) return
     this.#parser.push(chunk)
+    if (this.#isRequestTooLarge()) this.#parser.dropCommand()
     this.#run()
+  }
+
+  /** Whether a command or transaction that is larger than any single write has outgrown the budget. */
+  #isRequestTooLarge(): boolean {
+    return this.arrivingBytes > this.shared.budget.frameBytesMax && !this.memory.fits(this.shared.api.valueBytesMax)
   }
 
   closed(): void {
     this.#isClosing = true
-    this.shared.replyMemory.release(this)
     this.access.close()
     this.subscriptions.keep(() => false)
   }
@@ -225,21 +227,24 @@ export class RespSession implements Subscriber, ReplyHolder {
   #run(): void {
     while (!this.#isClosing && !this.#isPaused && this.#blocks === 0) {
       this.#parser.isTrusted = this.access.isAdmitted
-      const parsed = this.#mustWait() ? undefined : this.#parser.next()
+      this.#isPaused = this.#isBusy(1)
+      const parsed = this.#isPaused ? undefined : this.#nextCommand()
       if (parsed === undefined) break
       this.#receive(parsed)
-      if (this.#replies.bytes > FREE_REPLY_BYTES) this.#replies.flush()
-      this.#pauseIfBusy()
+      if (!this.transaction.isOpen) this.#account.requestServed()
+      if (this.#replies.bytes > BUFFER_BYTES) this.#replies.flush()
     }
+    this.#parser.trim()
     this.writes.end()
     this.shared.counts.measure(undefined)
     this.#replies.flush()
     this.#endIfAnswered()
   }
 
-  #pauseIfBusy(): void {
-    if (this.#isBusy(1)) this.#isPaused = true
-    if (this.#isPaused) this.link.pause()
+  #nextCommand(): Parsed | undefined {
+    const postponed = this.#postponed?.parsed
+    this.#postponed = undefined
+    return postponed ?? (this.#mustWait() ? undefined : this.#parser.next())
   }
 
   /** Whether the next command needs the index of a large value that the node still makes. Then it runs in a later turn. */
@@ -249,10 +254,9 @@ export class RespSession implements Subscriber, ReplyHolder {
     const arg = typeof next === 'object' && 'args' in next ? next.args[1] : undefined
     if (arg === undefined || !api.reads.isPreparingValue(this.keys.find(arg) ?? '')) return false
     this.#blocks++
-    this.link.pause()
     timers.afterTurn(() => {
       this.#blocks--
-      this.#continue()
+      this.#run()
     })
     return true
   }
@@ -265,17 +269,17 @@ export class RespSession implements Subscriber, ReplyHolder {
   /** Whether the client has more than this part of the allowed replies to wait for or to read. */
   #isBusy(part: number): boolean {
     const { waitingBytes, joinedCommands } = this.writes
-    const bytes = this.#replies.bytes + this.link.queuedBytes + waitingBytes
     const hasTooMany = this.#replies.waiting + joinedCommands > part * WAITING_MAX
-    return this.shared.replyMemory.isShortFor(this) || hasTooMany || bytes > part * UNREAD_BYTES_MAX
+    // The reply to `UNSUBSCRIBE` must not overtake the messages before it.
+    return hasTooMany || waitingBytes > part * WRITING_BYTES_MAX || !this.#messages.isEmpty || !this.#account.mayServe()
   }
 
-  /** Reads on once the client has read enough of its replies. */
+  /** Continues once the client has read enough of its replies. */
   resume(): void {
-    if (this.link.queuedBytes === 0) this.shared.replyMemory.release(this)
+    this.#messages.resume()
     if (!this.#isPaused || this.#isClosing || this.#isBusy(0.5)) return
     this.#isPaused = false
-    this.#continue()
+    this.#run()
   }
 
   #receive(parsed: Parsed): void {
@@ -290,7 +294,7 @@ export class RespSession implements Subscriber, ReplyHolder {
       this.#earlierBytes = this.#replies.bytes
       this.#command(parsed.args, parsed.isTooLong)
       this.#isRunning = false
-      if (this.#messages.length > 0) for (const write of this.#messages.splice(0)) write()
+      this.#messages.resume()
     }
   }
 
@@ -317,19 +321,32 @@ export class RespSession implements Subscriber, ReplyHolder {
         this.shared.counts.measure(counts)
         this.writes.runningCounts = counts
         if (counts !== undefined) counts.calls++
+        this.memory.isRepeatable = !this.isExecuting && definition.flags?.includes('readonly') === true
         definition.run(this, args)
       } else {
+        if (this.#isRequestTooLarge())
+          throw new RespError('ERR the transaction is too large for the memory of this node')
         this.transaction.add(args)
         this.writer.simple('QUEUED')
       }
     } catch (error) {
-      if (!isAccepted) this.transaction.breakOff()
-      if (counts !== undefined) counts[isAccepted ? 'failed' : 'rejected']++
       this.writer.cut(length)
-      this.#writeError(this.writer, error)
+      if (error === NO_ROOM) {
+        if (counts !== undefined) counts.calls--
+        this.#postpone(args)
+      } else {
+        if (!isAccepted) this.transaction.breakOff()
+        if (counts !== undefined) counts[isAccepted ? 'failed' : 'rejected']++
+        this.#writeError(this.writer, error)
+      }
     }
-    this.#workBytes = 0
-    if (!this.isBlocked) this.#items = undefined
+    this.memory.end(this.isBlocked)
+  }
+
+  #postpone(args: Args): void {
+    const bytes = args.reduce((sum, { length }) => sum + length + WAITING_COMMAND_BYTES, 0)
+    this.#postponed = { parsed: { args, isTooLong: false }, bytes }
+    this.#isPaused = true
   }
 
   #writeError(writer: ReplyWriter, error: unknown): void {
@@ -446,21 +463,25 @@ export class RespSession implements Subscriber, ReplyHolder {
 
   message(channel: string, payload: Uint8Array, pattern: string | undefined, isShard: boolean): void {
     if (this.#isClosing) return
-    if (this.#isRunning) {
-      this.#messages.push(() => this.message(channel, payload, pattern, isShard))
-      return
-    }
+    const send = (): void => this.#sendMessage(channel, payload, pattern, isShard)
+    if (this.#messages.isFull) this.shared.budget.disconnect(this.#account, 'backlog')
+    // A message must not appear within the reply of a command.
+    else if (this.#isRunning) this.#messages.hold(channel, payload, send)
+    else this.#messages.offer(channel, payload, send)
+  }
+
+  #sendMessage(channel: string, payload: Uint8Array, pattern: string | undefined, isShard: boolean): void {
     this.announce((writer) => {
       writer.push(pattern === undefined ? 3 : 4)
       if (pattern !== undefined) writer.text('pmessage')
       else writer.text(isShard ? 'smessage' : 'message')
       if (pattern !== undefined) writer.text(pattern)
       writer.text(channel)
-      writer.bulk(payload)
+      writer.sharedBulk(payload)
     })
-    this.#replies.flushSoon()
-    const bytesMax = this.shared.replyMemory.isShortFor(this) ? UNREAD_BYTES_MAX + payload.length : MESSAGE_BYTES_MAX
-    if (this.unsentBytes > bytesMax) this.#disconnect('Closed a Redis client that does not read its messages')
+    // A burst of messages must not pile up for all subscribers until the end of the turn.
+    if (this.writer.length > SMALL_BYTES / 2) this.#replies.flush()
+    else this.#replies.flushSoon()
   }
 
   /** Writes something that the client gets even if it wants no replies. */
@@ -501,20 +522,12 @@ export class RespSession implements Subscriber, ReplyHolder {
   block(): (reply: Reply) => void {
     const fill = this.later()
     this.#blocks++
-    this.link.pause()
     return (reply) => {
       fill(reply)
-      this.#items = undefined
+      this.memory.end(false)
       this.#blocks--
-      this.#pauseIfBusy()
-      this.#continue()
+      this.#run()
     }
-  }
-
-  #continue(): void {
-    if (this.#isPaused || this.#blocks > 0) return
-    this.link.resume()
-    this.#run()
   }
 
   /** Writes, and replies when the log holds the writes, by default `OK`. */

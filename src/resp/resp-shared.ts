@@ -1,8 +1,8 @@
 /** The parts that all Redis clients of a node share. */
 
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Clock, Logger, Timers } from '../core/ports.ts'
 import type { HostApi } from '../host/host-api.ts'
-import type { ReplyMemory } from '../server/reply-memory.ts'
 import type { DatabaseSizes } from './database-sizes.ts'
 import type { PortCounts } from './port-counts.ts'
 import type { Channels } from './pubsub/channels.ts'
@@ -44,17 +44,13 @@ export interface RespShared {
   readonly sizes: DatabaseSizes
   /** When the port began to serve, monotonic ms. */
   readonly startedMs: number
-  readonly replyMemory: ReplyMemory
+  readonly budget: ConnectionBudget
 }
 
 export interface RespLink {
   /** For logs. */
   readonly remote: string
-  /** Bytes that have not left the process yet. */
-  readonly queuedBytes: number
   send(bytes: Uint8Array): void
-  pause(): void
-  resume(): void
   /** Closes the connection after the bytes that are queued. */
   end(): void
   /** Closes the connection at once. */

@@ -22,7 +22,13 @@ export class Transaction {
   watched: Map<string, EntryHead | undefined> = new Map()
   /** The client counts on a `WATCH` that is not in force, so its next transaction must not run. */
   hasFailedWatch = false
+  /** The memory of `watched`. */
+  watchedBytes = 0
   #queue: Queue | undefined
+
+  get queuedBytes(): number {
+    return this.#queue?.bytes ?? 0
+  }
 
   get isOpen(): boolean {
     return this.#queue !== undefined
@@ -35,16 +41,15 @@ export class Transaction {
 
   /** `EXEC` will run nothing, since a command was refused. */
   breakOff(): void {
-    if (this.#queue !== undefined) this.#queue.isBroken = true
+    if (this.#queue !== undefined) this.#queue = { commands: [], bytes: 0, isBroken: true }
   }
 
   add(args: Args): void {
-    if (this.#queue === undefined) return
+    if (this.#queue === undefined || this.#queue.isBroken) return
     // The arguments are views of what the socket has read.
     const copies = args.map((arg) => Buffer.from(arg))
     this.#queue.bytes += copies.reduce((sum, { length }) => sum + length + WORD_BYTES, 0)
     if (this.#queue.bytes > QUEUED_BYTES_MAX) {
-      this.#queue.commands.length = 0
       throw new RespError('ERR the transaction is too large: more than 64 MiB wait for EXEC')
     }
     this.#queue.commands.push(copies)
@@ -68,11 +73,13 @@ export class Transaction {
 
   /** Remembers only the version: the value would keep a chunk of the store alive. */
   watch(key: string, entry: LiveEntry | undefined): void {
+    this.watchedBytes += 2 * (WORD_BYTES + key.length)
     this.watched.set(key, entry && withoutValue(entry))
   }
 
   unwatch(): void {
     this.watched = new Map()
+    this.watchedBytes = 0
     this.hasFailedWatch = false
   }
 

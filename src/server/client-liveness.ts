@@ -23,7 +23,9 @@ interface LivenessEvents {
   /** The client has answered: the session may serve the waiting write. */
   readonly confirmed: () => void
   readonly silent: () => void
-  /** Bytes have arrived since the latest check. */
+  /** Whether the node itself keeps the client waiting for memory, and may not read its answers. */
+  readonly isDelayed: () => boolean
+  /** Bytes have arrived since the latest check, or the client is delayed. */
   readonly receiving: () => void
 }
 
@@ -118,6 +120,10 @@ export class ClientLiveness {
       // The client's answer waits behind the frame that it is sending.
       if (!this.#hasFrame) this.#pingNumber++
       this.#bytesReceived()
+      this.#events.receiving()
+    } else if (this.#events.isDelayed()) {
+      this.#isHeard = true
+      this.#pingNumber++
       this.#events.receiving()
     }
     this.#receivedBytes = receivedBytes

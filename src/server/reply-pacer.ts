@@ -33,12 +33,18 @@ export class ReplyPacer {
   #queue: Queued[] = []
   readonly #flights: { readonly bytes: number; readonly sentMs: number }[] = []
   #flightBytes = 0
+  #sentBytesOfFirst = 0
   #windowBytes = 2 * WINDOW_BYTES_MIN
   #quickestMs = Number.POSITIVE_INFINITY
 
   constructor(link: Pick<Link, 'send'>, clock: Pick<Clock, 'monoMs'>) {
     this.#link = link
     this.#clock = clock
+  }
+
+  /** A frame stays in memory as a whole until its last piece has left. */
+  get heldBytes(): number {
+    return this.queuedBytes + this.#sentBytesOfFirst
   }
 
   get pieceBytes(): number {
@@ -81,8 +87,12 @@ export class ReplyPacer {
 
   /** Sends what the window allows. Beyond `keptBytesMax` the link takes the rest, and its own limits apply. */
   drain(keptBytesMax: number = FRAME_BYTES_MAX): void {
+    this.#sentBytesOfFirst = 0
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
-      if (next.isSplit && this.#flightBytes >= this.#windowBytes && this.queuedBytes <= keptBytesMax) return
+      if (next.isSplit && this.#flightBytes >= this.#windowBytes && this.queuedBytes <= keptBytesMax) {
+        this.#sentBytesOfFirst = next.bytes.byteOffset
+        return
+      }
       const bytes = next.isSplit ? next.bytes.subarray(0, this.pieceBytes) : next.bytes
       next.bytes = next.bytes.subarray(bytes.length)
       const more = next.bytes.length > 0

@@ -52,6 +52,10 @@ export class SessionLeases {
   }
 
   /** Replies with the events behind `seen`, at once or when there is one, or with none after `withinMs`. */
+  get size(): number {
+    return this.#candidates.size
+  }
+
   compete({ id, lease, name, leaseMs, seen, withinMs }: Compete, canMove: boolean): void {
     let candidate = this.#candidates.get(lease)
     if (canMove && candidate !== undefined) this.#endWithoutQuorum(lease, candidate)

@@ -1,8 +1,10 @@
 /**
- * The messages that one client hears. Nobody stores messages: those that come while the client does not
- * read are lost, and the client learns of the gap.
+ * The messages that one client hears. Nobody stores messages: those that come while the queue of the client
+ * is full are lost, and the client learns of the gap.
  */
 
+import type { ConnectionAccount } from '../budget/connection-account.ts'
+import { MessageQueue } from '../budget/message-queue.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { HostApi } from '../host/host-api.ts'
 import type { ChannelMessage } from '../host/messages/messages.ts'
@@ -14,8 +16,7 @@ const SUBSCRIPTIONS_MAX = 256
 
 interface SessionMessagesOptions {
   readonly messages: HostApi['messages']
-  /** Whether the client reads fast enough to get more. */
-  canTake(): boolean
+  readonly account: ConnectionAccount
   reply(reply: Reply): void
 }
 
@@ -29,20 +30,26 @@ export class SessionMessages {
   sendsSerials = false
   readonly #options: SessionMessagesOptions
   readonly #subscriptions = new Map<number, Subscription>()
+  readonly #queue: MessageQueue
 
   constructor(options: SessionMessagesOptions) {
     this.#options = options
+    this.#queue = new MessageQueue(options.account)
+  }
+
+  get size(): number {
+    return this.#subscriptions.size
   }
 
   open({ id, prefix }: Extract<Request, { kind: 'subscribe' }>): void {
     if (this.#subscriptions.size >= SUBSCRIPTIONS_MAX)
       throw new HearsayError('ERR_OVERLOADED', `at most ${SUBSCRIPTIONS_MAX} subscriptions of one client are open`)
-    const { messages, canTake } = this.#options
+    const { messages } = this.#options
     const subscription: Subscription = {
       hasGap: false,
       stop: messages.subscribe(prefix, (message, serial) => {
-        if (canTake()) this.#send(id, subscription, message, this.sendsSerials ? serial : undefined)
-        else subscription.hasGap = true
+        if (this.#queue.isFull) subscription.hasGap = true
+        else this.#send(id, subscription, message, this.sendsSerials ? serial : undefined)
       }),
     }
     this.end(id)
@@ -52,7 +59,8 @@ export class SessionMessages {
 
   /** The client can receive again. */
   resume(): void {
-    if (!this.#options.canTake()) return
+    this.#queue.resume()
+    if (!this.#queue.isEmpty) return
     for (const [id, subscription] of this.#subscriptions) if (subscription.hasGap) this.#send(id, subscription)
   }
 
@@ -66,7 +74,13 @@ export class SessionMessages {
   }
 
   #send(id: number, subscription: Subscription, message?: ChannelMessage, serial?: Serial): void {
-    this.#options.reply({ kind: 'message', id, message, isGap: subscription.hasGap, serial })
+    const isGap = subscription.hasGap
     subscription.hasGap = false
+    const send = (): void => {
+      if (this.#subscriptions.get(id) === subscription)
+        this.#options.reply({ kind: 'message', id, message, isGap, serial })
+    }
+    if (message === undefined) send()
+    else this.#queue.offer(message.channel, message.payload, send)
   }
 }

@@ -6,8 +6,11 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { nextTick } from 'node:process'
+import type { StreamReader } from '../budget/stream-reader.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Link, Logger } from '../core/ports.ts'
+import type { HttpConnection } from './http-connection.ts'
+import { BUFFER_OBJECT_BYTES } from './metered-socket.ts'
 
 export interface HttpRequest {
   readonly method: string
@@ -16,6 +19,7 @@ export interface HttpRequest {
   readonly query: URLSearchParams
   readonly headers: IncomingHttpHeaders
   readonly link: Pick<Link, 'remote' | 'secretId' | 'page'>
+  readonly connection: StreamReader
   /**
    * The client may use the node, so strangers no longer push its connection out. Returns false if the port has too many
    * connections.
@@ -41,7 +45,7 @@ export interface HttpAnswer {
 export type OnHttp = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer> | undefined
 
 /** The connection of a request, as the server knows it. */
-export type HttpClient = Pick<HttpRequest, 'link' | 'admit'>
+export type HttpClient = Pick<HttpRequest, 'link' | 'admit'> & { readonly connection: HttpConnection }
 
 const UPGRADE_REQUIRED: HttpAnswer = {
   status: 426,
@@ -52,18 +56,21 @@ const UPGRADE_REQUIRED: HttpAnswer = {
 const BROKEN: HttpAnswer = { status: 500, contentType: 'text/plain; charset=utf-8', body: 'The node failed.\n' }
 /** The methods of a path for WebSockets. */
 const ALLOW = 'GET, HEAD, OPTIONS'
+/** An answer up to this size never waits for the budget, so the metrics of a node are always available. */
+const PROMPT_ANSWER_BYTES = 64 * 1024
+/** The objects behind a scan or a watch. */
+const STREAM_BYTES = 8 * 1024
 
-/**
- * `awaitsContinue`: the client sends its body only after the status 100. Returns a promise if the answer takes a while; it
- * never rejects.
- */
+/** `awaitsContinue`: the client sends its body only after the status 100. */
 export function answerHttp(
   message: IncomingMessage,
   response: ServerResponse,
   client: HttpClient,
-  { onHttp, logger }: { readonly onHttp?: OnHttp | undefined; readonly logger: Logger },
+  options: { readonly onHttp?: OnHttp | undefined; readonly logger: Logger },
   awaitsContinue: boolean,
-): Promise<void> | undefined {
+): void {
+  const { onHttp, logger } = options
+  const { connection } = client
   const method = message.method ?? ''
   const url = message.url ?? '/'
   const at = url.indexOf('?')
@@ -82,25 +89,39 @@ export function answerHttp(
       if (Number(message.headers['content-length']) > bytesMax) return Promise.reject(tooLarge(bytesMax))
       if (awaitsBody) response.writeContinue()
       awaitsBody = false
-      return bodyOf(message, bytesMax)
+      return bodyOf(message, bytesMax, connection)
     },
   })
+  const repeat = (): void => answerHttp(message, response, client, options, awaitsContinue)
   const send = (found: HttpAnswer): void => {
+    const bytes = method === 'GET' && isWhole(found.body) ? found.body.length : 0
+    const hasRoom = bytes <= PROMPT_ANSWER_BYTES || connection.workingBytes > 0 || connection.account.hasRoomFor(bytes)
+    if (!hasRoom) {
+      // The answer must not wait in memory, so the request is repeated.
+      found.closed?.()
+      connection.reserve(bytes, repeat)
+      return
+    }
     // If the client still waits to send its body, nobody could tell whether the next bytes are that or another request. And
     // a load balancer may lead the next connection to a node that is ready.
     if (awaitsBody || (found.status === 503 && message.complete)) response.setHeader('connection', 'close')
-    sendAnswer(found, message, response, logger)
+    sendAnswer(found, message, response, connection, logger)
+    connection.workingBytes = 0
+    connection.account.update()
   }
-  if (answer instanceof Promise)
-    return answer.then(send, (error: unknown) => {
-      logger.error({ error }, 'An HTTP request failed')
-      send(BROKEN)
-    })
-  if (answer !== undefined) send(answer)
+  const fail = (error: unknown): void => {
+    logger.error({ error }, 'An HTTP request failed')
+    send(BROKEN)
+  }
+  if (answer instanceof Promise) void answer.then(send, fail)
+  else if (answer !== undefined) send(answer)
   else if (method === 'GET' || method === 'HEAD') send(UPGRADE_REQUIRED)
   else if (method === 'OPTIONS') response.writeHead(204, { allow: ALLOW }).end()
   else response.writeHead(405, { allow: ALLOW, connection: 'close' }).end()
-  return undefined
+}
+
+function isWhole(body: HttpAnswer['body']): body is string | Uint8Array {
+  return typeof body === 'string' || ArrayBuffer.isView(body)
 }
 
 /** A request may name a whole URL, as to a proxy. Then its host counts, and not the one in the header. */
@@ -111,19 +132,24 @@ export function toUsualTarget(message: IncomingMessage): void {
   message.headers.host = host
 }
 
-function sendAnswer(answer: HttpAnswer, message: IncomingMessage, response: ServerResponse, logger: Logger): void {
+function sendAnswer(
+  answer: HttpAnswer,
+  message: IncomingMessage,
+  response: ServerResponse,
+  connection: HttpConnection,
+  logger: Logger,
+): void {
   const { status, contentType, headers, body } = answer
   const { socket, method } = message
   response.statusCode = status
   response.setHeader('content-type', contentType)
   for (const name in headers) response.setHeader(name, headers[name] ?? '')
-  if (typeof body === 'string' || ArrayBuffer.isView(body)) {
+  if (isWhole(body)) {
     if (status !== 204 && status !== 304) response.setHeader('content-length', Buffer.byteLength(body))
     response.end(method === 'HEAD' || body.length === 0 ? undefined : body)
     answer.closed?.()
     return
   }
-  // A response that waits behind another one of its connection does not hear of the end of the socket.
   let isClosed = false
   const close = (): void => {
     socket.off('close', close)
@@ -138,7 +164,8 @@ function sendAnswer(answer: HttpAnswer, message: IncomingMessage, response: Serv
   }
   socket.once('close', close)
   streams.set(socket, () => breakOff(answer, message, response, 0))
-  sendPieces(body, response, socket)
+  connection.standingBytes = STREAM_BYTES
+  sendPieces(body, response, socket, connection)
     .catch((error: unknown) => {
       logger.debug({ error }, 'An HTTP answer broke off')
       breakOff(answer, message, response, RESET_AFTER_MS)
@@ -178,12 +205,27 @@ function breakOff(
   else nextTick(() => socket.destroySoon())
 }
 
-async function sendPieces(pieces: AsyncIterable<string>, response: ServerResponse, socket: Socket): Promise<void> {
-  response.flushHeaders()
-  for await (const piece of pieces) {
-    if (socket.destroyed || response.writableEnded) return
-    if (!response.write(piece)) await drained(response, socket)
+async function sendPieces(
+  pieces: AsyncIterable<string>,
+  response: ServerResponse,
+  socket: Socket,
+  reader: StreamReader,
+): Promise<void> {
+  const iterator = pieces[Symbol.asyncIterator]()
+  // Not a `for await`, which would keep the last piece in memory while a watch is idle.
+  const write = ({ done, value }: IteratorResult<string>): boolean => {
+    if (done === true || socket.destroyed || response.writableEnded) return false
+    // A queued string would be in memory twice, once as text and once encoded.
+    response.write(Buffer.from(value))
+    reader.onWritten?.()
+    reader.account.update()
+    return true
   }
+  response.flushHeaders()
+  while (await iterator.next().then(write)) {
+    if (response.writableNeedDrain) await drained(response, socket)
+  }
+  await iterator.return?.()
   response.end()
 }
 
@@ -199,27 +241,38 @@ function drained(response: ServerResponse, socket: Socket): Promise<void> {
   })
 }
 
-function bodyOf(message: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
+function bodyOf(message: IncomingMessage, bytesMax: number, connection: HttpConnection): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = []
+    let chunks: Buffer[] = []
     let size = 0
+    const release = (): void => {
+      message.off('data', take).off('end', complete).off('close', broken)
+      chunks = []
+      connection.bodyBytes = 0
+      connection.account.update()
+    }
     const take = (chunk: Buffer): void => {
       chunks.push(chunk)
       size += chunk.length
+      connection.bodyBytes += chunk.length + BUFFER_OBJECT_BYTES
+      connection.account.update()
       if (size <= bytesMax) return
-      message.off('data', take)
+      release()
       // The rest is read and dropped, so that the client reads the answer.
       message.resume()
       reject(tooLarge(bytesMax))
     }
-    message.on('data', take)
-    const broken = (): void => reject(new HearsayError('ERR_PROTOCOL', 'the connection ended within the body'))
-    message.once('close', broken)
-    message.once('end', () => {
-      message.off('close', broken)
+    const complete = (): void => {
       const [only] = chunks
       resolve(chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks))
-    })
+      connection.workingBytes = size
+      release()
+    }
+    const broken = (): void => {
+      release()
+      reject(new HearsayError('ERR_PROTOCOL', 'the connection ended within the body'))
+    }
+    message.on('data', take).on('end', complete).on('close', broken)
   })
 }
 

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Logger } from '../core/ports.ts'
 import { hostAndPort } from './link-url.ts'
@@ -15,6 +16,8 @@ export interface PortOptions {
   readonly port: number
   /** Maximum of open links. A listener for HTTP answers one more with 503. */
   readonly connectionsMax: number
+  /** All ports of a node share it. */
+  readonly budget: ConnectionBudget
   /** Takes TLS on the same port. */
   readonly tls?: TlsOptions | undefined
   readonly logger: Logger

@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
+import type { ConnectionAccount } from '../budget/connection-account.ts'
 import { STOPPING } from './close-reasons.ts'
 import { breakStream } from './http-requests.ts'
 import type { WsLink } from './ws-link.ts'
@@ -14,7 +15,7 @@ export class OpenConnections {
   readonly #closeIdle: () => void
   readonly #links = new Map<WsLink, WebSocket>()
   /** Connections of HTTP clients that may use the node. */
-  readonly #admitted = new Set<Socket>()
+  readonly #admitted = new Map<Socket, ConnectionAccount>()
 
   /** `closeIdle` closes the connections that wait for their next request. */
   constructor(max: number, closeIdle: () => void) {
@@ -25,9 +26,15 @@ export class OpenConnections {
   /** Whether no further link or client fits, even after idle connections have made room. */
   isFull(): boolean {
     if (!this.#isOver()) return false
-    this.#closeIdle()
-    for (const socket of this.#admitted) if (socket.destroyed) this.#admitted.delete(socket)
+    this.#makeRoom()
     return this.#isOver()
+  }
+
+  /** Whether the budget has room for this client, if need be after idle connections have been closed. */
+  admitToBudget(account: ConnectionAccount): boolean {
+    if (account.admit()) return true
+    this.#makeRoom()
+    return account.admit()
   }
 
   addLink(link: WsLink, ws: WebSocket): void {
@@ -36,17 +43,17 @@ export class OpenConnections {
   }
 
   /** Returns false if the connection does not fit. Calls `first` at its first admission. */
-  admit(socket: Socket, first: () => void): boolean {
+  admit(socket: Socket, account: ConnectionAccount, first: () => void): boolean {
     if (this.#admitted.has(socket)) return true
-    if (this.isFull()) return false
-    this.#admitted.add(socket)
+    if (this.isFull() || !this.admitToBudget(account)) return false
+    this.#admitted.set(socket, account)
     socket.once('close', () => this.#admitted.delete(socket))
     first()
     return true
   }
 
   breakStreams(): void {
-    for (const socket of this.#admitted) breakStream(socket)
+    for (const socket of this.#admitted.keys()) breakStream(socket)
   }
 
   async closeLinks(): Promise<void> {
@@ -59,6 +66,16 @@ export class OpenConnections {
     }, STOP_GRACE_MS)
     await Promise.all(closed)
     clearTimeout(timer)
+  }
+
+  #makeRoom(): void {
+    if (this.#admitted.size === 0) return
+    this.#closeIdle()
+    for (const [socket, account] of this.#admitted) {
+      if (!socket.destroyed) continue
+      this.#admitted.delete(socket)
+      account.close()
+    }
   }
 
   #isOver(): boolean {

@@ -15,28 +15,12 @@ export class TcpConnection {
     this.remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`
   }
 
-  /** Bytes that have not left the process yet. */
-  get queuedBytes(): number {
-    return this.#socket.writableLength
-  }
-
   send(bytes: Uint8Array): void {
     if (this.#socket.writable) this.#socket.write(bytes)
   }
 
-  /** Reads no further bytes until `resume`. */
-  pause(): void {
-    this.#socket.pause()
-  }
-
-  resume(): void {
-    this.#socket.resume()
-  }
-
   /** Closes the connection after the bytes that are queued. */
   end(): void {
-    // Unread bytes would make the system drop the last reply.
-    this.#socket.resume()
     this.#socket.end()
     setTimeout(() => this.cut(), END_GRACE_MS).unref()
   }

@@ -5,8 +5,11 @@
  * The first frame of a link is the hello. After any other frame the owner of the link closes it. So a link that is still
  * open after its first frame has sent its hello.
  */
+
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
+import { TLS_BYTES } from '../budget/budget-size.ts'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
 import type { WsLink } from './ws-link.ts'
 
@@ -17,32 +20,52 @@ export const UNIDENTIFIED_CONNECTIONS_MAX = 1_024
  */
 export const HELLO_BYTES_MAX: number = 64 * 1024
 
+/** A socket with an incomplete HTTP header of the greatest size. */
+const HANDSHAKE_BYTES = 20 * 1024
+/** So many fit even if another port has used up the share of the budget. */
+const UNIDENTIFIED_CONNECTIONS_MIN = 32
+
 export class UnidentifiedConnections {
   readonly #logger: Logger
+  readonly #budget: ConnectionBudget
+  readonly #bytesEach: number
   /** By address, from the oldest to the newest. A connection with TLS has two sockets, but one address. */
   readonly #sockets = new Map<string, Socket>()
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, budget: ConnectionBudget, takesTls: boolean) {
     this.#logger = logger
+    this.#budget = budget
+    this.#bytesEach = HANDSHAKE_BYTES + (takesTls ? TLS_BYTES : 0)
   }
 
   add(socket: Socket): void {
     const address = addressOf(socket)
-    const [oldest] = this.#sockets
-    if (oldest !== undefined && this.#sockets.size >= UNIDENTIFIED_CONNECTIONS_MAX) {
-      this.#logger.debug({ remote: oldest[0] }, 'Too many connections without a hello: closed the oldest')
-      this.#sockets.delete(oldest[0])
-      oldest[1].destroy()
-    }
+    this.#remove(address)
     this.#sockets.set(address, socket)
+    this.#budget.chargeHandshake(this.#bytesEach)
     socket.once('close', () => {
-      if (this.#sockets.get(address) === socket) this.#sockets.delete(address)
+      if (this.#sockets.get(address) === socket) this.#remove(address)
     })
+    for (const [remote, oldest] of this.#sockets) {
+      if (!this.#areTooMany) return
+      this.#logger.debug({ remote }, 'Too many connections without a hello: closed the oldest')
+      this.#remove(remote)
+      oldest.destroy()
+    }
+  }
+
+  get #areTooMany(): boolean {
+    const { size } = this.#sockets
+    return size > (this.#budget.hasTooManyHandshakes ? UNIDENTIFIED_CONNECTIONS_MIN : UNIDENTIFIED_CONNECTIONS_MAX)
+  }
+
+  #remove(address: string): void {
+    if (this.#sockets.delete(address)) this.#budget.chargeHandshake(-this.#bytesEach)
   }
 
   /** The client has shown that it may use the node. */
   identified(socket: Socket): void {
-    this.#sockets.delete(addressOf(socket))
+    this.#remove(addressOf(socket))
   }
 
   /** Limits an upgraded connection until its hello. The link must handle each frame before this object does. */
@@ -58,7 +81,7 @@ export class UnidentifiedConnections {
     ws.once('message', () => {
       if (!link.isOpen) return
       isIdentified = true
-      this.#sockets.delete(address)
+      this.#remove(address)
       socket.off('data', checkBytes)
     })
     // After an error the WebSocket keeps no more bytes. It still sends the reason for its end.

@@ -1,6 +1,7 @@
 /** Real sockets and sessions over a standalone host: a node in any state that a test needs. */
 
 import { onTestFinished } from 'vitest'
+import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import type { Logger } from '../../src/core/ports.ts'
 import { systemClock, systemTimers } from '../../src/platform/clock.ts'
 import { createSessions } from '../../src/server/session.ts'
@@ -21,6 +22,7 @@ export async function startStandaloneNode(): Promise<{ readonly host: Standalone
     host: '127.0.0.1',
     port: 0,
     connectionsMax: 100,
+    budget: new ConnectionBudget(ports),
     onLink: (_, link) => serve(link),
     logger: SILENT,
   })

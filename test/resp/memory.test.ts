@@ -212,20 +212,15 @@ describe('a long reply', () => {
     expect([(await read(20)).length, await client.ping()]).toEqual([20, 'PONG'])
   })
 
-  it.runIf(RUNS_SLOW_TESTS)(
-    'is refused while the unread replies of others fill the budget, but a single value is not',
-    async () => {
-      const { node, client, read } = await startWithLargeField()
-      const { socket } = await redisSocket(node.redisUrl)
-      socket.pause()
-      socket.write(`HMGET h${' f'.repeat(30)}\n`)
-      await eventually(async () => (await client.info('commandstats')).includes('cmdstat_hmget'))
-      await expect(read(20)).rejects.toThrow(TOO_MUCH)
-      expect(await client.hget('h', 'f')).toHaveLength(MIB)
-      socket.destroy()
-      await eventually(() => read(20).catch(() => false))
-    },
-  )
+  it.runIf(RUNS_SLOW_TESTS)('waits until a client whose unread replies fill the budget is disconnected', async () => {
+    const { node, client, read } = await startWithLargeField()
+    const { socket } = await redisSocket(node.redisUrl)
+    socket.pause()
+    socket.write(`HMGET h${' f'.repeat(30)}\n`)
+    await eventually(async () => (await client.info('commandstats')).includes('cmdstat_hmget'))
+    expect(await read(20)).toHaveLength(20)
+    expect(await client.info('clients')).toContain('connected_clients:1')
+  })
 
   it.runIf(RUNS_SLOW_TESTS)('that is built in slices is refused in the same way', async () => {
     const { client } = await start()

@@ -6,7 +6,9 @@
 import { once } from 'node:events'
 import * as net from 'node:net'
 import { onTestFinished } from 'vitest'
+import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import type { Link, LinkEvents, Logger, Transport } from '../../src/core/ports.ts'
+import { systemTimers } from '../../src/platform/clock.ts'
 import { type Listening, type ListenOptions, listenWs } from '../../src/transport/ws-listener.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
 import { SUITE_LIMITS, type TransportWorld } from '../suites/transport-suite.ts'
@@ -30,6 +32,7 @@ export async function listen(
     host: '127.0.0.1',
     port: 0,
     connectionsMax: 100,
+    budget: new ConnectionBudget({ timers: systemTimers, logger: silentLogger }),
     onLink: accept,
     logger: silentLogger,
     ...options,

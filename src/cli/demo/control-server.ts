@@ -7,6 +7,7 @@
 import { readFileSync } from 'node:fs'
 import { LOCAL_PAGES, refusalOfPage } from '../../access/pages.ts'
 import { ALL_RIGHTS } from '../../access/rights.ts'
+import { ConnectionBudget } from '../../budget/connection-budget.ts'
 import { connect } from '../../client/connect.ts'
 import { universalTimers } from '../../client/universal-timers.ts'
 import { HearsayError } from '../../core/errors.ts'
@@ -47,6 +48,7 @@ export async function openControls(cluster: LocalCluster): Promise<() => Promise
     host: hostname,
     port: Number(port),
     connectionsMax: CONNECTIONS_MAX,
+    budget: new ConnectionBudget({ timers: universalTimers, logger: SILENT }),
     onLink: () => undefined,
     onHttp: (request) => answer(request, cluster, views),
     logger: SILENT,

@@ -10,6 +10,7 @@ import type { Checkpoint } from '../../core/lifecycle/checkpoint-records.ts'
 import type { Rng } from '../../core/model/rng.ts'
 import type { Clock } from '../../core/ports.ts'
 import type { LogRecord } from '../../core/protocol/log-record.ts'
+import { detachedEntry } from '../../core/store/table/detached-values.ts'
 import { BackupEncoder } from '../../storage/checkpoint/backup-encoder.ts'
 import { bodyBytesBound } from '../../storage/format/record-encoder.ts'
 import type { Owner } from '../../storage/format/segment.ts'
@@ -148,7 +149,7 @@ class OpenBackup implements Backup {
 
   recordAppended(record: LogRecord): void {
     if (this.#isFrozen) return
-    this.#waiting.push(record)
+    this.#waiting.push(detachedRecord(record))
     this.#waitingBytes += waitingBytesOf(record)
   }
 
@@ -202,6 +203,12 @@ class OpenBackup implements Backup {
     this.#isEnded = true
     this.#ended()
   }
+}
+
+/** The entries of an exchange may be views of chunks, whereas those of a write have their own memory. */
+function detachedRecord(record: LogRecord): LogRecord {
+  if (record.kind === 'write' || !('entries' in record)) return record
+  return { ...record, entries: record.entries.map(detachedEntry) }
 }
 
 function waitingBytesOf(record: LogRecord): number {

@@ -28,7 +28,7 @@ export const KEYS: CommandTable = {
     run(session, args) {
       const glob = parseGlob(at(args, 1).toString())
       const range = session.keys.range(glob.prefix)
-      const items = session.beginItems()
+      const items = session.memory.beginItems()
       let count = 0
       const take = ({ key }: LiveEntry): void => {
         const short = session.keys.shortOf(key)

@@ -4,6 +4,7 @@ import { notAllowed } from '../../access/rights.ts'
 import { CHANNELS_MAX } from '../../wire/peer/signal-content.ts'
 import { parseGlob } from '../glob.ts'
 import type { ChannelKind } from '../pubsub/channels.ts'
+import { sizeOf } from '../pubsub/subscriptions.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
@@ -29,6 +30,8 @@ function subscribing(verb: string, kind: ChannelKind): CommandDefinition {
     flags: ['pubsub', 'noscript', 'loading', 'stale'],
     run(session, [, ...args]) {
       const names = args.map((arg) => nameOf(session, kind, arg))
+      const bytes = names.reduce((sum, name) => sum + sizeOf(kind, name), 0)
+      session.memory.mustFit(bytes, 'the subscriptions need')
       for (const name of names) {
         session.subscriptions.add(kind, name)
         confirm(session, verb, kind, name)

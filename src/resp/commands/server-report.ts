@@ -71,7 +71,7 @@ const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports)
   },
   Clients: ({ all, shared }) => [
     ['connected_clients', all.size],
-    ['maxclients', shared.options.clientsMax],
+    ['maxclients', Math.min(shared.options.clientsMax, shared.budget.clientsMax)],
     ['blocked_clients', [...all].filter(({ isBlocked }) => isBlocked).length],
   ],
   Memory: ({ shared }) => {

@@ -156,7 +156,7 @@ export function config({ access, writer, shared }: RespSession, args: Args): voi
     if (args.length === 2) throw new RespError("ERR wrong number of arguments for 'config|get' command")
     const settings = {
       ...FIXED,
-      maxclients: String(shared.options.clientsMax),
+      maxclients: String(Math.min(shared.options.clientsMax, shared.budget.clientsMax)),
       'proto-max-bulk-len': String(shared.api.valueBytesMax),
       appendonly: api.status().dataDir === undefined ? 'no' : 'yes',
       [MEMORY]: String(api.memory.ownLimitBytes ?? 0),
@@ -181,8 +181,10 @@ export function config({ access, writer, shared }: RespSession, args: Args): voi
     const value = at(args, 3).toString('latin1')
     // All clients of the node share the notifications, so only an administrator takes some away.
     if (args.length === 4 && name === NOTICES) notices.setting = access.rights.admin ? value : notices.setting + value
-    else if (args.length === 4 && name === MEMORY && access.rights.admin) api.setMemoryLimit(toMemoryBytes(value))
-    else if (args.length === 4 && name === POLICY) {
+    else if (args.length === 4 && name === MEMORY && access.rights.admin) {
+      api.setMemoryLimit(toMemoryBytes(value))
+      shared.budget.resize()
+    } else if (args.length === 4 && name === POLICY) {
       if (value !== evictionPolicy(shared)) throw new RespError(POLICY_REFUSAL)
     } else if (args.length !== 4 || FIXED[name] !== value)
       throw new RespError(`ERR CONFIG SET ${name} is refused: set the options of the node, and start it again`)

@@ -2,7 +2,14 @@
 
 import type { ChannelKind, Channels, Subscriber } from './channels.ts'
 
+/** The objects of a subscription beside its name. */
+const SUBSCRIPTION_BYTES = 300
+/** For each character of a name. A parsed pattern needs more than its text. */
+const CHAR_BYTES: Readonly<Record<ChannelKind, number>> = { channel: 2, shard: 2, pattern: 32 }
+
 export class Subscriptions {
+  /** Their approximate memory. */
+  bytes = 0
   readonly #channels: Channels
   readonly #subscriber: Subscriber
   readonly #names: Readonly<Record<ChannelKind, Set<string>>> = {
@@ -31,11 +38,14 @@ export class Subscriptions {
 
   add(kind: ChannelKind, name: string): void {
     this.#channels.add(kind, name, this.#subscriber)
+    if (!this.#names[kind].has(name)) this.bytes += sizeOf(kind, name)
     this.#names[kind].add(name)
   }
 
   remove(kind: ChannelKind, name: string): void {
-    if (this.#names[kind].delete(name)) this.#channels.remove(kind, name, this.#subscriber)
+    if (!this.#names[kind].delete(name)) return
+    this.bytes -= sizeOf(kind, name)
+    this.#channels.remove(kind, name, this.#subscriber)
   }
 
   /** Ends the subscriptions for which the function returns false. */
@@ -43,4 +53,8 @@ export class Subscriptions {
     for (const kind of ['channel', 'pattern', 'shard'] as const)
       for (const name of this.names(kind)) if (!isKept(kind, name)) this.remove(kind, name)
   }
+}
+
+export function sizeOf(kind: ChannelKind, name: string): number {
+  return SUBSCRIPTION_BYTES + CHAR_BYTES[kind] * name.length
 }

@@ -1,0 +1,267 @@
+/**
+ * The share of one connection in the budget. It measures the socket and the session, and applies backpressure to both.
+ * Invariant: the ledger contains exactly the figures of the latest measurement.
+ */
+
+import { Backlog } from './backlog.ts'
+import { SMALL_BYTES } from './budget-size.ts'
+import type { Ledger } from './ledger.ts'
+import { ProgressMeter } from './progress-meter.ts'
+import type { WaitingRoom } from './waiting-room.ts'
+
+/** A connection gets no further replies above this many unsent bytes, or above this share of the budget. */
+export const UNSENT_BYTES_HIGH: number = 8 * 1024 * 1024
+const UNSENT_SHARE_HIGH = 1 / 8
+/** The same while memory is short. */
+const SHORT_UNSENT_BYTES_HIGH = 256 * 1024
+
+/** The socket of a connection. */
+export interface Wire {
+  readonly remote: string
+  /** The cost of the idle connection. */
+  readonly fixedBytes: number
+  readonly arrivingBytes: number
+  readonly unsentBytes: number
+  /** Running totals, which show progress. */
+  readonly receivedBytes: number
+  readonly sentBytes: number
+  setReading(isReading: boolean): void
+  /** Closes the connection at once. */
+  cut(): void
+}
+
+/** The session of a connection. The README explains the four kinds of memory. */
+export interface Holder {
+  readonly protocol: 'websocket' | 'http' | 'redis'
+  readonly standingBytes: number
+  readonly arrivingBytes: number
+  readonly workingBytes: number
+  readonly unsentBytes: number
+  /** Complete requests wait, so reading more would not help to serve them. */
+  readonly hasWaitingRequests: boolean
+  /** Whether the socket keeps reading meanwhile, as long as memory is not short. */
+  readonly readsAhead: boolean
+  /** What the account has refused may be possible now. */
+  resume(): void
+}
+
+/** The budget, as its accounts see it. */
+export interface AccountOwner {
+  readonly ledger: Ledger
+  readonly waiting: WaitingRoom
+  /** No socket may read until the memory of closed connections is free. */
+  readonly isShedding: boolean
+  admit(fixedBytes: number): boolean
+  changed(hasGrown: boolean): void
+  resumeSoon(account: ConnectionAccount): void
+  closed(account: ConnectionAccount, wasAdmitted: boolean): void
+}
+
+export class ConnectionAccount {
+  readonly wire: Wire
+  readonly backlog: Backlog
+  readonly progress: ProgressMeter = new ProgressMeter()
+  holder: Holder | undefined
+  readonly #owner: AccountOwner
+  readonly #ledger: Ledger
+  #phase: 'new' | 'admitted' | 'closed' = 'new'
+  #standingBytes = 0
+  #arrivingBytes = 0
+  #workingBytes = 0
+  #unsentBytes = 0
+  #backlogBytes = 0
+  #lentBytes = 0
+  #isReading = true
+  /** The session has been told to wait until this connection holds less. */
+  #isThrottled = false
+
+  constructor(wire: Wire, owner: AccountOwner) {
+    this.wire = wire
+    this.#owner = owner
+    this.#ledger = owner.ledger
+    this.backlog = new Backlog(owner.ledger)
+  }
+
+  get isClosed(): boolean {
+    return this.#phase === 'closed'
+  }
+
+  get isShort(): boolean {
+    return this.#ledger.isShort
+  }
+
+  /** Whether the connection is being resumed because its wait for room is over. */
+  get isCalled(): boolean {
+    return this.#owner.waiting.isCalled(this)
+  }
+
+  /** Whether the node delays this client, although the client reads its replies. */
+  get isDelayed(): boolean {
+    return this.#unsentBytes === 0 && (!this.#isReading || this.#owner.waiting.has(this))
+  }
+
+  /** Whether a large request has begun to arrive, and the node does not read the rest yet. */
+  get isParked(): boolean {
+    return !this.#isReading && this.#arrivingBytes > SMALL_BYTES
+  }
+
+  /** The memory that closing the connection would free, beside its fixed cost. */
+  get heldBytes(): number {
+    return this.#standingBytes + this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
+  }
+
+  get unsentBytesHigh(): number {
+    const ledger = this.#ledger
+    if (!ledger.isShort) return Math.min(UNSENT_BYTES_HIGH, UNSENT_SHARE_HIGH * ledger.size.bytes)
+    return ledger.roomBytes > 0 ? SHORT_UNSENT_BYTES_HIGH : SMALL_BYTES
+  }
+
+  /** The rule `admit`. Returns false if the node has no room for another client. */
+  admit(): boolean {
+    if (this.#phase === 'new' && this.#owner.admit(this.wire.fixedBytes)) this.#phase = 'admitted'
+    return this.#phase === 'admitted'
+  }
+
+  /** Whether the session may begin another request. After `false`, it is resumed. */
+  mayServe(): boolean {
+    if (!this.#isOverworked) return this.mayReply(0)
+    this.#isThrottled = true
+    return false
+  }
+
+  /** Whether the session may build a reply of this size. After `false`, it is resumed. */
+  mayReply(bytes: number): boolean {
+    if (this.#phase === 'closed') return false
+    if (!this.#isCongested) return this.hasRoomFor(bytes)
+    this.#isThrottled = true
+    return false
+  }
+
+  /** Like `mayReply`, regardless of the replies that this client has not read yet. */
+  hasRoomFor(bytes: number): boolean {
+    if (bytes <= SMALL_BYTES) return true
+    if (this.#phase === 'closed') return false
+    this.#owner.waiting.endGrant(this)
+    if (this.#owner.waiting.ask(this, bytes)) return true
+    this.#owner.changed(false)
+    return false
+  }
+
+  /** Whether the connection may grow by this much for something that can be neither paged nor delayed: the rule `loan`. */
+  mayHold(bytes: number): boolean {
+    this.measure()
+    const ledger = this.#ledger
+    const isLarge = this.#bufferBytes + bytes > ledger.size.bytes / 4
+    if (isLarge && ledger.lentBytes === 0) this.#borrow()
+    const creditBytes = this.#lentBytes > 0 ? ledger.size.loanBytes - this.#lentBytes : 0
+    return bytes <= ledger.freeBytes + creditBytes
+  }
+
+  /** A request has arrived in full and is being served, so the next large one must ask for room again. */
+  requestServed(): void {
+    this.#owner.waiting.endGrant(this)
+  }
+
+  /** Call this when the memory of the connection has changed. It may close this connection or others. */
+  update(): void {
+    const formerBytes = this.heldBytes
+    this.measure()
+    if (this.#phase !== 'closed') this.#applyBackpressure()
+    this.#owner.changed(this.heldBytes > formerBytes)
+  }
+
+  measure(): void {
+    const { wire, holder } = this
+    const ledger = this.#ledger
+    const isOpen = this.#phase !== 'closed'
+    const standingBytes = isOpen ? (holder?.standingBytes ?? 0) : 0
+    const arrivingBytes = isOpen ? wire.arrivingBytes + (holder?.arrivingBytes ?? 0) : 0
+    const unsentBytes = isOpen ? wire.unsentBytes + (holder?.unsentBytes ?? 0) : 0
+    // A write stays in the queue of the log even if its client has gone.
+    const workingBytes = holder?.workingBytes ?? 0
+    ledger.standingBytes += standingBytes - this.#standingBytes
+    ledger.arrivingBytes += arrivingBytes - this.#arrivingBytes
+    ledger.workingBytes += workingBytes - this.#workingBytes
+    ledger.outgoingBytes += workingBytes - this.#workingBytes + unsentBytes - this.#unsentBytes
+    this.#standingBytes = standingBytes
+    this.#arrivingBytes = arrivingBytes
+    this.#workingBytes = workingBytes
+    this.#unsentBytes = unsentBytes
+    this.#backlogBytes = this.backlog.bytes
+    if (this.#lentBytes > 0) this.#borrow()
+    if (arrivingBytes + unsentBytes === 0) this.progress.reset()
+  }
+
+  resume(): void {
+    if (this.#phase === 'closed') return
+    this.#isThrottled = false
+    this.holder?.resume()
+    this.update()
+  }
+
+  /** Called regularly while memory is short: a socket reports no event when its queue merely shrinks. */
+  tick(): void {
+    const isIdle = this.#bufferBytes + this.#backlogBytes === 0 && this.#isReading && !this.#isThrottled
+    if (isIdle) return
+    if (this.#unsentBytes > 0) this.resume()
+    else this.update()
+    const owedBytes = this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
+    const isBusy = this.isDelayed || this.#workingBytes > 0 || this.holder?.hasWaitingRequests === true
+    // Replies that have not reached the socket may wait behind a write.
+    const mustRead = this.#workingBytes > 0 ? this.wire.unsentBytes > 0 : this.#unsentBytes > 0
+    if (owedBytes <= SMALL_BYTES) this.progress.reset()
+    else if (mustRead) this.progress.tick(this.wire.sentBytes, owedBytes)
+    else if (isBusy) this.progress.reset()
+    else this.progress.tick(this.wire.receivedBytes, owedBytes)
+  }
+
+  /** The connection has ended, or belongs to a peer. A second call has no effect. */
+  close(): void {
+    if (this.#phase === 'closed') return
+    const wasAdmitted = this.#phase === 'admitted'
+    this.#phase = 'closed'
+    this.backlog.close()
+    this.measure()
+    this.wire.setReading(true)
+    this.#owner.closed(this, wasAdmitted)
+  }
+
+  get #bufferBytes(): number {
+    return this.#arrivingBytes + this.#workingBytes + this.#unsentBytes
+  }
+
+  get #isCongested(): boolean {
+    return this.#unsentBytes > SMALL_BYTES && this.#unsentBytes >= this.unsentBytesHigh
+  }
+
+  get #isOverworked(): boolean {
+    return this.#workingBytes > SMALL_BYTES && this.#ledger.isShort && this.#workingBytes >= this.unsentBytesHigh
+  }
+
+  #applyBackpressure(): void {
+    this.#isReading = this.#mayRead()
+    this.wire.setReading(this.#isReading && !this.#owner.isShedding)
+    if (this.#isThrottled && !this.#isCongested && !this.#isOverworked) this.#owner.resumeSoon(this)
+  }
+
+  #mayRead(): boolean {
+    const { waiting } = this.#owner
+    const { holder } = this
+    const isSmall = this.#arrivingBytes <= SMALL_BYTES
+    const hasEnough = this.#arrivingBytes > 0 && holder?.hasWaitingRequests === true
+    const needsGrant = !isSmall && !hasEnough && this.#ledger.isShort && !this.#isOverworked
+    if (needsGrant) return waiting.askToRead(this, this.#arrivingBytes)
+    waiting.endGrant(this)
+    if (this.#isOverworked) return false
+    if (!hasEnough) return true
+    const aheadBytesMax = this.#ledger.isShort ? SMALL_BYTES : this.unsentBytesHigh
+    return holder.readsAhead && this.#arrivingBytes <= aheadBytesMax
+  }
+
+  /** The loan follows the buffers of the connection, and ends when they are small again. */
+  #borrow(): void {
+    const bytes = this.#bufferBytes
+    this.#lentBytes = bytes > SMALL_BYTES ? Math.min(bytes, this.#ledger.size.loanBytes) : 0
+    this.#ledger.lentBytes = this.#lentBytes
+  }
+}

@@ -1,0 +1,233 @@
+/**
+ * One memory budget for the client connections of all protocols. It admits clients, resumes those that wait, and chooses
+ * whom to disconnect. The README states the rules.
+ */
+
+import type { Logger, Timers } from '../core/ports.ts'
+import { type BudgetSize, budgetSize, CLIENTS_MAX, CONNECTION_BYTES, SMALL_BYTES } from './budget-size.ts'
+import { type AccountOwner, ConnectionAccount, type Wire } from './connection-account.ts'
+import { Ledger } from './ledger.ts'
+import { TICK_MS } from './progress-meter.ts'
+import { type Waiter, WaitingRoom } from './waiting-room.ts'
+
+/** Shares of the budget: for the fixed cost of clients, for the connections in their handshake, and for both together. */
+const CLIENTS_SHARE = 1 / 2
+const HANDSHAKES_SHARE = 3 / 8
+const SOCKETS_SHARE = 5 / 8
+/** A client above this share of the budget holds more than the largest value. */
+const GREEDY_SHARE = 1 / 4
+
+const REASONS = {
+  stalled: 'Disconnected a client that made no progress, because the memory budget for connections is used up',
+  overflow: 'Disconnected a client, because the connections exceed their memory budget',
+  backlog: 'Disconnected a client that does not read its messages',
+} as const
+
+export interface ConnectionsReport {
+  readonly clients: number
+  readonly usedBytes: number
+  readonly budgetBytes: number
+  /** Totals since the start. */
+  readonly disconnected: number
+  readonly refused: number
+}
+
+interface ConnectionBudgetOptions {
+  readonly timers: Timers
+  readonly logger: Logger
+  /** Default: the size for a node without a memory limit. */
+  readonly size?: () => BudgetSize
+}
+
+export class ConnectionBudget implements AccountOwner {
+  readonly ledger: Ledger
+  readonly waiting: WaitingRoom
+  isShedding = false
+  readonly #options: Required<ConnectionBudgetOptions>
+  readonly #accounts = new Set<ConnectionAccount>()
+  readonly #toResume = new Set<Waiter>()
+  #handshakeBytes = 0
+  #clients = 0
+  #disconnected = 0
+  #refused = 0
+  #isResumeScheduled = false
+  #cancelTick: (() => void) | undefined
+
+  constructor({ timers, logger, size = budgetSize }: ConnectionBudgetOptions) {
+    this.#options = { timers, logger, size }
+    this.ledger = new Ledger(size())
+    this.waiting = new WaitingRoom(this.ledger, (waiter) => this.resumeSoon(waiter))
+  }
+
+  get report(): ConnectionsReport {
+    this.#measureAll()
+    return {
+      clients: this.#clients,
+      usedBytes: this.ledger.usedBytes,
+      budgetBytes: this.ledger.size.bytes,
+      disconnected: this.#disconnected,
+      refused: this.#refused,
+    }
+  }
+
+  /** How many clients without TLS fit. */
+  get clientsMax(): number {
+    return Math.min(CLIENTS_MAX, Math.floor((CLIENTS_SHARE * this.ledger.size.bytes) / CONNECTION_BYTES))
+  }
+
+  /** The longest frame that a client may send. A frame needs its size twice while it is decoded. */
+  get frameBytesMax(): number {
+    return Math.floor(this.ledger.size.bytes / 2)
+  }
+
+  get hasTooManyHandshakes(): boolean {
+    const { admittedBytes, size } = this.ledger
+    return this.#handshakeBytes > Math.min(HANDSHAKES_SHARE * size.bytes, SOCKETS_SHARE * size.bytes - admittedBytes)
+  }
+
+  /** Call this when the memory limit has changed. */
+  resize(): void {
+    this.ledger.size = this.#options.size()
+  }
+
+  open(wire: Wire): ConnectionAccount {
+    const account = new ConnectionAccount(wire, this)
+    this.#accounts.add(account)
+    return account
+  }
+
+  /** Charges a connection that has not identified itself yet. A negative amount ends the charge. */
+  chargeHandshake(bytes: number): void {
+    this.#handshakeBytes += bytes
+    this.ledger.standingBytes += bytes
+  }
+
+  admit(fixedBytes: number): boolean {
+    const { ledger } = this
+    if (this.#clients >= CLIENTS_MAX || ledger.admittedBytes + fixedBytes > CLIENTS_SHARE * ledger.size.bytes)
+      return false
+    this.#clients++
+    ledger.admittedBytes += fixedBytes
+    ledger.standingBytes += fixedBytes
+    return true
+  }
+
+  /** Counts a client that was not admitted. Clients retry, so the gaps between the log lines double. */
+  noteRefusal(): void {
+    this.#refused++
+    if (!Number.isInteger(Math.log2(this.#refused))) return
+    this.#options.logger.warn(
+      { clients: this.#clients, refused: this.#refused },
+      'Refused a client, because the node has reached its maximum of connections. A larger connectionBytesMax allows more',
+    )
+  }
+
+  changed(hasGrown: boolean): void {
+    if (!this.ledger.isShort && this.waiting.isEmpty) return
+    if (hasGrown && this.ledger.freeBytes < 0) this.#shed()
+    if (this.waiting.canCall) this.#scheduleResume()
+    if (this.#accounts.size > 0) this.#cancelTick ??= this.#options.timers.after(TICK_MS, () => this.#tick())
+  }
+
+  resumeSoon(waiter: Waiter): void {
+    this.#toResume.add(waiter)
+    this.#scheduleResume()
+  }
+
+  closed(account: ConnectionAccount, wasAdmitted: boolean): void {
+    this.#accounts.delete(account)
+    this.waiting.leave(account)
+    if (wasAdmitted) {
+      this.#clients--
+      this.ledger.admittedBytes -= account.wire.fixedBytes
+      this.ledger.standingBytes -= account.wire.fixedBytes
+    }
+    this.changed(false)
+    if (this.#accounts.size > 0) return
+    this.#cancelTick?.()
+    this.#cancelTick = undefined
+  }
+
+  disconnect(account: ConnectionAccount, reason: keyof typeof REASONS): void {
+    if (account.isClosed) return
+    const { wire, holder, heldBytes } = account
+    const fields = { client: wire.remote, protocol: holder?.protocol, heldBytes, budgetBytes: this.ledger.size.bytes }
+    this.#options.logger.warn(fields, REASONS[reason])
+    this.#disconnected++
+    account.close()
+    wire.cut()
+  }
+
+  /** The rule `stalled`. */
+  #tick(): void {
+    this.#cancelTick = undefined
+    for (const account of this.#accounts) account.tick()
+    const holders = [...this.#accounts].filter(({ heldBytes }) => heldBytes > SMALL_BYTES)
+    const stalled = holders.filter(({ progress }) => progress.isStalled).sort((a, b) => b.heldBytes - a.heldBytes)
+    let missingBytes = Math.max(holders.length > 1 ? -this.ledger.roomBytes : 0, this.waiting.missingBytes)
+    for (const account of stalled) {
+      const isInTheWay = missingBytes > 0
+      missingBytes -= account.heldBytes
+      if (isInTheWay || (account.progress.isDead && this.ledger.isShort)) this.disconnect(account, 'stalled')
+    }
+    this.changed(false)
+  }
+
+  /** The rule `overflow`. */
+  #shed(): void {
+    const { ledger } = this
+    this.#measureAll()
+    while (ledger.freeBytes < 0) {
+      const victim = this.#chooseVictim()
+      if (victim === undefined) return
+      const isDueToWrites = ledger.freeBytes + ledger.workingBytes >= 0
+      if (isDueToWrites && victim.heldBytes <= SMALL_BYTES) return
+      this.disconnect(victim, 'overflow')
+      this.#stopReadsForThisTurn()
+    }
+  }
+
+  #chooseVictim(): ConnectionAccount | undefined {
+    let victim: ConnectionAccount | undefined
+    for (const account of this.#accounts) {
+      if (account.heldBytes === 0) continue
+      const order = victim && (this.#blameOf(account) - this.#blameOf(victim) || account.heldBytes - victim.heldBytes)
+      if (order === undefined || order > 0) victim = account
+    }
+    return victim
+  }
+
+  /** A transfer that is under way goes last, or a crowd of large requests would let none of them finish. */
+  #blameOf({ progress, heldBytes, isParked }: ConnectionAccount): number {
+    if (progress.isStalled) return 3
+    if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 2
+    return isParked ? 1 : 0
+  }
+
+  /** A closed socket releases its memory only at the end of the turn, and a thousand others may be readable before. */
+  #stopReadsForThisTurn(): void {
+    if (this.isShedding) return
+    this.isShedding = true
+    for (const { wire } of this.#accounts) wire.setReading(false)
+    this.#options.timers.afterTurn(() => {
+      this.isShedding = false
+      for (const account of this.#accounts) account.update()
+    })
+  }
+
+  #measureAll(): void {
+    for (const account of this.#accounts) if (account.heldBytes > 0) account.measure()
+  }
+
+  #scheduleResume(): void {
+    if (this.#isResumeScheduled) return
+    this.#isResumeScheduled = true
+    this.#options.timers.afterTurn(() => {
+      const accounts = [...this.#toResume]
+      this.#toResume.clear()
+      this.#isResumeScheduled = false
+      this.waiting.call()
+      for (const account of accounts) account.resume()
+    })
+  }
+}

@@ -1,0 +1,81 @@
+/** The sums over all accounts of a budget, and the thresholds that follow from them. */
+
+import type { BudgetSize } from './budget-size.ts'
+
+/** Shares of the capacity. */
+const SHORT_SHARE = 1 / 4
+const ROOM_SHARE = 3 / 4
+const CRITICAL_SHARE = 7 / 8
+/** With less outgoing memory than this share, waiting would free nothing worth waiting for. */
+const DRAINED_SHARE = 1 / 16
+
+export class Ledger {
+  size: BudgetSize
+  standingBytes = 0
+  /** The fixed cost of the admitted clients, a part of `standingBytes`. */
+  admittedBytes = 0
+  arrivingBytes = 0
+  /** Unsent and working memory. */
+  outgoingBytes = 0
+  workingBytes = 0
+  /** The part of the buffers that the rule `loan` covers. */
+  lentBytes = 0
+  /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
+  readonly #shared = new Map<object, { readonly bytes: number; holders: number }>()
+
+  constructor(size: BudgetSize) {
+    this.size = size
+  }
+
+  get usedBytes(): number {
+    return this.standingBytes + this.arrivingBytes + this.outgoingBytes
+  }
+
+  /** Negative above the budget. */
+  get freeBytes(): number {
+    return this.#bytesBelow(1)
+  }
+
+  get roomBytes(): number {
+    return this.#bytesBelow(ROOM_SHARE)
+  }
+
+  get isShort(): boolean {
+    return this.#bytesBelow(SHORT_SHARE) < 0
+  }
+
+  get isCritical(): boolean {
+    return this.#bytesBelow(CRITICAL_SHARE) < 0
+  }
+
+  get isDrained(): boolean {
+    return this.outgoingBytes - this.lentBytes <= DRAINED_SHARE * this.#capacityBytes
+  }
+
+  share(value: object, bytes: number): void {
+    const shared = this.#shared.get(value)
+    if (shared !== undefined) {
+      shared.holders++
+      return
+    }
+    this.#shared.set(value, { bytes, holders: 1 })
+    this.outgoingBytes += bytes
+  }
+
+  unshare(value: object): void {
+    const shared = this.#shared.get(value)
+    if (shared === undefined) return
+    shared.holders--
+    if (shared.holders > 0) return
+    this.#shared.delete(value)
+    this.outgoingBytes -= shared.bytes
+  }
+
+  get #capacityBytes(): number {
+    return this.size.bytes - this.standingBytes
+  }
+
+  #bytesBelow(share: number): number {
+    return share * this.#capacityBytes - (this.arrivingBytes + this.outgoingBytes - this.lentBytes)
+  }
+}

@@ -1,0 +1,62 @@
+/** The memory of the requests of one session that the host has not answered yet. */
+
+import { SMALL_BYTES } from '../budget/budget-size.ts'
+import type { ConnectionAccount } from '../budget/connection-account.ts'
+import type { Timers } from '../core/ports.ts'
+
+/** A write that still waits for other members after this time has left the queue of the log. */
+const LOGGED_AFTER_MS = 1_000
+
+export interface RunningRequest {
+  readonly id: number
+  bytes: number
+}
+
+export class RunningRequests {
+  bytes = 0
+  readonly #account: ConnectionAccount
+  readonly #timers: Pick<Timers, 'after'>
+  /** The value of `bytes` that the account has been told. */
+  #reportedBytes = 0
+  readonly #replicating = new Set<RunningRequest>()
+  #cancelTimer: (() => void) | undefined
+
+  constructor(account: ConnectionAccount, timers: Pick<Timers, 'after'>) {
+    this.#account = account
+    this.#timers = timers
+  }
+
+  /** A request that `awaitsMembers` is charged only for a while, or an absent member would use up the budget. */
+  begin(id: number, bytes: number, awaitsMembers = false): RunningRequest {
+    const request = { id, bytes }
+    this.#add(bytes)
+    if (!awaitsMembers) return request
+    this.#replicating.add(request)
+    if (this.bytes > SMALL_BYTES)
+      this.#cancelTimer ??= this.#timers.after(LOGGED_AFTER_MS, () => this.#endReplicating())
+    return request
+  }
+
+  /** A second call has no effect. */
+  end(request: RunningRequest): void {
+    this.#add(-request.bytes)
+    request.bytes = 0
+    if (this.#replicating.size === 0) return
+    this.#replicating.delete(request)
+    if (this.#replicating.size > 0) return
+    this.#cancelTimer?.()
+    this.#cancelTimer = undefined
+  }
+
+  #endReplicating(): void {
+    for (const request of this.#replicating) this.end(request)
+  }
+
+  /** Small writes are reported together. */
+  #add(bytes: number): void {
+    this.bytes += bytes
+    if (this.bytes > 0 && Math.abs(this.bytes - this.#reportedBytes) < SMALL_BYTES) return
+    this.#reportedBytes = this.bytes
+    this.#account.update()
+  }
+}

@@ -1,0 +1,56 @@
+/** Charges the incomplete frame of a WebSocket, which the package ws collects without reporting its size. */
+
+import type { Socket } from 'node:net'
+import type { WebSocket } from 'ws'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import { BUFFER_OBJECT_BYTES, type MeteredSocket } from './metered-socket.ts'
+
+/** A longer read may stay in memory for a fragment that came with a ping. */
+const CONTROL_READ_BYTES_MAX = 256
+
+/** Call this before any other listener of `ws` is added, or a frame would be charged twice while it is served. */
+export function meterFrames(socket: Socket, ws: WebSocket, metered: MeteredSocket, budget: ConnectionBudget): void {
+  const { account } = metered
+  const bytesMax = sizeOnWire(budget.frameBytesMax)
+  let bytes = 0
+  let reads = 0
+  let lastReadBytes = 0
+  const charge = (): void => {
+    metered.frameBytes = bytes === 0 ? 0 : bytes + BUFFER_OBJECT_BYTES * reads
+  }
+  socket.prependListener('data', ({ length }: Buffer) => {
+    lastReadBytes = length
+    bytes += length
+    reads++
+  })
+  ws.on('message', ({ length }: Buffer) => {
+    // What remains after a message has come with the last read.
+    bytes = Math.max(0, Math.min(bytes - sizeOnWire(length), lastReadBytes))
+    reads = 0
+    releaseMask(ws)
+    charge()
+  })
+  const controlFrame = ({ length }: Buffer): void => {
+    if (lastReadBytes <= CONTROL_READ_BYTES_MAX) bytes = Math.max(0, bytes - sizeOnWire(length))
+    if (bytes === 0) reads = 0
+    releaseMask(ws)
+  }
+  ws.on('ping', controlFrame)
+  ws.on('pong', controlFrame)
+  socket.on('data', () => {
+    charge()
+    account.update()
+    if (bytes > bytesMax) budget.disconnect(account, 'overflow')
+  })
+}
+
+/** ws keeps the mask of the latest frame as a view, and with it a read of up to 64 KiB for each idle client. */
+function releaseMask({ _receiver }: WebSocket & { readonly _receiver?: { _mask: unknown } }): void {
+  if (_receiver !== undefined) _receiver._mask = undefined
+}
+
+/** A masked frame with its header (RFC 6455, 5.2). */
+function sizeOnWire(payloadBytes: number): number {
+  if (payloadBytes < 126) return payloadBytes + 6
+  return payloadBytes + (payloadBytes < 65_536 ? 8 : 14)
+}

@@ -1,0 +1,99 @@
+/**
+ * The requests of one HTTP connection, and their memory. A pipelined request begins when the answer before it has left the
+ * process. So a read finds the writes before it, and a client that does not read holds one answer.
+ */
+
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { nextTick } from 'node:process'
+import type { ConnectionAccount, Holder } from '../budget/connection-account.ts'
+import type { StreamReader } from '../budget/stream-reader.ts'
+import type { MeteredSocket } from './metered-socket.ts'
+
+/** The objects of a waiting request and its response, and those of one header. */
+const REQUEST_BYTES = 2_048
+const HEADER_BYTES = 32
+/** Node.js reads up to this much of a body before anybody asks for it. */
+const READ_AHEAD_BYTES = 128 * 1024
+
+export class HttpConnection implements Holder, StreamReader {
+  readonly protocol = 'http'
+  readonly readsAhead = false
+  readonly socket: MeteredSocket
+  readonly account: ConnectionAccount
+  /** The state of a scan or watch. */
+  standingBytes = 0
+  /** The part of the present request's body that has arrived. */
+  bodyBytes = 0
+  /** A complete body until it is answered, or the room for an answer that is being built. */
+  workingBytes = 0
+  preparedBytes = 0
+  onRoom: (() => void) | undefined
+  onWritten: (() => void) | undefined
+  #waitingBytes = 0
+
+  constructor(socket: MeteredSocket) {
+    this.socket = socket
+    this.account = socket.account
+    this.account.holder = this
+  }
+
+  get arrivingBytes(): number {
+    return this.bodyBytes + this.#waitingBytes
+  }
+
+  /** A prepared value exists as bytes and as text. */
+  get unsentBytes(): number {
+    return 2 * this.preparedBytes
+  }
+
+  get hasWaitingRequests(): boolean {
+    return this.#waitingBytes > 0
+  }
+
+  resume(): void {
+    this.onRoom?.()
+  }
+
+  /** Calls `build` once the budget has room for an answer of this size, which it has just refused. */
+  reserve(bytes: number, build: () => void): void {
+    this.onRoom = () => {
+      if (!this.account.hasRoomFor(bytes)) return
+      this.onRoom = undefined
+      this.workingBytes = bytes
+      build()
+    }
+  }
+
+  answerInOrder(request: IncomingMessage, response: ServerResponse, answer: () => void): void {
+    response.on('finish', this.#answered)
+    if (response.socket !== null) {
+      answer()
+      return
+    }
+    const bytes = waitingBytesOf(request)
+    this.#waitingBytes += bytes
+    this.account.update()
+    const begin = (): void => {
+      this.#waitingBytes -= bytes
+      this.account.update()
+      if (request.socket.writable) answer()
+    }
+    // Node.js passes the socket on from one response to the next, and is not done with that when it emits the event.
+    response.once('socket', () => nextTick(begin))
+  }
+
+  readonly #answered = (): void => {
+    this.standingBytes = 0
+    this.preparedBytes = 0
+    this.onRoom = undefined
+    this.onWritten = undefined
+    this.account.update()
+  }
+}
+
+function waitingBytesOf({ url = '', rawHeaders, headers }: IncomingMessage): number {
+  const headerBytes = rawHeaders.reduce((bytes, { length }) => bytes + length + HEADER_BYTES, url.length)
+  const bodyBytes =
+    headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : READ_AHEAD_BYTES
+  return REQUEST_BYTES + headerBytes + Math.min(bodyBytes, READ_AHEAD_BYTES)
+}

@@ -1,0 +1,92 @@
+/**
+ * The socket of a client, with its account in the connection budget.
+ *
+ * This is the only file that uses internals of Node.js sockets. `pause()` would read another 64 KiB for each waiting client,
+ * and the HTTP server undoes it. A runtime without these internals loses backpressure on reads, but not the bound.
+ */
+
+import type { Socket } from 'node:net'
+import { CONNECTION_BYTES, TLS_BYTES } from '../budget/budget-size.ts'
+import type { ConnectionAccount, Wire } from '../budget/connection-account.ts'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import { hostAndPort } from './link-url.ts'
+
+/** The objects of one buffer in a queue. They outweigh the bytes of a client that sends or receives in tiny parts. */
+export const BUFFER_OBJECT_BYTES = 200
+
+interface Internals {
+  readonly _handle?: {
+    /** Whether the stream wants to read. */
+    readonly reading?: boolean
+    /** Bytes passed to libuv, and the part of them that the kernel has not accepted yet. */
+    readonly bytesWritten?: number
+    readonly writeQueueSize?: number
+    readStart?(): void
+    readStop?(): void
+  } | null
+  /** The TCP socket below TLS. */
+  readonly _parent?: Internals | null
+  readonly _writableState?: { readonly bufferedRequestCount?: number }
+}
+
+export class MeteredSocket implements Wire {
+  readonly remote: string
+  readonly fixedBytes: number
+  readonly account: ConnectionAccount
+  /** The incomplete frame of a WebSocket. */
+  frameBytes = 0
+  readonly #socket: Socket & Internals
+  readonly #isEncrypted: boolean
+  #isStopped = false
+
+  constructor(socket: Socket, budget: ConnectionBudget) {
+    const { remoteAddress = 'unknown', remotePort = 0 } = socket
+    this.#socket = socket
+    this.#isEncrypted = 'encrypted' in socket
+    // A socket for both IPv4 and IPv6 shows 10.0.0.1 as ::ffff:10.0.0.1.
+    this.remote = hostAndPort(remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, ''), remotePort)
+    this.fixedBytes = CONNECTION_BYTES + (this.#isEncrypted ? TLS_BYTES : 0)
+    this.account = budget.open(this)
+    socket.on('drain', () => this.account.update())
+    socket.on('close', () => this.account.close())
+    if (socket.destroyed) this.account.close()
+  }
+
+  get arrivingBytes(): number {
+    return this.frameBytes + this.#socket.readableLength
+  }
+
+  get unsentBytes(): number {
+    const { writableLength, _writableState, _parent } = this.#socket
+    if (writableLength === 0) return 0
+    const ciphertextBytes = _parent?._handle?.writeQueueSize ?? 0
+    return writableLength + ciphertextBytes + BUFFER_OBJECT_BYTES * (_writableState?.bufferedRequestCount ?? 0)
+  }
+
+  get receivedBytes(): number {
+    return this.#socket.bytesRead
+  }
+
+  get sentBytes(): number {
+    const socket = this.#socket
+    const { bytesWritten, writeQueueSize } = (socket._parent ?? socket)._handle ?? {}
+    // The public figures change only when a whole write is complete, which may be many megabytes.
+    if (bytesWritten === undefined || writeQueueSize === undefined) return socket.bytesWritten - socket.writableLength
+    return bytesWritten - writeQueueSize
+  }
+
+  setReading(isReading: boolean): void {
+    if (isReading && !this.#isStopped) return
+    this.#isStopped = !isReading
+    const handle = this.#socket._handle
+    if (!isReading) handle?.readStop?.()
+    else if (handle?.reading === true) handle.readStart?.()
+  }
+
+  cut(): void {
+    const socket = this.#socket
+    // A reset frees the buffers of the kernel too. Node.js offers it only for an open socket without TLS.
+    if (this.#isEncrypted || !socket.writable) socket.destroy()
+    else socket.resetAndDestroy()
+  }
+}

@@ -1,0 +1,201 @@
+/** The rules of the connection budget, with connections whose figures the test sets. */
+
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { budgetSize, CONNECTION_BYTES, SMALL_BYTES } from '../../src/budget/budget-size.ts'
+import type { ConnectionAccount, Wire } from '../../src/budget/connection-account.ts'
+import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
+import { MessageQueue } from '../../src/budget/message-queue.ts'
+import { DEAD_MS, STALLED_MS, TICK_MS } from '../../src/budget/progress-meter.ts'
+import { VirtualTime } from '../suites/virtual-time.ts'
+
+const MIB = 2 ** 20
+const BUDGET_BYTES = 32 * MIB
+const READ_BYTES = 64 * 1024
+
+class Client implements Wire {
+  readonly remote = 'client'
+  readonly fixedBytes = CONNECTION_BYTES
+  readonly account: ConnectionAccount
+  arrivingBytes = 0
+  unsentBytes = 0
+  receivedBytes = 0
+  sentBytes = 0
+  isReading = true
+  isCut = false
+  readonly session = {
+    protocol: 'redis' as const,
+    standingBytes: 0,
+    arrivingBytes: 0,
+    workingBytes: 0,
+    unsentBytes: 0,
+    readsAhead: false,
+    hasWaitingRequests: false,
+    resume: (): void => {},
+  }
+
+  constructor(budget: ConnectionBudget) {
+    this.account = budget.open(this)
+    this.account.holder = this.session
+  }
+
+  setReading(isReading: boolean): void {
+    this.isReading = isReading
+  }
+
+  cut(): void {
+    this.isCut = true
+  }
+
+  hold(figures: Partial<Pick<Client, 'arrivingBytes' | 'unsentBytes'>>): this {
+    Object.assign(this, figures)
+    this.account.update()
+    return this
+  }
+}
+
+function setUp(limitBytes = 128 * MIB) {
+  const time = new VirtualTime()
+  const logged: string[] = []
+  const log = (_: object, text: string): void => void logged.push(text)
+  const logger = { debug: log, info: log, warn: log, error: log }
+  const budget = new ConnectionBudget({ timers: time, logger, size: () => budgetSize(limitBytes) })
+  const connect = (): Client => new Client(budget)
+  return { time, logged, budget, connect, crowd: (length: number) => Array.from({ length }, connect) }
+}
+
+describe('the budget', () => {
+  it('is never exceeded, and is empty when all connections have closed', () => {
+    const step = fc.tuple(
+      fc.nat(19),
+      fc.constantFrom('arrivingBytes', 'unsentBytes', 'backlog', 'standing'),
+      fc.nat(12 * MIB),
+    )
+    const law = fc.property(fc.array(step, { minLength: 30 }), (steps) => {
+      const { budget, crowd } = setUp()
+      const clients = crowd(20)
+      for (const { account } of clients) account.admit()
+      for (const [at, kind, bytes] of steps) {
+        const client = clients[at] as Client
+        if (kind === 'backlog') client.account.backlog.add({}, bytes)
+        else if (kind === 'standing') client.session.standingBytes = bytes
+        else client[kind] = bytes
+        client.account.update()
+        expect(budget.report.usedBytes).toBeLessThanOrEqual(BUDGET_BYTES)
+      }
+      for (const { account } of clients) account.close()
+      expect(budget.report.usedBytes).toBe(0)
+    })
+    fc.assert(law)
+  })
+
+  it('admits as many clients as it announces, and another when one has left', () => {
+    const { budget, crowd, connect } = setUp()
+    const admitted = crowd(2_000).filter(({ account }) => account.admit())
+    expect(admitted).toHaveLength(budget.clientsMax)
+    admitted[0]?.account.close()
+    expect(connect().account.admit()).toBe(true)
+  })
+
+  it.each([1, 4])('lets 200 uploads of %i MiB finish without a disconnect', async (mib) => {
+    const { time, logged, crowd } = setUp()
+    const unfinished = new Set(crowd(200))
+    for (let round = 0; round < 100_000 && unfinished.size > 0; round++) {
+      for (const client of [...unfinished].filter(({ isReading }) => isReading)) {
+        client.hold({ arrivingBytes: client.arrivingBytes + READ_BYTES })
+        if (client.arrivingBytes === mib * MIB) unfinished.delete(client.hold({ arrivingBytes: 0 }))
+      }
+      time.turn()
+    }
+    expect(unfinished.size).toBe(0)
+    expect(logged).toEqual([])
+  })
+
+  it('counts a message once for all its subscribers, and delivers it when they read again', () => {
+    const { time, budget, crowd } = setUp()
+    const payload = new Uint8Array(MIB)
+    let delivered = 0
+    const clients = crowd(60).map((client) => client.hold({ unsentBytes: MIB / 4 }))
+    for (const { account, session } of clients) {
+      const queue = new MessageQueue(account)
+      session.resume = () => queue.resume()
+      queue.offer('news', payload, () => delivered++)
+    }
+    expect(Math.round(budget.report.usedBytes / MIB)).toBe(16)
+    for (const client of clients) client.hold({ unsentBytes: 0 })
+    for (let turn = 0; turn < 20; turn++) time.turn()
+    expect(delivered).toBe(60)
+  })
+
+  it('charges a write until it is answered, even if its client has gone', () => {
+    const { budget, connect } = setUp()
+    const { account, session } = connect()
+    session.workingBytes = MIB
+    account.close()
+    expect(budget.report.usedBytes).toBe(MIB)
+    session.workingBytes = 0
+    account.update()
+    expect(budget.report.usedBytes).toBe(0)
+  })
+
+  it('lends up to an eighth of the limit to one connection at a time', () => {
+    const { connect } = setUp(1024 * MIB)
+    const first = connect().hold({ unsentBytes: MIB })
+    const second = connect().hold({ unsentBytes: MIB })
+    expect(first.account.mayHold(120 * MIB)).toBe(true)
+    expect(first.account.mayHold(128 * MIB)).toBe(false)
+    expect(second.account.mayHold(40 * MIB)).toBe(false)
+    first.hold({ unsentBytes: 0 })
+    expect(second.account.mayHold(40 * MIB)).toBe(true)
+  })
+})
+
+describe('without room', () => {
+  it('only large replies wait, and are resumed when the stalled client is gone', async () => {
+    const { time, connect } = setUp()
+    connect().hold({ unsentBytes: 25 * MIB })
+    const { account, session } = connect()
+    expect(account.mayReply(SMALL_BYTES)).toBe(true)
+    let mayReply = account.mayReply(MIB)
+    expect(mayReply).toBe(false)
+    session.resume = () => {
+      mayReply = account.mayReply(MIB)
+    }
+    await time.advance(STALLED_MS + 2 * TICK_MS)
+    expect(mayReply).toBe(true)
+  })
+
+  it('the largest client without progress is disconnected, although it trickles', async () => {
+    const { time, budget, logged, connect } = setUp()
+    const reader = connect().hold({ unsentBytes: 12 * MIB })
+    const small = connect().hold({ unsentBytes: 5 * MIB })
+    const trickler = connect().hold({ unsentBytes: 9 * MIB })
+    for (let ms = 0; ms < 2 * STALLED_MS; ms += TICK_MS) {
+      reader.sentBytes += MIB
+      trickler.sentBytes++
+      await time.advance(TICK_MS)
+    }
+    expect([reader, small, trickler].filter(({ isCut }) => isCut)).toEqual([trickler])
+    expect(logged).toEqual([expect.stringContaining('made no progress')])
+    expect(budget.report.disconnected).toBe(1)
+  })
+
+  it('a stalled client that is in the way of nobody is disconnected only when it is dead', async () => {
+    const { time, connect } = setUp()
+    const client = connect().hold({ unsentBytes: 25 * MIB })
+    await time.advance(DEAD_MS - 2 * TICK_MS)
+    expect(client.isCut).toBe(false)
+    await time.advance(4 * TICK_MS)
+    expect(client.isCut).toBe(true)
+  })
+
+  it('clients are not blamed for a slow disk', async () => {
+    const { time, logged, crowd } = setUp()
+    for (const client of crowd(26)) {
+      client.session.workingBytes = MIB
+      client.hold({ arrivingBytes: READ_BYTES })
+    }
+    await time.advance(2 * DEAD_MS)
+    expect(logged).toEqual([])
+  })
+})

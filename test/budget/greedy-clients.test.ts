@@ -1,0 +1,147 @@
+/** A real node with the smallest connection budget, and clients of each protocol that want more than that. */
+
+import { connect, type Socket } from 'node:net'
+import { describe, expect, it } from 'vitest'
+import { WebSocket } from 'ws'
+import { BUDGET_BYTES_MIN } from '../../src/budget/budget-size.ts'
+import { bytes } from '../../src/client/codecs/codec.ts'
+import type { NodeOptions } from '../../src/node/create-node.ts'
+import { encodeClientFrame } from '../../src/wire/client/codec.ts'
+import { WIRE_VERSION } from '../../src/wire/encoding/checked-fields.ts'
+import { VALUE_BYTES_LIMIT } from '../../src/wire/encoding/limits.ts'
+import { redis, redisSocket } from '../resp/redis-socket.ts'
+import { atEnd } from '../suites/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { eventually, startClient, startNode, startRedisNode } from '../suites/nodes.ts'
+
+const VALUE = Buffer.alloc(1_000_000, 'v')
+const CROWD = Array.from({ length: 40 }, (_, at) => at + 1)
+
+async function start(options: NodeOptions = {}) {
+  const node = await startRedisNode({ name: 'a', memoryBytesMax: 200_000_000, codec: bytes, ...options })
+  await node.put('big', VALUE)
+  const http = node.url.replace('ws', 'http')
+  const metric = async (name: string): Promise<number> => {
+    const text = await (await fetch(`${http}/metrics`)).text()
+    return Number(new RegExp(`^hearsay_${name}\\S* (\\S+)$`, 'm').exec(text)?.[1])
+  }
+  return { node, url: node.url, redisUrl: node.redisUrl, http, metric }
+}
+
+type Started = Awaited<ReturnType<typeof start>>
+
+/** Sends the parts, and reads nothing. */
+function stall(url: string, ...parts: (string | Buffer)[]): Socket {
+  const socket = connect(Number(new URL(url).port), '127.0.0.1').pause()
+  atEnd(() => socket.destroy())
+  for (const part of parts) socket.write(part)
+  return socket.on('error', () => {})
+}
+
+function stallWebSocket(url: string, frame: Uint8Array, isComplete: boolean): void {
+  const socket = new WebSocket(url).on('error', () => {})
+  atEnd(() => socket.terminate())
+  socket.on('open', () => {
+    socket.pause()
+    socket.send(encodeClientFrame({ kind: 'hello', wire: WIRE_VERSION, cluster: '', client: '' }))
+    socket.send(frame, { fin: isComplete })
+  })
+}
+
+const head = (line: string, length = 0): string =>
+  `${line} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${length}\r\n\r\n`
+const SET_HEAD = `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${VALUE.length}\r\n`
+const GETS = encodeClientFrame(...CROWD.map((id) => ({ kind: 'get', id, key: 'big', wantValue: true }) as const))
+
+const STALLS: Record<string, (node: Started) => unknown> = {
+  'an incomplete frame': ({ url }) => stallWebSocket(url, VALUE, false),
+  'an incomplete body': ({ url }) => stall(url, head('PUT /kv/k', VALUE.length + 1), VALUE),
+  'an incomplete command': ({ redisUrl }) => stall(redisUrl, SET_HEAD, VALUE),
+  'an open transaction': ({ redisUrl }) => stall(redisUrl, 'MULTI\r\n', SET_HEAD, VALUE, '\r\n'),
+  'unread WebSocket replies': ({ url }) => stallWebSocket(url, GETS, true),
+  'unread HTTP answers': ({ url }) => stall(url, head('GET /kv/big').repeat(40)),
+  'unread HTTP lists': ({ url }) => stall(url, head('GET /kv/').repeat(40)),
+  'unread Redis replies': ({ redisUrl }) => stall(redisUrl, 'GET big\r\n'.repeat(40)),
+}
+
+/** Each writes a value on a new connection, and returns the length that it reads back. */
+const ROUND_TRIPS: Record<string, (node: Started, value: Buffer<ArrayBuffer>) => Promise<number | undefined>> = {
+  WebSocket: async ({ url }, value) => {
+    const client = startClient(url, { codec: bytes, timeout: 60_000 })
+    await client.put('k', value)
+    return (await client.get('k'))?.length
+  },
+  HTTP: async ({ http }, body) => {
+    await fetch(`${http}/kv/k`, { method: 'PUT', body })
+    return (await (await fetch(`${http}/kv/k`)).arrayBuffer()).byteLength
+  },
+  Redis: async ({ redisUrl }, value) => {
+    const client = redis(redisUrl)
+    await client.set('k', value)
+    return (await client.getBuffer('k'))?.length
+  },
+}
+
+describe.each(Object.entries(ROUND_TRIPS))('over %s', (_, roundTrip) => {
+  it('a crowd writes and reads more than the budget at once, and nobody is disconnected', async () => {
+    const node = await start()
+    expect(await Promise.all(CROWD.map(() => roundTrip(node, VALUE)))).toEqual(CROWD.map(() => VALUE.length))
+    expect(await node.metric('clients_disconnected_total')).toBe(0)
+    await eventually(async () => (await node.metric('connection_memory_bytes')) < 2 * VALUE.length)
+  })
+
+  it.runIf(RUNS_SLOW_TESTS)('values of the greatest size pass', async () => {
+    const node = await start({ valueBytesMax: VALUE_BYTES_LIMIT })
+    const value = Buffer.alloc(VALUE_BYTES_LIMIT)
+    const lengths = await Promise.all(CROWD.slice(0, 5).map(() => roundTrip(node, value)))
+    expect(new Set(lengths)).toEqual(new Set([value.length]))
+    expect(await node.metric('clients_disconnected_total')).toBe(0)
+  })
+})
+
+it.runIf(RUNS_SLOW_TESTS).each(Object.entries(STALLS))('clients with %s make way for others', async (_, begin) => {
+  const node = await start()
+  for (const _ of CROWD) begin(node)
+  await eventually(async () => (await node.metric('clients_disconnected_total')) > 0)
+  expect(await node.metric('connection_memory_bytes')).toBeLessThanOrEqual(BUDGET_BYTES_MIN)
+  const lengths = await Promise.all(Object.values(ROUND_TRIPS).map((roundTrip) => roundTrip(node, VALUE)))
+  expect(new Set(lengths)).toEqual(new Set([VALUE.length]))
+})
+
+it('a large change reaches a crowd of watchers', async () => {
+  const { node, url, metric } = await start()
+  const watches = CROWD.map(() => startClient(url, { codec: bytes }).watch('news'))
+  await Promise.all(watches.map((watch) => watch.next()))
+  await node.put('news', VALUE)
+  for (const watch of watches) expect((await watch.next()).value?.type).toBe('put')
+  expect(await metric('clients_disconnected_total')).toBe(0)
+})
+
+it('a transaction that outgrows the budget is aborted, and its connection stays usable', async () => {
+  const client = redis((await start()).redisUrl)
+  await expect(client.multi(CROWD.map(() => ['set', 'k', VALUE])).exec()).rejects.toThrow('EXECABORT')
+  expect(await client.exists('k')).toBe(0)
+})
+
+it('a pipelined HTTP request sees the write before it, and none runs after the connection closes', async () => {
+  const { node, url } = await start()
+  const closing = 'POST / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'
+  const socket = stall(url, `${head('PUT /kv/k', 5)}first${head('GET /kv/k')}${closing}${head('DELETE /kv/k')}`)
+  expect((await socket.toArray()).join('')).toMatch(/201 Created.*200 OK.*first.*405/s)
+  expect(await node.has('k')).toBe(true)
+})
+
+it.runIf(RUNS_SLOW_TESTS)(
+  'a node with all its clients refuses more, but not peers, health checks or metrics',
+  async () => {
+    const { url, redisUrl, http, metric } = await start()
+    const [, clientsMax] = (await redis(redisUrl).config('GET', 'maxclients')) as string[]
+    for (let count = 1; count < Number(clientsMax); count++) await redisSocket(redisUrl)
+    expect((await stall(redisUrl).toArray()).join('')).toBe('-ERR max number of clients reached\r\n')
+    expect((await fetch(`${http}/kv/big`)).status).toBe(503)
+    expect((await fetch(`${http}/readyz`)).status).toBe(200)
+    expect(await metric('clients_refused_total')).toBe(2)
+    const peer = await startNode({ name: 'b', seeds: [url] })
+    expect(await peer.has('big')).toBe(true)
+  },
+)
