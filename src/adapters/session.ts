@@ -151,7 +151,7 @@ export class SessionStore extends ExpressStore {
     )
   }
 
-  /** A full store refuses the markers, but a logout must still delete its session. */
+  /** A full store may refuse a marker that replaces no session, but a logout must still delete its session. */
   async #end(operations: readonly BatchOperation[]): Promise<void> {
     try {
       await this.#spread(operations)

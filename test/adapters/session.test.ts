@@ -61,6 +61,7 @@ describe('hearsay/session', () => {
     await fill(full)
     await sessions.destroy('id')
     expect(await full.has('session/live/id')).toBe(false)
+    expect(await full.has('session/ended/id')).toBe(true)
   })
 
   it('shows a login, a change and a logout to the next request at another server', async () => {

@@ -137,6 +137,16 @@ describe('maxmemory', () => {
   })
 })
 
+describe('a transaction that is larger than the memory limit', () => {
+  it('is refused as a whole by an empty node', async () => {
+    const { client } = await start(SMALL)
+    const transaction = client.multi()
+    for (let at = 0; at < 50; at++) transaction.set(`${at}`, 'x'.repeat(10_000))
+    await expect(transaction.exec()).rejects.toThrow('OOM')
+    expect(await client.dbsize()).toBe(0)
+  })
+})
+
 describe('INFO', () => {
   it('counts the keys with an expiry, and averages their time to live', async () => {
     const { client } = await start()
