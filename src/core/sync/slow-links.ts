@@ -9,7 +9,7 @@ import { nameOf } from '../model/origin.ts'
 import type { Push, SlowLink } from '../protocol/message.ts'
 import type { SlowLinkReport } from '../protocol/report.ts'
 
-/** The rates are averages over at least this much of one exchange, ms. */
+/** The rates are averages over at least this much time in exchanges, ms. The rounds of a small store are shorter. */
 const MEASURED_MS = 8_000
 /** A report ends unless a measurement confirms it within this time, ms. */
 const REPORTED_MS = 30_000
@@ -18,11 +18,20 @@ const SLOW_TEXT =
   'A member cannot catch up, because the cluster writes faster than that member receives. Write less, or give it a faster link or machine'
 const RECOVERED_TEXT = 'A link is no longer slower than the writes'
 
-interface Measurement {
-  readonly exchange: number
-  readonly beganMs: number
+/** Sums over the intervals between two answers of the same exchange. Between exchanges the link may be idle. */
+interface Sums {
+  elapsedMs: number
   sentBytes: number
   writtenBytes: number
+}
+
+interface Measurement {
+  readonly exchange: number
+  /** The times of the first and of the latest answer in that exchange. */
+  readonly beganMs: number
+  answeredMs: number
+  writtenSinceAnswerBytes: number
+  sums: Sums
 }
 
 export class SlowLinks {
@@ -43,20 +52,24 @@ export class SlowLinks {
   /** This node has made or received these writes. */
   noteWritten({ origin, entries }: Pick<Push, 'origin' | 'entries'>): void {
     for (const [peer, measurement] of this.#measurements)
-      if (peer !== nameOf(origin)) measurement.writtenBytes += bytesOf(entries)
+      if (peer !== nameOf(origin)) measurement.writtenSinceAnswerBytes += bytesOf(entries)
   }
 
   /** This node sends these entries as the responder of an exchange. */
   noteSent(peer: string, exchange: number, entries: readonly WrittenEntry[], nowMs: number): void {
-    let measurement = this.#measurements.get(peer)
+    const measurement = this.#measurements.get(peer)
+    const sums = measurement?.sums ?? emptySums()
     if (measurement?.exchange !== exchange) {
-      measurement = { exchange, beganMs: nowMs, sentBytes: 0, writtenBytes: 0 }
-      this.#measurements.set(peer, measurement)
+      this.#measurements.set(peer, { exchange, beganMs: nowMs, answeredMs: nowMs, writtenSinceAnswerBytes: 0, sums })
+      return
     }
-    measurement.sentBytes += bytesOf(entries)
-    if (nowMs - measurement.beganMs < MEASURED_MS) return
-    this.#measurements.delete(peer)
-    if (measurement.writtenBytes > measurement.sentBytes) this.#announce(peer, measurement, nowMs)
+    // The first window goes out at once, however slow the link is.
+    if (nowMs === measurement.beganMs) return
+    sums.elapsedMs += nowMs - measurement.answeredMs
+    sums.sentBytes += bytesOf(entries)
+    sums.writtenBytes += measurement.writtenSinceAnswerBytes
+    measurement.answeredMs = nowMs
+    measurement.writtenSinceAnswerBytes = 0
   }
 
   receive(from: string, { sentBytesPerSecond, writtenBytesPerSecond }: SlowLink, nowMs: number): void {
@@ -64,8 +77,13 @@ export class SlowLinks {
   }
 
   tick(nowMs: number): void {
-    for (const [peer, { beganMs }] of this.#measurements)
-      if (nowMs - beganMs > REPORTED_MS) this.#measurements.delete(peer)
+    for (const [peer, measurement] of this.#measurements) {
+      const { sums, answeredMs } = measurement
+      if (nowMs - answeredMs > REPORTED_MS) this.#measurements.delete(peer)
+      if (sums.elapsedMs < MEASURED_MS) continue
+      measurement.sums = emptySums()
+      if (sums.writtenBytes > sums.sentBytes) this.#announce(peer, sums, nowMs)
+    }
     for (const [key, { report, untilMs }] of this.#slow) {
       if (nowMs < untilMs) continue
       this.#slow.delete(key)
@@ -73,9 +91,9 @@ export class SlowLinks {
     }
   }
 
-  #announce(peer: string, { beganMs, sentBytes, writtenBytes }: Measurement, nowMs: number): void {
+  #announce(peer: string, { elapsedMs, sentBytes, writtenBytes }: Sums, nowMs: number): void {
     const { effects, featureSupport, options } = this.#context
-    const perSecond = (bytes: number): number => Math.round((1_000 * bytes) / (nowMs - beganMs))
+    const perSecond = (bytes: number): number => Math.round((1_000 * bytes) / elapsedMs)
     const rates = { sentBytesPerSecond: perSecond(sentBytes), writtenBytesPerSecond: perSecond(writtenBytes) }
     this.#report({ from: options.name, to: peer, ...rates }, nowMs)
     if (featureSupport.has(peer, 'catchUp')) effects.send([peer], { kind: 'slowLink', ...rates })
@@ -85,6 +103,10 @@ export class SlowLinks {
     if (!this.#slow.has(keyOf(report))) this.#context.effects.log('warn', report, SLOW_TEXT)
     this.#slow.set(keyOf(report), { report, untilMs: nowMs + REPORTED_MS })
   }
+}
+
+function emptySums(): Sums {
+  return { elapsedMs: 0, sentBytes: 0, writtenBytes: 0 }
 }
 
 function keyOf({ from, to }: SlowLinkReport): string {
