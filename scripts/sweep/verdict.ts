@@ -17,7 +17,8 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   writeUnknownToAuthor: 0.23,
   writeBackAfterInterruption: 0.13,
   contestedExpiry: 0.12,
-  appliedAheadOfCommit: 0.055,
+  // Four of five runs of `full-caches` need it, which are 3 % of all runs.
+  appliedAheadOfCommit: 0.085,
   refusalAfterWrongClock: 0.05,
   failedDeviceDisk: 0.05,
   unsavedDeviceChange: 0.04,

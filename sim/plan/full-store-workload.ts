@@ -8,6 +8,8 @@ export const CACHE_PREFIX = 'cache/'
 
 const VALUE_BYTES = 600
 const DURABLE_VALUE_BYTES = 40
+/** In half of the caches the durable keys take a quarter of the limit, so that eviction must make room for their transfer. */
+const LONG_DURABLE_VALUE_BYTES = 1_200
 /** The memory of an entry beside its value. */
 const ENTRY_BYTES = 80
 /** What a write puts on a link beside its value: its key and the header of its push. */
@@ -50,6 +52,7 @@ export class FullStoreWorkload {
   /** So many keys fill the store. */
   readonly #capacity: number
   readonly #kinds: readonly Kind[]
+  readonly #durableBytes: number
   #keysWritten = 0
 
   constructor(rng: Rng, store: 'cache' | 'table', limitBytes: number) {
@@ -57,14 +60,17 @@ export class FullStoreWorkload {
     this.#isCache = store === 'cache'
     this.#prefix = this.#isCache ? CACHE_PREFIX : 'table/'
     this.#capacity = Math.floor(((this.#isCache ? 1 : TABLE_SHARE) * limitBytes) / (VALUE_BYTES + ENTRY_BYTES))
-    this.#kinds = [...BASIC_KINDS, ...OPTIONAL_KINDS.filter(() => rng() < 0.5).flat()]
+    const optional = OPTIONAL_KINDS.filter(() => rng() < 0.5).flat()
+    const hasLongDurables = this.#isCache && rng() < 0.5
+    this.#durableBytes = hasLongDurables ? LONG_DURABLE_VALUE_BYTES : DURABLE_VALUE_BYTES
+    this.#kinds = [...BASIC_KINDS, ...optional, ...Array<Kind>(hasLongDurables ? 5 : 0).fill('durable')]
   }
 
   /** Writes all durable keys, and fills the store. */
   fill(client: string, fromMs: number): readonly Operation[] {
     return Array.from({ length: DURABLE_KEYS + this.#capacity }, (_, at) => {
       const caller = { client, atMs: fromMs + at * FILL_EVERY_MS }
-      return at < DURABLE_KEYS ? put(caller, `durable/${at}`, DURABLE_VALUE_BYTES) : put(caller, this.#nextKey())
+      return at < DURABLE_KEYS ? put(caller, `durable/${at}`, this.#durableBytes) : put(caller, this.#nextKey())
     })
   }
 
@@ -99,7 +105,7 @@ export class FullStoreWorkload {
         return this.#changeMap(caller)
       case 'durable': {
         const key = `durable/${this.#below(DURABLE_KEYS)}`
-        return this.#rng() < 0.4 ? { kind: 'delete', ...caller, key } : put(caller, key, DURABLE_VALUE_BYTES)
+        return this.#rng() < 0.25 ? { kind: 'delete', ...caller, key } : put(caller, key, this.#durableBytes)
       }
     }
   }

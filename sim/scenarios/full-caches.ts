@@ -21,6 +21,8 @@ const LINK_BYTES_PER_SECOND = 16_000
 const UPKEEP_BYTES_PER_SECOND = 800
 /** The share of a link that the writes of all clients use together. */
 const WRITE_SHARES = [0.1, 0.3, 0.5, 0.6, 0.7, 0.8] as const
+/** The same where the link is too slow. A transfer needs about a third less than the pushes of the same writes. */
+const EXCESSIVE_WRITE_SHARE = 2
 const PIECE_BYTES = 1_024
 const KEEP_MS = 3_000
 
@@ -30,10 +32,12 @@ const ABSENT_AT_MS = 7_000
 /** Clients keep writing for this long after the member must have caught up. */
 const AFTER_MS = 4_000
 
-/** A member may need a reconciliation, a second one for the writes meanwhile, and a pull. */
-const COPIES_MAX = 3
+/** All rounds together take the time of one copy. The rest is for the headers of tiny pieces, and for comparing keys. */
+const COPIES_MAX = 1.5
 /** The time to reconnect, to compare digests, and to repeat a request. */
 const CONNECT_MS = 10_000
+/** The time to connect, to fall behind, and to measure the link twice. */
+const SLOW_LINK_WITHIN_MS = 30_000
 
 interface Story {
   /** After a `restart` a pull is enough. After an `outage` or a `partition` the clients have replaced the store. */
@@ -54,9 +58,12 @@ const STORIES: readonly [Story, ...Story[]] = [
   { absence: 'partition', store: 'table' },
 ]
 
+/** Consecutive seeds tell all stories with the first of these links, then with the second, and so on. */
+const LINKS = ['steady', 'interrupted', 'tooSlow', 'steady'] as const
+
 export const fullCaches: StoryFamily = {
   name: 'full-caches',
-  text: 'All stores are full, and writes use 10 to 80 % of each link. A member joins, or returns after a crash or a partition. It catches up while the writes continue.',
+  text: 'All stores are full, and writes use 10 to 80 % of each link. A member joins, or returns after a crash or a partition. It catches up while the writes continue. In some seeds the transfer is interrupted, and in some the link is too slow, which both nodes must report.',
   draw: drawFullCaches,
 }
 
@@ -66,14 +73,17 @@ function drawFullCaches(seed: number): Plan {
   const { absence, store } = STORIES[seed % STORIES.length] ?? STORIES[0]
   const names = nodeNames(anyOf(rng, [2, 3]))
   const nodes = absence === 'join' ? names.length - 1 : names.length
-  const writeBytesPerSecond = anyOf(rng, WRITE_SHARES) * LINK_BYTES_PER_SECOND
-  const writers = drawWriters(rng, absence, names.length)
+  const link = LINKS[Math.floor(seed / STORIES.length) % LINKS.length]
+  const isTooSlow = link === 'tooSlow'
+  const writeBytesPerSecond = (isTooSlow ? EXCESSIVE_WRITE_SHARE : anyOf(rng, WRITE_SHARES)) * LINK_BYTES_PER_SECOND
+  const writers = isTooSlow ? ['c1'] : drawWriters(rng, absence, names.length)
 
   const turnoverMs = (1_000 * LIMIT_BYTES) / writeBytesPerSecond
   const fault = drawAbsence(rng, absence, names, absence === 'partition' ? writers.length * turnoverMs : turnoverMs)
-  const copyMs = (1_000 * LIMIT_BYTES) / (LINK_BYTES_PER_SECOND - writeBytesPerSecond)
-  const catchUpWithinMs = Math.round(CONNECT_MS + COPIES_MAX * copyMs)
-  const lengthMs = fault.atMs + fault.forMs + catchUpWithinMs + AFTER_MS
+  const faults = link === 'interrupted' ? [fault, drawInterruption(rng, names, endOf(fault))] : [fault]
+  const withinMs = isTooSlow ? SLOW_LINK_WITHIN_MS : catchUpMsOf(writeBytesPerSecond)
+  const deadline = isTooSlow ? { slowLinkWithinMs: withinMs } : { catchUpWithinMs: withinMs }
+  const lengthMs = Math.max(...faults.map(endOf)) + withinMs + AFTER_MS
 
   const workload = new FullStoreWorkload(world.rng('workload'), store, LIMIT_BYTES)
   const bytesPerSecond = LINK_BYTES_PER_SECOND + UPKEEP_BYTES_PER_SECOND
@@ -84,7 +94,7 @@ function drawFullCaches(seed: number): Plan {
     ...workload.fill('c1', FILL_AT_MS),
     ...workload.steady(writers, NARROW_AT_MS, lengthMs, writeBytesPerSecond),
     { kind: 'bandwidth', atMs: NARROW_AT_MS, forMs: lengthMs - NARROW_AT_MS, nodes: names, bytesPerSecond },
-    fault,
+    ...faults,
   ]
   const memory: MemoryPlan = {
     limitsBytes: names.map(() => LIMIT_BYTES),
@@ -92,7 +102,25 @@ function drawFullCaches(seed: number): Plan {
     backlogKeepMs: KEEP_MS,
     evictPrefixes: store === 'cache' ? [CACHE_PREFIX] : [],
   }
-  return planWith({ seed, nodes, lengthMs, memory, pieceBytesMax: PIECE_BYTES, catchUpWithinMs, steps })
+  return planWith({ seed, nodes, lengthMs, memory, pieceBytesMax: PIECE_BYTES, ...deadline, steps })
+}
+
+function catchUpMsOf(writeBytesPerSecond: number): number {
+  const copyMs = (1_000 * LIMIT_BYTES) / (LINK_BYTES_PER_SECOND - writeBytesPerSecond)
+  return Math.round(CONNECT_MS + COPIES_MAX * copyMs)
+}
+
+function endOf({ atMs, forMs }: Fault): number {
+  return atMs + forMs
+}
+
+/** Some seconds after the last node has arrived, it is cut off, or any node crashes. */
+function drawInterruption(rng: Rng, names: readonly string[], arrivalMs: number): Fault {
+  const atMs = arrivalMs + Math.round(between(rng, 1_500, 7_000))
+  return anyOf<Fault>(rng, [
+    { kind: 'partition', atMs, forMs: anyOf(rng, [1_000, 7_000]), parts: [names.slice(0, -1), names.slice(-1)] },
+    { kind: 'crash', atMs, forMs: 500, node: anyOf(rng, names), isSilent: false },
+  ])
 }
 
 /** One or all of the nodes that stay have a writing client. In a partition the last node has one too. */

@@ -1,13 +1,17 @@
 /**
  * I41: members catch up while clients keep writing, and a sender's memory does not grow with the length of a transfer.
- * It applies to plans with `catchUpWithinMs`. It reads only version vectors and reports, so it does not depend on how
- * the entries travel. I7 checks that the vectors are true.
+ * If the link is too slow for that, both nodes report it. The checker applies to plans with `catchUpWithinMs` or
+ * `slowLinkWithinMs`. It reads only version vectors and reports, so it does not depend on how the entries travel. I7
+ * checks that the vectors are true.
  */
 
+import { isCacheKey } from '../../../src/core/model/cache-keys.ts'
 import { entrySize } from '../../../src/core/model/entry.ts'
 import { type VectorEntries, VersionVector } from '../../../src/core/model/version-vector.ts'
+import type { SlowLinkReport } from '../../../src/core/protocol/report.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
+import type { Fault } from '../../faults/index.ts'
 import { type Checker, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation, type Plan } from '../../plan/plan.ts'
@@ -16,6 +20,8 @@ import { isOperation, type Plan } from '../../plan/plan.ts'
 const LAG_MS_MAX = 3_000
 /** The share of the memory limit that the manual allows for transfers. */
 const TRANSFER_SHARE = 1 / 4
+/** While there is a cache to evict, the store and the transfers stay below this multiple of the limit. */
+const WITH_CACHE_FACTOR = 9 / 8
 /** A node looks at its transfers once a tick, and has a window of pieces under way. */
 const ONE_MORE_BYTES = 8_000
 /** The most memory that an entry takes beside its key and value. */
@@ -30,22 +36,31 @@ interface Frontier {
 export class CatchUp extends SceneChecker implements Checker {
   readonly id = 'I41'
   readonly rule =
-    'a member catches up while clients keep writing, if its link is faster than the writes, and its sender needs only bounded memory for that'
-  readonly #reachableMs = reachableMsOf(this.scene.plan)
+    'a member catches up while clients keep writing, or both ends report that its link is slower than the writes, and its sender needs only bounded memory'
+  readonly #reachableMs = outagesOf(this.scene.plan).reduce((ms, { atMs, forMs }) => Math.max(ms, atMs + forMs), 0)
+  readonly #isTooSlow = this.scene.plan.slowLinkWithinMs !== undefined
+  /** The links are fast enough, and no second fault interrupts the transfer. */
+  readonly #isSteady = !this.#isTooSlow && outagesOf(this.scene.plan).length <= 1
   /** One for each sample, oldest first. */
   readonly #frontiers: Frontier[] = []
 
   sample(): void {
     const { plan, phase, nodes, world } = this.scene
-    if (plan.catchUpWithinMs === undefined || phase !== 'chaos') return
+    const withinMs = plan.catchUpWithinMs ?? plan.slowLinkWithinMs
+    if (withinMs === undefined || phase !== 'chaos') return
     this.#recordFrontier()
-    for (const { node, replica } of serving(nodes)) this.#checkSenderMemory(node, replica)
+    for (const { node, replica } of serving(nodes)) {
+      this.#checkSenderMemory(node, replica)
+      this.#checkCacheMakesRoom(node, replica)
+    }
     const waitedMs = Math.round(world.nowMs - this.#reachableMs)
     if (waitedMs < 0) return
     for (const node of nodes) {
+      if (this.#isSteady) this.#checkNoSlowLink(node)
       const shortfall = this.#shortfallOf(node)
       if (shortfall === undefined) continue
-      if (waitedMs >= plan.catchUpWithinMs)
+      if (waitedMs >= withinMs && this.#isTooSlow) this.#checkSlowLinkReports(node, shortfall)
+      else if (waitedMs >= withinMs)
         throw this.broken(`${node.name} ${shortfall}, although all nodes have been reachable for ${waitedMs} ms`)
       world.say(`${this.id}: ${node.name} ${shortfall}; ${nodes.map(memoryText).join(', ')}`)
     }
@@ -68,14 +83,41 @@ export class CatchUp extends SceneChecker implements Checker {
     return isServing && host.unready === undefined ? undefined : 'is not ready'
   }
 
+  #checkSlowLinkReports(node: SimNode, shortfall: string): void {
+    const leadsHere = ({ to }: SlowLinkReport): boolean => to === node.name
+    const senders = slowLinksOf(node)
+      .filter(leadsHere)
+      .map(({ from }) => this.nodeOf(from))
+    if (!senders.some((sender) => slowLinksOf(sender).some(leadsHere)))
+      throw this.broken(`${node.name} ${shortfall}, but it or its sender reports no slow link`)
+  }
+
+  #checkNoSlowLink(node: SimNode): void {
+    const [report] = slowLinksOf(node)
+    if (report !== undefined)
+      throw this.broken(`${node.name} reports a link that is faster than the writes as slow: ${JSON.stringify(report)}`)
+  }
+
   /** The report adds up what a node sends and receives. It can have received only writes that it does not cover yet. */
   #checkSenderMemory({ name }: SimNode, replica: Replica): void {
     const { transferBytes, limitBytes = Number.POSITIVE_INFINITY } = replica.memory.report
-    const allowedBytes = TRANSFER_SHARE * limitBytes + ONE_MORE_BYTES
+    // A node joins by a pull, which sends its copies first. They pile up only if the link cannot keep up with the writes.
+    const servesFastPull = this.#isSteady && this.scene.nodes.some(({ host }) => host?.replica.isJoining)
+    const allowedBytes = (servesFastPull ? 0 : TRANSFER_SHARE * limitBytes) + ONE_MORE_BYTES
     if (transferBytes <= allowedBytes) return
     const senderBytes = transferBytes - this.#uncoveredBytes(replica)
     if (senderBytes > allowedBytes)
       throw this.broken(`${name} keeps at least ${senderBytes} bytes for its peers, and its limit is ${limitBytes}`)
+  }
+
+  /** Otherwise the keys outside the cache would no longer change together. */
+  #checkCacheMakesRoom({ name }: SimNode, { memory, store }: Replica): void {
+    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY, evictPrefixes } = memory.report
+    if (store.isApplying || usedBytes + transferBytes <= WITH_CACHE_FACTOR * limitBytes) return
+    const cached = [...store.all()].filter(({ key }) => isCacheKey(evictPrefixes, key))
+    const cachedBytes = cached.reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
+    if (cachedBytes > TRANSFER_SHARE * limitBytes)
+      throw this.broken(`${name} uses ${usedBytes} + ${transferBytes} bytes, although it could evict ${cachedBytes}`)
   }
 
   #uncoveredBytes({ coverage }: Replica): number {
@@ -85,10 +127,13 @@ export class CatchUp extends SceneChecker implements Checker {
   }
 }
 
-/** The end of the last fault, apart from limits on the bandwidth. */
-function reachableMsOf({ steps }: Plan): number {
-  const ends = steps.flatMap((step) => (isOperation(step) || step.kind === 'bandwidth' ? [] : step.atMs + step.forMs))
-  return ends.reduce((latest, endMs) => Math.max(latest, endMs), 0)
+/** All faults apart from limits on the bandwidth. */
+function outagesOf({ steps }: Plan): readonly Fault[] {
+  return steps.filter((step): step is Fault => !isOperation(step) && step.kind !== 'bandwidth')
+}
+
+function slowLinksOf(node: SimNode | undefined): readonly SlowLinkReport[] {
+  return node?.host?.replica.slowLinks.reports ?? []
 }
 
 function memoryText({ name, host }: SimNode): string {

@@ -206,6 +206,16 @@ const BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'no-room-for-transfers',
+    rule: 'transfers',
+    checker: 'I41',
+    text: 'Eviction makes no room for transfers.',
+    file: ROOM,
+    find: 'Math.max(0, this.usedBytes -',
+    replace: 'Math.max(0, 0 -',
+    scenario: 'full-caches',
+  },
+  {
     id: 'other-keys-pay',
     rule: 'transfers',
     checker: 'L1',
