@@ -35,9 +35,7 @@ export interface GroupCount {
 
 interface CensusPorts {
   readonly replica: Pick<Replica, 'store' | 'values' | 'visible'>
-  /** Does a slice of the work that must precede reads of merged values. Returns whether more is left. */
-  isPreparing(): boolean
-  /** Finishes that work at once, and expires a slice of the values that are due. Returns whether none is left. */
+  /** Completes all merged values, and expires a slice of the values that are due. Returns whether none is left. */
   settle(): boolean
 }
 
@@ -68,9 +66,9 @@ export class KeyCensus {
   /**
    * Brings the counts up to date, and yields between slices. The other methods are exact from its end until the next
    * write. Each slice also examines what has changed since the previous one, so it ends while writes continue.
+   * A slice reads the scope `values`.
    */
   *catchUp(): Generator<void, void> {
-    while (this.#ports.isPreparing()) yield
     for (let targetRows = this.#pendingRows - SLICE_ROWS; ; targetRows -= SLICE_ROWS) {
       const isSettled = this.#ports.settle()
       while (this.#pendingRows > Math.max(0, targetRows)) this.#examineNext()

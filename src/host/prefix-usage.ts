@@ -8,10 +8,9 @@ import { type Entry, isExpired } from '../core/model/entry.ts'
 import { HIDDEN, hiddenStartOf, isHiddenKey, shownKeyOf } from '../core/model/hidden-key.ts'
 import { compareKeys } from '../core/model/key.ts'
 import { type KeyRange, prefixRange, rangeBehind } from '../core/model/key-range.ts'
-import type { Timers } from '../core/ports.ts'
 import type { PrefixMemory, PrefixMemoryReport } from '../core/protocol/report.ts'
 import { entryMemoryBytes, type Store } from '../core/store/store.ts'
-import type { OperationDone, PrefixQuery } from './host-api.ts'
+import type { HostReads, OperationDone, PrefixQuery } from './host-api.ts'
 
 /** Entries that one slice reads: a few ms of work. */
 const SLICE_ENTRIES = 2_000
@@ -25,11 +24,9 @@ interface UsagePorts {
   hasLastKeys(): boolean
   /** The time by which entries count as expired, Unix ms. */
   nowMs(): number
-  /** Does a slice of the work that must precede a walk. Returns whether more is left. */
-  isPreparing(): boolean
+  readonly reads: Pick<HostReads, 'whenReadable'>
   /** Why the node does not serve now. */
   refusal(): HearsayError | undefined
-  readonly timers: Pick<Timers, 'afterTurn'>
 }
 
 /** One entry, under the key of the value that it belongs to. */
@@ -51,7 +48,7 @@ export class PrefixUsage {
 
   /** Calls back in a later turn, unless the caller calls the returned function first. Throws `ERR_OVERLOADED`. */
   report(query: PrefixQuery, done: OperationDone<PrefixMemoryReport>): () => void {
-    const { timers, refusal, isPreparing } = this.#ports
+    const { reads, refusal } = this.#ports
     if (this.#running >= USAGE_REPORTS_MAX)
       throw new HearsayError('ERR_OVERLOADED', `${USAGE_REPORTS_MAX} memory reports of this node are running already`)
     this.#running++
@@ -60,15 +57,15 @@ export class PrefixUsage {
     const advance = (): void => {
       const error = refusal()
       const mustStop = isCancelled || error !== undefined
-      const report = mustStop || isPreparing() ? undefined : slices.next().value
+      const report = mustStop ? undefined : slices.next().value
       if (!mustStop && report === undefined) {
-        timers.afterTurn(advance)
+        reads.whenReadable('range', advance)
         return
       }
       this.#running--
       if (!isCancelled) done(error, report)
     }
-    timers.afterTurn(advance)
+    reads.whenReadable('range', advance)
     return () => {
       isCancelled = true
     }

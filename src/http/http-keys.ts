@@ -44,8 +44,9 @@ export async function answerKey(
 ): Promise<HttpAnswer> {
   const key = keyOf(request.path)
   const { method, query, headers } = request
-  const typeAt: TypeAt = (at) => reads.mergedTypes({ gte: at, lte: at }, false, 1)[0]?.[1]
+  const typeAt: TypeAt = (at) => reads.mergedType(at)
   const part = ['field', 'member'].find((name) => query.has(name))
+  if (!reads.isReadable([key])) await new Promise<void>((resolve) => reads.whenReadable([key], resolve))
   switch (method) {
     case 'GET':
     case 'HEAD': {

@@ -58,7 +58,7 @@ export function answerList(
   const awaitPage = (deliver: (result: IteratorResult<string>) => void): void => {
     connection.onRoom = undefined
     if (left === 0) deliver({ done: true, value: undefined })
-    else if (reads.isPreparingReads()) timers.afterTurn(() => awaitPage(deliver))
+    else if (!reads.isReadable('range')) reads.whenReadable('range', () => awaitPage(deliver))
     else if (!connection.account.mayReply(PAGE_BYTES)) connection.onRoom = () => awaitPage(deliver)
     else {
       const value = readPage()
@@ -93,7 +93,7 @@ function toLimit(typed: string | null): number {
 
 function lineOf({ key, value, time, origin, expiresAt }: Entry, reads: HostReads): string {
   if (value === undefined) return ''
-  const type = reads.mergedTypes({ gte: key, lte: key }, false, 1)[0]?.[1]
+  const type = reads.mergedType(key)
   const shown = { key, value, version: { time, origin }, ...(expiresAt !== undefined && { expiresAt }) }
   return `${entryLine(shown, valueMember(value, jsonLine(value)), type)}\n`
 }

@@ -1,10 +1,11 @@
 /** The number of keys in each database of a port, for `DBSIZE`, `RANDOMKEY` and `INFO`. No call walks the keys. */
 
 import { RESERVED_PREFIX } from '../core/model/key.ts'
-import type { Timers } from '../core/ports.ts'
 import type { HostReads } from '../host/host-api.ts'
 import type { GroupCount, KeyCensus } from '../host/key-census.ts'
 import { DATABASES, locate, OTHER_DATABASES } from './databases.ts'
+
+type Reads = Pick<HostReads, 'census' | 'isReadable' | 'whenReadable'>
 
 export interface DatabaseSize extends GroupCount {
   readonly database: number
@@ -15,14 +16,14 @@ export interface DatabaseSize extends GroupCount {
 export class DatabaseSizes {
   /** Its groups are the databases. */
   readonly census: KeyCensus
-  readonly #timers: Pick<Timers, 'afterTurn'>
+  readonly #reads: Reads
   #latest: readonly DatabaseSize[] = []
   #isCatchingUp = false
 
   /** `prefix`: that of the port. */
-  constructor(reads: Pick<HostReads, 'census'>, timers: Pick<Timers, 'afterTurn'>, prefix: string) {
+  constructor(reads: Reads, prefix: string) {
     this.census = reads.census({ count: DATABASES, groupOf: (key) => databaseOf(key, prefix) })
-    this.#timers = timers
+    this.#reads = reads
   }
 
   /** The databases with keys. The census must have caught up. */
@@ -44,8 +45,8 @@ export class DatabaseSizes {
   }
 
   #advance(slices: Iterator<void, void>): void {
-    this.#isCatchingUp = slices.next().done !== true
-    if (this.#isCatchingUp) this.#timers.afterTurn(() => this.#advance(slices))
+    this.#isCatchingUp = !this.#reads.isReadable('values') || slices.next().done !== true
+    if (this.#isCatchingUp) this.#reads.whenReadable('values', () => this.#advance(slices))
     else this.present()
   }
 }

@@ -29,14 +29,14 @@ export function prepareRespPort(port: RespPortOptions): () => OnConnection {
 }
 
 function createSessions(port: RespPortOptions, channels: Channels): OnConnection {
-  const { api, clock, timers, options } = port
+  const { api, clock, options } = port
   const shared: RespShared = {
     ...port,
     channels,
     spellings: new Map(),
     notices: new KeyNotices(api, channels, options.prefix),
     counts: new PortCounts(clock),
-    sizes: new DatabaseSizes(api.reads, timers, options.prefix),
+    sizes: new DatabaseSizes(api.reads, options.prefix),
     startedMs: clock.monoMs(),
     cursors: new ScanCursors(api.reads),
   }

@@ -12,6 +12,7 @@ import { invariant } from '../core/errors.ts'
 import type { Change } from '../core/model/write-request.ts'
 import type { WriteReply } from './command-batch.ts'
 import { CommandMemory, NO_ROOM } from './command-memory.ts'
+import { scopeOf } from './command-scope.ts'
 import { incrementedKey, writesZero } from './counter-start.ts'
 import type { Draft } from './draft.ts'
 import { Keyspace } from './keyspace.ts'
@@ -247,14 +248,15 @@ export class RespSession implements Subscriber, Holder {
     return postponed ?? (this.#mustWait() ? undefined : this.#parser.next())
   }
 
-  /** Whether the next command needs the index of a large value that the node still makes. Then it runs in a later turn. */
+  /** Whether the next command reads a large value that the node still merges or indexes. Then it runs in a later turn. */
   #mustWait(): boolean {
-    const { api, timers } = this.shared
-    const next = api.reads.isIndexing ? this.#parser.peek() : undefined
-    const arg = typeof next === 'object' && 'args' in next ? next.args[1] : undefined
-    if (arg === undefined || !api.reads.isPreparingValue(this.keys.find(arg) ?? '')) return false
+    const { reads } = this.shared.api
+    const next = reads.isReadable('values') ? undefined : this.#parser.peek()
+    if (typeof next !== 'object' || !('args' in next)) return false
+    const scope = scopeOf(next.args, this.transaction.queued, this.keys)
+    if (reads.isReadable(scope)) return false
     this.#blocks++
-    timers.afterTurn(() => {
+    reads.whenReadable(scope, () => {
       this.#blocks--
       this.#run()
     })

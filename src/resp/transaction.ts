@@ -24,6 +24,8 @@ export class Transaction {
   hasFailedWatch = false
   /** The memory of `watched`. */
   watchedBytes = 0
+  /** During `EXEC`: whether an earlier command has made a write, which later writes continue. */
+  hasWritten = false
   #queue: Queue | undefined
 
   get queuedBytes(): number {
@@ -32,6 +34,10 @@ export class Transaction {
 
   get isOpen(): boolean {
     return this.#queue !== undefined
+  }
+
+  get queued(): readonly Args[] {
+    return this.#queue?.commands ?? []
   }
 
   begin(): void {
@@ -85,6 +91,7 @@ export class Transaction {
 
   clear(): void {
     this.#queue = undefined
+    this.hasWritten = false
     this.unwatch()
   }
 }

@@ -118,16 +118,18 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     id: 'agreed-value-expires-early',
     text: 'An agreed call treats a value as expired 100 ms before its time.',
     file: 'src/core/agreement/key-calls.ts',
-    find: 'noticeExpired(held, now)',
-    replace: 'noticeExpired({ ...held, expiresAt: held.expiresAt && held.expiresAt - 100 }, now)',
+    find: 'return this.#ports.visible.plain(this.#key, () => now);',
+    replace: `const held = this.#held;
+      const isOver = held?.expiresAt && this.#ports.node.state.noticeExpired({ ...held, expiresAt: held.expiresAt - 100 }, now);
+      return isOver ? { ...shownEntry(held), kind: 'tombstone', value: undefined } : held;`,
   },
   {
     ...AGREED,
     id: 'agreed-value-outlives-ttl',
     text: 'An agreed call finds a value that has expired.',
     file: 'src/core/agreement/key-calls.ts',
-    find: 'this.#ports.node.state.noticeExpired(held, now)',
-    replace: 'false',
+    find: 'this.#ports.visible.plain(this.#key, () => now)',
+    replace: 'this.#held',
     also: [{ file: 'src/core/agreement/coordinator.ts', find: '!state.noticeExpired(held, now)', replace: 'true' }],
   },
   {

@@ -119,8 +119,8 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     id: 'expired-is-read',
     checker: 'I18',
     text: 'Reads return an expired value until a tick notices its expiry.',
-    file: 'src/core/replica.ts',
-    find: 'return this.state.noticeExpired(entry, now) ? removalEvent(entry, entry.expiresAt) : entry;',
+    file: 'src/core/values/visible-entries.ts',
+    find: 'return this.#state.noticeExpired(entry, now()) ? removalEvent(entry, entry.expiresAt) : entry;',
     replace: 'return entry;',
   },
   {

@@ -1,4 +1,4 @@
-/** The parts of a store that `hearsay/yjs` uses beyond the public calls: its prefix, and a watch without a queue. */
+/** The parts of a store that adapters use beyond the public calls: its prefix, and a watch without a queue. */
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
@@ -8,6 +8,8 @@ export interface StoreParts {
   /** The prefix of the store's keys on the nodes. */
   readonly prefix: string
   readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs' | 'timeoutSource'>
+  /** As `getMany`, without transferring the values. */
+  hasMany(keys: readonly string[]): Promise<boolean[]>
   /**
    * As `watch` of the byte store, for the keys of this store that begin with `prefix`. The sink gets full keys. The watch
    * stops by itself when it fails, and it fails when the store closes.

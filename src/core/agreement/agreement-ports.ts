@@ -8,12 +8,14 @@ import type { MemoryGuard } from '../memory/memory-guard.ts'
 import type { AgreementMessage } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
+import type { VisibleEntries } from '../values/visible-entries.ts'
 import type { LocalWrites } from '../writes/local-writes.ts'
 
 export interface AgreementPorts extends PeerFacts {
   readonly node: ReplicaContext
   readonly election: Election
   readonly writes: Pick<LocalWrites, 'writeWithin'>
+  readonly visible: Pick<VisibleEntries, 'plain'>
   readonly memory: Pick<MemoryGuard, 'refusalOf'>
   readonly antiEntropy: Pick<AntiEntropy, 'pullFrom'>
   /** Why this node cannot serve an agreed call of the key. */

@@ -4,7 +4,7 @@
  */
 
 import type { Refusal } from '../errors.ts'
-import { type Entry, isSameEntry, removalEvent, shownEntry, type Version, valueVersionOf } from '../model/entry.ts'
+import { type Entry, isSameEntry, shownEntry, type Version, valueVersionOf } from '../model/entry.ts'
 import type { ComputedChange } from '../model/entry-change.ts'
 import { type Delete, meetsCondition, type Put } from '../model/write-request.ts'
 import type { AgreeInput, Now } from '../protocol/step.ts'
@@ -132,10 +132,7 @@ export class KeyCalls {
   }
 
   #visible(now: Now): Entry | undefined {
-    const held = this.#held
-    return held !== undefined && this.#ports.node.state.noticeExpired(held, now)
-      ? removalEvent(held, held.expiresAt)
-      : held
+    return this.#ports.visible.plain(this.#key, () => now)
   }
 }
 

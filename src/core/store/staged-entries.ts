@@ -8,6 +8,7 @@ import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
 import { ENTRY_DISK_BYTES } from './indexes/origin-index.ts'
+import { StagedFamilies } from './staged-families.ts'
 import { StagedRemovals } from './staged-removals.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 
@@ -26,6 +27,7 @@ export class StagedEntries {
   /** The store applies the removal of a key before its entry. */
   readonly removals: StagedRemovals
   readonly #table: EntryTable
+  readonly #families: StagedFamilies
   /** `take` has returned the entries before this cursor. */
   readonly #taken: Cursor = { next: 0 }
   /** Entries that `take` and `takeKey` have returned. */
@@ -39,6 +41,7 @@ export class StagedEntries {
   constructor(seed: KeySeed) {
     this.removals = new StagedRemovals(seed)
     this.#table = new EntryTable(seed)
+    this.#families = new StagedFamilies(seed, this.#table.records)
   }
 
   push(entry: Entry): void {
@@ -46,7 +49,7 @@ export class StagedEntries {
     const former = row < 0 ? undefined : this.#table.records.entryAt(row, entry.key)
     // Nodes of earlier versions send two entries of some keys.
     if (former !== undefined && compareEntries(former, entry) >= 0) return
-    if (former === undefined) this.#table.add(entry)
+    if (former === undefined) this.#families.add(entry.key, this.#table.add(entry))
     else this.#table.records.replace(row, entry)
     if (former !== undefined) this.#count(former, -1)
     this.#count(entry, 1)
@@ -61,6 +64,17 @@ export class StagedEntries {
   get(key: string): Entry | undefined {
     const entry = this.#table.get(key)
     return entry !== undefined && this.#isNew(entry) ? entry : undefined
+  }
+
+  /** An upper bound of the hidden entries and removals that are left of the merged value at this key. */
+  hiddenCountOf(key: string): number {
+    return this.#families.countOf(key) + this.removals.families.countOf(key)
+  }
+
+  /** A slice of their keys, which `hiddenCountOf` no longer counts. The caller must merge these entries. */
+  takeHiddenKeysOf(key: string, max: number): string[] {
+    const removed = this.removals.families.take(key, max)
+    return removed.concat(this.#families.take(key, max - removed.length))
   }
 
   /** Whether all entries have been taken. */

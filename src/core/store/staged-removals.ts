@@ -6,6 +6,7 @@
 
 import { type Entry, isSameWrite, tombstone, valueVersionOf } from '../model/entry.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
+import { StagedFamilies } from './staged-families.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 export function removalOf(value: Entry): Entry {
@@ -18,11 +19,13 @@ export function isRemovedBy(removal: Entry | undefined, stored: Entry | undefine
 }
 
 export class StagedRemovals {
+  readonly families: StagedFamilies
   readonly #table: EntryTable
   readonly #taken: Cursor = { next: 0 }
 
   constructor(seed: KeySeed) {
     this.#table = new EntryTable(seed)
+    this.families = new StagedFamilies(seed, this.#table.records)
   }
 
   get size(): number {
@@ -35,7 +38,7 @@ export class StagedRemovals {
 
   push(removal: Entry): void {
     const row = this.#table.rowOf(removal.key)
-    if (row < 0) this.#table.add(removal)
+    if (row < 0) this.families.add(removal.key, this.#table.add(removal))
     else this.#table.records.replace(row, removal)
   }
 

@@ -1,7 +1,6 @@
 /**
  * The entries as readers see them, by the clock of the store: each merged value is one entry at its own key, among the
- * plain ones in key order. Its elements show only in a range of their own, each under its hidden key. While a store has no
- * merged value, nothing here runs.
+ * plain ones in key order. Its elements show only in a range of their own, each under its hidden key.
  */
 
 import {
@@ -9,6 +8,8 @@ import {
   type Entry,
   type LiveEntry,
   liveEntry,
+  removalEvent,
+  shownEntry,
   tombstone,
   valueVersionOf,
   withoutValue,
@@ -17,6 +18,8 @@ import * as keys from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import { inRange, type KeyRange, prefixRange } from '../model/key-range.ts'
 import { type ElementChange, elementEntryOf } from '../model/watch-event.ts'
+import type { Now } from '../protocol/step.ts'
+import type { ReplicaState } from '../state/replica-state.ts'
 import type { Store } from '../store/store.ts'
 import { detachedEntry } from '../store/table/detached-values.ts'
 import { contentOf } from './counter.ts'
@@ -69,12 +72,35 @@ export function queuedEntry(entry: Entry): Entry {
 }
 
 export class VisibleEntries {
+  readonly #state: ReplicaState
   readonly #store: Store
   readonly #values: MergedValues
 
-  constructor(store: Store, values: MergedValues) {
-    this.#store = store
+  constructor(state: ReplicaState, values: MergedValues) {
+    this.#state = state
+    this.#store = state.store
     this.#values = values
+  }
+
+  /**
+   * What a reader sees at a key: a value, a tombstone (with `expiresAt` if the value has expired), or nothing. A merged
+   * value must be complete (`ReadPreparation`). `now` is a function, since reading the clocks costs more than a lookup.
+   */
+  read(key: string, now: () => Now): Entry | undefined {
+    if (this.#values.families.has(key)) {
+      this.#state.clock.now(now().wallMs)
+      const merged = this.merged(key)
+      if (merged !== undefined) return merged
+    }
+    const entry = this.plain(key, now)
+    return entry && shownEntry(entry)
+  }
+
+  /** The entry of the key itself, or a tombstone if it has expired. A touched value has the version of its touch here. */
+  plain(key: string, now: () => Now): Entry | undefined {
+    const entry = this.#store.held(key)
+    if (entry?.expiresAt === undefined) return entry
+    return this.#state.noticeExpired(entry, now()) ? removalEvent(entry, entry.expiresAt) : entry
   }
 
   /** The merged value at this key; `undefined`: there is none, so the entry of the key itself counts. */

@@ -19,6 +19,8 @@ import type { Owner } from '../../storage/format/segment.ts'
 export const BACKUPS_MAX = 4
 /** A backup is also frozen when logged records crowd out the entries of the store by this factor: the backup might never end. */
 const LOGGED_RATIO_MAX = 3
+/** How much longer the queue of a backup may grow while the store merges a pull. */
+const MERGING_QUEUE_FACTOR = 2
 /** With more waiting records than this, the writes outpace the client. */
 const OUTPACED_BYTES: number = 1024 * 1024
 /** Idle timeout: a backup fails when its client has not read for this time, ms. */
@@ -49,7 +51,9 @@ export interface BackupsOptions {
   snapshot(): Checkpoint | undefined
   /** Logs all visible writes of this turn, so that the backup receives their records. */
   endTurn(): void
-  /** Merges all entries of a committed pull into the store. */
+  /** Whether the store still merges a committed pull. */
+  isApplying(): boolean
+  /** Merges the rest of it, which blocks the event loop. */
   endApplying(): void
   /** Whether copies of this size take more memory than a transfer may. */
   isOutgrownBy(bytes: number): boolean
@@ -164,7 +168,10 @@ class OpenBackup implements Backup {
 
   get #isOverrun(): boolean {
     const crowdingBytes = this.#loggedBytes - LOGGED_RATIO_MAX * this.#stateBytes
-    return Math.max(this.#waitingBytes, crowdingBytes) > this.#options.waitingBytesMax
+    const { waitingBytesMax, isApplying } = this.#options
+    // Freezing would finish the merge in one step, so it waits for the merge as long as the queue allows.
+    if (isApplying()) return this.#waitingBytes > MERGING_QUEUE_FACTOR * waitingBytesMax
+    return Math.max(this.#waitingBytes, crowdingBytes) > waitingBytesMax
   }
 
   /** At this instant, the store must hold exactly what the records so far describe. */

@@ -1,6 +1,7 @@
 /** How commands use their keys and read their arguments. */
 
 import type { Change } from '../../core/model/write-request.ts'
+import type { ReadScope } from '../../core/protocol/step.ts'
 import { ValueSlab } from '../../core/store/table/value-slab.ts'
 import { DATABASES } from '../databases.ts'
 import { type Glob, parseGlob } from '../glob.ts'
@@ -150,14 +151,9 @@ export function copyOf(arg: Uint8Array): Uint8Array {
   return slab.copy(arg)
 }
 
-/** Replies when `visitSlice` returns that no slice follows. `isPreparing`: whether the next slice must wait. */
-export function inSlices(
-  session: RespSession,
-  visitSlice: () => boolean,
-  reply: Reply,
-  isPreparing = (): boolean => false,
-): void {
-  const { timers } = session.shared
+/** Replies when `visitSlice` returns that no slice follows. `scope`: what the slices read. */
+export function inSlices(session: RespSession, scope: ReadScope, visitSlice: () => boolean, reply: Reply): void {
+  const { reads } = session.shared.api
   if (session.isExecuting) {
     while (visitSlice());
     reply(session.writer)
@@ -167,20 +163,20 @@ export function inSlices(
   const end = session.block()
   const slice = (): void => {
     try {
-      if (isPreparing() || visitSlice()) timers.afterTurn(slice)
+      if (visitSlice()) reads.whenReadable(scope, slice)
       else end(reply)
     } catch (error) {
       end(failure(error))
     }
   }
-  timers.afterTurn(slice)
+  reads.whenReadable(scope, slice)
 }
 
 /** Replies as soon as the counts of the keys are exact. That is at once, unless many merged values have changed. */
 export function whenCounted(session: RespSession, reply: Reply): void {
   const slices = session.shared.sizes.census.catchUp()
   const isBehind = (): boolean => slices.next().done !== true
-  if (isBehind()) inSlices(session, isBehind, reply)
+  if (!session.shared.api.reads.isReadable('values') || isBehind()) inSlices(session, 'values', isBehind, reply)
   else reply(session.writer)
 }
 
@@ -188,19 +184,27 @@ export function whenCounted(session: RespSession, reply: Reply): void {
  * Writes what `next` returns, each time after the log has the former write, and replies when it returns `undefined`. Other
  * clients go on in between, and later commands of this one wait.
  */
-export function inWrites(session: RespSession, next: () => readonly Change[] | undefined, reply: Reply): void {
-  const { timers } = session.shared
+export function inWrites(
+  session: RespSession,
+  scope: ReadScope,
+  next: () => readonly Change[] | undefined,
+  reply: Reply,
+): void {
+  const { reads } = session.shared.api
   if (session.isExecuting) throw new RespError('ERR this command inside MULTI is not allowed')
   const end = session.block()
   const step = (): void => {
     try {
       const changes = next()
       if (changes === undefined) end(reply)
-      else if (changes.length === 0) timers.afterTurn(step)
-      else session.keys.write(changes, (error) => (error === undefined ? timers.afterTurn(step) : end(failure(error))))
+      else if (changes.length === 0) reads.whenReadable(scope, step)
+      else
+        session.keys.write(changes, (error) =>
+          error === undefined ? reads.whenReadable(scope, step) : end(failure(error)),
+        )
     } catch (error) {
       end(failure(error))
     }
   }
-  timers.afterTurn(step)
+  reads.whenReadable(scope, step)
 }

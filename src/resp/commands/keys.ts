@@ -95,14 +95,8 @@ function scan(session: RespSession, args: Args): void {
     writer.text(page.last === undefined ? '0' : String(shared.cursors.add(page.last)))
     writer.texts(found)
   }
-  if (shared.api.reads.isPreparingReads())
-    inSlices(
-      session,
-      () => false,
-      reply,
-      () => shared.api.reads.isPreparingReads(),
-    )
-  else reply(session.writer)
+  if (shared.api.reads.isReadable('range')) reply(session.writer)
+  else inSlices(session, 'range', () => false, reply)
 }
 
 /** The key behind which a scan of this database goes on. */
@@ -121,8 +115,7 @@ function visitAll(session: RespSession, range: KeyRange, visit: (entry: LiveEntr
     last = page.last
     return last !== undefined
   }
-  // After a start the node first sorts its keys, in slices too.
-  inSlices(session, visitSlice, reply, () => session.shared.api.reads.isPreparingReads())
+  inSlices(session, 'range', visitSlice, reply)
 }
 
 /** Deletes what this node shows in these databases, page by page. */
@@ -135,5 +128,5 @@ function flush(session: RespSession, databases: Keyspace[]): void {
     if (last === undefined) databases.shift()
     return page?.entries.map(({ key }) => ({ kind: 'delete', key }))
   }
-  inWrites(session, nextPage, (writer) => writer.simple('OK'))
+  inWrites(session, 'range', nextPage, (writer) => writer.simple('OK'))
 }

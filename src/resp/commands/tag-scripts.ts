@@ -29,7 +29,7 @@ export function invalidateTag(session: RespSession, arg: Buffer, args: Args): vo
     const entries = members?.map(([name]) => Buffer.from(prefix + name)) ?? []
     return members && [...deletesOf(session, entries), ...removalsOf(session.keys.keyOf(tag), 'set', members)]
   }
-  inWrites(session, nextPart, (writer) => {
+  inWrites(session, 'values', nextPart, (writer) => {
     writer.array(2)
     writer.text('0')
     writer.array(0)

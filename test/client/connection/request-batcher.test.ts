@@ -41,11 +41,11 @@ it('collects the calls of later callbacks in frames, in their order', async () =
   expect(await time.result(kv.get('a'))).toBe(39)
 })
 
-it('keeps the reads of one getMany in one frame while it is busy', async () => {
+it('keeps the gets of one callback in one frame while it is busy', async () => {
   const { time, kv, frameSizes } = await connectedWithTurns()
   const first = kv.get('a')
   await nextCallback()
-  await time.result(Promise.all([first, kv.getMany(Array.from({ length: 100 }, (_, key) => `${key}`))]))
+  await time.result(Promise.all([first, ...Array.from({ length: 100 }, (_, key) => kv.get(`${key}`))]))
   expect(frameSizes()).toEqual([1, 100])
 })
 

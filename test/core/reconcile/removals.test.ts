@@ -1,16 +1,17 @@
 /** A forgotten node returns after one batch has replaced all of its keys by others, and the tombstones are gone. */
 
 import { describe, expect, it } from 'vitest'
+import type { Change } from '../../../src/core/model/write-request.ts'
 import { cluster, runAlone } from '../clusters.ts'
 import { checkpointOf, heldKeysOf, keysOf, put, restarted } from '../memory/short-memory.ts'
-import { deliverAll, deliverOnce, linkAll, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, deliverSent, linkAll, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const OLD = keysOf('old', 8)
 const NEW = keysOf('new', 8)
 
-function returning() {
+function returning(more: readonly Change[] = []) {
   const [a, away] = cluster(['a', 'b'] as const, { replica: { pieceBytesMax: 1, pieceWindow: 2, sliceEntriesMax: 2 } })
-  a.writeAll(OLD.map((key) => put(key, 1)))
+  a.writeAll([...OLD.map((key) => put(key, 1)), ...more])
   runHeartbeats(2, a, away)
   unlinkAll(a, away)
   a.command({ kind: 'forget', name: 'b' })
@@ -48,6 +49,19 @@ describe('a reconciliation that removes values', () => {
       expect([OLD, NEW]).toContainEqual(heldKeysOf(restarted(b, [...log])))
     }
     expect(heldKeysOf(restarted(b, log))).toEqual(NEW)
+  })
+
+  it('hides all elements of a removed merged value from its commit on', () => {
+    const key = OLD[0] ?? ''
+    const fields = NEW.map(
+      (name): Change => ({ kind: 'putElement', key, element: `f${name}`, value: Uint8Array.of(1) }),
+    )
+    const [a, b] = returning([{ kind: 'delete', key }, ...fields])
+    for (let round = 0; round < 1_000 && !b.replica.store.isApplying; round++)
+      if (!deliverSent(a, b)) for (const node of [a, b]) node.step({ kind: 'backgroundWork' })
+    b.step({ kind: 'completeValues', keys: [key] })
+    expect(b.replica.store.isApplying).toBe(true)
+    expect(b.value(key).type).toBeUndefined()
   })
 
   it('keeps a key that is written again before the commit', () => {

@@ -84,9 +84,14 @@ export class KeyIndex {
     return true
   }
 
+  /** Whether a walk has little to sort first. */
+  get isPrepared(): boolean {
+    return this.#sorting === undefined && this.#unsorted <= WALK_SORTS_MAX
+  }
+
   /** Does one step of the sorting that a walk would do at once. Returns false when little is left. */
   prepare(): boolean {
-    if (this.#sorting === undefined && this.#unsorted <= WALK_SORTS_MAX) return false
+    if (this.isPrepared) return false
     this.#sort()
     return true
   }

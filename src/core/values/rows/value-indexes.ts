@@ -7,7 +7,7 @@
 import { invariant } from '../../errors.ts'
 import { isCacheKey } from '../../model/cache-keys.ts'
 import type { Entry } from '../../model/entry.ts'
-import { isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
+import { hiddenPrefixOf, isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Value } from '../value.ts'
@@ -29,7 +29,7 @@ export interface ArrivedShard {
 export class ValueIndexes {
   readonly families: Families
   /** The upkeep takes them, after the pull or the push that has brought them. */
-  readonly arrived: ArrivedShard[] = []
+  arrived: ArrivedShard[] = []
   /** The memory of the living entries that markers hide. Other classes only read it. */
   hiddenBytes = 0
   /** The part of that which belongs to the cache. */
@@ -46,8 +46,6 @@ export class ValueIndexes {
   readonly #hiddenOf = new Map<IndexedFamily, { readonly count: number; readonly bytes: number }>()
   /** The keys of the values whose markers have hidden or shown elements. */
   readonly #reset = new Set<string>()
-  /** The family for which a caller waits. */
-  #awaited: IndexedFamily | undefined
   #hasBegun = false
 
   /** `smallMax`: a value with more entries is large. */
@@ -84,18 +82,17 @@ export class ValueIndexes {
     return false
   }
 
-  /** Whether `of` would first do long work for this key. `build` then takes it first. */
+  /** Whether `of` would first do long work for this key. */
   isPreparing(key: string): boolean {
     const family = this.isBuilding ? this.families.indexedOf(key) : undefined
-    if (family === undefined || !this.#incomplete.has(family) || family.rows.size <= SLICE_ROWS) return false
-    this.#awaited = family
-    return true
+    return family !== undefined && this.#incomplete.has(family) && family.rows.size > SLICE_ROWS
   }
 
-  /** Does a slice of the work for the indexes of large values. */
-  build(): void {
+  /** Does a slice of the work for the indexes of large values, beginning with the one that a caller awaits. */
+  build(awaitedKey?: string): void {
+    const awaited = awaitedKey === undefined ? undefined : this.families.indexedOf(awaitedKey)
     let left = SLICE_ROWS
-    if (this.#awaited !== undefined && this.#incomplete.has(this.#awaited)) left -= this.#build(this.#awaited, left)
+    if (awaited !== undefined && this.#incomplete.has(awaited)) left -= this.#build(awaited, left)
     for (const family of this.#incomplete) {
       if (left <= 0) return
       left -= this.#build(family, left)
@@ -107,6 +104,16 @@ export class ValueIndexes {
     const keys = [...this.#reset]
     if (keys.length > 0) this.#reset.clear()
     return keys
+  }
+
+  /** Removes the shards of one value from `arrived`, and returns them. */
+  takeArrivedOf(key: string): readonly ArrivedShard[] {
+    const hasMarkers = (this.families.indexedOf(key)?.markers.length ?? 0) > 0
+    if (!hasMarkers) return []
+    const prefix = hiddenPrefixOf(key)
+    const own = this.arrived.filter((shard) => shard.key.startsWith(prefix))
+    if (own.length > 0) this.arrived = this.arrived.filter((shard) => !shard.key.startsWith(prefix))
+    return own
   }
 
   /** Takes the changes of the store. */

@@ -26,6 +26,7 @@ import { writesFor } from '../lifecycle.ts'
 import type { MergedValues } from '../merged-values.ts'
 import { isEmpty, leaveEmptyShard } from '../removals.ts'
 import { type Families, type IndexedFamily, NO_ROW } from '../rows/families.ts'
+import type { ArrivedShard } from '../rows/value-indexes.ts'
 import { Transaction, type Writer } from '../transaction.ts'
 import type { Value } from '../value.ts'
 import { compact, mayCompact } from './compaction.ts'
@@ -119,12 +120,18 @@ export class Upkeep implements RowObserver {
 
   /** Does the work that belongs to a step with this input. Returns whether background work should follow. */
   step(input: Input['kind'], now: Now): boolean {
-    if (this.#hasRecounts) this.#recount(now)
+    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.arrived.splice(0, this.#pace.entriesMax), now)
     if (input === 'tick') this.#tick(now)
     if (input === 'backgroundWork' && this.#isBusy) this.#runSlices(now)
     const hasChanges = this.#families.changedRows.size > 0
     // Further changes wait for the next tick, unless they would pile up.
     return input === 'tick' ? this.#isBusy : this.#isInRound || (hasChanges && this.#isBehind)
+  }
+
+  /** Recounts these values for a reader. They are complete, although the store still merges other entries. */
+  recountAhead(keys: readonly string[], now: Now): void {
+    const shards = keys.flatMap((key) => this.#ports.values.indexes.takeArrivedOf(key))
+    if (shards.length > 0) this.#recount(() => shards, now)
   }
 
   get #hasRecounts(): boolean {
@@ -140,11 +147,10 @@ export class Upkeep implements RowObserver {
     return this.#isInRound || this.#families.changedRows.size > 0
   }
 
-  #recount(now: Now): void {
-    const { values, state } = this.#ports
+  #recount(takeShards: () => readonly ArrivedShard[], now: Now): void {
+    const { state } = this.#ports
     this.#write(now, (transactionOf) => {
-      for (const shard of values.indexes.arrived.splice(0, this.#pace.entriesMax))
-        resetDeletedCount(transactionOf(ownerOf(shard.key)), shard, state.store)
+      for (const shard of takeShards()) resetDeletedCount(transactionOf(ownerOf(shard.key)), shard, state.store)
     })
   }
 

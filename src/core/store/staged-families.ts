@@ -1,0 +1,68 @@
+/**
+ * Groups the hidden entries of a staging table by their merged value. After a commit, a reader of one value can then have
+ * just that value merged, instead of the whole exchange. Values whose keys have the same hash share a list, which only
+ * merges some entries earlier than necessary.
+ */
+
+import { isHiddenKey, ownerOf } from '../model/hidden-key.ts'
+import { hashOf, type KeySeed, sketchKeyOf } from '../sketch/key-hash.ts'
+import type { EntryRecords } from './table/entry-records.ts'
+import { RowHashTable } from './table/row-hash-table.ts'
+import { RowNumbers } from './table/row-numbers.ts'
+
+export class StagedFamilies {
+  readonly #seed: KeySeed
+  readonly #records: EntryRecords
+  /** The latest row of each list, by the hash of the value's key. */
+  readonly #heads = new RowHashTable()
+  /** For each listed row: the row before it, and the length of the list up to it. */
+  readonly #previousRows = new RowNumbers(Uint32Array)
+  readonly #lengths = new RowNumbers(Uint32Array)
+
+  constructor(seed: KeySeed, records: EntryRecords) {
+    this.#seed = seed
+    this.#records = records
+  }
+
+  /** Call this for each new row of the table. */
+  add(key: string, row: number): void {
+    if (!isHiddenKey(key)) return
+    const hash = this.#hashOf(ownerOf(key))
+    const head = this.#heads.rowAt(hash, 0)
+    if (head < 0) {
+      this.#heads.add(hash, row)
+      this.#lengths.set(row, 1)
+      return
+    }
+    this.#heads.replace(hash, head, row)
+    this.#previousRows.set(row, head)
+    this.#lengths.set(row, this.#lengths.get(head) + 1)
+  }
+
+  /** An upper bound of the value's entries in the table: rows stay listed after the table has discarded them. */
+  countOf(owner: string): number {
+    const head = this.#heads.rowAt(this.#hashOf(owner), 0)
+    return head < 0 ? 0 : this.#lengths.get(head)
+  }
+
+  /** Removes up to `max` rows from the value's list, and returns the keys of those that the table still has. */
+  take(owner: string, max: number): string[] {
+    const hash = this.#hashOf(owner)
+    const head = this.#heads.rowAt(hash, 0)
+    if (head < 0) return []
+    const length = this.#lengths.get(head)
+    const keys: string[] = []
+    let row = head
+    for (let left = Math.min(max, length); left > 0; left--) {
+      if (this.#records.isUsed(row)) keys.push(this.#records.keyAt(row))
+      row = this.#previousRows.get(row)
+    }
+    if (length <= max) this.#heads.remove(hash, head)
+    else this.#heads.replace(hash, head, row)
+    return keys.reverse()
+  }
+
+  #hashOf(owner: string): number {
+    return sketchKeyOf(hashOf(owner, this.#seed))
+  }
+}

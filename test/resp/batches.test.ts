@@ -1,0 +1,55 @@
+/** The writes of `MSET` or `MULTI` share one log record and one push, so no node and no crash can separate them. */
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { WriteBatch } from '../../src/core/writes/write-batch.ts'
+import { startRedisNode } from '../suites/nodes.ts'
+import { redis } from './redis-socket.ts'
+
+const KEYS = Array.from({ length: 300 }, (_, at) => `cache/${at}`)
+const VALUE = 'x'.repeat(2_000)
+const SETS = KEYS.map((key) => ['set', key, VALUE])
+
+/** Returns a function that lists, for each record since this call, how many values of `cache/` it has. */
+function followRecords(): () => number[] {
+  const spy = vi.spyOn(WriteBatch.prototype, 'pieces')
+  onTestFinished(() => spy.mockRestore())
+  return () =>
+    spy.mock.results
+      .flatMap((result) => (result.type === 'return' ? result.value : []))
+      .map((entries) => entries.filter(({ kind, key }) => kind === 'live' && key.startsWith('cache/')).length)
+      .filter((count) => count > 0)
+}
+
+describe('one record holds all writes of', () => {
+  it('a large MSET', async () => {
+    const client = redis((await startRedisNode()).redisUrl)
+    const records = followRecords()
+    await client.mset(KEYS.flatMap((key) => [key, VALUE]))
+    expect(records()).toEqual([KEYS.length])
+  })
+
+  it.each([
+    ['only SET', []],
+    ['a read of a counter that it has incremented', ['incr n', 'incrby n 2', 'get n']],
+    ['reads of all keys', ['incr n', 'incrby n 2', 'dbsize', 'keys n*']],
+    ['a message', ['publish news hello']],
+    ['a command that fails', ['hset cache/0 field value']],
+    ['another database', ['select 1', 'set other 1', 'select 0']],
+  ])('a large transaction with %s', async (_, lines: readonly string[]) => {
+    const client = redis((await startRedisNode()).redisUrl)
+    const records = followRecords()
+    await client.multi([...SETS.slice(0, 200), ...lines.map((line) => line.split(' ')), ...SETS.slice(200)]).exec()
+    expect(records()).toEqual([KEYS.length])
+  })
+
+  it('each transaction in a full cache', async () => {
+    const node = await startRedisNode({ memoryBytesMax: 4 * 2 ** 20, evictPrefixes: ['cache/'] })
+    const client = redis(node.redisUrl)
+    const records = followRecords()
+    const rounds = 40
+    for (let round = 0; round < rounds; round++)
+      await client.multi(KEYS.slice(0, 80).map((key) => ['set', `${key}/${round}`, VALUE])).exec()
+    expect(node.status().counters.keysEvicted).toBeGreaterThan(0)
+    expect(records()).toEqual(new Array(rounds).fill(80))
+  })
+})
