@@ -8,6 +8,7 @@ import { DEVICE_BUGS } from './device-bugs.ts'
 import { DISK_BUGS } from './disk-bugs.ts'
 import { ELECTION_BUGS } from './election-bugs.ts'
 import { EXCHANGE_BUGS } from './exchange-bugs.ts'
+import { GET_MANY_BUGS } from './get-many-bugs.ts'
 import { MEMORY_BUGS } from './memory-bugs.ts'
 import { MIRROR_AND_MESSAGE_BUGS } from './mirror-and-message-bugs.ts'
 import type { Mutant } from './mutant.ts'
@@ -39,6 +40,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   readiness: READINESS_BUGS,
   membership: PRESENCE_BUGS,
   staleness: STALENESS_BUGS,
+  getMany: GET_MANY_BUGS,
   sessions: SESSION_BUGS,
   watches: WATCH_BUGS,
   'mirrors and messages': MIRROR_AND_MESSAGE_BUGS,
