@@ -7,6 +7,7 @@
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
 import { messageOf, refuse, type Say, say } from './part.ts'
+import { batches } from './proof/batches.ts'
 import { catchUp, catchUpMixed } from './proof/catch-up.ts'
 import { death } from './proof/death.ts'
 import { deploys } from './proof/deploys.ts'
@@ -25,6 +26,10 @@ interface Proof {
 }
 
 const PROOFS: Readonly<Record<string, Proof>> = {
+  batches: {
+    about: 'readers of every kind find the same total while batches move amounts, under kills, cuts and slow links',
+    run: batches,
+  },
   'catch-up': {
     about: 'a new and a returning node copy a full cache while writes use 10, 50 and 80 % of the link',
     run: catchUp,
@@ -62,7 +67,10 @@ const list = Object.entries(PROOFS).map(([name, { about }]) => `${name.padEnd(14
 const argv = yargs(hideBin(process.argv))
   .scriptName('proof')
   .usage(`$0 [names…]\n\n${list.join('\n')}`)
-  .option('rounds', { type: 'number', describe: 'death, merged, pages, text: number of faults; deploys: their number' })
+  .option('rounds', {
+    type: 'number',
+    describe: 'batches, death, merged, pages, text: number of faults; deploys: their number',
+  })
   .option('seconds', { type: 'number', describe: 'memory, upgrade, secrets: duration of the writes, s' })
   .option('sessions', { type: 'number', describe: 'memory: new sessions of 4 kB a second' })
   .option('cache-kb', { type: 'number', describe: 'memory: writes to the cache, kB a second' })

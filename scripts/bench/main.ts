@@ -16,6 +16,7 @@ import { heap } from './heap.ts'
 import { LOG_PARTS, log } from './log/log.ts'
 import { FLAGS, numbersIn } from './options.ts'
 import { page } from './page.ts'
+import { pull } from './pull.ts'
 import { resp } from './resp.ts'
 import { type Bench, report, table } from './rounds.ts'
 import { firstSync, recovery } from './scale.ts'
@@ -27,6 +28,7 @@ const BENCHES: readonly Bench[] = [
   applications,
   log,
   firstSync,
+  pull,
   recovery,
   visible,
   spread,

@@ -1,0 +1,99 @@
+/**
+ * A writer moves amounts between 300 accounts by batches, while nodes are killed, cut off and slowed down. Readers of every
+ * kind on all three nodes must always find the same total.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { connect, string } from '../../src/client/index.ts'
+import { offline } from '../../src/offline/index.ts'
+import type { Say } from '../part.ts'
+import type { Scope } from '../scope.ts'
+import { until } from '../until.ts'
+import { ACCOUNTS, Audit, FIRST_BALANCE, PREFIX } from './batches/audit.ts'
+import { AuditedNode } from './batches/audited-node.ts'
+import { Transfers } from './batches/transfers.ts'
+
+const FAULTS = ['killed behind slow links', 'cut off', 'slow links', 'killed'] as const
+const FAULT_MS = 2_500
+const SLOW_BYTES_PER_SECOND = 1_000_000
+const BACKUP_PAUSE_MS = 2_000
+const SETTLE_MS = 60_000
+
+type Fault = (typeof FAULTS)[number]
+type Nodes = readonly [AuditedNode, AuditedNode, AuditedNode]
+
+export async function batches(say: Say, scope: Scope, { rounds = 24 }: { rounds?: number }): Promise<void> {
+  const nodes: Nodes = [new AuditedNode(scope, 'n1'), new AuditedNode(scope, 'n2'), new AuditedNode(scope, 'n3')]
+  for (const node of nodes) await node.choosePorts()
+  for (const node of nodes) await node.start([nodes[0].address])
+  await openAccounts(nodes)
+  await using audit = new Audit()
+  for (const node of nodes) await startReaders(scope, audit, node, nodes)
+  for (let round = 0; round < rounds; round++) {
+    const fault = FAULTS[round % FAULTS.length] ?? 'killed'
+    const node = nodes[round % nodes.length] ?? nodes[0]
+    const { acknowledged, large } = await writeUnder(fault, node, nodes, audit)
+    say(`writes at ${node.name}, ${fault}: ${acknowledged} batches, ${large} of them large`)
+  }
+  await audit[Symbol.asyncDispose]()
+  for (const node of nodes) await node.kill(audit)
+  judge(say, audit)
+}
+
+async function openAccounts(nodes: Nodes): Promise<void> {
+  await using writer = nodes[0].connect()
+  await writer.batch(ACCOUNTS.map((key) => ({ type: 'put', key, value: String(FIRST_BALANCE) })))
+  for (const node of nodes) {
+    await using client = node.connect()
+    await until(`${node.name} has the accounts`, SETTLE_MS, async () => (await client.count({ prefix: PREFIX })) > 0)
+  }
+}
+
+/** The remote readers begin at this node, and fail over to the others. */
+async function startReaders(scope: Scope, audit: Audit, node: AuditedNode, nodes: Nodes): Promise<void> {
+  const urls = [...new Set([node, ...nodes])].map(({ address }) => `ws://${address}`)
+  const client = scope.keep(connect(urls, { codec: string }))
+  await node.startReaders()
+  await audit.readFrom('remote', client)
+  const device = offline(client, { prefix: PREFIX, name: node.name, folder: scope.folder('proof') })
+  scope.defer(() => device.close())
+  await device.sync()
+  audit.follow('device', device)
+  const redis = node.connectRedis()
+  scope.defer(() => redis.disconnect())
+  audit.poll('MGET', () => redis.mget(...ACCOUNTS).catch(() => undefined))
+  audit.poll('backup', () => node.readBackup(), BACKUP_PAUSE_MS)
+}
+
+/** The fault strikes the node that accepts the writes, and is over when this resolves. */
+async function writeUnder(fault: Fault, node: AuditedNode, nodes: Nodes, audit: Audit): Promise<Transfers['counts']> {
+  await using transfers = new Transfers(node)
+  await using operator = node.connect()
+  const others = nodes.filter((other) => other !== node)
+  const isKilled = fault.startsWith('killed')
+  await sleep(FAULT_MS)
+  if (fault === 'cut off') await operator.admin.fault(others.map(({ name }) => name))
+  if (fault.endsWith('slow links')) for (const { link } of nodes) link.bytesPerSecond = SLOW_BYTES_PER_SECOND
+  await sleep(FAULT_MS)
+  if (isKilled) {
+    await node.kill(audit)
+    await transfers[Symbol.asyncDispose]()
+  } else await operator.admin.fault([])
+  await sleep(FAULT_MS)
+  for (const { link } of nodes) link.bytesPerSecond = Number.POSITIVE_INFINITY
+  if (isKilled) {
+    await node.start(others.map(({ address }) => address))
+    await node.startReaders()
+  }
+  return transfers.counts
+}
+
+function judge(say: Say, { tallies }: Audit): void {
+  const failures: string[] = []
+  for (const [kind, { reads, changed, torn }] of tallies) {
+    say(`${kind}: ${reads} reads, ${changed} of a new state, ${torn} with a wrong total`)
+    if (torn > 0) failures.push(`${kind} showed a part of a batch`)
+    if (changed === 0) failures.push(`${kind} never saw a change`)
+  }
+  if (failures.length > 0) throw new Error(failures.join('; '))
+}

@@ -1,0 +1,88 @@
+/** A node that keeps its folder and ports over restarts. Other nodes and remote readers reach it through a narrow link. */
+
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Redis } from 'ioredis'
+import { type Client, connect, string } from '../../../src/client/index.ts'
+import { createNode } from '../../../src/index.ts'
+import { restoreFolder } from '../../../src/node/backup-tools.ts'
+import { freePorts } from '../../free-ports.ts'
+import { RemoteModule } from '../../remote-module.ts'
+import type { Scope } from '../../scope.ts'
+import { NarrowLink } from '../catch-up/narrow-link.ts'
+import { ACCOUNTS, type Audit } from './audit.ts'
+import type * as NodeChild from './node-child.ts'
+
+export class AuditedNode {
+  readonly name: string
+  readonly link: NarrowLink = new NarrowLink()
+  /** The address behind the link. */
+  address = ''
+  readonly #scope: Scope
+  readonly #folder: string
+  #port = 0
+  #redisPort = 0
+  #child: RemoteModule<typeof NodeChild> | undefined
+
+  constructor(scope: Scope, name: string) {
+    this.name = name
+    this.#scope = scope
+    this.#folder = scope.folder('proof')
+  }
+
+  async choosePorts(): Promise<void> {
+    const [port = 0, redisPort = 0] = await freePorts(2)
+    this.#port = port
+    this.#redisPort = redisPort
+    this.address = await this.link.open(this.#scope, 0, port)
+  }
+
+  async start(seeds: readonly string[]): Promise<void> {
+    this.#child = new RemoteModule(this.#scope, this.name, new URL('./node-child.js', import.meta.url))
+    await this.#child.ask('open', {
+      name: this.name,
+      listen: `127.0.0.1:${this.#port}`,
+      resp: `127.0.0.1:${this.#redisPort}`,
+      advertise: this.address,
+      dataDir: join(this.#folder, 'data'),
+      seeds,
+    })
+  }
+
+  async startReaders(): Promise<void> {
+    await this.#child?.ask('startReaders')
+  }
+
+  /** Adds the results of the embedded readers to the audit, and kills the process. */
+  async kill(audit: Audit): Promise<void> {
+    for (const [kind, tally] of (await this.#child?.ask('tallies')) ?? []) audit.add(kind, tally)
+    await this.#child?.kill()
+  }
+
+  /** A client that bypasses the link, and never moves to another node. */
+  connect(): Client<string> {
+    return connect(`ws://127.0.0.1:${this.#port}`, { codec: string, discover: false })
+  }
+
+  connectRedis(): Redis {
+    // While the node is down, the failing commands report that.
+    return new Redis(this.#redisPort, '127.0.0.1', { maxRetriesPerRequest: 0 }).on('error', () => {})
+  }
+
+  /** Takes a backup, restores it as a cluster of its own, and reads the accounts there. */
+  async readBackup(): Promise<(string | undefined)[]> {
+    const file = join(this.#folder, 'backup')
+    const dataDir = join(this.#folder, 'restored')
+    await using client = this.connect()
+    await writeFile(file, client.admin.backup())
+    try {
+      await rm(dataDir, { recursive: true, force: true })
+      await restoreFolder(file, dataDir, { cluster: 'restored' })
+      await using node = await createNode({ dataDir, codec: string, listen: '127.0.0.1:0', logLevel: 'error' })
+      return node.getManySync(ACCOUNTS)
+    } catch (cause) {
+      // The audit would take the error of a store for a node that is down.
+      throw new Error(`a complete backup of ${this.name} cannot be restored`, { cause })
+    }
+  }
+}
