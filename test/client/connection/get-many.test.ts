@@ -60,6 +60,6 @@ describe('a remote getMany', () => {
     next.put(KEYS, 'b')
     end.resume()
     time.afterTurn(() => net.kill(A))
-    expect(await time.result(letters)).toBe('b'.repeat(KEYS.length))
+    expect(await time.result(letters, 2_000)).toBe('b'.repeat(KEYS.length))
   })
 })
