@@ -36,6 +36,8 @@ export type {
   BatchOptions,
   BatchPut,
   BatchTouch,
+  BoundaryEvent,
+  BoundaryWatchOptions,
   ChannelEvent,
   Counter,
   DeleteOptions,

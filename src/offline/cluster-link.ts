@@ -154,6 +154,7 @@ export class ClusterLink {
 
   giveUpLost(lost: Iterable<Entry> = this.#device.entries.lost): void {
     for (const entry of lost) this.#device.entries.giveUp(entry)
+    this.#device.entries.releaseRevived()
   }
 
   /** `isKnown`: the cluster has had the key, so the change builds on the entry. */

@@ -217,7 +217,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
       prefix: prefix.prefix,
       codec,
       versionOf: (key) => entries.live(prefix.full(key)),
-      isDeleteDeferred: (key) => entries.isDeleteDeferred(prefix.full(key)),
+      isStaged: (key) => entries.isStaged(prefix.full(key)),
       withdraw: (key) => {
         const full = prefix.full(key)
         const withdrawn = store.changes.get(full)

@@ -10,22 +10,17 @@ import {
   compareBytes,
   compareVersions,
   type Entry,
-  entrySize,
   type LiveEntry,
   liveEntry,
   tombstone,
+  type Version,
 } from '../core/model/entry.ts'
 import { OLD_RUNS, type Progress, type WatchCursor } from '../core/state/watch-cursors.ts'
 import { decodeNodeFrame } from '../wire/client/codec.ts'
-import { packEvents } from '../wire/client/reply-codec.ts'
-import { packFrame } from '../wire/encoding/frame-writer.ts'
+import { sizeOf, toFrames } from './entry-frames.ts'
+import { StagedEvents } from './staged-events.ts'
 import type { Contact, EntriesRecord, Position } from './storage/device-storage.ts'
-import { PIECE_KEY } from './yjs-parts.ts'
 
-/** Entries of one frame take about this many bytes. */
-const FRAME_BYTES = 1024 * 1024
-/** Memory that a key takes beside its text and its value, bytes. */
-const KEY_BYTES = 200
 /** A record names so many unconfirmed keys. With more, the next start asks for the whole state. */
 const UNCONFIRMED_MAX = 1_000
 
@@ -58,11 +53,11 @@ export class NodeEntries {
   readonly #recent = new Set<string>()
   /** The same of earlier watches, until the present one has shown them. */
   readonly #expected = new Set<string>()
-  /**
-   * The tombstones of Yjs pieces that wait for the next cursor, by key. A watch may show the deletes of a compaction before the
-   * update that replaces them, and only a cursor proves that both have arrived (see `neverLess` in `adapters/yjs/README.md`).
-   */
-  readonly #deferredDeletes = new Map<string, Entry>()
+  readonly #staged = new StagedEvents()
+  /** The cursor before a `reset`, until the node has caught up with the values that the device had then. */
+  #formerCursor: WatchCursor | undefined
+  /** Values that such a node still shows, although they had been deleted by that cursor. */
+  readonly #revived = new Map<string, Entry>()
   /** The changes since the latest record. */
   readonly #unsaved = new Map<string, Entry>()
   /** The latest record has unconfirmed keys, and the watch has gone on since. */
@@ -90,12 +85,13 @@ export class NodeEntries {
     return [...this.#unconfirmed.keys()].flatMap((key) => this.#entries.get(key) ?? [])
   }
 
-  isDeleteDeferred(key: string): boolean {
-    return this.#deferredDeletes.has(key)
+  /** Whether the watch has delivered an event of this key that the application does not see yet. */
+  isStaged(key: string): boolean {
+    return this.#staged.has(key)
   }
 
   checkFull(): boolean {
-    if (this.isFull || this.#bytes <= this.#options.bytesMax) return this.isFull
+    if (this.isFull || this.#bytes + this.#staged.growthBytes <= this.#options.bytesMax) return this.isFull
     this.isFull = true
     this.#options.full(invalidArgument(`the mirror has grown beyond bytesMax, ${this.#options.bytesMax}`))
     return true
@@ -105,7 +101,7 @@ export class NodeEntries {
   resume(): void {
     for (const key of this.#recent) {
       this.#expected.add(key)
-      if (!this.#unconfirmed.has(key)) this.#unconfirmed.set(key, undefined)
+      if (this.#entries.has(key) && !this.#unconfirmed.has(key)) this.#unconfirmed.set(key, undefined)
     }
     this.#recent.clear()
   }
@@ -117,26 +113,51 @@ export class NodeEntries {
 
   /** The whole state of the keys with this prefix follows. */
   reset(prefix: string): void {
+    this.#formerCursor = joinCursors(this.#formerCursor, this.position.cursor)
+    for (const key of this.#revived.keys()) if (key.startsWith(prefix)) this.#revived.delete(key)
     this.position = {}
     for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#unconfirmed.set(key, undefined)
     for (const key of this.#expected) if (key.startsWith(prefix)) this.#expected.delete(key)
-    for (const key of this.#deferredDeletes.keys()) if (key.startsWith(prefix)) this.#deferredDeletes.delete(key)
+    for (const entry of this.#staged.drain()) {
+      if (entry.key.startsWith(prefix)) this.#recent.delete(entry.key)
+      else this.#stage(entry)
+    }
   }
 
-  /** Takes an event of the watch. */
+  /** Takes an event of the watch. The rule `wholeBatch`: it takes effect at the next boundary. */
   watched(entry: Entry): void {
-    const { key } = entry
-    const held = this.#entries.get(key)
-    this.#expected.delete(key)
-    // The rule `noStepBack`: only a cursor tells whether the node has received the newer entry.
-    if (this.#unconfirmed.has(key) && held !== undefined && isOlder(entry, held)) this.#unconfirmed.set(key, entry)
-    else {
-      this.#unconfirmed.delete(key)
-      this.#recent.add(key)
-      const deletesPiece = entry.kind === 'tombstone' && held?.kind === 'live' && PIECE_KEY.test(key)
-      if (deletesPiece) this.#deferredDeletes.set(key, entry)
-      else this.#set(entry)
+    this.#expected.delete(entry.key)
+    this.#recent.add(entry.key)
+    this.#stage(entry)
+  }
+
+  /** The watch has reached a boundary. */
+  applyStaged(): void {
+    for (const entry of this.#staged.drain()) {
+      const { key } = entry
+      const held = this.#entries.get(key)
+      const isRevived = held === undefined && entry.kind === 'live' && covers(this.#formerCursor, entry)
+      if (isRevived) {
+        this.#revived.set(key, entry)
+        continue
+      }
+      // The rule `noStepBack`: only a cursor tells whether the node has received the newer entry.
+      if (this.#unconfirmed.has(key) && held !== undefined && isOlder(entry, held)) {
+        this.#unconfirmed.set(key, entry)
+        this.#recent.delete(key)
+      } else {
+        this.#unconfirmed.delete(key)
+        this.#set(entry)
+      }
     }
+  }
+
+  /** The rule `wholeBatch`: deleted values return only once the device keeps no value that may share a batch with their delete. */
+  releaseRevived(): void {
+    if (this.#formerCursor === undefined || this.position.cursor === undefined) return
+    if (this.unconfirmed().some((entry) => this.isUnconfirmed(entry) && covers(this.#formerCursor, entry))) return
+    this.#formerCursor = undefined
+    for (const entry of this.#revived.values()) this.#set(entry)
   }
 
   /** Takes an entry that did not come by the watch: the answer to a call, or the entry of another tab. */
@@ -156,16 +177,14 @@ export class NodeEntries {
 
   /** The watch has shown everything up to this cursor. */
   reached(scope: string, cursor: WatchCursor): void {
-    for (const deferred of this.#deferredDeletes.values()) {
-      this.#unconfirmed.delete(deferred.key)
-      this.#set(deferred)
-    }
+    this.applyStaged()
     for (const held of this.unconfirmed()) {
       const isGoneForBoth = held.kind === 'tombstone' && this.#unconfirmed.get(held.key)?.kind !== 'live'
       if (isGoneForBoth) this.#unconfirmed.delete(held.key)
       else if (covers(cursor, held)) this.giveUp(held)
     }
     this.#goTo({ scope, cursor })
+    this.releaseRevived()
     for (const key of this.#deleted) {
       if (this.#options.hasChange(key) || this.#unconfirmed.has(key)) continue
       this.#deleted.delete(key)
@@ -174,8 +193,7 @@ export class NodeEntries {
   }
 
   /** Whether the cursor is silent on this entry: its hash stands for runs that have written nothing for an hour. */
-  isOld({ time }: Entry): boolean {
-    const { cursor } = this.position
+  isOld({ time }: Entry, cursor: WatchCursor | undefined = this.position.cursor): boolean {
     return cursor?.restHash !== undefined && time <= cursor.at - OLD_RUNS
   }
 
@@ -197,17 +215,28 @@ export class NodeEntries {
   /** `undefined` if there is nothing to save. `isLast`: the cursor alone is worth a record. */
   takeRecord(contact: Contact, isLast: boolean): EntriesRecord | undefined {
     const isWhole = this.mustSaveAll
-    if (!isWhole && !isLast && this.#unsaved.size === 0 && this.#owesPosition !== 'now') return undefined
+    const hasNews = this.#unsaved.size > 0 || this.#staged.hasUnsaved || this.#owesPosition === 'now'
+    if (!isWhole && !isLast && !hasNews) return undefined
     // The rule `oneStep`: a position is saved with all entries before it.
-    const frames = toFrames(isWhole ? this.all() : [...this.#unsaved.values()])
+    const frames = toFrames(isWhole ? this.all() : [...this.#unsaved.values()], 'shown')
+    const { entries: staged, keepsStaged } = this.#staged.takeUnsaved(isWhole)
+    if (staged.length > 0) frames.push(...toFrames(staged, 'staged'))
     this.mustSaveAll = false
     this.#unsaved.clear()
-    // A deferred delete is not saved, so the next start has to ask for its key again.
-    const doubts = this.#unconfirmed.size + this.#recent.size + this.#deferredDeletes.size
-    this.#owesPosition = doubts > 0 || this.position.progress || !this.position.cursor ? 'later' : 'no'
-    const doubted = (): string[] => [...this.#unconfirmed.keys(), ...this.#recent, ...this.#deferredDeletes.keys()]
-    const position = doubts > UNCONFIRMED_MAX ? {} : { ...this.position, unconfirmed: doubted() }
-    return { record: { frames, isWhole }, contact: { ...contact, position } }
+    const unconfirmed = this.#doubtedKeys()
+    this.#owesPosition = unconfirmed?.length !== 0 || this.position.progress || !this.position.cursor ? 'later' : 'no'
+    const position = unconfirmed === undefined ? {} : { ...this.position, unconfirmed }
+    // Without a position, the next start begins with a `reset`.
+    const formerCursor = joinCursors(this.#formerCursor, unconfirmed === undefined ? this.position.cursor : undefined)
+    return { record: { frames, isWhole }, contact: { ...contact, position, keepsStaged, formerCursor } }
+  }
+
+  /** The keys that the watch must show again after the next start; `undefined` if they are too many for a record. */
+  #doubtedKeys(): readonly string[] | undefined {
+    if (Math.max(this.#recent.size, this.#unconfirmed.size - this.#staged.size) > UNCONFIRMED_MAX) return undefined
+    const unstaged = [...this.#unconfirmed.keys()].filter((key) => !this.#staged.has(key))
+    const keys = [...unstaged, ...this.#recent, ...this.#revived.keys()]
+    return keys.length > UNCONFIRMED_MAX ? undefined : keys
   }
 
   /** Replaces all entries by saved ones. Format 1 has its cursor among the frames. */
@@ -216,17 +245,36 @@ export class NodeEntries {
     const former = [...this.#entries.keys()]
     for (const all of [this.#entries, this.#deleted, this.#unconfirmed, this.#recent, this.#expected, this.#unsaved])
       all.clear()
-    this.#deferredDeletes.clear()
+    this.#staged.drain()
+    this.#revived.clear()
+    this.#formerCursor = records.at(-1)?.contact.formerCursor
     this.#bytes = 0
     this.position = {}
     this.mustSaveAll = position === undefined
-    for (const message of records.flatMap(({ record }) => record.frames.flatMap(decodeNodeFrame))) {
-      if (message.kind === 'cursor') this.position = { cursor: message.cursor }
-      else if (message.kind === 'events') for (const entry of message.entries) this.#put(entry)
-    }
+    for (const record of records) this.#restoreRecord(record)
+    this.#staged.markSaved()
+    // A staged event may be older than the entry of its key.
+    for (const key of this.#entries.keys()) if (this.#staged.has(key)) this.#unconfirmed.set(key, undefined)
     this.position = position ?? this.position
     for (const key of position?.unconfirmed ?? []) this.#recent.add(key)
     for (const key of [...former, ...this.#entries.keys()]) this.#options.changed(key)
+  }
+
+  #restoreRecord({ record, contact }: EntriesRecord): void {
+    if (contact.keepsStaged !== true) this.#staged.drain()
+    for (const message of record.frames.flatMap(decodeNodeFrame)) {
+      if (message.kind === 'cursor') this.position = { cursor: message.cursor }
+      if (message.kind !== 'events') continue
+      const isStaged = !message.ready && contact.keepsStaged !== undefined
+      for (const entry of message.entries) {
+        if (isStaged) this.#stage(entry)
+        else this.#put(entry)
+      }
+    }
+  }
+
+  #stage(entry: Entry): void {
+    this.#staged.add(entry, this.#entries.get(entry.key))
   }
 
   #goTo(position: Position): void {
@@ -236,7 +284,7 @@ export class NodeEntries {
   }
 
   #set(entry: Entry): void {
-    this.#deferredDeletes.delete(entry.key)
+    this.#revived.delete(entry.key)
     this.#put(entry)
     // A tab that saves nothing would collect every deleted key.
     this.mustSaveAll ||= this.#unsaved.size > this.#entries.size + UNCONFIRMED_MAX
@@ -262,28 +310,19 @@ function withBytesOf(held: Entry, entry: Entry): Entry {
 }
 
 /** Whether the cursor says that it includes this write. */
-function covers(cursor: WatchCursor | undefined, { time, origin }: Entry): boolean {
+function covers(cursor: WatchCursor | undefined, { time, origin }: Version): boolean {
   return cursor?.latestWrites.some(([run, latest]) => run === origin && time <= latest) === true
+}
+
+/** A cursor that names the writes of both. */
+function joinCursors(earlier: WatchCursor | undefined, later: WatchCursor | undefined): WatchCursor | undefined {
+  if (earlier === undefined || later === undefined) return earlier ?? later
+  const missing = earlier.latestWrites.filter(([origin, time]) => !covers(later, { origin, time }))
+  return { ...later, latestWrites: [...new Map([...later.latestWrites, ...missing])] }
 }
 
 /** The removal of a value that has expired has the version of the value. */
 function isOlder(entry: Entry, held: Entry): boolean {
   const order = compareVersions(entry, held)
   return order < 0 || (order === 0 && held.kind === 'tombstone' && entry.kind === 'live')
-}
-
-function sizeOf(entry: Entry | undefined): number {
-  return entry?.kind === 'live' ? entrySize(entry) + KEY_BYTES : 0
-}
-
-function toFrames(entries: readonly Entry[]): readonly Uint8Array[] {
-  const frames: Uint8Array[] = []
-  let to = 0
-  do {
-    const from = to
-    for (let bytes = 0; to < entries.length && bytes < FRAME_BYTES; to++) bytes += sizeOf(entries[to]) || KEY_BYTES
-    const events = packEvents({ kind: 'events', id: 1, ready: true, reset: false, entries: entries.slice(from, to) })
-    frames.push(packFrame(events))
-  } while (to < entries.length)
-  return frames
 }

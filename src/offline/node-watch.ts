@@ -28,6 +28,13 @@ export class NodeWatch {
   readonly #node: ConnectedNode
   #handles: WatchHandle[] = []
   #asked = new WeakSet<Entry>()
+  /** Whether the mirror has applied a cursor of the present watches, and no `reset` has come since. */
+  #isLive = false
+  /** Old entries that the watch has not shown → whether the node has received them. */
+  readonly #oldEntries = new WeakMap<Entry, boolean>()
+  #isAskingForOld = false
+  /** The latest item of the watch, if it is a cursor that waits for those answers. */
+  #waitingCursor: WatchCursor | undefined
 
   constructor(node: ConnectedNode) {
     this.#node = node
@@ -35,6 +42,8 @@ export class NodeWatch {
   }
 
   stop(): void {
+    this.#isLive = false
+    this.#waitingCursor = undefined
     for (const handle of this.#handles.splice(0)) handle.stop()
   }
 
@@ -56,8 +65,10 @@ export class NodeWatch {
     }
     const push = (full: string, item: WatchItem): void => {
       begin()
+      this.#waitingCursor = undefined
       if (item === 'reset') {
         behind.add(full)
+        this.#isLive = false
         this.state = 'behind'
         entries.reset(full)
       } else if (item === 'ready') return
@@ -69,12 +80,15 @@ export class NodeWatch {
           this.#follow()
           return
         }
-        entries.reached(scope, item)
-        this.#advanced('current', item)
+        this.#reach(scope, item)
       } else {
         entries.watched(item)
         if (entries.checkFull()) this.#follow()
       }
+    }
+    const receive = (full: string, item: WatchItem): void => {
+      if (!entries.checkFull()) push(full, item)
+      else if (isProbe && isCursor(item)) this.#advanced('current', item)
     }
     const sinkOf = (full: string): WatchSink => ({
       hasRoom: true,
@@ -86,9 +100,13 @@ export class NodeWatch {
         if (prefixes.length === 1) entries.progressed(scope, next)
         this.#advanced('behind', next.cursor)
       },
-      push: (item) => {
-        if (!entries.checkFull()) push(full, item)
-        else if (isProbe && isCursor(item)) this.#advanced('current', item)
+      push: (item) => receive(full, item),
+      // A batch may span several watches, and only the cursor of the session is a boundary of them all.
+      boundary: () => {
+        if (prefixes.length === 1 && this.#isLive && !entries.isFull) entries.applyStaged()
+      },
+      ownCursor: (own) => {
+        if (prefixes.length === 1) receive(full, own)
       },
     })
     entries.resume()
@@ -100,6 +118,36 @@ export class NodeWatch {
     } catch (error) {
       this.#failed(error as HearsayError)
     }
+  }
+
+  /**
+   * A catch-up ends at a cursor and not at `ready`, because only a cursor tells which of the missing entries were deleted. The
+   * node is asked first about entries that are too old for the cursor, so that their removal shows with the rest of its batch.
+   */
+  #reach(scope: string, cursor: WatchCursor): void {
+    const { entries } = this.#node.device
+    const isMissingAndOld = (entry: Entry): boolean => !entries.isStaged(entry.key) && entries.isOld(entry, cursor)
+    const old = this.#isLive ? [] : entries.unconfirmed().filter(isMissingAndOld)
+    const unasked = old.filter((entry) => !this.#oldEntries.has(entry))
+    if (unasked.length > 0) {
+      this.#waitingCursor = cursor
+      if (!this.#isAskingForOld) void this.#askForOld(scope, unasked)
+      return
+    }
+    for (const entry of old) if (this.#oldEntries.get(entry) && entries.isUnconfirmed(entry)) entries.giveUp(entry)
+    entries.reached(scope, cursor)
+    this.#isLive = true
+    this.#advanced('current', cursor)
+  }
+
+  async #askForOld(scope: string, old: readonly Entry[]): Promise<void> {
+    this.#isAskingForOld = true
+    await askEach(old, async (entry) => {
+      // Without an answer the entry stays, and `findLost` asks again.
+      this.#oldEntries.set(entry, await this.#node.has(entry).catch(() => false))
+    })
+    this.#isAskingForOld = false
+    if (this.#waitingCursor !== undefined) this.#reach(scope, this.#waitingCursor)
   }
 
   /** The watch has come further, at this moment of the node. */
@@ -151,7 +199,7 @@ export class NodeWatch {
         if (!isOver && !(await this.#node.has(entry))) found.push(entry)
         else if (isOver || entries.isOld(entry)) entries.giveUp(entry)
       }
-      for (let at = 0; at < asked.length; at += ASKED_MAX) await Promise.all(asked.slice(at, at + ASKED_MAX).map(ask))
+      await askEach(asked, ask)
       return found
     }
     const unasked = entries.unconfirmed().filter((entry) => !this.#asked.has(entry) && entries.isUnconfirmed(entry))
@@ -174,6 +222,10 @@ export class NodeWatch {
     this.searches--
     moved()
   }
+}
+
+async function askEach(entries: readonly Entry[], ask: (entry: Entry) => Promise<void>): Promise<void> {
+  for (let at = 0; at < entries.length; at += ASKED_MAX) await Promise.all(entries.slice(at, at + ASKED_MAX).map(ask))
 }
 
 /** The longer prefixes that a token allows to read. The node has checked its signature. */

@@ -3,17 +3,14 @@
 import type { Codec } from '../client/codecs/codec.ts'
 import type { Version } from '../core/model/entry.ts'
 
-/** The end of a key that holds a piece of a Yjs update: `#ID.INDEX.COUNT`. */
-export const PIECE_KEY: RegExp = /#(\w+)\.(0|[1-9]\d{0,4})\.([1-9]\d{0,4})$/
-
 /** Keys are those of the application, without the prefix. */
 export interface YjsParts {
   readonly prefix: string
   readonly codec: Codec<unknown>
   /** The version of the value that the nodes have shown; `undefined` if they have shown none. */
   versionOf(key: string): Version | undefined
-  /** Whether the nodes have deleted a piece that the mirror still shows until its next cursor. */
-  isDeleteDeferred(key: string): boolean
+  /** Whether the nodes have changed the key, and the mirror does not show that yet. */
+  isStaged(key: string): boolean
   /** Forgets the unsent change of a key, without a report. The change may have reached a node already. */
   withdraw(key: string): void
 }

@@ -421,9 +421,11 @@ export class RespSession implements Subscriber, Holder {
     this.#incremented = incremented
     try {
       this.writer.array(commands.length)
-      for (const { args } of commands) this.#command(args, false)
-      // The last commands may still wait for others to join them, and belong to the transaction too.
-      this.writes.end()
+      api.reads.asOneBatch(() => {
+        for (const { args } of commands) this.#command(args, false)
+        // The last commands may still wait for others to join them, and belong to the transaction too.
+        this.writes.end()
+      })
     } finally {
       this.#incremented = undefined
     }

@@ -1,9 +1,11 @@
 /** Calls on a node that has committed a large pull, and still merges it. */
 
 import { describe, expect, it } from 'vitest'
+import { string } from '../../src/client/codecs/codec.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import type { Host } from '../../src/host/host.ts'
+import { embeddedStore } from '../../src/node/embedded-store.ts'
 import { DiskStage, textOf } from './disk-stage.ts'
 
 const SLICE = 10
@@ -98,5 +100,36 @@ describe('while a node merges a large pull', () => {
     await pull([put('plain', 'new'), add('counter', 2), ...fields(2)])
     const values = keys.map((key) => snapshot.get(key)?.value)
     expect(values.map((value) => value && Buffer.from(value).toString())).toEqual(['old', '1', undefined])
+  })
+})
+
+describe('an embedded mirror whose node merges a large pull', () => {
+  async function mirrored(prefix: string) {
+    const { time, host, pull } = await partitioned([put('gone', 'old'), put('plain', 'old')])
+    const mirror = embeddedStore(host, string, async () => {}, time).mirror(prefix)
+    await time.advance(100)
+    const heard: string[] = []
+    mirror.subscribe((key) => heard.push(key))
+    await pull([put('plain', 'new'), { kind: 'delete', key: 'gone' }])
+    return { time, host, mirror, heard }
+  }
+
+  it('shows the pulled state of a key, and does not finish the merge', async () => {
+    const { host, mirror } = await mirrored('')
+    expect(mirror.get('plain')).toBe('new')
+    expect(mirror.has('gone')).toBe(false)
+    expect(host.reads.isApplying).toBe(true)
+  })
+
+  it('iterates over the whole pulled state', async () => {
+    const { mirror } = await mirrored('')
+    expect([...mirror]).toHaveLength(FILLERS.length + 1)
+  })
+
+  it('calls its listeners at the end of the merge, even if the last slices have none of its keys', async () => {
+    const { time, heard } = await mirrored('filler/0')
+    expect(heard).toEqual([])
+    await time.advance(2_000)
+    expect(heard).toEqual(['filler/0'])
   })
 })

@@ -92,7 +92,7 @@ it('damage costs the damaged change alone, and is reported once', async () => {
   expect(await reopen(on)).toMatchObject({ changes: ['a', 'c', 'd'], damage: undefined })
 })
 
-it('entries count up to their first damage, and a part of a record has no position', async () => {
+it('entries count up to their first damage, and a part of a record does not count', async () => {
   const on = bench()
   const { storage } = await reopen(on)
   const whole = { frames: [Uint8Array.of(1), Uint8Array.of(2)], isWhole: true }
@@ -100,7 +100,8 @@ it('entries count up to their first damage, and a part of a record has no positi
   await during(on, storage.close())
   on.disk.cut('entries', (on.disk.image().get('entries')?.length ?? 0) - 5)
   const torn = await reopen(on)
-  expect([torn.frames, torn.contact?.position]).toEqual([[1], {}])
+  expect(torn.frames).toEqual([])
+  expect(torn.contact).toBeUndefined()
   expect(await during(on, record(torn.storage, false, Uint8Array.of(3)))).toBe(false)
 })
 

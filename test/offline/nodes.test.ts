@@ -52,13 +52,40 @@ it('a value stays until a node that has received it lacks it, or shows an older 
   expect([entries.live('k'), entries.live('older'), entries.unconfirmed()]).toEqual([undefined, older, []])
 })
 
+it('a key that a batch has deleted stays deleted for as long as the device keeps the puts of that batch', () => {
+  const entries = new NodeEntries({ bytesMax: 1_000, changed: () => {}, hasChange: () => false, full: () => {} })
+  const put = liveEntry('put', 10, ORIGIN, bytes('1'))
+  const deleted = liveEntry('deleted', 5, ORIGIN, bytes('0'))
+  entries.watched(put)
+  entries.reached('', cursor(ORIGIN, 11))
+  entries.reset('')
+  entries.watched(deleted)
+  entries.reached('', cursor(ORIGIN, 5))
+  expect(entries.all()).toEqual([put])
+  entries.giveUp(put)
+  entries.releaseRevived()
+  expect(entries.live('deleted')).toEqual(deleted)
+})
+
+it('staged events survive a restart, and show only at the next boundary', () => {
+  const entries = shown('a', 'b')
+  entries.watched(liveEntry('a', 20, ORIGIN, bytes('2')))
+  entries.progressed('', { isLarge: false, key: 'a', cursor: cursor(ORIGIN, 21) })
+  const again = restarted(entries)
+  expect(again.live('a')?.time).toBe(10)
+  again.applyStaged()
+  expect(again.live('a')?.time).toBe(20)
+})
+
 it('an answer that is ahead of the watch hides older events', () => {
   const entries = shown('k')
   const entry = liveEntry('k', 30, OTHER, bytes('3'))
   entries.meet(entry)
   entries.watched(liveEntry('k', 20, ORIGIN, bytes('2')))
+  entries.applyStaged()
   expect(entries.live('k')).toEqual(entry)
   entries.watched(entry)
+  entries.applyStaged()
   expect(entries.unconfirmed()).toEqual([])
 })
 
@@ -76,8 +103,10 @@ it('a counter changes below its version', () => {
   const entries = shown('k')
   const before = entries.live('k')?.value
   entries.watched(liveEntry('k', 10, ORIGIN, bytes('1')))
+  entries.applyStaged()
   expect(entries.live('k')?.value).toBe(before)
   entries.watched(liveEntry('k', 10, ORIGIN, bytes('11')))
+  entries.applyStaged()
   expect(entries.live('k')?.value).toEqual(bytes('11'))
 })
 

@@ -28,6 +28,18 @@ async function client(url: string): Promise<(lines: readonly string[]) => Promis
 const byOf = (change: Change | undefined): number | undefined => (change?.kind === 'add' ? change.by : undefined)
 
 describe('pipelined commands', () => {
+  it('reach a watch without a boundary inside a transaction', async () => {
+    const node = await startRedisNode()
+    const send = await client(node.redisUrl)
+    const types: string[] = []
+    for await (const { type } of node.watch({ boundaries: true })) {
+      if (type === 'ready') await send(['MULTI', 'SET a 1', 'GET a', 'SET b 1', 'EXEC'])
+      types.push(type)
+      if (types.length === 5) break
+    }
+    expect(types).toEqual(['ready', 'boundary', 'put', 'put', 'boundary'])
+  })
+
   it('have the effects and replies that they have one after the other', async () => {
     const made = await startRedisNode()
     const [together, alone] = [await client(made.redisUrl), await client(made.redisUrl)]

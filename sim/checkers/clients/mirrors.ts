@@ -1,6 +1,7 @@
 /**
  * I39: a mirror shows only values that were written, and never an older value of a key than before. It lacks no change of
  * its node for longer than `ageMs` admits, so in the end it equals its node. A closed mirror keeps its last state.
+ * No listener finds a part of a batch in it.
  */
 
 import { compareWrites, type Entry } from '../../../src/core/model/entry.ts'
@@ -45,7 +46,7 @@ interface MirrorState extends OpenedMirror {
 export class Mirrors extends SceneChecker implements Checker {
   readonly id = 'I39'
   readonly rule =
-    'a mirror shows only written values, never goes back, and lacks no change of its node for longer than its age admits'
+    'a mirror shows only written values and whole batches, never goes back, and lacks no change of its node for longer than its age admits'
   readonly handles: Handles = {}
   readonly #mirrors: MirrorState[] = []
   readonly #connections: Connection[] = []
@@ -69,7 +70,7 @@ export class Mirrors extends SceneChecker implements Checker {
     const { mirror } = opened
     mirror.subscribe((key) => {
       state.missedSinceMs.delete(key)
-      this.#finding ??= this.#faultOfChange(state, key)
+      this.#finding ??= this.#faultOfChange(state, key) ?? this.#tornBatch(state)
     })
     void mirror.closed.then(({ code }) => {
       state.lastState = JSON.stringify([...mirror])
@@ -124,6 +125,19 @@ export class Mirrors extends SceneChecker implements Checker {
     if (this.isExempt('mirrorAtNodeBehind', wasForgotten)) return undefined
     if (this.#writesOf(key, before).some((write) => ledger.isCornerCase(key, write))) return undefined
     return `the mirror of ${name} goes back from ${show(before)} to ${show(value)} at ${key}`
+  }
+
+  /** Judges the keys whose value tells its write: a mirror shows no versions. */
+  #tornBatch({ name, prefix, mirror }: MirrorState): string | undefined {
+    const shown = new Map<string, Entry>()
+    for (const [key, value] of mirror) {
+      const [write, ...others] = this.#writesOf(key, value)
+      if (write !== undefined && others.length === 0) shown.set(key, write)
+    }
+    const isRead = (key: string): boolean =>
+      key.startsWith(prefix) && !isMerged(this.scene, key) && shown.has(key) === mirror.has(key)
+    const torn = this.scene.ledger.batches.tornIn(shown, isRead)
+    return torn && `the mirror of ${name} shows ${torn}`
   }
 
   /** A mirror shows no versions, and some values are written several times. So all writes of both values are compared. */

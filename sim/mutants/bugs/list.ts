@@ -2,6 +2,7 @@
 
 import { AGREEMENT_BUGS } from './agreement-bugs.ts'
 import { AWAY_BUGS } from './away-bugs.ts'
+import { BOUNDARY_BUGS } from './boundary-bugs.ts'
 import { CLAIMS_BUGS } from './claims-bugs.ts'
 import { COLLECTION_BUGS } from './collection-bugs.ts'
 import { DEVICE_BUGS } from './device-bugs.ts'
@@ -47,6 +48,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   writes: WRITING_BUGS,
   'merged values': VALUE_BUGS,
   devices: DEVICE_BUGS,
+  boundaries: BOUNDARY_BUGS,
 }
 
 export const MUTANTS: readonly Mutant[] = Object.values(MUTANTS_BY_AREA).flat()

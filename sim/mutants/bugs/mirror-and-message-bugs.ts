@@ -13,7 +13,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I39',
     text: 'A mirror keeps the keys that are deleted, evicted or expired.',
     file: MIRROR,
-    find: 'this.#sizes.delete(key);\n            this.#remove(key);',
+    find: 'this.#sizes.delete(key);\n            this.#stage(key, LEFT_OUT);',
     replace: 'this.#sizes.delete(key);',
   },
   {

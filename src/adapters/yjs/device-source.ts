@@ -75,9 +75,9 @@ export class DeviceSource implements Source {
   }
 
   versionOnNodes(key: string): Version | undefined {
-    const { mirror, isDeleteDeferred, versionOf } = this.#device
+    const { mirror, isStaged, versionOf } = this.#device
     // The mirror keeps what the cluster has lost, and only `adopt` may send that.
-    if (mirror.clusterError !== undefined || isDeleteDeferred(key)) return undefined
+    if (mirror.clusterError !== undefined || isStaged(key)) return undefined
     return versionOf(key)
   }
 

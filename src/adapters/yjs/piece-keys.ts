@@ -3,7 +3,8 @@
  * keys, so neither their form nor the size of a piece may change.
  */
 
-import { PIECE_KEY } from '../../offline/yjs-parts.ts'
+/** The end of a key that holds a piece of an update: `#ID.INDEX.COUNT`. */
+const PIECE_KEY = /#(\w+)\.(0|[1-9]\d{0,4})\.([1-9]\d{0,4})$/
 
 /** Every key of a document begins with this, and so does every channel of its awareness. */
 export const KEY_PREFIX = '#'

@@ -1,6 +1,9 @@
 /**
  * Buffers the events of a watch while its reader has no room. It keeps the latest entry of each key in order of change,
  * then `ready`, then the latest cursor.
+ *
+ * For a reader that asks for boundaries, later changes do not replace the entries before the first waiting boundary.
+ * Otherwise a slow reader would never reach one.
  */
 
 import { type Entry, entrySize } from '../../core/model/entry.ts'
@@ -12,72 +15,111 @@ const WATCH_KEYS_WAITING_MAX = 65_536
 /** Greatest size of these keys and their values, bytes. */
 const WATCH_BYTES_WAITING_MAX: number = 64 * 1024 * 1024
 
+/** Items that the sink gets in the order of these fields. */
+interface Section {
+  readonly entries: Map<string, Entry>
+  owesReady: boolean
+  endsAtBoundary: boolean
+  cursor: WatchCursor | undefined
+}
+
 export class WatchBacklog {
   readonly #sink: WatchSink
-  readonly #entries = new Map<string, Entry>()
+  /** The items up to the first waiting boundary. */
+  #sealed: Section | undefined
+  #open = emptySection()
+  /** The size of the entries of `#open`. */
   #bytes = 0
-  #owesReady = false
-  #cursor: WatchCursor | undefined
 
   constructor(sink: WatchSink) {
     this.#sink = sink
   }
 
   get isEmpty(): boolean {
-    return this.#entries.size === 0
+    return this.#sealed === undefined && this.#open.entries.size === 0
   }
 
   get isFull(): boolean {
-    return this.#entries.size > WATCH_KEYS_WAITING_MAX || this.#bytes > WATCH_BYTES_WAITING_MAX
+    return this.#open.entries.size > WATCH_KEYS_WAITING_MAX || this.#bytes > WATCH_BYTES_WAITING_MAX
   }
 
   add(entry: Entry): void {
-    if (this.#entries.size === 0 && !this.#owesReady && this.#sink.hasRoom) {
+    if (this.isEmpty && !this.#open.owesReady && this.#sink.hasRoom) {
       this.#sink.push(entry)
       return
     }
-    this.#remove(entry.key)
-    this.#entries.set(entry.key, entry)
+    this.#remove(this.#open, entry.key)
+    this.#open.entries.set(entry.key, entry)
+    this.#open.endsAtBoundary = false
     this.#bytes += entrySize(entry)
   }
 
   ready(): void {
-    this.#owesReady = true
+    this.#open.owesReady = true
+    this.deliver()
+  }
+
+  boundary(): void {
+    this.#open.endsAtBoundary = true
     this.deliver()
   }
 
   /** The cursor covers all entries that were added before it. */
   addCursor(cursor: WatchCursor): void {
-    this.#cursor = cursor
+    this.#open.cursor = cursor
     this.deliver()
   }
 
   /** Discards the backlog: the whole state follows. */
   reset(): void {
-    this.#entries.clear()
-    this.#bytes = 0
-    this.#owesReady = false
-    this.#cursor = undefined
+    this.#sealed = undefined
+    this.#beginSection()
     this.#sink.push('reset')
   }
 
-  /** Passes entries on while the sink has room. */
+  /** Passes items on while the sink has room. */
   deliver(): void {
-    for (const [key, entry] of this.#entries) {
-      if (!this.#sink.hasRoom) return
-      this.#remove(key)
-      this.#sink.push(entry)
+    if (this.#sealed !== undefined) {
+      const isDelivered = this.#deliverSection(this.#sealed)
+      if (!isDelivered) return
+      this.#sealed = undefined
     }
-    if (this.#owesReady) this.#sink.push('ready')
-    this.#owesReady = false
-    if (this.#cursor !== undefined) this.#sink.push(this.#cursor)
-    this.#cursor = undefined
+    this.#deliverSection(this.#open)
+    if (!this.#open.endsAtBoundary) return
+    this.#sealed = this.#open
+    this.#beginSection()
   }
 
-  #remove(key: string): void {
-    const entry = this.#entries.get(key)
-    if (entry === undefined) return
-    this.#entries.delete(key)
-    this.#bytes -= entrySize(entry)
+  /** Returns whether the sink has taken all of it. */
+  #deliverSection(section: Section): boolean {
+    for (const [key, entry] of section.entries) {
+      if (!this.#sink.hasRoom) return false
+      this.#remove(section, key)
+      this.#sink.push(entry)
+    }
+    const { owesReady, endsAtBoundary, cursor } = section
+    section.owesReady = false
+    section.endsAtBoundary = false
+    section.cursor = undefined
+    if (owesReady) this.#sink.push('ready')
+    if (endsAtBoundary) this.#sink.boundary?.()
+    if (cursor !== undefined) this.#sink.push(cursor)
+    return true
   }
+
+  #beginSection(): void {
+    this.#open = emptySection()
+    this.#bytes = 0
+  }
+
+  #remove(section: Section, key: string): void {
+    const entry = section.entries.get(key)
+    if (entry === undefined) return
+    section.entries.delete(key)
+    if (section === this.#open) this.#bytes -= entrySize(entry)
+  }
+}
+
+function emptySection(): Section {
+  return { entries: new Map(), owesReady: false, endsAtBoundary: false, cursor: undefined }
 }

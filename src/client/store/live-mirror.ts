@@ -1,8 +1,11 @@
 /**
- * A mirror is a `Map` that a watch fills. It takes every change at once, so no queue can grow.
+ * A mirror is a `Map` that a watch fills. It stages each change at once, so no queue can grow, and shows the staged changes
+ * together at the next boundary of the watch. So readers and listeners see all of a batch or none of it.
  *
- * After a `reset` the whole state comes again. The mirror shows its old values meanwhile, and at `ready` it removes the
- * keys that did not come.
+ * After a `reset` the whole state comes again. The mirror shows its old values until that state is complete.
+ *
+ * An embedded node shows a large pull to its readers before its watches have heard all of it. Meanwhile each read of the
+ * mirror first fetches the changes that it depends on, so the mirror never lags behind its node.
  */
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -24,6 +27,9 @@ export interface MirrorOwner {
   /** Ends the watch, and calls `fail` of the mirror. */
   end(error: HearsayError): void
   ageMs(): number
+  /** As in `WatchHandle`. */
+  isBehindReads(): boolean
+  pushAhead(key: string | undefined): void
 }
 
 export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSink {
@@ -33,6 +39,8 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   readonly #bytesMax: number
   readonly #owner: MirrorOwner
   readonly #listeners = new Set<(key: string) => void>()
+  /** The changes since the latest boundary. `LEFT_OUT` removes a key that the mirror shows. */
+  readonly #staged = new Map<string, V | typeof LEFT_OUT>()
   /** The size of each value that has come since the latest `reset`. */
   readonly #sizes = new Map<string, number>()
   /** Their sum. */
@@ -83,6 +91,45 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     this.close()
   }
 
+  override get(key: string): V | undefined {
+    if (!this.#fetchChange(key)) return super.get(key)
+    const value = this.#staged.get(key)
+    return value === LEFT_OUT ? undefined : value
+  }
+
+  override has(key: string): boolean {
+    return this.#fetchChange(key) ? this.#staged.get(key) !== LEFT_OUT : super.has(key)
+  }
+
+  override get size(): number {
+    this.#catchUp()
+    return super.size
+  }
+
+  override keys(): MapIterator<string> {
+    this.#catchUp()
+    return super.keys()
+  }
+
+  override values(): MapIterator<V> {
+    this.#catchUp()
+    return super.values()
+  }
+
+  override entries(): MapIterator<[string, V]> {
+    this.#catchUp()
+    return super.entries()
+  }
+
+  override [Symbol.iterator](): MapIterator<[string, V]> {
+    return this.entries()
+  }
+
+  override forEach(call: (value: V, key: string, map: Map<string, V>) => void, self?: unknown): void {
+    this.#catchUp()
+    super.forEach(call, self)
+  }
+
   override set(): never {
     throw invalidArgument('a mirror is read-only')
   }
@@ -98,12 +145,13 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   push(item: WatchItem): void {
     if (this.#isOver || isCursor(item)) return
     if (item === 'reset') {
+      this.#staged.clear()
       this.#sizes.clear()
       this.#bytes = 0
       return
     }
     if (item === 'ready') {
-      for (const key of this.keys()) if (!this.#sizes.has(key)) this.#remove(key)
+      for (const key of super.keys()) if (!this.#sizes.has(key)) this.#stage(key, LEFT_OUT)
       this.#owner.onReady()
       this.#setReady(this)
       return
@@ -112,7 +160,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     this.#bytes -= this.#sizes.get(key) ?? 0
     if (item.kind === 'tombstone') {
       this.#sizes.delete(key)
-      this.#remove(key)
+      this.#stage(key, LEFT_OUT)
       return
     }
     const bytes = entrySize(item) + MIRROR_KEY_BYTES
@@ -120,27 +168,53 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     this.#sizes.set(key, bytes)
     try {
       if (this.#bytes > this.#bytesMax) throw invalidArgument(`the mirror has grown beyond bytesMax, ${this.#bytesMax}`)
-      const value = this.#followed.decode(item)
-      if (value === LEFT_OUT) this.#remove(key)
-      else {
-        super.set(key, value)
-        this.#notify(key)
-      }
+      this.#stage(key, this.#followed.decode(item))
     } catch (error) {
       this.#owner.end(error as HearsayError)
     }
   }
 
+  boundary(): void {
+    for (const [key, value] of this.#staged) {
+      if (value === LEFT_OUT) super.delete(key)
+      else super.set(key, value)
+      this.#notify(key)
+    }
+    this.#staged.clear()
+  }
+
   fail(error: HearsayError): void {
     this.#isOver = true
+    this.#staged.clear()
     this.#setClosed(error)
   }
 
-  #remove(key: string): void {
-    if (super.delete(key)) this.#notify(key)
+  get #isBehindReads(): boolean {
+    return !this.#isOver && this.#owner.isBehindReads()
   }
 
-  /** Listeners run after the whole frame is applied, and their errors reach the program and not the connection. */
+  /** Returns whether the key has a staged change that reads of the node show already. */
+  #fetchChange(key: string): boolean {
+    if (!this.#isBehindReads) return false
+    this.#owner.pushAhead(this.#followed.keys.prefix + key)
+    return this.#isBehindReads && this.#staged.has(key)
+  }
+
+  #catchUp(): void {
+    if (!this.#isBehindReads) return
+    this.#owner.pushAhead(undefined)
+    // The elements of one value are complete before the rest of the pull is.
+    if (this.#isBehindReads) this.boundary()
+  }
+
+  #stage(key: string, value: V | typeof LEFT_OUT): void {
+    // The `onError` of a value may have closed the mirror.
+    if (this.#isOver) return
+    if (value === LEFT_OUT && !super.has(key)) this.#staged.delete(key)
+    else this.#staged.set(key, value)
+  }
+
+  /** Listeners run after all staged changes are applied, and their errors reach the program and not the connection. */
   #notify(key: string): void {
     for (const listener of this.#listeners) {
       void Promise.resolve().then(() => this.#listeners.has(listener) && listener(key))

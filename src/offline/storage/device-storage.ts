@@ -29,6 +29,10 @@ export interface Position {
 export interface Contact {
   readonly id?: string
   readonly position?: Position | undefined
+  /** Whether the staged entries of the earlier records still count. Versions that stage nothing leave it out. */
+  readonly keepsStaged?: boolean
+  /** How far the watch had come before a `reset`, while the node may still be behind that. */
+  readonly formerCursor?: WatchCursor | undefined
   /** When the entries were current, by the clock of the device, Unix ms. */
   readonly savedMs: number | undefined
   /** How far that clock was behind the nodes, ms. */
@@ -43,7 +47,7 @@ export interface DeviceStorage {
   readonly damage?: string | undefined
   /** The result holds until the next call. */
   load(): Promise<StoreLines>
-  /** The records from the latest whole one on. */
+  /** The complete records from the latest whole one on. */
   loadEntries(): Promise<readonly EntriesRecord[]>
   /** One transaction shows the saved changes to `linesOver`, and appends its lines. */
   update(linesOver: (saved: StoreLines) => readonly StoreLine[]): Promise<void>

@@ -84,7 +84,7 @@ export class FolderStorage implements DeviceStorage {
     const from = all.findLastIndex(({ record }) => record.isWhole)
     const usable = from === -1 ? [] : all.slice(from)
     this.#recordId = usable.at(-1)?.contact.id
-    return usable
+    return joinLines(usable)
   }
 
   async update(linesOver: (saved: StoreLines) => readonly StoreLine[]): Promise<void> {
@@ -139,4 +139,18 @@ export class FolderStorage implements DeviceStorage {
       if (!isFull(error)) throw error
     })
   }
+}
+
+/** Joins the lines of each record. A record whose last line is missing may end inside a batch, so it is dropped. */
+function joinLines(lines: readonly EntriesRecord[]): readonly EntriesRecord[] {
+  const records: EntriesRecord[] = []
+  let frames: Uint8Array[] = []
+  for (const { record, contact } of lines) {
+    frames.push(...record.frames)
+    const isContinued = contact.id === undefined && contact.position !== undefined
+    if (isContinued) continue
+    records.push({ record: { frames, isWhole: records.length === 0 }, contact })
+    frames = []
+  }
+  return records
 }

@@ -1,0 +1,58 @@
+/**
+ * The events that the watch of a device has delivered since its latest boundary. They may contain a part of a batch, so the
+ * application does not see them yet. They are saved all the same, so that a long download continues after a reload.
+ */
+
+import type { Entry } from '../core/model/entry.ts'
+import { sizeOf } from './entry-frames.ts'
+
+export class StagedEvents {
+  /** By how many bytes these events will grow the mirror. */
+  growthBytes = 0
+  readonly #entries = new Map<string, Entry>()
+  readonly #unsaved = new Map<string, Entry>()
+  /** Whether the storage has staged events that still count. */
+  #hasSaved = false
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  get hasUnsaved(): boolean {
+    return this.#unsaved.size > 0
+  }
+
+  has(key: string): boolean {
+    return this.#entries.has(key)
+  }
+
+  /** `shown`: the entry that the mirror has for this key. */
+  add(entry: Entry, shown: Entry | undefined): void {
+    this.growthBytes += sizeOf(entry) - sizeOf(this.#entries.get(entry.key) ?? shown)
+    this.#entries.set(entry.key, entry)
+    this.#unsaved.set(entry.key, entry)
+  }
+
+  /** Removes all events, and returns the latest of each key. */
+  drain(): readonly Entry[] {
+    const entries = [...this.#entries.values()]
+    this.#entries.clear()
+    this.#unsaved.clear()
+    this.#hasSaved = false
+    this.growthBytes = 0
+    return entries
+  }
+
+  /** The events for the next record, and whether those of the earlier records still count. */
+  takeUnsaved(isWhole: boolean): { readonly entries: readonly Entry[]; readonly keepsStaged: boolean } {
+    const entries = [...(isWhole ? this.#entries : this.#unsaved).values()]
+    const keepsStaged = this.#hasSaved
+    this.markSaved()
+    return { entries, keepsStaged }
+  }
+
+  markSaved(): void {
+    this.#unsaved.clear()
+    this.#hasSaved = this.size > 0
+  }
+}
