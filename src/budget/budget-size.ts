@@ -13,7 +13,7 @@ const REPLY_SHARE = 1 / 8
 export const SMALL_BYTES: number = 16 * 1024
 /** An idle connection with its session, and the additional state of TLS. */
 export const CONNECTION_BYTES: number = 12 * 1024
-export const TLS_BYTES: number = 24 * 1024
+export const TLS_BYTES: number = 36 * 1024
 /** The most clients of a node, however large its budget is. */
 export const CLIENTS_MAX = 20_000
 

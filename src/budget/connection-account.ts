@@ -20,6 +20,7 @@ export interface Wire {
   readonly remote: string
   /** The cost of the idle connection. */
   readonly fixedBytes: number
+  readonly standingBytes?: number
   readonly arrivingBytes: number
   readonly unsentBytes: number
   /** Running totals, which show progress. */
@@ -174,7 +175,7 @@ export class ConnectionAccount {
     const { wire, holder } = this
     const ledger = this.#ledger
     const isOpen = this.#phase !== 'closed'
-    const standingBytes = isOpen ? (holder?.standingBytes ?? 0) : 0
+    const standingBytes = isOpen ? (wire.standingBytes ?? 0) + (holder?.standingBytes ?? 0) : 0
     const arrivingBytes = isOpen ? wire.arrivingBytes + (holder?.arrivingBytes ?? 0) : 0
     const unsentBytes = isOpen ? wire.unsentBytes + (holder?.unsentBytes ?? 0) : 0
     // A write stays in the queue of the log even if its client has gone.

@@ -10,9 +10,13 @@ import { CONNECTION_BYTES, TLS_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionAccount, Wire } from '../budget/connection-account.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { hostAndPort } from './link-url.ts'
+import { RECORD_BYTES, sliceWrites } from './sliced-writes.ts'
 
 /** The objects of one buffer in a queue. They outweigh the bytes of a client that sends or receives in tiny parts. */
 export const BUFFER_OBJECT_BYTES = 200
+/** A slice takes a turn of the event loop. TLS clients get long ones while standing memory is below this share of the budget. */
+const LONG_SLICE_BYTES = 256 * 1024
+const LONG_SLICES_SHARE = 1 / 8
 
 interface Internals {
   readonly _handle?: {
@@ -35,6 +39,8 @@ export class MeteredSocket implements Wire {
   readonly account: ConnectionAccount
   /** The incomplete frame of a WebSocket. */
   frameBytes = 0
+  /** The buffer that TLS keeps after a long write, which has the size of a slice. */
+  standingBytes = 0
   readonly #socket: Socket & Internals
   readonly #isEncrypted: boolean
   #isStopped = false
@@ -49,7 +55,16 @@ export class MeteredSocket implements Wire {
     this.account = budget.open(this)
     socket.on('drain', () => this.account.update())
     socket.on('close', () => this.account.close())
+    if (this.#isEncrypted) sliceWrites(socket, () => this.#chooseSliceBytes(budget))
     if (socket.destroyed) this.account.close()
+  }
+
+  #chooseSliceBytes({ ledger }: ConnectionBudget): number {
+    // The link of a peer has left the budget.
+    if (this.account.isClosed) return Number.POSITIVE_INFINITY
+    const hasRoom = ledger.standingBytes - ledger.admittedBytes < LONG_SLICES_SHARE * ledger.size.bytes
+    this.standingBytes = Math.max(this.standingBytes, hasRoom ? LONG_SLICE_BYTES : RECORD_BYTES)
+    return this.standingBytes
   }
 
   get arrivingBytes(): number {
@@ -57,10 +72,9 @@ export class MeteredSocket implements Wire {
   }
 
   get unsentBytes(): number {
-    const { writableLength, _writableState, _parent } = this.#socket
+    const { writableLength, _writableState } = this.#socket
     if (writableLength === 0) return 0
-    const ciphertextBytes = _parent?._handle?.writeQueueSize ?? 0
-    return writableLength + ciphertextBytes + BUFFER_OBJECT_BYTES * (_writableState?.bufferedRequestCount ?? 0)
+    return writableLength + BUFFER_OBJECT_BYTES * (_writableState?.bufferedRequestCount ?? 0)
   }
 
   get receivedBytes(): number {
