@@ -16,7 +16,7 @@ import { MemoryLimits } from './memory-limits.ts'
 import { TransferRoom } from './transfer-room.ts'
 
 /** Transfers may exceed the limit by this share. A cache is always nearly full, and must be able to serve a new node. */
-const TRANSFER_SHARE = 1 / 4
+export const TRANSFER_SHARE: number = 1 / 4
 /** Smaller snapshots stay even at the ceiling, since an exchange may bring the deletes that end the shortage. */
 const SNAPSHOT_SHARE_MIN = 1 / 16
 /** The log tells of a change of the state at most this often, ms. */
