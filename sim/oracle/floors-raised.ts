@@ -81,7 +81,7 @@ export class FloorsRaised {
   }
 
   sent({ body }: Message, replica: Replica | undefined): void {
-    if (body.kind !== 'leanEntriesReply' || replica === undefined) return
+    if (!('omitted' in body) || replica === undefined) return
     const seen = new VersionVector(replica.coverage.versionVector.toEntries())
     const { state, options } = replica
     for (const entry of body.omitted) {

@@ -54,6 +54,8 @@ class Process {
 export class Shortages {
   /** Key → the nodes that have removed its value ahead of a commit, or replaced it by garbage. */
   readonly removers: Map<string, Set<string>> = new Map()
+  /** Sketch key → a written key that has it. */
+  readonly #keyOfHash = new Map<number, string>()
   readonly #ahead = new Set<string>()
   readonly #processes = new WeakMap<Replica, Process>()
 
@@ -66,8 +68,10 @@ export class Shortages {
     const process = getOrInsert(this.#processes, replica, () => new Process(replica))
     process.stepped(input)
     for (const effect of effects) {
+      if (effect.kind === 'append' && effect.record.kind === 'write')
+        for (const { key } of effect.record.entries) this.#keyOfHash.set(replica.store.summary.kOf(key), key)
       if (effect.kind === 'append') this.#logged(replica.options.name, process, effect.record)
-      if (effect.kind === 'send') this.#sent(effect.to, process, effect.message.body)
+      if (effect.kind === 'send') this.#sent(effect.to, process, effect.message.body, input)
     }
   }
 
@@ -78,15 +82,18 @@ export class Shortages {
     for (const entry of record.entries) if (process.isShortFor(entry.key)) this.#wentAhead([node], entry)
   }
 
-  #sent(peers: readonly string[], process: Process, body: Body): void {
-    if (body.kind !== 'piece' && body.kind !== 'leanEntriesReply') return
+  #sent(peers: readonly string[], process: Process, body: Body, input: Input): void {
+    if (body.kind !== 'piece' && body.kind !== 'successorsReply') return
     const served = process.served.get(body.exchange)
     if (served === undefined) return
-    const wasShortFor = ({ key }: Entry): boolean => process.isShortFor(key, served.beganAt)
+    const wasShortFor = (key: string): boolean => process.isShortFor(key, served.beganAt)
     for (const entry of body.entries)
-      if (!served.seen.covers(entry) && wasShortFor(entry)) this.#wentAhead(peers, entry)
-    if (body.kind === 'piece') return
-    for (const { key } of body.omitted.filter(wasShortFor)) this.#removed(peers, key)
+      if (!served.seen.covers(entry) && wasShortFor(entry.key)) this.#wentAhead(peers, entry)
+    const request = input.kind === 'message' ? input.message.body : undefined
+    if (body.kind === 'piece' || request?.kind !== 'entriesRequest') return
+    const answered = request.keyHashes.slice(0, body.answered).flatMap((k) => this.#keyOfHash.get(k) ?? [])
+    const absent = answered.filter((key) => !body.entries.some((entry) => entry.key === key))
+    for (const key of absent.filter(wasShortFor)) this.#removed(peers, key)
   }
 
   #wentAhead(nodes: readonly string[], entry: Entry): void {

@@ -75,10 +75,11 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     await expectRestores(a, checkpoint)
   })
 
-  it('reads a reconciliation whose removals stand between its staged entries', async () => {
+  it('refuses the staged removals of a reconciliation, and reads the checkpoint that follows them', async () => {
     const { c } = story()
-    expect(c.records.map(({ kind }) => kind).join(' ')).toMatch(/stage reconciled (stage )*commit/)
-    await expectRestores(c, c.records)
+    expect(c.records.map(({ kind }) => kind)).toContain('stageRemovals')
+    await expect(expectRestores(c, c.records)).rejects.toThrow(/newer/)
+    await expectRestores(c, checkpointOf(c))
   })
 
   it('reads the log of a node that has become a voter by a reconfiguration', async () => {

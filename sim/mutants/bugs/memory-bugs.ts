@@ -192,7 +192,7 @@ const BUGS: readonly Mutant[] = [
     text: 'A responder copies every value that is replaced during an exchange.',
     scenario: 'full-caches',
     file: ROOM,
-    find: 'isShard || this.fitsTwice(key, this.shortage)',
+    find: 'isMarker(key) || this.fitsTwice(key, this.shortage)',
     replace: 'true',
   },
   {
@@ -202,8 +202,8 @@ const BUGS: readonly Mutant[] = [
     text: 'A responder sends neither a replaced value nor its successor.',
     scenario: 'full-caches',
     file: 'src/core/store/store-snapshot.ts',
-    find: 'this.#lostValues.has(copy)',
-    replace: 'false',
+    find: 'this.#successorsOf(k)',
+    replace: '[]',
   },
   {
     id: 'no-room-for-transfers',
@@ -294,7 +294,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I7',
     text: 'A requester lacks the omitted entries, and its floor does not show that.',
     file: RESOLUTION,
-    find: 'this.#raiseFloor(collectableFrom(expired));',
+    find: 'this.raiseFloor(collectableFrom(expired));',
     replace: '',
   },
   {

@@ -6,7 +6,7 @@
 import type { ReplicaContext } from '../membership/replica-context.ts'
 import { isCacheKey } from '../model/cache-keys.ts'
 import type { Entry } from '../model/entry.ts'
-import { isHiddenKey, isShardKey } from '../model/hidden-key.ts'
+import { isMarker } from '../model/hidden-key.ts'
 import type { MemoryLimits } from './memory-limits.ts'
 
 /** Eviction makes room for transfers beyond this share of the limit. */
@@ -54,11 +54,8 @@ export class TransferRoom {
   }
 
   /**
-   * The rule `successor`: whether a snapshot keeps this entry when it is replaced. It always keeps the shards and
-   * markers of merged values, which are small, and give a right total only if all are of the same instant.
+   * The rule `successor`: whether a snapshot keeps this entry when it is replaced. It always keeps a marker, or the
+   * elements that the marker hides would show at the requester.
    */
-  readonly mayCopy = ({ kind, key }: Entry): boolean => {
-    const isShard = isHiddenKey(key) && isShardKey(key)
-    return kind === 'tombstone' || isShard || this.fitsTwice(key, this.shortage)
-  }
+  readonly mayCopy = ({ key }: Entry): boolean => isMarker(key) || this.fitsTwice(key, this.shortage)
 }

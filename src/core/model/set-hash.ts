@@ -50,6 +50,11 @@ export class SetHash {
     this.b = (this.b - b) | 0
   }
 
+  /** Adds the hash whose `toHex` this is. */
+  addHex(hex: string): void {
+    this.add(Number.parseInt(hex.slice(0, 8), 16), Number.parseInt(hex.slice(8), 16))
+  }
+
   clone(): SetHash {
     const copy = new SetHash()
     copy.add(this.a, this.b)

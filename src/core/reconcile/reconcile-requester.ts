@@ -7,18 +7,17 @@
  * The work is done in slices; a request without an answer is repeated.
  */
 
-import { type Entry, encodedSize } from '../model/entry.ts'
+import { encodedSize } from '../model/entry.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { SetHash } from '../model/set-hash.ts'
 import type { PullClaim } from '../protocol/message.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type {
+  AnyEntriesReply,
   CellsReply,
   CellsRequest,
   ComparisonReply,
-  EntriesReply,
   EntriesRequest,
-  LeanEntriesReply,
   ReconcileBody,
   SketchSummary,
   SumsReply,
@@ -197,7 +196,7 @@ export class ReconcileRequester {
     this.bytes += bytes.length + 100
     this.#request = undefined
     if (summary === undefined) return this.#compareCells(remoteCells)
-    const own = this.#store.takeReconcileSnapshot({ omitsValue: () => true })
+    const own = this.#store.takeReconcileSnapshot({ omitsValue: () => true, mayCopy: () => false })
     this.#snapshots = { remote: summary, own, proof: own.sum.clone() }
     const isEqual = own.sum.toHex() === summary.sum && own.entries.size === summary.count
     return { ...(isEqual ? this.#finish() : this.#compareCells(remoteCells)), snapshots: this.#snapshots }
@@ -239,7 +238,7 @@ export class ReconcileRequester {
     if (this.#search !== undefined) return this.#fail()
     this.#figures.searched++
     this.#decoder = undefined
-    this.#search = new RangeSearch(own.entries, this.#store.summary)
+    this.#search = new RangeSearch(own.entries)
     return this.#continue([])
   }
 
@@ -278,7 +277,7 @@ export class ReconcileRequester {
     return proof.toHex() === remote.sum ? this.#finish() : this.#beginSearch(own)
   }
 
-  #receiveEntries(snapshots: Snapshots, reply: EntriesReply | LeanEntriesReply): ReconcileOutcome {
+  #receiveEntries(snapshots: Snapshots, reply: AnyEntriesReply): ReconcileOutcome {
     const keyHashes = this.#asked.get(reply.batch)
     if (keyHashes === undefined) return IDLE
     if (reply.answered === 0) return this.#fail()
@@ -287,7 +286,8 @@ export class ReconcileRequester {
     const answers = new Map<number, SnapshotEntries>()
     for (const k of keyHashes.slice(0, reply.answered)) answers.set(k, { entries: [], omitted: [] })
     for (const k of keyHashes.slice(reply.answered)) this.#wanted.push(k)
-    const lists = { entries: reply.entries, omitted: reply.kind === 'leanEntriesReply' ? reply.omitted : [] }
+    const lists = { entries: reply.entries, omitted: reply.kind === 'entriesReply' ? [] : reply.omitted }
+    if (reply.kind === 'successorsReply') snapshots.proof.addHex(reply.correction)
     for (const list of ['entries', 'omitted'] as const) {
       for (const entry of lists[list]) {
         this.bytes += encodedSize(entry)
@@ -304,10 +304,10 @@ export class ReconcileRequester {
     const { summary } = this.#store
     const former = own.entries.entriesOf(k)
     for (const entry of [...former.entries, ...former.omitted]) summary.addTo(proof, entry, -1)
-    // No search follows another one, so nothing reads these entries again.
-    if (this.#search !== undefined) own.entries.dismiss(k)
-    const isSuccessor = ({ key }: Entry): boolean => omitted.some((entry) => entry.key === key)
-    const held = entries.filter((entry) => entry === greatestOf(entries, entry.key) && !isSuccessor(entry))
+    if (former.correction !== undefined) proof.subtract(former.correction.a, former.correction.b)
+    // A search that follows ignores the key hashes that are already answered.
+    own.entries.dismiss(k)
+    const held = entries.filter((entry) => entry === greatestOf(entries, entry.key))
     for (const entry of [...held, ...omitted]) summary.addTo(proof, entry, 1)
   }
 

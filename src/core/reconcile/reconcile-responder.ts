@@ -6,15 +6,15 @@
 
 import { type Entry, encodedSize } from '../model/entry.ts'
 import type { OriginId } from '../model/origin.ts'
+import { SetHash } from '../model/set-hash.ts'
 import type { ExchangeEnded } from '../protocol/message.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type {
+  AnyEntriesReply,
   CellsReply,
   CellsRequest,
   ComparisonRequest,
-  EntriesReply,
   EntriesRequest,
-  LeanEntriesReply,
   RangeRequest,
   ReconcileBody,
   SumsReply,
@@ -57,10 +57,13 @@ export class ReconcileResponder {
   count = 0
   readonly #limits: ReconcileLimits
   readonly #store: Store
+  readonly #floor: () => number
   /** One snapshot for each peer. */
   readonly #served = new Map<string, ServedExchange>()
 
-  constructor(limits: ReconcileLimits, store: Store) {
+  /** `floor` gives the current collection floor. */
+  constructor(limits: ReconcileLimits, store: Store, floor: () => number) {
+    this.#floor = floor
     this.#limits = limits
     this.#store = store
   }
@@ -86,7 +89,7 @@ export class ReconcileResponder {
         return this.#entriesOf(served, request, self)
       case 'sumsRequest':
       case 'versionsRequest':
-        served.rangeSums ??= new RangeSums(served.snapshot.entries, this.#store.summary)
+        served.rangeSums ??= new RangeSums(served.snapshot.entries)
         served.waiting = request
         return undefined
     }
@@ -156,17 +159,23 @@ export class ReconcileResponder {
     { snapshot }: ServedExchange,
     { exchange, batch, keyHashes }: EntriesRequest,
     responder: OriginId,
-  ): EntriesReply | LeanEntriesReply {
+  ): AnyEntriesReply {
     const entries: Entry[] = []
     const omitted: Entry[] = []
+    let correction: SetHash | undefined
     let answered = 0
     for (let bytes = 0; answered < keyHashes.length && bytes < this.#limits.pieceBytesMax; answered++) {
       const found = snapshot.entries.entriesOf(keyHashes[answered] ?? 0)
       entries.push(...found.entries)
       omitted.push(...found.omitted)
       for (const entry of [...found.entries, ...found.omitted]) bytes += encodedSize(entry)
+      if (found.correction === undefined) continue
+      correction ??= new SetHash()
+      correction.add(found.correction.a, found.correction.b)
     }
     const reply = { exchange, responder, batch, answered, entries }
+    if (correction !== undefined)
+      return { kind: 'successorsReply', ...reply, omitted, correction: correction.toHex(), floor: this.#floor() }
     return omitted.length === 0 ? { kind: 'entriesReply', ...reply } : { kind: 'leanEntriesReply', ...reply, omitted }
   }
 }

@@ -85,10 +85,9 @@ export class Resolution {
     for (const [k, { entries, omitted }] of answers) {
       const keys = new Set([...store.summary.keysOf(k), ...[...entries, ...omitted].map(({ key }) => key)])
       for (const key of keys) {
-        const remote = greatestOf(entries, key)
-        const ended = omitted.find((entry) => entry.key === key)
-        if (remote === undefined && ended !== undefined) this.#resolveOmitted(ended, changes)
-        else this.#resolve(key, remote, changes)
+        const expired = omitted.find((entry) => entry.key === key)
+        if (expired !== undefined) this.#resolveOmitted(expired, changes)
+        else this.#resolve(key, greatestOf(entries, key), changes)
       }
     }
     this.counts.differed += answers.size
@@ -173,18 +172,18 @@ export class Resolution {
     if (!isReplaced) changes.removed.push(own)
   }
 
-  /** The rules `omit` and `successor`: an entry that has expired or left the responder's store counts as merged and collected at once. */
+  /** The rule `omit`: the entry counts as merged and collected at once. */
   #resolveOmitted(expired: Entry, changes: Changes): void {
     const own = this.#context.state.store.held(expired.key)
     const isHeld = isSameWrite(own, expired)
     if (isHeld) return
-    this.#raiseFloor(collectableFrom(expired))
+    this.raiseFloor(collectableFrom(expired))
     const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
     if (own?.kind === 'live' && resolved !== own) changes.removed.push(own)
   }
 
   /** A floor in the future would make every pull unsafe until then. */
-  #raiseFloor(time: number): void {
+  raiseFloor(time: number): void {
     this.#removals.floor = Math.max(this.#removals.floor, Math.min(time, this.#context.state.clock.last))
   }
 

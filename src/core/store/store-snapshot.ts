@@ -3,8 +3,10 @@
  * changes, so its memory follows the changes, and is at most that of the store at that instant.
  */
 
-import { compareEntries, type Entry, type EntryHead, withoutValue } from '../model/entry.ts'
-import type { KeySeed } from '../sketch/key-hash.ts'
+import { type Entry, type EntryHead, withoutValue } from '../model/entry.ts'
+import type { SetHash } from '../model/set-hash.ts'
+import { type EntryHash, EntryHashes } from './entry-hashes.ts'
+import type { Summary } from './summary.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 import { RowSet } from './table/row-set.ts'
 
@@ -19,7 +21,7 @@ export interface Snapshot {
 export interface SnapshotOptions {
   /** Whether the reader needs only the version of this entry. */
   omitsValue(entry: Entry): boolean
-  /** Whether there is memory for a copy of this value; by default there is. If not, only its version is kept. */
+  /** Whether there is memory for a copy of this entry; by default there is. If not, only its hash is kept. */
   mayCopy?(entry: Entry): boolean
   /** Set for a reader that only calls `next`, and needs no rows below this one. Visited entries are then not copied. */
   readonly onlyFromRow?: number
@@ -28,8 +30,13 @@ export interface SnapshotOptions {
 /** The entries under one key hash. */
 export interface SnapshotEntries {
   readonly entries: Entry[]
-  /** These have an empty value in place of their own. If `entries` has the same key, that is a later entry. */
+  /** These have an empty value in place of their own. */
   readonly omitted: Entry[]
+  /**
+   * Set if an entry was replaced without a copy, so that `entries` has the current state of its key. Together with the
+   * hashes of both lists, it gives the hash of the snapshot's entries.
+   */
+  readonly correction?: SetHash
 }
 
 export class StoreSnapshot implements Snapshot {
@@ -44,25 +51,30 @@ export class StoreSnapshot implements Snapshot {
   /** Rows of `#copies` without their values, and those that `next` had returned before they were copied. */
   readonly #omittedCopies = new RowSet()
   readonly #visitedCopies = new RowSet()
-  /** Rows of `#copies` whose values the reader needs, but for which there was no memory. */
-  readonly #lostValues = new RowSet()
+  /** The changed entries that have no copy, and those of them that `next` had returned. */
+  readonly #hashes: EntryHashes
+  readonly #visitedHashes = new RowSet()
+  readonly #summary: Summary
   /** Rows of the store for which the reader will not ask again. */
   readonly #dismissed = new RowSet()
   readonly #rowsEnd: number
   readonly #rowCursor: Cursor
   #nextCopy = 0
+  #nextHash = 0
 
-  constructor(seed: KeySeed, held: EntryTable, options: SnapshotOptions) {
+  constructor(summary: Summary, held: EntryTable, options: SnapshotOptions) {
     this.size = held.size
     this.#held = held
     this.#options = options
-    this.#copies = new EntryTable(seed)
+    this.#copies = new EntryTable(summary.seed)
+    this.#hashes = new EntryHashes(held.size)
+    this.#summary = summary
     this.#rowsEnd = held.records.rowsEnd
     this.#rowCursor = { next: options.onlyFromRow ?? 0 }
   }
 
   get memoryBytes(): number {
-    return this.#copies.memoryBytes
+    return this.#copies.memoryBytes + this.#hashes.memoryBytes
   }
 
   note(row: number, former: EntryHead | undefined): void {
@@ -72,11 +84,14 @@ export class StoreSnapshot implements Snapshot {
     const isFinished = this.#dismissed.has(row) || (isVisited && this.#options.onlyFromRow !== undefined)
     if (former === undefined || isFinished) return
     const entry = this.#held.records.entryAt(row)
-    const needsValue = !this.#options.omitsValue(entry)
-    const keepsValue = needsValue && this.#options.mayCopy?.(entry) !== false
-    const copy = this.#copies.add(keepsValue ? entry : withoutValue(entry))
-    if (!keepsValue) this.#omittedCopies.add(copy)
-    if (needsValue && !keepsValue) this.#lostValues.add(copy)
+    if (this.#options.mayCopy?.(entry) === false) {
+      const index = this.#hashes.add(this.#summary.hashOf(entry))
+      if (isVisited) this.#visitedHashes.add(index)
+      return
+    }
+    const isOmitted = this.#options.omitsValue(entry)
+    const copy = this.#copies.add(isOmitted ? withoutValue(entry) : entry)
+    if (isOmitted) this.#omittedCopies.add(copy)
     if (isVisited) this.#visitedCopies.add(copy)
   }
 
@@ -85,7 +100,7 @@ export class StoreSnapshot implements Snapshot {
     return this.#changed.has(row)
   }
 
-  /** The reader needs the entries with this sketch key no longer, so they are not copied when they change. */
+  /** The reader needs the entries with this sketch key no longer, so they leave the snapshot when they change. */
   dismiss(k: number): void {
     for (const row of this.#held.rowsOf(k)) this.#dismissed.add(row)
   }
@@ -101,13 +116,32 @@ export class StoreSnapshot implements Snapshot {
     }
     for (const copy of this.#copies.rowsOf(k)) {
       const list = this.#omittedCopies.has(copy) ? found.omitted : found.entries
-      const entry = this.#copies.records.entryAt(copy)
-      list.push(entry)
-      // The rule `successor`.
-      const successor = this.#lostValues.has(copy) ? this.#held.get(entry.key) : undefined
-      if (successor !== undefined && compareEntries(successor, entry) >= 0) found.entries.push(successor)
+      list.push(this.#copies.records.entryAt(copy))
     }
-    return found
+    const correction = this.#hashes.sumOf(k)
+    if (correction === undefined) return found
+    for (const successor of this.#successorsOf(k)) {
+      found.entries.push(successor)
+      this.#summary.addTo(correction, successor, -1)
+    }
+    return { ...found, correction }
+  }
+
+  /** The rule `successor`: the current entries of the changed keys that have no copy. */
+  #successorsOf(k: number): readonly Entry[] {
+    const rows = this.#held.rowsOf(k).filter((row) => this.#changed.has(row))
+    return rows.map((row) => this.#held.records.entryAt(row)).filter(({ key }) => this.#copies.rowOf(key) < 0)
+  }
+
+  /** Like `next`, but it also finds the entries that have no copy. */
+  nextHash(): EntryHash | undefined {
+    const entry = this.next()
+    if (entry !== undefined) return this.#summary.hashOf(entry)
+    while (this.#nextHash < this.#hashes.size) {
+      const index = this.#nextHash++
+      if (!this.#visitedHashes.has(index)) return this.#hashes.at(index)
+    }
+    return undefined
   }
 
   /** Returns each entry once, in any order, and then `undefined`. */

@@ -20,6 +20,7 @@ const CONTENT_MESSAGES: ReadonlySet<Body['kind']> = new Set([
   'piece',
   'entriesReply',
   'leanEntriesReply',
+  'successorsReply',
 ] as const)
 /** Messages that request such entries from a peer. */
 export const REQUEST_MESSAGES: ReadonlySet<Body['kind']> = new Set([

@@ -172,6 +172,7 @@ const BODIES: Rows = {
   memoryUse: [32, { dataBytes: AMOUNT, limitBytes: AMOUNT }],
   pausePushes: [33, { exchange: EXCHANGE }],
   slowLink: [34, { sentBytesPerSecond: AMOUNT, writtenBytesPerSecond: AMOUNT }],
+  successorsReply: [35, { ...ENTRIES_REPLY, omitted: ENTRIES, correction: HASH, floor: TIME }],
 }
 
 /** Returns the number of the message, and its packed fields. */

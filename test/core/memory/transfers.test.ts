@@ -15,9 +15,9 @@ function write(node: ReplicaBench, keys: readonly string[], valueBytes = 1_000):
 }
 
 /** Two nodes that both hold these keys, and have lost their link. */
-function separated(keys: readonly string[], options: Partial<ReplicaOptions> = {}) {
+function separated(keys: readonly string[], options: Partial<ReplicaOptions> = {}, valueBytes = 1_000) {
   const [a, b] = cluster(['a', 'b'] as const, { replica: { ...OPTIONS, ...options } })
-  write(a, keys)
+  write(a, keys, valueBytes)
   runHeartbeats(2, a, b)
   unlinkAll(a, b)
   return [a, b] as const
@@ -59,6 +59,19 @@ describe.each(['pull', 'reconciliation'])('a %s between full stores', (exchange)
     })
     expect(entriesOf(b)).toEqual(entriesOf(a))
     expect(b.replica.counters.pullsEnded).toBe(0)
+    expect(peakBytes).toBeLessThan(1.2 * LIMIT)
+  })
+
+  it('finishes although a cache of tiny values is replaced meanwhile', () => {
+    const [a, b] = separated(keysOf('cache/old', 1_800), CACHE, 20)
+    write(a, keysOf('cache/new', 1_800), 20)
+    prepare(a)
+    const unwritten = keysOf('cache/next', 1_800)
+    const peakBytes = catchUp(a, b, () => {
+      write(a, unwritten.splice(-40), 20)
+      a.advance(0)
+    })
+    expect(liveKeysOf(b)).toEqual(liveKeysOf(a))
     expect(peakBytes).toBeLessThan(1.2 * LIMIT)
   })
 
