@@ -2,8 +2,7 @@
 
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Redis } from 'ioredis'
-import { type Client, connect, string } from '../../../src/client/index.ts'
+import { string } from '../../../src/client/index.ts'
 import { createNode } from '../../../src/index.ts'
 import { restoreFolder } from '../../../src/node/backup-tools.ts'
 import { freePorts } from '../../free-ports.ts'
@@ -11,6 +10,7 @@ import { RemoteModule } from '../../remote-module.ts'
 import type { Scope } from '../../scope.ts'
 import { NarrowLink } from '../catch-up/narrow-link.ts'
 import { ACCOUNTS, type Audit } from './audit.ts'
+import { directClient, type Ports } from './direct-clients.ts'
 import type * as NodeChild from './node-child.ts'
 
 export class AuditedNode {
@@ -18,10 +18,9 @@ export class AuditedNode {
   readonly link: NarrowLink = new NarrowLink()
   /** The address behind the link. */
   address = ''
+  ports: Ports = { port: 0, redisPort: 0 }
   readonly #scope: Scope
   readonly #folder: string
-  #port = 0
-  #redisPort = 0
   #child: RemoteModule<typeof NodeChild> | undefined
 
   constructor(scope: Scope, name: string) {
@@ -32,8 +31,7 @@ export class AuditedNode {
 
   async choosePorts(): Promise<void> {
     const [port = 0, redisPort = 0] = await freePorts(2)
-    this.#port = port
-    this.#redisPort = redisPort
+    this.ports = { port, redisPort }
     this.address = await this.link.open(this.#scope, 0, port)
   }
 
@@ -41,8 +39,8 @@ export class AuditedNode {
     this.#child = new RemoteModule(this.#scope, this.name, new URL('./node-child.js', import.meta.url))
     await this.#child.ask('open', {
       name: this.name,
-      listen: `127.0.0.1:${this.#port}`,
-      resp: `127.0.0.1:${this.#redisPort}`,
+      listen: `127.0.0.1:${this.ports.port}`,
+      resp: `127.0.0.1:${this.ports.redisPort}`,
       advertise: this.address,
       dataDir: join(this.#folder, 'data'),
       seeds,
@@ -59,21 +57,11 @@ export class AuditedNode {
     await this.#child?.kill()
   }
 
-  /** A client that bypasses the link, and never moves to another node. */
-  connect(): Client<string> {
-    return connect(`ws://127.0.0.1:${this.#port}`, { codec: string, discover: false })
-  }
-
-  connectRedis(): Redis {
-    // While the node is down, the failing commands report that.
-    return new Redis(this.#redisPort, '127.0.0.1', { maxRetriesPerRequest: 0 }).on('error', () => {})
-  }
-
   /** Takes a backup, restores it as a cluster of its own, and reads the accounts there. */
   async readBackup(): Promise<(string | undefined)[]> {
     const file = join(this.#folder, 'backup')
     const dataDir = join(this.#folder, 'restored')
-    await using client = this.connect()
+    await using client = directClient(this.ports)
     await writeFile(file, client.admin.backup())
     try {
       await rm(dataDir, { recursive: true, force: true })

@@ -1,7 +1,7 @@
 /**
  * Moves amounts between the accounts at one run of one node, by `batch`, `MSET` and `MULTI`. Every node has a prefix of that
  * run's writes, so a transfer may write only the accounts that it changes. The first one, and each after a failure, writes
- * all accounts, because other nodes may lack what came before.
+ * all accounts, because other nodes may lack what came before. It runs in a child process, so that the readers do not slow it down.
  */
 
 import { randomInt } from 'node:crypto'
@@ -9,32 +9,47 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Redis } from 'ioredis'
 import type { Client } from '../../../src/client/index.ts'
 import { ACCOUNTS, FIRST_BALANCE } from './audit.ts'
-import type { AuditedNode } from './audited-node.ts'
+import { directClient, type Ports, redisClient } from './direct-clients.ts'
 
 /** One of so many transfers writes all accounts with long values: 600 kB, more than two frames of a watch or pages of a scan. */
-const LARGE_EVERY = 20
+const LARGE_EVERY = 8
 const LARGE_VALUE_CHARS = 2_000
 const MOVES_MAX = 100
 const PAUSE_MS = 10
 
 type Pairs = readonly (readonly [key: string, value: string])[]
 
-export class Transfers implements AsyncDisposable {
-  readonly counts = { acknowledged: 0, large: 0 }
+export interface Counts {
+  acknowledged: number
+  large: number
+}
+
+let transfers: Transfers
+
+export function start(ports: Ports): void {
+  transfers = new Transfers(ports)
+}
+
+export const counts = (): Counts => transfers.counts
+
+/** Call this before a killed node restarts, or its next run would get the retry of a partial transfer. */
+export const stop = (): Promise<void> => transfers.stop()
+
+class Transfers {
+  readonly counts: Counts = { acknowledged: 0, large: 0 }
   readonly #balances = new Map(ACCOUNTS.map((key) => [key, FIRST_BALANCE]))
   readonly #client: Client<string>
   readonly #redis: Redis
   readonly #loop: Promise<void>
   #isRunning = true
 
-  constructor(node: AuditedNode) {
-    this.#client = node.connect()
-    this.#redis = node.connectRedis()
+  constructor(ports: Ports) {
+    this.#client = directClient(ports)
+    this.#redis = redisClient(ports)
     this.#loop = this.#run()
   }
 
-  /** Call this before a killed node restarts, or its next run would get the retry of a partial transfer. */
-  async [Symbol.asyncDispose](): Promise<void> {
+  async stop(): Promise<void> {
     this.#isRunning = false
     await this.#client.close()
     await this.#loop
@@ -44,7 +59,7 @@ export class Transfers implements AsyncDisposable {
   async #run(): Promise<void> {
     let isInSync = false
     while (this.#isRunning) {
-      const isLarge = randomInt(LARGE_EVERY) === 0
+      const isLarge = this.counts.acknowledged % LARGE_EVERY === 1
       const moved = this.#move()
       const keys: readonly string[] = isInSync && !isLarge ? moved : ACCOUNTS
       const chars = isLarge ? LARGE_VALUE_CHARS : 0
