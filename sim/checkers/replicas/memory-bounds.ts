@@ -6,6 +6,7 @@
 
 import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, isHiddenKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
+import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
 import { type Change, changeSize } from '../../../src/core/model/write-request.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
@@ -17,6 +18,7 @@ import { bytesOutsideCache, isCached } from '../../oracle/cache-usage.ts'
 import { type Checker, type Handles, isMerged, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation } from '../../plan/plan.ts'
+import { SIM_EPOCH_MS } from '../../time/world.ts'
 
 /** A node looks at its transfers once a tick, and a message may arrive just below a bound, bytes. */
 const ONE_MORE_BYTES = 8_000
@@ -144,8 +146,9 @@ export class MemoryBounds extends SceneChecker implements Checker {
       throw this.broken(
         `${name} accepts a write that takes it to ${bytesAfter} bytes; its limit is ${before.limitBytes}`,
       )
-    // Before the write, a cache may have finished a collection of other garbage.
-    const bytes = replica.options.evictPrefixes.length > 0 ? Math.min(before.bytes, bytesAfter) : before.bytes
+    // A cache makes room just before the write, which also frees indexes and other garbage.
+    const admittedBytes = bytesAfter - writtenBytesOf(input)
+    const bytes = replica.options.evictPrefixes.length > 0 ? Math.min(before.bytes, admittedBytes) : before.bytes
     if (bytes < before.limitBytes) return
     if (this.isExempt('admissionDuringMerge', before.isApplying)) return
     throw this.broken(
@@ -153,12 +156,17 @@ export class MemoryBounds extends SceneChecker implements Checker {
     )
   }
 
-  #checkRefusal({ name }: SimNode, replica: Replica, { changes }: Write): void {
+  #checkRefusal({ name }: SimNode, replica: Replica, input: Write): void {
     const { transferBytes, limitBytes = 0 } = replica.memory.report
-    const writtenBytes = changes.reduce((sum, change) => sum + ENTRY_BYTES + changeSize(change), 0)
-    const bytes = bytesOutsideCache(replica) + writtenBytes
-    if (bytes < NEARLY_FULL_SHARE * limitBytes && bytes + transferBytes < TRANSFER_FACTOR * limitBytes)
-      throw this.broken(`${name} refuses a write with ${bytes} bytes outside its cache; its limit is ${limitBytes}`)
+    const bytes = bytesOutsideCache(replica) + writtenBytesOf(input)
+    if (bytes >= NEARLY_FULL_SHARE * limitBytes || bytes + transferBytes >= TRANSFER_FACTOR * limitBytes) return
+    // The rule `clocks` forbids a floor in the future, even if such garbage fills the node.
+    const { cacheGarbageBytes, oldestCollectableOfCache } = replica.store
+    const aheadMs = unixMsFromHlc(oldestCollectableOfCache) - SIM_EPOCH_MS - this.scene.world.nowMs
+    const isFarAhead = cacheGarbageBytes > 0 && aheadMs > replica.options.maxClockSkewMs / 2
+    const fillsNode = cacheGarbageBytes > limitBytes / 4 || bytes + cacheGarbageBytes >= NEARLY_FULL_SHARE * limitBytes
+    if (this.isExempt('garbageBehindWrongClock', isFarAhead && fillsNode)) return
+    throw this.broken(`${name} refuses a write with ${bytes} bytes outside its cache; its limit is ${limitBytes}`)
   }
 
   /** A cache accepts writes above its limit, so it must pay for them by the end of the turn. */
@@ -235,6 +243,10 @@ function storedKeysOf(change: Change): readonly string[] {
   if (change.key.startsWith(RESERVED_PREFIX)) return []
   if (change.kind === 'putElement') return [elementKeyOf(change.key, change.element)]
   return change.kind === 'put' ? [change.key] : []
+}
+
+function writtenBytesOf({ changes }: Write): number {
+  return changes.reduce((sum, change) => sum + ENTRY_BYTES + changeSize(change), 0)
 }
 
 function addedValueBytes(change: Change, store: Replica['store']): number {

@@ -160,6 +160,8 @@ export class Eviction {
   #evict(now: Now): number {
     const { options, state } = this.#context
     const { writes, values } = this.#parts
+    // A collection may have left only garbage that cannot be collected.
+    this.#isEvicting ||= this.#keptGarbageBytes > 0 && this.#excessBytes(IDLE_SHARE) > 0
     if (!this.#isEvicting) return 0
     values.indexes.update(unixMsFromHlc(state.clock.last))
     const bytes = this.#excessBytes(TARGET_SHARE)

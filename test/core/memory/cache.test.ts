@@ -1,7 +1,7 @@
 /** The rules of a cache in `src/core/memory/README.md`. */
 
 import { describe, expect, it } from 'vitest'
-import { liveEntry } from '../../../src/core/model/entry.ts'
+import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import type { Change, Put } from '../../../src/core/model/write-request.ts'
 import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
@@ -110,6 +110,16 @@ describe('a full cache', () => {
     a.replica.state.override([], [liveEntry('cache/late', oldTime, a.origin, new Uint8Array(1))], a)
     for (const key of keysOf('cache/next', 3)) a.writeAll([put(key)])
     expect(a.read('cache/late')).toBeUndefined()
+  })
+
+  it('announces a delete once, although a transfer brings it again after its collection', () => {
+    const [a, b] = partition(put('cache/deleted'))
+    const { state } = a.replica
+    const deletion = tombstone('cache/deleted', state.clock.last, b.origin)
+    expect(state.merge([deletion], a)).toEqual([deletion])
+    for (const round of [0, 1]) turnOver(a, round)
+    expect(heldKeysOf(a)).not.toContain('cache/deleted')
+    expect(state.merge([deletion], a)).toEqual([])
   })
 
   it('keeps its latest deletes for a linked member, which catches up by a pull', () => {
