@@ -105,7 +105,7 @@ describe('maxmemory', () => {
     expect(await client.config('GET', 'maxmemory')).toEqual(['maxmemory', String(SMALL.memoryBytesMax)])
     await client.config('SET', 'maxmemory', '100kb')
     expect(await client.config('GET', 'maxmemory')).toEqual(['maxmemory', '102400'])
-    expect(await fill(node)).toMatchObject({ code: 'ERR_MEMORY_FULL', message: expect.stringContaining('0.1 MiB') })
+    expect(await fill(node)).toMatchObject({ code: 'ERR_MEMORY_FULL', message: expect.stringContaining('100 KiB') })
     await client.config('SET', 'maxmemory', '0')
     expect([await client.set('new', 'v'), node.status().memory?.limitBytes]).toEqual(['OK', undefined])
   })
