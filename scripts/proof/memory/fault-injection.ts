@@ -8,6 +8,8 @@ import { COMMAND_LINE } from '../../../src/cli/demo/spawn-node.ts'
 import type { ServedCluster } from '../served-cluster.ts'
 import { type Fault, LOSING_DISK, VETERAN } from './fault-plan.ts'
 
+const COMMAND_MS_MAX = 600_000
+
 /** Returns the function that ends the fault. */
 export async function inject(cluster: ServedCluster, { kind, victim }: Fault): Promise<() => unknown> {
   const node = cluster.nodes[victim]
@@ -22,7 +24,8 @@ export async function inject(cluster: ServedCluster, { kind, victim }: Fault): P
       node?.pause()
       return () => node?.resume()
     case 'backup':
-      return () => backUp(cluster, victim)
+      await backUp(cluster, victim)
+      return () => {}
     case 'kill':
     case 'wipe':
     case 'replace':
@@ -40,7 +43,7 @@ export async function inject(cluster: ServedCluster, { kind, victim }: Fault): P
 /** Rejects unless the backup succeeds and is intact. */
 async function backUp(cluster: ServedCluster, node: number): Promise<void> {
   const hearsay = (...args: string[]): Promise<unknown> =>
-    promisify(execFile)(process.execPath, [COMMAND_LINE, ...args])
+    promisify(execFile)(process.execPath, [COMMAND_LINE, ...args], { timeout: COMMAND_MS_MAX })
   const file = join(cluster.folder, 'soak.backup')
   await hearsay('backup', cluster.urls[node] ?? '', file)
   await hearsay('log', 'verify', file)
