@@ -10,11 +10,14 @@ import { newFolder } from '../platform/folders.ts'
 import { ends, prints, run, startNode } from './command.ts'
 import { flipBit } from './damage.ts'
 
+/** A checkpoint would save little on such values, so the log keeps all its segments. */
+const LONG_VALUE_BYTES = 900
+
 /** Makes a folder in which a node named `a` has written this many keys and stopped. */
-async function writtenFolder(keys: number): Promise<string> {
+async function writtenFolder(keys: number, valueBytes = 48): Promise<string> {
   const dataDir = join(newFolder(), 'data')
   const node = await startNode({ cluster: 'shop', dataDir, segmentBytesMax: 4_096, fsync: 'never' })
-  for (let i = 0; i < keys; i++) await node.put(`key-${i}`, `value-${i}`.padEnd(48))
+  for (let i = 0; i < keys; i++) await node.put(`key-${i}`, `value-${i}`.padEnd(valueBytes))
   await node.close()
   return dataDir
 }
@@ -27,7 +30,7 @@ function segmentsIn(folder: string): string[] {
 
 describe('hearsay log inspect', () => {
   it('shows the owner of the log, its contents and its live part', async () => {
-    const folder = await writtenFolder(50)
+    const folder = await writtenFolder(50, LONG_VALUE_BYTES)
     const { code, stdout } = await run(['log', 'inspect', folder])
     expect(code).toBe(0)
     expect(stdout).toMatch(/^owner +node a of cluster shop$/m)
@@ -50,7 +53,7 @@ describe('hearsay log inspect', () => {
   })
 
   it('starts again if a checkpoint replaces the files that it reads', async () => {
-    const folder = await writtenFolder(200)
+    const folder = await writtenFolder(200, LONG_VALUE_BYTES)
     const backup = join(newFolder(), 'a.backup')
     await run(['backup', folder, backup])
     let isThere = false
@@ -134,7 +137,7 @@ describe('hearsay log verify', () => {
   })
 
   it('names each damaged range, and ends with 1', async () => {
-    const folder = await writtenFolder(200)
+    const folder = await writtenFolder(200, LONG_VALUE_BYTES)
     expect(segmentsIn(folder).length).toBeGreaterThan(2)
     flipBit(join(folder, '00000001.log'), 500)
     flipBit(join(folder, '00000002.log'), 700)
@@ -153,7 +156,7 @@ describe('hearsay log verify', () => {
 
 describe('hearsay log repair', () => {
   it('quarantines damage, deletes nothing, and leaves a log from which a node starts', async () => {
-    const folder = await writtenFolder(200)
+    const folder = await writtenFolder(200, LONG_VALUE_BYTES)
     const before = segmentsIn(folder).reduce((sum, name) => sum + readFileSync(join(folder, name)).length, 0)
     flipBit(join(folder, '00000002.log'), 900)
     const { code, stdout } = await run(['log', 'repair', folder])
@@ -168,7 +171,7 @@ describe('hearsay log repair', () => {
     const node = await startNode({ dataDir: folder, cluster: 'shop' })
     // The node has no other members to ask, so it salvages the intact records at once. Only the damaged entry is lost.
     await expect.poll(() => node.status().keys).toBe(199)
-    expect(await node.get('key-199')).toBe('value-199'.padEnd(48))
+    expect(await node.get('key-199')).toBe('value-199'.padEnd(LONG_VALUE_BYTES))
   })
 
   it('reports how many entries a node will salvage if the valid prefix is empty', async () => {
