@@ -38,11 +38,11 @@ export class Application {
 
   start(): void {
     this.#repeat(2, async (client, turn) => {
-      await client.sub(DURABLE_PREFIX).put(`${turn}`, `${turn}`, { ack: 2 })
+      await client.sub(DURABLE_PREFIX, string).put(`${turn}`, `${turn}`, { ack: 2 })
       this.durableKeys.push(`${turn}`)
     })
     this.#repeat(1, async (client) => {
-      for await (const event of client.sub(DURABLE_PREFIX).watch('')) {
+      for await (const event of client.sub(DURABLE_PREFIX, string).watch('')) {
         if (event.type === 'put') this.#watched.add(event.key)
         else if (event.type === 'delete') throw new Error(`a watcher saw the durable key ${event.key} disappear`)
       }
@@ -65,9 +65,9 @@ export class Application {
   }
 
   /** Repeats the work until the scope ends, with a client of its own that prefers the node `first`. */
-  #repeat(first: number, work: (client: Client<string>, turn: number) => Promise<unknown>): void {
+  #repeat(first: number, work: (client: Client<unknown>, turn: number) => Promise<unknown>): void {
     const { urls } = this.#cluster
-    const client = connect([...urls.slice(first), ...urls.slice(0, first)], { codec: string, timeout: CALL_MS })
+    const client = connect([...urls.slice(first), ...urls.slice(0, first)], { timeout: CALL_MS })
     const stop = startLanes(1, async (turn) => {
       await this.#load.succeeds(work(client, turn))
       await sleep(REST_MS)
