@@ -16,6 +16,10 @@ export const FEED_ENTRIES_MAX = 1_000
 /** Size of one part, bytes. One entry may exceed it. */
 export const FEED_BYTES_MAX: number = 256 * 1024
 
+/** A waiting group copies maps, sets and rankings up to these totals, since it does so in one turn. */
+const COPIED_ELEMENTS_MAX = 10_000
+const COPIED_BYTES_MAX: number = 1024 * 1024
+
 /** The number of waiting keys over all feeds that share this budget. Only the feed that overflows exceeds `max`. */
 export interface FeedBudget {
   readonly max: number
@@ -126,6 +130,7 @@ export class FeedQueue {
       group.isCharged = true
       // The values of a page still point into the store.
       if (group.header.kind === 'page') group.entries = group.entries.map(queuedEntry)
+      else group.entries = this.#withCopiedCollections(group.entries)
       for (const entry of group.entries) this.#charge(entry)
     }
     for (const entry of changes) if (this.#waiting.get(entry.key) === entry) this.#charge(entry)
@@ -136,6 +141,20 @@ export class FeedQueue {
     this.#clearWaiting()
     this.#groups = []
     for (const entry of this.#charged) this.#discharge(entry)
+  }
+
+  /** The JSON of a collection shows the moment at which it is made, so a later one could contain a part of a later batch. */
+  #withCopiedCollections(entries: readonly Entry[]): readonly Entry[] {
+    let elementsLeft = COPIED_ELEMENTS_MAX
+    let bytesLeft = Math.min(COPIED_BYTES_MAX, this.#account?.backlog.roomBytes ?? COPIED_BYTES_MAX)
+    return entries.map((entry) => {
+      if (!(entry instanceof CollectionEntry) || entry.size > elementsLeft || bytesLeft <= 0) return entry
+      elementsLeft -= entry.size
+      bytesLeft -= entrySize(entry)
+      if (bytesLeft < 0) return entry
+      this.#discharge(entry)
+      return withValue(entry)
+    })
   }
 
   #clearWaiting(): void {

@@ -40,6 +40,28 @@ describe('pipelined commands', () => {
     expect(types).toEqual(['ready', 'boundary', 'put', 'put', 'boundary'])
   })
 
+  it('reach a watch with the last increment of a transaction before its boundary', async () => {
+    const node = await startRedisNode()
+    const send = await client(node.redisUrl)
+    let count: unknown
+    for await (const event of node.watch({ key: 'n', boundaries: true })) {
+      if (event.type === 'ready') await send(['MULTI', 'SET a 1', 'INCR n', 'INCR n', 'EXEC'])
+      if (event.type === 'put') count = event.value
+      if (event.type === 'boundary' && count !== undefined) break
+    }
+    expect(count).toBe(2)
+  })
+
+  it('reach an embedded mirror at once if a transaction changes a large hash and another key', async () => {
+    const node = await startRedisNode()
+    const send = await client(node.redisUrl)
+    await send([`HSET hash ${Array.from({ length: 300 }, (_, i) => `f${i} 0`).join(' ')}`])
+    const mirror = await node.mirror().ready
+    await send(['MULTI', 'HSET hash f0 1', 'SET a 1', 'EXEC'])
+    expect(mirror.get('a')).toBe(1)
+    expect(mirror.get('hash')).toMatchObject({ f0: 1 })
+  })
+
   it('have the effects and replies that they have one after the other', async () => {
     const made = await startRedisNode()
     const [together, alone] = [await client(made.redisUrl), await client(made.redisUrl)]
