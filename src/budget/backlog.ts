@@ -33,7 +33,7 @@ export class Backlog {
     if (this.#isClosed) return
     const places = this.#places.get(item) ?? 0
     this.#places.set(item, places + 1)
-    this.#ledger.outgoingBytes += PLACE_BYTES
+    this.#ledger.backlogBytes += PLACE_BYTES
     this.bytes += PLACE_BYTES
     if (places > 0) return
     this.#ledger.share(item, ITEM_BYTES + bytes)
@@ -44,7 +44,7 @@ export class Backlog {
   remove(item: object, bytes: number): void {
     const places = this.#places.get(item)
     if (places === undefined) return
-    this.#ledger.outgoingBytes -= PLACE_BYTES
+    this.#ledger.backlogBytes -= PLACE_BYTES
     this.bytes -= PLACE_BYTES
     if (places > 1) {
       this.#places.set(item, places - 1)
@@ -57,7 +57,7 @@ export class Backlog {
 
   close(): void {
     for (const [item, places] of this.#places) {
-      this.#ledger.outgoingBytes -= places * PLACE_BYTES
+      this.#ledger.backlogBytes -= places * PLACE_BYTES
       this.#ledger.unshare(item)
     }
     this.#places.clear()

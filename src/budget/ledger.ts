@@ -15,9 +15,10 @@ export class Ledger {
   /** The fixed cost of the admitted clients, a part of `standingBytes`. */
   admittedBytes = 0
   arrivingBytes = 0
-  /** Unsent and working memory. */
+  /** Unsent and working memory, without the backlogs. */
   outgoingBytes = 0
   workingBytes = 0
+  backlogBytes = 0
   /** The part of the buffers that the rule `loan` covers. */
   lentBytes = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
@@ -28,7 +29,7 @@ export class Ledger {
   }
 
   get usedBytes(): number {
-    return this.standingBytes + this.arrivingBytes + this.outgoingBytes
+    return this.standingBytes + this.arrivingBytes + this.outgoingBytes + this.backlogBytes
   }
 
   /** Negative above the budget. */
@@ -48,6 +49,7 @@ export class Ledger {
     return this.#bytesBelow(CRITICAL_SHARE) < 0
   }
 
+  /** Backlogs do not count: they shrink only when their clients get room, so they would wait for themselves. */
   get isDrained(): boolean {
     return this.outgoingBytes - this.lentBytes <= DRAINED_SHARE * this.#capacityBytes
   }
@@ -59,7 +61,7 @@ export class Ledger {
       return
     }
     this.#shared.set(value, { bytes, holders: 1 })
-    this.outgoingBytes += bytes
+    this.backlogBytes += bytes
   }
 
   unshare(value: object): void {
@@ -68,7 +70,7 @@ export class Ledger {
     shared.holders--
     if (shared.holders > 0) return
     this.#shared.delete(value)
-    this.outgoingBytes -= shared.bytes
+    this.backlogBytes -= shared.bytes
   }
 
   get #capacityBytes(): number {
@@ -76,6 +78,6 @@ export class Ledger {
   }
 
   #bytesBelow(share: number): number {
-    return share * this.#capacityBytes - (this.arrivingBytes + this.outgoingBytes - this.lentBytes)
+    return share * this.#capacityBytes - (this.arrivingBytes + this.outgoingBytes + this.backlogBytes - this.lentBytes)
   }
 }

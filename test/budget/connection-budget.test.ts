@@ -165,6 +165,20 @@ describe('without room', () => {
     expect(mayReply).toBe(true)
   })
 
+  it('backlogs that have used up the room still reach clients that read', () => {
+    const { time, crowd } = setUp()
+    let delivered = 0
+    const clients = crowd(3)
+    for (const { account, session } of clients) {
+      const queue = new MessageQueue(account)
+      session.resume = () => queue.resume()
+      for (let count = 0; count < 9; count++) queue.hold('news', new Uint8Array(MIB), () => delivered++)
+    }
+    for (const { account } of clients) account.resume()
+    for (let turn = 0; turn < 20; turn++) time.turn()
+    expect(delivered).toBe(27)
+  })
+
   it('the largest client without progress is disconnected, although it trickles', async () => {
     const { time, budget, logged, connect } = setUp()
     const reader = connect().hold({ unsentBytes: 12 * MIB })
