@@ -19,7 +19,11 @@ export interface SmallestLimit {
   readonly member: string | undefined
 }
 
-type Note = Pick<MemoryLimit, 'run' | 'bytes'>
+interface OwnNote {
+  /** 0: no limit. */
+  readonly bytes: number
+  readonly isRaised: boolean
+}
 
 const NO_LIMIT: SmallestLimit = { bytes: Number.POSITIVE_INFINITY, member: undefined }
 
@@ -29,9 +33,9 @@ export class MemoryLimits {
   #own: MemoryLimit
   /** The limit of this node while it may not apply yet (`starting-limit.ts`), bytes. */
   #heldBackBytes: number | undefined
-  /** The limit is a default that was raised. The log notes it as none, so that the next start may raise it too. */
+  /** The limit is a default that was raised. */
   #isRaised = false
-  #loggedOwnBytes = 0
+  #loggedOwn: OwnNote = { bytes: 0, isRaised: false }
   /** The latest announcement of each other name. It applies while its run is that of the member. */
   readonly #announced = new Map<string, MemoryLimit>()
   /** The announcements that the log has. */
@@ -50,9 +54,9 @@ export class MemoryLimits {
     return this.#heldBackBytes ?? this.#own.bytes
   }
 
-  /** The limit of this node according to its log, bytes; 0: none. */
-  get loggedOwnBytes(): number {
-    return this.#loggedOwnBytes
+  /** The limit of this node according to its log. */
+  get loggedOwn(): OwnNote {
+    return this.#loggedOwn
   }
 
   get isHeldBack(): boolean {
@@ -111,9 +115,9 @@ export class MemoryLimits {
     this.#send([...this.#context.linked], [this.#own])
   }
 
-  recover({ notes }: MemberNotesRecord): void {
+  recover({ topic, notes }: MemberNotesRecord): void {
     for (const [name, bytes] of notes) {
-      if (name === this.#context.options.name) this.#loggedOwnBytes = bytes
+      if (name === this.#context.options.name) this.#loggedOwn = { bytes, isRaised: topic === 'raisedLimitBytes' }
       const run = this.#context.membership.members.get(name)?.heartbeat.origin
       if (run === undefined) continue
       // Any announcement of this run is at least as recent as the log.
@@ -126,7 +130,7 @@ export class MemoryLimits {
 
   /** For a checkpoint. */
   records(): readonly MemberNotesRecord[] {
-    return recordsOf([...(this.#loggedOwnBytes > 0 ? [this.#ownNote] : []), ...this.#applying()])
+    return [...(this.#loggedOwn.bytes > 0 ? [this.#ownRecord] : []), ...recordsOf(this.#applying())]
   }
 
   /** Tells a peer all limits. */
@@ -158,15 +162,20 @@ export class MemoryLimits {
     if (peer !== undefined) this.tell(peer)
   }
 
-  get #ownNote(): Note {
-    return { run: this.#context.run.origin, bytes: this.#loggedOwnBytes }
+  get #ownRecord(): MemberNotesRecord {
+    const { bytes, isRaised } = this.#loggedOwn
+    const topic = isRaised ? 'raisedLimitBytes' : 'memoryBytesMax'
+    return { kind: 'memberNotes', topic, notes: [[this.#context.options.name, bytes]] }
   }
 
   #logOwn(): void {
-    const bytes = this.#isRaised ? 0 : this.#appliedOwnBytes
-    if (bytes === this.#loggedOwnBytes || this.#context.run.isJoining) return
-    this.#loggedOwnBytes = bytes
-    for (const record of recordsOf([this.#ownNote])) this.#context.effects.append(record)
+    const { run, effects } = this.#context
+    const bytes = this.ownBytes
+    const applies = bytes === this.#appliedOwnBytes && !run.isJoining
+    const isLogged = bytes === this.#loggedOwn.bytes && this.#isRaised === this.#loggedOwn.isRaised
+    if (!applies || isLogged) return
+    this.#loggedOwn = { bytes, isRaised: this.#isRaised }
+    effects.append(this.#ownRecord)
   }
 
   /** A run that never had a limit has nothing to announce. */
@@ -194,7 +203,7 @@ export class MemoryLimits {
   }
 }
 
-function recordsOf(limits: readonly Note[]): readonly MemberNotesRecord[] {
+function recordsOf(limits: readonly MemoryLimit[]): readonly MemberNotesRecord[] {
   const notes = limits.map(({ run, bytes }) => [nameOf(run), bytes] as const)
   return notes.length === 0 ? [] : [{ kind: 'memberNotes', topic: 'memoryBytesMax', notes }]
 }

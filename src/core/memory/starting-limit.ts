@@ -52,7 +52,7 @@ export class StartingLimit {
     const { limits } = this.#memory
     if (limits.ownBytes === 0) return
     this.#isNewcomer = run.isJoining || (membership.isAlone && state.store.heldCount === 0)
-    const formerBytes = this.#isNewcomer ? 0 : limits.loggedOwnBytes
+    const formerBytes = this.#isNewcomer ? 0 : limits.loggedOwn.bytes
     if (formerBytes > 0) this.#reportedLimitBytes = formerBytes
     this.#state = 'heldBack'
     limits.holdBack(formerBytes)
@@ -123,8 +123,10 @@ export class StartingLimit {
     const { options, state } = this.#context
     const { limits } = this.#memory
     const neededBytes = Math.ceil(Math.max(dataBytes, state.store.memoryBytes) / UPGRADED_SHARE_MAX)
-    if (neededBytes > limits.ownBytes && this.#isUpgrade)
-      limits.raise(Math.max(neededBytes, options.raisedLimitBytesMin))
+    if (neededBytes <= limits.ownBytes || !this.#isUpgrade) return
+    // A full store must not gain room at each restart, or it would outgrow its container.
+    const formerBytes = this.#isNewcomer ? this.#clusterLimitBytes : limits.loggedOwn.bytes || Number.POSITIVE_INFINITY
+    limits.raise(Math.max(Math.min(neededBytes, formerBytes), options.raisedLimitBytesMin))
   }
 
   /** Whether a default limit meets data that was written without one. */
@@ -134,7 +136,8 @@ export class StartingLimit {
     const clusterBytes = this.#clusterLimitBytes
     const isLimitedAnyway = memoryBytesMax >= SAME_SHARE * clusterBytes
     if (raisedLimitBytesMin === 0 || evictPrefixes.length > 0 || isLimitedAnyway) return false
-    if (!this.#isNewcomer) return this.#memory.limits.loggedOwnBytes === 0
+    const { loggedOwn } = this.#memory.limits
+    if (!this.#isNewcomer) return loggedOwn.bytes === 0 || loggedOwn.isRaised
     // Without a disk, a node recognizes an upgrade by its peers: they know no limits, or have raised theirs.
     const havePeersRaised = Math.abs(clusterBytes / raisedLimitBytesMin - 1) <= 1 - SAME_SHARE
     return havePeersRaised || [...linked].some((peer) => featureSupport.lacks(peer, 'memory'))

@@ -46,7 +46,7 @@ export class ReplayGuard {
   get error(): HearsayError | undefined {
     if (!this.#hasEnded || this.#memory === undefined) return undefined
     const { replayedBytes } = this.#replica.state
-    const formerLimitBytes = this.#replica.memory.limits.loggedOwnBytes
+    const formerLimitBytes = this.#replica.memory.limits.loggedOwn.bytes
     const sumBytes = replayedBytes + this.#skippedBytes
     const dataBytes = formerLimitBytes > replayedBytes ? Math.min(sumBytes, formerLimitBytes) : sumBytes
     const problem = `the data does not fit in the ${size(this.#memory.availableBytes)} of this container or machine`

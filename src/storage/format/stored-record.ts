@@ -18,6 +18,7 @@ const NOTE_BIRTH_TEXT = `/${NOTE_BIRTH.toString(36)}/`
 const NOTE_LETTERS = {
   silenceMs: 'silence000',
   memoryBytesMax: 'memorymax0',
+  raisedLimitBytes: 'raisedmax0',
   slack: 'slack00000',
   cut: 'cut0000000',
 } as const
@@ -53,7 +54,7 @@ function foundersOf(vector: VectorEntries): LogRecord | undefined {
 }
 
 function memberNotesOf(vector: VectorEntries): LogRecord | undefined {
-  for (const topic of ['silenceMs', 'memoryBytesMax'] as const) {
+  for (const topic of ['silenceMs', 'memoryBytesMax', 'raisedLimitBytes'] as const) {
     const notes = notesOf(topic, vector)
     if (notes.length > 0) return { kind: 'memberNotes', topic, notes }
   }

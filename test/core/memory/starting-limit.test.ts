@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
+import { fromStored, toStored } from '../../../src/storage/format/stored-record.ts'
 import { linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { checkpointOf, clusterWith, fill, keysOf, put, refusalOf } from './short-memory.ts'
 
@@ -112,6 +113,29 @@ describe('a default limit below the data', () => {
       expect(node.replica.memory.report.limitBytes).toBe(60_000)
       expect(refusalOf(node, put('new'))).toBeUndefined()
     }
+  })
+
+  it.each([30_000, 60_000])('rises no further when a full node restarts (at least %i)', (raisedLimitBytesMin) => {
+    const options = { ...SMALL_DEFAULT, raisedLimitBytesMin }
+    const { a } = clusterWith({ a: {} })
+    a.writeAll(keysOf('old', KEYS).map((key) => put(key)))
+    const upgraded = restart(a, options)
+    runHeartbeats(3, upgraded)
+    fill(upgraded)
+    const { limitBytes } = upgraded.replica.memory.report
+    for (const log of [[...a.records, ...upgraded.records], checkpointOf(upgraded)]) {
+      const stored = log.map((record) => fromStored(toStored(record)))
+      expect(restart(upgraded, options, stored).replica.memory.report.limitBytes).toBe(limitBytes)
+    }
+  })
+
+  it('rises no further on a node without a disk that joins a full store with a raised limit', () => {
+    const { a, b } = pairWith({ memoryBytesMax: SMALL_DEFAULT.raisedLimitBytesMin })
+    fill(a, 'more')
+    const c = newcomer('c', a, SMALL_DEFAULT)
+    meet(c, a, b)
+    expect(c.stops).toEqual([])
+    expect(c.replica.memory.report.ownLimitBytes).toBe(SMALL_DEFAULT.raisedLimitBytesMin)
   })
 
   it('is raised on a node without a disk that joins a version without limits', () => {

@@ -292,6 +292,8 @@ function notes(vector: Vector, letters: string): [string, number][] {
 function memberNotes(vector: Vector): object | undefined {
   const [silences, limits] = [notes(vector, 'silence000'), notes(vector, 'memorymax0')]
   if (silences.length > 0) return { kind: 'memberNotes', topic: 'silenceMs', notes: silences }
+  const raised = notes(vector, 'raisedmax0')
+  if (raised.length > 0) return { kind: 'memberNotes', topic: 'raisedLimitBytes', notes: raised }
   return limits.length > 0 ? { kind: 'memberNotes', topic: 'memoryBytesMax', notes: limits } : undefined
 }
 
