@@ -28,6 +28,8 @@ export class Readiness {
   readonly #current = new Set<string>()
   /** Member → until when the node waits for a link that has closed or was refused, monotonic ms. */
   readonly #linkDeadlinesMs = new Map<string, number>()
+  /** The peers that have sent a message over their current link. */
+  readonly #heard = new Set<string>()
   #startedMs = 0
   #roundStartedMs = 0
   #roundMsMax = FIRST_ROUND_MS_MAX
@@ -46,8 +48,15 @@ export class Readiness {
     if (!this.#context.run.isJoining) this.#nextPullMs = nowMs + PULL_EVERY_MS
   }
 
+  heard(peer: string): void {
+    this.#heard.add(peer)
+  }
+
   /** A link that breaks during a long transfer must not make the node ready. */
   linkDown(peer: string, nowMs: number): void {
+    const wasHeard = this.#heard.delete(peer)
+    // A peer that closes every link after the hello is unreachable, and must not prolong the wait with each attempt.
+    if (!wasHeard && this.#linkDeadlinesMs.has(peer)) return
     this.#linkDeadlinesMs.set(peer, nowMs + this.#context.options.joinTimeoutMs)
   }
 

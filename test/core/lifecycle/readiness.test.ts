@@ -46,6 +46,21 @@ describe('a node that has copied from a stuck member', () => {
     expect(isReady(joiner)).toBe(true)
   })
 
+  it.each([
+    ['stops waiting', 'before', false],
+    ['keeps waiting', 'after', true],
+  ])('%s for a member whose links always close %s their first message', (_, __, isHeard) => {
+    const { stuck, healthy, joiner } = copyOfStuckNode()
+    for (let attempt = 0; attempt < 15; attempt++) {
+      linkAll(healthy, joiner)
+      joiner.sent = []
+      if (isHeard) deliverOnce(healthy, joiner)
+      unlinkAll(healthy, joiner)
+      runHeartbeats(2, stuck, joiner)
+    }
+    expect(isReady(joiner)).toBe(!isHeard)
+  })
+
   it('does not wait for a member whose address refuses connections', () => {
     const { stuck, joiner } = copyOfStuckNode()
     joiner.step({ kind: 'dialRefused', address: 'ws://healthy' })
