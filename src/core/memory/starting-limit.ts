@@ -124,8 +124,13 @@ export class StartingLimit {
     const { limits } = this.#memory
     const neededBytes = Math.ceil(Math.max(dataBytes, state.store.memoryBytes) / UPGRADED_SHARE_MAX)
     if (neededBytes <= limits.ownBytes || !this.#isUpgrade) return
+    // Only a replay shows that the container holds more than the least raised limit.
+    if (this.#isNewcomer) {
+      limits.raise(options.raisedLimitBytesMin)
+      return
+    }
     // A full store must not gain room at each restart, or it would outgrow its container.
-    const formerBytes = this.#isNewcomer ? this.#clusterLimitBytes : limits.loggedOwn.bytes || Number.POSITIVE_INFINITY
+    const formerBytes = limits.loggedOwn.bytes || Number.POSITIVE_INFINITY
     limits.raise(Math.max(Math.min(neededBytes, formerBytes), options.raisedLimitBytesMin))
   }
 

@@ -147,6 +147,15 @@ describe('a default limit below the data', () => {
     expect(refusalOf(c, put('new'))).toBeUndefined()
   })
 
+  it('stops a node without a disk whose container is too small for the data of a version without limits', () => {
+    const { a, b } = pairWith({ pieceBytesMax: 1_000 })
+    const c = newcomer('c', a, { ...SMALL_DEFAULT, raisedLimitBytesMin: 30_000 })
+    for (const node of [a, b, c]) node.features = []
+    meet(c, a, b)
+    expect(c.stops).toEqual(STOPPED)
+    expect(c.replica.memory.report.ownLimitBytes).toBe(30_000)
+  })
+
   it('is not raised on a node that has been filled up to it', () => {
     const { a } = clusterWith({ a: SMALL_DEFAULT })
     fill(a)
