@@ -11,13 +11,17 @@ import type { RowObserver, RowState } from '../store/row-observer.ts'
 import type { Store } from '../store/store.ts'
 import { RowSet } from '../store/table/row-set.ts'
 import { type Families, type IndexedFamily, NO_ROW, STORED_ROW_BYTES } from '../values/rows/families.ts'
+import { Remains } from './remains.ts'
 
 /** The memory of a row in the queue, bytes. */
 const ORDERED_BYTES = 6
+/** The rule `remains`: the latest resets and markers may take this share of the cache. */
+const REMAINS_SHARE_MAX = 1 / 16
 
 export class EvictionOrder implements RowObserver {
   /** About the memory of the living entries of the cache. Other classes only read it. */
   livingBytes = 0
+  readonly remains: Remains
   readonly #store: Store
   readonly #families: Families
   readonly #prefixes: readonly string[]
@@ -34,6 +38,7 @@ export class EvictionOrder implements RowObserver {
     this.#store = store
     this.#families = families
     this.#prefixes = prefixes
+    this.remains = new Remains(store, families)
     if (prefixes.length > 0) store.observe(this)
   }
 
@@ -45,9 +50,14 @@ export class EvictionOrder implements RowObserver {
     return this.#queue.size === 0
   }
 
+  get hasExcessRemains(): boolean {
+    return this.remains.bytes > REMAINS_SHARE_MAX * this.livingBytes
+  }
+
   rowWillChange(row: number): void {
     if (!this.#living.delete(row)) return
     this.livingBytes -= this.bytesAt(row)
+    this.remains.forget(row)
     this.#wasQueued = !this.#passed.delete(row)
     if (this.#wasQueued) this.#queue.remove(row, this.#store.records.timeAt(row))
   }
@@ -57,6 +67,7 @@ export class EvictionOrder implements RowObserver {
     if (is === 'living' && isEvictableRow(this.#prefixes, records, row)) {
       this.#living.add(row)
       this.livingBytes += this.bytesAt(row)
+      this.remains.note(row)
       this.#queue.put(row, records.timeAt(row))
     } else if (this.#wasQueued && this.#passed.size > 0) this.requeue(shownKeyOf(records.keyAt(row)))
     this.#wasQueued = false

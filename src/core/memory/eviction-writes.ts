@@ -4,9 +4,10 @@
  */
 
 import type { EntryChange } from '../model/entry-change.ts'
-import { isMarkerKey } from '../model/hidden-key.ts'
+import { elementOf, isMarkerKey, ownerOf } from '../model/hidden-key.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Store } from '../store/store.ts'
+import { isThere } from '../values/counter.ts'
 import { hides } from '../values/markers.ts'
 import type { MergedValues } from '../values/merged-values.ts'
 import { NO_ROW } from '../values/rows/families.ts'
@@ -43,12 +44,13 @@ export class EvictionWrites {
     return this.#purge !== undefined || this.#values.indexes.hidingInCache.size > 0 || !this.#order.isEmpty
   }
 
-  /** The writes that free about `bytes`, as far as `rowsMax` rows allow. Hidden elements go before any living value. */
+  /** The writes that free about `bytes`, as far as `rowsMax` rows allow. What was deleted goes before living values. */
   nextSlice(bytes: number, rowsMax: number, now: Now): Readonly<Slice> {
     const slice: Slice = { changes: [], rowsLeft: rowsMax, bytesLeft: bytes }
     this.#purge ??= this.#nextPurge()
-    if (this.#purge === undefined) this.#evictOldest(slice, now)
-    else this.#removeHidden(this.#purge, slice)
+    if (this.#purge !== undefined) this.#removeHidden(this.#purge, slice)
+    else if (this.#order.hasExcessRemains) this.#removeRemains(slice, now)
+    else this.#evictOldest(slice, now)
     return slice
   }
 
@@ -84,6 +86,34 @@ export class EvictionWrites {
       slice.rowsLeft--
       this.#end('removeVersion', row, slice)
     }
+  }
+
+  /** The rule `remains`. */
+  #removeRemains(slice: Slice, now: Now): void {
+    const { remains } = this.#order
+    while (hasRoom(slice) && this.#order.hasExcessRemains) {
+      slice.rowsLeft--
+      for (const row of this.#deletedRowsOf(this.#store.records.keyAt(remains.takeOldest()), now)) {
+        slice.rowsLeft--
+        remains.forget(row)
+        this.#end('removeVersion', row, slice)
+      }
+    }
+  }
+
+  /** The rows of the value or element that a reset or marker has ended; none if readers find it again. */
+  #deletedRowsOf(shardKey: string, now: Now): Iterable<number> {
+    const { families } = this.#values
+    const value = this.#values.at(ownerOf(shardKey))
+    const family = families.indexedOf(value.key)
+    const markers = family?.markers ?? []
+    const isLarge = family !== undefined && this.#values.writer(now).node.isLarge(family.rows.size)
+    if (!isLarge && value.type === undefined) return eachRow([...families.rowsOf(value.key), markers])
+    // By the rule `trace`, a shard of the empty element may hold the version of the whole value.
+    if (isMarkerKey(shardKey) || elementOf(shardKey) === '') return []
+    const entries = value.element(elementOf(shardKey))
+    const isDeleted = !isThere(entries) && entries.shards.some(({ key }) => key === shardKey)
+    return isDeleted ? entries.shards.map(({ key }) => this.#store.rowOf(key)) : []
   }
 
   #nextPurge(): Purge | undefined {

@@ -94,6 +94,44 @@ describe('a full cache', () => {
     expect(a.read('cache/oldest')).toBeDefined()
   })
 
+  const deletion: Writes = (key) => [{ kind: 'delete', key }]
+  it.each<[string, number, Writes, Writes]>([
+    ['counters', 300, (key) => [add(key)], deletion],
+    ['rankings', 100, (key) => keysOf('z', 3).map((member) => add(key, member)), deletion],
+    ['large hashes', 30, (key) => elements(key, 'f', 30, 20), deletion],
+    [
+      'members of a living ranking',
+      300,
+      (_, at) => [add('cache/ranking', `z${at}`)],
+      (_, at) => [{ kind: 'removeElement', key: 'cache/ranking', element: `z${at}` }],
+    ],
+  ])('gives up the remains of deleted %s before living values', (_, count, create, remove) => {
+    const living = keysOf('cache/living', 25)
+    const [a, b] = partition(...living.map((key) => put(key)), add('cache/ranking', 'zkept'), add('cache/again'))
+    a.write('cache/again')
+    a.writeAll([add('cache/again')])
+    for (const [at, key] of keysOf('cache/', count).entries()) {
+      a.writeAll(create(key, at))
+      a.writeAll(remove(key, at))
+    }
+    expect(a.refusals).toEqual([])
+    expect(a.replica.counters.keysEvicted).toBe(0)
+    expect(a.replica.store.memoryBytes).toBeLessThan(1.1 * LIMIT)
+    bringBack(b, a)
+    runHeartbeats(10, a, b)
+    expect(contentHash(b)).toBe(contentHash(a))
+    expect(b.replica.values.at('cache/again').type).toBe('plain')
+    expect(b.replica.values.at('cache/ranking').count('ranking')).toBe(1)
+  })
+
+  it('keeps a recent reset, which a concurrent addition needs', () => {
+    const [a] = partition(add('cache/counter'), ...keysOf('cache/old', 30).map((key) => put(key)))
+    a.write('cache/counter')
+    for (const key of keysOf('cache/new', 30)) a.writeAll([put(key)])
+    expect(a.replica.counters.keysEvicted).toBeGreaterThan(0)
+    expect(a.replica.values.at('cache/counter').hasShards).toBe(true)
+  })
+
   it('frees a counter to which an absent member has added', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: CACHE })
     b.writeAll([add('cache/counter')])

@@ -169,6 +169,16 @@ export class Families implements RowObserver {
     if (isHidden && this.#letterAt(row, 0) === SHARD) this.changedRows.add(row)
   }
 
+  /** Whether a living row holds a shard with more than a count. */
+  isResetOrMarker(row: number): boolean {
+    return this.#table.kindOfKeyAt(row) === 'hidden' && !this.#needsNoUpkeep(row)
+  }
+
+  /** About the memory of a living hidden row. A marker also keeps the object of its family. */
+  bytesKeptBy(row: number): number {
+    return this.#bytesAt(row) + (this.#isMarker(row) ? OBJECT_BYTES : 0)
+  }
+
   rowWillChange(row: number): void {
     if (this.#table.size === 0) return
     this.#formerExpiry = this.#records.isTouchAt(row) ? Number.NaN : this.#records.expiryAt(row)
