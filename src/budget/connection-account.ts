@@ -6,7 +6,7 @@
 import { Backlog } from './backlog.ts'
 import { SMALL_BYTES } from './budget-size.ts'
 import type { Ledger } from './ledger.ts'
-import { ProgressMeter } from './progress-meter.ts'
+import { ProgressMeter, TICK_MS } from './progress-meter.ts'
 import type { WaitingRoom } from './waiting-room.ts'
 
 /** A connection gets no further replies above this many unsent bytes, or above this share of the budget. */
@@ -14,6 +14,8 @@ export const UNSENT_BYTES_HIGH: number = 8 * 1024 * 1024
 const UNSENT_SHARE_HIGH = 1 / 8
 /** The same while memory is short. */
 const SHORT_UNSENT_BYTES_HIGH = 256 * 1024
+/** The rule `lingering` applies to working memory that has stayed for this time. */
+export const LINGERING_MS = 500
 
 /** The socket of a connection. */
 export interface Wire {
@@ -72,7 +74,14 @@ export class ConnectionAccount {
   #unsentBytes = 0
   #backlogBytes = 0
   #lentBytes = 0
+  #slowBytes = 0
+  #lingeringBytes = 0
+  #pacingBytes = 0
+  /** The least working memory in the present period of `LINGERING_MS`, and the age of that period. */
+  #leastWorkingBytes = 0
+  #periodMs = 0
   #isReading = true
+  #isResting = false
   /** The session has been told to wait until this connection holds less. */
   #isThrottled = false
 
@@ -99,6 +108,10 @@ export class ConnectionAccount {
   /** Whether the node delays this client, although the client reads its replies. */
   get isDelayed(): boolean {
     return this.#unsentBytes === 0 && (!this.#isReading || this.#owner.waiting.has(this))
+  }
+
+  get isSlow(): boolean {
+    return this.progress.isSlow || this.#owner.waiting.hasYielded(this)
   }
 
   /** Whether a large request has begun to arrive, and the node does not read the rest yet. */
@@ -163,6 +176,12 @@ export class ConnectionAccount {
     this.#owner.waiting.endGrant(this)
   }
 
+  /** A resting connection does not read, but keeps its grant. */
+  setResting(isResting: boolean): void {
+    this.#isResting = isResting
+    this.update()
+  }
+
   /** Call this when the memory of the connection has changed. It may close this connection or others. */
   update(): void {
     const formerBytes = this.heldBytes
@@ -190,7 +209,8 @@ export class ConnectionAccount {
     this.#unsentBytes = unsentBytes
     this.#backlogBytes = this.backlog.bytes
     if (this.#lentBytes > 0) this.#borrow()
-    if (arrivingBytes + unsentBytes === 0) this.progress.reset()
+    if (arrivingBytes + unsentBytes === 0 && this.#backlogBytes === 0) this.progress.reset()
+    this.#measurePace()
   }
 
   resume(): void {
@@ -206,6 +226,15 @@ export class ConnectionAccount {
     if (isIdle) return
     if (this.#unsentBytes > 0) this.resume()
     else this.update()
+    this.#tickProgress()
+    this.#tickLingering()
+    this.#measurePace()
+    if (this.progress.isSlow) this.#owner.waiting.yieldGrant(this)
+  }
+
+  #tickProgress(): void {
+    // A sender that was stopped for being slow keeps its record.
+    if (this.isDelayed && this.#owner.waiting.hasYielded(this)) return
     const owedBytes = this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
     const isBusy = this.isDelayed || this.#workingBytes > 0 || this.holder?.hasWaitingRequests === true
     // Replies that have not reached the socket may wait behind a write.
@@ -214,6 +243,34 @@ export class ConnectionAccount {
     else if (mustRead) this.progress.tick(this.wire.sentBytes, owedBytes)
     else if (isBusy) this.progress.reset()
     else this.progress.tick(this.wire.receivedBytes, owedBytes)
+  }
+
+  #tickLingering(): void {
+    this.#periodMs += TICK_MS
+    if (this.#leastWorkingBytes > 0 && this.#periodMs < LINGERING_MS) return
+    this.#setLingering(this.#leastWorkingBytes)
+    this.#leastWorkingBytes = this.#workingBytes
+    this.#periodMs = 0
+  }
+
+  #setLingering(bytes: number): void {
+    this.#ledger.lingeringBytes += bytes - this.#lingeringBytes
+    this.#lingeringBytes = bytes
+  }
+
+  /** Tells the ledger which memory is worth waiting for. */
+  #measurePace(): void {
+    const { isSlow, isStalled } = this.progress
+    const slowBytes = isSlow && !isStalled && this.#lentBytes === 0 ? this.#unsentBytes : 0
+    const isDelivering = this.#backlogBytes > 0 && (this.#unsentBytes > 0 || this.#owner.waiting.awaitsReply(this))
+    const pacingBytes = isDelivering && !isSlow ? this.#backlogBytes : 0
+    this.#ledger.slowBytes += slowBytes - this.#slowBytes
+    this.#ledger.pacingBytes += pacingBytes - this.#pacingBytes
+    this.#slowBytes = slowBytes
+    this.#pacingBytes = pacingBytes
+    this.#leastWorkingBytes = Math.min(this.#leastWorkingBytes, this.#workingBytes)
+    // A closed account gets no ticks, so its writes linger at once.
+    this.#setLingering(this.isClosed ? this.#workingBytes : Math.min(this.#lingeringBytes, this.#workingBytes))
   }
 
   /** The connection has ended, or belongs to a peer. A second call has no effect. */
@@ -241,7 +298,7 @@ export class ConnectionAccount {
 
   #applyBackpressure(): void {
     this.#isReading = this.#mayRead()
-    this.wire.setReading(this.#isReading && !this.#owner.isShedding)
+    this.wire.setReading(this.#isReading && !this.#isResting && !this.#owner.isShedding)
     if (this.#isThrottled && !this.#isCongested && !this.#isOverworked) this.#owner.resumeSoon(this)
   }
 

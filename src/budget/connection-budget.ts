@@ -19,6 +19,7 @@ const GREEDY_SHARE = 1 / 4
 
 const REASONS = {
   stalled: 'Disconnected a client that made no progress, because the memory budget for connections is used up',
+  slow: 'Disconnected a slow client, because the memory budget for connections is used up',
   overflow: 'Disconnected a client, because the connections exceed their memory budget',
   backlog: 'Disconnected a client that does not read its messages',
 } as const
@@ -158,18 +159,21 @@ export class ConnectionBudget implements AccountOwner {
     wire.cut()
   }
 
-  /** The rule `stalled`. */
+  /** The rules `stalled` and `slow`. */
   #tick(): void {
     this.#cancelTick = undefined
     for (const account of this.#accounts) account.tick()
     const holders = [...this.#accounts].filter(({ heldBytes }) => heldBytes > SMALL_BYTES)
-    const stalled = holders.filter(({ progress }) => progress.isStalled).sort((a, b) => b.heldBytes - a.heldBytes)
+    const slow = holders.filter(({ isSlow }) => isSlow).sort((a, b) => b.heldBytes - a.heldBytes)
+    const stalled = slow.filter(({ progress }) => progress.isStalled)
     let missingBytes = Math.max(holders.length > 1 ? -this.ledger.roomBytes : 0, this.waiting.missingBytes)
     for (const account of stalled) {
       const isInTheWay = missingBytes > 0
       missingBytes -= account.heldBytes
       if (isInTheWay || (account.progress.isDead && this.ledger.isShort)) this.disconnect(account, 'stalled')
     }
+    const isContended = holders.length > 1 || !this.waiting.isEmpty
+    for (const account of slow) if (isContended && this.ledger.isCritical) this.disconnect(account, 'slow')
     this.changed(false)
   }
 
@@ -198,8 +202,9 @@ export class ConnectionBudget implements AccountOwner {
   }
 
   /** A transfer that is under way goes last, or a crowd of large requests would let none of them finish. */
-  #blameOf({ progress, heldBytes, isParked }: ConnectionAccount): number {
-    if (progress.isStalled) return 3
+  #blameOf({ progress, heldBytes, isSlow, isParked }: ConnectionAccount): number {
+    if (progress.isStalled) return 4
+    if (isSlow) return 3
     if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 2
     return isParked ? 1 : 0
   }

@@ -19,6 +19,12 @@ export class Ledger {
   outgoingBytes = 0
   workingBytes = 0
   backlogBytes = 0
+  /** The unsent memory of clients that read slowly. */
+  slowBytes = 0
+  /** The working memory that the rule `lingering` covers. */
+  lingeringBytes = 0
+  /** The backlogs that the rule `pace` covers. A shared value counts for each client. */
+  pacingBytes = 0
   /** The part of the buffers that the rule `loan` covers. */
   lentBytes = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
@@ -49,9 +55,19 @@ export class Ledger {
     return this.#bytesBelow(CRITICAL_SHARE) < 0
   }
 
+  /** The memory of backlogs that will be free soon. */
+  get flowingBytes(): number {
+    return Math.min(this.pacingBytes, this.backlogBytes)
+  }
+
   /** Backlogs do not count: they shrink only when their clients get room, so they would wait for themselves. */
   get isDrained(): boolean {
-    return this.outgoingBytes - this.lentBytes <= DRAINED_SHARE * this.#capacityBytes
+    return this.#leavingBytes <= DRAINED_SHARE * this.#capacityBytes
+  }
+
+  /** A request can wait for backlogs too. */
+  get isDrainedWithBacklogs(): boolean {
+    return this.#leavingBytes + this.flowingBytes <= DRAINED_SHARE * this.#capacityBytes
   }
 
   share(value: object, bytes: number): void {
@@ -71,6 +87,10 @@ export class Ledger {
     if (shared.holders > 0) return
     this.#shared.delete(value)
     this.backlogBytes -= shared.bytes
+  }
+
+  get #leavingBytes(): number {
+    return this.outgoingBytes - this.lentBytes - this.slowBytes
   }
 
   get #capacityBytes(): number {

@@ -4,39 +4,61 @@
  */
 
 export const TICK_MS = 100
-/** A client is stalled unless it transfers this share of its memory within this time. A trickle is no progress. */
+/** A client is slow unless it transfers this share of its memory within `STALLED_MS`. */
 const PROGRESS_SHARE = 1 / 8
+/** It is stalled unless it transfers this much in that time. */
+const TRICKLE_BYTES = 2_048
 export const STALLED_MS = 2_000
 /** A client that has transferred nothing at all for this time is dead. */
 export const DEAD_MS = 30_000
 
+/** The time since a running total has last advanced by a given distance. */
+class Lap {
+  ms = 0
+  #startBytes = 0
+
+  /** Returns whether the distance is covered. Then the next lap begins. */
+  tick(totalBytes: number, distanceBytes: number): boolean {
+    this.ms += TICK_MS
+    if (Math.abs(totalBytes - this.#startBytes) < distanceBytes) return false
+    this.#startBytes = totalBytes
+    this.ms = 0
+    return true
+  }
+}
+
 export class ProgressMeter {
-  #slowMs = 0
-  #silentMs = 0
-  /** The transferred bytes at the latest progress, and at the latest tick. */
-  #progressBytes = 0
-  #tickBytes = 0
+  readonly #share = new Lap()
+  readonly #trickle = new Lap()
+  readonly #byte = new Lap()
+  #wasLastShareLate = false
+
+  /** A client stays slow until it transfers a share in time. A stalled one is slow too. */
+  get isSlow(): boolean {
+    return this.#wasLastShareLate || this.#share.ms >= STALLED_MS || this.isStalled
+  }
 
   get isStalled(): boolean {
-    return this.#slowMs >= STALLED_MS
+    return this.#trickle.ms >= STALLED_MS
   }
 
   get isDead(): boolean {
-    return this.#silentMs >= DEAD_MS
+    return this.#byte.ms >= DEAD_MS
   }
 
   /** `transferredBytes`: a running total. `owedBytes`: the memory that only the client can free. */
   tick(transferredBytes: number, owedBytes: number): void {
-    this.#silentMs = transferredBytes === this.#tickBytes ? this.#silentMs + TICK_MS : 0
-    this.#tickBytes = transferredBytes
-    this.#slowMs += TICK_MS
-    if (Math.abs(transferredBytes - this.#progressBytes) < PROGRESS_SHARE * owedBytes) return
-    this.#progressBytes = transferredBytes
-    this.reset()
+    this.#byte.tick(transferredBytes, 1)
+    this.#trickle.tick(transferredBytes, TRICKLE_BYTES)
+    const isLate = this.#share.ms >= STALLED_MS
+    const isComplete = this.#share.tick(transferredBytes, PROGRESS_SHARE * owedBytes)
+    if (isComplete) this.#wasLastShareLate = isLate
   }
 
   reset(): void {
-    this.#slowMs = 0
-    this.#silentMs = 0
+    this.#share.ms = 0
+    this.#trickle.ms = 0
+    this.#byte.ms = 0
+    this.#wasLastShareLate = false
   }
 }

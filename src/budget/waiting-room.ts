@@ -29,6 +29,10 @@ export class WaitingRoom {
   readonly #wishes = new Map<Waiter, Wish>()
   /** The oldest first. */
   readonly #granted = new Set<Waiter>()
+  /** Slow senders that have given up their grant, the oldest first. */
+  readonly #yielded = new Set<Waiter>()
+  /** The waiters whose wish is a reply, the oldest first. */
+  readonly #readers = new Set<Waiter>()
   /** The waiter whose turn it is, while it runs. */
   #called: Waiter | undefined
   #isTurnOfNewest = false
@@ -47,22 +51,29 @@ export class WaitingRoom {
     return !this.isEmpty && this.#wishes.has(waiter)
   }
 
+  awaitsReply(waiter: Waiter): boolean {
+    return this.#readers.has(waiter)
+  }
+
+  hasYielded(waiter: Waiter): boolean {
+    return this.#yielded.has(waiter)
+  }
+
   isCalled(waiter: Waiter): boolean {
     return this.#called === waiter
   }
 
-  /** The memory that the waiters want; 0 if they merely wait for the next turn of the event loop. */
+  /** The memory that the waiters want; 0 if they merely wait for their turn. */
   get missingBytes(): number {
     if (this.canCall) return 0
-    let bytes = 0
-    for (const wish of this.#wishes.values()) bytes += wish === 'request' ? GRANT_BYTES : wish
-    return bytes
+    const sizes = [...this.#wishes.values()].map((wish) => (wish === 'request' ? GRANT_BYTES : wish))
+    const { roomBytes } = this.#ledger
+    return sizes.some((bytes) => bytes > roomBytes) ? sizes.reduce((sum, bytes) => sum + bytes) : 0
   }
 
-  /** Whether the next waiter could proceed. */
+  /** Whether a waiter could proceed. */
   get canCall(): boolean {
-    const next = this.#queue.at(this.#isTurnOfNewest ? -1 : 0)
-    return next !== undefined && this.#hasRoomFor(this.#wishes.get(next) ?? 0)
+    return this.#next !== undefined
   }
 
   /** Returns whether the caller may use this much memory now. If not, it is resumed when it may. */
@@ -81,40 +92,64 @@ export class WaitingRoom {
 
   /** The rule `grant`: like `ask`, for the rest of a request. The answer holds until `endGrant`. */
   askToRead(waiter: Waiter, arrivedBytes: number): boolean {
+    if (this.#yielded.has(waiter)) return waiter === oldestOf(this.#yielded) || this.#ledger.roomBytes > 0
     if (!this.#granted.has(waiter) && !this.#isTurnOf(waiter, 'request')) {
       this.#enqueue(waiter, 'request')
       return false
     }
     this.#granted.add(waiter)
-    const [oldest] = this.#granted
-    if (waiter === oldest) return true
+    if (waiter === oldestOf(this.#granted)) return true
     return arrivedBytes < GRANT_BYTES ? !this.#ledger.isCritical : this.#ledger.roomBytes > 0
   }
 
+  /** The rule `yield`. It has no effect on a connection without a grant. */
+  yieldGrant(waiter: Waiter): void {
+    if (!this.#granted.has(waiter)) return
+    this.#removeSender(this.#granted, waiter)
+    this.#yielded.add(waiter)
+  }
+
   endGrant(waiter: Waiter): void {
-    if (this.#granted.size === 0 || !this.#granted.has(waiter)) return
-    this.#granted.delete(waiter)
-    const [oldest] = this.#granted
-    if (oldest !== undefined) this.#resumeSoon(oldest)
+    this.#removeSender(this.#granted, waiter)
+    this.#removeSender(this.#yielded, waiter)
   }
 
   leave(waiter: Waiter): void {
     this.endGrant(waiter)
-    if (this.#wishes.delete(waiter)) this.#queue.splice(this.#queue.indexOf(waiter), 1)
+    this.#dequeue(waiter)
   }
 
   /** Resumes waiters while there is room, by the rule `both ends`. */
   call(): void {
     this.#burstBytes = 0
-    for (let left = this.#queue.length; left > 0 && this.canCall && !this.#isBurstOver; left--) {
-      const waiter = this.#isTurnOfNewest ? this.#queue.pop() : this.#queue.shift()
+    for (let left = this.#queue.length; left > 0 && !this.#isBurstOver; left--) {
+      const waiter = this.#next
       if (waiter === undefined) return
       this.#isTurnOfNewest = !this.#isTurnOfNewest
-      this.#wishes.delete(waiter)
+      this.#dequeue(waiter)
       this.#called = waiter
       waiter.resume()
       this.#called = undefined
     }
+  }
+
+  /** The waiter that may proceed now. Requests that wait for backlogs must not block the delivery of those backlogs. */
+  get #next(): Waiter | undefined {
+    const inTurn = this.#queue.at(this.#isTurnOfNewest ? -1 : 0)
+    if (inTurn === undefined || this.#mayProceed(inTurn)) return inTurn
+    const reader = this.#ledger.flowingBytes > 0 ? oldestOf(this.#readers) : undefined
+    return reader !== undefined && this.#mayProceed(reader) ? reader : undefined
+  }
+
+  #mayProceed(waiter: Waiter): boolean {
+    return this.#hasRoomFor(this.#wishes.get(waiter) ?? 0)
+  }
+
+  #removeSender(senders: Set<Waiter>, waiter: Waiter): void {
+    if (senders.size === 0 || !senders.has(waiter)) return
+    senders.delete(waiter)
+    const oldest = oldestOf(senders)
+    if (oldest !== undefined) this.#resumeSoon(oldest)
   }
 
   get #isBurstOver(): boolean {
@@ -128,15 +163,31 @@ export class WaitingRoom {
   #enqueue(waiter: Waiter, wish: Wish): void {
     if (!this.#wishes.has(waiter)) this.#queue.push(waiter)
     this.#wishes.set(waiter, wish)
+    if (wish === 'request') this.#readers.delete(waiter)
+    else this.#readers.add(waiter)
+  }
+
+  #dequeue(waiter: Waiter): void {
+    if (!this.#wishes.has(waiter)) return
+    this.#wishes.delete(waiter)
+    this.#readers.delete(waiter)
+    this.#queue.splice(this.#queue.indexOf(waiter), 1)
   }
 
   /** The rule `room`. */
   #hasRoomFor(wish: Wish): boolean {
-    const { roomBytes, workingBytes, isDrained, size } = this.#ledger
+    const { roomBytes, workingBytes, lingeringBytes, flowingBytes, isDrained, isDrainedWithBacklogs, size } =
+      this.#ledger
     const grants = this.#granted.size
     const grantedBytes = grants * GRANT_BYTES
     if (wish !== 'request') return wish + grantedBytes <= roomBytes || (isDrained && grants === 0)
-    const isWithinShare = grantedBytes + workingBytes < GRANTS_SHARE * size.bytes
-    return (isWithinShare && grantedBytes + GRANT_BYTES <= roomBytes) || (isDrained && grants < GRANTS_MIN)
+    // The rules `lingering` and `pace`.
+    const busyBytes = grantedBytes + workingBytes - lingeringBytes + (this.isEmpty ? 0 : flowingBytes)
+    const fits = busyBytes < GRANTS_SHARE * size.bytes && grantedBytes + GRANT_BYTES <= roomBytes
+    return fits || (isDrainedWithBacklogs && grants < GRANTS_MIN)
   }
+}
+
+function oldestOf(waiters: ReadonlySet<Waiter>): Waiter | undefined {
+  return waiters.values().next().value
 }

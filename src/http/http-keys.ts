@@ -10,12 +10,14 @@ import { toMs } from '../client/calls/time-span.ts'
 import { textOf } from '../client/codecs/codec.ts'
 import { changesType, typeChangeWords } from '../client/merged-type.ts'
 import type { DeleteOptions, Store, StoreEntry, Written } from '../client/store/store.ts'
-import { HearsayError, invalidArgument } from '../core/errors.ts'
+import { HearsayError, invalidArgument, invariant } from '../core/errors.ts'
 import type { Version } from '../core/model/entry.ts'
 import { parseJson } from '../core/model/json-text.ts'
 import type { Ack } from '../core/model/write-request.ts'
+import type { Timers } from '../core/ports.ts'
 import type { MergedType } from '../core/values/reading.ts'
 import type { HostApi } from '../host/host-api.ts'
+import { LOGGED_AFTER_MS } from '../server/running-requests.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import { TTL_MS_MAX } from '../wire/encoding/limits.ts'
 import type { Admitted } from './http-access.ts'
@@ -41,6 +43,7 @@ export async function answerKey(
   client: Pick<Admitted, 'rights'>,
   store: KeyStore,
   { valueBytesMax, reads }: Pick<HostApi, 'valueBytesMax' | 'reads'>,
+  timers: Pick<Timers, 'after'>,
 ): Promise<HttpAnswer> {
   const key = keyOf(request.path)
   const { method, query, headers } = request
@@ -70,11 +73,7 @@ export async function answerKey(
       // The token may have ended while the body came.
       if (!mayWrite(client.rights, key)) throw notAllowed('writing this key')
       if (part !== undefined) return changeElement(request, store, key, typeAt(key), value)
-      return writeIfHolds(request, store, key, async (options, entry) => {
-        const type = typeAt(key)
-        if (changesType(type, value)) return conflict(typeChangeWords(key, type, CURES[type]))
-        return written(await store.put(key, value, { ttl, ...options }), entry === undefined ? 201 : 204)
-      })
+      return putValue(request, store, timers, typeAt, { key, value, ttl })
     }
     case 'DELETE': {
       checkQuery(query, part === undefined ? ['ack', 'agree', 'field', 'member'] : [part])
@@ -85,6 +84,28 @@ export async function answerKey(
     default:
       return wrongMethod(request, 'GET, HEAD, PUT, DELETE, OPTIONS')
   }
+}
+
+/** Takes `put.value` away once the store has it, so that a write that waits for an absent member holds no memory. */
+function putValue(
+  request: HttpRequest,
+  store: KeyStore,
+  timers: Pick<Timers, 'after'>,
+  typeAt: TypeAt,
+  put: { readonly key: string; value: Uint8Array | undefined; readonly ttl: number | undefined },
+): Promise<HttpAnswer> {
+  const { key, ttl } = put
+  return writeIfHolds(request, store, key, (options, exists) => {
+    invariant(put.value !== undefined, 'only an agreed write is repeated')
+    const type = typeAt(key)
+    if (changesType(type, put.value)) return Promise.resolve(conflict(typeChangeWords(key, type, CURES[type])))
+    const answer = store.put(key, put.value, { ttl, ...options }).then((result) => written(result, exists ? 204 : 201))
+    const awaitsMembers = options.agree !== true && (options.ack ?? 1) !== 1
+    if (!awaitsMembers) return answer
+    put.value = undefined
+    const cancelRelease = timers.after(LOGGED_AFTER_MS, () => request.releaseBody())
+    return answer.finally(cancelRelease)
+  })
 }
 
 /** `held`: the present type of the key. Without a `body`, removes the element. A member with a score belongs to a ranking. */
@@ -147,14 +168,14 @@ function written({ acks, ...version }: Written, status: 201 | 204): HttpAnswer {
 }
 
 /**
- * Calls `write` with the present value of the key. Throws `ERR_VERSION_CHANGED` if a condition of the request does not hold.
+ * Calls `write` with whether the key exists. Throws `ERR_VERSION_CHANGED` if a condition of the request does not hold.
  * The value of this node may be outdated, so with `?agree` only an agreed read can refute a condition.
  */
 async function writeIfHolds(
   { query, headers }: HttpRequest,
   store: KeyStore,
   key: string,
-  write: (options: DeleteOptions, entry: StoreEntry | undefined) => Promise<HttpAnswer>,
+  write: (options: DeleteOptions, exists: boolean) => Promise<HttpAnswer>,
 ): Promise<HttpAnswer> {
   const agree = isAgreed(query)
   const typed = query.get('ack') ?? undefined
@@ -163,13 +184,15 @@ async function writeIfHolds(
   if (!conditions.every((list) => LIST.test(list)))
     throw new HearsayError('ERR_USAGE', 'If-Match and If-None-Match take ETags with their quotes, or *')
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    const entry = await store.getEntry(key, { agree: attempt > 0 })
-    if (failedCondition(headers, entry?.version) !== undefined) {
+    // A variable with the entry would keep a copy of the old value while the write waits.
+    const version = await store.getEntry(key, { agree: attempt > 0 }).then((entry) => entry?.version)
+    if (failedCondition(headers, version) !== undefined) {
       if (agree && attempt === 0) continue
       throw versionChanged()
     }
     try {
-      return await write({ ack, agree, ifVersion: conditions.length > 0 ? (entry?.version ?? null) : undefined }, entry)
+      const ifVersion = conditions.length > 0 ? (version ?? null) : undefined
+      return await write({ ack, agree, ifVersion }, version !== undefined)
     } catch (error) {
       // A condition such as `If-Match: *` may hold for the new version too.
       if (!agree || !(error instanceof HearsayError) || error.code !== 'ERR_VERSION_CHANGED') throw error

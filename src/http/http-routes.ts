@@ -91,7 +91,7 @@ async function serve(
       throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady
     if (request.path === KEY_PATH) return answerList(request, client, api, options.timers)
-    if (route === 'key') return await answerKey(request, client, store, api)
+    if (route === 'key') return await answerKey(request, client, store, api, options.timers)
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
     if (route === 'watch') return answerWatch(request, client, options.storeFor(request.connection), options.timers)
     if (route === 'memory') return await answerMemory(request, client.rights, api)

@@ -243,15 +243,16 @@ export class RespSession implements Subscriber, Holder {
   }
 
   #nextCommand(): Parsed | undefined {
+    if (this.#mustWait()) return undefined
     const postponed = this.#postponed?.parsed
     this.#postponed = undefined
-    return postponed ?? (this.#mustWait() ? undefined : this.#parser.next())
+    return postponed ?? this.#parser.next()
   }
 
   /** Whether the next command reads a large value that the node still merges or indexes. Then it runs in a later turn. */
   #mustWait(): boolean {
     const { reads } = this.shared.api
-    const next = reads.isReadable('values') ? undefined : this.#parser.peek()
+    const next = reads.isReadable('values') ? undefined : (this.#postponed?.parsed ?? this.#parser.peek())
     if (typeof next !== 'object' || !('args' in next)) return false
     const scope = scopeOf(next.args, this.transaction.queued, this.keys)
     if (reads.isReadable(scope)) return false

@@ -5,7 +5,7 @@ import type { ConnectionAccount } from '../budget/connection-account.ts'
 import type { Timers } from '../core/ports.ts'
 
 /** A write that still waits for other members after this time has left the queue of the log. */
-const LOGGED_AFTER_MS = 1_000
+export const LOGGED_AFTER_MS = 1_000
 
 export interface RunningRequest {
   readonly id: number

@@ -27,6 +27,8 @@ export interface HttpRequest {
   admit(): boolean
   /** Reads the whole body. `ERR_VALUE_TOO_LARGE`, `ERR_PROTOCOL`. */
   body(bytesMax: number): Promise<Uint8Array>
+  /** Ends the charge for the body before the answer. The caller must no longer refer to the body. */
+  releaseBody(): void
 }
 
 export interface HttpAnswer {
@@ -90,6 +92,10 @@ export function answerHttp(
       if (awaitsBody) response.writeContinue()
       awaitsBody = false
       return bodyOf(message, bytesMax, connection)
+    },
+    releaseBody: () => {
+      connection.workingBytes = 0
+      connection.account.update()
     },
   })
   const repeat = (): void => answerHttp(message, response, client, options, awaitsContinue)

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { budgetSize, CONNECTION_BYTES, SMALL_BYTES } from '../../src/budget/budget-size.ts'
-import type { ConnectionAccount, Wire } from '../../src/budget/connection-account.ts'
+import { type ConnectionAccount, LINGERING_MS, type Wire } from '../../src/budget/connection-account.ts'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { MessageQueue } from '../../src/budget/message-queue.ts'
 import { DEAD_MS, STALLED_MS, TICK_MS } from '../../src/budget/progress-meter.ts'
@@ -147,6 +147,65 @@ describe('the budget', () => {
     expect(second.account.mayHold(40 * MIB)).toBe(false)
     first.hold({ unsentBytes: 0 })
     expect(second.account.mayHold(40 * MIB)).toBe(true)
+  })
+})
+
+describe('slow clients', () => {
+  it('finish uploads that fit into the budget', async () => {
+    const { time, logged, crowd } = setUp()
+    const unfinished = new Set(crowd(30))
+    for (let tick = 1; tick < 400; tick++) {
+      for (const client of [...unfinished].filter(({ isReading }) => isReading)) {
+        client.receivedBytes = Math.min(3_000 * tick, client.receivedBytes + READ_BYTES)
+        client.hold({ arrivingBytes: client.receivedBytes })
+        if (client.arrivingBytes >= 900_000) unfinished.delete(client.hold({ arrivingBytes: 0 }))
+      }
+      await time.advance(TICK_MS)
+    }
+    expect(logged).toEqual([])
+    expect(unfinished.size).toBe(0)
+  })
+
+  it.each([
+    [26, 0],
+    [30, 2],
+  ])('that read %i MiB let an upload pass, and %i of them are disconnected', async (count, disconnected) => {
+    const { time, budget, crowd, connect } = setUp()
+    const readers = crowd(count).map((client) => client.hold({ unsentBytes: MIB - SMALL_BYTES }))
+    const sender = connect().hold({ arrivingBytes: READ_BYTES })
+    for (let ms = 0; ms < 1.5 * STALLED_MS; ms += TICK_MS) {
+      for (const reader of readers) reader.sentBytes += 3_000
+      await time.advance(TICK_MS)
+    }
+    expect(budget.report.disconnected).toBe(disconnected)
+    expect(sender.isReading).toBe(true)
+  })
+})
+
+describe('an upload', () => {
+  it('does not wait for writes that wait for a quorum', async () => {
+    const { time, crowd, connect } = setUp()
+    for (const { session, account } of crowd(12)) {
+      session.workingBytes = MIB
+      account.update()
+    }
+    const sender = connect().hold({ arrivingBytes: READ_BYTES })
+    await time.advance(2 * LINGERING_MS)
+    expect(sender.isReading).toBe(true)
+  })
+
+  it('in a crowd waits for the backlog of a watcher, until that watcher turns out to be slow', async () => {
+    const { time, crowd, connect } = setUp()
+    const watcher = connect()
+    watcher.account.backlog.add({}, 9 * MIB)
+    watcher.hold({ unsentBytes: MIB / 4 })
+    const senders = crowd(20).map((client) => client.hold({ arrivingBytes: READ_BYTES }))
+    const waiting = senders.filter(({ isReading }) => !isReading)
+    for (const sender of senders.filter(({ isReading }) => isReading)) sender.hold({ arrivingBytes: 0 })
+    await time.advance(STALLED_MS / 2)
+    expect(waiting.some(({ isReading }) => isReading)).toBe(false)
+    await time.advance(STALLED_MS)
+    expect(waiting.some(({ isReading }) => isReading)).toBe(true)
   })
 })
 

@@ -1,10 +1,12 @@
 /** A real node with the smallest connection budget, and clients of each protocol that want more than that. */
 
 import { connect, type Socket } from 'node:net'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { BUDGET_BYTES_MIN } from '../../src/budget/budget-size.ts'
+import { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
+import { LocalReads } from '../../src/host/local-reads.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { encodeClientFrame } from '../../src/wire/client/codec.ts'
 import { WIRE_VERSION } from '../../src/wire/encoding/checked-fields.ts'
@@ -115,6 +117,38 @@ it('a large change reaches a crowd of watchers', async () => {
   await node.put('news', VALUE)
   for (const watch of watches) expect((await watch.next()).value?.type).toBe('put')
   expect(await metric('clients_disconnected_total')).toBe(0)
+})
+
+it('an HTTP write that waits for an absent member is no longer charged', async () => {
+  const { node, url, metric } = await start()
+  const member = await startNode({ name: 'b', seeds: [url] })
+  await node.put('joined', VALUE, { ack: 2 })
+  await member.close()
+  const socket = stall(url, head('PUT /kv/k?ack=2', VALUE.length), VALUE).resume()
+  await eventually(() => node.has('k'))
+  await eventually(async () => (await metric('connection_memory_bytes')) < VALUE.length)
+  expect(socket.bytesRead).toBe(0)
+})
+
+it('a postponed Redis read waits for a value that has become unreadable meanwhile', async () => {
+  const client = redis((await start()).redisUrl)
+  await client.ping()
+  atEnd(() => vi.restoreAllMocks())
+  const isReadable = vi.spyOn(LocalReads.prototype, 'isReadable')
+  const whenReadable = vi.spyOn(LocalReads.prototype, 'whenReadable').mockImplementation((_, done) => {
+    isReadable.mockRestore()
+    setImmediate(done)
+  })
+  const hasRoomFor = vi.spyOn(ConnectionAccount.prototype, 'hasRoomFor')
+  hasRoomFor.mockImplementation(function (this: ConnectionAccount, replyBytes) {
+    if (replyBytes < VALUE.length) return true
+    hasRoomFor.mockRestore()
+    isReadable.mockReturnValue(false)
+    setImmediate(() => this.resume())
+    return false
+  })
+  expect((await client.getBuffer('big'))?.length).toBe(VALUE.length)
+  expect(whenReadable).toHaveBeenCalledOnce()
 })
 
 it('a transaction that outgrows the budget is aborted, and its connection stays usable', async () => {

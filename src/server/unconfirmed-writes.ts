@@ -1,0 +1,32 @@
+/**
+ * Bounds the requests that pile up while a write waits for the answer to a ping. That answer arrives behind them, so the
+ * node cannot simply stop reading.
+ */
+
+import type { ConnectionAccount } from '../budget/connection-account.ts'
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import type { Timers } from '../core/ports.ts'
+
+/**
+ * A client that writes in a loop sees the ping only when its socket is full, which never happens while the node keeps up.
+ * So the node rests once, when this much has arrived.
+ */
+const REST_AT_BYTES = 2 * 1024 * 1024
+const REST_MS = 200
+/** What must stay free of the budget beside the next frame. */
+const MARGIN_BYTES = 1024 * 1024
+
+/** Call this for each frame that joins the pile. Returns false if another frame of its size would not fit. */
+export function paceUnconfirmed(
+  account: ConnectionAccount,
+  { budget, timers }: { readonly budget: ConnectionBudget; readonly timers: Pick<Timers, 'after'> },
+  formerBytes: number,
+  queuedBytes: number,
+): boolean {
+  if (queuedBytes < REST_AT_BYTES) return true
+  if (formerBytes < REST_AT_BYTES) {
+    account.setResting(true)
+    timers.after(REST_MS, () => account.setResting(false))
+  }
+  return budget.ledger.freeBytes >= queuedBytes - formerBytes + MARGIN_BYTES
+}
