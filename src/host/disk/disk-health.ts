@@ -116,6 +116,9 @@ export class DiskHealth {
   withoutUnstorableEntries(input: Input, isBehind: boolean): Input {
     if (input.kind !== 'message' || !CONTENT_MESSAGES.has(input.message.body.kind) || (!isBehind && this.hasRoom))
       return input
+    // An empty answer adds next to nothing to the queue, and dropping it would cost the exchange a timeout.
+    const { body } = input.message
+    if (this.hasRoom && body.kind === 'piece' && body.entries.length === 0) return input
     this.contentsShed++
     return { ...input, message: { heartbeat: input.message.heartbeat, body: { kind: 'gossip', updates: [] } } }
   }
