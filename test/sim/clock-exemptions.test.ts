@@ -10,8 +10,8 @@ import { planWith } from '../../sim/scenarios/scenario.ts'
 const VOTERS = ['n1', 'n2', 'n3']
 
 /** Whether the run needs the exemption. It must break no invariant. */
-function needs(exemption: Exemption, nodes: number, lengthMs: number, steps: readonly Step[]): boolean {
-  const { violation, counts } = runPlan(planWith({ seed: 1, nodes, clients: 0, lengthMs, steps }))
+function needs(exemption: Exemption, nodes: number, lengthMs: number, steps: readonly Step[], seed = 1): boolean {
+  const { violation, counts } = runPlan(planWith({ seed, nodes, clients: 0, lengthMs, steps }))
   expect(violation).toBeUndefined()
   return counts[counterOf(exemption)] === 1
 }
@@ -33,7 +33,9 @@ describe('a lease whose holder is cut off', () => {
       heldMs: 1e6,
     }
     const drifts = VOTERS.map((node) => drift(node, node === 'n3' ? holderRate : voterRate))
-    return needs('leaseWithDriftingClock', 3, 15_000, [competition, ...drifts, ...VOTERS.map(cut)])
+    const steps = [competition, ...drifts, ...VOTERS.map(cut)]
+    // An overlap depends on when the last renewal got through.
+    return [1, 2, 3, 4].some((seed) => needs('leaseWithDriftingClock', 3, 15_000, steps, seed))
   }
 
   it('has one holder while the clocks are 4.7 % wrong in opposite directions', () => {

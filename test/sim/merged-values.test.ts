@@ -30,7 +30,7 @@ function observedRun(plan: Plan) {
 }
 
 describe('the checker of merged values', () => {
-  it.runIf(RUNS_SLOW_TESTS)('expects exactly those elements whose removals a node has not received', () => {
+  it.runIf(RUNS_SLOW_TESTS)('expects all elements at a node that has missed their delete, and none elsewhere', () => {
     const runs = [1, 2, 3, 4, 5, 6].map((seed) =>
       observedRun(
         planWith({
@@ -47,7 +47,7 @@ describe('the checker of merged values', () => {
       ),
     )
     expect(runs.flatMap(({ violation }) => violation ?? [])).toEqual([])
-    expect(runs.some(({ sizes }) => sizes.some((size) => size > 0 && size < FIELDS))).toBe(true)
+    expect(new Set(runs.flatMap(({ sizes }) => sizes))).toEqual(new Set([0, FIELDS]))
   })
 
   it.runIf(RUNS_SLOW_TESTS)('counts the additions that a node defers while its new origin is not durable', () => {

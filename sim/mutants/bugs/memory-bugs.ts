@@ -69,6 +69,15 @@ const BUGS: readonly Mutant[] = [
     replace: 'held?.value?.length ?? Infinity',
   },
   {
+    id: 'any-put-is-exchange',
+    rule: 'exchange',
+    checker: 'I33',
+    text: 'A full node accepts a new key, although the batch deletes nothing in exchange.',
+    file: 'src/core/memory/admission.ts',
+    find: '!isExchange(changes, deleted)',
+    replace: 'false',
+  },
+  {
     id: 'evicts-any-key',
     rule: 'evict',
     checker: 'I33',

@@ -38,12 +38,13 @@ it('reads a value that takes longer than the silence of a dead node, and small c
     expect(slow.traffic.receivedBytes).toBeLessThan(820_000)
   }))
 
-it('shows the small values of a mirror before a large one', () =>
+it('answers small reads while a mirror waits for a large value, and then shows all keys together', () =>
   onSlowLine(1, async (cluster, slow, quick) => {
     for (const [key, bytes] of Object.entries({ a: 800_000, b: 1, c: 1 })) await quick.put(key, 'x'.repeat(bytes))
     const mirror = slow.mirror()
     await cluster.sleep(1_000)
-    expect([...mirror.keys()]).toEqual(['b', 'c'])
+    expect(await slow.get('b', { timeout: 2_000 })).toBe('x')
+    expect(mirror.size).toBe(0)
     expect((await mirror.ready).size).toBe(3)
   }))
 
