@@ -13,6 +13,7 @@ interface Truth {
   readonly shortages: Shortages
   readonly wiped: WipedWrites
   writesOf(key: string): readonly Entry[]
+  writeAt(version: Version): Entry | undefined
   isCornerCase(key: string, disputed: Version): boolean
 }
 
@@ -57,7 +58,9 @@ export class Batches {
   }
 
   #isReflectedBy(write: Entry, shown: Version | undefined): boolean {
-    if (shown !== undefined) return compareVersions(shown, write) >= 0
+    if (shown !== undefined && compareVersions(shown, write) >= 0) return true
+    // An older tombstone may stay when a newer one was collected elsewhere. To readers, both are absent.
+    if (shown !== undefined && this.#truth.writeAt(shown)?.kind !== 'tombstone') return false
     const ends = (later: Entry): boolean =>
       compareVersions(later, write) >= 0 && Number.isFinite(collectableFrom(later))
     return ends(write) || this.#truth.writesOf(write.key).some(ends)
