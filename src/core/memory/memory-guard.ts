@@ -49,7 +49,7 @@ export class MemoryGuard {
   constructor(context: ReplicaContext, parts: Parts) {
     this.#context = context
     this.limits = new MemoryLimits(context)
-    this.transfers = new TransferRoom(context, this.limits, parts.stagedBytes)
+    this.transfers = new TransferRoom(context, this.limits, parts)
     this.backlog = new Backlog(context, this.limits, parts.cacheBytes)
     this.#admission = new Admission(context, this.limits, this.transfers, parts)
   }

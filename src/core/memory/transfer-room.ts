@@ -13,6 +13,14 @@ import type { MemoryLimits } from './memory-limits.ts'
 const FREE_SHARE = 1 / 10
 /** Keys outside the cache are kept twice until store and transfers exceed the limit by this share. Above `FREE_SHARE`. */
 const ATOMIC_SHARE = 1 / 8
+/** Eviction runs at the end of a step. Until then, this share of the limit counts as free if the cache can give it up. */
+const OWED_SHARE_MAX = 1 / 16
+
+interface Parts {
+  stagedBytes(): number
+  /** The memory that the cache can give up. */
+  reclaimableBytes(): number
+}
 
 /** The keys that do not fit twice: none, those of the cache, or all. */
 export type Shortage = 'none' | 'cache' | 'all'
@@ -20,17 +28,17 @@ export type Shortage = 'none' | 'cache' | 'all'
 export class TransferRoom {
   readonly #context: ReplicaContext
   readonly #limits: MemoryLimits
-  readonly #stagedBytes: () => number
+  readonly #parts: Parts
 
-  constructor(context: ReplicaContext, limits: MemoryLimits, stagedBytes: () => number) {
+  constructor(context: ReplicaContext, limits: MemoryLimits, parts: Parts) {
     this.#context = context
     this.#limits = limits
-    this.#stagedBytes = stagedBytes
+    this.#parts = parts
   }
 
   /** The memory of the staged entries, and of the copies that snapshots keep. */
   get usedBytes(): number {
-    return this.#context.state.store.snapshotBytes + this.#stagedBytes()
+    return this.#context.state.store.snapshotBytes + this.#parts.stagedBytes()
   }
 
   /** The rule `transfers`: the part of `usedBytes` for which eviction makes room. */
@@ -42,7 +50,8 @@ export class TransferRoom {
     const limit = this.#limits.smallest.bytes
     const excessBytes = this.#context.state.store.memoryBytes + this.usedBytes - limit
     if (excessBytes <= 0) return 'none'
-    return excessBytes <= ATOMIC_SHARE * limit ? 'cache' : 'all'
+    const owedBytes = Math.min(this.#parts.reclaimableBytes(), OWED_SHARE_MAX * limit)
+    return excessBytes - owedBytes <= ATOMIC_SHARE * limit ? 'cache' : 'all'
   }
 
   isCached(key: string): boolean {

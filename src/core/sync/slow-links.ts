@@ -11,6 +11,8 @@ import type { SlowLinkReport } from '../protocol/report.ts'
 
 /** The rates are averages over at least this much time in exchanges, ms. The rounds of a small store are shorter. */
 const MEASURED_MS = 8_000
+/** The start of an exchange is not measured: its first window goes out at once, and pushes still share the link, ms. */
+const UNMEASURED_MS = 1_000
 /** A report ends unless a measurement confirms it within this time, ms. */
 const REPORTED_MS = 30_000
 
@@ -63,11 +65,11 @@ export class SlowLinks {
       this.#measurements.set(peer, { exchange, beganMs: nowMs, answeredMs: nowMs, writtenSinceAnswerBytes: 0, sums })
       return
     }
-    // The first window goes out at once, however slow the link is.
-    if (nowMs === measurement.beganMs) return
-    sums.elapsedMs += nowMs - measurement.answeredMs
-    sums.sentBytes += bytesOf(entries)
-    sums.writtenBytes += measurement.writtenSinceAnswerBytes
+    if (nowMs - measurement.beganMs >= UNMEASURED_MS) {
+      sums.elapsedMs += nowMs - measurement.answeredMs
+      sums.sentBytes += bytesOf(entries)
+      sums.writtenBytes += measurement.writtenSinceAnswerBytes
+    }
     measurement.answeredMs = nowMs
     measurement.writtenSinceAnswerBytes = 0
   }
