@@ -5,7 +5,7 @@
  */
 
 import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
-import { elementKeyOf, isHiddenKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
+import { elementKeyOf, isHiddenKey, isShardKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
 import { type Change, changeSize } from '../../../src/core/model/write-request.ts'
@@ -34,6 +34,8 @@ const CACHE_FACTOR = 17 / 16
 const TURN_SLACK_BYTES = 3_000
 /** A node neither evicts nor refuses a small write below this share of its limit. */
 const NEARLY_FULL_SHARE = 0.9
+/** A node evicts no living value while the remains of deleted values take more than this share of its limit. */
+const REMAINS_SHARE = 1 / 4
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
 /** Faults after which all nodes still hold the entries of one history. */
@@ -196,7 +198,18 @@ export class MemoryBounds extends SceneChecker implements Checker {
       const keptBytes = usedBytes - replica.store.cacheGarbageBytes
       if (keptBytes + transferBytes + ONE_MORE_BYTES < NEARLY_FULL_SHARE * limitBytes)
         throw this.broken(`${name} evicts ${key} down to ${keptBytes} bytes, and its limit is ${limitBytes}`)
+      this.#checkRemains(name, replica, key)
     }
+  }
+
+  #checkRemains(name: string, { store, values, memory, options }: Replica, evictedKey: string): void {
+    if (!values.families.hasEverHeld) return
+    const bytesMax = REMAINS_SHARE * memory.limits.smallest.bytes + ONE_MORE_BYTES
+    const shards = store.all().filter((entry) => isLastingShard(entry) && isCached(options.evictPrefixes, entry))
+    const onceDeleted = shards.filter(({ key }) => this.#deletedByClients.has(ownerOf(key)))
+    if (memoryBytesOf(onceDeleted) <= bytesMax) return
+    const bytes = memoryBytesOf(onceDeleted.filter(({ key }) => values.at(ownerOf(key)).type === undefined))
+    if (bytes > bytesMax) throw this.broken(`${name} evicts ${evictedKey}, but keeps ${bytes} bytes of deleted values`)
   }
 
   #checkCeiling({ name }: SimNode, replica: Replica): void {
@@ -243,6 +256,14 @@ function storedKeysOf(change: Change): readonly string[] {
   if (change.key.startsWith(RESERVED_PREFIX)) return []
   if (change.kind === 'putElement') return [elementKeyOf(change.key, change.element)]
   return change.kind === 'put' ? [change.key] : []
+}
+
+function isLastingShard({ kind, key, expiresAt }: Entry): boolean {
+  return kind === 'live' && expiresAt === undefined && isHiddenKey(key) && isShardKey(key)
+}
+
+function memoryBytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, entry) => sum + ENTRY_BYTES + entrySize(entry), 0)
 }
 
 function writtenBytesOf({ changes }: Write): number {

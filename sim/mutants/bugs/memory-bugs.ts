@@ -123,6 +123,15 @@ const BUGS: readonly Mutant[] = [
     replace: '[]',
   },
   {
+    id: 'remains-displace-values',
+    rule: 'remains',
+    checker: 'I33',
+    text: 'A cache evicts living values, and keeps the newer resets of deleted counters.',
+    file: 'src/core/memory/eviction-order.ts',
+    find: 'this.remains.bytes > REMAINS_SHARE_MAX * this.livingBytes',
+    replace: 'false',
+  },
+  {
     id: 'cache-keeps-garbage',
     rule: 'gap',
     checker: 'I33',
