@@ -64,18 +64,18 @@ export class WipedWrites {
     if (spans.size > 0) this.#disowned.push({ spans, readable })
   }
 
-  #isDisowned(version: Version): boolean {
+  isDisowned(version: Version): boolean {
     return this.#disowned.some(({ spans, readable }) => isIn(spans, version) && !readable.has(versionKey(version)))
   }
 
   /** Whether no disk holds the write now. */
   has(version: Version): boolean {
-    return isIn(this.#spans, version) || this.#isDisowned(version)
+    return isIn(this.#spans, version) || this.isDisowned(version)
   }
 
   /** Whether there was a time at which no disk held the write. */
   everHad(version: Version): boolean {
-    return isIn(this.#ever, version) || this.#isDisowned(version)
+    return isIn(this.#ever, version) || this.isDisowned(version)
   }
 
   /** Whether the author's disk was replaced by one without this write. Later runs of the author do not know of it. */
