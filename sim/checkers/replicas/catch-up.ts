@@ -105,7 +105,8 @@ export class CatchUp extends SceneChecker implements Checker {
     const servesFastPull = this.#isSteady && this.scene.nodes.some(({ host }) => host?.replica.isJoining)
     const allowedBytes = (servesFastPull ? 0 : TRANSFER_SHARE * limitBytes) + ONE_MORE_BYTES
     if (transferBytes <= allowedBytes) return
-    const senderBytes = transferBytes - this.#uncoveredBytes(replica)
+    const paidBytes = servesFastPull ? 0 : bytesPaidByCache(replica)
+    const senderBytes = transferBytes - this.#uncoveredBytes(replica) - paidBytes
     if (senderBytes > allowedBytes)
       throw this.broken(`${name} keeps at least ${senderBytes} bytes for its peers, and its limit is ${limitBytes}`)
   }
@@ -139,4 +140,11 @@ function slowLinksOf(node: SimNode | undefined): readonly SlowLinkReport[] {
 function memoryText({ name, host }: SimNode): string {
   const { usedBytes = 0, transferBytes = 0 } = host?.replica.memory.report ?? {}
   return `${name} uses ${usedBytes} + ${transferBytes} bytes`
+}
+
+/** The rule `transfers`: a cache makes room for one copy of the other keys for each peer, however long that peer needs. */
+function bytesPaidByCache({ options: { evictPrefixes }, store, linked }: Replica): number {
+  if (evictPrefixes.length === 0) return 0
+  const others = store.all().filter(({ key }) => !isCacheKey(evictPrefixes, key))
+  return linked.size * others.reduce((sum, entry) => sum + entrySize(entry) + ENTRY_BYTES, 0)
 }

@@ -64,7 +64,9 @@ export class TransferRoom {
 
   /**
    * The rule `successor`: whether a snapshot keeps this entry when it is replaced. It always keeps a marker, or the
-   * elements that the marker hides would show at the requester.
+   * elements that the marker hides would show at the requester. It also keeps a tombstone, which may delete a value that
+   * the snapshot's vector does not cover.
    */
-  readonly mayCopy = ({ key }: Entry): boolean => isMarker(key) || this.fitsTwice(key, this.shortage)
+  readonly mayCopy = ({ kind, key }: Entry): boolean =>
+    kind === 'tombstone' || isMarker(key) || this.fitsTwice(key, this.shortage)
 }
