@@ -136,8 +136,11 @@ export class NodeEntries {
     for (const entry of this.#staged.drain()) {
       const { key } = entry
       const held = this.#entries.get(key)
-      const isRevived = held === undefined && entry.kind === 'live' && covers(this.#formerCursor, entry)
+      // A tombstone from `giveUp` has the version of the removed value, so the actual delete may be newer than this entry.
+      const isAbsent = held === undefined || (held.kind === 'tombstone' && compareVersions(held, entry) <= 0)
+      const isRevived = isAbsent && entry.kind === 'live' && covers(this.#formerCursor, entry)
       if (isRevived) {
+        this.#unconfirmed.delete(key)
         this.#revived.set(key, entry)
         continue
       }
