@@ -64,7 +64,9 @@ export class Shortages {
   }
 
   stepped(replica: Replica, input: Input, effects: readonly Effect[]): void {
-    if (!Number.isFinite(replica.memory.limits.smallest.bytes)) return
+    // A transfer that was short of memory still sends its successors after the limit has been lifted.
+    const hasHadLimit = Number.isFinite(replica.memory.limits.smallest.bytes) || this.#processes.has(replica)
+    if (!hasHadLimit) return
     const process = getOrInsert(this.#processes, replica, () => new Process(replica))
     process.stepped(input)
     for (const effect of effects) {

@@ -68,6 +68,8 @@ export class BacklogBound extends SceneChecker implements Checker {
   readonly #excesses = { cache: new Map<Replica, Excess>(), other: new Map<Replica, Excess>() }
   readonly #before = new Map<SimNode, Before>()
   readonly #measured = new Set<SimNode>()
+  /** For each process, the floors of its cache in the present step, with the memory in use when it raised them. */
+  readonly #bytesAtFloors = new WeakMap<Replica, Map<number, number>>()
 
   replayed(node: SimNode): void {
     if (this.scene.plan.memory === undefined || this.#measured.has(node)) return
@@ -75,6 +77,7 @@ export class BacklogBound extends SceneChecker implements Checker {
     node.beforeStep(() => {
       const replica = node.host?.replica
       if (replica === undefined) return
+      getOrInsert(this.#bytesAtFloors, replica, () => measureAtCacheFloors(replica)).clear()
       const { memoryBytes, backlogBytes, cacheGarbageBytes, cacheBacklogBytes } = replica.store
       const transferBytes = replica.memory.transfers.usedBytes
       this.#before.set(node, { memoryBytes, backlogBytes, cacheGarbageBytes, cacheBacklogBytes, transferBytes })
@@ -107,7 +110,8 @@ export class BacklogBound extends SceneChecker implements Checker {
   #isTooFullFor(floor: number, node: SimNode, replica: Replica, effects: readonly Effect[]): boolean {
     const { memoryBytes = 0, transferBytes = 0 } = this.#before.get(node) ?? {}
     const transferBytesMax = Math.max(transferBytes, replica.memory.report.transferBytes)
-    const peakBytes = memoryBytes + transferBytesMax + addedBytesMax(effects)
+    const measuredBytes = this.#bytesAtFloors.get(replica)?.get(floor) ?? 0
+    const peakBytes = Math.max(measuredBytes, memoryBytes + transferBytesMax + addedBytesMax(effects))
     const isRecent = replica.linked.size > 0 && floor > replica.state.clock.last - RECENT_MS * HLC_PER_MS
     return peakBytes >= (isRecent ? RECENT_SHARE : FULL_SHARE) * replica.memory.limits.smallest.bytes
   }
@@ -215,6 +219,17 @@ export class BacklogBound extends SceneChecker implements Checker {
     const firstTime = Math.min(...this.scene.ledger.writesOf(entry.key).map(({ time }) => time))
     return [...cuts].some((cut) => cut < collectableFrom(entry) && firstTime <= cut + SPARED_WITHIN)
   }
+}
+
+/** Merging a commit adds indexes for entries that earlier steps have logged, so the records of a step do not show its peak. */
+function measureAtCacheFloors({ effects, store, memory }: Replica): Map<number, number> {
+  const bytesAtFloors = new Map<number, number>()
+  const append = effects.append.bind(effects)
+  effects.append = (record) => {
+    if (record.kind === 'cacheFloor') bytesAtFloors.set(record.floor, store.memoryBytes + memory.transfers.usedBytes)
+    append(record)
+  }
+  return bytesAtFloors
 }
 
 function usageOf(replica: Replica, scope: Scope): Usage {
