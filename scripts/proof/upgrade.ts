@@ -118,7 +118,8 @@ async function run(main: string, argv: readonly string[], verbs: readonly string
   const command = new Subprocess(process.execPath, [main, ...argv])
   command.child.stdin?.end(verbs.join('\n'))
   const { code } = await command.ended
-  if (code !== 0) throw new Error(`hearsay ${argv.join(' ')}: exit code ${code}: ${command.stderr.text}`)
+  if (code !== 0)
+    throw new Error(`hearsay ${argv.join(' ')}: exit code ${code}: ${command.stderr.text || command.stdout.text}`)
 }
 
 /** Restores the backup with each version, in a cluster of its own. Both must find the same entries. */

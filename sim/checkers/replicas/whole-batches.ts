@@ -1,6 +1,6 @@
 /** I42: a node has all writes of a batch or none of them, in memory and in every prefix of its log. */
 
-import { valueVersionOf } from '../../../src/core/model/entry.ts'
+import { collectableFrom, valueVersionOf } from '../../../src/core/model/entry.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
@@ -17,7 +17,8 @@ export class WholeBatches extends SceneChecker implements Checker {
       if (effect.kind !== 'append') continue
       const { record } = effect
       if (record.kind === 'reconciled') {
-        const early = record.removed.find((key) => shortages.removers.get(key)?.has(name) !== true)
+        const visible = record.removed.filter((key) => !this.#hasExpiredBy(record.floor, key))
+        const early = visible.find((key) => shortages.removers.get(key)?.has(name) !== true)
         if (early !== undefined) throw this.broken(`${name} removes ${early} before the commit, with ample memory`)
       }
       if (record.kind !== 'write') continue
@@ -33,6 +34,10 @@ export class WholeBatches extends SceneChecker implements Checker {
 
   replayed(node: SimNode): void {
     this.#check(node)
+  }
+
+  #hasExpiredBy(floor: number, key: string): boolean {
+    return this.scene.ledger.writesOf(key).some((write) => write.kind === 'live' && collectableFrom(write) <= floor)
   }
 
   #check({ name, host }: SimNode): void {

@@ -6,7 +6,7 @@
 import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { Staging } from '../memory/staging.ts'
 import type { Shortage } from '../memory/transfer-room.ts'
-import { type Entry, encodedSize } from '../model/entry.ts'
+import { collectableFrom, type Entry, encodedSize } from '../model/entry.ts'
 import { batchesOf } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
 import { removalOf } from '../store/staged-removals.ts'
@@ -26,7 +26,11 @@ export class Removals {
   }
 
   take(values: readonly Entry[], shortage: Shortage, now: Now): void {
-    const removals = values.map(removalOf)
+    // Between healthy members only garbage differs. No reader sees it go, and older versions can still read the log.
+    const isGarbage = (value: Entry): boolean =>
+      collectableFrom(value) <= this.floor && this.#context.state.store.isLapsed(value)
+    const removals = values.filter((value) => !isGarbage(value)).map(removalOf)
+    this.#removeAhead(values.filter(isGarbage).map(removalOf), now)
     const goesAhead = (removal: Entry): boolean => this.#staging.goesAhead(removal, shortage)
     this.#stage(removals.filter((removal) => !goesAhead(removal)))
     if (shortage !== 'none') this.#removeAhead([...removals, ...this.#nextStaged(shortage)].filter(goesAhead), now)
