@@ -22,10 +22,10 @@ const FILL_EVERY_MS = 15
 
 const DURABLE_KEYS = 16
 const HOT_KEYS = 4
-/** Clients touch one of so many keys that were written last. */
+/** The number of most recently written keys from which a client picks one to touch. */
 const RECENT_KEYS = 40
 const TABLE_MAPS = 4
-/** A cache moves on to a new map after so many new keys, so that the old maps are evicted. */
+/** The number of new keys after which a cache starts a new map, so that the old maps are evicted. */
 const KEYS_PER_MAP = 30
 const FIELDS = ['fa', 'fb', 'fc', 'fd'] as const
 const TTL_MS = [1_000, 20_000] as const

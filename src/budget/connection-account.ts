@@ -307,7 +307,8 @@ export class ConnectionAccount {
     const { holder } = this
     const isSmall = this.#arrivingBytes <= SMALL_BYTES
     const hasEnough = this.#arrivingBytes > 0 && holder?.hasWaitingRequests === true
-    const needsGrant = !isSmall && !hasEnough && this.#ledger.isShort && !this.#isOverworked
+    const wantsLargeRead = !isSmall && !hasEnough
+    const needsGrant = wantsLargeRead && this.#ledger.isShort && !this.#isOverworked
     if (needsGrant) return waiting.askToRead(this, this.#arrivingBytes)
     waiting.endGrant(this)
     if (this.#isOverworked) return false

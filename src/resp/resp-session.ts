@@ -273,8 +273,9 @@ export class RespSession implements Subscriber, Holder {
   #isBusy(part: number): boolean {
     const { waitingBytes, joinedCommands } = this.writes
     const hasTooMany = this.#replies.waiting + joinedCommands > part * WAITING_MAX
+    const isBacklogged = hasTooMany || waitingBytes > part * WRITING_BYTES_MAX
     // The reply to `UNSUBSCRIBE` must not overtake the messages before it.
-    return hasTooMany || waitingBytes > part * WRITING_BYTES_MAX || !this.#messages.isEmpty || !this.#account.mayServe()
+    return isBacklogged || !this.#messages.isEmpty || !this.#account.mayServe()
   }
 
   /** Continues once the client has read enough of its replies. */

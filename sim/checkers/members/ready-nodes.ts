@@ -9,7 +9,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Scene, serving } from '../../oracle/checker.ts'
 import { isOperation, type Step } from '../../plan/plan.ts'
 
-/** A ready node may lack the writes of so many samples, which are a second apart. */
+/** The number of recent samples whose writes a ready node may lack. Samples are one second apart. */
 const RECENT_SAMPLES = 6
 /** On a slower link, heartbeats wait too long behind the data. */
 const BYTES_PER_SECOND_MIN = 4_000

@@ -41,7 +41,7 @@ const INDEX_BYTES = 2_500
 /** The garbage of the cache is judged by the whole store, and other garbage by the rest. */
 type Scope = 'cache' | 'other'
 
-/** A node before the present step. */
+/** The state of a node before the current step. */
 interface Before extends Usage {
   readonly cacheGarbageBytes: number
   readonly cacheBacklogBytes: number
@@ -68,7 +68,7 @@ export class BacklogBound extends SceneChecker implements Checker {
   readonly #excesses = { cache: new Map<Replica, Excess>(), other: new Map<Replica, Excess>() }
   readonly #before = new Map<SimNode, Before>()
   readonly #measured = new Set<SimNode>()
-  /** For each process, the floors of its cache in the present step, with the memory in use when it raised them. */
+  /** For each process, the floors of its cache in the current step, with the memory in use when it raised them. */
   readonly #bytesAtFloors = new WeakMap<Replica, Map<number, number>>()
 
   replayed(node: SimNode): void {
