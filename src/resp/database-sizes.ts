@@ -1,8 +1,8 @@
 /** The number of keys in each database of a port, for `DBSIZE`, `RANDOMKEY` and `INFO`. No call walks the keys. */
 
 import { RESERVED_PREFIX } from '../core/model/key.ts'
+import type { GroupCount, KeyCensus } from '../core/values/key-census.ts'
 import type { HostReads } from '../host/host-api.ts'
-import type { GroupCount, KeyCensus } from '../host/key-census.ts'
 import { DATABASES, locate, OTHER_DATABASES } from './databases.ts'
 
 type Reads = Pick<HostReads, 'census' | 'isReadable' | 'whenReadable'>

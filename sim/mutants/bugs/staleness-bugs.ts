@@ -8,7 +8,7 @@ export const STALENESS_BUGS: readonly Mutant[] = [
     checker: 'I37',
     scenario: 'stale-reads',
     text: 'A node measures its staleness by timestamps alone, although they follow the fastest clock.',
-    file: 'src/core/membership/replica-context.ts',
+    file: 'src/core/context/replica-context.ts',
     find: 'Math.max(stalenessMs, byTimestampsMs, byHeartbeatsMs)',
     replace: 'Math.max(stalenessMs, byTimestampsMs)',
   },

@@ -1,9 +1,9 @@
 /** The access of coordinators and voters to their node. */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Election } from '../election/election.ts'
 import type { PeerFacts } from '../election/election-ports.ts'
 import type { Refusal } from '../errors.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import type { AgreementMessage } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'

@@ -1,7 +1,7 @@
 /** The access of voters and candidates to their node, and the limits of leases. */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { FeatureSupport } from '../membership/feature-support.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { AgreedFacts, ElectionChange, ElectionMessage } from '../protocol/election-message.ts'
 import type { MemberStatus } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'

@@ -3,8 +3,8 @@
  * if it has one, and the list of voters. `README.md` in this folder has the rules.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Refusal } from '../errors.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import type {
   Departure,
   ElectionChange,

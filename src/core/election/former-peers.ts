@@ -3,8 +3,8 @@
  * does not know its former peers, but those that have it as a seed keep dialling its address.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { REDIAL_MS_MAX } from '../membership/dialer.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import type { Now } from '../protocol/step.ts'
 
 /** Running nodes reach a seed that has restarted within this time, ms. */

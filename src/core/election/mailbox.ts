@@ -3,7 +3,7 @@
  * the link to a voter. The node reads those to itself when it has done with the present one.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { ElectionMessage, ReconfigurationMessage, Release } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import { LEASE_MS_MAX, type PeerFacts } from './election-ports.ts'

@@ -3,7 +3,7 @@
  * digest beside each question lets a peer pull the writes that it lacks.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'

@@ -4,8 +4,8 @@
  * `README.md` in this folder has the rules.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { isPresent, type Member } from '../membership/member-table.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'

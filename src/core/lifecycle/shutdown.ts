@@ -4,9 +4,9 @@
  * many writes may be on this node alone. Within the same time it hands over its seat in a self-named list of voters.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Election } from '../election/election.ts'
 import { isPresent } from '../membership/member-table.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
 import type { Now } from '../protocol/step.ts'
 import type { HandOver } from './hand-over.ts'

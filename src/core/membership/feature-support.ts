@@ -4,8 +4,8 @@
  * every member has said that it understands it. From then on such nodes refuse links to older versions.
  */
 
-import type { Feature } from '../model/entry.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
+import type { Feature } from '../protocol/features.ts'
 import type { MemberTable } from './member-table.ts'
 
 export class FeatureSupport {

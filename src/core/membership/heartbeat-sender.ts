@@ -6,17 +6,17 @@
 
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
-import type { ReplicaContext } from './replica-context.ts'
+import type { MembershipContext } from './membership-context.ts'
 
 /** After this many heartbeats one peer gets all updates again, in case a message was lost. */
 const FULL_GOSSIP_HEARTBEATS = 60
 
 export class HeartbeatSender {
-  readonly #context: ReplicaContext
+  readonly #context: MembershipContext
   /** The version of the member table for which `localStableTime` and `viewHash` were computed. */
   #membershipVersion = -1
 
-  constructor(context: ReplicaContext) {
+  constructor(context: MembershipContext) {
     this.#context = context
   }
 

@@ -3,7 +3,7 @@
  * eviction reclaims it in the turn that makes the write.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { type Entry, entrySize } from '../model/entry.ts'
 import { elementKeyOf, shardPrefixOf } from '../model/hidden-key.ts'
 import { RESERVED_PREFIX } from '../model/key.ts'

@@ -5,7 +5,7 @@
  * cache. `README.md` in this folder has the rules.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { isEvictable } from '../model/cache-keys.ts'
 import { type Collection, collectionUpTo, isDue } from '../model/collection.ts'
 import { collectableFrom, type Entry } from '../model/entry.ts'

@@ -5,7 +5,7 @@
  * than the value, so that each eviction would otherwise cause further ones.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Collection } from '../model/collection.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'

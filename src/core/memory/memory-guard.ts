@@ -3,8 +3,8 @@
  * continues up to the ceiling, beyond which the process would be killed. `README.md` in this folder has the rules.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Refusal } from '../errors.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import { size } from '../model/byte-size.ts'
 import type { Change } from '../model/write-request.ts'
 import type { MemoryReport } from '../protocol/report.ts'

@@ -3,9 +3,9 @@
  * all, also while its member is down. Each run announces its own limit, and nodes pass on what is new to them.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { isAbove } from '../membership/forgotten-runs.ts'
 import { MEMBERS_MAX } from '../membership/member-table.ts'
-import type { ReplicaContext } from '../membership/replica-context.ts'
 import { nameOf } from '../model/origin.ts'
 import type { MemberNotesRecord } from '../protocol/log-record.ts'
 import type { MemoryLimit } from '../protocol/message.ts'

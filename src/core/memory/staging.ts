@@ -3,7 +3,7 @@
  * too short to keep them beside the values that they replace. The rule `room` then merges them ahead of the commit.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Entry } from '../model/entry.ts'
 import { isHiddenKey, isMarker } from '../model/hidden-key.ts'
 import type { Now } from '../protocol/step.ts'

@@ -4,7 +4,7 @@
  * serves: no message of a peer can stop a running node. `README.md` in this folder has the rules.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { size } from '../model/byte-size.ts'
 import type { MemoryUse } from '../protocol/message.ts'
 import type { MemoryGuard } from './memory-guard.ts'

@@ -3,7 +3,7 @@
  * Keeping both is what makes a transfer atomic. When memory runs short, the keys of a cache give that up first.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { isCacheKey } from '../model/cache-keys.ts'
 import type { Entry } from '../model/entry.ts'
 import { isMarker } from '../model/hidden-key.ts'

@@ -3,7 +3,7 @@
  * needs their memory sooner.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Staging } from '../memory/staging.ts'
 import type { Shortage } from '../memory/transfer-room.ts'
 import { collectableFrom, type Entry, encodedSize } from '../model/entry.ts'

@@ -3,7 +3,7 @@
  * responder's entries that have won, and the removal of the own values that have lost. Both take effect with the commit.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Staging } from '../memory/staging.ts'
 import {
   collectableFrom,

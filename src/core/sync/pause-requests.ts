@@ -4,7 +4,7 @@
  * A pause ends by itself unless it is renewed, so a lost message costs only time.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { encodedSize } from '../model/entry.ts'
 import type { Push } from '../protocol/message.ts'
 

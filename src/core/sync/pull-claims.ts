@@ -3,7 +3,7 @@
  * shortened to the runs of the members and a hash of the rest.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import type { PullClaim } from '../protocol/message.ts'
 

@@ -3,7 +3,7 @@
  * the responder of an exchange knows both rates, so it measures them and tells the requester.
  */
 
-import type { ReplicaContext } from '../membership/replica-context.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { encodedSize, type WrittenEntry } from '../model/entry.ts'
 import { nameOf } from '../model/origin.ts'
 import type { Push, SlowLink } from '../protocol/message.ts'

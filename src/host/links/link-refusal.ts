@@ -5,9 +5,9 @@
 
 import { type Access, accepts } from '../../access/secret.ts'
 import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
-import { STRICT_FEATURES, type StrictFeature } from '../../core/model/entry.ts'
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import { type Link, REFUSED } from '../../core/ports.ts'
+import { STRICT_FEATURES, type StrictFeature } from '../../core/protocol/features.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
 import type { PeerHello } from '../../wire/peer/codec.ts'
 import { parseFeatures } from '../../wire/peer/hello-features.ts'

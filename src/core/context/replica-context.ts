@@ -1,5 +1,8 @@
 /** The options and the state that the parts of a replica share. A part gets them as one parameter. */
 
+import { FeatureSupport } from '../membership/feature-support.ts'
+import { GossipSchedule } from '../membership/gossip-schedule.ts'
+import { Membership } from '../membership/membership.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
@@ -9,9 +12,6 @@ import { OwnRun } from '../state/own-run.ts'
 import { PendingRecords } from '../state/pending-records.ts'
 import { ReplicaState } from '../state/replica-state.ts'
 import { SalvagedEntries } from '../state/salvaged-entries.ts'
-import { FeatureSupport } from './feature-support.ts'
-import { GossipSchedule } from './gossip-schedule.ts'
-import { Membership } from './membership.ts'
 
 export class ReplicaContext {
   readonly options: ReplicaOptions

@@ -6,11 +6,13 @@
  * Whether a merged value is visible takes longer to tell, so it is only marked, and examined at the next `catchUp`.
  */
 
-import { isHiddenKey, ownerOf } from '../core/model/hidden-key.ts'
-import type { Replica } from '../core/replica.ts'
-import { NO_CLASS, RowClasses } from '../core/store/indexes/row-classes.ts'
-import type { RowState } from '../core/store/row-observer.ts'
-import { RowSet } from '../core/store/table/row-set.ts'
+import { isHiddenKey, ownerOf } from '../model/hidden-key.ts'
+import { NO_CLASS, RowClasses } from '../store/indexes/row-classes.ts'
+import type { RowState } from '../store/row-observer.ts'
+import type { Store } from '../store/store.ts'
+import { RowSet } from '../store/table/row-set.ts'
+import type { MergedValues } from './merged-values.ts'
+import type { VisibleEntries } from './visible-entries.ts'
 
 /** Rows that one slice examines: some 10 ms of work if each is a merged value. */
 const SLICE_ROWS = 1_000
@@ -34,7 +36,9 @@ export interface GroupCount {
 }
 
 interface CensusPorts {
-  readonly replica: Pick<Replica, 'store' | 'values' | 'visible'>
+  readonly store: Store
+  readonly values: MergedValues
+  readonly visible: VisibleEntries
   /** Completes all merged values, and expires a slice of the values that are due. Returns whether none is left. */
   settle(): boolean
 }
@@ -55,7 +59,7 @@ export class KeyCensus {
 
   /** A store has at most one census. */
   constructor(ports: CensusPorts, groups: KeyGroups) {
-    const { store } = ports.replica
+    const { store } = ports
     this.#ports = ports
     this.#groups = groups
     this.#classes = new RowClasses(2 * groups.count)
@@ -90,7 +94,7 @@ export class KeyCensus {
 
   /** The average expiry of the expiring keys, or of a sample if they are many, Unix ms; `undefined` without any. */
   averageExpiryOf(group: number): number | undefined {
-    const { store, visible } = this.#ports.replica
+    const { store, visible } = this.#ports
     const { expiring } = this.countOf(group)
     const samples = Math.min(expiring, EXPIRY_SAMPLES)
     let sum = 0
@@ -107,12 +111,12 @@ export class KeyCensus {
   }
 
   #keyIn(rowClass: number, rank: number): string {
-    const key = this.#ports.replica.store.records.keyAt(this.#classes.rowAt(rowClass, rank))
+    const key = this.#ports.store.records.keyAt(this.#classes.rowAt(rowClass, rank))
     return isHiddenKey(key) ? ownerOf(key) : key
   }
 
   #rowChanged(row: number, is: RowState): void {
-    const { records } = this.#ports.replica.store
+    const { records } = this.#ports.store
     const key = records.keyAt(row)
     if (isHiddenKey(key)) {
       this.#classes.set(row, NO_CLASS)
@@ -120,7 +124,7 @@ export class KeyCensus {
       return
     }
     this.#classes.set(row, is === 'living' ? this.#classOf(key, Number.isFinite(records.expiryAt(row))) : NO_CLASS)
-    if (this.#ports.replica.values.families.has(key)) this.#markValue(key)
+    if (this.#ports.values.families.has(key)) this.#markValue(key)
   }
 
   /** Takes a merged value out of the counts until it is examined. */
@@ -132,7 +136,7 @@ export class KeyCensus {
     }
     this.#rowOfLarge.delete(key)
     this.#changedLarge.delete(key)
-    for (const part of this.#ports.replica.values.families.rowsOf(key)) {
+    for (const part of this.#ports.values.families.rowsOf(key)) {
       for (const row of part) {
         this.#classes.set(row, NO_CLASS)
         this.#changedRows.add(row)
@@ -143,7 +147,7 @@ export class KeyCensus {
   #uncountLarge(key: string): void {
     const counted = this.#rowOfLarge.get(key)
     // A value that has just become large is still counted by one of its rows.
-    const parts = counted === undefined ? this.#ports.replica.values.families.rowsOf(key) : [[counted]]
+    const parts = counted === undefined ? this.#ports.values.families.rowsOf(key) : [[counted]]
     for (const part of parts) for (const row of part) if (row !== NO_ROW) this.#classes.set(row, NO_CLASS)
     this.#rowOfLarge.set(key, NO_ROW)
   }
@@ -172,7 +176,7 @@ export class KeyCensus {
   }
 
   #examineRow(row: number): void {
-    const { store } = this.#ports.replica
+    const { store } = this.#ports
     if (!store.records.isUsed(row)) return
     const storedKey = store.records.keyAt(row)
     if (!isHiddenKey(storedKey)) {
@@ -186,7 +190,7 @@ export class KeyCensus {
   }
 
   #examineValue(key: string): void {
-    const { store, visible } = this.#ports.replica
+    const { store, visible } = this.#ports
     const isLarge = this.#isLarge(key)
     if (!isLarge) {
       this.#rowOfLarge.delete(key)
@@ -207,12 +211,12 @@ export class KeyCensus {
   }
 
   #isLarge(key: string): boolean {
-    return this.#ports.replica.values.families.indexedOf(key) !== undefined
+    return this.#ports.values.families.indexedOf(key) !== undefined
   }
 
   /** The living rows of a merged value. */
   *#rowsOf(key: string): Generator<number, void> {
-    for (const part of this.#ports.replica.values.families.rowsOf(key)) yield* part
+    for (const part of this.#ports.values.families.rowsOf(key)) yield* part
   }
 
   #classOf(key: string, isExpiring: boolean): number {

@@ -1,0 +1,19 @@
+/** The part of `ReplicaContext` that the failure detector and the heartbeat sender use. */
+
+import type { ReplicaOptions } from '../protocol/options.ts'
+import type { Effects } from '../state/effects.ts'
+import type { OwnRun } from '../state/own-run.ts'
+import type { PendingRecords } from '../state/pending-records.ts'
+import type { ReplicaState } from '../state/replica-state.ts'
+import type { Membership } from './membership.ts'
+
+export interface MembershipContext {
+  readonly options: ReplicaOptions
+  readonly run: OwnRun
+  readonly state: ReplicaState
+  readonly membership: Membership
+  readonly pendingRecords: PendingRecords
+  readonly effects: Effects
+  /** The peers with an open link. */
+  readonly linked: ReadonlySet<string>
+}
