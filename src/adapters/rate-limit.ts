@@ -19,6 +19,20 @@ import { settingsOf } from './store-settings.ts'
 const PASSING_TIMEOUT_MS = 1_000
 /** The key of a counter has 1,000 bytes, not the 1,024 of other keys, and U+0000 counts twice. */
 const COUNTER_SPARE_BYTES = 24
+/**
+ * How long the end of a window is reused without reading it again. A reset on another server can move the end unnoticed,
+ * so this is no longer than the resolution of the `Retry-After` header.
+ */
+const REUSE_MS = 1_000
+/** The number of remembered windows. One more makes the store forget them all, which costs each client one read. */
+const WINDOWS_MAX = 10_000
+
+/** The window of a client, as of its latest hit on this server. */
+interface KnownWindow {
+  readonly endMs: number
+  readonly reuseUntilMs: number
+  totalHits: number
+}
 
 /** The hits of one client in its present window. */
 export interface ClientHits {
@@ -44,6 +58,8 @@ export class RateLimitStore {
   readonly #timeoutMs: number | undefined
   #breaker: CircuitBreaker
   #windowMs = 60_000
+  /** By the key of the counter. */
+  readonly #windows = new Map<string, KnownWindow>()
 
   /** With `passOnStoreError`, calls wait 1,000 ms unless the adapter or its client has a `timeout`. */
   constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', { timeout }: OutageOptions = {}) {
@@ -69,21 +85,18 @@ export class RateLimitStore {
    * Counts a hit. The first one opens the window. If the client loses its node during the call, and the next node cannot tell
    * whether the hit was counted, the result is the total that this node has. So a failover fails no request, and counts none twice.
    */
-  async increment(key: string): Promise<ClientHits> {
-    const { deadline } = this.#breaker
-    // A store usually serves the calls in their order, so one round trip is enough for both.
-    const [sum, entry] = await this.#run(key, (name) =>
-      Promise.all([
-        this.#store
-          .counter(name)
-          .add(1, { ...deadline, ttl: this.#windowMs })
-          .catch(ignoreUnknownOutcome),
-        this.#store.getEntry(name, deadline).catch(ignoreLaggingNode),
-      ]),
-    )
-    // The read may have failed after a failover, or have come first because a node that has just started defers writes.
-    const hits = entry?.expiresAt === undefined ? await this.get(key) : hitsOf(entry)
-    return { totalHits: sum ?? Math.max(1, hits?.totalHits ?? 0), resetTime: hits?.resetTime }
+  increment(key: string): Promise<ClientHits> {
+    return this.#run(key, async (name) => {
+      const options = { ...this.#breaker.deadline, ttl: this.#windowMs }
+      const added = this.#store.counter(name).add(1, options).catch(ignoreUnknownOutcome)
+      const known = this.#windows.get(name)
+      if (known === undefined || Date.now() >= known.reuseUntilMs) return this.#readWindow(name, added)
+      const totalHits = await added
+      // A total that has not grown may belong to a new window.
+      if (totalHits === undefined || totalHits <= known.totalHits) return this.#readWindow(name, added)
+      known.totalHits = totalHits
+      return { totalHits, resetTime: new Date(known.endMs) }
+    })
   }
 
   /**
@@ -101,7 +114,28 @@ export class RateLimitStore {
 
   /** Forgets the hits of a client that this node has seen. */
   async resetKey(key: string): Promise<void> {
-    await this.#run(key, (name) => this.#store.delete(name, this.#breaker.deadline))
+    await this.#run(key, (name) => {
+      this.#windows.delete(name)
+      return this.#store.delete(name, this.#breaker.deadline)
+    })
+  }
+
+  /** Reads the window of a hit. `added` resolves with the total after that hit, or with `undefined` if that is unknown. */
+  async #readWindow(name: string, added: Promise<number | undefined>): Promise<ClientHits> {
+    const { deadline } = this.#breaker
+    // A store usually serves the calls in their order, so one round trip is enough for both.
+    const [sum, first] = await Promise.all([added, this.#store.getEntry(name, deadline).catch(ignoreLaggingNode)])
+    // The read may have failed after a failover, or have come first because a node that has just started defers writes.
+    const entry = first?.expiresAt === undefined ? await this.#store.getEntry(name, deadline) : first
+    const hits = entry && hitsOf(entry)
+    const totalHits = sum ?? Math.max(1, hits?.totalHits ?? 0)
+    if (entry?.expiresAt !== undefined) this.#remember(name, entry.expiresAt, totalHits)
+    return { totalHits, resetTime: hits?.resetTime }
+  }
+
+  #remember(name: string, endMs: number, totalHits: number): void {
+    if (this.#windows.size >= WINDOWS_MAX) this.#windows.clear()
+    this.#windows.set(name, { endMs, reuseUntilMs: Math.min(endMs, Date.now() + REUSE_MS), totalHits })
   }
 
   /** A `keyGenerator` in JavaScript may return a number, or `undefined` for a missing header. */

@@ -1,7 +1,9 @@
-/** What an adapter can learn about the store that it was given: its settings, and whether a node answers. */
+/** What an adapter needs from its store beyond the public calls, with fallbacks for an application's wrapper of a store. */
 
+import type { CallOptions } from '../client/calls/call-options.ts'
 import type { Store } from '../client/store/store.ts'
-import { STORE_PARTS, type StoreParts } from '../client/store/store-parts.ts'
+import { type FoundEntry, STORE_PARTS, type StoreParts } from '../client/store/store-parts.ts'
+import type { HearsayError } from '../core/errors.ts'
 
 export interface StoreSettings {
   /** The prefix of the store's keys on the nodes. */
@@ -29,6 +31,16 @@ export function settingsOf(store: object): StoreSettings {
     givenTimeoutMs: timeoutSource === 'application' ? timeoutMs : undefined,
     defaultTimeoutMs: timeoutSource === 'default' ? timeoutMs : undefined,
   }
+}
+
+/** Returns a function that reads several entries with one call. */
+export function entryReaderOf(store: Pick<Store<unknown>, 'getEntry'>): StoreParts['getEntries'] {
+  const getEntry = (key: string, options: CallOptions): Promise<FoundEntry> =>
+    store.getEntry(key, options).catch((error: HearsayError) => {
+      if (error.code !== 'ERR_INVALID_VALUE') throw error
+      return 'undecodable' as const
+    })
+  return partsOf(store)?.getEntries ?? ((keys, options) => Promise.all(keys.map((key) => getEntry(key, options))))
 }
 
 function partsOf(store: object): StoreParts | undefined {

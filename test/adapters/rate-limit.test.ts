@@ -2,13 +2,14 @@
 
 import { createServer } from 'node:http'
 import { rateLimit } from 'express-rate-limit'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RateLimitStore } from '../../src/adapters/rate-limit.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
 import { listen, startClient, startCluster } from '../suites/nodes.ts'
 import { ODD_KEYS } from './odd-keys.ts'
+import { recordCalls } from './store-calls.ts'
 
 let nodes: readonly HearsayNode<unknown>[]
 let client: Store<unknown>
@@ -84,6 +85,28 @@ describe('hearsay/rate-limit', () => {
     await store.resetKey('ada')
     await store.decrement('ada')
     expect([await store.get('ada'), (await store.increment('ada')).totalHits]).toEqual([undefined, 1])
+  })
+
+  it('makes one call for a hit in a known window, and reads the window again after a second', async () => {
+    const startMs = Date.now()
+    const now = vi.spyOn(Date, 'now').mockReturnValue(startMs)
+    onTestFinished(() => now.mockRestore())
+    const store = new RateLimitStore(client)
+    await store.increment('ada')
+    const calls = recordCalls(client)
+    await store.increment('ada')
+    expect(calls).toEqual(['write'])
+    now.mockReturnValue(startMs + 1_000)
+    await store.increment('ada')
+    expect(calls).toEqual(['write', 'write', 'read'])
+  })
+
+  it('reports the new window after a reset on another server', async () => {
+    const store = new RateLimitStore(client)
+    await store.increment('ada')
+    await new RateLimitStore(client).resetKey('ada')
+    store.init({ windowMs: 600_000 })
+    expect(await store.increment('ada')).toEqual(await store.get('ada'))
   })
 
   it('counts any key by itself, and keeps the names of those that the store takes', async () => {

@@ -15,6 +15,7 @@ import { until } from '../scenarios/served.ts'
 import { fill, SMALL } from '../suites/full-store.ts'
 import { listen, startClient, startCluster, startNode } from '../suites/nodes.ts'
 import { ODD_KEYS } from './odd-keys.ts'
+import { recordCalls } from './store-calls.ts'
 
 let a: HearsayNode<unknown>
 let b: HearsayNode<unknown>
@@ -26,9 +27,12 @@ beforeEach(async () => {
 })
 
 /** Starts a server of express, and returns a function that requests a page with a cookie. */
-async function serve(store: Store<unknown>): Promise<(path: string, cookie?: string) => Promise<Response>> {
+async function serve(
+  store: Store<unknown>,
+  storeOptions?: SessionStoreOptions,
+): Promise<(path: string, cookie?: string) => Promise<Response>> {
   const options = { secret: 's', resave: false, saveUninitialized: false, cookie: { maxAge: 60_000 } }
-  const app = express().use(session({ ...options, store: new SessionStore(store) }))
+  const app = express().use(session({ ...options, store: new SessionStore(store, storeOptions) }))
   app.get('/', (request, response) => void response.send(Reflect.get(request.session, 'user') ?? 'nobody'))
   app.get('/login/:user', (request, response) => void response.send(Object.assign(request.session, request.params).id))
   app.get('/logout', (request, response) => void request.session.destroy(() => response.end()))
@@ -41,6 +45,7 @@ function open(store: Store<unknown>, options?: SessionStoreOptions) {
   return {
     get: promisify(sessions.get.bind(sessions)),
     set: promisify(sessions.set.bind(sessions)),
+    compareAndSet: promisify(sessions.compareAndSet.bind(sessions)),
     touch: promisify(sessions.touch.bind(sessions)),
     destroy: promisify(sessions.destroy.bind(sessions)),
     all: promisify(sessions.all.bind(sessions)),
@@ -154,9 +159,125 @@ describe('hearsay/session', () => {
     await expect(open(a).set('id', sessionOf('x'.repeat(2 ** 21)))).rejects.toMatchObject({
       code: 'ERR_VALUE_TOO_LARGE',
     })
-    for (const options of [{ ttl: 0 }, { prefix: 7 }, { maxAge: 1 }, 'web/'])
+    for (const options of [{ ttl: 0 }, { touchAfter: -1 }, { prefix: 7 }, { maxAge: 1 }, 'web/'])
       expect(() => new SessionStore(a, options as never)).toThrow(
         expect.objectContaining({ code: 'ERR_INVALID_ARGUMENT' }),
       )
+  })
+})
+
+describe('the renewal of a session', () => {
+  it.each([
+    [{}, ['readMany', 'write']],
+    [{ touchAfter: 30_000 }, ['readMany']],
+  ])('with the options %o, a request makes the calls %o', async (options, expected) => {
+    const request = await serve(client, options)
+    const login = await request('/login/ada')
+    await login.text()
+    const calls = recordCalls(client)
+    await (await request('/', login.headers.get('set-cookie')?.split(';')[0])).text()
+    expect(calls).toEqual(expected)
+  })
+
+  const HOUR_MS = 3_600_000
+  const inHours = (hours: number): SessionData => sessionOf('ada', new Date(Date.now() + hours * HOUR_MS))
+
+  it.each([
+    ['is skipped below `touchAfter`', { touchAfter: 2, stored: 9, expected: 9 }],
+    ['happens above `touchAfter`', { touchAfter: 2, stored: 7, expected: 10 }],
+    ['happens after half of the lifetime, whatever `touchAfter` is', { touchAfter: 99, stored: 4, expected: 10 }],
+    ['also shortens a session', { touchAfter: 2, stored: 20, expected: 10 }],
+  ])('%s', async (_, hours) => {
+    const sessions = open(a, { touchAfter: hours.touchAfter * HOUR_MS })
+    await sessions.set('id', inHours(hours.stored))
+    await sessions.touch('id', inHours(10))
+    const { expiresAt = 0 } = (await a.getEntry('session/live/id')) ?? {}
+    expect((expiresAt - Date.now()) / HOUR_MS).toBeCloseTo(hours.expected, 1)
+  })
+
+  it('stores a longer `maxAge` of a loaded session despite `touchAfter`', async () => {
+    const sessions = open(a, { touchAfter: HOUR_MS })
+    await sessions.set('id', inHours(10))
+    const loaded = (await sessions.get('id')) as SessionData
+    loaded.cookie.originalMaxAge = HOUR_MS
+    await sessions.touch('id', loaded)
+    expect(await sessions.get('id')).toMatchObject({ cookie: { originalMaxAge: HOUR_MS } })
+  })
+})
+
+describe('compareAndSet', () => {
+  const generation = (name: string, user = 'ada'): SessionData =>
+    ({ ...sessionOf(user), __fastifySessionMetadata: { generation: name } }) as SessionData
+  const GONE = { code: 'ENOENT' }
+
+  it('treats the id as the generation of a session that has none', async () => {
+    const sessions = open(client)
+    await sessions.set('id', sessionOf('ada'))
+    await sessions.compareAndSet('id', 'id', generation('id', 'eve'))
+    expect(await open(a).get('id')).toMatchObject({ user: 'eve' })
+  })
+
+  it('refuses a session that is missing, regenerated or destroyed', async () => {
+    const [one, two] = [open(a), open(client)]
+    await expect(two.compareAndSet('id', 'old', generation('old'))).rejects.toMatchObject(GONE)
+    await one.set('id', generation('old'))
+    await one.compareAndSet('id', 'old', generation('new'))
+    await expect(two.compareAndSet('id', 'old', generation('old'))).rejects.toMatchObject(GONE)
+    await one.destroy('id')
+    await expect(two.compareAndSet('id', 'new', generation('new'))).rejects.toMatchObject(GONE)
+  })
+
+  it('lets exactly one of the concurrent regenerations on two nodes succeed', async () => {
+    await open(a).set('id', generation('old'))
+    const results = await Promise.allSettled(
+      [a, b, client, a].map((store, index) => open(store).compareAndSet('id', 'old', generation(`new ${index}`))),
+    )
+    const winners = results.flatMap(({ status }, index) => (status === 'fulfilled' ? [generation(`new ${index}`)] : []))
+    expect(winners).toEqual([await open(a).get('id')])
+  })
+
+  it('keeps a regeneration that races with a save on another node', async () => {
+    await open(a).set('id', generation('old'))
+    await Promise.allSettled([
+      open(a).compareAndSet('id', 'old', generation('new')),
+      open(b).compareAndSet('id', 'old', generation('old', 'slow')),
+    ])
+    expect(await open(b).get('id')).toEqual(generation('new'))
+  })
+
+  it('saves a change after a renewal', async () => {
+    const sessions = open(client)
+    await sessions.set('id', generation('old'))
+    await sessions.compareAndSet('id', 'old', generation('old'))
+    await sessions.compareAndSet('id', 'old', generation('old', 'eve'))
+    expect(await sessions.get('id')).toMatchObject({ user: 'eve' })
+  })
+
+  it('fails none of many parallel saves', async () => {
+    const sessions = open(client)
+    await sessions.set('id', generation('old'))
+    const users = Array.from({ length: 30 }, (_, index) => `user ${index}`)
+    await Promise.all(users.map((user) => sessions.compareAndSet('id', 'old', generation('old', user))))
+    expect(await sessions.get('id')).toMatchObject({ user: expect.stringMatching(/^user/) })
+  })
+
+  it('does not write an unchanged session within `touchAfter`', async () => {
+    const sessions = open(client, { touchAfter: 600_000 })
+    await sessions.set('id', generation('old'))
+    const calls = recordCalls(client)
+    await sessions.compareAndSet('id', 'old', generation('old'))
+    expect(calls).not.toContain('write')
+  })
+
+  it('hides a replaced generation that the other side of a partition saves later', async () => {
+    const [one, two] = [open(a), open(client)]
+    await one.set('id', generation('old'))
+    await client.admin.fault(['a'])
+    await one.compareAndSet('id', 'old', generation('new'))
+    await two.compareAndSet('id', 'old', generation('old', 'late'))
+    await client.admin.fault([])
+    await until('the marker arrives', async () => (await b.count('session/replaced/')) === 1)
+    expect(await two.get('id')).toBeNull()
+    expect(await two.length()).toBe(0)
   })
 })

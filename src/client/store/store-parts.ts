@@ -2,7 +2,12 @@
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
+import type { CallOptions } from '../calls/call-options.ts'
 import type { ByteStore, WatchHandle, WatchSink } from './byte-store.ts'
+import type { StoreEntry } from './store.ts'
+
+/** `undefined`: the key has no value. */
+export type FoundEntry = StoreEntry<unknown> | 'undecodable' | undefined
 
 export interface StoreParts {
   /** The prefix of the store's keys on the nodes. */
@@ -10,6 +15,8 @@ export interface StoreParts {
   readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs' | 'timeoutSource'>
   /** As `getMany`, without transferring the values. */
   hasMany(keys: readonly string[]): Promise<boolean[]>
+  /** As `getMany`, with the version and the expiry of each value. */
+  getEntries(keys: readonly string[], options: CallOptions): Promise<FoundEntry[]>
   /**
    * As `watch` of the byte store, for the keys of this store that begin with `prefix`. The sink gets full keys. The watch
    * stops by itself when it fails, and it fails when the store closes.

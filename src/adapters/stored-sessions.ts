@@ -1,0 +1,238 @@
+/**
+ * How sessions are kept in a store. Of two concurrent changes to one session the later one wins, but a logout wins over
+ * both: it leaves a marker, which hides the session on all nodes, whatever a parallel request saves.
+ *
+ * | key | value |
+ * |---|---|
+ * | `live/ID` | the session, as JSON |
+ * | `ended/ID` | the marker of a logout |
+ * | `replaced/["ID","GENERATION"]` | the marker of a generation that `@fastify/session` has replaced |
+ */
+
+import type { CallOptions } from '../client/calls/call-options.ts'
+import type { BatchOperation, Store, StoreEntry } from '../client/store/store.ts'
+import type { StoreParts } from '../client/store/store-parts.ts'
+import type { HearsayError } from '../core/errors.ts'
+import type { Version } from '../core/model/entry.ts'
+import type { Ack } from '../core/model/write-request.ts'
+import { fitKey } from './key-digest.ts'
+import { entryReaderOf } from './store-settings.ts'
+
+const LIVE = 'live/'
+const ENDED = 'ended/'
+const REPLACED = 'replaced/'
+export const DAY_MS = 86_400_000
+/** How long a change waits until all members have it. */
+const SPREAD_MS = 500
+/** After a member has missed that deadline, changes do not wait for it during this time. */
+const ABSENCE_MS = 10_000
+/** The `originalMaxAge` of a cookie may drift by this much although the application has not changed it. */
+const DRIFT_MS = 1_000
+
+/** What the sessions of Express and Fastify have in common. */
+export interface SessionData {
+  readonly cookie: { originalMaxAge: number | null; expires?: Date | null | undefined }
+}
+
+/** The key may be a digest, so the value includes the id. */
+interface Saved {
+  readonly id: string
+  readonly session: SessionData
+}
+
+/** What a renewal needs to know about the stored session. */
+export interface Lifetime {
+  readonly expiresAt: number
+  readonly maxAgeMs: number
+}
+
+interface LiveSession {
+  readonly kind: 'live'
+  readonly session: SessionData
+  readonly version: Version
+  readonly lifetime: Lifetime
+}
+
+/** `ended`: a marker hides the session, if there is one. */
+type Lookup = LiveSession | { readonly kind: 'missing' | 'ended'; readonly session?: SessionData }
+
+interface Settings {
+  readonly deadline: CallOptions
+  /** As `ttl` and `touchAfter` of the adapter. */
+  readonly ttlMs: number
+  readonly touchAfterMs: number
+}
+
+export class StoredSessions {
+  readonly #store: Store<unknown>
+  readonly #getEntries: StoreParts['getEntries']
+  readonly #deadline: CallOptions
+  readonly #ttlMs: number
+  readonly #touchAfterMs: number
+  /** The number of members that answered while one was absent. */
+  #absence: { readonly acks: Ack; readonly untilMs: number } = { acks: 'all', untilMs: 0 }
+
+  constructor(store: Store<unknown>, { deadline, ttlMs, touchAfterMs }: Settings) {
+    this.#store = store
+    this.#getEntries = entryReaderOf(store)
+    this.#deadline = deadline
+    this.#ttlMs = ttlMs
+    this.#touchAfterMs = touchAfterMs
+  }
+
+  /** A value that is not a session is treated as missing, because after an error its browser could not even log in. */
+  async find(id: string): Promise<Lookup> {
+    const key = this.#keyOf(id)
+    const [entry, marker] = await this.#getEntries([LIVE + key, ENDED + key], this.#deadline)
+    if (typeof entry !== 'object' || !isSession(entry)) {
+      if (entry !== undefined)
+        process.emitWarning('hearsay/session: a stored value is not a session, and is treated as missing')
+      return { kind: marker === undefined ? 'missing' : 'ended' }
+    }
+    const { session } = entry.value
+    if (marker !== undefined) return { kind: 'ended', session }
+    const generation = generationOf(session)
+    const isReplaced = generation !== undefined && (await this.#has(this.#replacedKey(id, generation)))
+    if (isReplaced) return { kind: 'ended', session }
+    const lifetime = { expiresAt: entry.expiresAt ?? 0, maxAgeMs: session.cookie.originalMaxAge ?? 0 }
+    return { kind: 'live', session, version: entry.version, lifetime }
+  }
+
+  isEnded(id: string): Promise<boolean> {
+    return this.#has(ENDED + this.#keyOf(id))
+  }
+
+  async list(): Promise<Saved[]> {
+    const keysBelow = (prefix: string): Promise<string[]> => this.#store.keys({ ...this.#deadline, prefix }).toArray()
+    const [entries, ended, replaced] = await Promise.all([
+      this.#store.scan({ ...this.#deadline, prefix: LIVE }).toArray(),
+      keysBelow(ENDED),
+      keysBelow(REPLACED),
+    ])
+    const markers = new Set([...ended, ...replaced])
+    const isHidden = ({ id, session }: Saved): boolean =>
+      markers.has(ENDED + this.#keyOf(id)) || markers.has(this.#replacedKey(id, generationOf(session) ?? id))
+    const all = entries.filter(isSession).map(({ value }) => value)
+    return all.filter((saved) => !isHidden(saved))
+  }
+
+  /** Resolves with `false`, and writes nothing, if the stored session no longer has the version `ifVersion`. */
+  async save(id: string, session: SessionData, ifVersion?: Version): Promise<boolean> {
+    const key = LIVE + this.#keyOf(id)
+    try {
+      await this.#spread([{ type: 'put', key, value: { id, session }, ttl: this.#ttlOf(session), ifVersion }])
+      return true
+    } catch (error) {
+      if (!hasCode(error, 'ERR_VERSION_CHANGED')) throw error
+      return false
+    }
+  }
+
+  /** The limit of half a lifetime keeps a session in use from expiring, however large `touchAfter` is. */
+  needsRenewal(session: SessionData, stored: Lifetime): boolean {
+    const ttlMs = this.#ttlOf(session)
+    const shiftMs = Math.abs(Date.now() + ttlMs - stored.expiresAt)
+    return hasLongerMaxAge(session, stored) || shiftMs >= Math.min(this.#touchAfterMs, ttlMs / 2)
+  }
+
+  /** Stores the expiry and a longer `maxAge` of the cookie. `loaded`: the lifetime that the request has read. */
+  async renew(id: string, session: SessionData, loaded: Lifetime): Promise<void> {
+    const key = LIVE + this.#keyOf(id)
+    const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
+    // A cluster refuses its first touch while a member is away.
+    const isTouched = (await this.#store.touch(key, options).catch(ignore('ERR_UNREACHABLE'))) !== undefined
+    // A put may replace a change that this node has not seen yet, so it is the last resort.
+    const needsPut = (stored: Lifetime): boolean => {
+      const expiresSoon = !isTouched && stored.expiresAt - Date.now() <= options.ttl / 2
+      return expiresSoon || hasLongerMaxAge(session, stored)
+    }
+    if (isTouched && !needsPut(loaded)) return
+    const found = await this.find(id)
+    if (found.kind !== 'live' || !needsPut(found.lifetime)) return
+    const saved: Saved = { id, session: { ...found.session, cookie: session.cookie } }
+    // If another write has come first, it has set the expiry too.
+    await this.#store.put(key, saved, { ...options, ifVersion: found.version }).catch(ignore('ERR_VERSION_CHANGED'))
+  }
+
+  /** A full store may refuse a marker that replaces no session, but a logout must still delete its session. */
+  async end(sessions: readonly { readonly id: string; readonly session: SessionData | undefined }[]): Promise<void> {
+    const operations = sessions.flatMap(({ id, session }): BatchOperation[] => [
+      this.#marker(ENDED + this.#keyOf(id), session),
+      { type: 'del', key: LIVE + this.#keyOf(id) },
+    ])
+    try {
+      await this.#spread(operations)
+    } catch (error) {
+      if (!hasCode(error, 'ERR_MEMORY_FULL')) throw error
+      await this.#spread(operations.filter(({ type }) => type === 'del'))
+      const markers = operations.filter(({ type }) => type === 'put')
+      await this.#spread(markers).catch(ignore('ERR_MEMORY_FULL'))
+    }
+  }
+
+  /** Keeps a generation from returning. As with a logout, a full store must not fail the request for its marker. */
+  async markReplaced(id: string, former: SessionData): Promise<void> {
+    const key = this.#replacedKey(id, generationOf(former) ?? id)
+    await this.#spread([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
+  }
+
+  /** Writes, and waits a short time for all members, because the next request may reach any of them. */
+  async #spread(operations: readonly BatchOperation[]): Promise<void> {
+    const ack = performance.now() < this.#absence.untilMs ? this.#absence.acks : 'all'
+    try {
+      await this.#store.batch(operations, { ack, timeout: SPREAD_MS })
+    } catch (error) {
+      if ((error as HearsayError).code === 'ERR_VERSION_CHANGED') throw error
+      // Without a node in that time, the write gets the usual deadline.
+      if (!hasCode(error, 'ERR_NOT_ACKNOWLEDGED')) await this.#store.batch(operations, this.#deadline)
+      else this.#absence = { acks: error.acks || 1, untilMs: performance.now() + ABSENCE_MS }
+    }
+  }
+
+  /** A marker outlives a session that another node saves within a day, as the other side of a partition may do. */
+  #marker(key: string, session: SessionData | undefined): BatchOperation {
+    const lifetimeMs = Math.max(Math.ceil(session?.cookie.originalMaxAge ?? 0), this.#ttlOf(session))
+    return { type: 'put', key, value: true, ttl: lifetimeMs + DAY_MS }
+  }
+
+  #has(key: string): Promise<boolean> {
+    return this.#store.has(key, this.#deadline)
+  }
+
+  #keyOf(id: string): string {
+    return fitKey(this.#store, String(id), '', ENDED.length)
+  }
+
+  #replacedKey(id: string, generation: string): string {
+    return fitKey(this.#store, REPLACED + JSON.stringify([id, generation]), REPLACED)
+  }
+
+  #ttlOf(session: SessionData | undefined): number {
+    const expires = session?.cookie?.expires
+    return expires ? Math.max(1, new Date(expires).getTime() - Date.now()) : this.#ttlMs
+  }
+}
+
+/** `regenerate` of `@fastify/session` keeps the id, and changes this field. Other sessions do not have it. */
+export function generationOf(session: SessionData): string | undefined {
+  return (session as { __fastifySessionMetadata?: { generation?: string } }).__fastifySessionMetadata?.generation
+}
+
+/** A shorter `maxAge` is ignored, because it may come from a slow request that began before the change. */
+function hasLongerMaxAge({ cookie }: SessionData, stored: Lifetime): boolean {
+  return (cookie.originalMaxAge ?? 0) > stored.maxAgeMs + DRIFT_MS
+}
+
+function isSession(entry: StoreEntry<unknown>): entry is StoreEntry<Saved> {
+  return Boolean((entry.value as Saved | null)?.session?.cookie)
+}
+
+function ignore(code: HearsayError['code']): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasCode(error, code)) throw error
+  }
+}
+
+function hasCode(error: unknown, code: HearsayError['code']): error is HearsayError {
+  return (error as HearsayError | undefined)?.code === code
+}
