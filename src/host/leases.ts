@@ -4,32 +4,27 @@ import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import type { LeaseToken } from '../core/protocol/report.ts'
 import type { Input, LeaseEvent, LeaseHandle, LeaseListener } from '../core/protocol/step.ts'
+import type { WaitingCalls } from './waiting-calls.ts'
 
-/** Neither the numbers of writes nor those of other operations come near. */
-const FIRST_NUMBER: number = 2 ** 51
 /** Tokens in a status. */
 const TOKENS_MAX = 100
 /** The most candidates of one node at a time. */
 const CANDIDATES_MAX = 10_000
 
-interface Caller {
-  readonly listener: LeaseListener
-  /** The host of a client, which news reaches late or not at all; `undefined`: a program in this process. */
-  readonly client: string | undefined
-  readonly name: string
-  /** `undefined` until it holds the lease. */
-  token: number | undefined
-}
-
 export class Leases {
   readonly #step: (input: Input) => void
   readonly #timers: Timers
   readonly #refusal: () => HearsayError | undefined
-  readonly #callers = new Map<number, Caller>()
-  #next = FIRST_NUMBER
+  readonly #calls: WaitingCalls
   #isClosed = false
 
-  constructor(step: (input: Input) => void, timers: Timers, refusal: () => HearsayError | undefined) {
+  constructor(
+    calls: WaitingCalls,
+    step: (input: Input) => void,
+    timers: Timers,
+    refusal: () => HearsayError | undefined,
+  ) {
+    this.#calls = calls
     this.#step = step
     this.#timers = timers
     this.#refusal = refusal
@@ -37,45 +32,39 @@ export class Leases {
 
   /** Leases that callers of this node hold. */
   get heldCount(): number {
-    let count = 0
-    for (const { token } of this.#callers.values()) if (token !== undefined) count++
-    return count
+    return this.#calls.list('lease').filter(([, { token }]) => token !== undefined).length
   }
 
   /** The first leases that callers of this node hold, with their tokens. */
   get tokens(): readonly LeaseToken[] {
     const tokens: LeaseToken[] = []
-    for (const { name, token, client } of this.#callers.values())
+    for (const [, { name, token, client }] of this.#calls.list('lease'))
       if (token !== undefined && tokens.length < TOKENS_MAX) tokens.push({ name, token, client })
     return tokens
   }
 
   /** Never calls the listener before it returns. */
   readonly compete = (name: string, leaseMs: number, listener: LeaseListener, client?: string): LeaseHandle =>
-    this.#begin({ kind: 'compete', op: this.#next++, name, leaseMs }, listener, client)
+    this.#begin(name, listener, client, (op) => ({ kind: 'compete', op, name, leaseMs }))
 
   /** The listener hears which node holds the lease. */
   readonly watch = (name: string, listener: LeaseListener, client?: string): LeaseHandle =>
-    this.#begin({ kind: 'watchLease', op: this.#next++, name }, listener, client)
+    this.#begin(name, listener, client, (op) => ({ kind: 'watchLease', op, name }))
 
-  #begin(
-    input: Extract<Input, { readonly kind: 'compete' | 'watchLease' }>,
-    listener: LeaseListener,
-    client: string | undefined,
-  ): LeaseHandle {
-    const { op, name } = input
+  #begin(name: string, listener: LeaseListener, client: string | undefined, input: (op: number) => Input): LeaseHandle {
     const refusal = this.#refusal() ?? this.#ownRefusal
-    this.#callers.set(op, { listener, client, name, token: undefined })
+    const op = this.#calls.add({ kind: 'lease', listener, client, name, token: undefined })
     if (refusal !== undefined) this.tell(op, refusal)
-    else this.#step(input)
+    else this.#step(input(op))
     const end = (kind: 'resign' | 'abandonLease'): undefined => {
-      if (this.#callers.delete(op)) this.#step({ kind, op })
+      const call = this.#calls.remove('lease', op)
+      if (call !== undefined) this.#step({ kind, op })
     }
     return {
       resign: () => end('resign'),
       abandon: () => end('abandonLease'),
       save: (value): undefined => {
-        if (this.#callers.has(op)) this.#step({ kind: 'saveLease', op, value })
+        if (this.#calls.kindOf(op) === 'lease') this.#step({ kind: 'saveLease', op, value })
       },
     }
   }
@@ -83,18 +72,17 @@ export class Leases {
   get #ownRefusal(): HearsayError | undefined {
     // Voters do not listen to a node that has left, so it could win a lease and not release it.
     if (this.#isClosed) return new HearsayError('ERR_NOT_READY', 'this node is leaving the cluster')
-    const isFull = this.#callers.size >= CANDIDATES_MAX
+    const isFull = this.#calls.counts.lease >= CANDIDATES_MAX
     return isFull ? new HearsayError('ERR_OVERLOADED', 'too many candidates wait at this node') : undefined
   }
 
-  /** Returns whether a candidate has this number. */
-  tell(op: number, event: LeaseEvent | HearsayError): boolean {
-    const caller = this.#callers.get(op)
-    if (caller === undefined) return false
-    if (event instanceof Error || event.kind === 'lost') this.#callers.delete(op)
+  /** Passes an event to its caller after this turn. An error or the loss of the lease ends the call. */
+  tell(op: number, event: LeaseEvent | HearsayError): void {
+    const caller = this.#calls.get('lease', op)
+    if (caller === undefined) return
+    if (event instanceof Error || event.kind === 'lost') this.#calls.remove('lease', op)
     else if (event.kind === 'held') caller.token = event.token
     this.#timers.afterTurn(() => caller.listener(event))
-    return true
   }
 
   /**
@@ -103,8 +91,8 @@ export class Leases {
    */
   close(error: HearsayError): void {
     this.#isClosed = true
-    for (const [op, { listener, client, token }] of [...this.#callers]) {
-      this.#callers.delete(op)
+    for (const [op, { listener, client, token }] of this.#calls.list('lease')) {
+      this.#calls.remove('lease', op)
       if (client === undefined) listener(error)
       this.#step({ kind: client !== undefined && token !== undefined ? 'abandonLease' : 'resign', op })
     }

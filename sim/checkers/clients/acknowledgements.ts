@@ -40,7 +40,6 @@ export function acknowledgements({ nodes, ledger, duplicatedNames }: Scene): Che
       }
       for (const { op, version, acks, isEnough } of repliesIn(effects)) {
         const ack = asked.get(replica)?.get(op)
-        // The reply answers an operation that is not a write.
         if (ack === undefined) continue
         asked.get(replica)?.delete(op)
         if (!replica.coverage.versionVector.covers(version))

@@ -19,11 +19,11 @@ export function lastWrites({ world, nodes, ledger }: Scene): Checker {
   const checker: Checker = {
     id: 'I26',
     rule: 'a node that stops in good order while it is linked first hands its acknowledged writes to another node',
-    handles: { inputs: ['handOver'], effects: ['reply'] },
+    handles: { inputs: ['handOver'], effects: ['done'] },
     stepped({ name, host }, now, input, effects) {
       if (input.kind === 'handOver') began.set(name, { op: input.op, atMs: now.monoMs })
       const { op, atMs: sinceMs = 0 } = began.get(name) ?? {}
-      if (!effects.some((effect) => effect.kind === 'reply' && effect.op === op)) return
+      if (!effects.some((effect) => effect.kind === 'done' && effect.op === op)) return
       began.delete(name)
       const isLinked = host?.members().some(({ linked, status }) => linked && status === 'alive')
       const isTimeUp = now.monoMs - sinceMs >= SHUTDOWN_MS_MAX

@@ -25,7 +25,7 @@ export class VoterLists extends SceneChecker implements Checker {
   readonly rule = 'self-named voters follow the membership, and voters that an operator has named stay'
   readonly handles: Handles = {
     inputs: ['nameVoters', 'autoVoters', 'replaceVoter'],
-    effects: ['election', 'reply', 'refuse'],
+    effects: ['election', 'done', 'refuse'],
   }
   /** The nodes that `voters replace` was to give a seat, which changes a list within one founding. */
   readonly #replacements = new Set<string>()
@@ -44,7 +44,7 @@ export class VoterLists extends SceneChecker implements Checker {
     else if (input.kind === 'autoVoters') this.#begin(idOf(input.op), { kind: 'selfNamed' })
     else if (input.kind === 'replaceVoter') this.#replacements.add(input.next)
     for (const effect of effects) {
-      if (effect.kind === 'reply') this.#end(idOf(effect.op), 'done')
+      if (effect.kind === 'done') this.#end(idOf(effect.op), 'done')
       else if (effect.kind === 'refuse') this.#end(idOf(effect.op), effect.maybeApplied ? 'maybe' : 'refused')
       else if (effect.kind === 'append' && effect.record.kind === 'election' && effect.record.change.kind === 'seats')
         this.#learned(node, effect.record.change.seats)

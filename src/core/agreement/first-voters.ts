@@ -149,7 +149,7 @@ export class FirstVoters {
 
   #end(op: number, refusal: Refusal | undefined): void {
     const { effects } = this.#ports.node
-    if (refusal === undefined) effects.reply({ op, version: { time: 0, origin: '' } })
+    if (refusal === undefined) effects.done(op)
     else effects.refuse(op, refusal.code, refusal.reason, refusal.maybeApplied)
   }
 

@@ -596,7 +596,7 @@ export class Election {
     this.#ownCommands.delete(op)
     this.#calls.delete(op)
     if (ownEnd !== undefined) ownEnd(refusal)
-    else if (refusal === undefined) this.#node.effects.reply({ op, version: { time: 0, origin: '' } })
+    else if (refusal === undefined) this.#node.effects.done(op)
     else this.#node.effects.refuse(op, refusal.code, refusal.reason, refusal.maybeApplied)
   }
 

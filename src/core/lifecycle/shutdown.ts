@@ -59,9 +59,8 @@ export class Shutdown {
   }
 
   #end(): void {
-    const { effects, run } = this.#context
     this.#handOver.end()
-    if (this.#op !== undefined) effects.reply({ op: this.#op, version: { time: 0, origin: run.origin } })
+    if (this.#op !== undefined) this.#context.effects.done(this.#op)
     this.#op = undefined
   }
 

@@ -52,7 +52,7 @@ export class CausalWaits {
         missing.pop()
         last = missing.at(-1)
       }
-      if (last === undefined) this.#effects.reply({ op, version: { time: 0, origin: '' } })
+      if (last === undefined) this.#effects.done(op)
       else if (now.monoMs < untilMs) return true
       else this.#effects.refuse(op, 'ERR_BEHIND', `this node does not have all writes of ${nameOf(last[0])} yet`)
       return false

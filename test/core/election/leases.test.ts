@@ -12,7 +12,7 @@ function voters(): readonly [ReplicaBench, ReplicaBench, ReplicaBench, ReplicaBe
   const benches = cluster(['a', 'b', 'c', 'd'] as const)
   const op = benches[0].command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
   run(500, ...benches)
-  expect(benches[0].replies.map((reply) => reply.op)).toContain(op)
+  expect(benches[0].done).toContain(op)
   return benches
 }
 
@@ -61,7 +61,7 @@ it('grants no lease to another candidate for a lease time after all voters have 
 it('ends the replacement of a voter when the new one votes for this seat, not for one that it had before', () => {
   const [a, b, c, d] = voters()
   const op = a.command({ kind: 'replaceVoter', former: 'c', next: 'd' })
-  const hasEnded = (): boolean => a.replies.some((reply) => reply.op === op)
+  const hasEnded = (): boolean => a.done.includes(op)
   const holder = (): { node: string; stamp: number } | undefined => a.replica.election.seats.holders[2]
   for (let round = 0; holder()?.node === 'c' && round < 100; round++) {
     deliverOnce(a, b, c)
@@ -96,7 +96,8 @@ it.each([0, 1, 2, 3, 4, 5, 6])('has voters when two nodes name them %i messages 
   }
   const second = name(b)
   run(3_000, ...benches)
-  expect([a.replies.some(({ op }) => op === first), b.replies.some(({ op }) => op === second)]).toEqual([true, true])
+  expect(a.done).toContain(first)
+  expect(b.done).toContain(second)
   const op = a.compete('job', LEASE_MS)
   run(1_000, ...benches)
   expect(tokens(a, op)).toHaveLength(1)

@@ -30,9 +30,7 @@ function selfNamed<Names extends readonly string[]>(names: Names, options?: Benc
 function outcomeOf(node: ReplicaBench, command: OperatorCommand, ms: number, nodes: readonly ReplicaBench[]): string {
   const op = node.command(command)
   run(ms, ...nodes)
-  return (
-    node.refusals.find((one) => one.op === op)?.code ?? (node.replies.some((one) => one.op === op) ? 'done' : 'open')
-  )
+  return node.refusals.find((one) => one.op === op)?.code ?? (node.done.includes(op) ? 'done' : 'open')
 }
 
 const set = (names: string): OperatorCommand => ({ kind: 'nameVoters', nodes: [...names], isAgain: false })
@@ -91,10 +89,11 @@ describe('an operator', () => {
     const [d] = restarted([former], false) as [ReplicaBench]
     const op = d.command(set(names))
     run(500, d)
-    expect([...d.replies, ...d.refusals].filter((one) => one.op === op)).toEqual([])
+    expect(d.done).not.toContain(op)
+    expect(d.refusals.filter((one) => one.op === op)).toEqual([])
     linkAll(a, b, c, d)
     run(5_000, a, b, c, d)
-    expect(d.replies.some((one) => one.op === op)).toBe(true)
+    expect(d.done.includes(op)).toBe(true)
     expect([votersOf(a), quorumOf(a)?.isSelfNamed]).toEqual([names, false])
   })
 

@@ -12,7 +12,7 @@ function beginToStop(bench: ReplicaBench): void {
 }
 
 function mayStop(bench: ReplicaBench): boolean {
-  return bench.replies.some(({ op }) => op === OP)
+  return bench.done.includes(OP)
 }
 
 describe('a node that stops', () => {
