@@ -7,14 +7,36 @@
  */
 
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
 import { basename, join, relative, sep } from 'node:path'
-import { build } from 'rolldown'
+import { build, type Plugin } from 'rolldown'
 
 const CHECK = 'node-version'
 const YARGS_FALLBACK = 'mainFilename || process.cwd()'
 const CHECK_FILE = 'scripts/node-version/library.js'
 /** The other entries run in browsers too, and need a store from one of these. */
 const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline', 'sim'])
+
+/**
+ * The library contains a copy of ws, because the package breaks when an application bundles it: esbuild cannot convert its
+ * `require` of built-in modules to an ES module, and Next.js replaces its optional native addons with empty objects.
+ */
+const PACKAGES_BUT_WS = /^(?!ws$)[@\w][\w/-]*$/
+const WITHOUT_WS_ADDONS = {
+  define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
+}
+const BUILTIN_PREFIX = '\0builtin:'
+/** Turns each `require` of a built-in module into an import. */
+const IMPORT_BUILTINS: Plugin = {
+  name: 'import-builtins',
+  transform: (code) =>
+    code.replace(/require\('(\w+)'\)/g, (call, name) =>
+      isBuiltin(name) ? `require(${JSON.stringify(BUILTIN_PREFIX + name)}).default` : call,
+    ),
+  resolveId: (source) => (source.startsWith(BUILTIN_PREFIX) ? source : null),
+  load: (id) =>
+    id.startsWith(BUILTIN_PREFIX) ? `export { default } from 'node:${id.slice(BUILTIN_PREFIX.length)}'` : null,
+}
 
 /** `root` is the folder of the repository. */
 export async function bundleProgram(root: string): Promise<void> {
@@ -59,7 +81,6 @@ export async function bundleProgram(root: string): Promise<void> {
       paths: { [errors]: '../core/errors.js', [msgpackr]: '../client/store/msgpackr.js' },
     },
   })
-  // Bundlers of users must find ws here, so this bundle imports it.
   const library = await build({
     cwd: root,
     input: {
@@ -69,12 +90,14 @@ export async function bundleProgram(root: string): Promise<void> {
       [CHECK]: CHECK_FILE,
     },
     platform: 'node',
-    external: [errors, msgpackr, /^[@\w][\w/-]*$/],
+    external: [errors, msgpackr, PACKAGES_BUT_WS],
+    transform: WITHOUT_WS_ADDONS,
     plugins: [
+      IMPORT_BUILTINS,
       {
         // An old Node.js would refuse the import of a missing name before the check runs.
         name: 'late-crc32',
-        resolveId: (source, importer) => (source === 'node:zlib' && importer !== '\0zlib' ? '\0zlib' : null),
+        resolveId: (source, importer) => (source === 'node:zlib' && !importer?.startsWith('\0') ? '\0zlib' : null),
         load: (id) => (id === '\0zlib' ? "import zlib from 'node:zlib'\nexport const { crc32 } = zlib" : null),
       },
     ],
@@ -83,6 +106,7 @@ export async function bundleProgram(root: string): Promise<void> {
       dir: 'dist/src/library',
       charset: 'ascii',
       comments: false,
+      postBanner: ({ moduleIds }) => licencesOf(moduleIds),
       chunkFileNames: '[name].js',
       paths: { [errors]: '../core/errors.js', [msgpackr]: '../client/store/msgpackr.js' },
     },
@@ -126,7 +150,8 @@ async function bundleCommonJs(root: string): Promise<void> {
     cwd: join(root, 'dist'),
     input: { ...entries, [CHECK]: join(root, CHECK_FILE) },
     platform: 'node',
-    external: [/^[@\w][\w/-]*$/, 'socket.io-adapter'],
+    external: [PACKAGES_BUT_WS, 'socket.io-adapter'],
+    transform: WITHOUT_WS_ADDONS,
     plugins: [
       {
         name: 'types',
@@ -145,6 +170,7 @@ async function bundleCommonJs(root: string): Promise<void> {
       intro: ({ name, isEntry }) => (isEntry && NODE_ENTRIES.has(name) ? `require('./${CHECK}.cjs');` : ''),
       dynamicImportInCjs: false,
       comments: { legal: true, annotation: false, jsdoc: false },
+      postBanner: ({ moduleIds }) => licencesOf(moduleIds),
       entryFileNames: '[name].cjs',
       chunkFileNames: 'chunks/[name].cjs',
     },

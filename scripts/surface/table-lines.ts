@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { envName, type Flag, flagName } from '../../src/cli/command/flags.ts'
+import type { Flag } from '../../src/cli/command/flags.ts'
 import { SYNONYMS } from '../../src/cli/command/synonyms.ts'
 import { operandWords, type Verb } from '../../src/cli/command/verb.ts'
 import { EXIT, EXIT_BY_SIGNAL, EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
@@ -11,6 +11,7 @@ import { DISCOVER_DEFAULT, FAIL_FAST_DEFAULT, QUEUE_MAX_DEFAULT } from '../../sr
 import { ERROR_CODES, HearsayError } from '../../src/core/errors.ts'
 import { errorAnswer } from '../../src/http/http-error.ts'
 import { NODE_SETTINGS } from '../../src/node/node-options.ts'
+import { envName, flagName } from '../../src/node/setting-names.ts'
 import { KNOWN_SCRIPTS } from '../../src/resp/commands/scripts.ts'
 import { COMMANDS } from '../../src/resp/commands/table.ts'
 import { conditionsOf, type Manifest } from './package-entries.ts'

@@ -5,7 +5,7 @@
 
 import cluster from 'node:cluster'
 import { createHash } from 'node:crypto'
-import { type HearsayError, invalidArgument } from '../core/errors.ts'
+import { invalidArgument } from '../core/errors.ts'
 import { takeName } from '../platform/machine-name.ts'
 import type { NodeSettings } from './node-options.ts'
 
@@ -26,11 +26,4 @@ export async function takeWorkersNode({
   if (free !== undefined) return free
   const text = `Another worker of this program runs a node, and without seeds the two would never meet. ${ADVICE}`
   throw invalidArgument(text)
-}
-
-/** Adds the way out to an error that a worker gets because another one runs a node with the same options. */
-export function adviseWorker(error: unknown): unknown {
-  const isTaken = ['ERR_ADDRESS_IN_USE', 'ERR_FOLDER_IN_USE'].includes((error as HearsayError | undefined)?.code ?? '')
-  if (cluster.isWorker && isTaken) (error as HearsayError).message += ` ${ADVICE}`
-  return error
 }

@@ -13,6 +13,8 @@ const COMMIT_FILE = 'dist/src/commit.json'
  * of a clone, and `unknown` if package.json is not next to the code, as in a bundle.
  */
 export function programVersion(): string {
+  // A bundler that converts this module to CommonJS leaves `import.meta` empty.
+  if (!import.meta.url) return 'unknown'
   for (const path of ['../../package.json', '../../../package.json', '../../../../package.json']) {
     const url = new URL(path, import.meta.url)
     const { name, version } = readJson(url)

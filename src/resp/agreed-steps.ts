@@ -130,5 +130,5 @@ function beginWait({ api, clock, startedMs }: RespShared): () => number {
 
 function refusal(error: HearsayError): Reply {
   const effect = error.maybeApplied ? 'the key may have been written' : 'nothing was written'
-  return failure(new RespError(`${errorText(error)}; ${effect}`))
+  return failure(new RespError(`${errorText(error)}; ${effect}`, { cause: error }))
 }

@@ -12,6 +12,8 @@ interface Command {
   readonly args: Args
   /** An argument was longer than the limit, or all of them together. The bytes are not here. */
   readonly isTooLong: boolean
+  /** The length of the argument that exceeded the limit by itself, if there was one. */
+  readonly oversizedBytes?: number | undefined
 }
 
 /** `close`: the connection speaks HTTP, so it gets no answer. */
@@ -60,6 +62,7 @@ export class RequestParser {
   #missing = 0
   #args: Buffer[] = []
   #isTooLong = false
+  #oversizedBytes: number | undefined
   /** Bytes of the arguments so far. */
   #argBytes = 0
   /** The first short arguments of earlier commands, by their place. */
@@ -159,8 +162,9 @@ export class RequestParser {
   }
 
   #take(): Command {
-    const command = { args: this.#args, isTooLong: this.#isTooLong }
+    const command = { args: this.#args, isTooLong: this.#isTooLong, oversizedBytes: this.#oversizedBytes }
     this.#args = []
+    this.#oversizedBytes = undefined
     this.#isTooLong = false
     this.#argBytes = 0
     return command
@@ -184,6 +188,7 @@ export class RequestParser {
       return undefined
     }
     if (length > this.#argBytesMax || this.#argBytes + length > COMMAND_BYTES_MAX) {
+      if (length > this.#argBytesMax) this.#oversizedBytes = length
       this.#isTooLong = true
       this.#skipped = length + 2
       this.#add(EMPTY)

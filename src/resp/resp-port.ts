@@ -1,5 +1,6 @@
 /** The side of a node that Redis clients use. Every node has it, since subscribers at other nodes may ask it. */
 
+import { RepeatedWarnings } from '../access/repeated-warnings.ts'
 import type { ConnectionAccount } from '../budget/connection-account.ts'
 import type { LinkEvents } from '../core/ports.ts'
 import type { Signals } from '../host/messages/signals.ts'
@@ -33,6 +34,7 @@ function createSessions(port: RespPortOptions, channels: Channels): OnConnection
   const shared: RespShared = {
     ...port,
     channels,
+    warnings: new RepeatedWarnings(port.logger, clock),
     spellings: new Map(),
     notices: new KeyNotices(api, channels, options.prefix),
     counts: new PortCounts(clock),

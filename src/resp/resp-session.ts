@@ -25,6 +25,7 @@ import { RespAccess } from './resp-access.ts'
 import { ALLOWED_LOCALLY, errorText, RespError } from './resp-error.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
+import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
 
 /** Replies that may wait for writes. Above it, the session reads no more commands. */
@@ -296,13 +297,13 @@ export class RespSession implements Subscriber, Holder {
       if (this.silence === 'next') this.silence = 'none'
       this.#isRunning = true
       this.#earlierBytes = this.#replies.bytes
-      this.#command(parsed.args, parsed.isTooLong)
+      this.#command(parsed.args, parsed.isTooLong, parsed.oversizedBytes)
       this.#isRunning = false
       this.#messages.resume()
     }
   }
 
-  #command(args: Args, isTooLong: boolean): void {
+  #command(args: Args, isTooLong: boolean, oversizedBytes?: number): void {
     const [word] = args
     const isRepeated = word !== undefined && word === this.#latestWord
     if (!isRepeated) {
@@ -316,7 +317,8 @@ export class RespSession implements Subscriber, Holder {
     const counts = known && this.shared.counts.of(name)
     let isAccepted = false
     try {
-      if (isTooLong) throw new RespError('ERR string exceeds maximum allowed size')
+      if (oversizedBytes !== undefined) throw valueTooLarge(oversizedBytes, this.shared.api.valueBytesMax)
+      if (isTooLong) throw commandTooLarge()
       // The replies of a transaction leave together.
       if (this.#replies.bytes > REPLY_BYTES_MAX) throw new RespError('ERR the replies are larger than 64 MiB')
       const definition = this.#find(name, known, args)
@@ -329,7 +331,7 @@ export class RespSession implements Subscriber, Holder {
         definition.run(this, args)
       } else {
         if (this.#isRequestTooLarge())
-          throw new RespError('ERR the transaction is too large for the memory of this node')
+          throw new SizeRefusal('ERR the transaction is too large for the memory of this node')
         this.transaction.add(args)
         this.writer.simple('QUEUED')
       }
@@ -356,7 +358,15 @@ export class RespSession implements Subscriber, Holder {
   #writeError(writer: ReplyWriter, error: unknown): void {
     const text = errorText(error)
     this.shared.counts.addError(text)
+    this.#warnIfTooLarge(error)
     writer.error(text)
+  }
+
+  #warnIfTooLarge(error: unknown): void {
+    const advice = sizeAdviceFor(error)
+    if (advice === undefined) return
+    const fields = { remote: this.link.remote, reply: errorText(error).replace(`: ${advice}`, '') }
+    this.shared.warnings.warn(advice, fields, `A Redis command was refused for its size: ${advice}`)
   }
 
   /** Throws the reason if the client may not run the command now. */
@@ -442,6 +452,7 @@ export class RespSession implements Subscriber, Holder {
       definition.run(this, args)
     } catch (error) {
       writer.cut(length)
+      this.#warnIfTooLarge(error)
       writer.error(errorText(error))
     }
   }

@@ -1,5 +1,6 @@
 /** The parts that all Redis clients of a node share. */
 
+import type { RepeatedWarnings } from '../access/repeated-warnings.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Clock, Logger, Timers } from '../core/ports.ts'
 import type { HostApi } from '../host/host-api.ts'
@@ -35,6 +36,7 @@ export interface RespShared {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
+  readonly warnings: RepeatedWarnings
   readonly cursors: ScanCursors
   readonly channels: Channels
   /** For the SHA-1 of a script as a client has spelled it, the one by which the port knows the script. */

@@ -3,6 +3,7 @@
 import { type EntryHead, type LiveEntry, withoutValue } from '../core/model/entry.ts'
 import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
+import { SizeRefusal } from './size-refusal.ts'
 
 /** Bytes of the commands between `MULTI` and `EXEC`. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
@@ -56,7 +57,7 @@ export class Transaction {
     const copies = args.map((arg) => Buffer.from(arg))
     this.#queue.bytes += copies.reduce((sum, { length }) => sum + length + WORD_BYTES, 0)
     if (this.#queue.bytes > QUEUED_BYTES_MAX) {
-      throw new RespError('ERR the transaction is too large: more than 64 MiB wait for EXEC')
+      throw new SizeRefusal('ERR the transaction is too large: more than 64 MiB wait for EXEC')
     }
     this.#queue.commands.push(copies)
   }

@@ -5,7 +5,7 @@
 
 import { checkElement } from '../core/model/hidden-key.ts'
 import { type Change, changeSize } from '../core/model/write-request.ts'
-import { RespError } from './resp-error.ts'
+import { SizeRefusal } from './size-refusal.ts'
 
 /** Changes and bytes of one part. A write of the node takes 10,000 and 4 MiB. */
 export const PART_CHANGES = 1_000
@@ -21,7 +21,7 @@ const sizeOf = (change: Change): number => changeSize(change) + ('element' in ch
 
 /** Throws for too many elements, before a command spends memory on reading them. */
 export function checkChangeCount(elements: number): void {
-  if (elements > COMMAND_CHANGES_MAX) throw new RespError(TOO_LARGE)
+  if (elements > COMMAND_CHANGES_MAX) throw new SizeRefusal(TOO_LARGE)
 }
 
 /** `undefined`: the changes make one write. Throws if the node would refuse a part. */
@@ -32,7 +32,7 @@ export function partsOf(changes: readonly Change[]): readonly (readonly Change[]
   const isTooLarge = changes.length > WRITE_CHANGES_MAX || bytes > WRITE_BYTES_MAX
   if (!areDeletes && !(isTooLarge && changes.some((change) => 'element' in change))) return undefined
   if (!areDeletes && (changes.length > COMMAND_CHANGES_MAX || bytes > COMMAND_MIB_MAX * 1024 * 1024))
-    throw new RespError(TOO_LARGE)
+    throw new SizeRefusal(TOO_LARGE)
   const parts: Change[][] = [[]]
   let partBytes = 0
   for (const change of changes) {

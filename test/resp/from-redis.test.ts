@@ -62,7 +62,9 @@ describeTogether('the move from a Redis', () => {
     expect(await move(from, to)).toEqual({
       code: 1,
       stdout: 'Copied 0 values. Others, which stay behind: 3\n',
-      lines: ['hash', 'set', 'text'].map((key) => `${key} stays behind: ERR string exceeds maximum allowed size`),
+      lines: ['hash', 'set', 'text'].map((key) =>
+        expect.stringMatching(`^${key} stays behind: ERR string exceeds maximum allowed size .*raise valueBytesMax`),
+      ),
     })
     const kept = [target.get('text'), target.hget('hash', 'f'), target.smembers('set'), target.ttl('set')]
     expect(await Promise.all(kept)).toEqual(['old', 'old', ['old'], expect.closeTo(1_000, -2)])

@@ -5,7 +5,8 @@
  */
 
 import { Parser } from 'yargs/helpers'
-import { type Flags, flagName } from './flags.ts'
+import { flagName } from '../../node/setting-names.ts'
+import type { Flags } from './flags.ts'
 
 export interface ParsedWords {
   /** The values of each typed flag, in typed order. `--json` has the value `'true'`, and `--no-json` has `false`. */

@@ -4,8 +4,9 @@
  * other programs may set such variables.
  */
 
+import { envName, flagName } from '../../node/setting-names.ts'
 import { DASHBOARD, type Env } from '../io/io.ts'
-import { envName, type Flags, flagName } from './flags.ts'
+import type { Flags } from './flags.ts'
 import { nearest, relatedFlag } from './synonyms.ts'
 import type { Verb } from './verb.ts'
 

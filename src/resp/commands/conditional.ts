@@ -7,6 +7,7 @@ import { runAtomically } from '../atomic-commands.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
+import { valueTooLarge } from '../size-refusal.ts'
 import { at, integerAt, PAIRS, removing, writing } from './definition.ts'
 import { sameExpiry } from './expiry.ts'
 import { type Comparison, comparisonAt, holds, set } from './set.ts'
@@ -14,7 +15,6 @@ import { pairsOf, remove } from './strings.ts'
 
 const EMPTY = Buffer.alloc(0)
 const GET = Buffer.from('get')
-const TOO_LONG = 'ERR string exceeds maximum allowed size'
 
 export const CONDITIONAL: CommandTable = {
   msetnx: { ...writing(-3, createAll), keys: PAIRS },
@@ -74,7 +74,8 @@ function deleteIf(session: RespSession, arg: Buffer, comparison: Comparison): vo
 function append(session: RespSession, args: Args): void {
   const present = session.keys.readText(at(args, 1))
   const value = Buffer.concat([present?.value ?? EMPTY, at(args, 2)])
-  if (value.length > session.shared.api.valueBytesMax) throw new RespError(TOO_LONG)
+  const { valueBytesMax } = session.shared.api
+  if (value.length > valueBytesMax) throw valueTooLarge(value.length, valueBytesMax)
   replace(session, at(args, 1), present, value)
 }
 
@@ -88,7 +89,8 @@ function setRange(session: RespSession, args: Args): void {
     session.writer.integer(value.length)
     return
   }
-  if (from + part.length > session.shared.api.valueBytesMax) throw new RespError(TOO_LONG)
+  const { valueBytesMax } = session.shared.api
+  if (from + part.length > valueBytesMax) throw valueTooLarge(from + part.length, valueBytesMax)
   const next = Buffer.alloc(Math.max(value.length, from + part.length))
   next.set(value)
   next.set(part, from)

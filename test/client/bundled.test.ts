@@ -1,0 +1,31 @@
+/** The built client works inside the bundle of an application, far from any node_modules. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build } from 'rolldown'
+import { expect, it } from 'vitest'
+import { scratchFolder } from '../suites/cleanup.ts'
+import { ROOT } from '../suites/doc-page.ts'
+import { startNode } from '../suites/nodes.ts'
+import { spawnProgram } from '../suites/programs.ts'
+
+it.each([
+  ['library/client.js', 'esm', 'bundle.mjs'],
+  ['commonjs/client.cjs', 'cjs', 'bundle.cjs'],
+] as const)('writes from a minified bundle of %s', async (entry, format, name) => {
+  const node = await startNode()
+  const file = join(scratchFolder(), name)
+  // Like esbuild, this gives an ES module no `require`.
+  const output = { file, format, minify: true, polyfillRequire: false }
+  await build({ input: join(ROOT, 'dist/src', entry), platform: 'node', output })
+  expect(readFileSync(file, 'utf8').match(/bufferutil|utf-8-validate|createRequire/)?.[0]).toBeUndefined()
+  const program = `import { connect } from '${pathToFileURL(file)}'
+    const kv = connect('${node.url}')
+    await kv.put('note', 'x'.repeat(500))
+    await kv.close()`
+  const { ended, stderr } = spawnProgram(process.execPath, ['--input-type=module', '-e', program])
+  await ended
+  expect(stderr.text).toBe('')
+  expect(await node.get('note')).toHaveLength(500)
+})
