@@ -1,0 +1,3 @@
+<template>
+  <a href="/">Count a visit</a>
+</template>
