@@ -8,24 +8,19 @@
  */
 
 import { HearsayError } from '../core/errors.ts'
-import { generationOf, type SessionData, type StoredSessions } from './stored-sessions.ts'
+import { generationOf, type Session, type StoredSessions } from './stored-sessions.ts'
 
 const SAVE_ATTEMPTS_MAX = 4
 /** Far more than a save has, so that a burst of saves cannot starve a login. */
 const REGENERATION_ATTEMPTS_MAX = 64
 
 /** Rejects with the code `ENOENT` if the stored session is missing, or its generation is not `expected`. */
-export function compareAndSet(
-  sessions: StoredSessions,
-  id: string,
-  expected: string,
-  session: SessionData,
-): Promise<void> {
+export function compareAndSet(sessions: StoredSessions, id: string, expected: string, session: Session): Promise<void> {
   const write = hasGeneration(session, id, expected) ? save : regenerate
   return write(sessions, id, expected, session)
 }
 
-async function save(sessions: StoredSessions, id: string, expected: string, session: SessionData): Promise<void> {
+async function save(sessions: StoredSessions, id: string, expected: string, session: Session): Promise<void> {
   for (let attempts = 0; ; attempts++) {
     const found = await sessions.find(id)
     if (found.kind !== 'live' || !hasGeneration(found.session, id, expected)) throw sessionGone()
@@ -41,7 +36,7 @@ async function save(sessions: StoredSessions, id: string, expected: string, sess
   }
 }
 
-async function regenerate(sessions: StoredSessions, id: string, expected: string, session: SessionData): Promise<void> {
+async function regenerate(sessions: StoredSessions, id: string, expected: string, session: Session): Promise<void> {
   let found = await sessions.find(id)
   for (let attempts = 0; attempts < REGENERATION_ATTEMPTS_MAX; attempts++) {
     if (found.kind !== 'live' || !hasGeneration(found.session, id, expected)) throw sessionGone()
@@ -57,13 +52,13 @@ async function regenerate(sessions: StoredSessions, id: string, expected: string
   )
 }
 
-function hasGeneration(session: SessionData, id: string, generation: string): boolean {
+function hasGeneration(session: Session, id: string, generation: string): boolean {
   return (generationOf(session) ?? id) === generation
 }
 
 /** The session as JSON, without the times that change with every request. */
-function contentOf(session: SessionData): string {
-  const cookie: SessionData['cookie'] = JSON.parse(JSON.stringify(session.cookie))
+function contentOf(session: Session): string {
+  const cookie: Session['cookie'] = JSON.parse(JSON.stringify(session.cookie))
   return JSON.stringify({
     ...session,
     cookie: { ...cookie, expires: Boolean(cookie.expires), originalExpires: undefined },

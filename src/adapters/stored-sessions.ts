@@ -30,14 +30,14 @@ const ABSENCE_MS = 10_000
 const DRIFT_MS = 1_000
 
 /** What the sessions of Express and Fastify have in common. */
-export interface SessionData {
+export interface Session {
   readonly cookie: { originalMaxAge: number | null; expires?: Date | null | undefined }
 }
 
 /** The key may be a digest, so the value includes the id. */
 interface Saved {
   readonly id: string
-  readonly session: SessionData
+  readonly session: Session
 }
 
 /** What a renewal needs to know about the stored session. */
@@ -48,13 +48,13 @@ export interface Lifetime {
 
 interface LiveSession {
   readonly kind: 'live'
-  readonly session: SessionData
+  readonly session: Session
   readonly version: Version
   readonly lifetime: Lifetime
 }
 
 /** `ended`: a marker hides the session, if there is one. */
-type Lookup = LiveSession | { readonly kind: 'missing' | 'ended'; readonly session?: SessionData }
+type Lookup = LiveSession | { readonly kind: 'missing' | 'ended'; readonly session?: Session }
 
 interface Settings {
   readonly deadline: CallOptions
@@ -117,7 +117,7 @@ export class StoredSessions {
   }
 
   /** Resolves with `false`, and writes nothing, if the stored session no longer has the version `ifVersion`. */
-  async save(id: string, session: SessionData, ifVersion?: Version): Promise<boolean> {
+  async save(id: string, session: Session, ifVersion?: Version): Promise<boolean> {
     const key = LIVE + this.#keyOf(id)
     try {
       await this.#spread([{ type: 'put', key, value: { id, session }, ttl: this.#ttlOf(session), ifVersion }])
@@ -129,14 +129,14 @@ export class StoredSessions {
   }
 
   /** The limit of half a lifetime keeps a session in use from expiring, however large `touchAfter` is. */
-  needsRenewal(session: SessionData, stored: Lifetime): boolean {
+  needsRenewal(session: Session, stored: Lifetime): boolean {
     const ttlMs = this.#ttlOf(session)
     const shiftMs = Math.abs(Date.now() + ttlMs - stored.expiresAt)
     return hasLongerMaxAge(session, stored) || shiftMs >= Math.min(this.#touchAfterMs, ttlMs / 2)
   }
 
   /** Stores the expiry and a longer `maxAge` of the cookie. `loaded`: the lifetime that the request has read. */
-  async renew(id: string, session: SessionData, loaded: Lifetime): Promise<void> {
+  async renew(id: string, session: Session, loaded: Lifetime): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
     // A cluster refuses its first touch while a member is away.
@@ -155,7 +155,7 @@ export class StoredSessions {
   }
 
   /** A full store may refuse a marker that replaces no session, but a logout must still delete its session. */
-  async end(sessions: readonly { readonly id: string; readonly session: SessionData | undefined }[]): Promise<void> {
+  async end(sessions: readonly { readonly id: string; readonly session: Session | undefined }[]): Promise<void> {
     const operations = sessions.flatMap(({ id, session }): BatchOperation[] => [
       this.#marker(ENDED + this.#keyOf(id), session),
       { type: 'del', key: LIVE + this.#keyOf(id) },
@@ -171,7 +171,7 @@ export class StoredSessions {
   }
 
   /** Keeps a generation from returning. As with a logout, a full store must not fail the request for its marker. */
-  async markReplaced(id: string, former: SessionData): Promise<void> {
+  async markReplaced(id: string, former: Session): Promise<void> {
     const key = this.#replacedKey(id, generationOf(former) ?? id)
     await this.#spread([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
   }
@@ -190,7 +190,7 @@ export class StoredSessions {
   }
 
   /** A marker outlives a session that another node saves within a day, as the other side of a partition may do. */
-  #marker(key: string, session: SessionData | undefined): BatchOperation {
+  #marker(key: string, session: Session | undefined): BatchOperation {
     const lifetimeMs = Math.max(Math.ceil(session?.cookie.originalMaxAge ?? 0), this.#ttlOf(session))
     return { type: 'put', key, value: true, ttl: lifetimeMs + DAY_MS }
   }
@@ -207,19 +207,19 @@ export class StoredSessions {
     return fitKey(this.#store, REPLACED + JSON.stringify([id, generation]), REPLACED)
   }
 
-  #ttlOf(session: SessionData | undefined): number {
+  #ttlOf(session: Session | undefined): number {
     const expires = session?.cookie?.expires
     return expires ? Math.max(1, new Date(expires).getTime() - Date.now()) : this.#ttlMs
   }
 }
 
 /** `regenerate` of `@fastify/session` keeps the id, and changes this field. Other sessions do not have it. */
-export function generationOf(session: SessionData): string | undefined {
+export function generationOf(session: Session): string | undefined {
   return (session as { __fastifySessionMetadata?: { generation?: string } }).__fastifySessionMetadata?.generation
 }
 
 /** A shorter `maxAge` is ignored, because it may come from a slow request that began before the change. */
-function hasLongerMaxAge({ cookie }: SessionData, stored: Lifetime): boolean {
+function hasLongerMaxAge({ cookie }: Session, stored: Lifetime): boolean {
   return (cookie.originalMaxAge ?? 0) > stored.maxAgeMs + DRIFT_MS
 }
 
