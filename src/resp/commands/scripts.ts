@@ -11,7 +11,7 @@ import { NOT_AN_INTEGER, RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { unknownSubcommand } from './connection.ts'
 import { add, COUNTER, checkSum } from './counters.ts'
-import { at, integerAt, optionAt, type Script } from './definition.ts'
+import { at, floatAt, integerAt, optionAt, type Script } from './definition.ts'
 import { keyFor } from './elements.ts'
 import { expiryOf, NO_EXPIRY, NO_KEY } from './expiry.ts'
 import { LOCK_SCRIPTS, plainSpelling } from './lock-scripts.ts'
@@ -57,12 +57,12 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
     count(session, key, 1, windowMs, over > 0 ? renewedMs : undefined)
   },
   '4c7d9ef62b3d4f8efd8d11d5d2fd1a56b1e723bc'(session, key) {
-    replyPair(session.writer, numberAt(session, key), Math.max(0, expiryOf(session, session.keys.readText(key))))
+    replyIntegers(session.writer, numberAt(session, key), Math.max(0, expiryOf(session, session.keys.readText(key))))
   },
   c43d1245d5500bac51b51a1703d337401846a9fc(session, key, args) {
     const ttlMs = expiryOf(session, session.keys.readText(key))
     const present = numberAt(session, key)
-    if (present <= 0) replyPair(session.writer, present, Math.max(0, ttlMs))
+    if (present <= 0) replyIntegers(session.writer, present, Math.max(0, ttlMs))
     else count(session, key, -1, undefined, ttlMs === NO_EXPIRY ? integerAt(args, 0) : undefined)
   },
   // limits, the library behind Flask-Limiter and SlowAPI: counts some hits in a fixed window.
@@ -70,6 +70,13 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
     const changes = additionTo(session, key, integerAt(args, 1), 1_000 * integerAt(args, 0))
     session.write(changes, (writer, { results: [sum] = [] }) => writer.integer(Number(sum)))
   },
+  // Better Auth: counts one call in a fixed window. This is the hash of its `plainSpelling`.
+  '2780abec6e1ce30ab4950f2f6495233d3d37537f'(session, key, args) {
+    const changes = additionTo(session, key, 1, 1_000 * integerAt(args, 0))
+    session.write(changes, (writer, { results: [sum] = [] }) => writer.integer(Number(sum)))
+  },
+  // @nest-lab/throttler-storage-redis, for the throttler of NestJS.
+  f1e0da9c495676ab6904eb80db1f2811d5347f58: throttle,
   // django-redis: adds to a number, the first only if it is there.
   f4a7da3e5d8ea3b46642af08427151cae0190400(session, key, args) {
     if (session.keys.read(key) === undefined) session.writer.null()
@@ -83,6 +90,8 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
   '0ac91c2441693ed2eff8962098e732d5260e19c7': flushTagged,
   ...LOCK_SCRIPTS,
 }
+
+const SCRIPTS_WITH_SEVERAL_KEYS: readonly Script[] = [flushTagged, throttle]
 
 const ONE = new Uint8Array(Buffer.from('1'))
 
@@ -105,7 +114,8 @@ function running(
       const script = scriptOf(session, at(args, 1))
       if (script === undefined) throw new RespError(refusal)
       const count = integerAt(args, 2)
-      if (count < 1 || count > args.length - 3 || (count > 1 && script !== flushTagged))
+      const keysMax = SCRIPTS_WITH_SEVERAL_KEYS.includes(script) ? args.length - 3 : Math.min(1, args.length - 3)
+      if (count < 1 || count > keysMax)
         throw new RespError('ERR this script takes one key: nodes agree on each key by itself')
       script(session, at(args, 3), args.slice(3 + count), args.slice(3, 3 + count))
     },
@@ -147,6 +157,39 @@ function manage(session: RespSession, args: Args): void {
   else throw unknownSubcommand('SCRIPT', at(args, 1))
 }
 
+/**
+ * Counts one call, and blocks its client for a time once the count exceeds the limit. Replies with the count, the time left
+ * in the window, whether the client is blocked, and the time left of the block.
+ */
+function throttle(session: RespSession, hitsKey: Buffer, args: Args, keys: Args): void {
+  if (keys.length !== 2) throw new RespError('ERR this script takes two keys')
+  const windowMs = integerAt(args, 1)
+  const limit = floatAt(args, 2)
+  const blockMs = integerAt(args, 3)
+  const blockKey = session.keys.keyOf(at(keys, 1))
+  const windowLeftMs = expiryOf(session, session.keys.readText(hitsKey))
+  const blockLeftMs = expiryOf(session, session.keys.readText(at(keys, 1)))
+  if (blockLeftMs === NO_EXPIRY) {
+    // The library lifts a block that would never end, and begins a new window.
+    const firstHit: Change = { kind: 'put', key: session.keys.keyOf(hitsKey, true), value: ONE, ttlMs: windowMs }
+    session.write([{ kind: 'delete', key: blockKey }, firstHit], (writer) =>
+      replyIntegers(writer, 1, windowMs, 0, NO_EXPIRY),
+    )
+    return
+  }
+  // A window of 0 ends at once here, whereas `additionTo` would keep it for ever.
+  const ttlMs = Math.max(1, windowMs)
+  const changes = additionTo(session, hitsKey, 1, ttlMs, windowLeftMs === NO_EXPIRY ? ttlMs : undefined)
+  const beginsBlock = blockLeftMs <= 0 && numberAt(session, hitsKey) + 1 > limit
+  if (beginsBlock && blockMs <= 0) throw new RespError("ERR invalid expire time in 'set' command")
+  if (beginsBlock) changes.push({ kind: 'put', key: blockKey, value: ONE, ttlMs: blockMs })
+  const blockedMs = beginsBlock ? blockMs : Math.max(0, blockLeftMs)
+  const leftMs = windowLeftMs > 0 ? windowLeftMs : windowMs
+  session.write(changes, (writer, { results: [sum] = [] }) =>
+    replyIntegers(writer, Number(sum), leftMs, Number(blockedMs > 0), blockedMs),
+  )
+}
+
 /** Adds to a counter as `additionTo` describes, and replies the sum and the time that is left. */
 function count(session: RespSession, arg: Buffer, by: number, windowMs?: number, renewedMs?: number): void {
   replyCount(session, arg, additionTo(session, arg, by, windowMs, renewedMs))
@@ -167,7 +210,7 @@ function additionTo(session: RespSession, arg: Buffer, by: number, windowMs?: nu
 
 function replyCount(session: RespSession, arg: Buffer, changes: readonly Change[], known?: number): void {
   let leftMs = NO_KEY
-  session.write(changes, (writer, { results: [sum] = [] }) => replyPair(writer, known ?? Number(sum), leftMs))
+  session.write(changes, (writer, { results: [sum] = [] }) => replyIntegers(writer, known ?? Number(sum), leftMs))
   // The write shows at once, and its reply comes later.
   leftMs = expiryOf(session, session.keys.read(arg))
 }
@@ -176,8 +219,7 @@ function numberAt(session: RespSession, arg: Buffer): number {
   return Number(Buffer.from(session.keys.readText(arg)?.value ?? '0').toString())
 }
 
-function replyPair(writer: ReplyWriter, one: number, other: number): void {
-  writer.array(2)
-  writer.integer(one)
-  writer.integer(other)
+function replyIntegers(writer: ReplyWriter, ...integers: readonly number[]): void {
+  writer.array(integers.length)
+  for (const integer of integers) writer.integer(integer)
 }
