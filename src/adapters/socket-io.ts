@@ -17,16 +17,18 @@ import {
   type ClusterMessage,
   type ClusterResponse,
 } from 'socket.io-adapter'
+import { inCallerContext } from '../client/calls/caller-context.ts'
 import { bytes } from '../client/codecs/codec.ts'
+import type { ByteMessage } from '../client/store/byte-store.ts'
 import { msgpack } from '../client/store/msgpack-codec.ts'
-import type { Store, Subscription } from '../client/store/store.ts'
+import type { Store } from '../client/store/store.ts'
+import { ChannelRouter } from './channel-router.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
+import { subscriberOf } from './store-settings.ts'
 
 export type { OutageOptions }
 
-/** Pause before an adapter subscribes again, for example while its node has an older version. */
-const RETRY_MS = 5_000
 /** An adapter that closes without a connection waits so long for one. */
 const GOODBYE_MS = 1_000
 
@@ -43,9 +45,10 @@ export function createAdapter(
 ): (namespace: { readonly name: string }) => ClusterAdapter {
   const channels = store.sub('socket.io', bytes)
   const breaker = new CircuitBreaker(channels, options.timeout)
+  const router = new ChannelRouter(subscriberOf(channels), '/')
   // socket.io calls it with `new`, so it is no arrow function.
   return function adapterOf(namespace) {
-    return new HearsayAdapter(namespace, channels, breaker, options)
+    return new HearsayAdapter(namespace, channels, router, breaker, options)
   }
 }
 
@@ -53,8 +56,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   readonly #store: Store<Uint8Array>
   readonly #breaker: CircuitBreaker
   readonly #channel: string
-  #messages: Subscription<Uint8Array> | undefined
-  #retry: NodeJS.Timeout | undefined
+  readonly #stopListening: () => void
   #isClosed = false
   #hasWarned = false
   #lastPublished: Promise<unknown> = Promise.resolve()
@@ -62,6 +64,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   constructor(
     namespace: { readonly name: string },
     store: Store<Uint8Array>,
+    router: ChannelRouter,
     breaker: CircuitBreaker,
     options: ClusterAdapterOptions,
   ) {
@@ -69,19 +72,31 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     this.#store = store
     this.#breaker = breaker
     this.#channel = fitKey(store, `${namespace.name}#`, '/', this.uid.length)
+    this.#stopListening = router.listen(this.#channel, [this.#channel, this.#channel + this.uid], {
+      begun: inCallerContext(() => this.#greet()),
+      gap: inCallerContext(() => this.#recoverFromGap()),
+      push: inCallerContext((message) => this.#receive(message)),
+    })
   }
 
-  override init(): void {
-    void this.#listen()
-  }
+  /** socket.io calls this only since 4.8.2, so the constructor does the work. */
+  override init(): void {}
 
   /** Resolves when the other servers have been told, so that the store may close. */
   override async close(): Promise<void> {
     this.#isClosed = true
     super.close()
-    clearTimeout(this.#retry)
-    await this.#messages?.return()
+    this.#stopListening()
     await this.#lastPublished
+  }
+
+  override broadcastWithAck(
+    packet: unknown,
+    options: BroadcastOptions,
+    onClientCount: (count: number) => void,
+    ack: (...answer: unknown[]) => void,
+  ): void {
+    super.broadcastWithAck(packet, options, inCallerContext(onClientCount), inCallerContext(ack))
   }
 
   override fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
@@ -136,22 +151,9 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     this.#hasWarned = true
   }
 
-  async #listen(): Promise<void> {
-    try {
-      this.#messages = this.#store.subscribe(this.#channel)
-      // An error of `ready` also ends the loop below.
-      this.#messages.ready.then(() => this.#greet()).catch(() => {})
-      for await (const event of this.#messages) {
-        if (event.type === 'message') this.#receive(event.channel, event.value)
-        else {
-          this.#report('this server may have missed messages')
-          this.#greet()
-        }
-      }
-    } catch (error) {
-      process.emitWarning(error as Error)
-      this.#retry = setTimeout(() => this.#listen(), RETRY_MS)
-    }
+  #recoverFromGap(): void {
+    this.#report('this server may have missed messages')
+    this.#greet()
   }
 
   /** Asks the other servers to answer. */
@@ -159,12 +161,10 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     if (!this.#isClosed) super.init()
   }
 
-  /** The prefix also brings the answers to other servers, and namespaces such as `/chat#2`. */
-  #receive(channel: string, payload: Uint8Array): void {
-    if (channel !== this.#channel && channel !== this.#channel + this.uid) return
+  #receive({ channel, payload }: ByteMessage): void {
     try {
       const message = decode(payload)
-      // An error of the program's own listeners must not end the subscription.
+      // An error of the program's own listeners must not be taken for a malformed message.
       queueMicrotask(() => this.onMessage(message))
     } catch (error) {
       process.emitWarning(`socket.io: dropped a message on ${channel}, which no server has sent: ${error}`)

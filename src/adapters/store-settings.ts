@@ -43,6 +43,24 @@ export function entryReaderOf(store: Pick<Store<unknown>, 'getEntry'>): StorePar
   return partsOf(store)?.getEntries ?? ((keys, options) => Promise.all(keys.map((key) => getEntry(key, options))))
 }
 
+/** Returns a function that passes messages on without the queue of a subscription, which drops some of a large burst. */
+export function subscriberOf(store: Pick<Store<Uint8Array>, 'subscribe'>): StoreParts['subscribe'] {
+  const throughQueue: StoreParts['subscribe'] = (prefix, sink, fail) => {
+    const events = store.subscribe(prefix)
+    const read = async (): Promise<void> => {
+      await events.ready
+      sink.begun()
+      for await (const event of events) {
+        if (event.type === 'gap') sink.gap()
+        else sink.push({ channel: event.channel, payload: event.value })
+      }
+    }
+    read().catch(fail)
+    return () => void events.return()
+  }
+  return partsOf(store)?.subscribe ?? throughQueue
+}
+
 function partsOf(store: object): StoreParts | undefined {
   return (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS]
 }

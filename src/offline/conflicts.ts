@@ -1,5 +1,6 @@
 /** The application hears of each conflict and of each fault here, or else the console does. It may merge two values. */
 
+import { inCallerContext } from '../client/calls/caller-context.ts'
 import type { KeyPrefix } from '../client/calls/key-prefix.ts'
 import type { Codec } from '../client/codecs/codec.ts'
 import { type ErrorCode, HearsayError } from '../core/errors.ts'
@@ -30,8 +31,15 @@ export class Conflicts {
     prefix: KeyPrefix,
     done: (id: NoteId | undefined) => void,
   ) {
-    this.#options = options
-    this.#codec = codec
+    const { merge, onConflict, onError } = options
+    // A change can outlive the process that made it, so these run in the context in which the mirror was opened.
+    this.#options = {
+      ...options,
+      merge: merge && inCallerContext(merge.bind(options)),
+      onConflict: onConflict && inCallerContext(onConflict),
+      onError: onError && inCallerContext(onError),
+    }
+    this.#codec = { ...codec, encode: inCallerContext(codec.encode), decode: inCallerContext(codec.decode) }
     this.#prefix = prefix
     this.#done = done
   }

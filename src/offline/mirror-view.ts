@@ -3,6 +3,7 @@
  * asks for it, and stays the same object until it changes. Values end by themselves, without a connection too.
  */
 
+import { inCallerContext } from '../client/calls/caller-context.ts'
 import type { Clock, Timers } from '../core/ports.ts'
 
 /** The longest time that a timer waits for the end of a value, ms. */
@@ -17,7 +18,8 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   readonly #timers: Pick<Timers, 'after'>
   readonly #shown = new Map<string, Uint8Array>()
   readonly #decoded = new WeakMap<Uint8Array, V | undefined>()
-  readonly #listeners = new Set<(key: string) => void>()
+  /** Each listener, and the function that calls it in the context of its `subscribe`. */
+  readonly #listeners = new Map<(key: string) => void, (key: string) => void>()
   /** The keys of which listeners have not heard yet. */
   #news: string[] = []
   /** Key → when its value ends, monotonic ms. */
@@ -74,7 +76,7 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   }
 
   readonly subscribe = (listener: (key: string) => void): (() => void) => {
-    this.#listeners.add(listener)
+    this.#listeners.set(listener, inCallerContext(listener))
     return () => this.#listeners.delete(listener)
   }
 
@@ -102,8 +104,8 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     const news = this.#news
     this.#news = []
     for (const key of news)
-      for (const listener of [...this.#listeners])
-        if (this.#listeners.has(listener)) void new Promise((resolve) => resolve(listener(key)))
+      for (const [listener, call] of [...this.#listeners])
+        if (this.#listeners.has(listener)) void new Promise((resolve) => resolve(call(key)))
   }
 
   *#each<T>(pick: (key: string, value: V) => T): Generator<T, undefined> {

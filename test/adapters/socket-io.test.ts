@@ -1,5 +1,6 @@
 /** `hearsay/socket.io` makes one of the socket.io servers at several nodes. */
 
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { Server } from 'socket.io'
@@ -101,6 +102,47 @@ describe('hearsay/socket.io', () => {
     await until('the browser is in the room', async () => (await one.server.in('blue').fetchSockets()).length === 1)
     two.server.on('ping', (answer) => answer('pong'))
     expect(await one.server.serverSideEmitWithAck('ping')).toEqual(['pong'])
+  })
+
+  it('finds the other servers without a call of `init`, which socket.io makes only since 4.8.2', async () => {
+    await serve(node)
+    const adapter = createAdapter(client)(new Server().of('/'))
+    atEnd(() => adapter.close())
+    await expect.poll(() => adapter.serverCount()).toBe(2)
+  })
+
+  it("works on an application's wrapper of a store", async () => {
+    await serve(node)
+    const hidingSymbols: ProxyHandler<object> = {
+      get: (store, name) => (typeof name === 'symbol' ? undefined : Reflect.get(store, name).bind(store)),
+    }
+    const sub = (prefix: string, codec: never) => new Proxy(client.sub(prefix, codec), hidingSymbols)
+    const { server } = await serve({ sub } as never)
+    await expect.poll(() => server.of('/').adapter.serverCount()).toBe(2)
+  })
+
+  it('serves more namespaces than a client has subscriptions, also after one has closed', async () => {
+    const [one, two] = await servePair()
+    const names = Array.from({ length: 300 }, (_, index) => `/customer-${index}`)
+    const heard: string[] = []
+    for (const name of names) two.server.of(name).on('news', () => heard.push(name))
+    await two.server.of('/closed').adapter.close()
+    await expect.poll(() => one.server.of('/customer-299').adapter.serverCount()).toBe(2)
+    for (const name of names) one.server.of(name).serverSideEmit('news')
+    await expect.poll(() => heard).toEqual(names)
+  })
+
+  it('calls acknowledgements in the async context of their emit', async () => {
+    const [one, two] = await servePair()
+    const { socket } = await two.join()
+    socket.on('question', (answer) => answer())
+    two.server.on('question', (answer) => answer())
+    const user = new AsyncLocalStorage<string>()
+    const userAfter = (emit: (ack: () => void) => void): Promise<unknown> =>
+      new Promise((resolve) => user.run('ada', emit, () => resolve(user.getStore())))
+    expect(await userAfter((ack) => one.server.timeout(600_000).emit('question', ack))).toBe('ada')
+    expect(await userAfter((ack) => one.server.serverSideEmit('question', ack))).toBe('ada')
+    user.disable()
   })
 
   it('does not wait for a server that has stopped', async () => {

@@ -6,6 +6,7 @@
 import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
 import { checkOptionNames } from '../../client/calls/call-options.ts'
+import { inCallerContext } from '../../client/calls/caller-context.ts'
 import { bytes } from '../../client/codecs/codec.ts'
 import type { Store } from '../../client/store/store.ts'
 import { storePartsOf } from '../../client/store/store-parts.ts'
@@ -47,6 +48,8 @@ export class HearsayProvider extends Y.AbstractConnector {
   readonly #mirrorClosed: Promise<HearsayError> | undefined
   readonly #ownsAwareness: boolean
   readonly #reported = new Set<string>()
+  /** Listeners run in the context in which the provider was created. */
+  readonly #emit = inCallerContext((name: string, args: unknown[]) => this.emit<string>(name, args))
   #state: State = { kind: 'disconnected' }
   /** What the latest events have told. */
   #toldStatus: ProviderStatus = 'disconnected'
@@ -76,7 +79,9 @@ export class HearsayProvider extends Y.AbstractConnector {
     // A program that never waits for the sync learns of a failure by the event `error`.
     this.whenSynced.catch(() => {})
     const events = {
-      synced: (isSynced: boolean) => (isSynced ? this.#connected() : this.#enter({ kind: 'connecting' })),
+      synced: inCallerContext((isSynced: boolean) =>
+        isSynced ? this.#connected() : this.#enter({ kind: 'connecting' }),
+      ),
       // An edit gets here from inside its transaction, where listeners must not run.
       changed: () => queueMicrotask(() => this.#tellSaved()),
       written: () => this.#reported.clear(),
@@ -247,7 +252,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     ...args: Parameters<ProviderEvents[Name]>
   ): void {
     try {
-      this.emit<string>(name, args)
+      this.#emit(name, args)
     } catch (cause) {
       this.#report(listenerError(`a listener of "${name}"`, cause))
     }
@@ -259,7 +264,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     if (this.#reported.size >= REPORTED_MAX) this.#reported.clear()
     this.#reported.add(error.message)
     queueMicrotask(() => {
-      if (this._observers.has('error')) this.emit('error', [error])
+      if (this._observers.has('error')) this.#emit('error', [error])
       // biome-ignore lint/suspicious/noConsole: without a listener, a browser has no other place for the error.
       else console.warn('hearsay/yjs:', error)
     })

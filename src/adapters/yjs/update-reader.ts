@@ -1,6 +1,7 @@
 /** Applies stored updates to the document. No update and no observer of the application can make it throw. */
 
 import * as Y from 'yjs'
+import { inCallerContext } from '../../client/calls/caller-context.ts'
 import { HearsayError } from '../../core/errors.ts'
 import type { StoreChanges, StoredUpdate, StoredUpdates } from './stored-updates.ts'
 
@@ -16,6 +17,8 @@ export class UpdateReader {
   readonly #options: ReaderOptions
   /** Stored updates that the document has not got yet. */
   readonly #unapplied = new Set<StoredUpdate>()
+  /** Observers of the document run in the context in which the provider was created. */
+  readonly #transact = inCallerContext(Y.transact)
 
   constructor(options: ReaderOptions) {
     this.#options = options
@@ -33,7 +36,7 @@ export class UpdateReader {
     if (updates.length === 0) return
     this.#unapplied.clear()
     try {
-      Y.transact(doc, () => stored.applyTo(doc, updates), origin, false)
+      this.#transact(doc, () => stored.applyTo(doc, updates), origin, false)
     } catch (cause) {
       // If a listener of `update` throws, Yjs never ends the transaction, and tells nobody of any later edit.
       doc._transaction = null

@@ -6,6 +6,7 @@ import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
 import { abortedError, checkCallOptions, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
+import { inCallerContext } from '../calls/caller-context.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { HeldLease } from './held-lease.ts'
 import type { Elections, Lease, LeaseHolder, LeaseOptions } from './lease.ts'
@@ -242,7 +243,7 @@ function acquireLease<V>(
     /** The latest reason to wait. */
     let news: Waiting | undefined
     let isOver = false
-    const hear: LeaseListener = (event) => {
+    const hear: LeaseListener = inCallerContext((event) => {
       if (lease !== undefined) lease.hear(event)
       else if (event instanceof HearsayError) {
         const waitsForVoters = onNoVoters !== undefined || noVoters !== undefined
@@ -259,7 +260,7 @@ function acquireLease<V>(
         lease = new HeldLease(source, codec, name, handle, event)
         resolve(lease)
       }
-    }
+    })
     let handle = source.compete(name, leaseMs, hear)
     const fail = (error: HearsayError): void => {
       end()

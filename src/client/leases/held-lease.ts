@@ -5,6 +5,7 @@ import { HearsayError } from '../../core/errors.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import type { LeaseEvent, LeaseHandle } from '../../core/protocol/step.ts'
 import { failedCall } from '../calls/call-promise.ts'
+import { inCallerContext } from '../calls/caller-context.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { Lease } from './lease.ts'
 import type { LeaseSource } from './lease-source.ts'
@@ -20,6 +21,8 @@ export class HeldLease<V> implements Lease<V> {
   readonly #codec: Codec<V>
   readonly #handle: LeaseHandle
   readonly #controller = new AbortController()
+  /** The listeners of `signal` run in the context of the call that acquired the lease. */
+  readonly #abort = inCallerContext((error: HearsayError) => this.#controller.abort(error))
   #deadlineMs = 0
   #deadlineWallMs = 0
   #hasResigned = false
@@ -120,7 +123,7 @@ export class HeldLease<V> implements Lease<V> {
     if (this.signal.aborted) return
     this.#cancelTimer()
     for (const { settle } of this.#saving.splice(0)) settle(failedCall(this.#lost(true)))
-    this.#controller.abort(error)
+    this.#abort(error)
   }
 
   /** The work may go on: nobody else gets the lease before its time is over. */

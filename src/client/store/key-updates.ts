@@ -7,6 +7,7 @@ import { type ErrorCode, HearsayError, invariant } from '../../core/errors.ts'
 import type { Timers } from '../../core/ports.ts'
 import { abortedError, type CallOptions, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
+import { inCallerContext } from '../calls/caller-context.ts'
 import type { ByteStore } from './byte-store.ts'
 import { type Outcome, type Update, UpdateTurn } from './update-turn.ts'
 
@@ -31,7 +32,7 @@ export class KeyUpdates {
       queue = new UpdateQueue(key, this.#bytes, this.#timers, () => this.#queues.delete(key))
       this.#queues.set(key, queue)
     }
-    return queue.add(options, apply)
+    return queue.add(options, inCallerContext(apply))
   }
 }
 

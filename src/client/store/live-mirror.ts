@@ -11,6 +11,7 @@
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { entrySize } from '../../core/model/entry.ts'
 import { closedError } from '../calls/call-options.ts'
+import { inCallerContext } from '../calls/caller-context.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
 import type { Mirror } from './store.ts'
@@ -20,6 +21,8 @@ import { isCursor } from './watch-stream.ts'
 export const MIRROR_BYTES_MAX: number = 64 * 1024 * 1024
 /** Memory that a key takes beside its text and its encoded value, bytes. */
 const MIRROR_KEY_BYTES = 200
+/** Methods that work without their object, because React calls them as plain functions. */
+const DETACHABLE = ['subscribe', 'snapshot', 'close', 'get', 'has', 'keys', 'values', 'entries', 'forEach'] as const
 
 export interface MirrorOwner {
   /** The whole current state has arrived. */
@@ -38,7 +41,8 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   readonly #followed: Followed<V>
   readonly #bytesMax: number
   readonly #owner: MirrorOwner
-  readonly #listeners = new Set<(key: string) => void>()
+  /** Each listener, and the function that calls it in the context of its `subscribe`. */
+  readonly #listeners = new Map<(key: string) => void, (key: string) => void>()
   /** The changes since the latest boundary. `LEFT_OUT` removes a key that the mirror shows. */
   readonly #staged = new Map<string, V | typeof LEFT_OUT>()
   /** The size of each value that has come since the latest `reset`. */
@@ -46,6 +50,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   /** Their sum. */
   #bytes = 0
   #isOver = false
+  #snapshot: ReadonlyMap<string, V> | undefined
   #setReady = (_: this): void => {}
   #setClosed = (_: HearsayError): void => {}
 
@@ -64,6 +69,9 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     })
     // A program that never waits for `ready` learns of the end by `closed`.
     this.ready.catch(() => {})
+    // Unlike fields, these properties do not show when a mirror is printed or compared.
+    for (const name of DETACHABLE)
+      Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true })
   }
 
   get hasRoom(): boolean {
@@ -79,8 +87,14 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   }
 
   subscribe(listener: (key: string) => void): () => void {
-    this.#listeners.add(listener)
+    this.#listeners.set(listener, inCallerContext(listener))
     return () => this.#listeners.delete(listener)
+  }
+
+  snapshot(): ReadonlyMap<string, V> {
+    this.#catchUp()
+    this.#snapshot ??= new Map(super.entries())
+    return this.#snapshot
   }
 
   close(): void {
@@ -175,6 +189,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   }
 
   boundary(): void {
+    if (this.#staged.size > 0) this.#snapshot = undefined
     for (const [key, value] of this.#staged) {
       if (value === LEFT_OUT) super.delete(key)
       else super.set(key, value)
@@ -216,8 +231,8 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
 
   /** Listeners run after all staged changes are applied, and their errors reach the program and not the connection. */
   #notify(key: string): void {
-    for (const listener of this.#listeners) {
-      void Promise.resolve().then(() => this.#listeners.has(listener) && listener(key))
+    for (const [listener, call] of this.#listeners) {
+      void Promise.resolve().then(() => this.#listeners.has(listener) && call(key))
     }
   }
 }

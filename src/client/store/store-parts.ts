@@ -1,9 +1,9 @@
-/** The parts of a store that adapters use beyond the public calls: its prefix, and a watch without a queue. */
+/** The parts of a store that adapters use beyond the public calls: its prefix, and streams without a queue. */
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
 import type { CallOptions } from '../calls/call-options.ts'
-import type { ByteStore, WatchHandle, WatchSink } from './byte-store.ts'
+import type { ByteStore, MessageSink, WatchHandle, WatchSink } from './byte-store.ts'
 import type { StoreEntry } from './store.ts'
 
 /** `undefined`: the key has no value. */
@@ -27,6 +27,8 @@ export interface StoreParts {
     sink: WatchSink,
     fail: (error: HearsayError) => void,
   ): Pick<WatchHandle, 'ageMs' | 'stop'>
+  /** As `subscribe` of the byte store, with the channel names of this store. It fails when the store closes. */
+  subscribe(prefix: string, sink: MessageSink, fail: (error: HearsayError) => void): () => void
 }
 
 /** Bundlers may load both modules twice, so the name of this property is global. */

@@ -1,0 +1,28 @@
+/**
+ * Keeps the async context (`AsyncLocalStorage`) of a caller for a function of the application that runs later. Queues,
+ * sockets and timers are shared by all callers, so without this the function would see the context of another request.
+ *
+ * A function that runs before its call returns, or after an `await` of that call, has the right context already. So plain
+ * reads and writes never come here.
+ */
+
+/** Edge runtimes have this global, and throw if a function of their `process` is called. */
+interface EdgeGlobals {
+  readonly AsyncLocalStorage?: { snapshot?(): <Result>(call: () => Result) => Result }
+}
+
+/** Returns a function that runs `call` in the current context. Browsers have no contexts, and get `call` itself. */
+export function inCallerContext<Args extends unknown[], Result>(
+  call: (...args: Args) => Result,
+): (...args: Args) => Result {
+  const { AsyncLocalStorage } = globalThis as EdgeGlobals
+  if (AsyncLocalStorage?.snapshot !== undefined) {
+    const run = AsyncLocalStorage.snapshot()
+    return (...args) => run(() => call(...args))
+  }
+  // An import would keep the client out of bundles for browsers.
+  const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks')
+  if (hooks === undefined) return call
+  const resource = new hooks.AsyncResource('hearsay')
+  return (...args) => resource.runInAsyncScope(call, undefined, ...args)
+}
