@@ -84,7 +84,7 @@ export class NodePort {
     this.#routes = httpRoutes({
       ...common,
       store: embeddedStore(host, bytes, async () => {}),
-      storeFor: (reader) => embeddedStore(host, bytes, async () => {}, undefined, reader),
+      storeFor: (reader) => embeddedStore(host, bytes, async () => {}, { reader }),
       views,
       page: dashboardFiles,
       pageSettings: dashboard,

@@ -106,7 +106,7 @@ describe('while a node merges a large pull', () => {
 describe('an embedded mirror whose node merges a large pull', () => {
   async function mirrored(prefix: string) {
     const { time, host, pull } = await partitioned([put('gone', 'old'), put('plain', 'old')])
-    const mirror = embeddedStore(host, string, async () => {}, time).mirror(prefix)
+    const mirror = embeddedStore(host, string, async () => {}, { timers: time }).mirror(prefix)
     await time.advance(100)
     const heard: string[] = []
     mirror.subscribe((key) => heard.push(key))

@@ -68,7 +68,7 @@ export interface ReplicaOptions {
   readonly smallValueEntriesMax: number
   /** A voter remembers the latest slices of at least so many keys, and of at most twice as many. */
   readonly slicesKept: number
-  /** The shortest time between two pushes of this node's writes, ms; 0: one push each turn of the event loop. */
+  /** The shortest time between two pushes of this node's writes, ms; 0: only the rule `gather` delays a push. */
   readonly pushDelayMs: number
   /** A push ends with the call that passes this many bytes. */
   readonly pushBytesMax: number

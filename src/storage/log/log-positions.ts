@@ -18,8 +18,12 @@ export class LogPositions {
   #reported: number
   #reportedIndex = 0
   #promisedIndex = 0
-  /** Index of the last record for which a sync was requested; 0 when none is pending. */
+  /**
+   * The next requested sync begins when this record is written; 0 when no request is pending. Later requests do not
+   * move it, or a steady stream of them would postpone the sync for ever.
+   */
   #syncRequestedIndex = 0
+  #lastRequestedIndex = 0
   readonly #fsync: FsyncMode
   readonly #events: Pick<LogEvents, 'promised' | 'durable'>
 
@@ -55,7 +59,9 @@ export class LogPositions {
 
   /** Requests a sync of all records appended so far, in every mode. */
   askSync(): void {
-    if (this.appendedIndex > this.#syncedIndex) this.#syncRequestedIndex = this.appendedIndex
+    if (this.appendedIndex <= this.#syncedIndex) return
+    this.#lastRequestedIndex = this.appendedIndex
+    if (this.#syncRequestedIndex === 0) this.#syncRequestedIndex = this.appendedIndex
   }
 
   wroteTo(position: number, index: number): void {
@@ -66,7 +72,8 @@ export class LogPositions {
 
   /** All written records are synced. */
   syncedAll(): void {
-    if (this.isSyncAsked) this.#syncRequestedIndex = 0
+    const hasLaterRequest = this.#lastRequestedIndex > this.#writtenIndex
+    this.#syncRequestedIndex = hasLaterRequest ? this.#lastRequestedIndex : 0
     this.#synced = this.#written
     this.#syncedIndex = this.#writtenIndex
     this.#report()

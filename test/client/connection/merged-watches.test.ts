@@ -27,7 +27,7 @@ it('reports a score that an older addition has changed, and repeats no event', a
   const [a, b] = [stage.host('a', undefined, [], options).host, stage.host('b', undefined, ['a'], options).host]
   await time.advance(3_000)
   startServer(net, time, A, { host: a })
-  const [atA, atB] = [a, b].map((host) => embeddedStore(host, json, async () => {}, time).ranking('r'))
+  const [atA, atB] = [a, b].map((host) => embeddedStore(host, json, async () => {}, { timers: time }).ranking('r'))
   await time.result(Promise.resolve(atA?.set('eve', 1)), 100)
   const kv = connectOver({ transport: net, timers: time, clock: time, rng: seededRng(1) })([A], { discover: false })
   onTestFinished(() => void kv.close())
@@ -53,7 +53,7 @@ it.each([
   const { time } = stage
   const { host } = stage.host('a', undefined, [])
   await time.advance(1_000)
-  const kv = embeddedStore(host, json, async () => {}, time)
+  const kv = embeddedStore(host, json, async () => {}, { timers: time })
   if (other !== undefined) eventsOf(kv.watch({ key: other }))
   const board = kv.ranking('r')
   const fillAndDelete = async (): Promise<void> => {

@@ -224,7 +224,7 @@ describe('a token of a client', () => {
     expect(await errorOf(kv.token({ name: 'shop/ada', read: 'x'.repeat(9_000) }))).toMatchObject({
       code: 'ERR_INVALID_ARGUMENT',
     })
-    const own = embeddedStore(a, string, async () => {}, time)
+    const own = embeddedStore(a, string, async () => {}, { timers: time })
     expect(checkToken(await own.token({ name: 'x', admin: true }), 'c', SECRETS, Date.now())).toMatchObject({
       token: { name: 'x', admin: true },
     })

@@ -1,4 +1,4 @@
-/** The query for the disks of other members, on the side that asks. */
+/** The query for the disks of other members. */
 
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
@@ -9,10 +9,25 @@ import { Effects } from '../../../src/core/state/effects.ts'
 import { PendingRecords } from '../../../src/core/state/pending-records.ts'
 import { DurabilityQueries } from '../../../src/core/writes/durability-queries.ts'
 
+const options = { name: 'a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasSeeds: false }
+
+it('a query that arrives before its write has it made durable when it arrives, once', () => {
+  const effects = new Effects(new PendingRecords())
+  const received = new Coverage()
+  const queries = new DurabilityQueries(new Membership(options, received, effects, new Set()), effects, 0)
+  const origin = 'b/1/1/aaaaaaaaaa'
+  queries.receive('b', { kind: 'durabilityQuery', number: 1, writes: [[origin, 2 ** 50]] }, received.versionVector)
+  queries.hurry(received.versionVector)
+  expect(effects.take()).toEqual([])
+  received.noteWrite(origin, 2 ** 50)
+  queries.hurry(received.versionVector)
+  queries.hurry(received.versionVector)
+  expect(effects.take()).toEqual([{ kind: 'makeDurable' }])
+})
+
 describe('the answers to durability queries', () => {
   it('are kept only for members, and only while a query needs them', () => {
     const effects = new Effects(new PendingRecords())
-    const options = { name: 'a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasSeeds: false }
     const membership = new Membership(options, new Coverage(), effects, new Set())
     const queries = new DurabilityQueries(membership, effects, 0)
     const number = queries.next([])
