@@ -36,6 +36,8 @@ export class FailureDetection extends SceneChecker implements Checker {
   readonly #troubles = this.scene.plan.steps.filter((step): step is Fault => !isOperation(step) && !isBorne(step))
   /** Node → its current state (down, joining, serving or paused) and when that state began. */
   readonly #since = new Map<SimNode, { readonly state: string; readonly ms: number }>()
+  /** A node and a member → when that node first knew of the member. */
+  readonly #metMs = new Map<string, number>()
   #cutMs = 0
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
@@ -68,10 +70,20 @@ export class FailureDetection extends SceneChecker implements Checker {
             `${name} and ${node.name} ran undisturbed for ${ms} ms, but ${name} is ${status} to ${node.name}`,
           )
         const downMs = this.#isDown(name) ? Math.min(this.#sameMs(name), this.#sameMs(node.name)) : 0
-        if (downMs > GONE_WITHIN_MS && (status === 'alive' || status === 'suspect'))
+        const unnoticedMs = Math.min(downMs, this.#noteMember(node, name))
+        if (unnoticedMs > GONE_WITHIN_MS && (status === 'alive' || status === 'suspect'))
           throw this.broken(`${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
       }
     }
+  }
+
+  /** Returns for how long the node has known of the member, ms. After two clusters merge, that is less than its uptime. */
+  #noteMember(node: SimNode, name: string): number {
+    const { nowMs } = this.scene.world
+    const pair = `${node.name} ${name}`
+    const metMs = this.#metMs.get(pair) ?? nowMs
+    this.#metMs.set(pair, metMs)
+    return nowMs - metMs
   }
 
   #isDown(name: string): boolean {
