@@ -252,6 +252,23 @@ describe('a checkpoint that begins during a pull', () => {
     expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
   })
 
+  it('has each entry once if it restarts after the node has joined', () => {
+    const [joiner, source] = joining()
+    const reader = new Reader(joiner)
+    reader.readUntil('stage')
+    expect(reader.checkpoint.obsoleteBytes).toBe(0)
+    deliverAll(joiner, source)
+    reader.read(2)
+    expect(reader.checkpoint.obsoleteBytes).toBeGreaterThan(100)
+
+    reader.checkpoint.restart()
+    reader.own.length = 0
+    reader.read()
+    expect(reader.checkpoint.obsoleteBytes).toBe(0)
+    expect(reader.own.flatMap((record) => ('entries' in record ? [...record.entries] : []))).toHaveLength(KEYS.length)
+    expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
+  })
+
   it('counts staged entries as live only until their pull is abandoned', () => {
     const [joiner, source] = joining()
     expect(joiner.replica.checkpointBytes).toBeGreaterThan(300)
