@@ -37,4 +37,12 @@ export const READINESS_BUGS: readonly Mutant[] = [
     find: 'now.monoMs - this.#roundStartedMs > this.#roundMsMax',
     replace: 'false',
   },
+  {
+    ...COMMON,
+    id: 'ready-when-exhausted',
+    rule: 'exhausted',
+    text: 'A node without the memory to catch up is ready during a rolling update.',
+    find: 'loggedRun !== membership.members.get(name)?.heartbeat.origin',
+    replace: 'true',
+  },
 ]

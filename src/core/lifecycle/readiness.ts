@@ -6,6 +6,7 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { isPresent, type Member } from '../membership/member-table.ts'
+import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
@@ -24,6 +25,9 @@ export class Readiness {
   awaited: readonly string[] = []
   readonly #context: ReplicaContext
   readonly #antiEntropy: AntiEntropy
+  readonly #memory: MemoryGuard
+  /** Member → the run that this node's log knew at the start. */
+  readonly #loggedRuns = new Map<string, string>()
   /** The members whose latest announced write this node has had at some moment of this round. */
   readonly #current = new Set<string>()
   /** Member → until when the node waits for a link that has closed or was refused, monotonic ms. */
@@ -35,15 +39,18 @@ export class Readiness {
   #roundMsMax = FIRST_ROUND_MS_MAX
   #nextPullMs = 0
 
-  constructor(context: ReplicaContext, antiEntropy: AntiEntropy) {
+  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard) {
     this.#context = context
     this.#antiEntropy = antiEntropy
+    this.#memory = memory
   }
 
   /** The log has been read. */
   start(nowMs: number): void {
     this.#startedMs = nowMs
     this.#roundStartedMs = nowMs
+    for (const { name, heartbeat } of this.#context.membership.members.values())
+      this.#loggedRuns.set(name, heartbeat.origin)
     // A node with data sends a digest on each new link, which usually makes a pull unnecessary.
     if (!this.#context.run.isJoining) this.#nextPullMs = nowMs + PULL_EVERY_MS
   }
@@ -106,7 +113,17 @@ export class Readiness {
       if (hasLastWrite && heartbeat.sequence > 0) this.#current.add(name)
       if (this.#isAwaited(member, nowMs)) awaited.push(name)
     }
-    return awaited.sort()
+    return this.#isExhaustedAfterFullRestart(awaited) ? [] : awaited.sort()
+  }
+
+  /** The rule `exhausted`. */
+  #isExhaustedAfterFullRestart(awaited: readonly string[]): boolean {
+    const { membership, run } = this.#context
+    if (run.isJoining || !this.#memory.lacksRoomToCatchUp) return false
+    return awaited.every((name) => {
+      const loggedRun = this.#loggedRuns.get(name)
+      return loggedRun !== undefined && loggedRun !== membership.members.get(name)?.heartbeat.origin
+    })
   }
 
   #isAwaited(member: Member, nowMs: number): boolean {

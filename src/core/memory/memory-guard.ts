@@ -21,6 +21,8 @@ export const TRANSFER_SHARE: number = 1 / 4
 const SNAPSHOT_SHARE_MIN = 1 / 16
 /** The log tells of a change of the state at most this often, ms. */
 const LOGGED_EVERY_MS = 10_000
+/** An abandoned transfer is retried well within this time, unless its peer is gone, ms. */
+const ABANDONED_FOR_MS = 60_000
 
 const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
   ok: 'The node is below its memory limit again, and accepts all writes',
@@ -43,6 +45,8 @@ export class MemoryGuard {
   readonly transfers: TransferRoom
   readonly #context: ReplicaContext
   readonly #admission: Admission
+  /** Peer → when a transfer from it was last abandoned at the ceiling, monotonic ms. */
+  readonly #abandonedMs = new Map<string, number>()
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
 
@@ -59,6 +63,19 @@ export class MemoryGuard {
     if (options.memoryCeilingBytes === 0 || this.limits.ownBytes === 0) return false
     const ceiling = Math.max(options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
     return state.store.memoryBytes + this.transfers.usedBytes >= ceiling
+  }
+
+  /** Abandoning a transfer frees its memory, so a node can be below its ceiling and still unable to catch up. */
+  get lacksRoomToCatchUp(): boolean {
+    return this.isExhausted || this.#abandonedMs.size > 0
+  }
+
+  noteAbandoned(peer: string, nowMs: number): void {
+    this.#abandonedMs.set(peer, nowMs)
+  }
+
+  noteCaughtUp(peer: string): void {
+    this.#abandonedMs.delete(peer)
   }
 
   get report(): MemoryReport {
@@ -78,7 +95,7 @@ export class MemoryGuard {
   }
 
   get #state(): MemoryReport['state'] {
-    if (this.isExhausted) return 'exhausted'
+    if (this.lacksRoomToCatchUp) return 'exhausted'
     return this.#admission.isFull ? 'full' : 'ok'
   }
 
@@ -126,6 +143,7 @@ export class MemoryGuard {
     const fullness = (store.memoryBytes + this.transfers.usedBytes) / this.limits.smallest.bytes
     store.records.deadShareMax = deadShareMaxAt(fullness)
     this.#admission.tick(monoMs)
+    for (const [peer, atMs] of this.#abandonedMs) if (monoMs - atMs > ABANDONED_FOR_MS) this.#abandonedMs.delete(peer)
     if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return
     this.#loggedState = this.#state
     this.#loggedMs = monoMs

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
-import { restarted } from '../memory/short-memory.ts'
+import { fill, restarted } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 function isReady({ readyCount, replica }: ReplicaBench): boolean {
@@ -97,6 +97,39 @@ describe('a returning node', () => {
       deliverOnce(a, b, again)
     }
     expect(isReady(again)).toBe(true)
+  })
+})
+
+describe.each([
+  ['pushes have filled', false],
+  ['each transfer fills', true],
+])('a returning node whose memory %s up to the ceiling', (_, isPartitioned) => {
+  function exhaustedPair(): readonly [ReplicaBench, ReplicaBench] {
+    const replica = { memoryBytesMax: 50_000, memoryCeilingBytes: 75_000, pieceBytesMax: 4_000 }
+    const [a, b] = cluster(['a', 'b'] as const, { replica })
+    if (isPartitioned) unlinkAll(a, b)
+    fill(a, 'a')
+    fill(b, 'b')
+    if (isPartitioned) linkAll(a, b)
+    runHeartbeats(3, a, b)
+    unlinkAll(a, b)
+    return [a, b]
+  }
+
+  it('is ready if the peer has restarted too', () => {
+    const again = exhaustedPair().map((node) => restarted(node, node.records))
+    linkAll(...again)
+    runHeartbeats(10, ...again)
+    for (const { replica } of again) expect(replica.memory.report.state).toBe('exhausted')
+    expect(again.filter(isReady)).toHaveLength(2)
+  })
+
+  it('stops a rolling update', () => {
+    const [a, b] = exhaustedPair()
+    const again = restarted(a, a.records)
+    linkAll(again, b)
+    runHeartbeats(10, again, b)
+    expect(again.replica.awaitedMembers).toEqual(['b'])
   })
 })
 
