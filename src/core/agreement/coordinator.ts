@@ -4,7 +4,7 @@
  */
 
 import { invariant } from '../errors.ts'
-import { isSameEntry, isSameWrite, valueVersionOf } from '../model/entry.ts'
+import { type Entry, isSameEntry, isSameWrite, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
@@ -227,10 +227,24 @@ export class Coordinator {
       this.#limitWait(now)
       return
     }
+    const isLive = isValid && held?.kind === 'live'
+    if (!isLive || held.time > endOf(phase)) {
+      this.#writeBack(phase, now)
+      return
+    }
     // The rule `kept`: no late write can replace the value, so it keeps its version.
-    const canKeep = isValid && held?.kind === 'live' && held.time <= endOf(phase) && settled.length >= election.majority
+    const canKeep = settled.length >= election.majority
+    // The rule `lagging`: these voters have compared their open slices with an older value than this one.
+    const lagging = [...covered.values()].filter((grant) => grant.isOpen && isOlderThan(grant, held))
     if (canKeep) this.#confirm(phase, now, agreeing)
+    else if (settled.length + lagging.length >= election.majority) this.#replicateAndRetry(phase, held, now)
     else this.#writeBack(phase, now)
+  }
+
+  /** A request for confirmation makes a voter pull the entry if its push was lost. The answers are ignored. */
+  #replicateAndRetry(phase: Asking, { time, origin }: Entry, now: Now): void {
+    this.#tellVoters({ kind: 'confirm', key: this.key, attempt: phase.attempt, version: { time, origin } })
+    this.#retry(phase, now)
   }
 
   #writeBack(phase: Asking, now: Now): void {
@@ -292,6 +306,10 @@ export class Coordinator {
   #tellVoters(message: AgreementMessage): void {
     for (const { node } of this.#ports.election.seats.holders) this.#ports.send(node, message)
   }
+}
+
+function isOlderThan({ held }: Grant, entry: Entry): boolean {
+  return held === undefined || held.time < valueVersionOf(entry).time
 }
 
 /** The end of the slice, HLC. Without a slice it is 0, so that no write fits. */

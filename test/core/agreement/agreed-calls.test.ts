@@ -217,6 +217,20 @@ describe('the version of a value', () => {
     expect(versionAt(b)).toEqual(version)
   })
 
+  it('stays when a voter without the value remembers a call that was interrupted before the value was written', () => {
+    const [a, b, c] = voters()
+    const retried = a.agree('k', create('held'))
+    deliverSent(a, c)
+    isolate(c, a, b)
+    run(1_500, a, b)
+    passTime(1_500, c)
+    expect(outcome(a, retried)).toBe('held')
+    const version = versionAt(a)
+    isolate(a, b, c)
+    expect(call(b, c, [create('rival')])).toBe('ERR_VERSION_CHANGED')
+    expect(versionAt(b)).toEqual(version)
+  })
+
   it('stays when its own confirmations were lost', () => {
     const [a, b, c] = voters()
     const op = writeUnheard(a, b, c)
