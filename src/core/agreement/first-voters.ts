@@ -6,7 +6,8 @@
  */
 
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../election/election-ports.ts'
-import { SELF_NAMED_VOTERS } from '../election/voter-choice.ts'
+import { Round } from '../election/round.ts'
+import { chooseFirstVoters, SELF_NAMED_VOTERS } from '../election/voter-choice.ts'
 import type { Refusal } from '../errors.ts'
 import { isPresent } from '../membership/member-table.ts'
 import type { MembersAnswer } from '../protocol/agreement-message.ts'
@@ -39,9 +40,8 @@ export class FirstVoters {
   /** The latest time at which the option had any obstacle, monotonic ms. */
   #hinderedMs = 0
   #attempt = 0
-  #askDueMs = 0
-  /** Member → the members that it knows. */
-  readonly #answers = new Map<string, string>()
+  /** Each member answers with the members that it knows. Answers get stale, so each attempt has a new round. */
+  #round: Round<string> | undefined
 
   constructor(ports: AgreementPorts) {
     this.#ports = ports
@@ -111,15 +111,17 @@ export class FirstVoters {
 
   /** A call waits for voters. */
   ask(now: Now): void {
-    if (now.monoMs < this.#askDueMs || this.#obstacle(now) !== undefined) return
+    if (this.#round?.isLate(now) === false || this.#obstacle(now) !== undefined) return
     this.#attempt = this.#ports.nextAttempt()
-    this.#answers.clear()
-    this.#askDueMs = now.monoMs + ASK_EVERY_MS
+    const times = { askEveryMs: ASK_EVERY_MS, untilMs: now.monoMs + ASK_EVERY_MS }
+    this.#round = new Round(this.#members, (name) => this.#askMember(name), times)
+    this.#round.askIfDue(now)
+  }
+
+  #askMember(name: string): void {
     const { linked, effects, options } = this.#ports.node
-    for (const name of this.#members) {
-      if (name !== options.name && !linked.has(name)) effects.dial(name)
-      this.#ports.send(name, { kind: 'membersQuery', attempt: this.#attempt })
-    }
+    if (name !== options.name && !linked.has(name)) effects.dial(name)
+    this.#ports.send(name, { kind: 'membersQuery', attempt: this.#attempt })
   }
 
   answer(to: string, attempt: number, now: Now): void {
@@ -131,11 +133,11 @@ export class FirstVoters {
   answered(from: string, { attempt, names }: MembersAnswer, now: Now): void {
     const { election } = this.#ports
     if (attempt !== this.#attempt || election.hasVoters) return
-    this.#answers.set(from, names.join(' '))
-    const chosen = this.#chosen
+    this.#round?.answered(from, names.join(' '))
+    const chosen = chooseFirstVoters(this.#members, this.#ports.isVolatile)
     if (!this.#haveEnoughAnswered(chosen) || this.#obstacle(now) !== undefined) return
     const absent = this.#missing.filter((name) => chosen.includes(name))
-    this.#answers.clear()
+    this.#round = undefined
     election.nameFirstVoters(chosen, absent, now)
   }
 
@@ -151,13 +153,6 @@ export class FirstVoters {
     const { effects } = this.#ports.node
     if (refusal === undefined) effects.done(op)
     else effects.refuse(op, refusal.code, refusal.reason, refusal.maybeApplied)
-  }
-
-  /** Nodes of older versions choose in the same way. Zones count only in later reconfigurations. */
-  get #chosen(): readonly string[] {
-    const { isVolatile } = this.#ports
-    const members = this.#members.toSorted((one, other) => Number(isVolatile(one)) - Number(isVolatile(other)))
-    return members.slice(0, members.length < SELF_NAMED_VOTERS ? 1 : SELF_NAMED_VOTERS)
   }
 
   /** The rule `all`. */
@@ -249,6 +244,6 @@ export class FirstVoters {
   get #missing(): readonly string[] {
     const members = this.#members
     const known = members.join(' ')
-    return members.filter((name) => this.#answers.get(name) !== known)
+    return members.filter((name) => this.#round?.answers.get(name) !== known)
   }
 }

@@ -26,6 +26,8 @@ export interface ElectionPorts extends PeerFacts {
   /** Logs the change, and returns the index of its record. */
   append(change: ElectionChange): number
   send(to: string, message: ElectionMessage): void
+  /** Sends the message to the node that currently has the seat, if the seat still exists. */
+  sendToSeat(seat: number, message: ElectionMessage): void
   /** Sends the message when the disk holds the log up to this index. */
   sendAfter(index: number, to: string, message: ElectionMessage): void
   /** Calls back when the disk holds the log up to this index. */

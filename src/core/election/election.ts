@@ -102,6 +102,9 @@ export class Election {
       formerPeers: this.formerPeers,
       append: (change) => this.#append(change),
       send: (to, message) => mailbox.send(to, message),
+      sendToSeat: (seat, message) => {
+        for (const to of this.#voters.nodesIn([seat])) mailbox.send(to, message)
+      },
       sendAfter: (index, to, message) => mailbox.afterDisk(index, () => mailbox.send(to, message)),
       afterDisk: (index, call) => mailbox.afterDisk(index, call),
       drawId: () => 1 + Math.floor(node.options.rng() * (2 ** 48 - 1)),

@@ -7,6 +7,7 @@ import type { Refusal } from '../errors.ts'
 import type { Nominated, Seats } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import { COMMAND_MS_MAX, type ElectionPorts } from './election-ports.ts'
+import { Round } from './round.ts'
 
 const ASK_EVERY_MS = 500
 /** The stamp of a voter that was absent. It has drawn none, so it takes its seat as after the loss of its disk. */
@@ -26,55 +27,44 @@ export class Founding {
   readonly #ports: ElectionPorts
   readonly #founding: number
   readonly #memberCount: number
-  /** By node. */
-  readonly #stamps = new Map<string, number>()
-  readonly #untilMs: number
-  #askDueMs = 0
+  /** Each node answers with its stamp. */
+  readonly #round: Round<number>
 
   constructor(ports: ElectionPorts, order: FoundingOrder, now: Now) {
     this.#ports = ports
     this.order = order
     this.#founding = ports.voters.laterFounding(ports.stamp(now))
     this.#memberCount = ports.node.membership.members.size
-    this.#untilMs = now.monoMs + COMMAND_MS_MAX
+    const asked = order.nodes.filter((node) => !order.absent.includes(node))
+    const untilMs = now.monoMs + COMMAND_MS_MAX
+    this.#round = new Round(asked, (node) => this.#nominate(node), { askEveryMs: ASK_EVERY_MS, untilMs })
   }
 
   /** Asks again. Returns the reason when the founding has failed. */
   tick(now: Now): Refusal | undefined {
-    const { monoMs } = now
-    if (monoMs >= this.#untilMs || this.#isOutdated) return this.#refusal()
-    if (monoMs < this.#askDueMs) return undefined
-    const { nodes, kind } = this.order
+    if (this.#round.isLate(now) || this.#isOutdated) return this.#refusal()
     // The rule `peers`.
-    if (kind === 'first' && this.#ports.formerPeers.mayStillArrive(now)) return undefined
-    this.#askDueMs = monoMs + ASK_EVERY_MS
-    for (const node of this.#missing) {
-      const isSelfNamed = kind === 'selfNamed' && !this.#ports.featureSupport.lacks(node, 'reconfigure')
-      const seat = nodes.indexOf(node)
-      this.#ports.send(node, {
-        kind: 'nominate',
-        founding: this.#founding,
-        seat,
-        isAgain: kind === 'again',
-        isSelfNamed,
-      })
-    }
+    const awaitsPeers = this.order.kind === 'first' && this.#ports.formerPeers.mayStillArrive(now)
+    if (!awaitsPeers) this.#round.askIfDue(now)
     return undefined
   }
 
-  /** Returns the voters as soon as all have answered. */
-  nominated(from: string, { founding, seat, stamp }: Nominated, { monoMs }: Now): Seats | undefined {
-    const { nodes } = this.order
-    // The voters count from the time of the founding, so an answer that was long on its way comes too late.
-    if (founding !== this.#founding || nodes[seat] !== from || monoMs >= this.#untilMs) return undefined
-    this.#stamps.set(from, stamp)
-    if (this.#missing.length > 0 || this.#isOutdated) return undefined
-    return { founding, holders: nodes.map((node) => ({ node, stamp: this.#stamps.get(node) ?? NO_STAMP })) }
+  #nominate(node: string): void {
+    const { nodes, kind } = this.order
+    const isAgain = kind === 'again'
+    const isSelfNamed = kind === 'selfNamed' && !this.#ports.featureSupport.lacks(node, 'reconfigure')
+    const seat = nodes.indexOf(node)
+    this.#ports.send(node, { kind: 'nominate', founding: this.#founding, seat, isAgain, isSelfNamed })
   }
 
-  get #missing(): readonly string[] {
-    const { nodes, absent } = this.order
-    return nodes.filter((node) => !this.#stamps.has(node) && !absent.includes(node))
+  /** Returns the voters as soon as all have answered. */
+  nominated(from: string, { founding, seat, stamp }: Nominated, now: Now): Seats | undefined {
+    const { nodes } = this.order
+    // The voters count from the time of the founding, so an answer that was long on its way comes too late.
+    if (founding !== this.#founding || nodes[seat] !== from || this.#round.isLate(now)) return undefined
+    this.#round.answered(from, stamp)
+    if (this.#round.missing.length > 0 || this.#isOutdated) return undefined
+    return { founding, holders: nodes.map((node) => ({ node, stamp: this.#round.answers.get(node) ?? NO_STAMP })) }
   }
 
   /** The cluster has chosen these voters among other members than this node knows now. */
@@ -83,9 +73,9 @@ export class Founding {
   }
 
   #refusal(): Refusal {
-    const unknown = this.#missing.find((name) => this.#ports.statusOf(name) === undefined)
+    const unknown = this.#round.missing.find((name) => this.#ports.statusOf(name) === undefined)
     return unknown === undefined
-      ? { code: 'ERR_TIMEOUT', reason: `${this.#missing.join(', ')} did not answer; no voters are set` }
+      ? { code: 'ERR_TIMEOUT', reason: `${this.#round.missing.join(', ')} did not answer; no voters are set` }
       : { code: 'ERR_NO_SUCH_MEMBER', reason: `${unknown} is no member; no voters are set` }
   }
 }

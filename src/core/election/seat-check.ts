@@ -5,6 +5,7 @@
 
 import type { Now } from '../protocol/step.ts'
 import type { ElectionPorts } from './election-ports.ts'
+import { Round } from './round.ts'
 import { NO_SEATS } from './voter-list.ts'
 
 /** The node repeats unanswered questions after this time, ms. */
@@ -35,11 +36,10 @@ export class SeatCheck {
   readonly stamp: number | undefined
   readonly witnesses: Witnesses | undefined
   readonly #ports: ElectionPorts
-  /** Voters that have told which holders of seats they know. */
-  readonly #heard = new Set<number>()
-  /** All nodes that have, with or without a seat. */
+  /** Asks all other seats, since together they can replace a witness that never returns. */
+  readonly #round: Round<true, number>
+  /** All nodes that have sent their list, with or without a seat. */
   readonly #heardNodes = new Set<string>()
-  #askDueMs = 0
 
   constructor(ports: ElectionPorts, seat: number, witnesses: Witnesses | undefined) {
     this.#ports = ports
@@ -47,28 +47,25 @@ export class SeatCheck {
     this.seat = seat
     this.stamp = ports.voters.seats.holders[seat]?.stamp
     this.witnesses = witnesses
+    const ask = (other: number): void => ports.sendToSeat(other, { kind: 'seats', seats: NO_SEATS })
+    this.#round = new Round(ports.voters.seatsExcept(seat), ask, { askEveryMs: ASK_EVERY_MS })
   }
 
   /** The voters that have told nothing yet, though they would be enough. */
   get missing(): readonly string[] {
     const named = this.witnesses === 'any' ? undefined : this.witnesses
-    const isAsked = (seat: number): boolean => named?.includes(seat) ?? seat !== this.seat
-    const { holders } = this.#ports.voters.seats
-    return holders.filter((_, seat) => isAsked(seat) && !this.#heard.has(seat)).map(({ node }) => node)
+    const awaited = this.#round.missing.filter((seat) => named?.includes(seat) ?? true)
+    return this.#ports.voters.nodesIn(awaited)
   }
 
-  tick({ monoMs }: Now): void {
-    if (monoMs < this.#askDueMs) return
-    this.#askDueMs = monoMs + ASK_EVERY_MS
-    // The other voters together know enough too, if a witness never returns.
-    for (const [seat, { node }] of this.#ports.voters.seats.holders.entries())
-      if (seat !== this.seat && !this.#heard.has(seat)) this.#ports.send(node, { kind: 'seats', seats: NO_SEATS })
+  tick(now: Now): void {
+    this.#round.askIfDue(now)
   }
 
   /** A node has told which holders it knows, and it knows no later one of this seat. */
   heard(from: string): void {
     const seat = this.#ports.voters.seatOf(from)
-    if (seat !== undefined) this.#heard.add(seat)
+    if (seat !== undefined) this.#round.answered(seat, true)
     this.#heardNodes.add(from)
   }
 
@@ -82,8 +79,8 @@ export class SeatCheck {
    */
   get result(): 'latest' | 'still ours' | undefined {
     const { seats, majority } = this.#ports.voters
-    if (haveWitnessed(this.witnesses, [...this.#heard], majority)) return 'latest'
+    if (haveWitnessed(this.witnesses, [...this.#round.answers.keys()], majority)) return 'latest'
     const voters = seats.holders.length
-    return this.#heard.size >= Math.min(voters - 1, voters - majority + 1) ? 'still ours' : undefined
+    return this.#round.answers.size >= Math.min(voters - 1, voters - majority + 1) ? 'still ours' : undefined
   }
 }

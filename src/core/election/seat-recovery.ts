@@ -4,10 +4,11 @@
  * disk must hold everything that the seat has promised. `README.md` in this folder has the rules.
  */
 
-import type { Promises, Recalled } from '../protocol/election-message.ts'
+import type { Promises, Recall, Recalled } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { ElectionPorts } from './election-ports.ts'
 import { joinPromises } from './promises.ts'
+import { Round } from './round.ts'
 import { haveWitnessed, type Witnesses } from './seat-check.ts'
 
 /** The node repeats unanswered questions after this time, ms. */
@@ -38,11 +39,9 @@ export class SeatRecovery {
   readonly #ports: ElectionPorts
   readonly #floor: number
   readonly #disk: OwnDisk
-  /** The latest answer of each seat. */
-  readonly #answers = new Map<number, Recalled>()
+  readonly #round: Round<Recalled, number>
   /** The rule `writes` of agreed calls: these answers count when this node has the writes that they name. */
   #early: readonly Recalled[] = []
-  #askDueMs = 0
 
   constructor(ports: ElectionPorts, { seat, stamp, floor }: Claim, disk: OwnDisk) {
     this.#ports = ports
@@ -51,28 +50,33 @@ export class SeatRecovery {
     this.stamp = stamp
     this.#floor = floor
     this.#disk = disk
+    this.#round = new Round(ports.voters.seatsExcept(seat), (other) => ports.sendToSeat(other, this.#request), {
+      askEveryMs: ASK_EVERY_MS,
+      isFinal: (answer) => this.#isComplete(answer),
+    })
   }
 
   /** The nodes that have not told all their promises yet. */
   get missing(): readonly string[] {
-    const { holders } = this.#ports.voters.seats
-    return holders.filter((_, seat) => seat !== this.seat && !this.#isSure(seat)).map(({ node }) => node)
+    return this.#ports.voters.nodesIn(this.#round.missing)
   }
 
   /** No slice of these voters ends later, HLC. The rule `ends` of agreed calls. */
   get latestEnd(): number {
-    return Math.max(0, ...Array.from(this.#answers.values(), ({ agreed }) => agreed?.latestEnd ?? 0))
+    return Math.max(0, ...Array.from(this.#round.answers.values(), ({ agreed }) => agreed?.latestEnd ?? 0))
   }
 
-  tick({ monoMs }: Now): void {
+  tick(now: Now): void {
     this.#takeCovered()
-    if (monoMs < this.#askDueMs) return
-    this.#askDueMs = monoMs + ASK_EVERY_MS
-    for (const node of this.missing) this.ask(node)
+    this.#round.askIfDue(now)
   }
 
   ask(node: string): void {
-    this.#ports.send(node, { kind: 'recall', seat: this.seat, stamp: this.stamp })
+    this.#ports.send(node, this.#request)
+  }
+
+  get #request(): Recall {
+    return { kind: 'recall', seat: this.seat, stamp: this.stamp }
   }
 
   recalled(answer: Recalled): void {
@@ -85,7 +89,7 @@ export class SeatRecovery {
     const { versionVector } = this.#ports.node.state.coverage
     const isCovered = ({ agreed }: Recalled): boolean =>
       (agreed?.latestWrites ?? []).every(([origin, time]) => versionVector.covers({ origin, time }))
-    for (const answer of this.#early.filter(isCovered)) this.#answers.set(answer.seat, answer)
+    for (const answer of this.#early.filter(isCovered)) this.#round.answered(answer.seat, answer)
     this.#early = this.#early.filter((answer) => !isCovered(answer))
   }
 
@@ -94,19 +98,18 @@ export class SeatRecovery {
     const { seats, majority } = this.#ports.voters
     const voters = seats.holders.length
     const { hasPromises, witnesses } = this.#disk
-    if (haveWitnessed(witnesses, [...this.#answers.keys()], majority)) return { floor: this.#floor, promised: [] }
-    const answers = [...this.#answers.values()]
-    const sure = answers.filter(({ seat }) => this.#isSure(seat))
+    if (haveWitnessed(witnesses, [...this.#round.answers.keys()], majority)) return { floor: this.#floor, promised: [] }
+    const answers = [...this.#round.answers.values()]
+    const complete = answers.filter((answer) => this.#isComplete(answer))
     const disks = answers.filter(({ floor }) => floor !== undefined).length + Number(hasPromises)
     const hasAll = answers.length === voters - 1 && disks >= majority
-    if (sure.length < voters - majority + 1 && !hasAll) return undefined
+    if (complete.length < voters - majority + 1 && !hasAll) return undefined
     const promised = joinPromises(answers.flatMap((answer) => answer.promised))
     return { floor: Math.max(this.#floor, ...answers.map(({ floor = 0 }) => floor)), promised }
   }
 
   /** A voter whose seat has changed hands since does not know the promises of the latest holder. */
-  #isSure(seat: number): boolean {
-    const stamp = this.#answers.get(seat)?.stamp
+  #isComplete({ seat, stamp }: Recalled): boolean {
     return stamp !== undefined && stamp === this.#ports.voters.seats.holders[seat]?.stamp
   }
 }

@@ -31,6 +31,15 @@ export interface Choice {
 /** The size of a self-named list, unless the cluster is too small. */
 export const SELF_NAMED_VOTERS = 3
 
+/** `members` must be sorted. Zones are ignored, because nodes of older versions must arrive at the same choice. */
+export function chooseFirstVoters(
+  members: readonly string[],
+  isVolatile: (name: string) => boolean,
+): readonly string[] {
+  const disksFirst = members.toSorted((one, other) => Number(isVolatile(one)) - Number(isVolatile(other)))
+  return disksFirst.slice(0, members.length < SELF_NAMED_VOTERS ? 1 : SELF_NAMED_VOTERS)
+}
+
 /** Returns `undefined` if the voters should stay, or if no member can take over. `eligible` includes present voters. */
 export function chooseVoters(voters: readonly PresentVoter[], eligible: readonly Eligible[]): Choice | undefined {
   const has = (wanted: VoterCondition): boolean => voters.some(({ condition }) => condition === wanted)

@@ -70,6 +70,15 @@ export class VoterList {
     return seat < 0 ? undefined : seat
   }
 
+  /** The nodes in these seats. Skips seats that only a previous, longer list had. */
+  nodesIn(seats: readonly number[]): readonly string[] {
+    return seats.flatMap((seat) => this.#seats.holders[seat]?.node ?? [])
+  }
+
+  seatsExcept(seat: number): readonly number[] {
+    return [...this.#seats.holders.keys()].filter((other) => other !== seat)
+  }
+
   /** Whether the node has a seat under this stamp. The rule `stamp` of agreed calls. */
   counts(node: string, stamp: number | undefined): boolean {
     return this.#seats.holders.some((holder) => holder.node === node && holder.stamp === stamp)

@@ -6,6 +6,7 @@
 import type { AttemptId, Held } from '../protocol/election-message.ts'
 import type { Now } from '../protocol/step.ts'
 import { type ElectionPorts, SEATS_LEASE } from './election-ports.ts'
+import { Round } from './round.ts'
 import type { VoterCall } from './voter-call.ts'
 
 const ASK_EVERY_MS = 100
@@ -26,8 +27,7 @@ export class VoterPoll implements VoterCall {
   readonly #order: VoterPollOrder
   readonly #end: (missing: readonly string[], now: Now) => void
   readonly #attempt: AttemptId
-  readonly #present = new Set<number>()
-  #askDueMs = 0
+  readonly #round: Round<true, number>
   #isOver = false
 
   /** `end`: hears once which voters did not answer, none of them if enough did. */
@@ -36,23 +36,14 @@ export class VoterPoll implements VoterCall {
     this.#order = order
     this.#end = end
     this.#attempt = ports.drawId()
+    const { seats, untilMs } = order
+    this.#round = new Round(seats, (seat, now) => this.#ask(seat, now), { askEveryMs: ASK_EVERY_MS, untilMs })
   }
 
   tick(now: Now): void {
-    const { monoMs } = now
     if (this.#isOver) return
-    const missing = this.#order.seats.filter((seat) => !this.#present.has(seat)).map((seat) => this.#nodeOf(seat))
-    if (monoMs >= this.#order.untilMs) this.#finish(missing, now)
-    else if (monoMs >= this.#askDueMs) {
-      this.#askDueMs = monoMs + ASK_EVERY_MS
-      const question = {
-        name: SEATS_LEASE,
-        candidate: this.#order.id,
-        attempt: this.#attempt,
-        sentMs: Math.floor(monoMs),
-      }
-      for (const node of missing) this.#ports.send(node, { kind: 'query', ...question })
-    }
+    if (this.#round.isLate(now)) this.#finish(this.#ports.voters.nodesIn(this.#round.missing), now)
+    else this.#round.askIfDue(now)
   }
 
   held(_from: string, { attempt, seat, stamp, freeInMs }: Held, now: Now): void {
@@ -60,8 +51,8 @@ export class VoterPoll implements VoterCall {
     if (attempt !== this.#attempt || this.#isOver || stamp < (this.#ports.voters.seats.holders[seat]?.stamp ?? 0))
       return
     if (freeInMs > 0 && !this.#order.mayBeNew) return
-    if (this.#order.seats.includes(seat)) this.#present.add(seat)
-    if (this.#present.size >= this.#order.wanted) this.#finish([], now)
+    this.#round.answered(seat, true)
+    if (this.#round.answers.size >= this.#order.wanted) this.#finish([], now)
   }
 
   #finish(missing: readonly string[], now: Now): void {
@@ -69,7 +60,8 @@ export class VoterPoll implements VoterCall {
     this.#end(missing, now)
   }
 
-  #nodeOf(seat: number): string {
-    return this.#ports.voters.seats.holders[seat]?.node ?? ''
+  #ask(seat: number, { monoMs }: Now): void {
+    const question = { name: SEATS_LEASE, candidate: this.#order.id, attempt: this.#attempt }
+    this.#ports.sendToSeat(seat, { kind: 'query', ...question, sentMs: Math.floor(monoMs) })
   }
 }

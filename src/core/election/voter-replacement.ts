@@ -90,7 +90,7 @@ export class VoterReplacement implements VoterCall {
     }
     const { seats, majority } = this.#ports.voters
     const seat = seats.holders.findIndex(({ node }) => node === former)
-    const others = [...seats.holders.keys()].filter((at) => at !== seat)
+    const others = this.#ports.voters.seatsExcept(seat)
     // So many know together all that the seat has promised.
     const wanted = seats.holders.length - majority + 1
     this.#startPoll({ seats: others, wanted, mayBeNew: false }, now, (missing, later) => {
