@@ -231,6 +231,7 @@ export class OwnSeat {
     const stamp = voter?.isVoting === true ? voter.stamp : undefined
     const known = { floor: voter?.floor, promised: voter?.promises() ?? [], agreed: slices.factsFor(from) }
     const answer = { kind: 'recalled', forStamp: recall.stamp, seat, stamp, seats, ...known } as const
+    if (!node.pendingRecords.isSynced) node.effects.add({ kind: 'sync' })
     this.#ports.sendAfter(node.pendingRecords.appended, from, answer)
   }
 
