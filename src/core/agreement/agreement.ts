@@ -19,8 +19,11 @@ import type { Slices } from './slices.ts'
 const CALLS_MAX = 1_000
 /** A tick is too coarse for a coordinator that is due sooner, ms. */
 const SOON_MS = 50
-const OVERLOADED: Refusal = { code: 'ERR_OVERLOADED', reason: `${CALLS_MAX} agreed calls wait for this key already` }
-const STOPPING: Refusal = { code: 'ERR_NOT_READY', reason: 'this node stops' }
+const OVERLOADED: Refusal = {
+  code: 'ERR_OVERLOADED',
+  reason: `${CALLS_MAX} agreed calls are already waiting for this key`,
+}
+const STOPPING: Refusal = { code: 'ERR_NOT_READY', reason: 'this node is shutting down' }
 
 export interface AgreementParts extends Omit<AgreementPorts, 'send' | 'nextAttempt'> {
   readonly slices: Slices

@@ -86,7 +86,7 @@ export class WaitingNaming {
     if (this.#wait?.reason !== reason) this.#wait = { reason, noticeMs: monoMs + NOTICE_MS }
     if (this.#wait.noticeMs === undefined || monoMs < this.#wait.noticeMs) return
     this.#wait.noticeMs = undefined
-    this.#ports.node.effects.log('warn', { voters: nodes }, `The node waits to name the voters: ${reason}`)
+    this.#ports.node.effects.log('warn', { voters: nodes }, `The node is waiting to name the voters: ${reason}`)
   }
 
   #end(refusal: Refusal | undefined): void {

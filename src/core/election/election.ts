@@ -566,7 +566,7 @@ export class Election {
     const { names: voters, seats } = this.#voters
     const { effects, linked } = this.#node
     const areOthers = !this.#voters.consistsOf(former.holders.map(({ node }) => node))
-    if (areOthers) effects.log('info', { voters }, 'These members are the voters from now on')
+    if (areOthers) effects.log('info', { voters }, 'The voters have changed')
     this.#append({ kind: 'seats', seats })
     // The standing goes first, so that a peer knows whether the list is self-named when it learns of the list.
     this.#standings.tell(now)

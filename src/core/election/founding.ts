@@ -76,6 +76,6 @@ export class Founding {
     const unknown = this.#round.missing.find((name) => this.#ports.statusOf(name) === undefined)
     return unknown === undefined
       ? { code: 'ERR_TIMEOUT', reason: `${this.#round.missing.join(', ')} did not answer; no voters are set` }
-      : { code: 'ERR_NO_SUCH_MEMBER', reason: `${unknown} is no member; no voters are set` }
+      : { code: 'ERR_NO_SUCH_MEMBER', reason: `${unknown} is not a member; no voters are set` }
   }
 }

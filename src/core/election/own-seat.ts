@@ -148,7 +148,8 @@ export class OwnSeat {
     const { awaited } = this
     if (awaited === undefined) return
     const { effects, options } = this.#ports.node
-    const text = 'This voter does not vote yet: its disk may lack votes, and it waits until these voters tell them'
+    const text =
+      'This voter cannot vote yet: its disk may be missing votes, and it is waiting to recover them from the listed voters'
     const mayTrust = this.#voter !== undefined && !options.trustDisk
     effects.log('warn', { voters: awaited }, mayTrust ? `${text}; ${TRUST_DISK_ADVICE}` : text)
   }

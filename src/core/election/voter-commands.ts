@@ -15,7 +15,7 @@ import { refusalOf, VoterReplacement } from './voter-replacement.ts'
 const FOUNDED_MS = 2_000
 /** No caller waits for the first voters as for a command. */
 const NO_OP = 0
-const NAMING: Refusal = { code: 'ERR_NOT_READY', reason: 'another command names the voters just now' }
+const NAMING: Refusal = { code: 'ERR_NOT_READY', reason: 'another command is already naming the voters' }
 
 interface VoterCommandsPorts extends ElectionPorts {
   readonly standings: Standings
@@ -162,7 +162,7 @@ export class VoterCommands {
     if (voters.consistsOf(nodes)) return undefined
     const absent = nodes.find((name) => statusOf(name) !== 'alive')
     if (absent !== undefined)
-      return { code: 'ERR_NO_SUCH_MEMBER', reason: `${absent} is no living member; the voters stay as they are` }
+      return { code: 'ERR_NO_SUCH_MEMBER', reason: `${absent} is not a live member; the voters stay as they are` }
     const outdated = nodes.find((name) => featureSupport.lacks(name, 'reconfigure'))
     if (outdated === undefined) return undefined
     return {
@@ -185,7 +185,7 @@ function timeoutOf({ silent, maybeApplied }: Extract<Outcome, { readonly kind: '
   const cause =
     silent.length > 0
       ? `${silent.join(', ')} did not answer`
-      : 'too few voters answered, or another command changes them just now'
+      : 'too few voters answered, or another command is changing them'
   if (maybeApplied) return { code: 'ERR_TIMEOUT', reason: `${cause}; the change may still take effect`, maybeApplied }
   return { code: 'ERR_TIMEOUT', reason: `${cause}; the voters stay as they are` }
 }

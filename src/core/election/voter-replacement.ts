@@ -14,12 +14,12 @@ import { VoterPoll, type VoterPollOrder } from './voter-poll.ts'
 
 const UNLOCKED: Refusal = {
   code: 'ERR_NO_MAJORITY',
-  reason: 'too few voters answer, or another command changes them just now',
+  reason: 'too few voters answered, or another command is changing them',
 }
 
 const OVERTAKEN: Refusal = {
   code: 'ERR_NO_MAJORITY',
-  reason: 'the voters have changed meanwhile: `hearsay voters` shows the present ones',
+  reason: 'the voters have changed meanwhile: `hearsay voters` shows the current ones',
 }
 
 interface VoterReplacementOrder {
@@ -100,7 +100,7 @@ export class VoterReplacement implements VoterCall {
         this.#pollNext(seat, later)
       } else {
         const names = missing.join(' and ')
-        const reason = `the other voters must help with this, but ${names} did not answer, or is a new voter itself: start it, or wait a lease time`
+        const reason = `the new voter must recover the seat from the other voters, but ${names} did not answer, or is a new voter itself: start it, or wait a lease time`
         this.#end({ code: 'ERR_NO_MAJORITY', reason })
       }
     })
@@ -109,7 +109,7 @@ export class VoterReplacement implements VoterCall {
   #pollNext(seat: number, now: Now): void {
     const { former, next } = this.#order
     this.#startPoll({ seats: [seat], wanted: 1, mayBeNew: true }, now, ([missing]) => {
-      const reason = `${next} has the seat, but does not vote yet: see that it runs, or give the seat back to ${former}`
+      const reason = `${next} has the seat, but does not vote yet: check that it is running, or give the seat back to ${former}`
       this.#end(missing === undefined ? undefined : { code: 'ERR_TIMEOUT', reason, maybeApplied: true })
     })
   }
@@ -132,12 +132,12 @@ export class VoterReplacement implements VoterCall {
 
 /** Why `next` cannot take the seat of `former` now. */
 export function refusalOf({ statusOf, voters }: ElectionPorts, former: string, next: string): Refusal | undefined {
-  if (voters.seatOf(former) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${former} is no voter` }
+  if (voters.seatOf(former) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${former} is not a voter` }
   if (voters.seats.holders.length === 1) {
     const reason = `${former} is the only voter: run \`hearsay voters auto\`, and then \`hearsay voters set ${next}\``
     return { code: 'ERR_NOT_ALLOWED', reason }
   }
-  if (statusOf(next) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${next} is no member` }
+  if (statusOf(next) === undefined) return { code: 'ERR_NO_SUCH_MEMBER', reason: `${next} is not a member` }
   if (voters.seatOf(next) !== undefined) return { code: 'ERR_INVALID_ARGUMENT', reason: `${next} is a voter already` }
   if (statusOf(next) !== 'alive') return { code: 'ERR_NO_SUCH_MEMBER', reason: `${next} is not alive: start it first` }
   return undefined
