@@ -59,7 +59,7 @@ function localDayAndTime(unixMs: number): readonly string[] {
   return moment(unixMs - new Date(unixMs).getTimezoneOffset() * 60_000).split(' ')
 }
 
-/** A member with the status `left` has stopped in good order and may return: `hearsay leave` removes a member. */
+/** A member with the status `left` has shut down cleanly and may return: `hearsay leave` removes a member. */
 export function statusWord(status: MemberStatus): string {
   return status === 'left' ? 'stopped' : status
 }

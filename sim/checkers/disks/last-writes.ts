@@ -1,5 +1,5 @@
 /**
- * I26: the last writes of a node are not on its disk alone. A node that stops in good order waits until another node has
+ * I26: the last writes of a node are not on its disk alone. A node that shuts down cleanly waits until another node has
  * all writes that it acknowledged. It may give up only without a live peer, or after its time limit.
  */
 
@@ -18,7 +18,7 @@ export function lastWrites({ world, nodes, ledger }: Scene): Checker {
   let crashed: { readonly atMs: number; readonly seen: ReturnType<typeof seenIn> }[] = []
   const checker: Checker = {
     id: 'I26',
-    rule: 'a node that stops in good order while it is linked first hands its acknowledged writes to another node',
+    rule: 'a node that shuts down cleanly while it is linked first hands its acknowledged writes to another node',
     handles: { inputs: ['handOver'], effects: ['done'] },
     stepped({ name, host }, now, input, effects) {
       if (input.kind === 'handOver') began.set(name, { op: input.op, atMs: now.monoMs })

@@ -1,5 +1,5 @@
 /**
- * I36: while nodes only join and are removed in good order, no holder loses its lease, no agreed call fails, and neither
+ * I36: while nodes only join and are removed cleanly, no holder loses its lease, no agreed call fails, and neither
  * waits long. The checker judges runs whose plans have nothing else. A crash frees a lease within 1.4 × its time, and a key
  * within two seconds, however often the voters change meanwhile.
  */

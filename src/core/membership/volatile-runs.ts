@@ -1,7 +1,7 @@
 /**
  * Members that keep nothing on disk. Such a run ends for good with its process, so no member may wait for it: a deploy
  * with new names would leave members that hold back every majority and the stable time. When such a member has stopped
- * in good order, this node forgets it after a moment, in which the member may be back under its name.
+ * cleanly, this node forgets it after a moment, in which the member may be back under its name.
  */
 
 import { nameOf, type OriginId } from '../model/origin.ts'

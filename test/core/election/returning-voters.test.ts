@@ -70,9 +70,9 @@ class Voters {
 
 it.each([
   { when: 'while it runs', ally: 'a', other: 'c' },
-  { when: 'after a stop in good order', ally: 'a', other: 'c' },
+  { when: 'after a clean shutdown', ally: 'a', other: 'c' },
   // The witness of that stop is a, which learns of the later start and of nothing more.
-  { when: 'after a stop in good order', ally: 'c', other: 'a' },
+  { when: 'after a clean shutdown', ally: 'c', other: 'a' },
 ])('waits for $ally, which knows more than an old disk of b that was copied $when', ({ when, ally, other }) => {
   const voters = new Voters()
   voters.lead(ally, 'monday')
@@ -127,7 +127,7 @@ it('finds what was saved if the disks of two voters go back and the third one ha
   expect(next?.token).toBeGreaterThan(last?.token ?? 0)
 })
 
-it('keeps a lease through a rolling restart in good order while one voter is down', () => {
+it('keeps a lease through a clean rolling restart while one voter is down', () => {
   const voters = new Voters(['a', 'b', 'c'])
   voters.lead('a', 'monday')
   voters.stop('c', false)
@@ -179,7 +179,7 @@ it('asks all others for what it has promised if a witness never returns', () => 
 
 it.each([
   ['a crash', false],
-  ['a stop in good order', true],
+  ['a clean shutdown', true],
 ])('leaves its seat to the node that has replaced it after %s', (_how, isOrderly) => {
   const voters = new Voters(['a', 'b', 'c'], ['d'])
   voters.stop('b', isOrderly)

@@ -1,4 +1,4 @@
-/** A node that stops in good order first hands over its own writes. */
+/** A node that shuts down cleanly first hands over its own writes. */
 
 import { describe, expect, it } from 'vitest'
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
