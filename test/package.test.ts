@@ -39,7 +39,8 @@ describeTogether('the package', () => {
     expect(paths).toContain('docs/guarantees.md')
     expect(paths).toContain('docs/monitoring/alerts.yml')
     // To copy from.
-    const toCopy = /^(sim\/scenarios\/[a-z-]+\.ts|scripts\/examples\/[a-z-]+\.(ts|js|html))$/
+    const toCopy =
+      /^(sim\/scenarios\/[a-z-]+\.ts|scripts\/examples\/[a-z-]+\.(ts|js|html)|scripts\/frameworks\/apps\/.*\.(ts|c?js|json|html|vue))$/
     expect(paths).toEqual(
       expect.arrayContaining([
         'sim/scenarios/partitions.ts',

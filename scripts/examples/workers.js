@@ -7,7 +7,7 @@
  *   curl -X PUT localhost:7181/kv/flags/friendly -d true
  *   curl localhost:8081                                              prints: Hello, nice to see you!
  *
- * With PM2, which is the primary process itself, `hearsay serve` runs beside the workers: see docs/operations.md.
+ * With PM2, which is the primary process itself, `hearsay serve` runs beside the workers: see docs/frameworks.md.
  */
 
 import cluster from 'node:cluster'
