@@ -28,8 +28,8 @@ ENV HEARSAY_DATA_DIR=/data/hearsay
 ENV HEARSAY_LISTEN=:7070
 VOLUME /data
 EXPOSE 7070
-# The check follows HEARSAY_LISTEN. It cannot see the flag --listen.
+# The check follows HEARSAY_LISTEN, and like the node ignores quotes and spaces around it. It cannot see the flag --listen.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
-  CMD ["node", "-e", "http.get(`http://${process.env.HEARSAY_LISTEN.replace(/^:/, '127.0.0.1:')}/readyz`, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
+  CMD ["node", "-e", "http.get(`http://${(process.env.HEARSAY_LISTEN?.replace(/[\\s\"']/g, '') || ':7070').replace(/^:/, '127.0.0.1:')}/readyz`, ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["hearsay"]
 CMD ["serve"]

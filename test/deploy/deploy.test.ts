@@ -1,11 +1,13 @@
 /** The commands, variables and probes in `scripts/deploy` form a cluster of real nodes, and keep it serving during an update. */
 
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
 import type { Client } from '../../src/client/client.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startClient } from '../suites/nodes.ts'
+import { eventually, startClient, startNode } from '../suites/nodes.ts'
 import { collect } from '../suites/store-suite.ts'
 import { itNeeds } from '../suites/system.ts'
 import { type Container, Containers, passes } from './containers.ts'
@@ -78,6 +80,14 @@ it('an update under Kubernetes pauses for five seconds after each pod', () => {
 })
 
 describe('real nodes', () => {
+  it.each(['"ADDRESS"', " 'ADDRESS'\r"])('pass the health check of the image with HEARSAY_LISTEN=%j', async (form) => {
+    const { url } = await startNode()
+    const env = { HEARSAY_LISTEN: form.replace('ADDRESS', new URL(url).host) }
+    const check = spawn(process.execPath, readImage(7_070).healthCheck.slice(1), { env, stdio: 'ignore' })
+    const [code] = await once(check, 'exit')
+    expect(code).toBe(0)
+  })
+
   itNeeds('linux').runIf(RUNS_SLOW_TESTS).each(ENGINES)(
     'form a cluster with voters, a secret and a memory limit under %s',
     async (engine) => {

@@ -19,6 +19,10 @@ const FIRST_ROUND_MS_MAX = 2_000
 const PULL_EVERY_MS = 500
 /** A write that has not arrived after this time is no longer just in flight, ms. */
 const IN_FLIGHT_MS_MAX = 5_000
+/** A DNS cache may hide the new IP address of a restarted member. Kubernetes keeps answers for 30 s by default. */
+const DNS_CACHE_MS_MAX = 90_000
+/** An address with a qualified host name, such as `ws://db-0.peers.svc:7070`. */
+const DNS_ADDRESS = /^\w+:\/\/[^/:[]+\.[a-z]/i
 
 export class Readiness {
   /** The members that keep this node from being ready, as of the latest `check`. */
@@ -142,8 +146,12 @@ export class Readiness {
   #linkDeadlineMs(member: Member): number {
     const { name, knownMs } = member
     const { joinTimeoutMs } = this.#context.options
+    const sinceMs = Math.max(knownMs, this.#startedMs)
     const patienceMs = isKnownToRun(member) ? joinTimeoutMs : Math.min(MEET_MS, joinTimeoutMs)
-    return this.#linkDeadlinesMs.get(name) ?? Math.max(knownMs, this.#startedMs) + patienceMs
+    const deadlineMs = this.#linkDeadlinesMs.get(name) ?? sinceMs + patienceMs
+    // The rule `staleDns`.
+    const mayResolveLater = isKnownToRun(member) && DNS_ADDRESS.test(member.heartbeat.address)
+    return mayResolveLater ? Math.max(deadlineMs, sinceMs + DNS_CACHE_MS_MAX) : deadlineMs
   }
 
   /** Digests are never equal while clients write, so only a pull is sure to complete a comparison. */

@@ -146,3 +146,29 @@ it('a ready node that falls behind stays ready, and names the member until it ha
   runHeartbeats(5, a, b)
   expect(a.replica.behindMembers).toEqual([])
 })
+
+describe('a node that cannot connect to the DNS name of a running member', () => {
+  function behindStaleDns(): Record<'a' | 'hidden' | 'joiner', ReplicaBench> {
+    const [a, hidden] = cluster(['a', 'b.svc'] as const)
+    const joiner = ReplicaBench.ready('joiner', { wallMs: a.wallMs, replica: { hasSeeds: true } })
+    linkAll(a, joiner)
+    runHeartbeats(2, a, hidden, joiner)
+    joiner.step({ kind: 'dialRefused', address: 'ws://b.svc' })
+    runHeartbeats(35, a, hidden, joiner)
+    return { a, hidden, joiner }
+  }
+
+  it('waits for the link for longer than a DNS cache keeps an answer', () => {
+    const { a, hidden, joiner } = behindStaleDns()
+    expect(joiner.replica.awaitedMembers).toEqual(['b.svc'])
+    linkAll(hidden, joiner)
+    runHeartbeats(3, a, hidden, joiner)
+    expect(isReady(joiner)).toBe(true)
+  })
+
+  it('becomes ready in the end without the link', () => {
+    const { a, hidden, joiner } = behindStaleDns()
+    runHeartbeats(60, a, hidden, joiner)
+    expect(isReady(joiner)).toBe(true)
+  })
+})
