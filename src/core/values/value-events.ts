@@ -3,10 +3,12 @@
 import { type Entry, type LiveEntry, REMOVED, tombstone } from '../model/entry.ts'
 import * as keys from '../model/hidden-key.ts'
 import { type ElementChange, elementEntryOf, type WatchEvent } from '../model/watch-event.ts'
+import type { ReplicaState } from '../state/replica-state.ts'
 import type { Store } from '../store/store.ts'
 import { isThere } from './counter.ts'
 import { isUpkeep } from './markers.ts'
 import type { MergedValues } from './merged-values.ts'
+import { ShardChanges } from './shard-changes.ts'
 import { HOLDS_KEY } from './upkeep/holds.ts'
 import type { Value } from './value.ts'
 import { elementEntry, type VisibleEntries } from './visible-entries.ts'
@@ -16,11 +18,14 @@ type IsWanted = (key: string) => boolean
 
 export class ValueEvents {
   readonly #store: Store
+  readonly #shardChanges: ShardChanges
   readonly #values: MergedValues
   readonly #visible: VisibleEntries
 
-  constructor(store: Store, values: MergedValues, visible: VisibleEntries) {
-    this.#store = store
+  constructor(state: ReplicaState, values: MergedValues, visible: VisibleEntries) {
+    this.#store = state.store
+    this.#shardChanges = new ShardChanges(state.store)
+    state.beforeApply = this.#shardChanges.note
     this.#values = values
     this.#visible = visible
   }
@@ -59,7 +64,11 @@ export class ValueEvents {
     if (!isWanted(key) && prefixes.length === 0) return []
     const value = this.#values.at(key)
     const shown = changed.filter((entry) => entry.key === key || !isUpkeep(entry, value.markers))
-    return [...(isWanted(key) ? this.#wholeEvents(key, shown) : []), ...elementEvents(value, shown, prefixes)]
+    const news = this.#shardChanges.withoutRepeats(value, shown)
+    // A value that still exists gets a new version by each write.
+    const hasNewVersion = news.length < shown.length && value.type !== undefined
+    const whole = isWanted(key) ? this.#wholeEvents(key, hasNewVersion ? shown : news) : []
+    return [...whole, ...elementEvents(value, news, prefixes)]
   }
 
   /** The event for watchers of the key itself, unless they would notice nothing. */
