@@ -131,10 +131,36 @@ describe('maxmemory', () => {
   ])('has with the evictPrefixes %j the policy %s, and no other', async (evictPrefixes, policy) => {
     const { client } = await start({ respPrefix: 'app/', evictPrefixes })
     expect(await client.config('GET', 'maxmemory-policy')).toEqual(['maxmemory-policy', policy])
-    expect((await info(client, 'memory')).maxmemory_policy).toBe(policy)
+    expect((await info(client, 'memory')).maxmemory_policy).toBe(policy === 'noeviction' ? policy : 'volatile-lrm')
     expect(await client.config('SET', 'maxmemory-policy', policy)).toBe('OK')
     await expect(client.config('SET', 'maxmemory-policy', 'allkeys-lru')).rejects.toThrow('evictPrefixes')
   })
+})
+
+describe('eviction', () => {
+  it.each(['\0tags\0', '\x01tags\x01'])('spares the tags of Symfony, which are marked by %j', async (mark) => {
+    const { client } = await start({ ...SMALL, evictPrefixes: ['app:'] })
+    for (const key of [`app:${mark}news`, 'app:other']) await client.sadd(key, 'app:page')
+    for (let at = 0; await client.exists('app:other'); at++) await client.set(`app:${at}`, 'x'.repeat(5_000))
+    expect(await client.smembers(`app:${mark}news`)).toEqual(['app:page'])
+  })
+})
+
+describe('CONFIG SET', () => {
+  it('accepts all that CONFIG GET shows, in one command', async () => {
+    const { client } = await start(SMALL)
+    expect(await client.call('CONFIG', 'SET', ...((await client.config('GET', '*')) as string[]))).toBe('OK')
+  })
+
+  it.each(['appendonly yes', 'notify-keyspace-events ?', 'maxmemory 2gb', 'timeout'])(
+    'changes nothing if it refuses %s',
+    async (words) => {
+      const { client } = await start(SMALL)
+      const before = await client.config('GET', '*')
+      await expect(client.call('CONFIG', 'SET', 'maxmemory', '1gb', ...words.split(' '))).rejects.toThrow('ERR')
+      expect(await client.config('GET', '*')).toEqual(before)
+    },
+  )
 })
 
 describe('a transaction that is larger than the memory limit', () => {

@@ -4,12 +4,15 @@ import type { Entry } from './entry.ts'
 import { shownKeyOf } from './hidden-key.ts'
 import { RESERVED_PREFIX } from './key.ts'
 
+/** The rule `tags`: older and newer versions of Symfony's cache mark the keys of their tag sets in these ways. */
+const TAG_MARKS: readonly string[] = ['\0tags\0', '\u0001tags\u0001']
+
 /** Whether a stored key, which may be the hidden key of a merged value, belongs to the cache. The cluster's own keys never do. */
 export function isCacheKey(evictPrefixes: readonly string[], storedKey: string): boolean {
   if (evictPrefixes.length === 0) return false
   const key = shownKeyOf(storedKey)
   if (key === '' || key.startsWith(RESERVED_PREFIX)) return false
-  return evictPrefixes.some((prefix) => key.startsWith(prefix))
+  return evictPrefixes.some((prefix) => key.startsWith(prefix)) && !TAG_MARKS.some((mark) => key.includes(mark))
 }
 
 /** Whether the cache may give up this entry. The rule `agreed`: what an agreed call has written is no part of the cache. */

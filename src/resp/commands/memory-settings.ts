@@ -30,3 +30,8 @@ export function evictionPolicy({ api, options }: RespShared): 'noeviction' | 'al
   if (evictPrefixes.some((prefix) => options.prefix.startsWith(prefix))) return 'allkeys-lrm'
   return evictPrefixes.some((prefix) => prefix.startsWith(options.prefix)) ? 'prefixes-lrm' : 'noeviction'
 }
+
+/** The policy in `INFO`. Symfony requires `volatile-*` there, as a promise that its tags are never evicted, which nodes keep. */
+export function reportedPolicy(shared: RespShared): 'noeviction' | 'volatile-lrm' {
+  return evictionPolicy(shared) === 'noeviction' ? 'noeviction' : 'volatile-lrm'
+}

@@ -7,7 +7,7 @@ import type { Args } from '../request-parser.ts'
 import type { RespSession } from '../resp-session.ts'
 import { REDIS_VERSION } from './connection.ts'
 import { whenCounted } from './definition.ts'
-import { evictionPolicy } from './memory-settings.ts'
+import { reportedPolicy } from './memory-settings.ts'
 
 /** The reports that take some work. Only the sections that need them ask. */
 interface Reports {
@@ -84,7 +84,7 @@ const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports)
       ['used_memory_rss_human', humanBytes(residentBytes)],
       ['maxmemory', limitBytes],
       ['maxmemory_human', humanBytes(limitBytes)],
-      ['maxmemory_policy', evictionPolicy(shared)],
+      ['maxmemory_policy', reportedPolicy(shared)],
       ['mem_fragmentation_ratio', (residentBytes / Math.max(1, usedBytes)).toFixed(2)],
       ['hearsay_memory_state', state],
       ['hearsay_backlog_bytes', backlogBytes],

@@ -2,16 +2,14 @@
 
 import { WAIT_MS_MAX } from '../../core/model/write-request.ts'
 import type { WriteDone } from '../../host/host-api.ts'
-import { DATABASES } from '../databases.ts'
-import { parseGlob } from '../glob.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
+import { config } from './config.ts'
 import { unknownSubcommand } from './connection.ts'
 import { at, integerAt, optionAt } from './definition.ts'
 import { bytesOf } from './elements.ts'
-import { evictionPolicy, toMemoryBytes } from './memory-settings.ts'
 import { info } from './server-report.ts'
 
 /** An entry takes about so much memory beside its key and value, bytes. */
@@ -134,64 +132,4 @@ function noFunctions({ writer }: RespSession, args: Args): void {
 
 function noCluster(): void {
   throw new RespError('ERR This instance has cluster support disabled')
-}
-
-const FIXED: Readonly<Record<string, string>> = {
-  appendonly: 'yes',
-  databases: String(DATABASES),
-  save: '',
-  'slowlog-log-slower-than': '-1',
-  'slowlog-max-len': '0',
-  timeout: '0',
-}
-const NOTICES = 'notify-keyspace-events'
-const MEMORY = 'maxmemory'
-const POLICY = 'maxmemory-policy'
-const POLICY_REFUSAL = `ERR CONFIG SET ${POLICY} is refused: set the option evictPrefixes of the node, and start it again`
-
-export function config({ access, writer, shared }: RespSession, args: Args): void {
-  const { api, notices } = shared
-  const verb = optionAt(args, 1)
-  if (verb === 'get') {
-    if (args.length === 2) throw new RespError("ERR wrong number of arguments for 'config|get' command")
-    const settings = {
-      ...FIXED,
-      maxclients: String(Math.min(shared.options.clientsMax, shared.budget.clientsMax)),
-      'proto-max-bulk-len': String(shared.api.valueBytesMax),
-      appendonly: api.status().dataDir === undefined ? 'no' : 'yes',
-      [MEMORY]: String(api.memory.ownLimitBytes ?? 0),
-      [POLICY]: evictionPolicy(shared),
-      [NOTICES]: notices.setting,
-    }
-    const found = new Map<string, string>()
-    for (const text of args.slice(2).map((arg) => arg.toString('latin1'))) {
-      const pattern = parseGlob(text.toLowerCase())
-      // Clients look up a setting under the name that they have sent.
-      const isName = Object.hasOwn(settings, text.toLowerCase())
-      for (const [name, value] of Object.entries(settings))
-        if (pattern.matches(name)) found.set(isName ? text : name, value)
-    }
-    writer.map(found.size)
-    for (const [name, value] of found) {
-      writer.text(name)
-      writer.text(value)
-    }
-  } else if (verb === 'set') {
-    const name = optionAt(args, 2)
-    const value = at(args, 3).toString('latin1')
-    // All clients of the node share the notifications, so only an administrator takes some away.
-    if (args.length === 4 && name === NOTICES) notices.setting = access.rights.admin ? value : notices.setting + value
-    else if (args.length === 4 && name === MEMORY && access.rights.admin) {
-      api.setMemoryLimit(toMemoryBytes(value))
-      shared.budget.resize()
-    } else if (args.length === 4 && name === POLICY) {
-      if (value !== evictionPolicy(shared)) throw new RespError(POLICY_REFUSAL)
-    } else if (args.length !== 4 || FIXED[name] !== value)
-      throw new RespError(`ERR CONFIG SET ${name} is refused: set the options of the node, and start it again`)
-    writer.simple('OK')
-  } else if (verb === 'resetstat') {
-    shared.counts.reset()
-    shared.counts.evictedBefore = api.status().counters.keysEvicted ?? 0
-    writer.simple('OK')
-  } else throw unknownSubcommand('CONFIG', at(args, 1))
 }

@@ -64,11 +64,9 @@ export class KeyNotices {
     return (isAll ? 'A' : '') + rest.join('')
   }
 
-  set setting(text: string) {
-    const letters = [...text.replaceAll('A', ALL)]
-    if (letters.some((letter) => !LETTERS.includes(letter)))
-      throw new RespError('ERR CONFIG SET failed: Invalid event class character. Use A, K, E, g, $, h, s, z, x and n')
-    this.#letters = new Set(letters)
+  /** Enables exactly these classes of events. */
+  enable(classes: ReadonlySet<string>): void {
+    this.#letters = new Set(classes)
     const isWanted = this.#letters.has('K') || this.#letters.has('E')
     if (isWanted)
       this.#stop ??= this.#api.reads.subscribe(prefixRange(this.#prefix), (events) =>
@@ -143,4 +141,12 @@ function eventsOf({ kind, expiresAt }: Entry, wasMissing: boolean, type: ValueTy
   if (wasMissing) events.unshift(['new', 'n'])
   if (expiresAt !== undefined) events.push(EXPIRE)
   return events
+}
+
+/** Returns the letters of a value of `notify-keyspace-events`, with `A` expanded. Throws a `RespError`. */
+export function parseEventClasses(text: string): ReadonlySet<string> {
+  const letters = [...text.replaceAll('A', ALL)]
+  if (letters.some((letter) => !LETTERS.includes(letter)))
+    throw new RespError('ERR CONFIG SET failed: Invalid event class character. Use A, K, E, g, $, h, s, z, x and n')
+  return new Set(letters)
 }
