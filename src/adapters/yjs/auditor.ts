@@ -11,6 +11,7 @@ import type { Version } from '../../core/model/entry.ts'
 import { Backoff } from './backoff.ts'
 import { EditSet } from './edit-set.ts'
 import { Evidence, SharedEvidence } from './evidence.ts'
+import { isFormatCleanup } from './format-cleanup.ts'
 import type { NodeStore } from './node-store.ts'
 import type { SavedDocument } from './saved-document.ts'
 import type { Source } from './source.ts'
@@ -26,8 +27,11 @@ interface AuditorOptions {
   readonly stored: StoredUpdates
   readonly source: Pick<Source, 'isCurrent'>
   readonly store: NodeStore
-  readonly writer: Pick<UpdateWriter, 'add' | 'hasUnsaved' | 'unsaved'>
-  deleted(): void
+  readonly writer: Pick<UpdateWriter, 'add' | 'deferCleanup' | 'withoutCleanups' | 'hasUnsaved' | 'unsaved'>
+  /** Whether the provider was made only to store the document. */
+  isExplicitSave(): boolean
+  /** `wasOpenedLater`: the document was already deleted when this provider first saw the store. */
+  deleted(wasOpenedLater: boolean): void
   report(error: HearsayError): void
 }
 
@@ -41,8 +45,11 @@ export class Auditor {
   #written = new Evidence()
   /** The edits of this provider, and those that waited on its device. */
   readonly #own = new EditSet()
-  /** The result of the latest audit. `undecided`: the store lacks edits that another provider of the document had saved. */
-  #verdict: 'whole' | 'gap' | 'deleted' | 'undecided' = 'whole'
+  /**
+   * The result of the latest audit. `undecided`: the store lacks edits that another provider of the document had saved.
+   * `withheld`: those edits were deleted, so this provider does not write them.
+   */
+  #verdict: 'whole' | 'gap' | 'deleted' | 'undecided' | 'withheld' = 'whole'
   /** When the next audit is due, monotonic ms. */
   #dueMs: number | undefined
   /** Grows while restored edits vanish again, as they do if the nodes refuse the changes of a device, ms. */
@@ -55,19 +62,21 @@ export class Auditor {
     this.#shared.join(this.#savedEdits)
   }
 
-  /** Whether the document has edits that the store lacks, and that the next audit may have to write. */
-  get isUndecided(): boolean {
-    return this.#verdict === 'undecided'
+  /** Whether the provider has started with edits that the store lacks, and has not passed them to the writer. */
+  get isWithholding(): boolean {
+    return this.#verdict === 'undecided' || this.#verdict === 'withheld'
+  }
+
+  get isDeleted(): boolean {
+    return this.#verdict === 'deleted' || this.#verdict === 'withheld'
   }
 
   /** The rule `noCopies`. Returns those edits of a document from before the connection that the store should get. */
   selectNew(edits: EditSet): EditSet {
     const { stored } = this.#options
-    const { doc } = this.#options.document
-    let lacking = stored.lacking(edits)
-    // A document has deletes that follow from its updates, though none lists them.
-    if (!lacking.deleted.isEmpty) lacking = lacking.without(EditSet.ofDocument(stored.replay(doc)))
-    if (lacking.isEmpty) return lacking
+    const lacking = this.#withoutImpliedDeletes(stored.lacking(edits))
+    // The rule `explicitSave`.
+    if (lacking.isEmpty || this.#options.isExplicitSave()) return lacking
     const saved = this.#shared.collect()
     const hasNewEdit = !lacking.without(saved.edits).isEmpty
     if (hasNewEdit) return lacking
@@ -125,7 +134,7 @@ export class Auditor {
     const { doc } = this.#options.document
     if (this.#vanished.edits.isEmpty) return
     const isEmptied = source.isCurrent && stored.all().length === 0
-    if (isEmptied || this.isUndecided || this.#verdict === 'deleted') this.#restore(EditSet.ofDocument(doc))
+    if (isEmptied || this.isWithholding || this.isDeleted) this.#restore(EditSet.ofDocument(doc))
   }
 
   /** Begins an audit if one is due. */
@@ -151,6 +160,16 @@ export class Auditor {
     await this.#running
   }
 
+  /** A document has deletes that follow from its updates, though none lists them. */
+  #withoutImpliedDeletes(edits: EditSet): EditSet {
+    const { stored, writer, document } = this.#options
+    if (edits.deleted.isEmpty) return edits
+    const replay = stored.replay(document.doc)
+    const rest = edits.without(EditSet.ofDocument(replay))
+    if (!isFormatCleanup(replay, rest)) return rest
+    return writer.deferCleanup(rest) ? new EditSet() : rest
+  }
+
   readonly #savedEdits = (): Evidence => {
     const { stored, writer } = this.#options
     const { doc } = this.#options.document
@@ -173,16 +192,16 @@ export class Auditor {
     const missing = stored.lacking(EditSet.ofDocument(doc).without(EditSet.ofDocument(replay)))
     if (!missing.overlaps(this.#vanished.edits)) {
       this.#vanished = new Evidence()
-      writer.add(missing.without(this.#written.edits))
+      writer.add(writer.withoutCleanups(missing.without(this.#written.edits)))
       this.#judgeGap(hasGap(replay) && hasGap(doc))
     } else if (isLost || hasGap(replay) || this.#hasSurvivingEdit()) {
       // The rule `restoreLost`.
       this.#restore(missing)
       report(new HearsayError('ERR_BEHIND', 'the store lacks edits of the document, so they are written again'))
-    } else if (this.#verdict !== 'deleted') {
+    } else if (!this.isDeleted) {
       // The rule `staysDeleted`.
-      this.#verdict = 'deleted'
-      this.#options.deleted()
+      this.#verdict = this.isWithholding ? 'withheld' : 'deleted'
+      this.#options.deleted(this.isWithholding)
     }
   }
 

@@ -11,6 +11,7 @@ import { Auditor } from './auditor.ts'
 import { Compactor } from './compactor.ts'
 import { type Device, DeviceSource } from './device-source.ts'
 import { EditSet } from './edit-set.ts'
+import { isFormatCleanup } from './format-cleanup.ts'
 import { NodeSource } from './node-source.ts'
 import type { NodeStore } from './node-store.ts'
 import { PieceKeys } from './piece-keys.ts'
@@ -30,7 +31,7 @@ export interface SyncEvents {
   changed(): void
   /** A write has succeeded. */
   written(): void
-  deleted(): void
+  deleted(wasOpenedLater: boolean): void
   /** The provider cannot read. `isFinal`: it does not try again. */
   readFailed(error: HearsayError, isFinal: boolean): void
   report(error: HearsayError): void
@@ -43,6 +44,7 @@ interface SyncOptions {
   /** The origin of the changes that come from the store. */
   readonly origin: object
   readonly events: SyncEvents
+  isExplicitSave(): boolean
 }
 
 type State =
@@ -61,6 +63,9 @@ export class DocumentSync {
   readonly #writer: UpdateWriter
   readonly #compactor: Compactor
   readonly #auditor: Auditor
+  readonly #cleanups = new WeakSet<Y.Transaction>()
+  /** Waits for the work that the first `close` has begun. */
+  #awaitClosed: (() => Promise<void>) | undefined
   #state: State = { kind: 'disconnected' }
   #isSynced = false
   #isRefreshDue = false
@@ -68,7 +73,7 @@ export class DocumentSync {
   #hasHeldEdit = false
 
   constructor(options: SyncOptions) {
-    const { doc, store, device, origin, events } = options
+    const { doc, store, device, origin, events, isExplicitSave } = options
     const { report, changed, deleted } = events
     this.#options = options
     const document = new SavedDocument(doc)
@@ -92,14 +97,19 @@ export class DocumentSync {
     this.#writer = writer
     this.#reader = new UpdateReader({ doc, stored, origin, report })
     this.#compactor = new Compactor({ document, stored, source, store, writer, keys, report })
-    this.#auditor = new Auditor({ document, stored, source, store, writer, deleted, report })
+    this.#auditor = new Auditor({ document, stored, source, store, writer, isExplicitSave, deleted, report })
     writer.add(EditSet.ofDocument(doc))
+    doc.on('beforeObserverCalls', this.#noteCleanup)
     // This event comes before `update`, so a listener of the application that throws there cannot hide an edit.
     doc.on('afterTransactionCleanup', this.#onTransaction)
   }
 
   get hasUnsaved(): boolean {
-    return this.#writer.hasUnsaved || this.#auditor.isUndecided
+    return this.#writer.hasUnsaved || this.#auditor.isWithholding
+  }
+
+  get isDeleted(): boolean {
+    return this.#auditor.isDeleted
   }
 
   connect(): void {
@@ -127,9 +137,16 @@ export class DocumentSync {
     await this.#writer.flush()
   }
 
-  /** Resolves when the last edits are saved or have failed, and a due compaction is done. */
+  /** Resolves when the last edits are saved or have failed, and a due compaction is done. A later call tries the failed ones again. */
   async close(): Promise<void> {
+    if (this.#state.kind === 'closed') return this.#writer.retry()
+    this.#awaitClosed ??= this.#beginClosing()
+    await this.#awaitClosed()
+  }
+
+  #beginClosing(): () => Promise<void> {
     const { doc, device, store, events } = this.#options
+    doc.off('beforeObserverCalls', this.#noteCleanup)
     doc.off('afterTransactionCleanup', this.#onTransaction)
     this.#document.freeze()
     const maySend = this.#state.kind === 'connected' || device !== undefined
@@ -142,8 +159,10 @@ export class DocumentSync {
     const finished = Promise.all([loaded, flushed]).then(() => this.#finish())
     // The rule `keepTrying`: without a node the caller gets its answer, and the work continues.
     const { timeoutMs } = store.parts.bytes
-    if (await isResolvedWithin(loaded, timeoutMs)) await finished
-    else if (this.hasUnsaved) events.report(new HearsayError('ERR_TIMEOUT', `not in sync within ${timeoutMs} ms`))
+    return async () => {
+      if (await isResolvedWithin(loaded, timeoutMs)) await finished
+      else if (this.hasUnsaved) events.report(new HearsayError('ERR_TIMEOUT', `not in sync within ${timeoutMs} ms`))
+    }
   }
 
   async #finish(): Promise<void> {
@@ -166,12 +185,22 @@ export class DocumentSync {
     this.#isSynced = false
   }
 
+  /** At the end of the transaction, Yjs has already dropped the content of the deleted marks. */
+  readonly #noteCleanup = (transaction: Y.Transaction): void => {
+    if (transaction.origin === this.#options.origin || transaction.deleteSet.clients.size === 0) return
+    if (isFormatCleanup(transaction.doc, EditSet.ofTransaction(transaction))) this.#cleanups.add(transaction)
+  }
+
   readonly #onTransaction = (transaction: Y.Transaction): void => {
     if (transaction.origin === this.#options.origin) return
     const edits = EditSet.ofTransaction(transaction)
     if (edits.isEmpty) return
-    if (transaction.local) this.#auditor.edited()
-    if (transaction.local && !this.#writer.isOpen) this.#hasHeldEdit = true
+    const isCleanup = this.#cleanups.has(transaction)
+    const isDeferred = isCleanup && this.#writer.deferCleanup(edits)
+    if (isDeferred) return
+    const isEdit = transaction.local && !isCleanup
+    if (isEdit) this.#auditor.edited()
+    if (isEdit && !this.#writer.isOpen) this.#hasHeldEdit = true
     this.#writer.add(edits)
   }
 

@@ -13,6 +13,8 @@ import { storePartsOf } from '../../client/store/store-parts.ts'
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
 import { checkMirror } from './device-source.ts'
 import { DocumentSync } from './document-sync.ts'
+import { FirstSync } from './first-sync.ts'
+import { FirstTurn } from './first-turn.ts'
 import { NodeStore } from './node-store.ts'
 import { Presence } from './presence.ts'
 import type { ProviderEvents, ProviderListener, ProviderOptions, ProviderStatus } from './provider-types.ts'
@@ -22,6 +24,8 @@ import { listenerError } from './update-reader.ts'
 const STILL_CONNECTING_MS = 1_000
 /** Messages that are remembered, so that a lasting fault is reported once. */
 const REPORTED_MAX = 100
+const STAYS_DELETED =
+  'the document was deleted from the store, and is not saved again until it is edited; to restore it, use `await new HearsayProvider(store, doc).destroy()`'
 
 /** The second member keeps the known names in the suggestions of an editor. */
 type EventName = keyof ProviderEvents | (string & {})
@@ -30,7 +34,7 @@ type State =
   | { readonly kind: 'disconnected' }
   | { readonly kind: 'connecting' }
   | { readonly kind: 'connected'; readonly presence: Presence }
-  | { readonly kind: 'destroyed'; readonly closed: Promise<void> }
+  | { readonly kind: 'destroyed' }
 
 /** Keeps a Yjs document in a store, and shares its edits and its awareness with all other providers of the same prefix. */
 export class HearsayProvider extends Y.AbstractConnector {
@@ -40,11 +44,13 @@ export class HearsayProvider extends Y.AbstractConnector {
   synced = false
   /**
    * Resolves at the first sync. Rejects if the provider cannot read, or is destroyed before. With a mirror, an early `destroy` leaves
-   * it pending until the mirror is closed.
+   * it pending until the mirror is closed. It also stays pending for the provider that React's StrictMode discards.
    */
   readonly whenSynced: Promise<unknown>
   readonly #store: Store<Uint8Array>
   readonly #sync: DocumentSync
+  readonly #firstSync = new FirstSync()
+  readonly #firstTurn: FirstTurn
   readonly #mirrorClosed: Promise<HearsayError> | undefined
   readonly #ownsAwareness: boolean
   readonly #reported = new Set<string>()
@@ -55,8 +61,8 @@ export class HearsayProvider extends Y.AbstractConnector {
   #toldStatus: ProviderStatus = 'disconnected'
   #toldSaved = true
   #stillConnecting: ReturnType<typeof setTimeout> | undefined
-  #resolveSynced = (_: true): void => {}
-  #rejectSynced = (_: HearsayError): void => {}
+  /** The running call of `destroy`. */
+  #closing: Promise<void> | undefined
 
   /**
    * Keeps `doc` below the prefix of `store`, such as `kv.sub('text/plan/')`. Throws `ERR_INVALID_ARGUMENT` for a document of
@@ -72,12 +78,11 @@ export class HearsayProvider extends Y.AbstractConnector {
     this.#mirrorClosed = device?.mirror.closed
     this.awareness = awareness ?? new Awareness(doc)
     this.#ownsAwareness = this.awareness !== awareness
-    this.whenSynced = new Promise((resolve, reject) => {
-      this.#resolveSynced = resolve
-      this.#rejectSynced = reject
-    })
-    // A program that never waits for the sync learns of a failure by the event `error`.
-    this.whenSynced.catch(() => {})
+    this.whenSynced = this.#firstSync.promise
+    this.#firstTurn = new FirstTurn(nodeStore.parts.prefix)
+    // Programs pass these methods as callbacks. Unlike fields, methods can be overridden by a subclass.
+    this.connect = this.connect.bind(this)
+    this.disconnect = this.disconnect.bind(this)
     const events = {
       synced: inCallerContext((isSynced: boolean) =>
         isSynced ? this.#connected() : this.#enter({ kind: 'connecting' }),
@@ -85,20 +90,25 @@ export class HearsayProvider extends Y.AbstractConnector {
       // An edit gets here from inside its transaction, where listeners must not run.
       changed: () => queueMicrotask(() => this.#tellSaved()),
       written: () => this.#reported.clear(),
-      deleted: () => this.#tell('deleted'),
+      deleted: (wasOpenedLater: boolean) => this.#deleted(wasOpenedLater),
       readFailed: (error: HearsayError, isFinal: boolean) => this.#readFailed(error, isFinal),
       report: this.#report,
     }
-    this.#sync = new DocumentSync({ doc, store: nodeStore, device, origin: this, events })
+    const isExplicitSave = (): boolean => this.#firstTurn.outcome === 'destroyed' && !this._observers.has('deleted')
+    this.#sync = new DocumentSync({ doc, store: nodeStore, device, origin: this, events, isExplicitSave })
     doc.on('destroy', this.destroy)
     if (!connect) return
-    this.connect()
+    this.#connect()
     this.#stillConnecting = setTimeout(() => this.#tell('status', { status: 'connecting' }), STILL_CONNECTING_MS)
   }
 
   /** The state of the connection, as the latest event `status` has told it. */
   get status(): ProviderStatus {
     return this.#toldStatus
+  }
+
+  set status(value: string) {
+    replaceMember(this, 'status', value)
   }
 
   /** Whether the store, or with a mirror the device, lacks edits of the document. */
@@ -108,17 +118,29 @@ export class HearsayProvider extends Y.AbstractConnector {
 
   /** Whether `status` is `connected`, under the name that y-websocket uses. */
   get wsconnected(): boolean {
-    return this.status === 'connected'
+    return this.#toldStatus === 'connected'
+  }
+
+  set wsconnected(value: boolean) {
+    replaceMember(this, 'wsconnected', value)
   }
 
   /** Whether `status` is `connecting`, under the name that y-websocket uses. */
   get wsconnecting(): boolean {
-    return this.status === 'connecting'
+    return this.#toldStatus === 'connecting'
+  }
+
+  set wsconnecting(value: boolean) {
+    replaceMember(this, 'wsconnecting', value)
   }
 
   /** Whether the provider is connected or tries to be. */
   get shouldConnect(): boolean {
-    return this.#state.kind === 'connecting' || this.#state.kind === 'connected'
+    return this.#isActive
+  }
+
+  set shouldConnect(value: boolean) {
+    replaceMember(this, 'shouldConnect', value)
   }
 
   /** Vue leaves objects with a tag of their own as they are. Its proxies would not reach private fields. */
@@ -130,64 +152,94 @@ export class HearsayProvider extends Y.AbstractConnector {
    * Begins to exchange edits and awareness, and transfers only what has changed since `disconnect`. Has no effect while
    * `shouldConnect` is true. Throws `ERR_CLOSED` after `destroy`.
    */
-  readonly connect = (): void => {
-    if (this.#state.kind === 'destroyed')
-      throw new HearsayError('ERR_CLOSED', 'the provider was destroyed: make a new one, or use disconnect instead')
-    if (this.shouldConnect) return
-    this.#state = { kind: 'connecting' }
-    this.#sync.connect()
-    ;(globalThis as Partial<EventTarget>).addEventListener?.('pagehide', this.#onPageHide)
-    this.#tellState()
+  connect(): void {
+    this.#connect()
   }
 
   /**
    * Stops the exchange, and leaves the client open. Edits made so far are still saved. Later ones wait for `connect`, except
    * that a mirror saves and sends them.
    */
-  readonly disconnect = (): void => {
-    if (!this.shouldConnect) return
-    this.#sync.disconnect()
-    this.#leave({ kind: 'disconnected' })
+  disconnect(): void {
+    this.#disconnect()
   }
 
   /**
    * Ends the provider, and resolves with whether all edits are saved. If they are not, it keeps trying while errors are
    * `retryable`, except for edits that wait for `connect`. Await it before you close the client or the mirror.
+   * Another call retries the failed writes at once. The result is false for a document that was deleted from the store.
    */
   override readonly destroy = async (): Promise<boolean> => {
-    const closed = this.#state.kind === 'destroyed' ? this.#state.closed : this.#close()
-    await closed
-    return !this.hasUnsavedChanges
+    this.#closing ??= this.#sync.close().finally(() => {
+      this.#closing = undefined
+    })
+    if (this.#state.kind !== 'destroyed') this.#end()
+    await this.#closing
+    return !this.#sync.hasUnsaved && !this.#sync.isDeleted
   }
 
   /** Adds a listener for one of the `ProviderEvents`, and returns it. */
-  override on<Name extends EventName>(name: Name, listener: ProviderListener<Name>): ProviderListener<Name> {
+  override on<Name extends EventName>(name: Name, listener: ProviderListener<Name>): ProviderListener<Name>
+  /** Accepts a listener that declares other parameters, such as the `resolve` of a `Promise<void>`. */
+  override on<Listener extends CallableFunction>(name: string, listener: Listener): Listener
+  override on(name: string, listener: CallableFunction): CallableFunction {
     return super.on(name, listener)
   }
 
   /** Adds a listener for the next event of this name. */
-  override once<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void {
+  override once<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
+  /** Accepts a listener that declares other parameters. */
+  override once(name: string, listener: CallableFunction): void
+  override once(name: string, listener: CallableFunction): void {
     super.once(name, listener)
   }
 
   /** Removes a listener. */
-  override off<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void {
+  override off<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
+  /** Accepts a listener that declares other parameters. */
+  override off(name: string, listener: CallableFunction): void
+  override off(name: string, listener: CallableFunction): void {
     super.off(name, listener)
   }
 
-  #close(): Promise<void> {
-    this.doc.off('destroy', this.destroy)
-    const closed = this.#sync.close()
-    this.#abandonFirstSync()
-    this.#leave({ kind: 'destroyed', closed })
-    if (this.#ownsAwareness) this.awareness.destroy()
-    return closed
+  get #isActive(): boolean {
+    return this.#state.kind === 'connecting' || this.#state.kind === 'connected'
   }
 
-  /** An offline page often ends a provider that has never been in sync, and its `whenSynced.then(…)` need not expect a rejection. */
+  #connect(): void {
+    if (this.#state.kind === 'destroyed')
+      throw new HearsayError('ERR_CLOSED', 'the provider was destroyed: make a new one, or use disconnect instead')
+    if (this.#isActive) return
+    this.#state = { kind: 'connecting' }
+    this.#sync.connect()
+    ;(globalThis as Partial<EventTarget>).addEventListener?.('pagehide', this.#onPageHide)
+    this.#tellState()
+  }
+
+  #disconnect(): void {
+    if (!this.#isActive) return
+    this.#sync.disconnect()
+    this.#leave({ kind: 'disconnected' })
+  }
+
+  #end(): void {
+    this.doc.off('destroy', this.destroy)
+    this.#firstTurn.noteDestroyed()
+    queueMicrotask(() => this.#abandonFirstSync())
+    this.#leave({ kind: 'destroyed' })
+    if (this.#ownsAwareness) this.awareness.destroy()
+  }
+
+  /** An effect that StrictMode has cancelled, and a page that is offline, do not expect `await whenSynced` to throw. */
   #abandonFirstSync(): void {
-    if (this.#mirrorClosed !== undefined) void this.#mirrorClosed.then(this.#rejectSynced)
-    else this.#rejectSynced(new HearsayError('ERR_ABORTED', 'the provider was destroyed before its first sync'))
+    if (this.#firstTurn.outcome === 'remounted') return
+    if (this.#mirrorClosed !== undefined) void this.#mirrorClosed.then(this.#firstSync.abandon)
+    else this.#firstSync.abandon(new HearsayError('ERR_ABORTED', 'the provider was destroyed before its first sync'))
+  }
+
+  #deleted(wasOpenedLater: boolean): void {
+    if (wasOpenedLater && !this._observers.has('deleted')) this.#report(new HearsayError('ERR_BEHIND', STAYS_DELETED))
+    this.#tell('deleted')
   }
 
   #leave(state: State): void {
@@ -211,15 +263,15 @@ export class HearsayProvider extends Y.AbstractConnector {
 
   #connected(): void {
     this.#reported.clear()
-    this.#resolveSynced(true)
+    this.#firstSync.succeed()
     const presence = new Presence({ store: this.#store, awareness: this.awareness, origin: this, report: this.#report })
     this.#enter({ kind: 'connected', presence })
   }
 
   #readFailed(error: HearsayError, isFinal: boolean): void {
-    this.#rejectSynced(error)
+    this.#firstSync.fail(error)
     this.#report(error)
-    if (isFinal) this.disconnect()
+    if (isFinal) this.#disconnect()
   }
 
   /** Emits events until they match the state. A listener may change the state, so each step looks at it anew. */
@@ -269,6 +321,11 @@ export class HearsayProvider extends Y.AbstractConnector {
       else console.warn('hearsay/yjs:', error)
     })
   }
+}
+
+/** The rule `ownMembers`: once a program assigns a member, it is an ordinary property of that program. */
+function replaceMember(provider: HearsayProvider, name: string, value: unknown): void {
+  Object.defineProperty(provider, name, { value, writable: true, enumerable: true, configurable: true })
 }
 
 function checkArguments(store: Pick<Store<unknown>, 'sub'>, doc: Y.Doc, options: ProviderOptions): void {

@@ -42,6 +42,8 @@ export class UpdateWriter {
   readonly #backoff = new Backoff()
   /** The edits that are in no write yet. */
   #waiting = new EditSet()
+  /** Cleanups of format marks that wait for the first edit; `undefined` after it. They do not count as unsaved. */
+  #cleanups: EditSet | undefined = new EditSet()
   /** In order. There is at most one, except after `flush`. */
   readonly #writes = new Set<Write>()
   #isOpen = false
@@ -77,6 +79,16 @@ export class UpdateWriter {
     void this.#run()
   }
 
+  /** The rule `quietCleanup`. Returns false if this provider has written before, so that the caller adds the cleanup as usual. */
+  deferCleanup(edits: EditSet): boolean {
+    this.#cleanups?.addAll(edits)
+    return this.#cleanups !== undefined
+  }
+
+  withoutCleanups(edits: EditSet): EditSet {
+    return this.#cleanups === undefined ? edits : edits.without(this.#cleanups)
+  }
+
   /** Begins to write. `select` gets the edits that have waited, and returns those that the store needs. */
   open(select: (waiting: EditSet) => EditSet): void {
     this.#isOpen = true
@@ -103,6 +115,11 @@ export class UpdateWriter {
     const attempts = this.#attemptAll()
     void this.#run()
     await attempts
+  }
+
+  /** Repeats the failed writes once, whatever their error was. Edits that wait for `open` stay unsent. */
+  async retry(): Promise<void> {
+    await this.#attemptAll()
   }
 
   /** Resolves when the running attempts have ended. */
@@ -152,6 +169,8 @@ export class UpdateWriter {
       changed()
       return
     }
+    if (this.#cleanups !== undefined) edits.addAll(stored.lacking(this.#cleanups))
+    this.#cleanups = undefined
     try {
       const pieces = keys.split(encodeEdits(document.forEncoding(), edits))
       this.#writes.add({ edits, pieces, attempt: undefined })

@@ -257,8 +257,9 @@ describeTogether('the Yjs provider', () => {
     provider.once('error', (error) => expectTypeOf(error).toEqualTypeOf<HearsayError>())
     provider.on('status', (_: { status: 'connected' | 'disconnected' }) => {})
     provider.on('reload', (_: Y.Doc) => {})
+    void new Promise<void>((resolve) => provider.once('synced', resolve))
     // @ts-expect-error The argument is a boolean.
-    provider.on('saved', (_: string) => {})
+    provider.on('saved', (isSaved) => isSaved.length)
   })
 
   it('emits saved after every edit', async () => {

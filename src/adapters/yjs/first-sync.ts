@@ -1,0 +1,52 @@
+/**
+ * The promise `whenSynced`. A user may leave a page before its document has loaded. That is no failure, so it must not turn
+ * `whenSynced.then(show)` into an unhandled rejection. Code that awaits the promise, or catches its errors, still gets the reason.
+ */
+
+import type { HearsayError } from '../../core/errors.ts'
+
+export class FirstSync {
+  readonly promise: Promise<unknown>
+  /** The promises that `then` has derived without a handler for errors; `undefined` once the outcome is known. */
+  #derived: Promise<unknown>[] | undefined = []
+  #resolve = (_: true): void => {}
+  #reject = (_: HearsayError): void => {}
+
+  constructor() {
+    this.promise = new Promise((resolve, reject) => {
+      this.#resolve = resolve
+      this.#reject = reject
+    })
+    // A program that never waits for the sync learns of a failure by the event `error`.
+    this.promise.catch(() => {})
+    this.#track(this.promise)
+  }
+
+  succeed(): void {
+    this.#derived = undefined
+    this.#resolve(true)
+  }
+
+  fail(error: HearsayError): void {
+    this.#derived = undefined
+    this.#reject(error)
+  }
+
+  /** The application has destroyed the provider. */
+  readonly abandon = (reason: HearsayError): void => {
+    for (const promise of this.#derived ?? []) promise.catch(() => {})
+    this.fail(reason)
+  }
+
+  #track(promise: Promise<unknown>): void {
+    const then = promise.then.bind(promise)
+    const trackingThen: typeof then = (onSynced, onError) => {
+      const derived = then(onSynced, onError)
+      if (onError || this.#derived === undefined) return derived
+      this.#derived.push(derived)
+      this.#track(derived)
+      return derived
+    }
+    Object.defineProperty(promise, 'then', { value: trackingThen })
+  }
+}

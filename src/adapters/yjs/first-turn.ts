@@ -1,0 +1,26 @@
+/**
+ * Two kinds of programs destroy a provider synchronously after creating it. A service stores a document with
+ * `await new HearsayProvider(store, doc).destroy()`. React's StrictMode runs an effect twice, and so creates the next provider at once.
+ */
+
+/** The providers that the running synchronous code has created. */
+const latestByPrefix = new Map<string, FirstTurn>()
+
+export class FirstTurn {
+  /** This is final one microtask after the constructor. */
+  outcome: 'undecided' | 'kept' | 'destroyed' | 'remounted' = 'undecided'
+
+  constructor(prefix: string) {
+    const previous = latestByPrefix.get(prefix)
+    if (previous?.outcome === 'destroyed') previous.outcome = 'remounted'
+    latestByPrefix.set(prefix, this)
+    queueMicrotask(() => {
+      latestByPrefix.delete(prefix)
+      if (this.outcome === 'undecided') this.outcome = 'kept'
+    })
+  }
+
+  noteDestroyed(): void {
+    if (this.outcome === 'undecided') this.outcome = 'destroyed'
+  }
+}
