@@ -243,6 +243,7 @@ describeTogether('the demo', () => {
       expect(tour.match(/leads after/g)).toHaveLength(4)
       expect(tour).toMatch(/lamp +"red" +n1 +"blue" +n3/)
       expect(tour).toContain('That was the tour')
+      expect(await script.ask('lead n2')).toContain('n2 leads after')
       await script.quit()
     },
   )

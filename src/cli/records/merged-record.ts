@@ -16,12 +16,13 @@ import { fieldJson } from '../../core/values/value-json.ts'
 import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
 import { splitJson } from './json-splitter.ts'
 
-const TYPES: readonly unknown[] = ['counter', 'map', 'set', 'ranking'] satisfies readonly MergedType[]
+const TYPES: readonly MergedType[] = ['counter', 'map', 'set', 'ranking']
 
 const NO_BYTES = new Uint8Array(0)
 
-export function isMergedType(type: unknown): type is MergedType {
-  return TYPES.includes(type)
+/** The type that the field `type` of a record names, in any case. */
+export function toMergedType(field: unknown): MergedType | undefined {
+  return typeof field === 'string' ? TYPES.find((type) => type === field.trim().toLowerCase()) : undefined
 }
 
 /** Part of a JSON object, such as `"value":{"milk":2}`. `undefined`: the key holds no value of this type any more. */

@@ -12,9 +12,10 @@ import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
 import { invalidArgument } from '../../core/errors.ts'
 import { untypedJson } from '../terminal/value-form.ts'
+import { matchName } from './field-name.ts'
 import type { RecordForm } from './import-record.ts'
 import { type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
-import { isMergedType } from './merged-record.ts'
+import { toMergedType } from './merged-record.ts'
 import { Spool } from './spool.ts'
 import { type ColumnRole, SHORTENED, TableColumn } from './table-column.ts'
 
@@ -46,9 +47,19 @@ interface Row extends Omit<RecordLine, 'text'> {
 /** Returns the separator of a table whose header is `line`; `undefined` if no column has the name of the key field. */
 export function separatorOf(line: string, { keyField }: RecordForm, named?: string): string | undefined {
   return (named === undefined ? SEPARATORS : [named]).find((delimiter) => {
-    const names = line.split(delimiter).map((name) => fieldOf(name.trim().replace(/^"(.*)"$/, '$1'), keyField))
-    return names.length > 1 && names.includes(keyField ?? 'key')
+    const names = namesIn(line, delimiter).map((name) => fieldOf(name, keyField))
+    return names.length > 1 && names.includes(matchName(keyField ?? 'key', names))
   })
+}
+
+/** The columns of a header without the key field, by the separator that yields the most. */
+export function likelyColumns(line: string): readonly string[] {
+  const candidates = SEPARATORS.map((separator) => namesIn(line, separator))
+  return candidates.reduce((most, names) => (names.length > most.length ? names : most))
+}
+
+function namesIn(header: string, separator: string): string[] {
+  return header.split(separator).map((name) => name.trim().replace(/^"(.*)"$/, '$1'))
 }
 
 function fieldOf(name: string, keyField: string | undefined): string {
@@ -60,9 +71,11 @@ export async function* readTable(
   lines: AsyncIterable<Line>,
   header: string,
   separator: string,
-  form: RecordForm,
+  typedForm: RecordForm,
 ): AsyncGenerator<RecordLine> {
   checkOneLine(header)
+  const keyField = typedForm.keyField && matchName(typedForm.keyField, namesIn(header, separator))
+  const form = { ...typedForm, keyField }
   const spool = new Spool()
   let columns: readonly TableColumn[] = []
   let keyNote: string | undefined
@@ -159,7 +172,7 @@ function columnsOf(header: readonly string[], separator: string, form: RecordFor
   const names = header.map((name) => fieldOf(name.trim(), keyField))
   const twice = names.find((name, at) => name !== '' && names.indexOf(name) !== at)
   if (twice !== undefined) throw invalidArgument(`two columns have the name ${JSON.stringify(twice)}; rename one`)
-  const texts = textColumns.map((name) => fieldOf(name, keyField))
+  const texts = textColumns.map((name) => matchName(name, names))
   const unknown = texts.find((name) => !names.includes(name))
   if (unknown !== undefined)
     throw invalidArgument(`--text ${unknown} names no column; the table has ${names.join(', ')}`)
@@ -184,8 +197,10 @@ function faultOfKey(key: string, { keyField = 'key' }: RecordForm): string | und
 
 /** The index of the value in a row with the `type` of a merged value, else -1. That value is JSON in any column. */
 function mergedCellOf(cells: readonly string[], columns: readonly TableColumn[], { keyField }: RecordForm): number {
-  const indexOf = (field: string): number => columns.findIndex(({ name }) => name === field)
-  return keyField === undefined && isMergedType(cells[indexOf('type')]?.trim()) ? indexOf('value') : -1
+  if (keyField !== undefined) return -1
+  const names = columns.map(({ name }) => name)
+  const type = toMergedType(cells[names.indexOf(matchName('type', names))])
+  return type === undefined ? -1 : names.indexOf('value')
 }
 
 /** `isObject`: the columns that are no fields of a record make up its value. */

@@ -52,7 +52,6 @@ export const token: Verb = defineVerb({
     ttl: {
       type: 'string',
       default: '1h',
-      isTypedOnly: true,
       describe: 'lifetime of the token, with a unit: 10m, 2h, 90d; at most 400d',
       parse: spanUpTo(LONGEST_MS),
     },

@@ -1,0 +1,40 @@
+/** Tells a cluster that has not been started yet from one that is down. Only the latter is a failure. */
+
+import { isEveryInterface, parseListen } from '../../node/node-options.ts'
+import { linkUrl } from '../../transport/link-url.ts'
+import { bindError } from '../io/system-error.ts'
+
+interface PlannedNode {
+  readonly listen: string
+  readonly seeds: readonly string[]
+  readonly dataDir: string | undefined
+}
+
+/** The address at which this machine reaches a node that listens at `listen`. */
+export function localUrl(listen: string): string {
+  const { host, port } = parseListen(listen)
+  return isEveryInterface(host) ? `ws://127.0.0.1:${port}` : `ws://${listen}`
+}
+
+/** Whether the node has never run, and may start before all others: it has no seeds, or is one of them. */
+export async function isBeforeFirstStart({ listen, seeds, dataDir }: PlannedNode): Promise<boolean> {
+  const { host, port } = parseListen(listen)
+  if (!(await canListen(host, port))) return false
+  // Loaded only here, because the tools for logs are large.
+  const { mayHaveLog } = await import('../../node/folder-check.ts')
+  if (dataDir !== undefined && (await mayHaveLog(dataDir))) return false
+  for (const seed of seeds) if (await isOwnAddress(seed, port)) return true
+  return seeds.length === 0
+}
+
+/** A process can listen only at the addresses of its own machine. */
+async function isOwnAddress(seed: string, ownPort: number): Promise<boolean> {
+  const url = linkUrl(seed, '/')
+  if (url === undefined) return false
+  const { hostname, port } = new URL(url)
+  return Number(port) === ownPort && canListen(hostname.replace(/^\[|\]$/g, ''), ownPort)
+}
+
+async function canListen(host: string, port: number): Promise<boolean> {
+  return (await bindError(host, port)) === undefined
+}
