@@ -31,6 +31,13 @@ export const FLAGS = {
     default: 50_000,
     describe: 'applications: users, each with a session, a counter and a hash',
   },
+  // V8 compiles an Express application during its first 5,000 requests.
+  'warm-up-requests': { type: 'number', default: 8_000, describe: 'applications: requests before the first round' },
+  'bare-store': {
+    type: 'boolean',
+    default: true,
+    describe: 'applications: also measure a Map with a log and a replica',
+  },
   lookups: { type: 'number', default: 200_000, describe: 'get: reads in each round' },
   letters: { type: 'number', default: 100_000, describe: 'text: letters of the text before the writers begin' },
   typists: { type: 'string', default: '1,4,16', describe: 'text: numbers of people who write at the same time' },

@@ -25,6 +25,8 @@ export interface Row extends Turns<number> {
   readonly unit: string
   /** Name of the peer that `bare` measures, in benchmarks with several peers. */
   readonly peer?: string
+  /** The figures of the simplest possible store, in benchmarks whose baseline is a peer. */
+  readonly bareStore?: number[]
   readonly goal?: Goal | undefined
   /** A remark that readers need to interpret the figures. */
   readonly note?: string | undefined
@@ -120,6 +122,10 @@ function ratio({ ours, bare, unit }: Row): Spread {
   return spread(pairs.map(([our, their]) => (betterOf(unit) === 'more' ? our / their : their / our)))
 }
 
+function bareStoreRatio(row: Row): Spread {
+  return ratio({ ...row, ours: row.bareStore ?? [] })
+}
+
 /** Undefined without a goal, or without figures of the peer. */
 function isMet(row: Row): boolean | undefined {
   if (row.goal === undefined) return undefined
@@ -132,13 +138,16 @@ function isMet(row: Row): boolean | undefined {
 /** Formats the rows as a table. */
 export function table(rows: readonly Row[]): string {
   const hasPeers = rows.some(({ peer }) => peer !== undefined)
+  const hasBareStore = rows.some(({ bareStore = [] }) => bareStore.length > 0)
   const cells = rows.map((row) => {
     const figures = [spread(row.ours), spread(row.bare), ratio(row)].map(figure)
+    const bareStore = hasBareStore ? [spread(row.bareStore ?? []), bareStoreRatio(row)].map(figure) : []
     const told = [goalText(row), row.note ?? ''].filter((text) => text !== '').join('; ')
-    return [row.what, row.unit, ...figures, ...(hasPeers ? [row.peer ?? ''] : []), told]
+    return [row.what, row.unit, ...figures, ...(hasPeers ? [row.peer ?? ''] : []), ...bareStore, told]
   })
-  const headings = hasPeers ? ['peer', 'ratio', 'the peer is', 'goal'] : ['bare', 'ratio', 'goal']
-  const all = [['', 'unit', 'hearsay', ...headings], ...cells]
+  const headings = hasPeers ? ['peer', 'ratio', 'the peer is'] : ['bare', 'ratio']
+  if (hasBareStore) headings.push('bare store', 'its ratio')
+  const all = [['', 'unit', 'hearsay', ...headings, 'goal'], ...cells]
   const widths = all[0]?.map((_, column) => Math.max(...all.map((line) => line[column]?.length ?? 0))) ?? []
   return all
     .map((line) =>
@@ -165,6 +174,7 @@ export function report(bench: Bench, rows: readonly Row[], said: readonly string
       bare: { ...spread(row.bare), rounds: row.bare },
       peer: row.peer,
       ratio: ratio(row),
+      bareStore: row.bareStore && { ...spread(row.bareStore), rounds: row.bareStore, ratio: bareStoreRatio(row) },
       goal: row.goal,
       met: isMet(row),
       note: row.note,

@@ -16,7 +16,7 @@ const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 const TINY = [
   ['--rounds', '1', '--round-ms', '5', '--writers', '1,3', '--in-flight', '1,3'],
   ['--samples', '5', '--warm-up-puts', '5', '--puts', '500', '--window', '50', '--keys', '1000', '--lookups', '500'],
-  ['--users', '500', '--letters', '200', '--typists', '1,2', '--presses', '3'],
+  ['--users', '500', '--warm-up-requests', '5', '--letters', '200', '--typists', '1,2', '--presses', '3'],
 ].flat()
 
 const costsOf = (work: string): string[] => ['peak memory', 'hold', 'GC pause'].map((cost) => `${work}, ${cost}`)
@@ -39,7 +39,11 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
         applications: [
           ...['read a flag', 'cache, 95 % reads', 'read and renew a session', 'save a session', 'count a rate limit'],
           ...['set a field of a small hash', 'read a flag, lone call', 'save a session, lone call'],
-          'Express with sessions and a rate limit',
+          ...['Express with sessions and a rate limit', 'Express with touchAfter'].flatMap((what) => [
+            what,
+            `${what}, CPU of all processes`,
+          ]),
+          'login',
         ].flatMap((what) => [`${what}, embedded`, `${what}, client`]),
         spread: ['never', 'always'].flatMap((fsync) =>
           ['burst', 'burst in batches', 'single put, p50', 'single put, p99'].map((what) => `fsync ${fsync}, ${what}`),

@@ -4,14 +4,16 @@ import { RedisStore } from 'connect-redis'
 import { createNode, type NodeOptions } from 'hearsay'
 import { connect, type Store } from 'hearsay/client'
 import { RateLimitStore } from 'hearsay/rate-limit'
-import { SessionStore } from 'hearsay/session'
+import { SessionStore, type SessionStoreOptions } from 'hearsay/session'
 import { Redis } from 'ioredis'
 import { RedisStore as RedisLimitStore } from 'rate-limit-redis'
 import { createClient } from 'redis'
 import { inLanes } from '../../lanes.ts'
 import { quantile } from '../rounds.ts'
-import { serveWeb, type WebStores } from './web-server.ts'
-import { FLAG_COUNT, hearsayRequests, type Requests, redisRequests } from './workloads.ts'
+import { bareWebStores } from './bare-adapters.ts'
+import { type BareCall, BareNode, connectBareNode } from './bare-node.ts'
+import { serveWeb, type WebServer, type WebStores } from './web-server.ts'
+import { bareRequests, FLAG_COUNT, hearsayRequests, type Requests, redisRequests } from './workloads.ts'
 
 export { cpuUs } from '../node-child.ts'
 
@@ -21,6 +23,7 @@ const FILL_LANES = 500
 
 let requests: Requests
 let openWebStores: () => Promise<WebStores>
+let webServer: WebServer
 let userCount = 0
 let requestCount = 0
 
@@ -37,7 +40,7 @@ export function useClient(url: string): void {
 
 function useHearsay(kv: Store<unknown>): void {
   requests = hearsayRequests(kv)
-  openWebStores = async () => ({ sessions: new SessionStore(kv), limits: new RateLimitStore(kv) })
+  openWebStores = async () => ({ sessions: (options) => new SessionStore(kv, options), limits: new RateLimitStore(kv) })
 }
 
 export function useRedis(port: number): void {
@@ -46,8 +49,25 @@ export function useRedis(port: number): void {
     // connect-redis supports only node-redis.
     const client = await createClient({ url: `redis://127.0.0.1:${port}` }).connect()
     const limits = new RedisLimitStore({ sendCommand: (...words: string[]) => client.sendCommand(words) })
-    return { sessions: new RedisStore({ client }), limits }
+    return { sessions: () => new RedisStore({ client }), limits }
   }
+}
+
+/** Returns the address of the node. Without a replica, it is one itself. */
+export async function useBareNode(dataDir: string, replicaUrl?: string): Promise<string> {
+  const node = new BareNode(dataDir)
+  if (replicaUrl !== undefined) await node.replicateTo(replicaUrl)
+  useBare(node.call)
+  return node.listen()
+}
+
+export async function useBareClient(url: string): Promise<void> {
+  useBare(await connectBareNode(url))
+}
+
+function useBare(call: BareCall): void {
+  requests = bareRequests(call)
+  openWebStores = async () => bareWebStores(call)
 }
 
 /** Writes the flags, and a session for each user. */
@@ -59,7 +79,12 @@ export async function fill(users: number): Promise<void> {
 
 /** Resolves with the port of the web server. */
 export async function listen(): Promise<number> {
-  return serveWeb(await openWebStores())
+  webServer = await serveWeb(await openWebStores())
+  return webServer.port
+}
+
+export function configureSessions(options: SessionStoreOptions): void {
+  webServer.configureSessions(options)
 }
 
 /** Resolves with the number of requests. Each begins in a callback of its own, as it does in a server. */

@@ -1,27 +1,35 @@
 /**
- * Compares what an application gets from hearsay and from Redis: single workloads, a whole Express application, and the
- * latency of a lone call. The three deployments take turns, and each finishes its background work before the next begins.
+ * Compares what an application gets from hearsay, from Redis and from a bare store: single workloads, a whole Express
+ * application, and the latency of a lone call and of a login. The deployments take turns, and each finishes its background
+ * work before the next begins.
  */
 
+import { fail } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../../until.ts'
 import type { BenchOptions } from '../options.ts'
 import { redisVersion } from '../redis-server.ts'
 import { type Bench, quantile, type Row } from '../rounds.ts'
-import { type Deployment, deployClient, deployEmbedded, deployRedis } from './deployments.ts'
-import { logIn, visit } from './visitors.ts'
+import { type Deployment, deployBare, deployClient, deployEmbedded, deployRedis } from './deployments.ts'
+import { logIn, loginLatencyMs, visit } from './visitors.ts'
 import { WORKLOADS } from './workloads.ts'
 
 const CALLERS = 64
-/** V8 needs a few seconds to compile a workload while all cores are busy. */
+/** A warm-up lasts at least this many rounds, because V8 compiles in the background while all cores are busy. */
 const WARM_UP_ROUNDS = 3
+/** The value that the manual recommends. */
+const TOUCH_AFTER_MS = 60_000
 /** A deployment is idle if its processes together use less than this share of a core during one interval. */
 const IDLE_SHARE = 0.2
 const IDLE_INTERVAL_MS = 30
 const IDLE_WAIT_MS = 60_000
 
-const STORES = ['embedded', 'client', 'redis'] as const
-type PerStore<T> = Readonly<Record<(typeof STORES)[number], T>>
+const ACCESSES = ['embedded', 'client'] as const
+type StoreName = 'redis' | `${'' | 'bare '}${(typeof ACCESSES)[number]}`
+type PerStore<T> = ReadonlyMap<StoreName, T>
+
+/** Makes requests for so many ms, and resolves with their number. */
+type Load = (deployment: Deployment, ms: number) => Promise<number>
 
 interface Round {
   readonly requestsPerSecond: number
@@ -31,59 +39,98 @@ interface Round {
 
 export const applications: Bench = {
   name: 'applications',
-  about: `requests of ${CALLERS} callers to a store with a log and a replica; bare: Redis with a log and a replica`,
+  about: `requests of ${CALLERS} callers to a store with a log and a replica; peer: Redis with a log and a replica`,
   async run(options, scope, say) {
     if (redisVersion() === undefined) {
       say('SKIPPED: redis-server 7 or later is not installed')
       return []
     }
-    const deployments = {
-      embedded: await deployEmbedded(scope, options.dir),
-      client: await deployClient(scope, options.dir),
-      redis: await deployRedis(scope, options.dir),
-    }
-    for (const store of STORES) await deployments[store].application.ask('fill', options.users)
-    const rows: Row[] = []
-    for (const workload of WORKLOADS) {
-      const rounds = await takeTurns(deployments, options, (deployment, ms) =>
-        measure(deployment, () => deployment.application.ask('repeat', workload, CALLERS, ms)),
-      )
-      rows.push(...throughputRows(workload, rounds))
-    }
-    for (const workload of ['read a flag', 'save a session'] as const) {
-      const rounds = await takeTurns(deployments, options, ({ application }, ms) =>
-        application.ask('loneLatencyUs', workload, ms),
-      )
-      for (const store of ['embedded', 'client'] as const)
-        rows.push({ what: `${workload}, lone call, ${store}`, unit: 'µs', ours: rounds[store], bare: rounds.redis })
-    }
-    return [...rows, ...(await expressRows(deployments, options))]
+    const deployments = new Map<StoreName, Deployment>([
+      ['embedded', await deployEmbedded(scope, options.dir)],
+      ['client', await deployClient(scope, options.dir)],
+      ['redis', await deployRedis(scope, options.dir)],
+    ])
+    if (options.bareStore)
+      for (const access of ACCESSES) deployments.set(`bare ${access}`, await deployBare(scope, options.dir, access))
+    for (const { application } of deployments.values()) await application.ask('fill', options.users)
+    return [...(await workloadRows(deployments, options)), ...(await expressRows(deployments, options))]
   },
 }
 
-async function expressRows(deployments: PerStore<Deployment>, options: BenchOptions): Promise<readonly Row[]> {
-  const loads = new Map<Deployment, (ms: number) => Promise<number>>()
-  for (const deployment of Object.values(deployments)) {
-    const port = await deployment.application.ask('listen')
-    const requests = await logIn(port, CALLERS)
-    loads.set(deployment, (ms) => visit(port, requests, ms))
+async function workloadRows(deployments: PerStore<Deployment>, options: BenchOptions): Promise<readonly Row[]> {
+  const rows: Row[] = []
+  for (const workload of WORKLOADS) {
+    const load: Load = ({ application }, ms) => application.ask('repeat', workload, CALLERS, ms)
+    // Every user gets a counter and a hash first. Otherwise a slow store would create them while a fast one updates them.
+    await warmUp(deployments, options, load, Math.max(options.users, options.warmUpRequests))
+    rows.push(...throughputRows(workload, await measureRounds(deployments, options, load)))
   }
-  const rounds = await takeTurns(deployments, options, (deployment, ms) =>
-    measure(deployment, async () => (await loads.get(deployment)?.(ms)) ?? 0),
+  for (const workload of ['read a flag', 'save a session'] as const) {
+    await warmUp(deployments, options, ({ application }, ms) => application.ask('repeat', workload, 1, ms))
+    const latenciesUs = await takeTurns(deployments, options, ({ application }) =>
+      application.ask('loneLatencyUs', workload, options.roundMs),
+    )
+    rows.push(...rowsOf(`${workload}, lone call`, 'µs', latenciesUs, (us) => us))
+  }
+  return rows
+}
+
+async function expressRows(deployments: PerStore<Deployment>, options: BenchOptions): Promise<readonly Row[]> {
+  const sites = new Map<Deployment, { readonly port: number; readonly requests: readonly Buffer[] }>()
+  for (const deployment of deployments.values()) {
+    const port = await deployment.application.ask('listen')
+    sites.set(deployment, { port, requests: await logIn(port, CALLERS) })
+  }
+  const siteOf = (deployment: Deployment) => sites.get(deployment) ?? fail('each deployment has a site')
+  const load: Load = (deployment, ms) => visit(siteOf(deployment).port, siteOf(deployment).requests, ms)
+  const measureRows = async (what: string): Promise<readonly Row[]> => {
+    const rounds = await measureRounds(deployments, options, load)
+    const cpuRows = rowsOf(`${what}, CPU of all processes`, 'µs', rounds, ({ cpuUs }) => sumOf(cpuUs))
+    return [...throughputRows(what, rounds), ...cpuRows]
+  }
+  await warmUp(deployments, options, load)
+  const defaultRows = await measureRows('Express with sessions and a rate limit')
+  for (const { application } of deployments.values())
+    await application.ask('configureSessions', { touchAfter: TOUCH_AFTER_MS })
+  // The new options change only a small part of the code.
+  await warmUp(deployments, options, load, options.warmUpRequests / 4)
+  const touchAfterRows = await measureRows('Express with touchAfter')
+  const loginsMs = await takeTurns(deployments, options, (deployment) =>
+    loginLatencyMs(siteOf(deployment).port, options.roundMs),
   )
-  return throughputRows('Express with sessions and a rate limit', rounds)
+  return [...defaultRows, ...touchAfterRows, ...rowsOf('login', 'ms', loginsMs, (ms) => ms)]
+}
+
+async function warmUp(
+  deployments: PerStore<Deployment>,
+  { roundMs, warmUpRequests }: BenchOptions,
+  load: Load,
+  requestsMin: number = warmUpRequests,
+): Promise<void> {
+  for (const deployment of deployments.values()) {
+    let requests = await load(deployment, WARM_UP_ROUNDS * roundMs)
+    while (requests < requestsMin) requests += await load(deployment, roundMs)
+    await awaitIdle(deployment)
+  }
 }
 
 async function takeTurns<T>(
   deployments: PerStore<Deployment>,
-  { rounds, roundMs }: BenchOptions,
-  run: (deployment: Deployment, ms: number) => Promise<T>,
+  { rounds }: BenchOptions,
+  run: (deployment: Deployment) => Promise<T>,
 ): Promise<PerStore<T[]>> {
-  const results: PerStore<T[]> = { embedded: [], client: [], redis: [] }
-  for (const store of STORES) await run(deployments[store], WARM_UP_ROUNDS * roundMs)
+  const results = new Map(Array.from(deployments.keys(), (store): [StoreName, T[]] => [store, []]))
   for (let round = 0; round < rounds; round++)
-    for (const store of STORES) results[store].push(await run(deployments[store], roundMs))
+    for (const [store, deployment] of deployments) results.get(store)?.push(await run(deployment))
   return results
+}
+
+function measureRounds(
+  deployments: PerStore<Deployment>,
+  options: BenchOptions,
+  load: Load,
+): Promise<PerStore<Round[]>> {
+  return takeTurns(deployments, options, (deployment) => measure(deployment, () => load(deployment, options.roundMs)))
 }
 
 /** `load` resolves with the number of its requests. */
@@ -92,18 +139,22 @@ async function measure(deployment: Deployment, load: () => Promise<number>): Pro
   const startMs = performance.now()
   const requests = await load()
   const requestsPerSecond = (1_000 * requests) / (performance.now() - startMs)
-  await until('the background work ends', IDLE_WAIT_MS, () => isIdle(deployment))
+  await awaitIdle(deployment)
   const cpuUs = new Map<string, number>()
   for (const [role, us] of await readCpuUs(deployment)) cpuUs.set(role, (us - (before.get(role) ?? 0)) / requests)
   return { requestsPerSecond, cpuUs }
 }
 
-async function isIdle(deployment: Deployment): Promise<boolean> {
-  const totalUs = async (): Promise<number> =>
-    [...(await readCpuUs(deployment)).values()].reduce((sum, us) => sum + us, 0)
-  const beforeUs = await totalUs()
-  await sleep(IDLE_INTERVAL_MS)
-  return (await totalUs()) - beforeUs < IDLE_SHARE * IDLE_INTERVAL_MS * 1_000
+async function awaitIdle(deployment: Deployment): Promise<void> {
+  await until('the background work ends', IDLE_WAIT_MS, async () => {
+    const beforeUs = sumOf(await readCpuUs(deployment))
+    await sleep(IDLE_INTERVAL_MS)
+    return sumOf(await readCpuUs(deployment)) - beforeUs < IDLE_SHARE * IDLE_INTERVAL_MS * 1_000
+  })
+}
+
+function sumOf(cpuUs: ReadonlyMap<string, number>): number {
+  return [...cpuUs.values()].reduce((sum, us) => sum + us, 0)
 }
 
 async function readCpuUs({ cpuMeters }: Deployment): Promise<ReadonlyMap<string, number>> {
@@ -111,18 +162,33 @@ async function readCpuUs({ cpuMeters }: Deployment): Promise<ReadonlyMap<string,
   return new Map(await Promise.all(readings))
 }
 
-function throughputRows(what: string, rounds: PerStore<readonly Round[]>): readonly Row[] {
-  const rates = (of: readonly Round[]): number[] => of.map(({ requestsPerSecond }) => requestsPerSecond)
-  return (['embedded', 'client'] as const).map((store) => ({
-    what: `${what}, ${store}`,
-    unit: 'requests/s',
-    ours: rates(rounds[store]),
-    bare: rates(rounds.redis),
-    note: `CPU per request, µs: ${cpuText(rounds[store])}; with Redis: ${cpuText(rounds.redis)}`,
+/** One row for the embedded node, and one for the client. */
+function rowsOf<T>(
+  what: string,
+  unit: string,
+  rounds: PerStore<readonly T[]>,
+  figureOf: (round: T) => number,
+  noteOf?: (store: StoreName) => string,
+): readonly Row[] {
+  const figuresOf = (store: StoreName): number[] => rounds.get(store)?.map(figureOf) ?? []
+  return ACCESSES.map((access) => ({
+    what: `${what}, ${access}`,
+    unit,
+    peer: 'Redis',
+    ours: figuresOf(access),
+    bare: figuresOf('redis'),
+    bareStore: figuresOf(`bare ${access}`),
+    note: noteOf?.(access),
   }))
 }
 
-function cpuText(rounds: readonly Round[]): string {
+function throughputRows(what: string, rounds: PerStore<readonly Round[]>): readonly Row[] {
+  const noteOf = (store: StoreName): string =>
+    `CPU per request, µs: ${cpuText(rounds.get(store))}; with Redis: ${cpuText(rounds.get('redis'))}`
+  return rowsOf(what, 'requests/s', rounds, ({ requestsPerSecond }) => requestsPerSecond, noteOf)
+}
+
+function cpuText(rounds: readonly Round[] = []): string {
   const roles = [...(rounds[0]?.cpuUs.keys() ?? [])]
   const usedBy = (role: string): number[] => rounds.map(({ cpuUs }) => cpuUs.get(role) ?? 0)
   return roles.map((role) => `${role} ${quantile(usedBy(role), 0.5).toFixed(1)}`).join(', ')

@@ -1,6 +1,6 @@
 /**
- * Starts an application with its store: an embedded node, a client of a node, or a client of Redis. Each store has one
- * replica in another process, and all of them write a log that they sync once a second.
+ * Starts an application with its store: Redis, or hearsay or the bare store, embedded or behind a client. Each store has
+ * one replica in another process, and all of them write a log that they sync once a second.
  */
 
 import { RemoteModule } from '../../remote-module.ts'
@@ -54,6 +54,19 @@ export async function deployRedis(scope: Scope, dir: string): Promise<Deployment
     replica: () => redisCpuUs(replica.client),
   }
   return { application, cpuMeters }
+}
+
+export async function deployBare(scope: Scope, dir: string, access: 'embedded' | 'client'): Promise<Deployment> {
+  const replicaDir = scope.folder('bare', dir)
+  const nodeDir = scope.folder('bare', dir)
+  const replica = startApplication(scope)
+  const node = startApplication(scope)
+  const url = await node.ask('useBareNode', nodeDir, await replica.ask('useBareNode', replicaDir))
+  const cpuMeters = { node: () => node.ask('cpuUs'), replica: () => replica.ask('cpuUs') }
+  if (access === 'embedded') return { application: node, cpuMeters }
+  const application = startApplication(scope)
+  await application.ask('useBareClient', url)
+  return { application, cpuMeters: { application: () => application.ask('cpuUs'), ...cpuMeters } }
 }
 
 function startApplication(scope: Scope): Deployment['application'] {

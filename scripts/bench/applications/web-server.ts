@@ -5,22 +5,33 @@ import type { AddressInfo } from 'node:net'
 import express from 'express'
 import { type Store as LimitStore, rateLimit } from 'express-rate-limit'
 import session from 'express-session'
+import type { SessionStoreOptions } from 'hearsay/session'
 import { TTL_MS } from './workloads.ts'
 
 export interface WebStores {
-  readonly sessions: session.Store
+  /** Only hearsay has these options. */
+  sessions(options: SessionStoreOptions): session.Store
   readonly limits: LimitStore
+}
+
+export interface WebServer {
+  readonly port: number
+  /** The sessions remain, and the code stays warm. */
+  configureSessions(options: SessionStoreOptions): void
 }
 
 type UserSession = session.Session & { user?: string | undefined }
 
-/** `/login` begins a session, and `/` answers 401 without one. Resolves with the port. */
-export async function serveWeb({ sessions, limits }: WebStores): Promise<number> {
+/** `/login` begins a session, and `/` answers 401 without one. */
+export async function serveWeb({ sessions, limits }: WebStores): Promise<WebServer> {
   const app = express()
   const keyGenerator = (request: express.Request): string => request.get('x-user') ?? ''
   app.use(rateLimit({ store: limits, windowMs: TTL_MS, limit: Number.MAX_SAFE_INTEGER, keyGenerator }))
   const cookie = { maxAge: TTL_MS }
-  app.use(session({ store: sessions, secret: 'bench', resave: false, saveUninitialized: false, cookie }))
+  const sessionsWith = (options: SessionStoreOptions): express.RequestHandler =>
+    session({ store: sessions(options), secret: 'bench', resave: false, saveUninitialized: false, cookie })
+  let loadSession = sessionsWith({})
+  app.use((request, response, next) => loadSession(request, response, next))
   app.get('/login', (request, response) => {
     const own: UserSession = request.session
     own.user = request.get('x-user')
@@ -32,5 +43,10 @@ export async function serveWeb({ sessions, limits }: WebStores): Promise<number>
   })
   const server = app.listen(0, '127.0.0.1')
   await once(server, 'listening')
-  return (server.address() as AddressInfo).port
+  return {
+    port: (server.address() as AddressInfo).port,
+    configureSessions(options) {
+      loadSession = sessionsWith(options)
+    },
+  }
 }

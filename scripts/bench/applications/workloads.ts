@@ -1,7 +1,8 @@
-/** The requests of typical applications, each written as one would for hearsay and for ioredis. */
+/** The requests of typical applications, each written as one would for hearsay, for ioredis and for the bare store. */
 
 import type { Store } from 'hearsay/client'
 import type { Redis } from 'ioredis'
+import type { BareCall } from './bare-node.ts'
 
 export const FLAG_COUNT = 100
 export const TTL_MS = 600_000
@@ -36,6 +37,24 @@ export function hearsayRequests(kv: Store<unknown>): Requests {
     'save a session': save,
     'count a rate limit': (user) => kv.counter(`limit/${user}`).add(1, { ttl: TTL_MS }),
     'set a field of a small hash': (user) => kv.map(`user/${user}`).set('seen', user),
+  }
+}
+
+export function bareRequests(call: BareCall): Requests {
+  const readJson = async (key: string): Promise<unknown> => JSON.parse(await call('get', key))
+  const read = (user: number): Promise<unknown> => readJson(`session/${user}`)
+  const save = (user: number): Promise<unknown> => call('put', `session/${user}`, JSON.stringify(SESSION))
+  return {
+    'set a flag': (user) => call('put', `flag/${user % FLAG_COUNT}`, 'true'),
+    'read a flag': (user) => readJson(`flag/${user % FLAG_COUNT}`),
+    'cache, 95 % reads': (user) => (user % CACHE_WRITE_INTERVAL === 0 ? save(user) : read(user)),
+    'read and renew a session': async (user) => {
+      await read(user)
+      await call('touch', `session/${user}`)
+    },
+    'save a session': save,
+    'count a rate limit': (user) => call('add', `limit/${user}`),
+    'set a field of a small hash': (user) => call('put', `user/${user}/seen`, String(user)),
   }
 }
 
