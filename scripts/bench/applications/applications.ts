@@ -17,6 +17,8 @@ import { WORKLOADS } from './workloads.ts'
 const CALLERS = 64
 /** A warm-up lasts at least this many rounds, because V8 compiles in the background while all cores are busy. */
 const WARM_UP_ROUNDS = 3
+/** Rounds of Express are this much longer, so that opening the connections is a small part of them. */
+const EXPRESS_ROUND_FACTOR = 3
 /** The value that the manual recommends. */
 const TOUCH_AFTER_MS = 60_000
 /** A deployment is idle if its processes together use less than this share of a core during one interval. */
@@ -84,7 +86,11 @@ async function expressRows(deployments: PerStore<Deployment>, options: BenchOpti
   const siteOf = (deployment: Deployment) => sites.get(deployment) ?? fail('each deployment has a site')
   const load: Load = (deployment, ms) => visit(siteOf(deployment).port, siteOf(deployment).requests, ms)
   const measureRows = async (what: string): Promise<readonly Row[]> => {
-    const rounds = await measureRounds(deployments, options, load)
+    const rounds = await measureRounds(
+      deployments,
+      { ...options, roundMs: EXPRESS_ROUND_FACTOR * options.roundMs },
+      load,
+    )
     const cpuRows = rowsOf(`${what}, CPU of all processes`, 'µs', rounds, ({ cpuUs }) => sumOf(cpuUs))
     return [...throughputRows(what, rounds), ...cpuRows]
   }

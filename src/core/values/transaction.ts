@@ -56,6 +56,9 @@ export class Transaction {
   #counts: Map<keys.ValueType, number> | undefined
   /** A delete marker of this call hides all stored entries. */
   #isCleared = false
+  /** The stored element that was read last. Noting its change reads it again. */
+  #lastRead: string | undefined
+  #lastEntries = NOTHING
 
   constructor(stored: Value, writer: Writer) {
     this.run = writer.run
@@ -197,10 +200,16 @@ export class Transaction {
   }
 
   #former(element: string): ElementEntries {
-    if (!isMarker(element)) return this.#isCleared ? NOTHING : this.stored.element(element)
+    if (!isMarker(element)) return this.#isCleared ? NOTHING : this.#storedElement(element)
     const { entries } = this.stored.markers
     if (entries.length === 0) return NOTHING
     return { entry: undefined, shards: entries.filter(({ key }) => keys.elementOf(key) === element) }
+  }
+
+  #storedElement(element: string): ElementEntries {
+    if (element !== this.#lastRead) this.#lastEntries = this.stored.element(element)
+    this.#lastRead = element
+    return this.#lastEntries
   }
 
   #changed(): ReadonlyMap<string, ElementEntries> | undefined {

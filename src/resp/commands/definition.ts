@@ -2,7 +2,7 @@
 
 import type { Change } from '../../core/model/write-request.ts'
 import type { ReadScope } from '../../core/protocol/step.ts'
-import { ValueSlab } from '../../core/store/table/value-slab.ts'
+import { TRANSIENT_SLAB_BYTES, ValueSlab } from '../../core/store/table/value-slab.ts'
 import { DATABASES } from '../databases.ts'
 import { type Glob, parseGlob } from '../glob.ts'
 import { failure, type Reply } from '../reply-writer.ts'
@@ -145,7 +145,7 @@ export function scanAt(
   return { cursor, count, glob: parseGlob(pattern), type }
 }
 
-const slab = new ValueSlab()
+const slab = new ValueSlab(TRANSIENT_SLAB_BYTES)
 
 export function copyOf(arg: Uint8Array): Uint8Array {
   return slab.copy(arg)

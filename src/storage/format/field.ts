@@ -5,6 +5,7 @@
 
 import { invariant } from '../../core/errors.ts'
 import type { OriginTable } from '../../core/protocol/origin-table.ts'
+import { shortKeyLength, writeShortKey } from '../../core/store/table/key-bytes.ts'
 import type { FieldReader } from './field-reader.ts'
 import { TIME_BYTES } from './record-type.ts'
 
@@ -105,14 +106,11 @@ export function putTime(bytes: Buffer, at: number, time: number): number {
 }
 
 export function putText(bytes: Buffer, at: number, text: string): number {
-  if (text.length > SHORT_TEXT) return putLongText(bytes, at, text)
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i)
-    if (unit >= 0x80) return putLongText(bytes, at, text)
-    bytes[at + 1 + i] = unit
-  }
-  bytes[at] = text.length
-  return at + 1 + text.length
+  const isWritten = text.length <= SHORT_TEXT && writeShortKey(text, bytes, at + 1)
+  if (!isWritten) return putLongText(bytes, at, text)
+  const length = shortKeyLength(text)
+  bytes[at] = length
+  return at + 1 + length
 }
 
 function putLongText(bytes: Buffer, at: number, text: string): number {

@@ -6,8 +6,8 @@
  * ends in a `PeerError`. All results are copies, so they do not keep the frame in memory.
  */
 
-import { shortText } from '../../core/model/key.ts'
-import { ValueSlab } from '../../core/store/table/value-slab.ts'
+import { readShortKey } from '../../core/store/table/key-bytes.ts'
+import { TRANSIENT_SLAB_BYTES, ValueSlab } from '../../core/store/table/value-slab.ts'
 import { FRAME_BYTES_MAX } from './limits.ts'
 import { PeerError, type PeerErrorCode } from './peer-error.ts'
 
@@ -17,13 +17,16 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 // One shared view. A view of each frame would cost more than all reads through it.
 const float = new DataView(new ArrayBuffer(8))
 
-const values = new ValueSlab()
+const slabs = { lasting: new ValueSlab(), transient: new ValueSlab(TRANSIENT_SLAB_BYTES) }
 
 export class FrameReader {
   readonly #bytes: Uint8Array
+  readonly #values: ValueSlab
   #at = 0
 
-  constructor(frame: Uint8Array) {
+  /** Values are `transient` in a node, whose store and queues copy them. */
+  constructor(frame: Uint8Array, values: 'lasting' | 'transient' = 'lasting') {
+    this.#values = slabs[values]
     if (frame.length > FRAME_BYTES_MAX) {
       throw new PeerError('too-large', `a frame of ${frame.length} bytes; the maximum is ${FRAME_BYTES_MAX}`)
     }
@@ -110,7 +113,7 @@ export class FrameReader {
     else if (token === 0xdb) length = this.#uint32(what)
     else this.fail(`text: ${what}`)
     const start = this.#take(length, bytesMax, what)
-    const short = shortText(this.#bytes, start, length)
+    const short = readShortKey(this.#bytes, start, length)
     if (short !== undefined) return short
     try {
       return utf8.decode(this.#bytes.subarray(start, this.#at))
@@ -140,7 +143,7 @@ export class FrameReader {
   /** Like `bytes`, for values that the store keeps: short ones share a block of memory. */
   value(max: number, what: string): Uint8Array {
     const start = this.#passBytes(max, what)
-    return values.copy(this.#bytes, start, this.#at - start)
+    return this.#values.copy(this.#bytes, start, this.#at - start)
   }
 
   /** Skips the bytes and returns their start. */

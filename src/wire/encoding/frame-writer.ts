@@ -7,6 +7,7 @@
  * would add 11 kB to the browser client. So only the codec of `hearsay/msgpack` uses it.
  */
 
+import { shortKeyLength, writeShortKey } from '../../core/store/table/key-bytes.ts'
 import { ValueSlab } from '../../core/store/table/value-slab.ts'
 
 /**
@@ -30,13 +31,17 @@ const COPIED_BYTES_MAX: number = 256 * 1024
 const SHORT_CHARS_MAX = 64
 
 const utf8 = new TextEncoder()
-/** Short frames share blocks of memory: a block of its own would cost a short frame more than its encoding. */
-const slab = new ValueSlab()
 const float = new DataView(new ArrayBuffer(8))
 
 export class FrameWriter {
   #bytes = new Uint8Array(ROOM_MIN)
   #at = 0
+  /** Short frames share blocks of memory: a block of its own would cost a short frame more than its encoding. */
+  readonly #slab: ValueSlab
+
+  constructor(slabBytes?: number) {
+    this.#slab = new ValueSlab(slabBytes)
+  }
 
   /** Bytes written since the last `take`. */
   get length(): number {
@@ -52,7 +57,7 @@ export class FrameWriter {
   take(): Uint8Array {
     const end = this.#at
     this.#at = 0
-    if (end <= COPIED_BYTES_MAX) return slab.copy(this.#bytes, 0, end)
+    if (end <= COPIED_BYTES_MAX) return this.#slab.copy(this.#bytes, 0, end)
     const frame = this.#bytes.subarray(0, end)
     this.#bytes = new Uint8Array(ROOM_MIN)
     return frame
@@ -108,7 +113,7 @@ export class FrameWriter {
 
   #text(text: string): void {
     const { length } = text
-    if (length <= SHORT_CHARS_MAX && this.#ascii(text)) return
+    if (length <= SHORT_CHARS_MAX && this.#shortKey(text)) return
     // A unit takes at most three bytes. The text is written behind the longest possible head, and then moved to its
     // place.
     this.#room(5 + 3 * length)
@@ -121,23 +126,15 @@ export class FrameWriter {
     this.#at += written
   }
 
-  /** Returns whether the text is all ASCII; otherwise it writes nothing. */
-  #ascii(text: string): boolean {
-    const { length } = text
-    this.#room(2 + length)
-    const bytes = this.#bytes
-    let at = this.#at
-    if (length < 32) bytes[at++] = 0xa0 | length
-    else {
-      bytes[at++] = 0xd9
-      bytes[at++] = length
-    }
-    for (let i = 0; i < length; i++) {
-      const code = text.charCodeAt(i)
-      if (code >= 0x80) return false
-      bytes[at++] = code
-    }
-    this.#at = at
+  /** Returns false, and writes nothing, if `writeShortKey` does not support the text. */
+  #shortKey(text: string): boolean {
+    const length = shortKeyLength(text)
+    const headBytes = length < 32 ? 1 : 2
+    this.#room(headBytes + length)
+    if (!writeShortKey(text, this.#bytes, this.#at + headBytes)) return false
+    if (length < 32) this.#byte(0xa0 | length)
+    else this.#sized(0xd9, 1, length)
+    this.#at += length
     return true
   }
 
@@ -172,10 +169,10 @@ export class FrameWriter {
 }
 
 // All callers share this writer: each takes its frame before the next one writes.
-const writer = new FrameWriter()
+const sharedWriter = new FrameWriter()
 
 /** A frame with a single message. */
-export function packFrame(fields: readonly Packable[]): Uint8Array {
+export function packFrame(fields: readonly Packable[], writer: FrameWriter = sharedWriter): Uint8Array {
   // Removes the rest of an earlier frame whose encoding has failed.
   writer.cut(0)
   writer.write(fields)

@@ -123,7 +123,7 @@ describe('the upkeep of merged values', () => {
     expect(holdsAt(b)).toBe(1)
     const op = a.command({ kind: 'forget', name: 'c' })
     runHeartbeats(3, a, b)
-    expect(a.replies.some((reply) => reply.op === op)).toBe(true)
+    expect(a.done).toContain(op)
     expect(holdsAt(b)).toBe(0)
     a.command({ kind: 'forget', name: 'c' })
     expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_NO_SUCH_MEMBER'])

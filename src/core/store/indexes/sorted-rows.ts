@@ -163,7 +163,8 @@ export class SortedRows {
 
   /** Index of the block that holds, or would hold, the probe. */
   #blockOf<Probe>(number: number, probe: Probe, compare: Compare<Probe>): number {
-    let [low, high] = [0, this.#starts.length]
+    let low = 0
+    let high = this.#starts.length
     while (low < high) {
       const middle = (low + high) >>> 1
       const start = this.#starts[middle] ?? 0
@@ -175,7 +176,8 @@ export class SortedRows {
 
   /** Index of the first row of the block that does not stand before the probe. */
   #indexIn<Probe>({ rows, length }: Block, number: number, probe: Probe, compare: Compare<Probe>): number {
-    let [low, high] = [0, length]
+    let low = 0
+    let high = length
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.#order(rows[middle] ?? 0, number, probe, compare) < 0) low = middle + 1

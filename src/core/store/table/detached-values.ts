@@ -4,13 +4,13 @@
  */
 
 import { type Entry, liveEntry } from '../../model/entry.ts'
-import { SLAB_BYTES, ValueSlab } from './value-slab.ts'
+import { LASTING_SLAB_BYTES, ValueSlab } from './value-slab.ts'
 
 const slab = new ValueSlab()
 
 /** Returns a copy if the value is a view of a larger buffer, and otherwise the value itself. */
 export function detachedValue(value: Uint8Array): Uint8Array {
-  return value.buffer.byteLength > value.length + SLAB_BYTES ? slab.copy(value) : value
+  return value.buffer.byteLength > value.length + LASTING_SLAB_BYTES ? slab.copy(value) : value
 }
 
 export function detachedEntry(entry: Entry): Entry {

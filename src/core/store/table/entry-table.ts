@@ -20,6 +20,9 @@ export class EntryTable {
   /** By the sketch key k of each key. */
   readonly #rows = new RowHashTable()
   #size = 0
+  /** The result of the latest search, until a key comes or goes. One write looks for its key up to five times. */
+  #foundKey: string | undefined
+  #foundRow = -1
 
   /** `seed`: without it an attacker cannot choose keys that collide. */
   constructor(seed: KeySeed) {
@@ -32,6 +35,14 @@ export class EntryTable {
 
   /** The row of this key; −1 when the table has none. */
   rowOf(key: string): number {
+    if (key !== this.#foundKey) {
+      this.#foundRow = this.#search(key)
+      this.#foundKey = key
+    }
+    return this.#foundRow
+  }
+
+  #search(key: string): number {
     const k = this.#kOf(key)
     for (let nth = 0; ; nth++) {
       const row = this.#rows.rowAt(k, nth)
@@ -58,6 +69,7 @@ export class EntryTable {
   addAt(k: number, entry: EntrySource): number {
     const row = this.records.add(entry)
     this.#rows.add(k, row)
+    this.#foundKey = undefined
     this.#size++
     return row
   }
@@ -66,6 +78,7 @@ export class EntryTable {
   deleteAt(k: number, row: number): void {
     this.#rows.remove(k, row)
     this.records.retire(row)
+    this.#foundKey = undefined
     this.#size--
   }
 
@@ -75,6 +88,7 @@ export class EntryTable {
    */
   discard(row: number): void {
     this.records.free(row)
+    this.#foundKey = undefined
     this.#size--
   }
 

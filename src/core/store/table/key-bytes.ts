@@ -27,6 +27,27 @@ export function writeKey(key: string, bytes: Uint8Array, start: number): number 
   return at - start
 }
 
+/**
+ * Writes a text of ASCII characters, which may follow U+10FFFF as in a hidden key. For a short text that is faster than
+ * a call of the runtime's encoder. Returns false for any other text.
+ */
+export function writeShortKey(key: string, bytes: Uint8Array, start: number): boolean {
+  const extra = shortKeyLength(key) - key.length
+  if (extra > 0) writeKey('\u{10ffff}', bytes, start)
+  for (let i = extra; i < key.length; i++) {
+    const unit = key.charCodeAt(i)
+    if (unit >= 0x80) return false
+    bytes[start + extra + i] = unit
+  }
+  return true
+}
+
+/** The number of bytes that `writeShortKey` writes. U+10FFFF has two units and four bytes. */
+export function shortKeyLength(key: string): number {
+  const isHidden = key.length >= 2 && key.codePointAt(0) === 0x10ffff
+  return isHidden ? key.length + 2 : key.length
+}
+
 /** An array above 64 bytes takes long to make, and most texts need no more. */
 const scratch = new Uint8Array(4_096)
 
@@ -38,8 +59,12 @@ export function keyBytesOf(key: string): Uint8Array {
 
 /** The key that `writeKey` wrote. */
 export function readKey(bytes: Uint8Array, start: number, length: number): string {
-  const text = isHiddenAt(bytes, start, length) ? shortHiddenKey(bytes, start, length) : shortText(bytes, start, length)
-  return text ?? readLongKey(bytes, start, length)
+  return readShortKey(bytes, start, length) ?? readLongKey(bytes, start, length)
+}
+
+/** The counterpart of `writeShortKey`; `undefined` for long texts and for any other bytes. */
+export function readShortKey(bytes: Uint8Array, start: number, length: number): string | undefined {
+  return isHiddenAt(bytes, start, length) ? shortHiddenKey(bytes, start, length) : shortText(bytes, start, length)
 }
 
 /** The bytes of U+10FFFF. */

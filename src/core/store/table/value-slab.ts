@@ -1,27 +1,35 @@
 /**
- * Memory for values that stay for long. Short values share arrays of `SLAB_BYTES`. An array per value would cost some
- * 300 bytes more and most of the time of reading an entry. With a million of them, the engine's garbage collection
- * would stop the process for half a second. A slab lives until the last of its values is gone, so one remaining value
- * can keep up to `SLAB_BYTES`: that is why slabs are small.
+ * Short values share arrays, called slabs. An array per value would cost some 300 bytes more, most of the time of reading
+ * an entry, and long pauses of the engine's garbage collection. A slab lives until the last of its values is gone, so
+ * its size depends on how long they stay.
  */
 
 import { copyBytes } from './copy-bytes.ts'
 
-export const SLAB_BYTES = 1024
-/** Longer values get an array of their own, bytes. */
-const SHARED_BYTES_MAX = 256
+/** For values that may stay for long, such as those in a mirror or in the queue of a slow client. */
+export const LASTING_SLAB_BYTES = 1024
+/** For values on their way into the store or a socket. Fewer arrays halve the background garbage collection of a busy node. */
+export const TRANSIENT_SLAB_BYTES = 16_384
 
 export class ValueSlab {
+  readonly #slabBytes: number
+  /** Longer values get an array of their own. */
+  readonly #sharedBytesMax: number
   /** Asking an array for its buffer takes as long as copying a value. */
   #buffer = new ArrayBuffer(0)
   #slab = new Uint8Array(this.#buffer)
   #used = 0
 
+  constructor(slabBytes: number = LASTING_SLAB_BYTES) {
+    this.#slabBytes = slabBytes
+    this.#sharedBytesMax = slabBytes / 4
+  }
+
   /** Copies `length` bytes from `at` on, which must lie within `bytes`. */
   copy(bytes: Uint8Array, at = 0, length: number = bytes.length): Uint8Array {
-    if (length > SHARED_BYTES_MAX) return new Uint8Array(bytes.subarray(at, at + length))
+    if (length > this.#sharedBytesMax) return new Uint8Array(bytes.subarray(at, at + length))
     if (this.#used + length > this.#slab.length) {
-      this.#buffer = new ArrayBuffer(SLAB_BYTES)
+      this.#buffer = new ArrayBuffer(this.#slabBytes)
       this.#slab = new Uint8Array(this.#buffer)
       this.#used = 0
     }

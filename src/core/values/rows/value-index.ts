@@ -52,6 +52,8 @@ export class ValueIndex implements Value {
   readonly #shards: SortedRows
   /** The runs that have written shards, in order, until there are too many. */
   #runs: readonly string[] = []
+  /** Whether any element but the empty one has had a shard. That one gets a shard with the first removal. */
+  #hasCountedElements = false
   /** The rows that the index has still to read. */
   #unread: Iterator<number> | undefined
   #nowMs: number
@@ -138,6 +140,7 @@ export class ValueIndex implements Value {
     const type = keys.typeOf(element)
     this.#forgetLatest(element)
     if (element === '') this.#isCounted = undefined
+    else if (isShard) this.#hasCountedElements = true
     // A field or a member of a set that is written again keeps its place.
     const isWrittenAgain = isRenewed && !isShard && entry !== undefined
     const keepsPlace = isWrittenAgain && type !== 'ranking'
@@ -267,7 +270,8 @@ export class ValueIndex implements Value {
 
   /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
   #shardsOf(element: string): readonly LiveEntry[] {
-    if (this.#shards.size === 0) return NO_SHARDS
+    const mayHaveShards = element === '' || this.#hasCountedElements
+    if (this.#shards.size === 0 || !mayHaveShards) return NO_SHARDS
     const prefix = this.prefix + keys.shardsOf(element)
     const shards: LiveEntry[] = []
     for (const run of this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs) {
