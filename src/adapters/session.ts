@@ -58,7 +58,10 @@ export class SessionStore extends ExpressStore {
     this.#sessions = new StoredSessions(own, { deadline: this.#breaker.deadline, ttlMs, touchAfterMs })
   }
 
+  /** Finds a session of a type that the caller declares, as applications of Fastify do. */
+  override get<Session = SessionData>(id: string, done: SessionCallback<Session | null>): void
   /** Finds a session, or `null`. */
+  override get(id: string, done: SessionCallback<SessionData | null>): void
   override get(id: string, done: SessionCallback<SessionData | null>): void {
     this.#answer(done, async () => {
       let found = await this.#sessions.find(id)

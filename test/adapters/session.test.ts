@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { promisify } from 'node:util'
 import express from 'express'
 import session, { type SessionData } from 'express-session'
-import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeEach, describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest'
 import { SessionStore, type SessionStoreOptions } from '../../src/adapters/session.ts'
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'
@@ -153,6 +153,11 @@ describe('hearsay/session', () => {
     expect(await sessions.length()).toBe(ODD_KEYS.length - 1)
     await sessions.clear()
     expect([await open(b).length(), await a.get('other')]).toEqual([0, 1])
+  })
+
+  it('has the type of a store for a Fastify application that declares fields of its sessions', () => {
+    type Done = (error: unknown, session?: { cookie: object; user: string } | null) => void
+    expectTypeOf<SessionStore>().toExtend<{ get(id: string, done: Done): void }>()
   })
 
   it('passes errors to the callback, and refuses wrong options', async () => {

@@ -1,0 +1,182 @@
+/** Libraries for Redis, with one server at each of two nodes. */
+
+import 'reflect-metadata'
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { redisStorage } from '@better-auth/redis-storage'
+import fastifyRateLimit from '@fastify/rate-limit'
+import createHandler from '@fortedigital/nextjs-cache-handler/redis-strings'
+import KeyvRedis from '@keyv/redis'
+import { ThrottlerStorageRedisService } from '@nest-lab/throttler-storage-redis'
+import { Controller, Get, Module } from '@nestjs/common'
+import { APP_GUARD, NestFactory } from '@nestjs/core'
+import { ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
+import { createAdapter } from '@socket.io/redis-adapter'
+import { betterAuth } from 'better-auth'
+import { memoryAdapter } from 'better-auth/adapters/memory'
+import { createCache } from 'cache-manager'
+import { RedisStore } from 'connect-redis'
+import express from 'express'
+import { rateLimit } from 'express-rate-limit'
+import fastify from 'fastify'
+import { Redis } from 'ioredis'
+import Keyv from 'keyv'
+import { RedisStore as RateLimitStore } from 'rate-limit-redis'
+import { RateLimiterRedis } from 'rate-limiter-flexible'
+import { createClient } from 'redis'
+import { Mutex } from 'redis-semaphore'
+import redisSessions from 'redis-sessions'
+import Redlock from 'redlock'
+import { Server } from 'socket.io'
+import { a, alternate, b, replicated, serve, until } from './cluster.js'
+import { checkPageCache } from './page-cache.js'
+
+const URLS = [a.redisUrl, b.redisUrl]
+const clients = await Promise.all(URLS.map((url) => createClient({ url }).connect()))
+await a.setVoters(['a'])
+
+test('Better Auth in production, where its rate limit is on', async () => {
+  const origin = 'http://127.0.0.1'
+  const database = memoryAdapter({ user: [], account: [], session: [], verification: [] })
+  const options = {
+    baseURL: origin,
+    secret: crypto.randomUUID(),
+    database,
+    emailAndPassword: { enabled: true },
+    telemetry: { enabled: false },
+  }
+  const [one, two] = URLS.map((url) => {
+    const secondaryStorage = redisStorage({ client: new Redis(url) })
+    const auth = betterAuth({
+      ...options,
+      secondaryStorage,
+      rateLimit: { customRules: { '/ok': { window: 600, max: 2 } } },
+    })
+    return (path, { cookie = '', body } = {}) => {
+      const headers = { origin, cookie, 'content-type': 'application/json', 'x-forwarded-for': '192.0.2.1' }
+      return auth.handler(
+        new Request(`${origin}/api/auth${path}`, {
+          method: body ? 'POST' : 'GET',
+          headers,
+          body: JSON.stringify(body),
+        }),
+      )
+    }
+  })
+  const signUp = await one('/sign-up/email', {
+    body: { name: 'Ada', email: 'ada@example.com', password: 'analytical' },
+  })
+  assert.equal(signUp.status, 200)
+  const cookie = signUp.headers.get('set-cookie').split(';')[0]
+  await replicated()
+  assert.equal((await (await two('/get-session', { cookie })).json()).user.name, 'Ada')
+  await two('/sign-out', { cookie, body: {} })
+  await replicated()
+  assert.equal(await (await one('/get-session', { cookie })).json(), null)
+  assert.deepEqual(await alternate([() => one('/ok'), () => two('/ok')]), [200, 200, 429, 429])
+})
+
+test('the throttler of NestJS', async () => {
+  // Without a compiler, decorators are applied as functions.
+  class Home {
+    index() {}
+  }
+  Get()(Home.prototype, 'index', Object.getOwnPropertyDescriptor(Home.prototype, 'index'))
+  Controller()(Home)
+  const start = async (url) => {
+    const storage = new ThrottlerStorageRedisService(url)
+    const imports = [ThrottlerModule.forRoot({ throttlers: [{ ttl: 600_000, limit: 2 }], storage })]
+    class Application {}
+    Module({ imports, controllers: [Home], providers: [{ provide: APP_GUARD, useClass: ThrottlerGuard }] })(Application)
+    const app = await NestFactory.create(Application, { logger: ['error'] })
+    await app.listen(0, '127.0.0.1')
+    return async () => fetch(await app.getUrl())
+  }
+  assert.deepEqual(await alternate(await Promise.all(URLS.map(start))), [200, 200, 429, 429])
+})
+
+test('rate-limit-redis', async () => {
+  const start = async (client) => {
+    const store = new RateLimitStore({ sendCommand: (...args) => client.sendCommand(args) })
+    const { url } = await serve(express().use(rateLimit({ limit: 2, store }), (_, response) => response.end()))
+    return () => fetch(url)
+  }
+  assert.deepEqual(await alternate(await Promise.all(clients.map(start))), [200, 200, 429, 429])
+})
+
+test('@fastify/rate-limit', async () => {
+  const start = async (redisUrl) => {
+    const app = await fastify().register(fastifyRateLimit, { max: 2, redis: new Redis(redisUrl) })
+    const url = await app.get('/', async () => 'ok').listen({ host: '127.0.0.1', port: 0 })
+    return () => fetch(url)
+  }
+  assert.deepEqual(await alternate(await Promise.all(URLS.map(start))), [200, 200, 429, 429])
+})
+
+test('rate-limiter-flexible', async () => {
+  const [one, two] = URLS.map((url) => new RateLimiterRedis({ storeClient: new Redis(url), points: 3, duration: 600 }))
+  await one.consume('ada', 2)
+  await replicated()
+  await assert.rejects(two.consume('ada', 2), { consumedPoints: 4 })
+  assert.equal((await two.reward('ada', 2)).consumedPoints, 2)
+  await two.block('ada', 600)
+  assert.equal((await two.get('ada')).remainingPoints, 0)
+})
+
+test('@socket.io/redis-adapter', async () => {
+  const [one, two] = URLS.map((url) => new Server({ adapter: createAdapter(new Redis(url), new Redis(url)) }))
+  two.on('ping', (answer) => answer('pong'))
+  await until(async () => (await one.of('/').adapter.serverCount()) === 2)
+  assert.deepEqual(await one.serverSideEmitWithAck('ping'), ['pong'])
+})
+
+test('redis-sessions', async () => {
+  const [one, two] = URLS.map((url) => new redisSessions.default({ port: Number(new URL(url).port), wipe: 0 }))
+  const { token } = await one.create({ app: 'shop', id: 'ada', ip: '::1', ttl: 600 })
+  await replicated()
+  assert.equal((await two.get({ app: 'shop', token })).id, 'ada')
+  assert.deepEqual(await two.kill({ app: 'shop', token }), { kill: 1 })
+})
+
+test('connect-redis', async () => {
+  const [one, two] = clients.map((client) => new RedisStore({ client }))
+  const session = { cookie: {}, user: 'ada' }
+  await one.set('id', session)
+  await replicated()
+  await two.touch('id', session)
+  assert.deepEqual(await two.get('id'), session)
+  await two.destroy('id')
+  assert.equal(await two.length(), 0)
+})
+
+test('cache-manager with @keyv/redis', async () => {
+  const [one, two] = URLS.map((url) =>
+    createCache({ stores: [new Keyv({ store: new KeyvRedis(url), namespace: 'pages' })] }),
+  )
+  await one.wrap('home', () => 'first', 600_000)
+  await replicated()
+  assert.equal(await two.wrap('home', () => 'second'), 'first')
+  await two.clear()
+  assert.equal(await two.wrap('home', () => 'third'), 'third')
+})
+
+test('@fortedigital/nextjs-cache-handler', () => checkPageCache(clients.map((client) => createHandler({ client }))))
+
+test('redlock', async () => {
+  const [one, two] = URLS.map((url) => new Redlock([new Redis(url)], { retryCount: 0 }))
+  const lock = await one.acquire(['report'], 600_000)
+  await assert.rejects(two.acquire(['report'], 600_000))
+  await (await lock.extend(600_000)).release()
+  await replicated()
+  await two.acquire(['report'], 600_000)
+})
+
+test('redis-semaphore', async () => {
+  const [one, two] = URLS.map(
+    (url) => new Mutex(new Redis(url), 'report', { lockTimeout: 600_000, acquireAttemptsLimit: 1 }),
+  )
+  await one.acquire()
+  assert.equal(await two.tryAcquire(), false)
+  await one.release()
+  await until(() => two.tryAcquire())
+})
