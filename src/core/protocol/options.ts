@@ -74,8 +74,10 @@ export interface ReplicaOptions {
   readonly pushBytesMax: number
   /** A piece of a pull, or an answer in a reconciliation, ends at the entry that passes this many bytes. */
   readonly pieceBytesMax: number
-  /** Pieces, or batches of key hashes, under way at once. After half this many pieces the next request goes out. */
+  /** Pieces, or batches of key hashes, in flight at first. After half this many pieces the next request goes out. */
   readonly pieceWindow: number
+  /** The size to which that window may grow on a link with a long round trip. */
+  readonly pieceWindowMax: number
   /** A responder drops a snapshot without a request for this long, ms. */
   readonly snapshotTimeoutMs: number
   /** Without an answer for this long a requester repeats its request, ms. */

@@ -32,8 +32,9 @@ import type { Store } from '../store/store.ts'
 import type { SnapshotEntries } from '../store/store-snapshot.ts'
 import { RangeSearch } from './range-search.ts'
 import { type Answers, greatestOf } from './resolution.ts'
+import { TransferWindow, type WindowLimits } from './transfer-window.ts'
 
-export type ExchangeTimes = Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'exchangeRetriesMax' | 'pieceWindow'>
+export type ExchangeTimes = WindowLimits & Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'exchangeRetriesMax'>
 
 export interface ReconcileOutcome {
   /** `complete`: the answers so far are all differences. */
@@ -99,7 +100,8 @@ export class ReconcileRequester {
   #search: RangeSearch | undefined
   /** Key hashes to request, or to request again. */
   #wanted: number[] = []
-  readonly #asked = new Map<number, readonly number[]>()
+  readonly #asked = new Map<number, { readonly keyHashes: readonly number[]; readonly sentMs: number }>()
+  readonly #window: TransferWindow
   #nextBatch = 0
   /** An answer has room for few long values, and the other key hashes of its request must be sent again. */
   #batchKeys = BATCH_KEYS
@@ -115,6 +117,7 @@ export class ReconcileRequester {
     this.peer = peer
     this.exchange = exchange
     this.#times = times
+    this.#window = new TransferWindow(times)
     this.#store = store
     this.#figures = figures
   }
@@ -165,7 +168,7 @@ export class ReconcileRequester {
     if (this.#request !== undefined) return this.#continue([this.#request])
     const { exchange } = this
     return this.#continue(
-      [...this.#asked].map(([batch, keyHashes]) => ({ kind: 'entriesRequest', exchange, batch, keyHashes })),
+      [...this.#asked].map(([batch, { keyHashes }]) => ({ kind: 'entriesRequest', exchange, batch, keyHashes })),
     )
   }
 
@@ -267,10 +270,10 @@ export class ReconcileRequester {
 
   #sendRequests({ remote, own, proof }: Snapshots): ReconcileOutcome {
     const send: EntriesRequest[] = []
-    while (this.#wanted.length > 0 && this.#asked.size < this.#times.pieceWindow) {
+    while (this.#wanted.length > 0 && this.#asked.size < this.#window.size) {
       const keyHashes = this.#wanted.splice(-this.#batchKeys)
       const batch = this.#nextBatch++
-      this.#asked.set(batch, keyHashes)
+      this.#asked.set(batch, { keyHashes, sentMs: this.#progressMs })
       send.push({ kind: 'entriesRequest', exchange: this.exchange, batch, keyHashes })
     }
     if (this.#asked.size > 0) return this.#continue(send)
@@ -278,10 +281,13 @@ export class ReconcileRequester {
   }
 
   #receiveEntries(snapshots: Snapshots, reply: AnyEntriesReply): ReconcileOutcome {
-    const keyHashes = this.#asked.get(reply.batch)
-    if (keyHashes === undefined) return IDLE
+    const asked = this.#asked.get(reply.batch)
+    if (asked === undefined) return IDLE
     if (reply.answered === 0) return this.#fail()
+    const { keyHashes, sentMs } = asked
     this.#asked.delete(reply.batch)
+    this.#window.notePiece(reply.entries.reduce((sum, entry) => sum + encodedSize(entry), 0))
+    this.#window.confirm(1, this.#progressMs - sentMs)
     this.#batchKeys = Math.min(BATCH_KEYS, 2 * reply.answered)
     const answers = new Map<number, SnapshotEntries>()
     for (const k of keyHashes.slice(0, reply.answered)) answers.set(k, { entries: [], omitted: [] })

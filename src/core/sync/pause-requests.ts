@@ -34,6 +34,11 @@ export class PauseRequests {
     this.#droppedBytes.set(peer, bytes)
   }
 
+  /** A push without a gap shows that a paused peer has resumed, and that this node has caught up with it. */
+  noteMerged(peer: string): void {
+    if (this.#paused.has(peer)) this.forgetPeer(peer)
+  }
+
   /** `exchange`: the latest one that this node has begun; `undefined` if none is under way. */
   tick(exchange: number | undefined, nowMs: number): void {
     const { effects, options, state } = this.#context

@@ -9,7 +9,7 @@ import { REQUEST_MESSAGES } from './disk-health.ts'
 /** The rest of the queue is for the replies that are already under way. */
 const PACED_SHARE = 1 / 4
 /** Only retries pile up, behind a disk that hangs. The oldest ones are dropped. */
-const WAITING_MAX = 64
+const WAITING_MAX = 256
 
 interface PacerPorts {
   /** The memory of the log's queue, divided by its limit. */

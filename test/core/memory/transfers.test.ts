@@ -7,7 +7,13 @@ import { deliverAll, deliverOnce, linkAll, type ReplicaBench, runHeartbeats, unl
 import { entriesOf, keysOf, put } from './short-memory.ts'
 
 const LIMIT = 200_000
-const OPTIONS = { memoryBytesMax: LIMIT, memoryCeilingBytes: LIMIT, pieceBytesMax: 1_000, pieceWindow: 4 }
+const OPTIONS = {
+  memoryBytesMax: LIMIT,
+  memoryCeilingBytes: LIMIT,
+  pieceBytesMax: 1_000,
+  pieceWindow: 4,
+  pieceWindowMax: 4,
+}
 const CACHE = { evictPrefixes: ['cache/'] }
 
 function write(node: ReplicaBench, keys: readonly string[], valueBytes = 1_000): void {
