@@ -58,7 +58,7 @@ const TEXTS = {
   agreedExpiryByFastestClock:
     'an agreed call finds a value expired early, because the fastest clock has passed its expiry',
   writeBackAfterInterruption:
-    'an agreed call gives a value a new version, because a slice was interrupted or a voter has restarted or moved',
+    'an agreed call gives a value a new version, because a call was interrupted or a voter has restarted or moved',
   conditionOnRewrittenValue: 'a failed condition on a version is not judged, because its value has a second version',
   deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
   deletedCountShows:

@@ -42,7 +42,7 @@ function stalledWrite(cast: Cast, node: string, atMs: number, heardMs: number, u
   return [call(cast, node, 'swap', atMs), hold(all, [node], atMs - 1, heardMs), hold([node], all, heardMs - 1, untilMs)]
 }
 
-/** In half of the races the voters forget the slices of the key. */
+/** In half of the races the voters forget the ranges of the key. */
 function otherWrites(cast: Cast, node: string, atMs: number): readonly Step[] {
   return cast.rng() < 0.5 ? [] : OTHER_KEYS.map((key) => call({ ...cast, key }, node, 'put', atMs))
 }
@@ -69,7 +69,7 @@ function lateGrants(cast: Cast): readonly Step[] {
   ]
 }
 
-/** The clock of x leaps while it waits for its grants: beyond the end of its slice, and beyond the expiry of the value. */
+/** The clock of x leaps while it waits for its grants: beyond the end of its range, and beyond the expiry of the value. */
 function leapingClock(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   const leap = (node: string, atMs: number, offMs: number): Step => ({ kind: 'skew', atMs, forMs: 400, node, offMs })
@@ -118,8 +118,8 @@ function powerCut(cast: Cast): readonly Step[] {
   return [call(cast, anyOf(rng, [p, x]), 'swap', 100), ...cut]
 }
 
-/** x stamps a write by a fast clock, late in its slice. Before the write appears, voters restart or lose a disk. */
-function forgottenSlice(cast: Cast): readonly Step[] {
+/** x stamps a write by a fast clock, late in its range. Before the write appears, voters restart or lose a disk. */
+function forgottenRange(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   const heardMs = ms(rng, 500, 900)
   const crash = (node: string): Step => ({ kind: 'crash', atMs: heardMs + 50, forMs: 20, node, isSilent: false })
@@ -182,7 +182,7 @@ export const RACES: readonly Race[] = [
   { forMs: 4_000, draw: twoStalledWrites },
   { forMs: 2_500, draw: writeOfMinority },
   { forMs: 5_000, draw: powerCut },
-  { forMs: ONCE_MS, draw: forgottenSlice },
+  { forMs: ONCE_MS, draw: forgottenRange },
   { forMs: ONCE_MS, draw: lostWrite },
   { forMs: ONCE_MS, draw: formerVote },
   { forMs: ONCE_MS, draw: collectedDelete },

@@ -3,7 +3,7 @@
  * agreed calls. Nobody names voters. No other fault strikes, so nothing excuses a lost lease or a long pause.
  */
 
-import { TOGETHER_MS } from '../../src/core/election/election-ports.ts'
+import { TOGETHER_MS } from '../../src/core/election/base/election-ports.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
 import { agreedCall } from '../faults/node/agreed-calls.ts'

@@ -1,5 +1,5 @@
 /**
- * Leases and agreed calls with self-named voters, which move all the time: nodes restart, crash, leave and return, and
+ * Leases and agreed calls with automatic voters, which move all the time: nodes restart, crash, leave and return, and
  * operators fix the voters and free them again. Failures strike in the middle of reconfigurations, beside the usual faults.
  */
 
@@ -37,13 +37,13 @@ const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind 
 
 export const movingElections: StoryFamily = {
   name: 'moving-elections',
-  text: 'Nodes compete for a lease while self-named voters move, and nodes fail in the middle of that. The lease has one holder at a time, and keeps its state.',
+  text: 'Nodes compete for a lease while automatic voters move, and nodes fail in the middle of that. The lease has one holder at a time, and keeps its state.',
   draw: (seed) => (seed % AGAIN_EVERY === 0 ? namedAgain(seed) : withMovingVoters(seed, competition)),
 }
 
 export const movingAgreed: StoryFamily = {
   name: 'moving-agreed',
-  text: 'Programs make agreed calls while self-named voters move, and nodes fail in the middle of that. The calls of each key fit one order.',
+  text: 'Programs make agreed calls while automatic voters move, and nodes fail in the middle of that. The calls of each key fit one order.',
   draw: (seed) => withMovingVoters(seed, calls),
 }
 
@@ -100,7 +100,7 @@ export function selfNaming(atMs: number): Step {
   return { kind: 'voterCommand', atMs, forMs: 0, node: 'n1', voters: [] }
 }
 
-/** Events that make self-named voters move, and failures in the middle of those moves. */
+/** Events that make automatic voters move, and failures in the middle of those moves. */
 export function drawMoves(rng: Rng, cast: Cast, fromMs: number, untilMs: number): readonly Step[] {
   const steps: Step[] = []
   for (let atMs = fromMs; atMs < untilMs - 2_000; atMs += Math.round(between(rng, 600, 2_400))) {

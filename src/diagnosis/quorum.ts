@@ -16,8 +16,8 @@ export function quorumWords({ exists, available, failuresTolerated }: QuorumRepo
 }
 
 /** `the voters follow the members` */
-export function modeWords(isSelfNamed: boolean): string {
-  return isSelfNamed ? 'the voters follow the members' : 'the voters are fixed'
+export function modeWords(isAutomatic: boolean): string {
+  return isAutomatic ? 'the voters follow the members' : 'the voters are fixed'
 }
 
 /** A node may lack a quorum although most voters run, for example behind a partition. Earlier versions report none. */
@@ -28,6 +28,6 @@ export function checkQuorum(statuses: readonly StatusReport[]): readonly Finding
     return [found('fail', `no quorum at ${namesOrCount(without)}, so leases and agreed calls fail there`, ADVICE)]
   const [weakest] = reports.toSorted((one, other) => one.quorum.failuresTolerated - other.quorum.failuresTolerated)
   if (weakest === undefined) return []
-  const isSelfNamed = reports.some(({ quorum }) => quorum.isSelfNamed)
-  return [found('ok', `quorum: ${quorumWords(weakest.quorum)}; ${modeWords(isSelfNamed)}`)]
+  const isAutomatic = reports.some(({ quorum }) => quorum.isSelfNamed)
+  return [found('ok', `quorum: ${quorumWords(weakest.quorum)}; ${modeWords(isAutomatic)}`)]
 }

@@ -3,7 +3,7 @@
  * voters gets a finding only if a node wants some.
  */
 
-import { TRUST_DISK_ADVICE } from '../core/election/election-ports.ts'
+import { TRUST_DISK_ADVICE } from '../core/election/base/election-ports.ts'
 import type { LeaseVote, MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
@@ -13,7 +13,7 @@ const found = findingsOf('voters')
 const LET_MOVE = 'hearsay voters auto (and remove the option voters, if the nodes have it)'
 
 /** `unknown`: no node that answered has a version that tells. */
-type Mode = 'selfNamed' | 'fixed' | 'unknown'
+type Mode = 'automatic' | 'fixed' | 'unknown'
 
 /** `others`: the statuses of voters that are not among the inspected nodes. */
 export function checkVoters(
@@ -27,7 +27,7 @@ export function checkVoters(
   if (voters.length === 0) return checkUnnamed(inspections, members)
   const mode = modeIn(statuses)
   const differing = inspections.flatMap(({ status }) => checkOption(status, mode))
-  const fixed = mode === 'selfNamed' ? [] : checkFixed(voters, statuses, members, mode)
+  const fixed = mode === 'automatic' ? [] : checkFixed(voters, statuses, members, mode)
   return [...checkMajority(voters, statuses, members, mode), ...fixed, ...differing]
 }
 
@@ -35,7 +35,7 @@ function modeIn(statuses: readonly StatusReport[]): Mode {
   const reports = statuses.flatMap(({ quorum }) => quorum ?? [])
   if (reports.length === 0) return 'unknown'
   // A node that has just started may not have heard it yet.
-  return reports.some(({ isSelfNamed }) => isSelfNamed) ? 'selfNamed' : 'fixed'
+  return reports.some(({ isSelfNamed }) => isSelfNamed) ? 'automatic' : 'fixed'
 }
 
 function checkOption({ name, votersWanted: wanted, voters = [] }: StatusReport, mode: Mode): readonly Finding[] {
@@ -44,7 +44,7 @@ function checkOption({ name, votersWanted: wanted, voters = [] }: StatusReport, 
   const set = `hearsay voters set ${wanted.join(' ')}`
   const ofFixed =
     wanted.length === voters.length ? 'hearsay voters replace FORMER NEXT' : `hearsay voters auto && ${set}`
-  return [found('warn', what, `correct the option, or change the voters with: ${mode === 'selfNamed' ? set : ofFixed}`)]
+  return [found('warn', what, `correct the option, or change the voters with: ${mode === 'automatic' ? set : ofFixed}`)]
 }
 
 /** Fixed voters are fragile where the cluster has outgrown them, or where nodes come and go. */
@@ -102,7 +102,7 @@ function checkMajority(
     }
     const what = members.some(({ name }) => name === voter) ? 'is not alive' : 'is no member any more'
     const advice =
-      mode === 'selfNamed'
+      mode === 'automatic'
         ? 'start it, or add a node with a disk, which will take its seat'
         : `start it, or run: hearsay voters replace ${voter} MEMBER; or let the voters follow the members: ${LET_MOVE}`
     return found('warn', `the voter ${voter} ${what}`, advice)

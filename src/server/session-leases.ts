@@ -3,7 +3,7 @@
  * more, the node renews none of its leases, and releases none before its time: the client may still count on it.
  */
 
-import { LEASE_MS_MIN } from '../core/election/election-ports.ts'
+import { LEASE_MS_MIN } from '../core/election/base/election-ports.ts'
 import { HearsayError } from '../core/errors.ts'
 import { MOVE_AFTER_MS } from '../core/model/write-request.ts'
 import type { Clock, Timers } from '../core/ports.ts'

@@ -132,6 +132,6 @@ export const aLeaseState = record({ number: someTime, count: someTime, value: so
 export const someLeaseState = fc.option(aLeaseState, { nil: undefined })
 
 export const someSeats = record({
-  founding: someTime,
-  holders: fc.array(record({ node: someName, stamp: someTime }), { maxLength: 5 }),
+  epoch: someTime,
+  holders: fc.array(record({ node: someName, incarnation: someTime }), { maxLength: 5 }),
 })

@@ -10,7 +10,7 @@ import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 const SMOOTH: ReadonlySet<string> = new Set(['join', 'remove', 'voterCommand', 'leases', 'agreedCall'])
-/** The longest agreed call, ms: less than a slice. */
+/** The longest agreed call, ms: less than a timestamp range. */
 const CALL_MS_MAX = 900
 /** A free lease finds a holder within this part of its time. Many rivals may split the votes for several rounds. */
 const FREE_SHARE_MAX = 2 / 3

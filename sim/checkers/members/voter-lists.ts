@@ -1,5 +1,5 @@
 /**
- * I35: the lists of voters. Each founding has one list. Voters that an operator has named stay, and self-named ones end up
+ * I35: the lists of voters. Each epoch has one list. Voters that an operator has named stay, and automatic ones end up
  * on running members: three if there are three, with disks and in different zones as far as possible.
  */
 
@@ -12,7 +12,7 @@ import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 /** What a command asks for. Each command has an object of its own. */
-type Demand = { readonly kind: 'selfNamed' } | { readonly kind: 'fixed'; readonly nodes: readonly string[] }
+type Demand = { readonly kind: 'automatic' } | { readonly kind: 'fixed'; readonly nodes: readonly string[] }
 
 interface OpenCommand {
   readonly demand: Demand
@@ -22,26 +22,26 @@ interface OpenCommand {
 
 export class VoterLists extends SceneChecker implements Checker {
   readonly id = 'I35'
-  readonly rule = 'self-named voters follow the membership, and voters that an operator has named stay'
+  readonly rule = 'automatic voters follow the membership, and voters that an operator has named stay'
   readonly handles: Handles = {
     inputs: ['nameVoters', 'autoVoters', 'replaceVoter'],
     effects: ['election', 'done', 'refuse'],
   }
-  /** The nodes that `voters replace` was to give a seat, which changes a list within one founding. */
+  /** The nodes that `voters replace` was to give a seat, which changes a list within one epoch. */
   readonly #replacements = new Set<string>()
-  /** Founding → its voters, by seat. */
+  /** Epoch → its voters, by seat. */
   readonly #lists = new Map<number, readonly string[]>()
   /** The commands without an answer, by process and number. */
   readonly #open = new Map<string, OpenCommand>()
   /** The demand of the latest command that succeeded, and those of all commands that may have taken effect since. */
   #possible: readonly Demand[] = [
-    this.scene.plan.voters === undefined ? { kind: 'selfNamed' } : { kind: 'fixed', nodes: this.scene.plan.voters },
+    this.scene.plan.voters === undefined ? { kind: 'automatic' } : { kind: 'fixed', nodes: this.scene.plan.voters },
   ]
 
   stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
     const idOf = (op: number): string => `${node.name} ${node.starts} ${op}`
     if (input.kind === 'nameVoters') this.#begin(idOf(input.op), { kind: 'fixed', nodes: input.nodes })
-    else if (input.kind === 'autoVoters') this.#begin(idOf(input.op), { kind: 'selfNamed' })
+    else if (input.kind === 'autoVoters') this.#begin(idOf(input.op), { kind: 'automatic' })
     else if (input.kind === 'replaceVoter') this.#replacements.add(input.next)
     for (const effect of effects) {
       if (effect.kind === 'done') this.#end(idOf(effect.op), 'done')
@@ -78,14 +78,14 @@ export class VoterLists extends SceneChecker implements Checker {
     else if (outcome === 'refused') this.#possible = this.#possible.filter((other) => other !== demand)
   }
 
-  #learned({ name }: SimNode, { founding, holders }: Seats): void {
+  #learned({ name }: SimNode, { epoch, holders }: Seats): void {
     const voters = holders.map(({ node }) => node)
-    const known = getOrInsert(this.#lists, founding, () => voters)
+    const known = getOrInsert(this.#lists, epoch, () => voters)
     if (`${known}` === `${voters}`) return
     const isExplained = (voter: string, seat: number): boolean => voter === known[seat] || this.#replacements.has(voter)
     if (this.isExempt('votersReplacedByOperator', voters.length === known.length && voters.every(isExplained))) return
     throw this.broken(
-      `${name} knows ${voters.join(', ')} as the voters of a founding, and another node ${known.join(', ')}`,
+      `${name} knows ${voters.join(', ')} as the voters of an epoch, and another node ${known.join(', ')}`,
     )
   }
 
@@ -104,7 +104,7 @@ export class VoterLists extends SceneChecker implements Checker {
   }
 
   #misfit(voters: readonly string[], demand: Demand): string | undefined {
-    if (demand.kind === 'selfNamed') return this.#misfitOfSelfNamed(voters)
+    if (demand.kind === 'automatic') return this.#misfitOfAutomatic(voters)
     const isSame = `${voters.toSorted()}` === `${demand.nodes.toSorted()}`
     return isSame ? undefined : `but an operator has named ${demand.nodes.join(', ')}`
   }
@@ -114,7 +114,7 @@ export class VoterLists extends SceneChecker implements Checker {
     return this.isExempt('votersWithLostDisks', nodesThatLosePromises(this.scene.plan).has(voter))
   }
 
-  #misfitOfSelfNamed(names: readonly string[]): string | undefined {
+  #misfitOfAutomatic(names: readonly string[]): string | undefined {
     const { nodes } = this.scene
     const voters = nodes.filter(({ name }) => names.includes(name))
     if (voters.length < names.length) return 'and one of them is gone'

@@ -39,9 +39,9 @@ export class AgreedCalls extends SceneChecker implements Checker {
   /** By process and number. */
   readonly #open = new Map<string, OpenCall>()
   readonly #writeBacks = new WriteBacks(this.scene)
-  /** Founding → its first voters. */
+  /** Epoch → its first voters. */
   readonly #voters = new Map<number, string>()
-  /** The foundings for which a reconfiguration has installed promises. */
+  /** The epochs for which a reconfiguration has installed promises. */
   readonly #successors = new Set<number>()
   #events = 0
   /** The latest time that the hybrid clock of a node has shown in a step of an agreed call, Unix ms. */
@@ -154,14 +154,14 @@ export class AgreedCalls extends SceneChecker implements Checker {
   }
 
   #named({ name, host }: SimNode, change: ElectionChange): void {
-    if (change.kind === 'incoming') this.#successors.add(change.founding)
-    const { founding = 0, holders = [] } = host?.replica.election.seats ?? {}
-    if (founding === 0 || this.#voters.has(founding) || this.#successors.has(founding)) return
+    if (change.kind === 'incoming') this.#successors.add(change.epoch)
+    const { epoch = 0, holders = [] } = host?.replica.election.seats ?? {}
+    if (epoch === 0 || this.#voters.has(epoch) || this.#successors.has(epoch)) return
     const voters = holders.map(({ node }) => node).join(', ')
     const other = [...this.#voters.values()].find((former) => former !== voters)
     if (other !== undefined && !this.isExempt('votersNamedApart', this.#byKey.size === 0))
       throw this.broken(`${name} knows the voters ${voters}, and another node ${other}`)
-    this.#voters.set(founding, voters)
+    this.#voters.set(epoch, voters)
   }
 }
 

@@ -1,11 +1,11 @@
 /**
  * Part of I32: a value keeps its version and its expiry while nobody changes it. An agreed call may write the value back
- * under a new version only to beat the late write of an interrupted slice. This class follows the messages of the
- * voters, and knows up to which time such slices can reach.
+ * under a new version only to beat the late write of an interrupted range. This class follows the messages of the
+ * voters, and knows up to which time such ranges can reach.
  */
 
-import { SLICE_UNLOGGED_MAX } from '../../../src/core/agreement/slice-voter.ts'
-import { SLICE } from '../../../src/core/agreement/slices.ts'
+import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
+import { RANGE_UNLOGGED_MAX } from '../../../src/core/agreement/range-voter.ts'
 import type { Entry } from '../../../src/core/model/entry.ts'
 import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { AgreementMessage } from '../../../src/core/protocol/agreement-message.ts'
@@ -15,11 +15,11 @@ import { textOf } from './agreed-history.ts'
 
 export class WriteBacks {
   readonly #scene: Scene
-  /** Voter and attempt → the end of a slice that the voter was asked for and has not finished, HLC. */
+  /** Voter and attempt → the end of a range that the voter was asked for and has not finished, HLC. */
   readonly #unfinished = new Map<string, number>()
-  /** No slice that a coordinator has asked for ends later, HLC. */
+  /** No range that a coordinator has asked for ends later, HLC. */
   #latestEnd = 0
-  /** No interrupted slice ends later, and none that a voter must assume after it has lost its memory, HLC. */
+  /** No interrupted range ends later, and none that a voter must assume after it has lost its memory, HLC. */
   #interruptedUpTo = 0
 
   constructor(scene: Scene) {
@@ -34,18 +34,18 @@ export class WriteBacks {
       this.#interruptedUpTo = Math.max(this.#interruptedUpTo, end)
       this.#unfinished.delete(id)
     }
-    this.#unfinished.set(`${to} ${message.attempt}`, message.begin + SLICE)
-    this.#latestEnd = Math.max(this.#latestEnd, message.begin + SLICE)
+    this.#unfinished.set(`${to} ${message.attempt}`, message.begin + RANGE_LENGTH)
+    this.#latestEnd = Math.max(this.#latestEnd, message.begin + RANGE_LENGTH)
   }
 
   received(voter: string, message: AgreementMessage): void {
     if (message.kind === 'release') this.#unfinished.delete(`${voter} ${message.attempt}`)
   }
 
-  /** A node restarts or takes a seat at this time of its clock, so it cannot tell which earlier slices were finished. */
+  /** A node restarts or takes a seat at this time of its clock, so it cannot tell which earlier ranges were finished. */
   forgot(unixMs: number): void {
     const time = Math.max(hlcFromUnixMs(unixMs), this.#latestEnd)
-    this.#interruptedUpTo = Math.max(this.#interruptedUpTo, time + SLICE_UNLOGGED_MAX)
+    this.#interruptedUpTo = Math.max(this.#interruptedUpTo, time + RANGE_UNLOGGED_MAX)
   }
 
   /** What is wrong with a write-back. `former`: the earlier entries of its value, including touches. */
@@ -56,6 +56,6 @@ export class WriteBacks {
     const replacedTime = Math.max(0, ...known.map(({ time }) => time))
     const mayMeetLateWrite = replacedTime < this.#interruptedUpTo
     if (this.#scene.ledger.exemptions.grant('writeBackAfterInterruption', mayMeetLateWrite)) return undefined
-    return `${what} under a new version, although no slice was interrupted since it was written`
+    return `${what} under a new version, although no range was interrupted since it was written`
   }
 }

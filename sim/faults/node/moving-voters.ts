@@ -1,6 +1,6 @@
 /** What makes voters move, and what disturbs them while they do: removed nodes, commands, and well-timed failures. */
 
-import { decodeCharter } from '../../../src/core/election/charter.ts'
+import { decodeConfiguration } from '../../../src/core/election/base/configuration.ts'
 import type { ElectionMessage } from '../../../src/core/protocol/election-message.ts'
 import type { OperatorCommand } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -75,7 +75,7 @@ export const voterCommand: FaultFamily<VoterCommandFault> = {
   },
 }
 
-/** The messages of a reconfiguration in their order. `frozen` and `decided` are the phases of a charter on its way. */
+/** The messages of a reconfiguration in their order. `frozen` and `decided` are the phases of a configuration on its way. */
 const MOMENTS = ['frozen', 'snapshotQuery', 'snapshot', 'install', 'installed', 'decided'] as const
 /** `cut` and `stall` affect all links of the node. `split` leaves the sender and the receiver together. */
 const BLOWS = ['crash', 'powerLoss', 'pause', 'cut', 'stall', 'split'] as const
@@ -145,7 +145,7 @@ export const interrupt: FaultFamily<InterruptFault> = {
 }
 
 function momentOf(message: ElectionMessage): string | undefined {
-  return message.kind === 'hold' ? decodeCharter(message.state?.value)?.phase.kind : message.kind
+  return message.kind === 'hold' ? decodeConfiguration(message.state?.value)?.phase.kind : message.kind
 }
 
 /** Returns the function that ends the blow. */

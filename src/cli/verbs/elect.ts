@@ -7,7 +7,7 @@ import { TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/calls/call-opti
 import { toMs } from '../../client/calls/time-span.ts'
 import type { Client } from '../../client/client.ts'
 import type { Lease, LeaseHolder } from '../../client/leases/lease.ts'
-import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/election-ports.ts'
+import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
 import { parseJson } from '../../core/model/json-text.ts'
 import { moment } from '../../diagnosis/words.ts'

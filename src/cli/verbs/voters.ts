@@ -2,7 +2,7 @@
 
 import { isLoopback } from '../../access/host-name.ts'
 import type { Client } from '../../client/client.ts'
-import { VOTES_MAX } from '../../core/election/election-ports.ts'
+import { VOTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
 import { heldLeases } from '../../diagnosis/voters.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'

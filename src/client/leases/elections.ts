@@ -1,6 +1,6 @@
 /** `Elections` over any source of leases: the host of a node in this process, or a node behind a connection. */
 
-import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/election-ports.ts'
+import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/base/election-ports.ts'
 import { type ErrorCode, HearsayError, invalidArgument } from '../../core/errors.ts'
 import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'

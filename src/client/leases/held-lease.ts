@@ -1,6 +1,6 @@
 /** A lease that a caller of this process holds, or has held, and its end. */
 
-import { STATE_BYTES_MAX } from '../../core/election/election-ports.ts'
+import { STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
 import type { LeaseEvent, LeaseHandle } from '../../core/protocol/step.ts'

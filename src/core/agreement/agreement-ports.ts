@@ -1,8 +1,8 @@
 /** The access of coordinators and voters to their node. */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import type { PeerFacts } from '../election/base/election-ports.ts'
 import type { Election } from '../election/election.ts'
-import type { PeerFacts } from '../election/election-ports.ts'
 import type { Refusal } from '../errors.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import type { AgreementMessage } from '../protocol/agreement-message.ts'

@@ -4,16 +4,16 @@
  * folder has the rules.
  */
 
+import { FirstVoters } from '../election/changes/first-voters.ts'
 import type { Refusal } from '../errors.ts'
 import { MOVE_AFTER_MS, WAIT_MS_MAX } from '../model/write-request.ts'
 import { AGREEMENT_MESSAGES_MAX, type AgreementBody, type AgreementMessage } from '../protocol/agreement-message.ts'
 import type { AgreeInput, Input, Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 import { Coordinator } from './coordinator.ts'
-import { FirstVoters } from './first-voters.ts'
+import type { GrantedRanges } from './granted-ranges.ts'
 import type { Call } from './key-calls.ts'
-import { SliceVoter } from './slice-voter.ts'
-import type { Slices } from './slices.ts'
+import { RangeVoter } from './range-voter.ts'
 
 /** Calls that wait for one key. */
 const CALLS_MAX = 1_000
@@ -26,7 +26,7 @@ const OVERLOADED: Refusal = {
 const STOPPING: Refusal = { code: 'ERR_NOT_READY', reason: 'this node is shutting down' }
 
 export interface AgreementParts extends Omit<AgreementPorts, 'send' | 'nextAttempt'> {
-  readonly slices: Slices
+  readonly ranges: GrantedRanges
   stableTime(): number | undefined
   /** Gives the log all writes and the clock of this node, and the peers its writes. */
   publish(): void
@@ -36,7 +36,7 @@ export class Agreement {
   readonly firstVoters: FirstVoters
   readonly #parts: AgreementParts
   readonly #ports: AgreementPorts
-  readonly #voter: SliceVoter
+  readonly #voter: RangeVoter
   readonly #coordinators = new Map<string, Coordinator>()
   /** Those that have news, or are due soon. */
   readonly #active = new Set<Coordinator>()
@@ -53,10 +53,12 @@ export class Agreement {
     this.#parts = parts
     this.#attempt = firstAttempt
     const send = (to: string, message: AgreementMessage): void => {
-      if (this.#outbox.get(to)?.push(message) === undefined) this.#outbox.set(to, [message])
+      const queued = this.#outbox.get(to)
+      if (queued === undefined) this.#outbox.set(to, [message])
+      else queued.push(message)
     }
     this.#ports = { ...parts, send, nextAttempt: () => ++this.#attempt }
-    this.#voter = new SliceVoter(this.#ports, parts.slices, parts.stableTime)
+    this.#voter = new RangeVoter(this.#ports, parts.ranges, parts.stableTime)
     this.firstVoters = new FirstVoters(this.#ports)
   }
 
@@ -98,18 +100,19 @@ export class Agreement {
   /** Follows each step of the replica. Calls and answers of one turn of the event loop go on together, at its end. */
   settle(input: Input, now: Now): void {
     if (input.kind === 'tick') this.firstVoters.tick(now)
-    if (!this.needsTurn && this.#coordinators.size === 0 && this.#outbox.size === 0 && !this.#voter.isWaiting) return
+    const hasWork = this.#coordinators.size > 0 || this.#outbox.size > 0 || this.#voter.isWaiting
+    if (!this.needsTurn && !hasWork) return
     if (input.kind === 'durable') this.#voter.durable(input.index)
     if (input.kind === 'turn' || input.kind === 'wake' || input.kind === 'tick') this.#proceed(input.kind, now)
-    else this.needsTurn ||= this.#active.size > 0 || this.#outbox.size > 0 || this.#voter.needsTurn
+    else if (this.#active.size > 0 || this.#outbox.size > 0 || this.#voter.needsTurn) this.needsTurn = true
   }
 
   #proceed(cause: 'turn' | 'wake' | 'tick', now: Now): void {
     this.needsTurn = false
-    this.#voter.look(now)
+    this.#voter.retryConfirmations(now)
     if (cause === 'tick') this.#tick(now)
     const { options } = this.#parts.node
-    if (this.#coordinators.size > 0) this.#reachVoters(now)
+    if (this.#coordinators.size > 0) this.#dialVoters(now)
     do {
       const own = this.#outbox.get(options.name) ?? []
       this.#outbox.delete(options.name)
@@ -119,12 +122,12 @@ export class Agreement {
       this.#parts.publish()
       this.#voter.logged()
     } while (this.#outbox.has(options.name))
-    this.#setAlarm(now)
+    this.#scheduleWake(now)
     this.#flush()
   }
 
   /** In a large cluster only some members are linked. */
-  #reachVoters(now: Now): void {
+  #dialVoters(now: Now): void {
     const { node, election } = this.#parts
     if (!election.hasVoters) this.firstVoters.ask(now)
     for (const { node: voter } of election.seats.holders)
@@ -140,7 +143,7 @@ export class Agreement {
         this.#voter.confirm(from, message, now)
         break
       case 'release':
-        this.#parts.slices.finish(message.key, message.attempt, 0)
+        this.#parts.ranges.finish(message.key, message.attempt, 0)
         break
       case 'grant':
       case 'denial':
@@ -168,7 +171,7 @@ export class Agreement {
     }
   }
 
-  #setAlarm({ monoMs }: Now): void {
+  #scheduleWake({ monoMs }: Now): void {
     // A timer may be a millisecond early.
     if (monoMs >= this.#wakeMs - 1) this.#wakeMs = Number.POSITIVE_INFINITY
     const former = this.#wakeMs
@@ -189,7 +192,7 @@ export class Agreement {
         lacksQuorum && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && isMovable(call)
       const late = [...calls.waiting].filter((call) => now.monoMs >= call.untilMs || mustMove(call))
       if (late.length === 0) continue
-      if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.trouble(now) })
+      if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.timeoutReason(now) })
       else calls.refuse(late, { code: 'ERR_NO_VOTERS', reason: this.firstVoters.reason(now) })
     }
   }

@@ -1,5 +1,5 @@
 /**
- * Leads the agreed calls of one key through attempts: it asks the voters for a slice, runs the calls when it has all that
+ * Leads the agreed calls of one key through attempts: it asks the voters for a range, runs the calls when it has all that
  * a majority has, and lets the voters confirm the last write. All calls that waited before an attempt share it.
  */
 
@@ -8,13 +8,13 @@ import { type Entry, isSameEntry, isSameWrite, valueVersionOf } from '../model/e
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
+import { RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 import { type Call, KeyCalls } from './key-calls.ts'
-import { SLICE, SLICE_MS } from './slices.ts'
 
-/** Reads ask so often without a slice, so that they seldom disturb writers. */
-const LOOKS_MAX = 3
+/** Reads ask so often without a range, so that they seldom disturb writers. */
+const FAST_READS_MAX = 3
 /** After an obstacle, a coordinator waits two round trips and this long for further answers and for pushes, ms. */
-const PATIENCE_MS = 10
+const GRACE_MS = 10
 /** That wait doubles at most this often. */
 const DOUBLINGS_MAX = 8
 const PAUSE_MS_MIN = 0.1
@@ -24,7 +24,7 @@ const NO_ANSWERS = { answers: new Map() }
 interface Asking {
   readonly kind: 'asking'
   readonly attempt: number
-  /** `undefined`: without a slice. */
+  /** `undefined`: without a range. */
   readonly begin: number | undefined
   /** The rule `waited`: a later call may follow a write that the answers do not show. */
   readonly calls: readonly Call[]
@@ -45,7 +45,7 @@ interface Tally {
   readonly covered: ReadonlyMap<string, Grant>
   /** Voter → its grant, which names a write that this node lacks. */
   readonly lacking: ReadonlyMap<string, Grant>
-  /** A grant under an outdated stamp counts as a denial. */
+  /** A grant under an outdated incarnation counts as a denial. */
   readonly denials: number
   /** Voters whose answers may still arrive in time. */
   readonly awaited: number
@@ -53,7 +53,7 @@ interface Tally {
 
 /**
  * `granted`: the calls can run. `denied`: no majority is possible any more. `obstructed`: it still is, but a voter has
- * denied the slice, or this node lacks a write. `pending`: answers are under way, and nothing has gone wrong.
+ * denied the range, or this node lacks a write. `pending`: answers are under way, and nothing has gone wrong.
  */
 type Verdict = 'granted' | 'timedOut' | 'denied' | 'obstructed' | 'pending'
 
@@ -65,9 +65,9 @@ export class Coordinator {
   readonly #ports: AgreementPorts
   #phase: Asking | Confirming | { readonly kind: 'pausing' } = { kind: 'pausing' }
   /** That of the voters whom the latest attempt has asked. */
-  #founding = 0
-  /** Attempts without a slice since the last result. */
-  #looks = 0
+  #epoch = 0
+  /** Attempts without a range since the last result. */
+  #fastReads = 0
   /** Attempts since the last result that have timed out. */
   #timeouts = 0
 
@@ -92,33 +92,33 @@ export class Coordinator {
   /** Goes on as far as the answers, the entries of this node and the time allow. */
   advance(now: Now): void {
     this.calls.failEarly(now)
-    if (this.#founding !== this.#ports.election.seats.founding) this.#beginAnew()
-    if (this.#phase.kind === 'asking') this.#judgeGrants(this.#phase, now)
-    else if (this.#phase.kind === 'confirming') this.#judgeConfirmations(this.#phase, now)
+    if (this.#epoch !== this.#ports.election.seats.epoch) this.#restartForNewVoters()
+    if (this.#phase.kind === 'asking') this.#checkGrants(this.#phase, now)
+    else if (this.#phase.kind === 'confirming') this.#checkConfirmations(this.#phase, now)
     if (this.#phase.kind === 'pausing' && now.monoMs >= this.dueMs && !this.isIdle) this.#ask(now)
   }
 
   /** The present voters have not been asked, so their answers would never arrive. */
-  #beginAnew(): void {
-    this.#founding = this.#ports.election.seats.founding
+  #restartForNewVoters(): void {
+    this.#epoch = this.#ports.election.seats.epoch
     if (this.#phase.kind === 'asking') this.#release(this.#phase)
     this.#pause(0)
   }
 
   #ask(now: Now): void {
     const { node, election } = this.#ports
-    if (this.#awaited(NO_ANSWERS) < election.majority) return
-    const needsSlice = this.calls.needSlice || this.#looks >= LOOKS_MAX
-    if (!needsSlice) this.#looks++
-    const begin = needsSlice ? node.state.clock.now(now.wallMs) : undefined
+    if (this.#awaited(NO_ANSWERS) < election.quorumSize) return
+    const needsRange = this.calls.needsRange || this.#fastReads >= FAST_READS_MAX
+    if (!needsRange) this.#fastReads++
+    const begin = needsRange ? node.state.clock.now(now.wallMs) : undefined
     const attempt = this.#ports.nextAttempt()
     const calls = [...this.calls.waiting]
     this.#phase = { kind: 'asking', attempt, begin, calls, sinceMs: now.monoMs, answers: new Map() }
-    this.dueMs = now.monoMs + SLICE_MS
-    this.#tellVoters({ kind: 'ask', key: this.key, attempt, begin })
+    this.dueMs = now.monoMs + RANGE_MS
+    this.#sendToVoters({ kind: 'ask', key: this.key, attempt, begin })
   }
 
-  #judgeGrants(phase: Asking, now: Now): void {
+  #checkGrants(phase: Asking, now: Now): void {
     const tally = this.#tally(phase, now)
     switch (this.#verdictOn(tally, now)) {
       case 'granted':
@@ -145,7 +145,7 @@ export class Coordinator {
     const lacking = new Map<string, Grant>()
     let denials = 0
     for (const [voter, answer] of phase.answers) {
-      if (answer.kind === 'denial' || !this.#ports.election.counts(voter, answer.stamp)) denials++
+      if (answer.kind === 'denial' || !this.#ports.election.isCurrent(voter, answer.incarnation)) denials++
       else if (this.#lacksWritesOf(answer, now)) lacking.set(voter, answer)
       else covered.set(voter, answer)
     }
@@ -154,12 +154,12 @@ export class Coordinator {
   }
 
   #verdictOn(tally: Tally, now: Now): Verdict {
-    const { majority } = this.#ports.election
+    const { quorumSize } = this.#ports.election
     const grants = tally.covered.size + tally.lacking.size
-    if (tally.covered.size >= majority && this.#canRunCalls(tally)) return 'granted'
+    if (tally.covered.size >= quorumSize && this.#canRunCalls(tally)) return 'granted'
     if (now.monoMs >= this.dueMs) return 'timedOut'
-    if (grants + tally.awaited < majority) return 'denied'
-    return tally.denials > 0 || grants >= majority ? 'obstructed' : 'pending'
+    if (grants + tally.awaited < quorumSize) return 'denied'
+    return tally.denials > 0 || grants >= quorumSize ? 'obstructed' : 'pending'
   }
 
   #canRunCalls({ lacking }: Tally): boolean {
@@ -178,8 +178,8 @@ export class Coordinator {
   /** Waits only briefly for further answers and pushes, and twice as long after each attempt that has timed out. */
   #limitWait({ monoMs }: Now): void {
     const factor = 2 ** Math.min(this.#timeouts, DOUBLINGS_MAX)
-    const patienceMs = (PATIENCE_MS + 2 * this.#ports.roundTripMs()) * factor
-    this.dueMs = Math.min(this.dueMs, monoMs + patienceMs)
+    const graceMs = (GRACE_MS + 2 * this.#ports.roundTripMs()) * factor
+    this.dueMs = Math.min(this.dueMs, monoMs + graceMs)
   }
 
   /**
@@ -215,7 +215,7 @@ export class Coordinator {
     const settled = [...covered].filter(([, grant]) => !grant.isOpen)
     // The rule `same`.
     const agreeing = settled.filter(([, grant]) => isSameWrite(grant.held, held))
-    const isAgreed = isValid && agreeing.length >= election.majority
+    const isAgreed = isValid && agreeing.length >= election.quorumSize
     const hasCaller = phase.calls.some((call) => this.calls.waiting.has(call))
     if (isAgreed || !hasCaller) {
       this.#release(phase)
@@ -233,17 +233,17 @@ export class Coordinator {
       return
     }
     // The rule `kept`: no late write can replace the value, so it keeps its version.
-    const canKeep = settled.length >= election.majority
-    // The rule `lagging`: these voters have compared their open slices with an older value than this one.
+    const canKeep = settled.length >= election.quorumSize
+    // The rule `lagging`: these voters have compared their open ranges with an older value than this one.
     const lagging = [...covered.values()].filter((grant) => grant.isOpen && isOlderThan(grant, held))
     if (canKeep) this.#confirm(phase, now, agreeing)
-    else if (settled.length + lagging.length >= election.majority) this.#replicateAndRetry(phase, held, now)
+    else if (settled.length + lagging.length >= election.quorumSize) this.#replicateAndRetry(phase, held, now)
     else this.#writeBack(phase, now)
   }
 
   /** A request for confirmation makes a voter pull the entry if its push was lost. The answers are ignored. */
   #replicateAndRetry(phase: Asking, { time, origin }: Entry, now: Now): void {
-    this.#tellVoters({ kind: 'confirm', key: this.key, attempt: phase.attempt, version: { time, origin } })
+    this.#sendToVoters({ kind: 'confirm', key: this.key, attempt: phase.attempt, version: { time, origin } })
     this.#retry(phase, now)
   }
 
@@ -257,29 +257,29 @@ export class Coordinator {
   #confirm({ attempt, begin }: Asking, now: Now, agreeing: Iterable<readonly [string, Grant]> = []): void {
     const { key } = this
     const held = this.#ports.node.state.store.held(key)
-    invariant(held !== undefined && begin !== undefined, 'a coordinator has an entry confirmed only within a slice')
+    invariant(held !== undefined && begin !== undefined, 'a coordinator has an entry confirmed only within a range')
     const { time, origin } = held
     this.#phase = { kind: 'confirming', attempt, answers: new Map<string, Confirmed | Grant>(agreeing) }
-    this.dueMs = now.monoMs + SLICE_MS
-    this.#tellVoters({ kind: 'confirm', key, attempt, version: { time, origin } })
+    this.dueMs = now.monoMs + RANGE_MS
+    this.#sendToVoters({ kind: 'confirm', key, attempt, version: { time, origin } })
   }
 
-  #judgeConfirmations(phase: Confirming, now: Now): void {
+  #checkConfirmations(phase: Confirming, now: Now): void {
     const { election } = this.#ports
-    const { length } = [...phase.answers].filter(([voter, { stamp }]) => election.counts(voter, stamp))
-    if (length >= election.majority) this.#commit()
+    const { length } = [...phase.answers].filter(([voter, { incarnation }]) => election.isCurrent(voter, incarnation))
+    if (length >= election.quorumSize) this.#commit()
     // The next attempt finds out whether the write still stands.
-    else if (now.monoMs >= this.dueMs || length + this.#awaited(phase) < election.majority) this.#pause(0)
+    else if (now.monoMs >= this.dueMs || length + this.#awaited(phase) < election.quorumSize) this.#pause(0)
   }
 
   #commit(): void {
     this.calls.commit()
-    this.#looks = 0
+    this.#fastReads = 0
     this.#timeouts = 0
     this.#pause(0)
   }
 
-  /** Gives the slice back. A random pause lets one of several rivals come first. */
+  /** Gives the range back. A random pause lets one of several rivals come first. */
   #retry(phase: Asking, { monoMs }: Now): void {
     this.#release(phase)
     const waitsMs = [...phase.answers.values()].map((answer) => (answer.kind === 'denial' ? answer.waitMs : 0))
@@ -288,7 +288,7 @@ export class Coordinator {
   }
 
   #release({ attempt, begin }: Asking): void {
-    if (begin !== undefined) this.#tellVoters({ kind: 'release', key: this.key, attempt })
+    if (begin !== undefined) this.#sendToVoters({ kind: 'release', key: this.key, attempt })
   }
 
   #pause(untilMs: number): void {
@@ -303,7 +303,7 @@ export class Coordinator {
     return election.seats.holders.filter(({ node: voter }) => !answers.has(voter) && canAnswer(voter)).length
   }
 
-  #tellVoters(message: AgreementMessage): void {
+  #sendToVoters(message: AgreementMessage): void {
     for (const { node } of this.#ports.election.seats.holders) this.#ports.send(node, message)
   }
 }
@@ -312,7 +312,7 @@ function isOlderThan({ held }: Grant, entry: Entry): boolean {
   return held === undefined || held.time < valueVersionOf(entry).time
 }
 
-/** The end of the slice, HLC. Without a slice it is 0, so that no write fits. */
+/** The end of the range, HLC. Without a range it is 0, so that no write fits. */
 function endOf({ begin }: Asking): number {
-  return begin === undefined ? 0 : begin + SLICE
+  return begin === undefined ? 0 : begin + RANGE_LENGTH
 }

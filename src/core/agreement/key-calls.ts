@@ -42,7 +42,7 @@ export class KeyCalls {
   }
 
   /** Whether a waiting call may write. */
-  get needSlice(): boolean {
+  get needsRange(): boolean {
     return [...this.waiting].some(({ changes }) => changes.length > 0)
   }
 
@@ -54,7 +54,7 @@ export class KeyCalls {
     }
   }
 
-  /** Gives these calls their results, in order, and makes their writes, as far as the slice reaches. */
+  /** Gives these calls their results, in order, and makes their writes, as far as the range reaches. */
   run(calls: readonly Call[], end: number, now: Now): void {
     const { writes } = this.#ports
     if (this.#written === undefined || !isSameEntry(this.#written, this.#held)) this.#dropResults()
@@ -73,8 +73,8 @@ export class KeyCalls {
   }
 
   /**
-   * Writes the present entry again, so that it beats every late write of an earlier slice. An expired value becomes a
-   * tombstone, or a slower clock could bring it back. Returns false if the slice is over.
+   * Writes the present entry again, so that it beats every late write of an earlier range. An expired value becomes a
+   * tombstone, or a slower clock could bring it back. Returns false if the range is over.
    */
   rewrite(end: number, now: Now): boolean {
     const [key, former] = [this.#key, this.#visible(now)]
@@ -94,7 +94,7 @@ export class KeyCalls {
   /** Answers the calls that have results. */
   commit(): void {
     const { effects } = this.#ports.node
-    const acks = this.#ports.election.majority
+    const acks = this.#ports.election.quorumSize
     for (const [call, { outcome, entry }] of this.#results) {
       if (!this.waiting.delete(call)) continue
       const { op } = call

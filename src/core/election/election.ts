@@ -19,31 +19,31 @@ import type {
 } from '../protocol/election-message.ts'
 import type { LeaseVote, QuorumReport } from '../protocol/report.ts'
 import type { LeaseInput, Now, OperatorCommand } from '../protocol/step.ts'
-import { Autopilot } from './autopilot.ts'
-import { Candidate, type CandidateEvent } from './candidate.ts'
 import {
+  CONFIGURATION_LEASE,
   type ElectionPorts,
   LEASES_MAX,
   type PeerFacts,
-  SEATS_LEASE,
-  type SeatSlices,
+  type SeatRanges,
   VOTES_MAX,
-} from './election-ports.ts'
-import { FormerPeers } from './former-peers.ts'
-import { LeaseWatcher } from './lease-watcher.ts'
-import { Mailbox } from './mailbox.ts'
-import { OwnSeat } from './own-seat.ts'
-import { Quorum } from './quorum.ts'
-import { Reconfiguration, type ReconfigurationOrder, type ReconfigurationPorts } from './reconfiguration.ts'
-import { Standings } from './standings.ts'
-import type { VoterCall } from './voter-call.ts'
-import { VoterCommands } from './voter-commands.ts'
-import { VoterList } from './voter-list.ts'
+} from './base/election-ports.ts'
+import { FormerPeers } from './base/former-peers.ts'
+import { Mailbox } from './base/mailbox.ts'
+import type { VoterCall } from './base/voter-call.ts'
+import { VoterList } from './base/voter-list.ts'
+import { Autopilot } from './changes/autopilot.ts'
+import { Reconfiguration, type ReconfigurationPorts, type ReconfigurationRequest } from './changes/reconfiguration.ts'
+import { VoterCommands } from './changes/voter-commands.ts'
+import { Candidate, type CandidateEvent } from './leases/candidate.ts'
+import { LeaseWatcher } from './leases/lease-watcher.ts'
+import { OwnSeat } from './recovery/own-seat.ts'
+import { Quorum } from './status/quorum.ts'
+import { Standings } from './status/standings.ts'
 
 /** A jump of the wall clock by this much ends all leases of this node, ms: the machine may have slept. */
-const LEAP_MS = 1_000
+const CLOCK_JUMP_MS = 1_000
 /** Time to learn the voters before `compete` fails with `ERR_NO_VOTERS`, ms. */
-const VOTERS_HEARD_MS = 2_000
+const VOTERS_DISCOVERY_MS = 2_000
 /** Calls that this node makes itself count from here. Neither the numbers of operations nor those of candidates come near. */
 const FIRST_OWN_CALL: number = 2 ** 50
 const NO_VOTERS: Refusal = {
@@ -51,15 +51,18 @@ const NO_VOTERS: Refusal = {
   reason:
     'no voters are set: start the nodes with the option `voters`, or run `hearsay voters set NAME…` or `hearsay voters auto`',
 }
-const RESERVED: Refusal = { code: 'ERR_INVALID_ARGUMENT', reason: `the voters use the lease ${SEATS_LEASE} themselves` }
+const RESERVED: Refusal = {
+  code: 'ERR_INVALID_ARGUMENT',
+  reason: `the voters use the lease ${CONFIGURATION_LEASE} themselves`,
+}
 
-type LeaseOrder = Extract<LeaseInput, { readonly kind: 'compete' | 'watchLease' }>
+type LeaseRequest = Extract<LeaseInput, { readonly kind: 'compete' | 'watchLease' }>
 type VoterCommand = Extract<OperatorCommand, { readonly kind: 'nameVoters' | 'autoVoters' | 'replaceVoter' }>
 type CommandEnd = (refusal: Refusal | undefined) => void
 
 /** The other parts of the replica, as far as leases need them. */
 interface ElectionParts extends PeerFacts, Pick<ReconfigurationPorts, 'roundTripMs'> {
-  readonly slices: SeatSlices
+  readonly ranges: SeatRanges
 }
 
 export class Election {
@@ -75,7 +78,7 @@ export class Election {
   /** By the number of the call, which is the `candidate` in its messages. */
   readonly #calls = new Map<number, VoterCall>()
   /** Calls that began before this node has heard of any voters. */
-  readonly #early = new Map<number, { readonly order: LeaseOrder; readonly untilMs: number }>()
+  readonly #awaitingVoters = new Map<number, { readonly request: LeaseRequest; readonly untilMs: number }>()
   /** Commands that this node has given itself → who hears of their end. */
   readonly #ownCommands = new Map<number, CommandEnd>()
   #ownCall = FIRST_OWN_CALL
@@ -107,8 +110,8 @@ export class Election {
       },
       sendAfter: (index, to, message) => mailbox.afterDisk(index, () => mailbox.send(to, message)),
       afterDisk: (index, call) => mailbox.afterDisk(index, call),
-      drawId: () => 1 + Math.floor(node.options.rng() * (2 ** 48 - 1)),
-      stamp: ({ wallMs }) => node.state.clock.stamp(wallMs),
+      randomId: () => 1 + Math.floor(node.options.rng() * (2 ** 48 - 1)),
+      timestamp: ({ wallMs }) => node.state.clock.stamp(wallMs),
       statusOf: (name) => (name === self ? 'alive' : node.membership.members.get(name)?.status),
     }
     this.#ports = {
@@ -116,13 +119,13 @@ export class Election {
       roundTripMs: parts.roundTripMs,
       isAvailable: (voter, now) => this.#quorum(now).voters('ready').includes(voter),
       isDeparting: (name, now) => this.#standings.of(name, now).departure !== 'staying',
-      announce: (seats, isSelfNamed, now) => {
+      announce: (seats, isAutomatic, now) => {
         this.#voterChanges++
-        this.#announce(seats, isSelfNamed, now)
+        this.#announce(seats, isAutomatic, now)
       },
     }
     const replaced = (seat: number, holder: SeatHolder, now: Now): void => this.#replaced(seat, holder, now)
-    const reconfigure = (order: Omit<ReconfigurationOrder, 'op'>, now: Now): void => this.#reconfigure(order, now)
+    const reconfigure = (request: Omit<ReconfigurationRequest, 'op'>, now: Now): void => this.#reconfigure(request, now)
     this.#ownSeat = new OwnSeat({ ...ports, replaced })
     this.#standings = new Standings(ports, this.#ownSeat)
     this.#autopilot = new Autopilot({ ...this.#ports, ownSeat: this.#ownSeat, standings: this.#standings, reconfigure })
@@ -131,7 +134,7 @@ export class Election {
       standings: this.#standings,
       replaced,
       reconfigure,
-      announce: (seats, isSelfNamed, now) => this.#announce(seats, isSelfNamed, now),
+      announce: (seats, isAutomatic, now) => this.#announce(seats, isAutomatic, now),
       begin: (op, call) => this.#calls.set(op, call),
       end: (op, refusal) => this.#end(op, refusal),
     })
@@ -142,7 +145,7 @@ export class Election {
   }
 
   get hasVoters(): boolean {
-    return this.#voters.state !== 'unnamed'
+    return this.#voters.state !== 'none'
   }
 
   /** The disk is that of a restored backup of a cluster with voters. */
@@ -157,8 +160,8 @@ export class Election {
     return this.#voters.ofBackup?.holders.map(({ node }) => node) ?? (this.#hasLackedVoters ? [] : undefined)
   }
 
-  get majority(): number {
-    return this.#voters.majority
+  get quorumSize(): number {
+    return this.#voters.quorumSize
   }
 
   /** Whether this node names the voters just now. */
@@ -176,17 +179,17 @@ export class Election {
   }
 
   /** Why a call has found no majority in time. */
-  trouble(now: Now): string {
-    return this.#quorum(now).trouble
+  timeoutReason(now: Now): string {
+    return this.#quorum(now).timeoutReason
   }
 
-  /** The stamp under which this node votes; `undefined` if it does not. */
-  stampOfVotes(nowMs: number): number | undefined {
+  /** The incarnation under which this node votes; `undefined` if it does not. */
+  votingIncarnation(nowMs: number): number | undefined {
     const { voter } = this.#ownSeat
-    return voter?.isVoting === true && !voter.isSilent(nowMs) ? voter.stamp : undefined
+    return voter?.isVoting === true && !voter.isSilent(nowMs) ? voter.incarnation : undefined
   }
 
-  /** Whether this node may grant slices of agreed calls. The rule `freeze`. */
+  /** Whether this node may grant ranges of agreed calls. The rule `freeze`. */
   get mayGrant(): boolean {
     return this.#ownSeat.voter?.isFrozen !== true
   }
@@ -196,14 +199,14 @@ export class Election {
     return this.mayGrant || this.#ownSeat.voter?.isDraining(nowMs) === true
   }
 
-  counts(node: string, stamp: number | undefined): boolean {
-    return this.#voters.counts(node, stamp)
+  isCurrent(node: string, incarnation: number | undefined): boolean {
+    return this.#voters.isCurrent(node, incarnation)
   }
 
   /** A peer has named these voters in a message about agreed calls. */
   learn(seats: Seats, now: Now): void {
     this.#learn(seats, now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** Whether a caller of this node holds a lease. */
@@ -214,26 +217,26 @@ export class Election {
   /** Why the voters cannot do without this node, if it has a seat. */
   refusalOfLeave(now: Now): Refusal | undefined {
     const { self, statusOf } = this.#ports
-    const { names, majority } = this.#voters
+    const { names, quorumSize } = this.#voters
     if (!names.includes(self)) return undefined
-    if (this.#standings.mode.isSelfNamed) {
+    if (this.#standings.mode.isAutomatic) {
       const reason = `the voter ${self} cannot hand over its seat, because too few of the voters ${names.join(', ')} are available`
       return this.#quorum(now).exists ? undefined : { code: 'ERR_NO_MAJORITY', reason }
     }
     const others = names.filter((node) => node !== self && statusOf(node) !== undefined)
     const advice = `give its seat to another member first, with \`hearsay voters replace ${self} MEMBER\`, or let the voters follow the members with \`hearsay voters auto\``
     const reason = `without the voter ${self} nobody could get a lease: ${advice}`
-    return others.length < majority ? { code: 'ERR_NOT_ALLOWED', reason } : undefined
+    return others.length < quorumSize ? { code: 'ERR_NOT_ALLOWED', reason } : undefined
   }
 
   /** This node stops, leaves, or stays after all. It takes no new seat while it departs, and hands over the one it has. */
   depart(departure: Departure, now: Now): void {
     this.#standings.departure = departure
     this.#standings.departedMs = now.monoMs
-    this.#autopilot.hurry()
-    this.#standings.tell(now)
+    this.#autopilot.skipBackoff()
+    this.#standings.broadcast(now)
     this.#autopilot.tick(now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** Whether this node, which departs, is still needed for a change of the voters. */
@@ -241,9 +244,9 @@ export class Election {
     return this.#autopilot.isHandingOver(now)
   }
 
-  /** Whether this node has a seat in a self-named list. */
+  /** Whether this node has a seat in an automatic list. */
   get hasMovableSeat(): boolean {
-    return this.#standings.mode.isSelfNamed && this.#voters.seatOf(this.#ports.self) !== undefined
+    return this.#standings.mode.isAutomatic && this.#voters.seatOf(this.#ports.self) !== undefined
   }
 
   /** The log takes no more records. */
@@ -276,13 +279,13 @@ export class Election {
     }
     this.#ownSeat.start(now)
     this.#ownSeat.votersChanged(now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** The node stops in good order. */
   close(): void {
     const standings = this.#standings
-    this.#ownSeat.close((voter) => standings.mode.isSelfNamed && standings.hasStoppedAlongside(voter))
+    this.#ownSeat.close((voter) => standings.mode.isAutomatic && standings.hasStoppedAlongside(voter))
   }
 
   /** The changes whose replay leads to the present state. */
@@ -307,27 +310,27 @@ export class Election {
         this.#calls.get(op)?.save?.(input.value, now)
         break
       case 'resign':
-        this.#early.delete(op)
+        this.#awaitingVoters.delete(op)
         this.#calls.get(op)?.resign?.()
         this.#calls.delete(op)
         break
     }
-    this.#read(now)
+    this.#finishStep(now)
   }
 
-  #begin(order: LeaseOrder, now: Now): void {
-    const { op, name } = order
+  #begin(request: LeaseRequest, now: Now): void {
+    const { op, name } = request
     const { effects, linked } = this.#node
-    if (order.kind === 'compete' && name === SEATS_LEASE) {
+    if (request.kind === 'compete' && name === CONFIGURATION_LEASE) {
       this.#end(op, RESERVED)
       return
     }
     if (!this.hasVoters) {
-      this.#early.set(op, { order, untilMs: now.monoMs + VOTERS_HEARD_MS })
-      effects.send([...linked], { kind: 'election', message: this.#known() })
+      this.#awaitingVoters.set(op, { request, untilMs: now.monoMs + VOTERS_DISCOVERY_MS })
+      effects.send([...linked], { kind: 'election', message: this.#listMessage() })
       return
     }
-    const tell = (event: CandidateEvent): void => {
+    const emit = (event: CandidateEvent): void => {
       if (event.kind === 'lost' || event.kind === 'full') this.#calls.delete(op)
       if (event.kind !== 'full') effects.add({ kind: 'lease', op, event })
       else {
@@ -336,9 +339,9 @@ export class Election {
       }
     }
     const call =
-      order.kind === 'compete'
-        ? new Candidate(this.#ports, order, tell, now)
-        : new LeaseWatcher(this.#ports, op, name, tell, now)
+      request.kind === 'compete'
+        ? new Candidate(this.#ports, request, emit, now)
+        : new LeaseWatcher(this.#ports, op, name, emit, now)
     this.#calls.set(op, call)
   }
 
@@ -346,9 +349,9 @@ export class Election {
   command(command: VoterCommand & { readonly op: number }, now: Now): void {
     const { op } = command
     if (command.kind === 'nameVoters') this.#commands.nameVoters(op, command.nodes, command.isAgain, now)
-    else if (command.kind === 'autoVoters') this.#commands.makeSelfNamed(op, now)
+    else if (command.kind === 'autoVoters') this.#commands.makeAutomatic(op, now)
     else this.#commands.replaceVoter(op, command.former, command.next, now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** As the command `nameVoters`, for a caller within the replica. */
@@ -361,12 +364,12 @@ export class Election {
   /** The cluster names its own first voters. The `absent` ones are a minority, and need not answer. */
   nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
     this.#commands.nameFirstVoters(nodes, absent, now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   linked(peer: string, now: Now): void {
     this.#standings.linked(peer, now)
-    if (this.hasVoters) this.#node.effects.send([peer], { kind: 'election', message: this.#known() })
+    if (this.hasVoters) this.#node.effects.send([peer], { kind: 'election', message: this.#listMessage() })
     // A message to this voter may have got no further than the request for a link.
     this.#mailbox.linked(peer, now)
     this.#ownSeat.linked(peer)
@@ -375,9 +378,9 @@ export class Election {
   }
 
   receive(from: string, message: ElectionMessage, now: Now): void {
-    this.#look(now)
+    this.#detectClockJump(now)
     this.#handle(from, message, now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** Follows each step of the replica, since any of them may bring the writes that a snapshot waits for. */
@@ -385,14 +388,14 @@ export class Election {
     const { incoming } = this.#ownSeat
     if (!incoming.awaitsWrites) return
     incoming.settle(now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** The disk holds all records up to this index. */
   durable(index: number, now: Now): void {
     if (!this.#mailbox.durable(index)) return
-    this.#look(now)
-    this.#read(now)
+    this.#detectClockJump(now)
+    this.#finishStep(now)
   }
 
   /** The votes of this node that still hold. */
@@ -401,12 +404,12 @@ export class Election {
   }
 
   tick(now: Now): void {
-    this.#look(now)
+    this.#detectClockJump(now)
     for (const call of [...this.#calls.values()]) call.tick(now)
     const expectsVoters = this.#node.options.voters !== undefined || this.isNaming
-    for (const [op, { untilMs }] of this.#early)
+    for (const [op, { untilMs }] of this.#awaitingVoters)
       if (now.monoMs >= untilMs && !expectsVoters) {
-        this.#early.delete(op)
+        this.#awaitingVoters.delete(op)
         this.#hasLackedVoters = true
         this.#end(op, NO_VOTERS)
       }
@@ -415,51 +418,51 @@ export class Election {
     this.#commands.tick(now)
     this.#standings.tick(now)
     this.#autopilot.tick(now)
-    this.#read(now)
+    this.#finishStep(now)
   }
 
   /** Ends a step: reads the messages of this node to itself, and tells the peers if its standing has changed. */
-  #read(now: Now): void {
-    this.#mailbox.read(now)
-    this.#standings.tell(now)
+  #finishStep(now: Now): void {
+    this.#mailbox.drain(now)
+    this.#standings.broadcast(now)
   }
 
   /** Looks at the clocks, before anything else: a message may have waited while the machine slept. */
-  #look(now: Now): void {
+  #detectClockJump(now: Now): void {
     const offsetMs = now.wallMs - now.monoMs
-    const hasLeapt = this.#offsetMs !== undefined && offsetMs - this.#offsetMs > LEAP_MS
+    const hasJumped = this.#offsetMs !== undefined && offsetMs - this.#offsetMs > CLOCK_JUMP_MS
     this.#offsetMs = offsetMs
-    if (hasLeapt) for (const call of [...this.#calls.values()]) call.interrupt?.(now)
+    if (hasJumped) for (const call of [...this.#calls.values()]) call.interrupt?.(now)
   }
 
   #handle(from: string, message: ElectionMessage, now: Now): void {
-    // Commands that wait for the list need to know at once whether it is self-named.
+    // Commands that wait for the list need to know at once whether it is automatic.
     if (message.kind === 'standing') this.#standings.mode.learn(message.mode)
     if ('seats' in message) this.#learn(message.seats, now)
     switch (message.kind) {
       case 'hold':
       case 'query':
         // Without a seat, either the sender or this node has missed a change of the voters.
-        if (this.#voters.seatOf(this.#ports.self) === undefined) this.#mailbox.send(from, this.#known())
+        if (this.#voters.seatOf(this.#ports.self) === undefined) this.#mailbox.send(from, this.#listMessage())
         else this.#ownSeat.receive(from, message, now)
         break
       case 'release':
         this.#ownSeat.receive(from, message, now)
         break
       case 'held':
-        this.#held(from, message, now)
+        this.#receiveHeld(from, message, now)
         break
       case 'tokenQuery':
-        this.#tellToken(from, message)
+        this.#sendToken(from, message)
         break
       case 'token':
-        this.#calls.get(message.candidate)?.tokenTold?.(from, message, now)
+        this.#calls.get(message.candidate)?.receiveToken?.(from, message, now)
         break
       case 'free':
         this.#calls.get(message.candidate)?.offered?.(message.seat, now)
         break
       case 'recall':
-        this.#recall(from, message, now)
+        this.#receiveRecall(from, message, now)
         break
       case 'recalled':
         this.#ownSeat.recalled(message, now)
@@ -471,10 +474,10 @@ export class Election {
         this.#commands.nominated(from, message, now)
         break
       case 'seats':
-        this.#standings.heardList(from, message.seats.founding)
-        if (message.seats.founding === this.#voters.seats.founding) this.#ownSeat.heard(from, now)
+        this.#standings.heardList(from, message.seats.epoch)
+        if (message.seats.epoch === this.#voters.seats.epoch) this.#ownSeat.heard(from, now)
         // The sender has missed a change, or asks.
-        if (this.#voters.isAheadOf(message.seats)) this.#mailbox.send(from, this.#known())
+        if (this.#voters.isAheadOf(message.seats)) this.#mailbox.send(from, this.#listMessage())
         break
       default:
         this.#handleReconfiguration(from, message, now)
@@ -486,13 +489,13 @@ export class Election {
     const takesSeats = this.#standings.departure === 'staying'
     switch (message.kind) {
       case 'standing':
-        this.#heard(from, message, now)
+        this.#receiveStanding(from, message, now)
         break
       case 'invite':
         if (takesSeats) incoming.invited(from, message)
         break
       case 'snapshotQuery':
-        this.#ownSeat.tellSnapshot(from, message, now)
+        this.#ownSeat.sendSnapshot(from, message, now)
         break
       case 'install':
         // The voters are frozen by now. A node that has begun to stop takes the seat, and hands it on.
@@ -503,31 +506,31 @@ export class Election {
     }
   }
 
-  #heard(from: string, standing: Standing, now: Now): void {
+  #receiveStanding(from: string, standing: Standing, now: Now): void {
     const wasStaying = this.#standings.of(from, now).departure === 'staying'
     this.#standings.heard(from, standing, now)
     if (!wasStaying || standing.departure === 'staying') return
-    this.#autopilot.hurry()
+    this.#autopilot.skipBackoff()
     this.#autopilot.tick(now)
   }
 
   /** A seat of a former list has nothing in common with the seat of that number in the present one. */
-  #held(from: string, answer: Held, now: Now): void {
-    if (answer.seats.founding < this.seats.founding) this.#mailbox.send(from, this.#known())
+  #receiveHeld(from: string, answer: Held, now: Now): void {
+    if (answer.seats.epoch < this.seats.epoch) this.#mailbox.send(from, this.#listMessage())
     else this.#calls.get(answer.candidate)?.held(from, answer, now)
   }
 
   /** The rule `rank`: a recall names no list, so it counts only for a seat that its sender has in the present one. */
-  #recall(from: string, recall: Recall, now: Now): void {
+  #receiveRecall(from: string, recall: Recall, now: Now): void {
     if (this.#voters.seatOf(from) !== recall.seat) {
-      this.#mailbox.send(from, this.#known())
+      this.#mailbox.send(from, this.#listMessage())
       return
     }
-    this.#replaced(recall.seat, { node: from, stamp: recall.stamp }, now)
+    this.#replaced(recall.seat, { node: from, incarnation: recall.incarnation }, now)
     this.#ownSeat.receive(from, recall, now)
   }
 
-  #tellToken(to: string, query: TokenQuery): void {
+  #sendToken(to: string, query: TokenQuery): void {
     for (const call of this.#calls.values()) {
       const token = call.tokenOf?.(query.name)
       if (token === undefined) continue
@@ -536,43 +539,43 @@ export class Election {
     }
   }
 
-  #reconfigure(order: Omit<ReconfigurationOrder, 'op'>, now: Now): void {
+  #reconfigure(request: Omit<ReconfigurationRequest, 'op'>, now: Now): void {
     const op = ++this.#ownCall
-    const end: ReconfigurationOrder['end'] = (outcome, later) => {
+    const end: ReconfigurationRequest['end'] = (outcome, later) => {
       this.#calls.delete(op)
-      order.end(outcome, later)
+      request.end(outcome, later)
     }
-    this.#calls.set(op, new Reconfiguration(this.#ports, { ...order, op, end }, now))
+    this.#calls.set(op, new Reconfiguration(this.#ports, { ...request, op, end }, now))
   }
 
   /** This node is the first to know of a list. */
-  #announce(seats: Seats, isSelfNamed: boolean, now: Now): void {
-    this.#standings.mode.learn({ founding: seats.founding, number: 0, isSelfNamed })
+  #announce(seats: Seats, isAutomatic: boolean, now: Now): void {
+    this.#standings.mode.learn({ epoch: seats.epoch, number: 0, isAutomatic })
     this.#learn(seats, now)
   }
 
   #replaced(seat: number, holder: SeatHolder, now: Now): void {
     const former = this.seats
-    if (this.#voters.replaced(seat, holder)) this.#spread(former, now)
+    if (this.#voters.replaced(seat, holder)) this.#publishList(former, now)
   }
 
   #learn(seats: Seats, now: Now): void {
     const former = this.seats
-    if (this.#voters.learned(seats)) this.#spread(former, now)
+    if (this.#voters.learned(seats)) this.#publishList(former, now)
   }
 
   /** The voters have changed. The disk, the peers and the parts of this node learn of it. */
-  #spread(former: Seats, now: Now): void {
+  #publishList(former: Seats, now: Now): void {
     const { names: voters, seats } = this.#voters
     const { effects, linked } = this.#node
-    const areOthers = !this.#voters.consistsOf(former.holders.map(({ node }) => node))
-    if (areOthers) effects.log('info', { voters }, 'The voters have changed')
+    const haveNodesChanged = !this.#voters.consistsOf(former.holders.map(({ node }) => node))
+    if (haveNodesChanged) effects.log('info', { voters }, 'The voters have changed')
     this.#append({ kind: 'seats', seats })
-    // The standing goes first, so that a peer knows whether the list is self-named when it learns of the list.
-    this.#standings.tell(now)
-    effects.send([...linked], { kind: 'election', message: this.#known() })
+    // The standing goes first, so that a peer knows whether the list is automatic when it learns of the list.
+    this.#standings.broadcast(now)
+    effects.send([...linked], { kind: 'election', message: this.#listMessage() })
     this.#ownSeat.votersChanged(now)
-    if (seats.founding !== former.founding) this.#listChanged(now)
+    if (seats.epoch !== former.epoch) this.#listChanged(now)
   }
 
   #listChanged(now: Now): void {
@@ -580,16 +583,16 @@ export class Election {
     this.#mailbox.repeatReleases(this.#voters.names)
     for (const call of [...this.#calls.values()]) call.listChanged?.(now)
     this.#commands.listChanged(now)
-    const early = [...this.#early.values()]
-    this.#early.clear()
-    for (const { order } of early) this.#begin(order, now)
+    const waiting = [...this.#awaitingVoters.values()]
+    this.#awaitingVoters.clear()
+    for (const { request } of waiting) this.#begin(request, now)
   }
 
   #quorum(now: Now): Quorum {
     return new Quorum(this.#ports, this.#standings, now)
   }
 
-  #known(): ElectionMessage {
+  #listMessage(): ElectionMessage {
     return { kind: 'seats', seats: this.#voters.seats }
   }
 

@@ -1,7 +1,7 @@
 /**
  * How a node stops in good order. Its disk may never be read again, so the node first waits until another member has all
  * writes of its own. It does not wait without a living member, and never longer than `SHUTDOWN_MS_MAX`. Then it logs how
- * many writes may be on this node alone. Within the same time it hands over its seat in a self-named list of voters.
+ * many writes may be on this node alone. Within the same time it hands over its seat in an automatic list of voters.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'

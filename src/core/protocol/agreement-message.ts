@@ -10,23 +10,23 @@ interface OfAttempt {
   readonly attempt: number
 }
 
-/** Asks a voter for its entry of the key, and for a slice. */
+/** Asks a voter for its entry of the key, and for a range. */
 export interface Ask extends OfAttempt {
   readonly kind: 'ask'
-  /** The slice follows this time. `undefined`: the coordinator only reads, and needs no slice. */
+  /** The range follows this time. `undefined`: the coordinator only reads, and needs no range. */
   readonly begin: number | undefined
 }
 
 /** The disk of the voter has all that this answer tells. */
 export interface Grant extends OfAttempt {
   readonly kind: 'grant'
-  /** The stamp of the voter's seat. */
-  readonly stamp: number
+  /** The incarnation of the voter's seat. */
+  readonly incarnation: number
   /** The write of the entry that the voter holds. */
   readonly held: Version | undefined
   /** The collection floor of the voter. */
   readonly floor: number
-  /** An earlier slice may still bring a newer write. */
+  /** An earlier range may still bring a newer write. */
   readonly isOpen: boolean
 }
 
@@ -36,7 +36,7 @@ export interface Denial extends OfAttempt {
   readonly waitMs: number
 }
 
-/** The results of the coordinator rest on this write, which may be older than its slice. It makes no further one. */
+/** The results of the coordinator rest on this write, which may be older than its range. It makes no further one. */
 export interface Confirm extends OfAttempt {
   readonly kind: 'confirm'
   readonly version: Version
@@ -44,11 +44,11 @@ export interface Confirm extends OfAttempt {
 
 export interface Confirmed extends OfAttempt {
   readonly kind: 'confirmed'
-  /** The stamp of the voter's seat; `undefined`: the voter refuses, since a later slice may not have seen the write. */
-  readonly stamp: number | undefined
+  /** The incarnation of the voter's seat; `undefined`: the voter refuses, since a later range may not have seen the write. */
+  readonly incarnation: number | undefined
 }
 
-/** The slice brings no write. */
+/** The range brings no write. */
 interface Release extends OfAttempt {
   readonly kind: 'release'
 }
@@ -71,7 +71,7 @@ export type AgreementMessage = Ask | Grant | Denial | Confirm | Confirmed | Rele
 /** The messages of one turn of the event loop for one peer. */
 export interface AgreementBody {
   readonly kind: 'agreement'
-  /** The receiver's clock follows, or it would wait for the slices of faster clocks. */
+  /** The receiver's clock follows, or it would wait for the ranges of faster clocks. */
   readonly clock: number
   /** The receiver learns these voters before it counts a vote. */
   readonly seats: Seats

@@ -5,20 +5,20 @@
 
 import type { VectorEntries } from '../model/version-vector.ts'
 
-/** The node that has a seat, under a stamp. A later stamp replaces an earlier one. */
+/** The node that has a seat, under an incarnation. A later incarnation replaces an earlier one. */
 export interface SeatHolder {
   readonly node: string
-  /** HLC. No two holders of a seat have the same stamp and the same name. */
-  readonly stamp: number
+  /** HLC. No two holders of a seat have the same incarnation and the same name. */
+  readonly incarnation: number
 }
 
 /** One list of voters. Its size never changes, but another node may take a seat. */
 export interface Seats {
   /**
    * Identifies the list: the time of the command that named the voters, HLC, plus one for each reconfiguration since. A
-   * later founding replaces an earlier one.
+   * later epoch replaces an earlier one.
    */
-  readonly founding: number
+  readonly epoch: number
   /** By seat. */
   readonly holders: readonly SeatHolder[]
 }
@@ -90,7 +90,7 @@ export interface Held extends Question {
   readonly holder: string | undefined
   readonly state: LeaseState | undefined
   readonly seat: number
-  readonly stamp: number
+  readonly incarnation: number
   readonly seats: Seats
 }
 
@@ -128,16 +128,16 @@ interface Free {
 export interface Recall {
   readonly kind: 'recall'
   readonly seat: number
-  readonly stamp: number
+  readonly incarnation: number
 }
 
 export interface Recalled {
   readonly kind: 'recalled'
-  /** The stamp of the node that asked. */
-  readonly forStamp: number
+  /** The incarnation of the node that asked. */
+  readonly forIncarnation: number
   readonly seat: number
   /** `undefined` if the sender does not vote now: it tells what its disk holds, which may be too little. */
-  readonly stamp: number | undefined
+  readonly incarnation: number | undefined
   readonly seats: Seats
   /** The greatest number of the names that the voter has forgotten; `undefined` if its disk holds nothing of a voter. */
   readonly floor: number | undefined
@@ -148,29 +148,29 @@ export interface Recalled {
 
 /** The knowledge of a voter about agreed calls. */
 export interface AgreedFacts {
-  /** No slice that it has granted ends later, HLC. */
+  /** No range that it has granted ends later, HLC. */
   readonly latestEnd: number
   /** They cover all writes that it has confirmed. */
   readonly latestWrites: VectorEntries
 }
 
-/** An operator or the cluster names the voters: each node in the list shall draw a stamp. */
+/** An operator or the cluster names the voters: each node in the list shall draw an incarnation. */
 export interface Nominate {
   readonly kind: 'nominate'
-  readonly founding: number
+  readonly epoch: number
   readonly seat: number
-  /** The cluster has had voters before, which this founding replaces. */
+  /** The cluster has had voters before, which this epoch replaces. */
   readonly isAgain: boolean
   /** The cluster names its first voters itself. Only nodes with the feature `reconfigure` are told. */
-  readonly isSelfNamed: boolean
+  readonly isAutomatic: boolean
 }
 
-/** The stamp is on the disk of the sender. */
+/** The incarnation is on the disk of the sender. */
 export interface Nominated {
   readonly kind: 'nominated'
-  readonly founding: number
+  readonly epoch: number
   readonly seat: number
-  readonly stamp: number
+  readonly incarnation: number
 }
 
 /** The voters, as far as the sender knows. */
@@ -212,7 +212,7 @@ interface Accepted {
 /** Identifies one attempt to replace a list. */
 export interface Ballot {
   /** That of the next list. */
-  readonly founding: number
+  readonly epoch: number
   /** The number of the lease `hearsay/voters` under which the voters were frozen. */
   readonly ballot: number
 }
@@ -224,7 +224,7 @@ export interface SnapshotQuery extends Ballot {
 
 export interface SnapshotAnswer extends Ballot {
   readonly kind: 'snapshot'
-  readonly stamp: number
+  readonly incarnation: number
   readonly seats: Seats
   readonly snapshot: VoteSnapshot
 }
@@ -238,10 +238,10 @@ export interface Install extends Ballot {
   readonly snapshot: VoteSnapshot
 }
 
-/** The disk of the sender holds the promises, and the stamp that it has drawn. */
+/** The disk of the sender holds the promises, and the incarnation that it has drawn. */
 export interface Installed extends Ballot {
   readonly kind: 'installed'
-  readonly stamp: number
+  readonly incarnation: number
 }
 
 /**
@@ -253,11 +253,11 @@ export type VoteState = 'ready' | 'recovering' | 'silent' | 'failed'
 /** `stopping`: the node stops, and may return with its disk. `retiring`: it leaves, or stops without a disk. */
 export type Departure = 'staying' | 'stopping' | 'retiring'
 
-/** Whether a list is self-named, by the charter that was saved under this number. The greater founding, then number, wins. */
+/** Whether a list is automatic, by the configuration that was saved under this number. The greater epoch, then number, wins. */
 export interface ListMode {
-  readonly founding: number
+  readonly epoch: number
   readonly number: number
-  readonly isSelfNamed: boolean
+  readonly isAutomatic: boolean
 }
 
 /** What a node tells its peers about itself and the list. It grants nothing. */
@@ -287,23 +287,23 @@ export type ElectionMessage =
   | SeatsKnown
   | ReconfigurationMessage
 
-/** The node has drawn a stamp for a seat in the next list, and begins with these promises if that list comes to exist. */
+/** The node has drawn an incarnation for a seat in the next list, and begins with these promises if that list comes to exist. */
 export interface IncomingChange extends Ballot, Promises {
   readonly kind: 'incoming'
   readonly seat: number
-  readonly stamp: number
-  /** No slice of the former voters ends later, HLC. */
+  readonly incarnation: number
+  /** No range of the former voters ends later, HLC. */
   readonly latestEnd: number
 }
 
 /** A change of the facts that a node keeps as a voter. */
 export type ElectionChange =
-  /** The node has drawn a stamp for a founding, and has promised nothing yet. */
-  | ({ readonly kind: 'nominee'; readonly stamp: number } & Omit<Nominate, 'kind'>)
+  /** The node has drawn an incarnation for an epoch, and has promised nothing yet. */
+  | ({ readonly kind: 'nominee'; readonly incarnation: number } & Omit<Nominate, 'kind'>)
   /** The log was damaged, so the votes before this record do not count. `damage`: a number that identifies the damage. */
   | { readonly kind: 'distrusted'; readonly damage: number }
   /** The node has a vote, and begins with these promises. */
-  | ({ readonly kind: 'seat'; readonly seat: number; readonly stamp: number; readonly seats: Seats } & Promises)
+  | ({ readonly kind: 'seat'; readonly seat: number; readonly incarnation: number; readonly seats: Seats } & Promises)
   /** Another node has taken a seat, or the voters are others. */
   | { readonly kind: 'seats'; readonly seats: Seats }
   | {
@@ -320,10 +320,10 @@ export type ElectionChange =
   | { readonly kind: 'forget'; readonly name: string; readonly floor: number }
   /** The node has no seat any more. */
   | { readonly kind: 'left' }
-  /** The voter is sure of its promises, and votes under another stamp from now on. */
-  | { readonly kind: 'resumed'; readonly stamp: number; readonly floor: number }
+  /** The voter is sure of its promises, and votes under another incarnation from now on. */
+  | { readonly kind: 'resumed'; readonly incarnation: number; readonly floor: number }
   /** The voter has stopped in good order. The holders of these seats can tell whether it has voted since. */
   | { readonly kind: 'closed'; readonly witnesses: readonly number[] }
-  /** The list of this founding has been self-named. */
-  | { readonly kind: 'selfNamed'; readonly founding: number }
+  /** The list of this epoch has been automatic. */
+  | { readonly kind: 'automatic'; readonly epoch: number }
   | IncomingChange

@@ -48,7 +48,7 @@ export interface ReplicaOptions {
   readonly backlogSlackMs: number
   /** Near the memory limit, the node deletes the oldest keys with these prefixes. */
   readonly evictPrefixes: readonly string[]
-  /** Self-named voters wait this long before a change that is not urgent, as when a voter with a disk is away, ms. */
+  /** Automatic voters wait this long before a change that is not urgent, as when a voter with a disk is away, ms. */
   readonly voterPatienceMs: number
   /** A voter assumes that its disk has never gone back in time. */
   readonly trustDisk: boolean
@@ -66,8 +66,8 @@ export interface ReplicaOptions {
   readonly endedShardsMax: number
   /** A merged value with more elements and shards is large: markers delete it and tell its expiry. */
   readonly smallValueEntriesMax: number
-  /** A voter remembers the latest slices of at least so many keys, and of at most twice as many. */
-  readonly slicesKept: number
+  /** A voter remembers the latest timestamp range of at least this many keys, and of at most twice as many. */
+  readonly grantedRangesKept: number
   /** The shortest time between two pushes of this node's writes, ms; 0: only the rule `gather` delays a push. */
   readonly pushDelayMs: number
   /** A push ends with the call that passes this many bytes. */

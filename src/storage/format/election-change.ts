@@ -13,22 +13,22 @@ import { OriginTable } from '../../core/protocol/origin-table.ts'
 import { type Field, list, putBytes, struct, structs, TEXT, TIME, VARINT, VARINT_BYTES_MAX } from './field.ts'
 import { FieldReader } from './field-reader.ts'
 
-/** The founding of a nominee that stands for a damaged log. Its stamp identifies the damage. */
-const NO_FOUNDING = 0
-/** The seat of a nominee is so much greater if its founding replaces another one. */
+/** The epoch of a nominee that stands for a damaged log. Its incarnation identifies the damage. */
+const NO_EPOCH = 0
+/** The seat of a nominee is so much greater if its epoch replaces another one. */
 const AGAIN = 8
 /** And so much if the cluster names its first voters itself. */
-const SELF_NAMED = 16
+const AUTOMATIC = 16
 
 /** A `free` with this attempt stands for an `incoming`. No attempt has this id, so older versions ignore the record. */
 const INCOMING_ATTEMPT = Number.MAX_SAFE_INTEGER
-/** And one with this attempt for a `selfNamed`. */
-const SELF_NAMED_ATTEMPT: number = INCOMING_ATTEMPT - 1
+/** And one with this attempt for a `automatic`. */
+const AUTOMATIC_ATTEMPT: number = INCOMING_ATTEMPT - 1
 
-/** A change as the disk holds it: `distrusted`, `isAgain` and `isSelfNamed` are forms of a nominee. */
+/** A change as the disk holds it: `distrusted`, `isAgain` and `isAutomatic` are forms of a nominee. */
 type Stored =
-  | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' | 'selfNamed' }>
-  | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain' | 'isSelfNamed'>
+  | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' | 'automatic' }>
+  | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain' | 'isAutomatic'>
 
 /** 0: the voter has the promise from others. */
 const ATTEMPT: Field<AttemptId | undefined> = {
@@ -52,23 +52,23 @@ const ANY_STATE: Field<LeaseState | undefined> = {
     return state
   },
 }
-const SEATS = struct<Seats>({ founding: TIME, holders: list(struct<SeatHolder>({ node: TEXT, stamp: TIME })) })
+const SEATS = struct<Seats>({ epoch: TIME, holders: list(struct<SeatHolder>({ node: TEXT, incarnation: TIME })) })
 const PROMISED = list(struct<Promised>({ name: TEXT, number: TIME, leaseMs: TIME, state: ANY_STATE }))
 
 const CHANGES = structs<Stored>({
-  nominee: { founding: TIME, seat: VARINT, stamp: TIME },
-  seat: { seat: VARINT, stamp: TIME, seats: SEATS, floor: TIME, promised: PROMISED },
+  nominee: { epoch: TIME, seat: VARINT, incarnation: TIME },
+  seat: { seat: VARINT, incarnation: TIME, seats: SEATS, floor: TIME, promised: PROMISED },
   seats: { seats: SEATS },
   vote: { name: TEXT, number: TIME, attempt: ATTEMPT, leaseMs: TIME },
   state: { name: TEXT, state: STATE },
   free: { name: TEXT, attempt: ATTEMPT },
   forget: { name: TEXT, floor: TIME },
   left: {},
-  resumed: { stamp: TIME, floor: TIME },
+  resumed: { incarnation: TIME, floor: TIME },
   closed: { witnesses: list(VARINT) },
 })
 const INCOMING = struct<IncomingChange>(
-  { founding: TIME, ballot: TIME, seat: VARINT, stamp: TIME, floor: TIME, promised: PROMISED, latestEnd: TIME },
+  { epoch: TIME, ballot: TIME, seat: VARINT, incarnation: TIME, floor: TIME, promised: PROMISED, latestEnd: TIME },
   'incoming',
 )
 /** The place is the number on disk, less one. A number never gets another meaning, so a new kind comes last. */
@@ -101,31 +101,31 @@ export const ELECTION_CHANGE: Field<ElectionChange> = {
     const stored = CHANGES[kind ?? 'left'].read(reader)
     if (stored.kind !== 'free') return fromStored(stored)
     if (stored.attempt === INCOMING_ATTEMPT) return incomingIn(stored.name, reader)
-    return stored.attempt === SELF_NAMED_ATTEMPT ? selfNamedIn(stored.name, reader) : stored
+    return stored.attempt === AUTOMATIC_ATTEMPT ? automaticIn(stored.name, reader) : stored
   },
 }
 
 function toStored(change: ElectionChange): Stored {
-  if (change.kind === 'distrusted') return { kind: 'nominee', founding: NO_FOUNDING, seat: 0, stamp: change.damage }
+  if (change.kind === 'distrusted') return { kind: 'nominee', epoch: NO_EPOCH, seat: 0, incarnation: change.damage }
   if (change.kind === 'incoming') return { kind: 'free', name: base64Of(change), attempt: INCOMING_ATTEMPT }
-  if (change.kind === 'selfNamed') return { kind: 'free', name: `${change.founding}`, attempt: SELF_NAMED_ATTEMPT }
+  if (change.kind === 'automatic') return { kind: 'free', name: `${change.epoch}`, attempt: AUTOMATIC_ATTEMPT }
   if (change.kind !== 'nominee') return change
-  const flags = (change.isAgain ? AGAIN : 0) | (change.isSelfNamed ? SELF_NAMED : 0)
+  const flags = (change.isAgain ? AGAIN : 0) | (change.isAutomatic ? AUTOMATIC : 0)
   return { ...change, seat: change.seat + flags }
 }
 
 function fromStored(stored: Stored): ElectionChange {
   if (stored.kind !== 'nominee') return stored
-  if (stored.founding === NO_FOUNDING) return { kind: 'distrusted', damage: stored.stamp }
+  if (stored.epoch === NO_EPOCH) return { kind: 'distrusted', damage: stored.incarnation }
   const { seat } = stored
-  return { ...stored, seat: seat % AGAIN, isAgain: (seat & AGAIN) !== 0, isSelfNamed: (seat & SELF_NAMED) !== 0 }
+  return { ...stored, seat: seat % AGAIN, isAgain: (seat & AGAIN) !== 0, isAutomatic: (seat & AUTOMATIC) !== 0 }
 }
 
-/** Marks the reader of the record as broken unless the text is a founding in decimal digits. */
-function selfNamedIn(digits: string, record: FieldReader): ElectionChange {
-  const founding = Number(digits)
-  if (!/^[1-9]\d*$/.test(digits) || !Number.isSafeInteger(founding)) record.break()
-  return { kind: 'selfNamed', founding }
+/** Marks the reader of the record as broken unless the text is an epoch in decimal digits. */
+function automaticIn(digits: string, record: FieldReader): ElectionChange {
+  const epoch = Number(digits)
+  if (!/^[1-9]\d*$/.test(digits) || !Number.isSafeInteger(epoch)) record.break()
+  return { kind: 'automatic', epoch }
 }
 
 function base64Of(change: IncomingChange): string {

@@ -3,7 +3,7 @@
  * limits it checks.
  */
 
-import { LEASE_MS_MAX, LEASE_MS_MIN, STATE_BYTES_MAX } from '../../core/election/election-ports.ts'
+import { LEASE_MS_MAX, LEASE_MS_MIN, STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
 import type { KeyRange } from '../../core/model/key-range.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'

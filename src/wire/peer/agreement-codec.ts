@@ -23,10 +23,10 @@ const VERSION = struct<Version>({ time: TIME, origin: ORIGIN })
 
 export const AGREEMENT_MESSAGE: Field<AgreementMessage> = union<AgreementMessage>('an agreement message', {
   ask: { ...OF_ATTEMPT, begin: optional(TIME) },
-  grant: { ...OF_ATTEMPT, stamp: TIME, held: optional(VERSION), floor: TIME, isOpen: BOOLEAN },
+  grant: { ...OF_ATTEMPT, incarnation: TIME, held: optional(VERSION), floor: TIME, isOpen: BOOLEAN },
   denial: { ...OF_ATTEMPT, waitMs: NUMBER },
   confirm: { ...OF_ATTEMPT, version: VERSION },
-  confirmed: { ...OF_ATTEMPT, stamp: optional(TIME) },
+  confirmed: { ...OF_ATTEMPT, incarnation: optional(TIME) },
   release: OF_ATTEMPT,
   membersQuery: { attempt: NUMBER },
   members: { attempt: NUMBER, names: list(NODE_NAME, MEMBERS_MAX + 1) },

@@ -25,7 +25,7 @@ function runRivals(nodes: readonly ReplicaBench[]): void {
   }
 }
 
-/** The node gets a slice and creates the key with its name. Its push is not delivered yet. */
+/** The node gets a range and creates the key with its name. Its push is not delivered yet. */
 function writeUnheard(node: ReplicaBench, ...others: readonly ReplicaBench[]): number {
   const op = node.agree('k', create(node.name))
   deliverSent(node, ...others)
@@ -54,7 +54,7 @@ describe('an agreed write', () => {
   })
 
   it('succeeds at once in a burst of more keys than the voters remember', () => {
-    const nodes = cluster(['a', 'b', 'c'] as const, { replica: { slicesKept: 3 } })
+    const nodes = cluster(['a', 'b', 'c'] as const, { replica: { grantedRangesKept: 3 } })
     const [a] = nodes
     a.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
     run(500, ...nodes)
@@ -85,7 +85,7 @@ describe('an agreed write', () => {
     expect([outcome(c, alone), c.read('k'), outcome(a, together)]).toEqual(['ERR_NO_MAJORITY', undefined, 'a'])
   })
 
-  it('succeeds in a later slice if its confirmations were lost', () => {
+  it('succeeds in a later range if its confirmations were lost', () => {
     const [a, b, c] = voters()
     const op = writeUnheard(a, b, c)
     isolate(a, b, c)
@@ -116,7 +116,7 @@ describe('an agreed write', () => {
     a.agree('k', create('v'))
     run(100, a, b)
     run(200, c)
-    // Only an unfinished slice makes a failed condition write the value back.
+    // Only an unfinished range makes a failed condition write the value back.
     a.agree('k', { ...create('never'), ifVersion: { time: 1, origin: a.origin } })
     deliverSent(a, b)
     isolate(a, b, c)
@@ -244,7 +244,7 @@ describe('the version of a value', () => {
     expect(a.agreed.get(op)).toMatchObject(version)
   })
 
-  it('changes when a rival was cut off in its slice, since a late write must lose', () => {
+  it('changes when a rival was cut off in its range, since a late write must lose', () => {
     const [a, b, c] = voters()
     a.agree('k', create('held'))
     run(100, a, b, c)
@@ -260,7 +260,7 @@ describe('the version of a value', () => {
 })
 
 describe('a wrong clock', () => {
-  it('of one voter does not make it confirm a write that a later slice has missed', () => {
+  it('of one voter does not make it confirm a write that a later range has missed', () => {
     const [a, b, c] = voters()
     const late = writeUnheard(a, b, c)
     a.sync()
@@ -279,7 +279,7 @@ describe('a wrong clock', () => {
     expect([outcome(a, late), outcome(c, other)]).toEqual([undefined, 'c'])
   })
 
-  it('that all clocks have followed does not prolong the slice of a lost coordinator', () => {
+  it('that all clocks have followed does not prolong the range of a lost coordinator', () => {
     const [a, b, c] = voters()
     c.wallMs += 30_000
     run(1_500, a, b, c)

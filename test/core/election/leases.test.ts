@@ -62,7 +62,7 @@ it('ends the replacement of a voter when the new one votes for this seat, not fo
   const [a, b, c, d] = voters()
   const op = a.command({ kind: 'replaceVoter', former: 'c', next: 'd' })
   const hasEnded = (): boolean => a.done.includes(op)
-  const holder = (): { node: string; stamp: number } | undefined => a.replica.election.seats.holders[2]
+  const holder = (): { node: string; incarnation: number } | undefined => a.replica.election.seats.holders[2]
   for (let round = 0; holder()?.node === 'c' && round < 100; round++) {
     deliverOnce(a, b, c)
     for (const bench of [a, b, c]) bench.sync()
@@ -74,8 +74,17 @@ it('ends the replacement of a voter when the new one votes for this seat, not fo
   expect(questions).toHaveLength(1)
   for (const { name, candidate, attempt, sentMs } of questions) {
     const { seats } = a.replica.election
-    const stamp = (holder()?.stamp ?? 0) - 1
-    const vote = { isVote: false, number: 0, freeInMs: 0, holder: undefined, state: undefined, seat: 2, stamp, seats }
+    const incarnation = (holder()?.incarnation ?? 0) - 1
+    const vote = {
+      isVote: false,
+      number: 0,
+      freeInMs: 0,
+      holder: undefined,
+      state: undefined,
+      seat: 2,
+      incarnation,
+      seats,
+    }
     const answer = { kind: 'held', name, candidate, attempt, sentMs, ...vote } as const
     a.receive(d, { kind: 'election', message: answer })
   }
@@ -112,7 +121,7 @@ it('keeps the seats when the other voters could not tell the new one what it mus
   expect(a.replica.election.seats.holders.map(({ node }) => node)).toEqual(['a', 'b', 'c'])
 })
 
-it('grants no lease for the longest lease time after a second founding, and then a greater token', () => {
+it('grants no lease for the longest lease time after a `voters set --again`, and then a greater token', () => {
   const [a, b, c, d] = voters()
   const first = d.compete('job', LEASE_MS)
   run(200, a, b, c, d)

@@ -1,7 +1,7 @@
-/** Self-named voters step by step: what operators and callers hear. The simulator breaks each rule of the protocol. */
+/** Automatic voters step by step: what operators and callers hear. The simulator breaks each rule of the protocol. */
 
 import { describe, expect, it } from 'vitest'
-import { decodeCharter } from '../../../src/core/election/charter.ts'
+import { decodeConfiguration } from '../../../src/core/election/base/configuration.ts'
 import type { ElectionMessage } from '../../../src/core/protocol/election-message.ts'
 import type { OperatorCommand } from '../../../src/core/protocol/step.ts'
 import { cluster, isolate } from '../clusters.ts'
@@ -19,7 +19,7 @@ const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election
 const failuresOf = ({ replica }: ReplicaBench): number => replica.election.counters.voterChangesFailed ?? 0
 
 /** A cluster whose first agreed call has named its voters. */
-function selfNamed<Names extends readonly string[]>(names: Names, options?: BenchOptions) {
+function automatic<Names extends readonly string[]>(names: Names, options?: BenchOptions) {
   const nodes = cluster(names, options)
   nodes[0]?.agree('k')
   run(500, ...nodes)
@@ -59,11 +59,11 @@ function deliverOnly(nodes: readonly ReplicaBench[], passes: (to: string, messag
 }
 
 const phaseIn = (message: ElectionMessage): string | undefined =>
-  message.kind === 'hold' ? decodeCharter(message.state?.value)?.phase.kind : undefined
+  message.kind === 'hold' ? decodeConfiguration(message.state?.value)?.phase.kind : undefined
 
 describe('an operator', () => {
-  it('moves self-named voters to five members, and the holder of a lease keeps it', () => {
-    const nodes = selfNamed(['a', 'b', 'c', 'd', 'e', 'f'] as const)
+  it('moves automatic voters to five members, and the holder of a lease keeps it', () => {
+    const nodes = automatic(['a', 'b', 'c', 'd', 'e', 'f'] as const)
     const [a] = nodes
     a.compete('job', 2_000)
     run(200, ...nodes)
@@ -73,7 +73,7 @@ describe('an operator', () => {
   })
 
   it('fixes the present voters by naming them, and frees them with auto', () => {
-    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     expect(outcomeOf(d, set('abc'), 500, [a, b, c, d])).toBe('done')
     expect(outcomeOf(d, set('abd'), 500, [a, b, c, d])).toBe('ERR_NOT_ALLOWED')
     isolate(c, a, b, d)
@@ -84,7 +84,7 @@ describe('an operator', () => {
   })
 
   it.each(['abc', 'abd'])('fixes the voters %s through a node that has restarted and not yet heard a peer', (names) => {
-    const [a, b, c, former] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, former] = automatic(['a', 'b', 'c', 'd'] as const)
     isolate(former, a, b, c)
     const [d] = restarted([former], false) as [ReplicaBench]
     const op = d.command(set(names))
@@ -98,16 +98,16 @@ describe('an operator', () => {
   })
 
   it('gets no confirmation of fixed voters from a node that has missed auto', () => {
-    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     outcomeOf(d, set('abc'), 500, [a, b, c, d])
     isolate(d, a, b, c)
     expect(outcomeOf(a, { kind: 'autoVoters' }, 500, [a, b, c])).toBe('done')
     expect(outcomeOf(d, set('abc'), 9_000, [d])).toBe('ERR_TIMEOUT')
   })
 
-  it.each([false, true])('repeats voters that were never self-named without a quorum (again: %s)', (isAgain) => {
+  it.each([false, true])('repeats voters that were never automatic without a quorum (again: %s)', (isAgain) => {
     const names = ['a', 'b', 'c', 'd'] as const
-    const nodes = isAgain ? selfNamed(names) : cluster(names)
+    const nodes = isAgain ? automatic(names) : cluster(names)
     expect(outcomeOf(nodes[3], { kind: 'nameVoters', nodes: [...'abc'], isAgain }, 3_000, nodes)).toBe('done')
     const alone = restarted([nodes[3]], false)
     expect(outcomeOf(alone[0]!, set('abc'), 100, alone)).toBe('done')
@@ -157,14 +157,14 @@ describe('a reconfiguration', () => {
   })
 
   it('replaces a voter whose disk has failed', () => {
-    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     c.step({ kind: 'logEnded' })
     run(11_000, a, b, c, d)
     expect(votersOf(a)).toBe('abd')
   })
 
   it('reaches a node that has missed its announcement, and then the nodes fall silent', () => {
-    const nodes = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const nodes = automatic(['a', 'b', 'c', 'd'] as const)
     const [a, , , d] = nodes
     const runPassing = (ms: number, passes: Parameters<typeof deliverOnly>[1]): void => {
       for (let passedMs = 0; passedMs < ms; passedMs += 100) {
@@ -185,20 +185,20 @@ describe('a reconfiguration', () => {
   })
 
   it('does not replace a new voter because it has missed an earlier invitation', () => {
-    const nodes = selfNamed(['a', 'b', 'c', 'd', 'e'] as const, { replica: { voterPatienceMs: 1_000 } })
+    const nodes = automatic(['a', 'b', 'c', 'd', 'e'] as const, { replica: { voterPatienceMs: 1_000 } })
     const [a, , c] = nodes
-    const { founding } = a.replica.election.seats
+    const { epoch } = a.replica.election.seats
     c.step({ kind: 'logEnded' })
     for (let ms = 0; ms < 10_000; ms += 100) {
       for (const node of nodes) node.advance(100)
       deliverOnly(nodes, (to, { kind }) => kind !== 'invite' || to === 'b' || failuresOf(a) > 0)
     }
     expect(failuresOf(a)).toBe(1)
-    expect(a.replica.election.seats.founding).toBe(founding + 1)
+    expect(a.replica.election.seats.epoch).toBe(epoch + 1)
   })
 
   it('thaws the voters at once if a next voter stops after it has accepted the invitation', () => {
-    const nodes = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const nodes = automatic(['a', 'b', 'c', 'd'] as const)
     const [a, b, c, d] = nodes
     a.command(set('d'))
     for (let ms = 0; ms < 400; ms += 100) {
@@ -213,7 +213,7 @@ describe('a reconfiguration', () => {
   })
 
   it('cannot be imitated by a program', () => {
-    const [a] = selfNamed(['a'] as const)
+    const [a] = automatic(['a'] as const)
     const op = a.compete('hearsay/voters', 2_000)
     expect(a.refusals).toContainEqual({ op, code: 'ERR_INVALID_ARGUMENT' })
   })
@@ -221,14 +221,14 @@ describe('a reconfiguration', () => {
 
 describe('a voter that leaves', () => {
   it('is refused at once without a quorum', () => {
-    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     isolate(b, a, c, d)
     isolate(c, a, d)
     expect(outcomeOf(a, { kind: 'leave' }, 100, [a, d])).toBe('ERR_NO_MAJORITY')
   })
 
   it('stays a member and a voter if no member can take its seat', () => {
-    const [a, b] = selfNamed(['a', 'b'] as const)
+    const [a, b] = automatic(['a', 'b'] as const)
     b.features = ['touch', 'values', 'elements', 'agree']
     a.link(b)
     expect(outcomeOf(a, { kind: 'leave' }, 31_000, [a, b])).toBe('ERR_TIMEOUT')
@@ -239,7 +239,7 @@ describe('a voter that leaves', () => {
 
 describe('the report on the quorum', () => {
   it('counts the failures that the voters still tolerate, also at a node that is no voter', () => {
-    const [a, b, c, d] = selfNamed(['a', 'b', 'c', 'd'] as const)
+    const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     expect(quorumOf(d)).toEqual({ exists: true, available: ['a', 'b', 'c'], failuresTolerated: 1, isSelfNamed: true })
     isolate(c, a, b, d)
     expect(quorumOf(d)).toMatchObject({ exists: true, failuresTolerated: 0 })
@@ -254,7 +254,7 @@ describe('the report on the quorum', () => {
 
 describe('an agreed call that finds no majority', () => {
   it('names trustDisk when two of three voters have returned from a power failure, and succeeds with it', () => {
-    const [a, b] = selfNamed(['a', 'b', 'c'] as const)
+    const [a, b] = automatic(['a', 'b', 'c'] as const)
     const read = (trustDisk: boolean): string | undefined => {
       const nodes = restarted([a, b], trustDisk)
       const op = nodes[0]!.agree('k')
@@ -266,7 +266,7 @@ describe('an agreed call that finds no majority', () => {
   })
 
   it('does not advise other voters while a quorum is available', () => {
-    const [a] = selfNamed(['a', 'b', 'c'] as const)
+    const [a] = automatic(['a', 'b', 'c'] as const)
     const op = a.agree('k')
     a.advance(5_100)
     expect(a.reasons.get(op)).toMatch(/a quorum is available/)

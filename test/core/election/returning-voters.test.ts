@@ -174,7 +174,7 @@ it('asks all others for what it has promised if a witness never returns', () => 
   voters.stop(gone, false)
   voters.start('a')
   voters.run(5_000)
-  expect(voters.node('a').replica.election.stampOfVotes(Number.MAX_SAFE_INTEGER) !== undefined).toBe(true)
+  expect(voters.node('a').replica.election.votingIncarnation(Number.MAX_SAFE_INTEGER) !== undefined).toBe(true)
 })
 
 it.each([

@@ -1,8 +1,8 @@
-/** Which voters a self-named list should have, and how soon. */
+/** Which voters an automatic list should have, and how soon. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { chooseVoters, type Eligible, type VoterCondition } from '../../../src/core/election/voter-choice.ts'
+import { chooseVoters, type Eligible, type VoterCondition } from '../../../src/core/election/changes/voter-choice.ts'
 
 /** A capital letter is a node with a disk. Later letters are younger. */
 const nodeOf = (name: string, zone = ''): Eligible => ({

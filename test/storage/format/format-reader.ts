@@ -142,9 +142,9 @@ class Body {
       case 1:
         return this.#nominee()
       case 2: {
-        const [seat, stamp, seats, floor] = [this.#varint(), this.#time(), this.#seats(), this.#time()]
+        const [seat, incarnation, seats, floor] = [this.#varint(), this.#time(), this.#seats(), this.#time()]
         const promised = this.#list(() => this.#promise())
-        return { kind: 'seat', seat, stamp, seats, floor, promised }
+        return { kind: 'seat', seat, incarnation, seats, floor, promised }
       }
       case 3:
         return { kind: 'seats', seats: this.#seats() }
@@ -156,7 +156,7 @@ class Body {
         return { kind: 'state', name: this.#text(), state: this.#leaseState() }
       case 6: {
         const [name, attempt] = [this.#text(), this.#time() || undefined]
-        if (attempt === 2 ** 53 - 2) return { kind: 'selfNamed', founding: Number(name) }
+        if (attempt === 2 ** 53 - 2) return { kind: 'automatic', epoch: Number(name) }
         if (attempt !== 2 ** 53 - 1) return { kind: 'free', name, attempt }
         const fields = Buffer.from(name, 'base64')
         return new Body(fields, 0, fields.length).#incoming()
@@ -166,7 +166,7 @@ class Body {
       case 8:
         return { kind: 'left' }
       case 9:
-        return { kind: 'resumed', stamp: this.#time(), floor: this.#time() }
+        return { kind: 'resumed', incarnation: this.#time(), floor: this.#time() }
       default:
         must(kind === 10, 'a kind from 1 to 10')
         return { kind: 'closed', witnesses: this.#list(() => this.#varint()) }
@@ -179,7 +179,7 @@ class Body {
   }
 
   #incoming(): object {
-    const [founding, ballot, seat, stamp, floor] = [
+    const [epoch, ballot, seat, incarnation, floor] = [
       this.#time(),
       this.#time(),
       this.#varint(),
@@ -187,17 +187,17 @@ class Body {
       this.#time(),
     ]
     const promised = this.#list(() => this.#promise())
-    return { kind: 'incoming', founding, ballot, seat, stamp, floor, promised, latestEnd: this.#time() }
+    return { kind: 'incoming', epoch, ballot, seat, incarnation, floor, promised, latestEnd: this.#time() }
   }
 
   #nominee(): object {
-    const [founding, seat, stamp] = [this.#time(), this.#varint(), this.#time()]
-    if (founding === 0) return { kind: 'distrusted', damage: stamp }
-    return { kind: 'nominee', founding, seat: seat % 8, stamp, isAgain: seat % 16 >= 8, isSelfNamed: seat >= 16 }
+    const [epoch, seat, incarnation] = [this.#time(), this.#varint(), this.#time()]
+    if (epoch === 0) return { kind: 'distrusted', damage: incarnation }
+    return { kind: 'nominee', epoch, seat: seat % 8, incarnation, isAgain: seat % 16 >= 8, isAutomatic: seat >= 16 }
   }
 
   #seats(): object {
-    return { founding: this.#time(), holders: this.#list(() => ({ node: this.#text(), stamp: this.#time() })) }
+    return { epoch: this.#time(), holders: this.#list(() => ({ node: this.#text(), incarnation: this.#time() })) }
   }
 
   #leaseState(): object {

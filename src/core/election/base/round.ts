@@ -1,0 +1,52 @@
+/** Repeats a request to a fixed set of nodes or seats until each has answered, and collects the answers. */
+
+import type { Now } from '../../protocol/step.ts'
+
+interface RoundOptions<Answer> {
+  readonly askEveryMs: number
+  /** The deadline for `isLate`, monotonic ms. By default there is none. */
+  readonly untilMs?: number
+  /** An answer that is not final is kept, but its sender is asked again. By default every answer is final. */
+  isFinal?(answer: Answer): boolean
+}
+
+export class Round<Answer, Target = string> {
+  readonly #answers = new Map<Target, Answer>()
+  readonly #targets: readonly Target[]
+  readonly #ask: (target: Target, now: Now) => void
+  readonly #options: RoundOptions<Answer>
+  #askDueMs = Number.NEGATIVE_INFINITY
+
+  constructor(targets: readonly Target[], ask: (target: Target, now: Now) => void, options: RoundOptions<Answer>) {
+    this.#targets = targets
+    this.#ask = ask
+    this.#options = options
+  }
+
+  get answers(): ReadonlyMap<Target, Answer> {
+    return this.#answers
+  }
+
+  /** The targets without a final answer. */
+  get missing(): readonly Target[] {
+    return this.#targets.filter((target) => {
+      const answer = this.#answers.get(target)
+      return answer === undefined || this.#options.isFinal?.(answer) === false
+    })
+  }
+
+  isLate({ monoMs }: Now): boolean {
+    return monoMs >= (this.#options.untilMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  /** Ignores a sender that is not a target, or has already given its final answer. */
+  answered(from: Target, answer: Answer): void {
+    if (this.missing.includes(from)) this.#answers.set(from, answer)
+  }
+
+  askIfDue(now: Now): void {
+    if (now.monoMs < this.#askDueMs) return
+    this.#askDueMs = now.monoMs + this.#options.askEveryMs
+    for (const target of this.missing) this.#ask(target, now)
+  }
+}

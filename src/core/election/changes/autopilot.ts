@@ -1,0 +1,216 @@
+/**
+ * Makes an automatic list follow the membership. Each voter compares the list with the choice of `voter-choice.ts`, and
+ * starts a reconfiguration when they differ. It also ends reconfigurations that their nodes have left unfinished, and tells
+ * a node that stops how long it is still needed.
+ */
+
+import { isPresent } from '../../membership/member-table.ts'
+import { birthOf } from '../../model/origin.ts'
+import type { Now } from '../../protocol/step.ts'
+import type { Configuration } from '../base/configuration.ts'
+import { COMMAND_MS_MAX, type ElectionPorts, TOGETHER_MS } from '../base/election-ports.ts'
+import type { OwnSeat } from '../recovery/own-seat.ts'
+import { Quorum } from '../status/quorum.ts'
+import type { Standings } from '../status/standings.ts'
+import type { Goal, Outcome, ReconfigurationRequest } from './reconfiguration.ts'
+import { type Choice, chooseVoters, type Eligible, type VoterCondition } from './voter-choice.ts'
+
+/** Voters act in the order of their seats, this far apart, so that they seldom compete for the lease, ms. */
+const STAGGER_MS = 250
+/** A reconfiguration that is still under way after this time may have lost its node, ms. */
+const UNFINISHED_MS = 1_000
+/** The pause after a failure, ms. It doubles with each further one, up to three times `voterPatienceMs`. */
+const RETRY_MS = 100
+/** A node that has not answered is passed over for this time, ms. */
+const EXCLUDED_MS = 5_000
+
+interface AutopilotPorts extends ElectionPorts {
+  readonly ownSeat: OwnSeat
+  readonly standings: Standings
+  /** The longest round trip to a peer, ms. */
+  roundTripMs(): number
+  reconfigure(request: Omit<ReconfigurationRequest, 'op'>, now: Now): void
+}
+
+export class Autopilot {
+  readonly counters = { voterChangesFailed: 0 }
+  readonly #ports: AutopilotPorts
+  #isRunning = false
+  /** Since when the list has needed a change without a break, monotonic ms. */
+  #wantedSinceMs: number | undefined
+  /** Since when that change has been due, monotonic ms. */
+  #dueSinceMs: number | undefined
+  /** Failures since the latest success. */
+  #failures = 0
+  #retryMs = Number.NEGATIVE_INFINITY
+  /** Node → until when it is passed over, monotonic ms. */
+  readonly #excluded = new Map<string, number>()
+
+  constructor(ports: AutopilotPorts) {
+    this.#ports = ports
+  }
+
+  /** Whether this node, which stops, is still needed for a change of the voters. The rule `depart`. */
+  isHandingOver(now: Now): boolean {
+    const { self, voters, standings, ownSeat, node } = this.#ports
+    if (standings.departure === 'staying' || voters.state === 'none') return false
+    if (this.#isRunning || ownSeat.incoming.isPending(now)) return true
+    if (voters.seatOf(self) !== undefined)
+      return standings.mode.isAutomatic && (this.#canHandOver(now) || this.#awaitsOtherStops(now))
+    // The former voters may be the only nodes that know the decision.
+    const reachable = voters.names.filter((voter) => node.linked.has(voter) && this.#canReconfigure(voter))
+    return reachable.length > 0 && !reachable.some((voter) => standings.knowsList(voter))
+  }
+
+  /** A node has begun to stop, and cannot wait for the end of a pause. */
+  skipBackoff(): void {
+    this.#retryMs = Number.NEGATIVE_INFINITY
+  }
+
+  listChanged(): void {
+    // Each of these voters has just confirmed a snapshot, so an earlier silence is no reason to replace it.
+    for (const voter of this.#ports.voters.names) this.#excluded.delete(voter)
+    this.#wantedSinceMs = undefined
+    this.#dueSinceMs = undefined
+    this.#failures = 0
+    this.#retryMs = Number.NEGATIVE_INFINITY
+  }
+
+  tick(now: Now): void {
+    const { ownSeat, node, standings } = this.#ports
+    const configuration = ownSeat.voter?.isVoting === true ? ownSeat.voter.configuration : undefined
+    if (configuration === undefined || !node.run.isActive || standings.hasDiskFailed) return
+    const delayMs = this.#delayOf(configuration, now)
+    this.#wantedSinceMs = delayMs === undefined ? undefined : (this.#wantedSinceMs ?? now.monoMs)
+    const isDue = delayMs !== undefined && this.#hasWaited(delayMs, now)
+    this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? now.monoMs) : undefined
+    if (this.#dueSinceMs === undefined || this.#isRunning || now.monoMs < this.#retryMs) return
+    const quorum = new Quorum(this.#ports, standings, now)
+    const position = quorum.voters('ready').indexOf(this.#ports.self)
+    if (quorum.exists && now.monoMs >= this.#dueSinceMs + position * STAGGER_MS) this.#start(now)
+  }
+
+  /** How long a change must have been wanted before it is due, ms; `undefined` if none is wanted. */
+  #delayOf({ phase, isAutomatic }: Configuration, now: Now): number | undefined {
+    // The rule `resume`.
+    if (phase.kind !== 'open') return UNFINISHED_MS
+    if (!isAutomatic) return undefined
+    this.#dialUnknownVoters()
+    const choice = this.#choose(now)
+    return choice && this.#delayOfChoice(choice, now)
+  }
+
+  #delayOfChoice({ nodes, isUrgent }: Choice, now: Now): number {
+    const { voters, node } = this.#ports
+    if (!isUrgent) return node.options.voterPatienceMs
+    // The rule `together`: the last node may be about to stop too, and then the cluster would need just that one to return.
+    const shrinksToOne = nodes.length === 1 && voters.names.length > 1
+    const hasStoppedVoter = voters.names.some((voter) => this.#conditionOf(voter, now) === 'stopped')
+    return shrinksToOne && hasStoppedVoter ? TOGETHER_MS : 0
+  }
+
+  #hasWaited(delayMs: number, { monoMs }: Now): boolean {
+    return monoMs >= (this.#wantedSinceMs ?? monoMs) + delayMs
+  }
+
+  /** Only its hello tells whether a voter has a disk, and in a large cluster the voters may have had no link yet. */
+  #dialUnknownVoters(): void {
+    const { self, node, voters, featureSupport, statusOf } = this.#ports
+    for (const voter of voters.names) {
+      const hasMet = voter === self || featureSupport.has(voter, 'reconfigure') || !this.#canReconfigure(voter)
+      if (!hasMet && statusOf(voter) === 'alive') node.effects.dial(voter)
+    }
+  }
+
+  #start(now: Now): void {
+    this.#isRunning = true
+    this.#ports.reconfigure(
+      {
+        untilMs: now.monoMs + COMMAND_MS_MAX,
+        goalFor: (configuration, later) => this.#goalFor(configuration, later),
+        end: (outcome, later) => this.#ended(outcome, later),
+      },
+      now,
+    )
+  }
+
+  #goalFor({ isAutomatic }: Configuration, now: Now): Goal | undefined {
+    // The rule `configuration`: the copy of this voter may be outdated, but the one found under the lease is not.
+    const choice = isAutomatic ? this.#choose(now) : undefined
+    if (choice === undefined) return undefined
+    const isDue = this.#hasWaited(this.#delayOfChoice(choice, now), now)
+    return isDue ? { nodes: choice.nodes, isAutomatic } : undefined
+  }
+
+  #ended(outcome: Outcome, { monoMs }: Now): void {
+    const { options, effects } = this.#ports.node
+    this.#isRunning = false
+    if (outcome.kind !== 'failed') {
+      this.#failures = 0
+      this.#retryMs = monoMs + RETRY_MS
+      return
+    }
+    this.counters.voterChangesFailed++
+    if (this.#failures === 0)
+      effects.log('warn', { silent: outcome.silent }, 'A change of the voters has failed; this node will try again')
+    this.#retryMs = monoMs + Math.min(RETRY_MS * 2 ** this.#failures, 3 * options.voterPatienceMs)
+    this.#failures++
+    for (const [name, untilMs] of this.#excluded) if (monoMs >= untilMs) this.#excluded.delete(name)
+    for (const name of outcome.silent) this.#excluded.set(name, monoMs + EXCLUDED_MS)
+  }
+
+  /** A voter that recovers counts, since it votes as soon as this node has answered it. */
+  #canHandOver(now: Now): boolean {
+    const { voters, standings, ownSeat } = this.#ports
+    const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering')
+    if (reachable.length < voters.quorumSize) return false
+    return ownSeat.voter?.isFrozen === true || this.#choose(now)?.isUrgent === true
+  }
+
+  /** The rule `together`: a voter that seems to stay may have begun to stop, and cannot hand over without this one. */
+  #awaitsOtherStops(now: Now): boolean {
+    const { standings, roundTripMs } = this.#ports
+    if (now.monoMs >= standings.departedMs + TOGETHER_MS + roundTripMs()) return false
+    const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering')
+    return reachable.some((voter) => standings.of(voter, now).departure === 'staying')
+  }
+
+  #choose(now: Now): Choice | undefined {
+    const { self, node, voters, isVolatile } = this.#ports
+    // Voters of older versions give no snapshot.
+    if (voters.names.filter((voter) => this.#canReconfigure(voter)).length < voters.quorumSize) return undefined
+    const present = voters.names.map((name) => ({
+      name,
+      hasDisk: !isVolatile(name),
+      condition: this.#conditionOf(name, now),
+    }))
+    const nearby = new Set([self, ...voters.names, ...node.linked])
+    const eligible = [...nearby].flatMap((name) => this.#eligible(name, now) ?? [])
+    return chooseVoters(present, eligible)
+  }
+
+  #conditionOf(voter: string, now: Now): VoterCondition {
+    const { statusOf, isVolatile, standings } = this.#ports
+    const status = statusOf(voter)
+    if (status === undefined || (isVolatile(voter) && !isPresent(status))) return 'gone'
+    const { departure } = standings.of(voter, now)
+    if (departure === 'retiring') return 'retiring'
+    if (departure === 'stopping' || status === 'left') return 'stopped'
+    if (status === 'alive' && !this.#canReconfigure(voter)) return 'outdated'
+    return this.#eligible(voter, now) === undefined ? 'away' : 'present'
+  }
+
+  #eligible(name: string, now: Now): Eligible | undefined {
+    const { self, node, statusOf, isVolatile, standings } = this.#ports
+    const heartbeat = name === self ? node.effects.heartbeat : node.membership.members.get(name)?.heartbeat
+    if (heartbeat === undefined || heartbeat.joining || statusOf(name) !== 'alive') return undefined
+    const { vote, departure } = standings.of(name, now)
+    if (vote === 'failed' || departure !== 'staying' || !this.#canReconfigure(name)) return undefined
+    if (now.monoMs < (this.#excluded.get(name) ?? Number.NEGATIVE_INFINITY)) return undefined
+    return { name, hasDisk: !isVolatile(name), zone: heartbeat.zone, birth: birthOf(heartbeat.origin) }
+  }
+
+  #canReconfigure(name: string): boolean {
+    return !this.#ports.featureSupport.lacks(name, 'reconfigure')
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Names fixed voters for the option `voters`, or for `setVoters` of an embedded node. The nodes of an application start in
+ * any order, so it waits while there is an obstacle, repeats an attempt that may succeed later, and logs the reason of a
+ * long wait. `first-voters.ts` decides what an obstacle is.
+ */
+
+import type { ErrorCode, Refusal } from '../../errors.ts'
+import type { Now } from '../../protocol/step.ts'
+import { FOUND_BY_PEERS_MS } from '../base/former-peers.ts'
+import type { FirstVotersPorts } from './first-voters-ports.ts'
+
+/** The log gets the reason of a wait after this time, ms. The usual wait for former peers is over by then. */
+const NOTICE_MS = FOUND_BY_PEERS_MS + 500
+/** After these errors a later attempt may succeed. */
+const TEMPORARY: readonly ErrorCode[] = ['ERR_TIMEOUT', 'ERR_NO_SUCH_MEMBER', 'ERR_NOT_READY']
+
+export interface NamingRequest {
+  readonly nodes: readonly string[]
+  readonly isAgain: boolean
+  /** No further attempt begins after this time, monotonic ms. */
+  readonly untilMs: number
+  /** Why no new list of voters may be founded now. */
+  obstacle(now: Now): string | undefined
+  /** Called once. */
+  end(refusal: Refusal | undefined): void
+}
+
+interface Wait {
+  readonly reason: string
+  /** When the log gets the reason, monotonic ms; `undefined` once it has. */
+  noticeMs: number | undefined
+}
+
+export class PendingNaming {
+  readonly #ports: FirstVotersPorts
+  readonly #request: NamingRequest
+  #state: 'waiting' | 'trying' | 'over' = 'waiting'
+  /** Of the latest attempt, until the next tick. */
+  #failure: Refusal | undefined
+  #wait: Wait | undefined
+  /** Why no further attempt may begin. */
+  #cancellation: Refusal | undefined
+
+  constructor(ports: FirstVotersPorts, request: NamingRequest) {
+    this.#ports = ports
+    this.#request = request
+  }
+
+  tick(now: Now): void {
+    if (this.#state === 'waiting' && this.#failure !== undefined) this.#waitFor(this.#failure, now)
+    this.#failure = undefined
+    if (this.#state !== 'waiting') return
+    const { nodes, isAgain } = this.#request
+    const { election } = this.#ports
+    // Existing voters are confirmed or moved, which keeps their promises.
+    const isEpoch = !election.hasVoters || isAgain
+    const obstacle = isEpoch ? this.#request.obstacle(now) : undefined
+    if (obstacle !== undefined) {
+      this.#waitFor({ reason: obstacle }, now)
+      return
+    }
+    this.#state = 'trying'
+    election.nameVoters(nodes, isAgain, (refusal) => this.#tried(refusal), now)
+  }
+
+  /** An attempt that is under way still runs to its end, so that the caller learns whether it took effect. */
+  cancel(refusal: Refusal): void {
+    this.#cancellation = refusal
+    if (this.#state === 'waiting') this.#end({ ...this.#failure, ...refusal })
+  }
+
+  #tried(refusal: Refusal | undefined): void {
+    this.#state = 'waiting'
+    if (refusal === undefined || !TEMPORARY.includes(refusal.code)) this.#end(refusal)
+    else if (this.#cancellation !== undefined) this.#end({ ...refusal, ...this.#cancellation })
+    else this.#failure = refusal
+  }
+
+  #waitFor(cause: Omit<Refusal, 'code'>, { monoMs }: Now): void {
+    const { reason } = cause
+    const { nodes, untilMs } = this.#request
+    if (monoMs >= untilMs) {
+      this.#end({ ...cause, code: 'ERR_TIMEOUT', reason: `naming the voters took too long: ${reason}` })
+      return
+    }
+    if (this.#wait?.reason !== reason) this.#wait = { reason, noticeMs: monoMs + NOTICE_MS }
+    if (this.#wait.noticeMs === undefined || monoMs < this.#wait.noticeMs) return
+    this.#wait.noticeMs = undefined
+    this.#ports.node.effects.log('warn', { voters: nodes }, `The node is waiting to name the voters: ${reason}`)
+  }
+
+  #end(refusal: Refusal | undefined): void {
+    this.#state = 'over'
+    this.#request.end(refusal)
+  }
+}

@@ -1,0 +1,286 @@
+/**
+ * Replaces the list of voters by any other one, and keeps all promises. It holds the lease `hearsay/voters`, freezes the
+ * voters, installs the promises of a majority at the next voters, and saves the next list in the configuration. Invariant: until a
+ * majority has saved that list, the present voters can still be thawed, and afterwards they are not needed any more.
+ */
+
+import { invariant } from '../../errors.ts'
+import type {
+  Ballot,
+  Held,
+  ReconfigurationMessage,
+  Seats,
+  SnapshotAnswer,
+  VoteSnapshot,
+} from '../../protocol/election-message.ts'
+import type { Now } from '../../protocol/step.ts'
+import {
+  type Configuration,
+  decodeConfiguration,
+  encodeConfiguration,
+  FROZEN,
+  firstConfigurationLease,
+  OPEN,
+} from '../base/configuration.ts'
+import { CONFIGURATION_LEASE, DRAIN_MS, type ElectionPorts, LEASE_MS_MIN } from '../base/election-ports.ts'
+import { mergeSnapshots } from '../base/promises.ts'
+import { Round } from '../base/round.ts'
+import type { VoterCall } from '../base/voter-call.ts'
+import { Candidate, type CandidateEvent } from '../leases/candidate.ts'
+
+/** A step fails when nodes have not answered within this time plus two round trips, ms. */
+const STEP_MS = 1_000
+const ASK_EVERY_MS = 50
+/** A snapshot may be megabytes. */
+const INSTALL_EVERY_MS = 500
+
+export interface Goal {
+  readonly nodes: readonly string[]
+  readonly isAutomatic: boolean
+}
+
+/**
+ * `reached`: the goal holds. `overtaken`: another reconfiguration came first, or had to be ended first. `failed`: `silent`
+ * are the nodes that did not answer; none if the lease was not to be had, or was lost.
+ */
+export type Outcome =
+  | { readonly kind: 'reached' }
+  | { readonly kind: 'overtaken' }
+  | { readonly kind: 'failed'; readonly silent: readonly string[]; readonly maybeApplied: boolean }
+
+export interface ReconfigurationPorts extends ElectionPorts {
+  /** Whether this voter is expected to answer. */
+  isAvailable(voter: string, now: Now): boolean
+  /** Whether this node has said that it stops or leaves. */
+  isDeparting(name: string, now: Now): boolean
+  /** The next list is decided. */
+  announce(seats: Seats, isAutomatic: boolean, now: Now): void
+  /** The longest round trip to a peer, ms. */
+  roundTripMs(): number
+}
+
+export interface ReconfigurationRequest {
+  readonly op: number
+  /** It waits for the lease until then, monotonic ms. */
+  readonly untilMs: number
+  /** Called under the lease. `undefined`: nothing shall change. */
+  goalFor(configuration: Configuration, now: Now): Goal | undefined
+  end(outcome: Outcome, now: Now): void
+}
+
+type Step =
+  | { readonly kind: 'locking' }
+  | { readonly kind: 'inviting'; readonly goal: Goal; readonly round: Round<true> }
+  /** Waits until a majority has saved the configuration. */
+  | { readonly kind: 'saving'; saved(now: Now): void }
+  | Collecting
+  | Installing
+  | { readonly kind: 'over' }
+
+interface Collecting {
+  readonly kind: 'collecting'
+  readonly goal: Goal
+  readonly ballot: Ballot
+  readonly round: Round<SnapshotAnswer>
+  /** Until then it waits for more snapshots than a majority, monotonic ms. */
+  readonly graceUntilMs: number
+}
+
+interface Installing {
+  readonly kind: 'installing'
+  readonly goal: Goal
+  readonly ballot: Ballot
+  /** The answer is the incarnation of the node. */
+  readonly round: Round<number>
+}
+
+const REACHED: Outcome = { kind: 'reached' }
+const OVERTAKEN: Outcome = { kind: 'overtaken' }
+
+export class Reconfiguration implements VoterCall {
+  readonly #ports: ReconfigurationPorts
+  readonly #request: ReconfigurationRequest
+  readonly #lock: Candidate
+  /** The lock reports from within its own methods, so its events are handled afterwards. */
+  readonly #events: CandidateEvent[] = []
+  #step: Step = { kind: 'locking' }
+  /** The latest one that this call has found or saved. */
+  #configuration: Configuration
+
+  constructor(ports: ReconfigurationPorts, request: ReconfigurationRequest, now: Now) {
+    this.#ports = ports
+    this.#request = request
+    this.#configuration = { isAutomatic: false, next: ports.voters.seats.epoch + 1, phase: OPEN }
+    const lease = { op: request.op, name: CONFIGURATION_LEASE, leaseMs: LEASE_MS_MIN }
+    this.#lock = new Candidate(ports, lease, (event) => this.#events.push(event), now)
+  }
+
+  tick(now: Now): void {
+    this.#lock.tick(now)
+    this.#advance(now)
+  }
+
+  held(from: string, answer: Held, now: Now): void {
+    this.#lock.held(from, answer, now)
+    this.#advance(now)
+  }
+
+  offered(seat: number, now: Now): void {
+    this.#lock.offered(seat, now)
+  }
+
+  listChanged(now: Now): void {
+    this.#end(OVERTAKEN, now)
+  }
+
+  answered(from: string, answer: ReconfigurationMessage, now: Now): void {
+    const step = this.#step
+    if (step.kind === 'inviting' && answer.kind === 'accepted') step.round.answered(from, true)
+    else if (step.kind === 'collecting' && answer.kind === 'snapshot' && isSameBallot(answer, step.ballot))
+      step.round.answered(from, answer)
+    else if (step.kind === 'installing' && answer.kind === 'installed' && isSameBallot(answer, step.ballot))
+      step.round.answered(from, answer.incarnation)
+    this.#advance(now)
+  }
+
+  #advance(now: Now): void {
+    for (const event of this.#events.splice(0)) this.#onLockEvent(event, now)
+    const step = this.#step
+    if (step.kind === 'locking' && now.monoMs >= this.#request.untilMs) this.#end(failure([]), now)
+    else if (step.kind === 'inviting') this.#checkInvitations(step.goal, step.round, now)
+    else if (step.kind === 'collecting') this.#checkSnapshots(step, now)
+    else if (step.kind === 'installing') this.#checkInstallations(step, now)
+    if ('round' in this.#step) this.#step.round.askIfDue(now)
+  }
+
+  #onLockEvent(event: CandidateEvent, now: Now): void {
+    const step = this.#step
+    if (event.kind === 'lost') this.#end({ kind: 'failed', silent: [], maybeApplied: step.kind === 'saving' }, now)
+    else if (event.kind === 'held' && step.kind === 'locking') this.#locked(decodeConfiguration(event.state), now)
+    else if (event.kind === 'saved' && step.kind === 'saving') step.saved(now)
+  }
+
+  #locked(found: Configuration | undefined, now: Now): void {
+    const { voters } = this.#ports
+    if (found !== undefined && found.next > voters.seats.epoch) this.#configuration = found
+    const { phase, isAutomatic } = this.#configuration
+    // The rule `decide`: the former holder may have announced this list, so no other one may come to exist.
+    if (phase.kind === 'decided') {
+      this.#announce(OVERTAKEN, now)
+      return
+    }
+    // The rule `resume`: a minority may hold a decision, which only a newer freeze overrules before any voter thaws.
+    if (phase.kind === 'frozen') {
+      this.#save({ phase: FROZEN }, now, (later) => this.#thaw(OVERTAKEN, later))
+      return
+    }
+    const goal = this.#request.goalFor(this.#configuration, now) ?? { nodes: voters.names, isAutomatic }
+    // Saving an unchanged configuration also corrects a voter that has missed the latest one.
+    if (voters.consistsOf(goal.nodes))
+      this.#save({ isAutomatic: goal.isAutomatic }, now, (later) => this.#end(REACHED, later))
+    else this.#invite(goal, now)
+  }
+
+  #invite(goal: Goal, now: Now): void {
+    const latestWrites = this.#ports.node.state.coverage.latestWrites.toEntries()
+    const ask = (node: string): void => this.#ports.send(node, { kind: 'invite', latestWrites })
+    this.#step = { kind: 'inviting', goal, round: this.#newRound(goal.nodes, ask, ASK_EVERY_MS, now) }
+  }
+
+  #checkInvitations(goal: Goal, round: Round<true>, now: Now): void {
+    const { isDeparting, statusOf } = this.#ports
+    // These will never accept, and the voters that stop have little time for another attempt.
+    const departed = round.missing.filter((node) => isDeparting(node, now) || statusOf(node) === 'left')
+    if (round.missing.length === 0) this.#save({ phase: FROZEN }, now, (later) => this.#collect(goal, later))
+    else if (departed.length > 0) this.#end(failure(departed), now)
+    else if (round.isLate(now)) this.#end(failure(round.missing), now)
+  }
+
+  #collect(goal: Goal, now: Now): void {
+    const ballot = { epoch: this.#configuration.next, ballot: this.#lock.savedNumber }
+    const ask = (node: string): void => this.#ports.send(node, { kind: 'snapshotQuery', ...ballot })
+    const round = this.#newRound<SnapshotAnswer>(this.#ports.voters.names, ask, ASK_EVERY_MS, now)
+    const graceUntilMs = now.monoMs + DRAIN_MS + ASK_EVERY_MS + 2 * this.#ports.roundTripMs()
+    this.#step = { kind: 'collecting', goal, ballot, round, graceUntilMs }
+  }
+
+  /** The rule `snapshot`. Each snapshot beyond a majority helps to tell the holders of leases from their rivals. */
+  #checkSnapshots(step: Collecting, now: Now): void {
+    const { voters, isAvailable } = this.#ports
+    const { round } = step
+    const valid = [...round.answers].filter(([voter, { incarnation }]) => voters.isCurrent(voter, incarnation))
+    const expectsMore = now.monoMs < step.graceUntilMs && round.missing.some((voter) => isAvailable(voter, now))
+    if (valid.length >= voters.quorumSize && !expectsMore) {
+      const snapshots = valid.map(([, { snapshot }]) => snapshot)
+      this.#install(step, mergeSnapshots(snapshots, voters.names.length), now)
+    } else if (round.isLate(now)) this.#thaw(failure(round.missing), now)
+  }
+
+  #install({ goal, ballot }: Collecting, joined: VoteSnapshot, now: Now): void {
+    // The rule `rank`.
+    const configuration = firstConfigurationLease(goal.isAutomatic, ballot.epoch + 1)
+    const snapshot = { ...joined, leases: [...joined.leases, configuration] }
+    const { seats } = this.#ports.voters
+    const ask = (node: string): void =>
+      this.#ports.send(node, { kind: 'install', ...ballot, seat: goal.nodes.indexOf(node), seats, snapshot })
+    this.#step = { kind: 'installing', goal, ballot, round: this.#newRound(goal.nodes, ask, INSTALL_EVERY_MS, now) }
+  }
+
+  #checkInstallations({ goal, round }: Installing, now: Now): void {
+    if (round.missing.length === 0) {
+      const holders = goal.nodes.map((node) => ({ node, incarnation: round.answers.get(node) ?? 0 }))
+      const decision = { isAutomatic: goal.isAutomatic, phase: { kind: 'decided', holders } } as const
+      // The rule `decide`.
+      this.#save(decision, now, (later) => this.#announce(REACHED, later))
+      return
+    }
+    // The voters are frozen, so they do not wait for a node that has stopped since its invitation.
+    const stopped = round.missing.filter((node) => this.#ports.statusOf(node) === 'left')
+    if (stopped.length > 0) this.#thaw(failure(stopped), now)
+    else if (round.isLate(now)) this.#thaw(failure(round.missing), now)
+  }
+
+  #announce(outcome: Outcome, now: Now): void {
+    const { phase, next, isAutomatic } = this.#configuration
+    invariant(phase.kind === 'decided', 'only a decided list is announced')
+    this.#step = { kind: 'over' }
+    this.#ports.announce({ epoch: next, holders: phase.holders }, isAutomatic, now)
+    this.#request.end(outcome, now)
+  }
+
+  #thaw(outcome: Outcome, now: Now): void {
+    this.#save({ phase: OPEN }, now, (later) => this.#end(outcome, later))
+  }
+
+  #save(change: Partial<Configuration>, now: Now, saved: (now: Now) => void): void {
+    invariant(this.#configuration.phase.kind !== 'decided', 'a decision is never taken back')
+    this.#configuration = { ...this.#configuration, ...change }
+    this.#step = { kind: 'saving', saved }
+    this.#lock.save(encodeConfiguration(this.#configuration), now)
+  }
+
+  #newRound<Answer>(
+    nodes: readonly string[],
+    ask: (node: string) => void,
+    askEveryMs: number,
+    now: Now,
+  ): Round<Answer> {
+    const untilMs = now.monoMs + STEP_MS + 2 * this.#ports.roundTripMs()
+    return new Round(nodes, ask, { askEveryMs, untilMs })
+  }
+
+  #end(outcome: Outcome, now: Now): void {
+    if (this.#step.kind === 'over') return
+    this.#step = { kind: 'over' }
+    this.#lock.resign()
+    this.#request.end(outcome, now)
+  }
+}
+
+function failure(silent: readonly string[]): Outcome {
+  return { kind: 'failed', silent, maybeApplied: false }
+}
+
+function isSameBallot(one: Ballot, other: Ballot): boolean {
+  return one.epoch === other.epoch && one.ballot === other.ballot
+}

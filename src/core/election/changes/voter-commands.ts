@@ -1,0 +1,191 @@
+/** The commands that name and change the voters, and the answers of this node when it is named. */
+
+import type { Refusal } from '../../errors.ts'
+import type { Nominate, Nominated, SeatHolder, Seats } from '../../protocol/election-message.ts'
+import type { Now } from '../../protocol/step.ts'
+import { COMMAND_MS_MAX, type ElectionPorts } from '../base/election-ports.ts'
+import type { VoterCall } from '../base/voter-call.ts'
+import type { Standings } from '../status/standings.ts'
+import { Bootstrap, type BootstrapRequest } from './bootstrap.ts'
+import type { Goal, Outcome, ReconfigurationRequest } from './reconfiguration.ts'
+import { VoterPoll } from './voter-poll.ts'
+import { refusalOf, VoterReplacement } from './voter-replacement.ts'
+
+/** Named voters have this time to learn of each other before the command ends, ms. */
+const ALL_VOTE_MS = 2_000
+/** No caller waits for the first voters as for a command. */
+const NO_OP = 0
+const NAMING: Refusal = { code: 'ERR_NOT_READY', reason: 'another command is already naming the voters' }
+
+interface VoterCommandsPorts extends ElectionPorts {
+  readonly standings: Standings
+  /** The call gets the answers for this number. */
+  begin(op: number, call: VoterCall): void
+  /** Ends that call, and answers its caller. */
+  end(op: number, refusal?: Refusal): void
+  reconfigure(request: Omit<ReconfigurationRequest, 'op'>, now: Now): void
+  announce(seats: Seats, isAutomatic: boolean, now: Now): void
+  replaced(seat: number, holder: SeatHolder, now: Now): void
+}
+
+export class VoterCommands {
+  readonly #ports: VoterCommandsPorts
+  /** The command that names the voters just now. */
+  #bootstrap: Bootstrap | undefined
+
+  constructor(ports: VoterCommandsPorts) {
+    this.#ports = ports
+  }
+
+  get isNaming(): boolean {
+    return this.#bootstrap !== undefined
+  }
+
+  /** Names the voters. `isAgain`: also if the cluster has had others, whose leases then no longer count. */
+  nameVoters(op: number, nodes: readonly string[], isAgain: boolean, now: Now): void {
+    if (this.#hasVoters && !isAgain) this.#fix(op, nodes, now.monoMs + COMMAND_MS_MAX, now)
+    else if (this.#bootstrap !== undefined) this.#ports.end(op, NAMING)
+    else this.#startBootstrap({ op, nodes, kind: isAgain ? 'again' : 'first', absent: [] }, now)
+  }
+
+  /** The cluster names its own first voters. The `absent` ones get their seats without an answer. */
+  nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
+    this.#startBootstrap({ op: NO_OP, nodes, kind: 'automatic', absent }, now)
+  }
+
+  /** The present voters follow the membership from now on. */
+  makeAutomatic(op: number, now: Now, untilMs: number = now.monoMs + COMMAND_MS_MAX): void {
+    const { voters, reconfigure, end } = this.#ports
+    const goalFor = (): Goal => ({ nodes: voters.names, isAutomatic: true })
+    const ended = (outcome: Outcome, later: Now): void => {
+      if (outcome.kind === 'overtaken') this.makeAutomatic(op, later, untilMs)
+      else end(op, outcome.kind === 'failed' ? timeoutOf(outcome) : undefined)
+    }
+    reconfigure({ untilMs, goalFor, end: ended }, now)
+  }
+
+  /** Another node takes the seat of a voter. */
+  replaceVoter(op: number, former: string, next: string, now: Now): void {
+    const { voters, timestamp, replaced, begin } = this.#ports
+    const end = (failure?: Refusal): void => this.#ports.end(op, failure)
+    const refusal = refusalOf(this.#ports, former, next)
+    if (refusal !== undefined) {
+      end(refusal)
+      return
+    }
+    const assign = (seat: number, later: Now): void =>
+      replaced(seat, { node: next, incarnation: voters.laterIncarnation(seat, timestamp(later)) }, later)
+    begin(op, new VoterReplacement(this.#ports, { op, former, next, assign, end }, now))
+  }
+
+  tick(now: Now): void {
+    const bootstrap = this.#bootstrap
+    const refusal = bootstrap?.tick(now)
+    if (bootstrap === undefined || refusal === undefined) return
+    this.#bootstrap = undefined
+    this.#ports.end(bootstrap.request.op, refusal)
+  }
+
+  /** Draws an incarnation for the epoch, and tells it when the disk holds it. */
+  nominate(from: string, { epoch, seat, isAgain, isAutomatic }: Nominate, now: Now): void {
+    const { voters, send, sendAfter, append } = this.#ports
+    if (voters.seats.epoch >= epoch || (this.#hasVoters && !isAgain)) {
+      send(from, { kind: 'seats', seats: voters.seats })
+      return
+    }
+    // The rule `peers`: this node may have forgotten the voters. The sender repeats its question.
+    if (!isAgain && this.#ports.formerPeers.mayStillArrive(now)) return
+    const { incarnation, index = 0 } = voters.nominated(epoch, seat, () => {
+      const nominee = { epoch, seat, incarnation: this.#ports.timestamp(now), isAgain, isAutomatic }
+      return { ...nominee, index: append({ kind: 'nominee', ...nominee }) }
+    })
+    sendAfter(index, from, { kind: 'nominated', epoch, seat, incarnation })
+  }
+
+  /** With the last answer the list of voters exists. */
+  nominated(from: string, answer: Nominated, now: Now): void {
+    const bootstrap = this.#bootstrap
+    const seats = bootstrap?.nominated(from, answer, now)
+    if (bootstrap === undefined || seats === undefined) return
+    this.#bootstrap = undefined
+    this.#ports.announce(seats, bootstrap.request.kind === 'automatic', now)
+    this.#endWhenAllVote(bootstrap.request.op, now)
+  }
+
+  /** This node has learned of a list, so a first epoch comes too late. */
+  listChanged(now: Now): void {
+    const request = this.#bootstrap?.request
+    if (request === undefined || request.kind === 'again') return
+    this.#bootstrap = undefined
+    if (request.kind === 'first') this.nameVoters(request.op, request.nodes, false, now)
+  }
+
+  get #hasVoters(): boolean {
+    return this.#ports.voters.state !== 'none'
+  }
+
+  #startBootstrap(request: BootstrapRequest, now: Now): void {
+    this.#bootstrap = new Bootstrap(this.#ports, request, now)
+    this.tick(now)
+  }
+
+  /** An operator names voters although the cluster has some. An automatic list moves to these nodes, and stays there. */
+  #fix(op: number, nodes: readonly string[], untilMs: number, now: Now): void {
+    const { standings, voters, reconfigure, end } = this.#ports
+    const refusal = standings.mode.isFixed ? this.#refusalOfFixed(nodes) : this.#refusalOfMove(nodes)
+    // The rule `confirm`: this node may have missed a change of the list or of its configuration.
+    if (refusal !== undefined || !standings.mode.hasBeenAutomatic) {
+      end(op, refusal)
+      return
+    }
+    const ended = (outcome: Outcome, later: Now): void => {
+      if (outcome.kind === 'overtaken') this.#fix(op, nodes, untilMs, later)
+      else if (outcome.kind === 'failed') end(op, timeoutOf(outcome))
+      else if (voters.consistsOf(nodes)) this.#endWhenAllVote(op, later)
+      else end(op, this.#refusalOfFixed(nodes))
+    }
+    // The rule `configuration`: another command may have fixed the list meanwhile.
+    const goalFor: ReconfigurationRequest['goalFor'] = (configuration) =>
+      configuration.isAutomatic ? { nodes, isAutomatic: false } : undefined
+    reconfigure({ untilMs, goalFor, end: ended }, now)
+  }
+
+  #refusalOfFixed(nodes: readonly string[]): Refusal | undefined {
+    const { voters } = this.#ports
+    if (voters.consistsOf(nodes)) return undefined
+    const advice = '`hearsay voters replace` changes one; to name others, run `hearsay voters auto` first'
+    return { code: 'ERR_NOT_ALLOWED', reason: `the cluster has voters already: ${voters.names.join(', ')}; ${advice}` }
+  }
+
+  #refusalOfMove(nodes: readonly string[]): Refusal | undefined {
+    const { voters, statusOf, featureSupport } = this.#ports
+    if (voters.consistsOf(nodes)) return undefined
+    const absent = nodes.find((name) => statusOf(name) !== 'alive')
+    if (absent !== undefined)
+      return { code: 'ERR_NO_SUCH_MEMBER', reason: `${absent} is not a live member; the voters stay as they are` }
+    const outdated = nodes.find((name) => featureSupport.lacks(name, 'reconfigure'))
+    if (outdated === undefined) return undefined
+    return {
+      code: 'ERR_NOT_ALLOWED',
+      reason: `${outdated} has an older version, and cannot take over: upgrade it first`,
+    }
+  }
+
+  #endWhenAllVote(op: number, now: Now): void {
+    if (op === NO_OP) return
+    const all = [...this.#ports.voters.seats.holders.keys()]
+    const request = { id: op, seats: all, wanted: all.length, untilMs: now.monoMs + ALL_VOTE_MS, mayBeNew: true }
+    const poll = new VoterPoll(this.#ports, request, () => this.#ports.end(op))
+    this.#ports.begin(op, poll)
+    poll.tick(now)
+  }
+}
+
+function timeoutOf({ silent, maybeApplied }: Extract<Outcome, { readonly kind: 'failed' }>): Refusal {
+  const cause =
+    silent.length > 0
+      ? `${silent.join(', ')} did not answer`
+      : 'too few voters answered, or another command is changing them'
+  if (maybeApplied) return { code: 'ERR_TIMEOUT', reason: `${cause}; the change may still take effect`, maybeApplied }
+  return { code: 'ERR_TIMEOUT', reason: `${cause}; the voters stay as they are` }
+}

@@ -1,0 +1,325 @@
+/**
+ * One candidate for a lease. It holds the lease when a majority of the voters answers with one number, which is then
+ * its fencing token. The lease time counts from the moment at which it sent the oldest question of that majority.
+ */
+
+import type { Held, LeaseState } from '../../protocol/election-message.ts'
+import type { LeaseEvent, LeaseInput, Now } from '../../protocol/step.ts'
+import type { ElectionPorts } from '../base/election-ports.ts'
+import { isNewer } from '../base/promises.ts'
+import type { VoterCall } from '../base/voter-call.ts'
+
+/**
+ * A round of questions without a majority ends after this part of the lease time. The next one may take twice as long, up
+ * to the time after which a candidate asks again: the voters may be far away.
+ */
+const ROUND_SHARE = 1 / 10
+/** A holder renews, and a waiting candidate asks again, after this part of the lease time. */
+const RENEWAL_SHARE = 1 / 3
+
+/** Former attempts whose late votes a candidate gives back. */
+const ATTEMPTS_KEPT = 8
+
+/** `full`: the voters remember as many names as they can, and this is another one. */
+export type CandidateEvent = LeaseEvent | { readonly kind: 'full' }
+
+interface Vote {
+  readonly incarnation: number
+  readonly number: number
+  readonly sentMs: number
+  readonly state: LeaseState | undefined
+}
+
+interface Refusal {
+  /** Until then the voter is with another candidate, monotonic ms. */
+  readonly untilMs: number
+  /** The node of that candidate, if the voter knows it. */
+  readonly holder: string | undefined
+  /** The voter has no room for the name. */
+  readonly isFull: boolean
+}
+
+type CandidateRequest = Omit<Extract<LeaseInput, { readonly kind: 'compete' }>, 'kind'>
+
+export class Candidate implements VoterCall {
+  readonly #request: CandidateRequest
+  readonly #ports: ElectionPorts
+  readonly #emit: (event: CandidateEvent) => void
+  /** Its place in the queues of the voters. */
+  readonly #ticket: number
+  /**
+   * `waiting`: too many voters are with another candidate. `opening`: the state of the former holder is not safe yet.
+   */
+  #phase: 'asking' | 'waiting' | 'opening' | 'holding' | 'over' = 'waiting'
+  /** Attempts of this candidate. A vote for a former one goes back to the voter. */
+  readonly #attempts = new Set<number>()
+  #attempt = -1
+  #number = 0
+  /** The number that a majority has promised last. The token is the first of them. */
+  #promised = 0
+  #token = 0
+  #deadlineMs = Number.NEGATIVE_INFINITY
+  #dueMs = Number.NEGATIVE_INFINITY
+  #roundShare = ROUND_SHARE
+  /** By seat. */
+  #votes: (Vote | undefined)[] = []
+  /** By seat. */
+  readonly #refusals = new Map<number, Refusal>()
+  #state: LeaseState | undefined
+  /** Whether a majority has the state. */
+  #isSaved = true
+  /** Whether the caller waits for that. */
+  #isSaveAwaited = false
+
+  constructor(ports: ElectionPorts, request: CandidateRequest, emit: (event: CandidateEvent) => void, now: Now) {
+    this.#ports = ports
+    this.#request = request
+    this.#emit = emit
+    this.#ticket = ports.timestamp(now)
+    this.#startAttempt(now)
+  }
+
+  tokenOf(name: string): number | undefined {
+    return name === this.#request.name && this.#phase === 'holding' ? this.#token : undefined
+  }
+
+  get isHolder(): boolean {
+    return this.#phase === 'holding' || this.#phase === 'opening'
+  }
+
+  /** The number under which the latest state was written. After the event `saved`, a majority has it under this number. */
+  get savedNumber(): number {
+    return this.#state?.number ?? 0
+  }
+
+  /** The rule `repeat`: the new voters may have missed the latest question, and have no queues. */
+  listChanged(now: Now): void {
+    if (this.#phase === 'over') return
+    this.#votes = []
+    if (this.isHolder) {
+      this.#renew(now)
+      return
+    }
+    for (const { node } of this.#ports.voters.seats.holders) this.#release(node, this.#attempt, false)
+    this.#startAttempt(now)
+  }
+
+  tick(now: Now): void {
+    if (this.isHolder && now.monoMs >= this.#deadlineMs) this.#lose(now)
+    else if (now.monoMs < this.#dueMs) return
+    else if (this.#phase === 'asking') {
+      this.#roundShare = Math.min(2 * this.#roundShare, RENEWAL_SHARE)
+      this.#wait(now)
+    } else if (this.#phase === 'waiting') this.#startAttempt(now)
+    else if (this.isHolder) this.#renew(now)
+  }
+
+  offered(seat: number, now: Now): void {
+    this.#refusals.delete(seat)
+    if (this.#phase === 'waiting' && !this.#cannotWin(now)) this.#startAttempt(now)
+    else if (this.#phase !== 'over' && this.#phase !== 'waiting') this.#ask(now, seat)
+  }
+
+  held(from: string, answer: Held, now: Now): void {
+    const { attempt, isVote, seat } = answer
+    const isCurrent = attempt === this.#attempt && this.#phase !== 'over'
+    if (!isCurrent || (this.#phase === 'waiting' && isVote)) {
+      if (isVote && this.#attempts.has(attempt)) this.#release(from, attempt, this.#phase === 'waiting')
+      return
+    }
+    if (!isVote) {
+      const isFull = answer.freeInMs === 0
+      this.#refusals.set(seat, { untilMs: now.monoMs + answer.freeInMs, holder: answer.holder, isFull })
+      if (this.#phase === 'asking' && this.#cannotWin(now)) this.#wait(now)
+      return
+    }
+    this.#refusals.delete(seat)
+    const former = this.#votes[seat]
+    const { incarnation, number, sentMs, state } = answer
+    if (former === undefined || !isOlder(answer, former)) this.#votes[seat] = { incarnation, number, sentMs, state }
+    this.#countVotes(now)
+  }
+
+  #countVotes(now: Now): void {
+    const { seats, quorumSize } = this.#ports.voters
+    const valid = this.#votes.filter(
+      (vote, seat): vote is Vote => vote !== undefined && vote.incarnation === seats.holders[seat]?.incarnation,
+    )
+    if (this.isHolder) {
+      if (now.monoMs >= this.#deadlineMs) {
+        this.#lose(now)
+        return
+      }
+      const deadlineMs = this.#deadlineOf(valid, quorumSize)
+      if (deadlineMs > this.#deadlineMs) {
+        this.#deadlineMs = deadlineMs
+        if (this.#phase === 'holding') this.#emit({ kind: 'renewed', deadlineMs })
+      }
+    }
+    if (valid.length < quorumSize) return
+    const agreeing = valid.map(({ number }) => valid.filter((vote) => vote.number === number))
+    const agreed = agreeing.find(({ length }) => length >= quorumSize)
+    if (agreed !== undefined) this.#quorumReached(agreed, quorumSize, now)
+    const greatest = Math.max(...valid.map(({ number }) => number))
+    if (this.#phase === 'waiting' || this.#phase === 'over' || greatest <= this.#number) return
+    this.#number = greatest
+    this.#ask(now)
+  }
+
+  /** A majority has promised one number. */
+  #quorumReached(votes: readonly Vote[], quorumSize: number, now: Now): void {
+    const number = votes[0]?.number ?? 0
+    const newest = votes.reduce<LeaseState | undefined>(
+      (found, { state }) => (state !== undefined && isNewer(state, found) ? state : found),
+      undefined,
+    )
+    const upToDate = votes.filter(
+      ({ state }) => newest === undefined || (state !== undefined && !isNewer(newest, state)),
+    )
+    if (this.#phase === 'asking') {
+      const deadlineMs = this.#deadlineOf(votes, quorumSize)
+      if (now.monoMs >= deadlineMs) return
+      this.#phase = 'opening'
+      this.#number = number
+      this.#promised = number
+      this.#token = number
+      this.#deadlineMs = deadlineMs
+      this.#dueMs = now.monoMs + this.#request.leaseMs * RENEWAL_SHARE
+      this.#state = newest
+      // The voters differ, so another holder could still find an older state.
+      if (newest === undefined || upToDate.length >= quorumSize) this.#open()
+      else this.#write(newest.value, now)
+    } else if (this.isHolder) {
+      // Another candidate has written since, which only wrong clocks allow.
+      if (newest !== undefined && isNewer(newest, this.#state)) this.#lose()
+      else if (number > this.#promised) {
+        this.#promised = number
+        this.#number = number
+        // A voter joined late. The state counts only under a number that a majority has promised.
+        if (this.#state !== undefined && this.#state.number >= this.#token) this.#write(this.#state.value, now)
+      } else if (!this.#isSaved && votes.filter(({ state }) => isSame(state, this.#state)).length >= quorumSize)
+        this.#saved()
+    }
+  }
+
+  #open(): void {
+    this.#phase = 'holding'
+    const { value } = this.#state ?? {}
+    this.#emit({ kind: 'held', token: this.#token, deadlineMs: this.#deadlineMs, state: value })
+  }
+
+  #saved(): void {
+    this.#isSaved = true
+    if (this.#phase === 'opening') this.#open()
+    else if (this.#isSaveAwaited) {
+      this.#isSaveAwaited = false
+      this.#emit({ kind: 'saved', value: this.#state?.value })
+    }
+  }
+
+  save(value: Uint8Array, now: Now): void {
+    if (this.#phase === 'holding' && now.monoMs < this.#deadlineMs) {
+      this.#isSaveAwaited = true
+      this.#write(value, now)
+    } else if (this.isHolder) this.#lose(now)
+  }
+
+  #write(value: Uint8Array, now: Now): void {
+    const count = this.#state?.number === this.#promised ? this.#state.count + 1 : 1
+    this.#state = { number: this.#promised, count, value }
+    this.#isSaved = false
+    this.#ask(now)
+  }
+
+  /** Answers that are under way since before that time prove nothing. */
+  interrupt(now: Now): void {
+    if (this.isHolder) this.#lose()
+    else if (this.#phase === 'asking') this.#wait(now)
+  }
+
+  resign(): void {
+    if (this.#phase === 'over') return
+    this.#phase = 'over'
+    for (const { node } of this.#ports.voters.seats.holders) this.#release(node, this.#attempt, false)
+  }
+
+  #startAttempt(now: Now): void {
+    this.#attempt = this.#ports.randomId()
+    this.#attempts.add(this.#attempt)
+    for (const former of this.#attempts) if (this.#attempts.size > ATTEMPTS_KEPT) this.#attempts.delete(former)
+    this.#phase = 'asking'
+    this.#number = 0
+    this.#votes = []
+    this.#refusals.clear()
+    this.#dueMs = now.monoMs + this.#request.leaseMs * this.#roundShare
+    this.#ask(now)
+  }
+
+  #renew(now: Now): void {
+    this.#dueMs = now.monoMs + this.#request.leaseMs * RENEWAL_SHARE
+    this.#ask(now)
+  }
+
+  /** Asks one voter, or all. */
+  #ask({ monoMs }: Now, only?: number): void {
+    const sentMs = Math.floor(monoMs)
+    const { op: candidate, name, leaseMs } = this.#request
+    const isPromised = this.isHolder && this.#state?.number === this.#promised && this.#number === this.#promised
+    const state = isPromised ? this.#state : undefined
+    const [attempt, ticket, number] = [this.#attempt, this.#ticket, this.#number]
+    this.#ports.voters.seats.holders.forEach(({ node }, seat) => {
+      if (only === undefined || only === seat)
+        this.#ports.send(node, { kind: 'hold', name, candidate, attempt, ticket, number, leaseMs, sentMs, state })
+    })
+  }
+
+  /** The candidate has not won. A voter will offer it the lease; if none does, it asks again. */
+  #wait(now: Now): void {
+    this.#phase = 'waiting'
+    const refusals = [...this.#refusals.values()]
+    const holder = refusals.find((refusal) => refusal.holder !== undefined)?.holder
+    const isFull = this.#blockQuorum(refusals.filter((refusal) => refusal.isFull))
+    this.#ports.voters.seats.holders.forEach(({ node }, seat) => {
+      if (this.#votes[seat] !== undefined) this.#release(node, this.#attempt, true)
+    })
+    this.#dueMs = now.monoMs + this.#request.leaseMs * RENEWAL_SHARE
+    this.#emit(isFull ? { kind: 'full' } : { kind: 'waiting', holder, isKept: this.#cannotWin(now) })
+  }
+
+  /** The caller may still believe in the lease. So its votes go back only when its time is over. */
+  #lose(now?: Now): void {
+    if (now !== undefined && now.monoMs >= this.#deadlineMs) this.resign()
+    this.#phase = 'over'
+    this.#emit({ kind: 'lost' })
+  }
+
+  #release(node: string, attempt: number, keepsPlace: boolean): void {
+    const ticket = keepsPlace ? this.#ticket : undefined
+    this.#ports.send(node, { kind: 'release', name: this.#request.name, candidate: this.#request.op, attempt, ticket })
+  }
+
+  /** More voters are with another candidate than this one can do without. */
+  #cannotWin({ monoMs }: Now): boolean {
+    const soonMs = monoMs + this.#request.leaseMs * ROUND_SHARE
+    return this.#blockQuorum([...this.#refusals.values()].filter(({ untilMs }) => untilMs > soonMs))
+  }
+
+  #blockQuorum(refusals: readonly Refusal[]): boolean {
+    const { seats, quorumSize } = this.#ports.voters
+    return refusals.length > seats.holders.length - quorumSize
+  }
+
+  /** The end of the lease: a lease time after the oldest question of the latest majority. */
+  #deadlineOf(votes: readonly Vote[], quorumSize: number): number {
+    const sent = votes.map(({ sentMs }) => sentMs).sort((a, b) => b - a)
+    return (sent[quorumSize - 1] ?? Number.NEGATIVE_INFINITY) + this.#request.leaseMs
+  }
+}
+
+function isOlder(one: Vote, other: Vote): boolean {
+  return one.incarnation !== other.incarnation ? one.incarnation < other.incarnation : one.sentMs < other.sentMs
+}
+
+function isSame(one: LeaseState | undefined, other: LeaseState | undefined): boolean {
+  return one?.number === other?.number && one?.count === other?.count
+}

@@ -1,0 +1,431 @@
+/**
+ * The voter of one seat. It votes for one candidate of a name at a time, and each vote for another one raises the
+ * number of the name. An answer leaves when the disk holds everything in it.
+ */
+
+import { invariant } from '../../errors.ts'
+import type {
+  AttemptId,
+  ElectionChange,
+  Held,
+  Hold,
+  LeaseSnapshot,
+  LeaseState,
+  ListMode,
+  Promised,
+  Promises,
+  Query,
+  Question,
+  Release,
+} from '../../protocol/election-message.ts'
+import type { LeaseVote } from '../../protocol/report.ts'
+import { type Configuration, decodeConfiguration } from '../base/configuration.ts'
+import { CONFIGURATION_LEASE, DRAIN_MS, type ElectionPorts, LEASES_MAX, VOTER_MARGIN } from '../base/election-ports.ts'
+import { isNewer } from '../base/promises.ts'
+
+const NEVER = Number.NEGATIVE_INFINITY
+/** A voter keeps a free lease this long for the candidate to which it offers the lease, as a part of the lease time. */
+const RESERVATION_SHARE = 1 / 20
+
+/** A candidate that waits asks again after a third of the lease time. One that has not done so twice is gone. */
+const WAITING_SHARE = 2 / 3
+
+interface Waiting {
+  readonly node: string
+  readonly candidate: number
+  readonly ticket: number
+  readonly untilMs: number
+}
+
+interface Rival {
+  readonly attempt: AttemptId | undefined
+  /** Monotonic ms. */
+  readonly untilMs: number
+}
+
+/** The voter's knowledge about a lease name. The first five fields are on its disk. */
+interface Lease {
+  number: number
+  /** `undefined`: the voter has the promise from others, and does not know whose it is. */
+  attempt: AttemptId | undefined
+  leaseMs: number
+  state: LeaseState | undefined
+  isFree: boolean
+  /** Index of the log record with the latest of them. */
+  index: number
+  /** The node with the latest vote; `undefined` since the voter has started. */
+  holder: string | undefined
+  /** Until then the voter votes for no other attempt, monotonic ms. */
+  untilMs: number
+  /** Attempts that had split the votes of the former list. One of them may hold the lease. Empty, or two and more. */
+  rivals: readonly Rival[]
+  readonly queue: Waiting[]
+  reservedFor: Waiting | undefined
+  reservedUntilMs: number
+}
+
+export class Voter {
+  readonly seat: number
+  /** The epoch that named the voters. */
+  readonly epoch: number
+  /** Whether it is sure of everything that the seat has promised before. Only then does it get messages. */
+  isVoting = false
+  #incarnation: number
+  readonly #ports: ElectionPorts
+  readonly #leases = new Map<string, Lease>()
+  /** No lease begins below this number: the ms since 2020 at which it took its seat, or that of a forgotten name. */
+  #floor: number
+  /** Until then the voter votes for no candidate, monotonic ms. */
+  #silentUntilMs = NEVER
+  /** Until then a frozen voter still confirms agreed writes, monotonic ms. Invariant: it is over once a snapshot is taken. */
+  #drainUntilMs = NEVER
+  /** The configuration in this state. Every agreed call asks for it. */
+  #decoded: { readonly state: LeaseState | undefined; readonly configuration: Configuration | undefined } | undefined
+
+  constructor(ports: ElectionPorts, seat: number, incarnation: number, floor: number) {
+    this.#ports = ports
+    this.seat = seat
+    this.epoch = ports.voters.seats.epoch
+    this.#incarnation = incarnation
+    this.#floor = floor
+  }
+
+  get incarnation(): number {
+    return this.#incarnation
+  }
+
+  get floor(): number {
+    return this.#floor
+  }
+
+  /** The newest one that this voter has. A majority may have a newer one. */
+  get configuration(): Configuration | undefined {
+    const state = this.#leases.get(CONFIGURATION_LEASE)?.state
+    if (this.#decoded === undefined || this.#decoded.state !== state)
+      this.#decoded = { state, configuration: decodeConfiguration(state?.value) }
+    return this.#decoded.configuration
+  }
+
+  /** The number under which the configuration was saved. */
+  get configurationNumber(): number {
+    return this.#leases.get(CONFIGURATION_LEASE)?.state?.number ?? 0
+  }
+
+  /** `undefined` without a configuration, and once the configuration tells of the next list. */
+  get mode(): ListMode | undefined {
+    const { configuration, epoch } = this
+    if (configuration === undefined || configuration.phase.kind === 'decided') return undefined
+    return { epoch, number: this.configurationNumber, isAutomatic: configuration.isAutomatic }
+  }
+
+  /** A frozen voter votes only on the lease `hearsay/voters`. */
+  get isFrozen(): boolean {
+    return (this.configuration?.phase.kind ?? 'open') !== 'open'
+  }
+
+  isDraining(nowMs: number): boolean {
+    return nowMs < this.#drainUntilMs
+  }
+
+  /** Takes in a change that its disk holds. */
+  replay(change: ElectionChange): void {
+    if (change.kind === 'vote') {
+      const { name, number, attempt, leaseMs } = change
+      Object.assign(this.#leaseOf(name), { number, attempt, leaseMs, isFree: false })
+    } else if (change.kind === 'state') this.#leaseOf(change.name).state = change.state
+    else if (change.kind === 'free') {
+      const lease = this.#leases.get(change.name)
+      if (lease !== undefined && lease.attempt === change.attempt) lease.isFree = true
+    } else if (change.kind === 'forget') {
+      this.#leases.delete(change.name)
+      this.#floor = change.floor
+    } else if (change.kind === 'resumed') {
+      this.#incarnation = change.incarnation
+      this.#floor = change.floor
+    }
+  }
+
+  /** Begins with promises of the seat's former voter. */
+  promise({ name, number, leaseMs, state }: Promised): void {
+    const lease = this.#leaseOf(name)
+    Object.assign(lease, { number: Math.max(lease.number, number, this.#floor), leaseMs, state, isFree: false })
+  }
+
+  /**
+   * Continues under a new incarnation. The other voters know of these promises, and the disk of this one may have gone back to
+   * a time before them.
+   */
+  resume(incarnation: number, { floor, promised }: Promises): ElectionChange {
+    for (const { name, number, leaseMs, state } of promised) {
+      const lease = this.#leaseOf(name)
+      if (number > lease.number) {
+        const vote = { number, attempt: undefined, leaseMs: Math.max(lease.leaseMs, leaseMs) }
+        Object.assign(lease, { ...vote, isFree: false })
+        this.#ports.append({ kind: 'vote', name, ...vote })
+      }
+      if (state === undefined || !isNewer(state, lease.state)) continue
+      lease.state = state
+      this.#ports.append({ kind: 'state', name, state })
+    }
+    this.#incarnation = incarnation
+    this.#floor = Math.max(this.#floor, floor)
+    return { kind: 'resumed', incarnation, floor: this.#floor }
+  }
+
+  /**
+   * The voter may have answered just before it stopped, so it waits as if it had. `silentMs`: time
+   * in which leases of former voters may still last.
+   */
+  start(nowMs: number, silentMs = 0): void {
+    this.isVoting = true
+    this.#silentUntilMs = nowMs + silentMs
+    for (const lease of this.#leases.values()) {
+      lease.rivals = []
+      if (!lease.isFree) lease.untilMs = nowMs + lease.leaseMs * VOTER_MARGIN
+    }
+  }
+
+  /**
+   * Takes over the votes of the former list, after `promise` for each of these leases, and in place of `start`. A frozen voter
+   * renews nothing, so each vote ends when it would have ended there. `arrivedMs`: a time after the snapshot was taken.
+   */
+  continueVotes(leases: readonly LeaseSnapshot[], arrivedMs: number): void {
+    for (const { name, live } of leases) {
+      const lease = this.#leaseOf(name)
+      const rivals = live.map(({ attempt, leftMs }) => ({ attempt, untilMs: arrivedMs + leftMs }))
+      this.#assignVote(rivals, name, lease)
+      lease.isFree = live.length === 0
+      if (lease.isFree) this.#ports.append({ kind: 'free', name, attempt: undefined })
+    }
+  }
+
+  /** If only one attempt can hold the lease, it gets the vote. While there are several, none does. */
+  #assignVote(rivals: readonly Rival[], name: string, lease: Lease): void {
+    lease.untilMs = Math.max(NEVER, ...rivals.map(({ untilMs }) => untilMs))
+    lease.rivals = rivals.length > 1 ? rivals : []
+    const attempt = rivals.length === 1 ? rivals[0]?.attempt : undefined
+    if (attempt === undefined) return
+    lease.attempt = attempt
+    lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs: lease.leaseMs })
+  }
+
+  /** The promises for the next list, which gets a configuration of its own. From now on the voter confirms no agreed write. */
+  snapshot(nowMs: number): LeaseSnapshot[] {
+    invariant(this.isVoting && this.isFrozen, 'only a frozen voter that knows all its promises gives a snapshot')
+    this.#drainUntilMs = NEVER
+    const leases = [...this.#leases].filter(([name]) => name !== CONFIGURATION_LEASE)
+    return leases.map(([name, { number, leaseMs, state, attempt, rivals, untilMs }]) => {
+      const votes = rivals.length > 0 ? rivals : [{ attempt, untilMs }]
+      const live = votes
+        .filter((vote) => nowMs < vote.untilMs)
+        .map((vote) => ({ attempt: vote.attempt, leftMs: Math.ceil(vote.untilMs - nowMs) }))
+      return { name, number, leaseMs, state, live }
+    })
+  }
+
+  /** For a checkpoint, and for a node that takes over another seat. */
+  promises(): Promised[] {
+    return Array.from(this.#leases, ([name, { number, leaseMs, state }]) => ({ name, number, leaseMs, state }))
+  }
+
+  /** The votes that still hold, at most `max`. */
+  votes(nowMs: number, max: number): LeaseVote[] {
+    const votes: LeaseVote[] = []
+    for (const [name, { number, holder, untilMs }] of this.#leases) {
+      if (votes.length === max) break
+      if (holder !== undefined && nowMs < untilMs)
+        votes.push({ name, holder, number, endsInMs: Math.ceil(untilMs - nowMs) })
+    }
+    return votes
+  }
+
+  /** The changes whose replay leads to the present state. */
+  *changes(): Iterable<ElectionChange> {
+    const { seats } = this.#ports.voters
+    yield { kind: 'seat', seat: this.seat, incarnation: this.incarnation, seats, floor: this.#floor, promised: [] }
+    for (const [name, { number, attempt, leaseMs, state, isFree }] of this.#leases) {
+      yield { kind: 'vote', name, number, attempt, leaseMs }
+      if (state !== undefined) yield { kind: 'state', name, state }
+      if (isFree) yield { kind: 'free', name, attempt }
+    }
+  }
+
+  query(from: string, query: Query, nowMs: number): void {
+    if (query.name !== CONFIGURATION_LEASE) this.#reportHolder(from, query, nowMs)
+    else this.#refuse(from, query, { ...newLease(this.#floor), untilMs: this.#unknownHoldersUntilMs() }, nowMs)
+  }
+
+  hold(from: string, hold: Hold, nowMs: number): void {
+    const { name, candidate, attempt, number, leaseMs, state } = hold
+    if (this.isSilent(nowMs)) {
+      this.#reportHolder(from, hold, nowMs)
+      return
+    }
+    if (!this.#leases.has(name) && this.#leases.size >= LEASES_MAX && name !== CONFIGURATION_LEASE) {
+      this.#forgetIdle(nowMs)
+      if (this.#leases.size >= LEASES_MAX) {
+        this.#refuse(from, hold, newLease(this.#floor), nowMs)
+        return
+      }
+    }
+    const lease = this.#leaseOf(name)
+    if (lease.attempt !== attempt) {
+      const isHeld = nowMs < lease.untilMs
+      const { reservedFor } = lease
+      const isReserved =
+        nowMs < lease.reservedUntilMs && (reservedFor?.node !== from || reservedFor.candidate !== candidate)
+      if (isHeld || isReserved) {
+        enqueue(lease, { node: from, candidate, ticket: hold.ticket, untilMs: nowMs + leaseMs * WAITING_SHARE })
+        this.#refuse(from, hold, { ...lease, untilMs: isHeld ? lease.untilMs : lease.reservedUntilMs }, nowMs)
+        return
+      }
+      // A lease that begins gets a number above all former ones, even if the disks of all voters have gone back together.
+      const least = number > 0 ? number : this.#floor
+      Object.assign(lease, { number: Math.max(lease.number + 1, least), attempt, leaseMs, isFree: false, rivals: [] })
+      lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs })
+    } else if (number > lease.number) {
+      lease.number = number
+      lease.index = this.#ports.append({ kind: 'vote', name, number, attempt, leaseMs })
+    }
+    if (state !== undefined && isNewer(state, lease.state)) this.#saveState(name, lease, state, nowMs)
+    lease.holder = from
+    lease.untilMs = nowMs + leaseMs * VOTER_MARGIN
+    lease.reservedUntilMs = NEVER
+    leaveQueue(lease, from, candidate)
+    this.#ports.sendAfter(lease.index, from, this.#answer(lease, hold, true, 0))
+  }
+
+  #saveState(name: string, lease: Lease, state: LeaseState, nowMs: number): void {
+    const wasFrozen = this.isFrozen
+    lease.state = state
+    lease.index = this.#ports.append({ kind: 'state', name, state })
+    // The rule `drain`.
+    if (this.isFrozen && !wasFrozen) this.#drainUntilMs = nowMs + DRAIN_MS
+  }
+
+  release(from: string, { name, candidate, attempt, ticket }: Release, nowMs: number): void {
+    const lease = this.#leases.get(name)
+    if (lease === undefined) return
+    if (ticket === undefined) leaveQueue(lease, from, candidate)
+    const others = lease.rivals.filter((rival) => rival.attempt !== attempt)
+    if (others.length < lease.rivals.length) this.#assignVote(others, name, lease)
+    if (lease.attempt !== attempt || nowMs >= lease.untilMs) return
+    lease.untilMs = NEVER
+    lease.isFree = true
+    // No caller waits for this record. Without it, the name is free a lease time later.
+    this.#ports.append({ kind: 'free', name, attempt })
+    if (ticket !== undefined)
+      enqueue(lease, { node: from, candidate, ticket, untilMs: nowMs + lease.leaseMs * WAITING_SHARE })
+    this.#offer(name, lease, nowMs)
+  }
+
+  /** Offers each free lease to the next candidate. */
+  tick(nowMs: number): void {
+    for (const [name, lease] of this.#leases) if (lease.queue.length > 0) this.#offer(name, lease, nowMs)
+  }
+
+  /** Until then former voters may have granted leases for which this one cannot vote. */
+  isSilent(nowMs: number): boolean {
+    return nowMs < this.#silentUntilMs
+  }
+
+  /** Until then there may be holders that this voter does not know, because another one had its seat. */
+  #unknownHoldersUntilMs(): number {
+    let untilMs = this.#silentUntilMs
+    for (const [name, lease] of this.#leases)
+      if (lease.attempt === undefined && !lease.isFree && name !== CONFIGURATION_LEASE)
+        untilMs = Math.max(untilMs, lease.untilMs)
+    return untilMs
+  }
+
+  /** Offers a free lease to the first in the queue, and keeps it for that candidate for a moment. */
+  #offer(name: string, lease: Lease, nowMs: number): void {
+    if (nowMs < lease.untilMs || nowMs < lease.reservedUntilMs) return
+    const gone = lease.queue.filter(({ untilMs }) => nowMs >= untilMs)
+    for (const { node, candidate } of gone) leaveQueue(lease, node, candidate)
+    const first = lease.queue.reduce<Waiting | undefined>(earlier, undefined)
+    if (first === undefined) return
+    leaveQueue(lease, first.node, first.candidate)
+    lease.reservedFor = first
+    lease.reservedUntilMs = nowMs + lease.leaseMs * RESERVATION_SHARE
+    this.#ports.send(first.node, { kind: 'free', name, candidate: first.candidate, seat: this.seat })
+  }
+
+  /** Forgets names without state that no candidate has held for long. */
+  #forgetIdle(nowMs: number): void {
+    for (const [name, lease] of this.#leases) {
+      if (lease.state !== undefined || nowMs < lease.untilMs + lease.leaseMs || nowMs < lease.reservedUntilMs) continue
+      this.#leases.delete(name)
+      this.#floor = Math.max(this.#floor, lease.number)
+      this.#ports.append({ kind: 'forget', name, floor: this.#floor })
+    }
+  }
+
+  #leaseOf(name: string): Lease {
+    let lease = this.#leases.get(name)
+    if (lease === undefined) {
+      lease = newLease(this.#floor)
+      this.#leases.set(name, lease)
+    }
+    return lease
+  }
+
+  #reportHolder(from: string, question: Question, nowMs: number): void {
+    const lease = this.#leases.get(question.name) ?? newLease(this.#floor)
+    const untilMs = Math.max(lease.untilMs, this.#silentUntilMs)
+    this.#refuse(from, question, { ...lease, state: undefined, untilMs }, nowMs)
+  }
+
+  #refuse(to: string, question: Question, lease: Lease, nowMs: number): void {
+    const freeInMs = Math.max(0, Math.ceil(lease.untilMs - nowMs))
+    this.#ports.send(to, this.#answer(lease, question, false, freeInMs))
+  }
+
+  #answer({ number, state, holder }: Lease, question: Question, isVote: boolean, freeInMs: number): Held {
+    const { name, candidate, attempt, sentMs } = question
+    const { seat, incarnation } = this
+    const seats = this.#ports.voters.seats
+    return {
+      kind: 'held',
+      name,
+      candidate,
+      attempt,
+      sentMs,
+      isVote,
+      number,
+      freeInMs,
+      holder,
+      state,
+      seat,
+      incarnation,
+      seats,
+    }
+  }
+}
+
+function newLease(number: number): Lease {
+  const promised = { number, attempt: undefined, leaseMs: 0, state: undefined, isFree: true, index: 0 }
+  return {
+    ...promised,
+    holder: undefined,
+    untilMs: NEVER,
+    rivals: [],
+    queue: [],
+    reservedFor: undefined,
+    reservedUntilMs: NEVER,
+  }
+}
+
+function earlier(one: Waiting | undefined, other: Waiting): Waiting {
+  return one === undefined || other.ticket < one.ticket ? other : one
+}
+
+function enqueue(lease: Lease, waiting: Waiting): void {
+  leaveQueue(lease, waiting.node, waiting.candidate)
+  lease.queue.push(waiting)
+}
+
+function leaveQueue({ queue }: Lease, node: string, candidate: number): void {
+  const at = queue.findIndex((waiting) => waiting.node === node && waiting.candidate === candidate)
+  if (at >= 0) queue.splice(at, 1)
+}

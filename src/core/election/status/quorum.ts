@@ -1,0 +1,82 @@
+/** Which voters this node can use at one moment, and why too few of them are available. */
+
+import type { VoteState } from '../../protocol/election-message.ts'
+import type { QuorumReport } from '../../protocol/report.ts'
+import type { Now } from '../../protocol/step.ts'
+import { type ElectionPorts, TRUST_DISK_ADVICE } from '../base/election-ports.ts'
+import type { Standings } from './standings.ts'
+
+type Availability = VoteState | 'unreachable'
+
+const SET_AGAIN_ADVICE =
+  'if this lasts, most voters have lost their disks: name others with `hearsay voters set --again`'
+
+export class Quorum {
+  readonly #ports: ElectionPorts
+  readonly #standings: Standings
+  readonly #byVoter: ReadonlyMap<string, Availability>
+
+  constructor(ports: ElectionPorts, standings: Standings, now: Now) {
+    this.#ports = ports
+    this.#standings = standings
+    const availabilityOf = (voter: string): Availability =>
+      isReachable(ports, voter) ? standings.of(voter, now).vote : 'unreachable'
+    this.#byVoter = new Map(ports.voters.names.map((voter) => [voter, availabilityOf(voter)]))
+  }
+
+  get exists(): boolean {
+    return this.voters('ready').length >= this.#ports.voters.quorumSize
+  }
+
+  voters(...states: readonly Availability[]): readonly string[] {
+    return [...this.#byVoter].filter(([, state]) => states.includes(state)).map(([voter]) => voter)
+  }
+
+  get report(): QuorumReport {
+    const available = this.voters('ready')
+    const failuresTolerated = Math.max(0, available.length - this.#ports.voters.quorumSize)
+    return { exists: this.exists, available, failuresTolerated, isSelfNamed: this.#standings.mode.isAutomatic }
+  }
+
+  /** Why a call has found no majority in time. */
+  get timeoutReason(): string {
+    const causes = this.exists
+      ? ['a quorum is available, so the key is contended, or the network or their disks are slow']
+      : [...this.#causes(), ...this.#advice()]
+    return `no majority of the voters ${this.#ports.voters.names.join(', ')} agreed in time: ${causes.join('; ')}`
+  }
+
+  *#causes(): Iterable<string> {
+    const texts: Readonly<Record<Exclude<Availability, 'ready'>, (names: string) => string>> = {
+      unreachable: (names) => `this node has no link to ${names}`,
+      recovering: (names) => `${names} must first learn from the other voters which votes a restart may have lost`,
+      silent: (names) => `${names} were named again, and vote 78 s after that`,
+      failed: (names) => `the disk of ${names} has failed`,
+    }
+    for (const [state, text] of Object.entries(texts)) {
+      const names = this.voters(state as Availability)
+      if (names.length > 0) yield text(names.join(', '))
+    }
+  }
+
+  *#advice(): Iterable<string> {
+    const { voters, isVolatile, statusOf, node } = this.#ports
+    const unreachable = this.voters('unreachable')
+    const recovering = this.voters('recovering')
+    const withDisks = recovering.filter((voter) => !isVolatile(voter))
+    const wouldVote = this.voters('ready').length + withDisks.length
+    const isTrustEnough = unreachable.length > 0 && wouldVote >= voters.quorumSize
+    const isPermanentlyGone = (voter: string): boolean => statusOf(voter) === undefined || isVolatile(voter)
+    const mayBeLost =
+      recovering.length + unreachable.filter(isPermanentlyGone).length > voters.names.length - voters.quorumSize
+    if (isTrustEnough) yield TRUST_DISK_ADVICE
+    // A node without any link cannot tell lost voters from a partition.
+    else if (mayBeLost && (node.linked.size > 0 || unreachable.length === 0)) yield SET_AGAIN_ADVICE
+  }
+}
+
+/** In a large cluster most members have no link to this node, and get one on demand. */
+function isReachable({ self, node, statusOf }: ElectionPorts, name: string): boolean {
+  if (name === self) return true
+  return statusOf(name) === 'alive' && (node.linked.has(name) || !node.membership.topology.isMesh)
+}
