@@ -36,7 +36,7 @@ export function hold(from: readonly string[], to: readonly string[], atMs: numbe
   return { kind: 'hold', atMs, forMs: untilMs - atMs, links }
 }
 
-/** The node hears its grants at `heardMs`. Its write reaches no other node before `untilMs`. */
+/** The node receives its grants at `heardMs`. Its write reaches no other node before `untilMs`. */
 function stalledWrite(cast: Cast, node: string, atMs: number, heardMs: number, untilMs: number): readonly Step[] {
   const all = [cast.p, cast.q, cast.r, cast.x]
   return [call(cast, node, 'swap', atMs), hold(all, [node], atMs - 1, heardMs), hold([node], all, heardMs - 1, untilMs)]
@@ -47,7 +47,7 @@ function otherWrites(cast: Cast, node: string, atMs: number): readonly Step[] {
   return cast.rng() < 0.5 ? [] : OTHER_KEYS.map((key) => call({ ...cast, key }, node, 'put', atMs))
 }
 
-/** The disk is lost, or goes back to the beginning of the race. */
+/** The disk is lost, or rolled back to the beginning of the race. */
 function lostDisk(rng: Rng, node: string, atMs: number): Step {
   return rng() < 0.5
     ? { kind: 'emptyDisk', atMs, forMs: 20, node }

@@ -1,7 +1,7 @@
 /**
- * Programs at all nodes make agreed calls, under all usual faults. The seeds take turns: most run a race of
- * `agreed-races.ts`, some have a busy key while a voter loses its disk or its seat, in some all nodes compete for locks
- * with a ttl, and in some the cluster has no voters yet. At most one disk is lost or goes back, as the promise demands of three voters.
+ * Applications on all nodes make agreed calls under the usual faults. Most seeds run a race from `agreed-races.ts`. The
+ * others have a busy key while a voter loses its disk or seat, contended locks with a ttl, or a cluster without voters.
+ * At most one disk is lost or rolled back, which is what three voters tolerate.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -25,7 +25,7 @@ const NAMED_MS = 2_000
 const KEY_MS = 4_000
 const PLAIN_WRITES = 9
 const FIRST_RACE_KEY = 50
-/** Rivals compete for a lock for so long, in rounds. The calls of a round begin within a few round trips. */
+/** How long nodes compete for a lock. They do so in rounds, whose calls begin within a few round trips. */
 const LOCK_MS = 1_000
 const ROUND_MS = 80
 const ROUND_SPREAD_MS = 6

@@ -12,22 +12,22 @@ import { planWith, type StoryFamily } from './scenario.ts'
 const SECONDS = 40
 const OPS_PER_SECOND = 8
 const BEGIN_MS = 1_200
-/** Share of seeds in which a node loses its disk, and of those in which its disk goes back in time. */
+/** The share of seeds in which a node loses its disk, and of those in which its disk is rolled back. */
 const LOST_SHARE = 0.3
 const SET_BACK_SHARE = 0.4
-/** How often a disk goes back in a seed. */
+/** The number of rollbacks in such a seed. */
 const SET_BACK = 3
 /** Share of seeds in which operators replace voters, and how often. */
 const REPLACED_SHARE = 0.5
 const REPLACED = 3
-/** Times at which a node gets its answers late, and is then cut off. */
+/** How often a node gets its answers late, and is then cut off. */
 const LATE_ANSWERS = 4
 const LATE_MS = 1_500
 const CUT_MS = 3_000
-/** Times at which nearly all nodes restart, sooner than a lease ends. */
+/** How often nearly all nodes restart within one lease time. */
 const RESTARTS = 4
 const RESTART_MS = 150
-/** Before they lose power, their syncs take so much longer for so long. */
+/** The extra latency of syncs before a power failure, and how long it applies. */
 const SLOW_SYNC_MS = 300
 const SLOW_MS = 1_000
 /** In one of this many seeds a voter is replaced while it returns. */
@@ -47,9 +47,9 @@ export const elections: StoryFamily = {
     // A voter that loses its disk while another seat changes hands leaves too few that know all promises.
     const changes = lost.length > 0 ? [] : replacements(seed, names)
     const step = { kind: 'leases', atMs: BEGIN_MS, ...drawn, forMs: SECONDS * 1_000 - BEGIN_MS } as Step
-    // Apart from the others, a node with a new disk cannot find what its old one has promised.
+    // An isolated node with a new disk cannot recover its promises.
     const core = lost.length > 0 ? { nodes: [], links: [] } : plan.core
-    // The disks of two voters that go back together may lose what was saved.
+    // Rolling back the disks of two voters may legitimately lose saved state.
     const others = plan.steps.filter(({ kind }) => kind !== 'leases' && kind !== 'oldImage')
     const orders = [...lost, ...restarts(rng, names, plan.fsync), ...lateAnswers(rng, names), step, ...changes]
     return { ...plan, core, steps: [...others, ...orders].sort(byTime) }
@@ -87,7 +87,7 @@ function replacedWhileReturning(seed: number): Plan {
   return planWith({ seed, nodes: 4, lengthMs, steps })
 }
 
-/** A node that votes already is refused. */
+/** The command is refused if the chosen node is already a voter. */
 function replacements(seed: number, names: readonly string[]): readonly Step[] {
   const rng = new World(seed).rng('replaced voters')
   if (rng() >= REPLACED_SHARE) return []
@@ -97,7 +97,7 @@ function replacements(seed: number, names: readonly string[]): readonly Step[] {
   })
 }
 
-/** The lease counts from the question: by the time of the answer, the voters may soon give it to another node. */
+/** Delays the votes until they have almost expired, which exposes a holder that measures its lease from the answers. */
 function lateAnswers(rng: Rng, names: readonly string[]): readonly Step[] {
   return Array.from({ length: LATE_ANSWERS }, () => anyOf(rng, names)).flatMap((node) => {
     const atMs = Math.round(between(rng, BEGIN_MS + 2_000, SECONDS * 1_000 - LATE_MS - 1))
@@ -111,8 +111,8 @@ function lateAnswers(rng: Rng, names: readonly string[]): readonly Step[] {
 }
 
 /**
- * Voters that come back must remember for whom they have voted. In half of the cases they lose power while their disks are
- * slow, so that votes are under way to them. Without syncs a node promises nothing about that.
+ * Restarted voters must remember their votes. In half of the cases they lose power while slow disks are still writing
+ * votes, unless the plan has no syncs and thus promises no durability.
  */
 function restarts(rng: Rng, names: readonly string[], fsync: Plan['fsync']): readonly Step[] {
   return Array.from({ length: RESTARTS }, () => Math.round(between(rng, BEGIN_MS + 2_000, SECONDS * 1_000))).flatMap(
@@ -144,8 +144,8 @@ function lostPromises(rng: Rng, names: readonly string[]): readonly Step[] {
 }
 
 /**
- * Some voters are down while the one whose disk goes back promises something. The others are down when it returns. In half
- * of the cases the old disk is from a stop in good order.
+ * Some voters are down while the node makes a promise, and the others are down when it returns with a rolled-back disk.
+ * In half of the cases the old disk is from a clean shutdown.
  */
 function setBack(rng: Rng, node: string, others: readonly string[], fromMs: number, forMs: number): readonly Step[] {
   const atMs = Math.round(fromMs + between(rng, 500, forMs / 3))

@@ -53,7 +53,7 @@ function withMovingVoters(seed: number, workload: (rng: Rng, cast: Cast) => read
   const nodes = anyOf(rng, turn === 'lostDisk' ? [4, 5] : [2, 3, 4, 4, 5, 5])
   const plan = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 4, faults: FAULTS })
   const cast = { names: nodeNames(nodes), fsync: plan.fsync }
-  // Under all usual faults a majority of the voters is seldom there for long.
+  // With all the usual faults, a quorum would seldom be available for long.
   const share = anyOf(rng, [0, 0.1, 0.3, 1])
   const usual = plan.steps.filter(({ atMs }) => atMs >= NAMED_MS && rng() < share)
   const changes =
@@ -86,7 +86,7 @@ function namedAgain(seed: number): Plan {
   return planWith({ seed, nodes: 5, clients: 0, lengthMs: 90_000, steps })
 }
 
-/** A single voter trusts its disk, so these runs keep three: no node stops in good order, and no operator names one. */
+/** A single voter trusts its disk, so these runs keep three: no node shuts down cleanly, and no operator names just one. */
 function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly Step[] {
   const kind = anyOf(rng, ['emptyDisk', 'oldImage'])
   const atMs = Math.round(between(rng, NAMED_MS, LENGTH_MS - 4_000))
@@ -95,7 +95,7 @@ function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly St
   return [lost, ...[...usual, ...drawMoves(rng, cast, NAMED_MS, LENGTH_MS)].filter(keepsThree)]
 }
 
-/** An operator lets the cluster name its voters itself. */
+/** An operator runs `voters auto`. */
 export function selfNaming(atMs: number): Step {
   return { kind: 'voterCommand', atMs, forMs: 0, node: 'n1', voters: [] }
 }
@@ -109,7 +109,7 @@ export function drawMoves(rng: Rng, cast: Cast, fromMs: number, untilMs: number)
       steps.push({ kind: 'interrupt', atMs: atMs - 1, ...interrupt.draw(rng, cast) })
     const step = move(rng, cast, atMs)
     steps.push(step)
-    // Fixed voters do not move, so they are usually freed again soon.
+    // Fixed voters do not move, so they are usually made automatic again soon.
     const isFreed = step.kind === 'voterCommand' && step.voters.length > 0 && rng() < 0.8
     if (isFreed) steps.push({ ...step, atMs: atMs + 500, voters: [] })
   }

@@ -2,7 +2,7 @@
 
 import type { CallOptions } from './calls/call-options.ts'
 
-/** With these numbers of different voters, a majority survives as many failures as possible. */
+/** Only odd numbers of distinct voters are allowed, since one more voter would tolerate no additional failure. */
 export function isVoterCount(names: readonly string[]): boolean {
   return [1, 3, 5, 7].includes(names.length) && new Set(names).size === names.length
 }

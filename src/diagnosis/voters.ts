@@ -12,7 +12,7 @@ import { listWords } from './words.ts'
 const found = findingsOf('voters')
 const LET_MOVE = 'hearsay voters auto (and remove the option voters, if the nodes have it)'
 
-/** `unknown`: no node that answered has a version that tells. */
+/** `unknown`: all nodes that answered are too old to report the mode. */
 type Mode = 'automatic' | 'fixed' | 'unknown'
 
 /** `others`: the statuses of voters that are not among the inspected nodes. */
@@ -34,7 +34,7 @@ export function checkVoters(
 function modeIn(statuses: readonly StatusReport[]): Mode {
   const reports = statuses.flatMap(({ quorum }) => quorum ?? [])
   if (reports.length === 0) return 'unknown'
-  // A node that has just started may not have heard it yet.
+  // A node that has just started may not know the mode yet.
   return reports.some(({ isSelfNamed }) => isSelfNamed) ? 'automatic' : 'fixed'
 }
 
@@ -153,7 +153,7 @@ export function heldLeases(voters: readonly string[], statuses: readonly StatusR
       if (first === undefined) return []
       const { name, holder, number } = first
       const own = statuses.find((status) => status.name === holder)?.leaseTokens?.find((lease) => lease.name === name)
-      // A voter that has replaced another one counts on from a greater number than the token.
+      // Prefer the holder's token: a voter's number may have risen above it after a replacement.
       const token = own?.token ?? Math.max(number, ...rest.map((vote) => vote.number))
       return { name, holder, token, client: own?.client }
     })

@@ -1,4 +1,4 @@
-/** The candidates of this node's callers: programs in this process, and clients. */
+/** Tracks the lease candidates and watchers of this node's callers, both embedded and remote. */
 
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
@@ -6,7 +6,7 @@ import type { LeaseToken } from '../core/protocol/report.ts'
 import type { Input, LeaseEvent, LeaseHandle, LeaseListener } from '../core/protocol/step.ts'
 import type { WaitingCalls } from './waiting-calls.ts'
 
-/** Tokens in a status. */
+/** The most tokens that a status lists. */
 const TOKENS_MAX = 100
 /** The most candidates of one node at a time. */
 const CANDIDATES_MAX = 10_000
@@ -47,7 +47,7 @@ export class Leases {
   readonly compete = (name: string, leaseMs: number, listener: LeaseListener, client?: string): LeaseHandle =>
     this.#begin(name, listener, client, (op) => ({ kind: 'compete', op, name, leaseMs }))
 
-  /** The listener hears which node holds the lease. */
+  /** Reports to the listener which node holds the lease. */
   readonly watch = (name: string, listener: LeaseListener, client?: string): LeaseHandle =>
     this.#begin(name, listener, client, (op) => ({ kind: 'watchLease', op, name }))
 
@@ -70,7 +70,7 @@ export class Leases {
   }
 
   get #ownRefusal(): HearsayError | undefined {
-    // Voters do not listen to a node that has left, so it could win a lease and not release it.
+    // Voters ignore a node that has left, so it could win a lease and be unable to release it.
     if (this.#isClosed) return new HearsayError('ERR_NOT_READY', 'this node is leaving the cluster')
     const isFull = this.#calls.counts.lease >= CANDIDATES_MAX
     return isFull ? new HearsayError('ERR_OVERLOADED', 'too many candidates wait at this node') : undefined
@@ -86,8 +86,9 @@ export class Leases {
   }
 
   /**
-   * The node stops. Each holder in this process hears of the end before the voters do, so that the next one begins at
-   * once and not too early. A client keeps its lease until the time is over, and competes at another node.
+   * Called at shutdown. Holders in this process are notified before their leases are released, so successors can start
+   * immediately without an overlap. A remote client keeps its lease until it expires, and competes through another
+   * node.
    */
   close(error: HearsayError): void {
     this.#isClosed = true

@@ -1,6 +1,6 @@
 /**
- * The candidates of one client. The client asks again and again for what has happened since. When it does not ask any
- * more, the node renews none of its leases, and releases none before its time: the client may still count on it.
+ * The lease candidates of one client, which long-polls for their events. If it stops polling, the node stops renewing
+ * its leases, but does not release them early, because the client may still rely on them.
  */
 
 import { LEASE_MS_MIN } from '../core/election/base/election-ports.ts'
@@ -11,11 +11,11 @@ import type { LeaseEvent, LeaseHandle } from '../core/protocol/step.ts'
 import type { HostApi } from '../host/host-api.ts'
 import type { LeaseReport, Reply, Request } from '../wire/client/messages.ts'
 
-/** A client that has not asked again after this part of the lease time may be paused or gone. */
+/** A client that has not polled for this fraction of the lease time may be paused or gone. */
 const SILENT_SHARE = 1 / 3
-/** Candidates of one session. */
+/** The most candidates of one session. */
 const LEASES_MAX = 256
-/** Events that the client has not asked for yet. Of the oldest it needs only the latest kind. */
+/** The most events that are kept until the client polls for them. */
 const EVENTS_MAX = 32
 
 type Compete = Extract<Request, { readonly kind: 'compete' }>
@@ -26,11 +26,11 @@ interface Candidate {
   readonly leaseMs: number
   /** Monotonic ms. */
   readonly beganMs: number
-  /** The client has heard that it holds the lease. */
+  /** Whether the client has been told that it holds the lease. */
   isHolder: boolean
-  /** Ends the wait for an event, or for the next question. */
+  /** Cancels the wait for an event, or for the next poll. */
   cancelWait(): void
-  /** The question that waits for an event. */
+  /** The poll that is waiting for an event. */
   asked: { readonly id: number; readonly seen: number } | undefined
 }
 
@@ -51,7 +51,6 @@ export class SessionLeases {
     this.#options = options
   }
 
-  /** Replies with the events behind `seen`, at once or when there is one, or with none after `withinMs`. */
   get size(): number {
     return this.#candidates.size
   }
@@ -109,7 +108,7 @@ export class SessionLeases {
     for (const lease of [...this.#candidates.keys()]) this.#end(lease, false)
   }
 
-  /** Unless the client has resigned, it may count on a lease that it has heard of, until its time is over. */
+  /** Unless the client has resigned, it may rely on a granted lease until it expires. */
   #end(lease: number, hasResigned: boolean): void {
     const candidate = this.#candidates.get(lease)
     if (candidate === undefined) return

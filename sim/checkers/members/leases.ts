@@ -12,7 +12,7 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 /** The manual allows each clock to run this much too fast or too slow. */
 const DRIFT_MAX = 0.047
-/** Within that tolerance, one clock counts at most this many times as much as another. */
+/** The greatest ratio between the rates of two clocks within that tolerance. */
 const RATIO_MAX = (1 + DRIFT_MAX) / (1 - DRIFT_MAX)
 
 interface Grant {
@@ -38,7 +38,7 @@ interface Candidate {
   readonly name: string
   readonly leaseMs: number
   readonly begunMs: number
-  /** The count that it saves now. */
+  /** The counter value that it is saving. */
   saving: number | undefined
   savingSinceMs: number
 }
@@ -117,7 +117,7 @@ export class Leases extends SceneChecker implements Checker {
     this.#grants.push(grant)
   }
 
-  /** `other` was won before. */
+  /** `other` is the earlier grant. */
   #compare(grant: Grant, other: Grant): void {
     const who = `${grant.node.name} gets ${grant.name} with ${grant.token}`
     if (other.token === grant.token) throw this.broken(`${who}, as ${other.node.name} before`)
@@ -129,8 +129,8 @@ export class Leases extends SceneChecker implements Checker {
   }
 
   /**
-   * Whether a voter may have seen the lease of `earlier` end, although its holder has not. The voter's clock must have
-   * counted more than the tolerance allows in a whole lease time, since the holder last asked with success.
+   * Whether clock drift may have expired the lease of `earlier` at a voter before it expired at its holder. Since the
+   * last successful renewal, the voter's clock must have gained more than the tolerance for a whole lease time.
    */
   #mayOverlap(earlier: Grant, later: Grant): boolean {
     const askedMs = earlier.node.clock.trueMsAt(earlier.deadlineMs - earlier.leaseMs)

@@ -16,7 +16,7 @@ type Demand = { readonly kind: 'automatic' } | { readonly kind: 'fixed'; readonl
 
 interface OpenCommand {
   readonly demand: Demand
-  /** The demands of the commands that have been open beside this one. */
+  /** The demands of concurrent commands. */
   readonly rivals: Demand[]
 }
 
@@ -89,7 +89,7 @@ export class VoterLists extends SceneChecker implements Checker {
     )
   }
 
-  /** Why the present voters fit no possible demand. */
+  /** Why the current voters satisfy none of the possible demands. */
   #trouble(): string | undefined {
     if (this.#lists.size === 0) return undefined
     for (const { node, replica } of serving(this.scene.nodes)) {
@@ -120,7 +120,7 @@ export class VoterLists extends SceneChecker implements Checker {
     if (voters.length < names.length) return 'and one of them is gone'
     const withDisks = nodes.filter(({ isDiskless }) => !isDiskless)
     const disks = voters.filter(({ isDiskless }) => !isDiskless).length
-    // A single voter with a disk grows only onto disks.
+    // A single voter with a disk grows to three only if they all have disks.
     const mayGrow = disks === 0 ? nodes.length >= 3 : withDisks.length >= 3
     if (voters.length === 1 && mayGrow && this.#hasLostItsPromises(names)) return undefined
     if (voters.length > 3 || (voters.length === 1 && mayGrow)) return `among ${nodes.length} members`

@@ -1,8 +1,7 @@
 /**
- * I32: all agreed calls of a key fit one order that respects their beginnings and ends. A plain write, and a write that
- * may have been applied, can come at any later time, or never. A value expires when its lifetime has passed, and keeps
- * its version until then. A cluster names only one first list of voters itself: every other list begins with the
- * promises of a former one.
+ * I32: the agreed calls of each key are linearizable. A plain write, or a write of unknown outcome, may take effect at
+ * any later time, or never. A value expires when its lifetime has passed, and keeps its version until then. A cluster
+ * selects only one first voter list, and every later list inherits the promises of its predecessor.
  */
 
 import { type Entry, isSameWrite, type WrittenEntry } from '../../../src/core/model/entry.ts'
@@ -178,7 +177,7 @@ function unixMsOf(node: SimNode): number {
   return Math.max(hybridMsOf(node), node.clock.wallMs())
 }
 
-/** The time that the node's clocks have shown at least since the call began. A machine's clock may have been set back. */
+/** A lower bound on the node's clocks during the call, given that a wall clock may have been set back. */
 function leastUnixMsOf(node: SimNode, { call, wallMs, hybridMs }: OpenCall): number {
   const leastHybridMs = Math.min(hybridMs, hybridMsOf(node))
   const wasSet = node.clock.changedMs >= call.beginMs

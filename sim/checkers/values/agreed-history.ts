@@ -111,7 +111,7 @@ export class AgreedHistory {
     const first = this.#ends.find(isDue)
     if (first === undefined) return []
     const words = `from ${Math.min(dueMs, first.atMs).toFixed(1)} ms: "${text}" may expire`
-    // It can precede the first call that ended when it was due, and no call that ended before.
+    // The expiry can be ordered before the first call that ended after it was due, but not before earlier calls.
     return [{ words, begin: first.at - 0.5, end: undefined, fits: (value) => value === text, writes: NO_VALUE }]
   }
 

@@ -1,7 +1,7 @@
 /**
- * Part of I32: a value keeps its version and its expiry while nobody changes it. An agreed call may write the value back
- * under a new version only to beat the late write of an interrupted range. This class follows the messages of the
- * voters, and knows up to which time such ranges can reach.
+ * Part of I32: a value keeps its version and its expiry while nobody changes it. An agreed call may write it back under
+ * a new version only to override a late write from an interrupted timestamp range. This class observes the voters'
+ * messages to find out how far such ranges extend.
  */
 
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
@@ -17,9 +17,9 @@ export class WriteBacks {
   readonly #scene: Scene
   /** Voter and attempt → the end of a range that the voter was asked for and has not finished, HLC. */
   readonly #unfinished = new Map<string, number>()
-  /** No range that a coordinator has asked for ends later, HLC. */
+  /** The latest end of any requested range, HLC. */
   #latestEnd = 0
-  /** No interrupted range ends later, and none that a voter must assume after it has lost its memory, HLC. */
+  /** The latest end of any range that was interrupted, or that a voter must assume to be open after a restart, HLC. */
   #interruptedUpTo = 0
 
   constructor(scene: Scene) {

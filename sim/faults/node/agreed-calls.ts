@@ -1,4 +1,4 @@
-/** An operator names voters, and programs make agreed calls at nodes. This breaks nothing. */
+/** A workload rather than a fault: an operator names voters, and applications make agreed calls. */
 
 import { valueVersionOf } from '../../../src/core/model/entry.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'

@@ -1,6 +1,6 @@
 /**
- * An operator names voters, and nodes compete for a lease all the time. Each holder counts on from the state of the
- * last one, saves the count, and resigns after a while or holds the lease until it is lost. This breaks nothing.
+ * A workload rather than a fault: an operator names voters, and nodes compete for a lease continuously. Each holder
+ * increments a counter in the saved state, and either resigns after a while or keeps the lease until it is lost.
  */
 
 import { HearsayError } from '../../../src/core/errors.ts'
@@ -56,7 +56,7 @@ export const leases: FaultFamily<LeasesFault> = {
       for (const node of nodes) {
         const { host } = node
         if (host === undefined || !node.isServing || node.isPaused) continue
-        // As programs do that name the voters at each start.
+        // Imitates applications that call `setVoters` at each start.
         if (voters.includes(node.name) && host.replica.election.seats.epoch === 0)
           host.command({ kind: 'nameVoters', nodes: voters, isAgain: false }, () => {})
         const present = candidates.get(node.name)
@@ -114,7 +114,7 @@ class Candidate {
       this.#count = Number(Buffer.from(event.state ?? []).toString() || '0')
       this.#world.schedule(this.#rng() * 2 * this.#heldMs, () => this.stop())
       if (this.#isStateless) return
-      // A save tells the voters the token again. Some holders are gone before they do so.
+      // A save repeats the token to the voters and could hide a bug, so some holders skip it.
       if (this.#rng() < 0.5) this.#save()
       else this.#world.schedule(this.#rng() * SAVE_MS, () => this.#save())
     } else if (event.kind === 'saved') this.#world.schedule(this.#rng() * SAVE_MS, () => this.#save())

@@ -1,4 +1,4 @@
-/** What makes voters move, and what disturbs them while they do: removed nodes, commands, and well-timed failures. */
+/** Faults that cause or disturb reconfigurations: removed nodes, operator commands, and precisely timed failures. */
 
 import { decodeConfiguration } from '../../../src/core/election/base/configuration.ts'
 import type { ElectionMessage } from '../../../src/core/protocol/election-message.ts'
@@ -85,7 +85,7 @@ export interface InterruptFault extends FaultStep {
   readonly at: (typeof MOMENTS)[number]
   readonly victim: 'sender' | 'receiver'
   readonly blow: (typeof BLOWS)[number]
-  /** The time from the message to the blow, and how long that lasts, ms. */
+  /** The delay from the message to the failure, and the duration of the failure. */
   readonly afterMs: number
   readonly downMs: number
 }
@@ -148,7 +148,7 @@ function momentOf(message: ElectionMessage): string | undefined {
   return message.kind === 'hold' ? decodeConfiguration(message.state?.value)?.phase.kind : message.kind
 }
 
-/** Returns the function that ends the blow. */
+/** Injects the failure, and returns a function that ends it. */
 function deal(blow: InterruptFault['blow'], victim: SimNode, other: SimNode, { network, nodes }: Stage): () => void {
   if (blow === 'pause') return victim.pause()
   if (blow === 'crash' || blow === 'powerLoss') {

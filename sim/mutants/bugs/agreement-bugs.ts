@@ -3,7 +3,6 @@
 import type { Mutant } from './mutant.ts'
 
 const AGREED = { checker: 'I32', scenario: 'agreed' } as const
-const FIRST_LEASES = { checker: 'I28', scenario: 'first-voters' } as const
 
 export const AGREEMENT_BUGS: readonly Mutant[] = [
   {
@@ -188,7 +187,7 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
   {
     ...AGREED,
     id: 'doubt-forgotten',
-    rule: 'doubt',
+    rule: 'forgotten',
     text: 'A voter forgets that a range may still bring a write.',
     file: 'src/core/agreement/granted-ranges.ts',
     find: 'return this.#forgottenOpenUntil;',
@@ -229,77 +228,5 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     file: 'src/core/replica.ts',
     find: 'if (this.election.hasVoters && this.members.size > 0)',
     replace: 'if (false)',
-  },
-  {
-    ...AGREED,
-    id: 'voters-without-all',
-    rule: 'all',
-    text: 'A node names voters without the answers of all members.',
-    file: 'src/core/election/changes/first-voters.ts',
-    find: '!this.#haveEnoughAnswered(chosen) || ',
-    replace: '',
-  },
-  {
-    ...AGREED,
-    id: 'any-absence-excused',
-    rule: 'absent',
-    text: 'A node names voters without a dead member that has never known all the others.',
-    file: 'src/core/election/changes/first-voters.ts',
-    find: 'member.heartbeat.viewHash === ownView',
-    replace: 'true',
-    scenario: 'first-voters',
-  },
-  {
-    ...AGREED,
-    id: 'voters-beside-seed',
-    rule: 'seeds',
-    text: 'A node that has lost its disk and is cut off names itself as the voter.',
-    file: 'src/core/election/changes/first-voters.ts',
-    find: 'silentSeeds.length > 0',
-    replace: 'false',
-  },
-  {
-    ...AGREED,
-    id: 'voters-before-peers',
-    rule: 'peers',
-    text: 'A node that has restarted empty chooses voters before its former peers have found it.',
-    file: 'src/core/election/base/former-peers.ts',
-    find: 'REDIAL_MS_MAX + 1_000',
-    replace: '500',
-    scenario: 'first-voters',
-  },
-  {
-    ...FIRST_LEASES,
-    id: 'voters-set-before-peers',
-    rule: 'peers',
-    text: 'A node that has restarted empty follows `voters set` before its former peers have found it.',
-    file: 'src/core/election/changes/bootstrap.ts',
-    find: "this.request.kind === 'first' && ",
-    replace: 'false && ',
-    also: [
-      {
-        file: 'src/core/election/changes/voter-commands.ts',
-        find: '!isAgain && this.#ports',
-        replace: 'false && this.#ports',
-      },
-    ],
-  },
-  {
-    ...FIRST_LEASES,
-    id: 'voters-before-peers-of-seed',
-    rule: 'peers',
-    text: 'A node names the voters of its option as soon as its seed has restarted empty.',
-    file: 'src/core/election/base/former-peers.ts',
-    find: ' || mayHaveMetSeed',
-    replace: '',
-  },
-  {
-    ...FIRST_LEASES,
-    id: 'option-before-leases-end',
-    rule: 'option',
-    text: 'A voter of the option that has lost its disk and is cut off waits only half of the longest lease.',
-    file: 'src/core/election/changes/first-voters.ts',
-    find: 'LEASE_MS_MAX * VOTER_MARGIN',
-    replace: 'LEASE_MS_MAX / 2',
   },
 ]

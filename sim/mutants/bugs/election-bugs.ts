@@ -1,13 +1,16 @@
-/** Bugs in leases. */
+/** Bugs in leases, recovery and the first voters. Each breaks a rule of `src/core/election/README.md`. */
 
 import type { Mutant } from './mutant.ts'
 
 const LEASES = { checker: 'I28', scenario: 'elections' } as const
+const AGREED = { checker: 'I32', scenario: 'agreed' } as const
+const FIRST_LEASES = { checker: 'I28', scenario: 'first-voters' } as const
 
 export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'vote-not-on-disk',
+    rule: 'durable',
     text: 'A voter answers before its disk holds the vote.',
     file: 'src/core/election/leases/voter.ts',
     find: 'this.#ports.sendAfter(lease.index, from, this.#answer(lease, hold, true, 0));',
@@ -16,6 +19,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'vote-after-restart',
+    rule: 'margin',
     text: 'A restarted voter votes for another candidate at once.',
     file: 'src/core/election/leases/voter.ts',
     find: 'if (!lease.isFree)',
@@ -24,6 +28,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'lease-from-answer',
+    rule: 'deadline',
     text: 'A holder counts the lease time from the answer and not from its question.',
     file: 'src/core/election/leases/candidate.ts',
     find: 'this.#votes[seat] = { incarnation, number, sentMs, state };',
@@ -32,6 +37,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'lease-from-newest',
+    rule: 'deadline',
     text: 'A holder counts the lease time from its latest question, which only one voter has answered.',
     file: 'src/core/election/leases/candidate.ts',
     find: 'sent[quorumSize - 1]',
@@ -41,6 +47,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'lease-ends-early-at-voter',
+    rule: 'margin',
     text: 'A voter gives a lease to another candidate after half of its time.',
     file: 'src/core/election/leases/voter.ts',
     find: 'nowMs + leaseMs * VOTER_MARGIN',
@@ -49,6 +56,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'token-again',
+    rule: 'exclusive',
     text: 'A voter votes for another candidate under the same number.',
     file: 'src/core/election/leases/voter.ts',
     find: 'Math.max(lease.number + 1, least)',
@@ -57,6 +65,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'token-without-majority',
+    rule: 'token',
     text: 'A candidate wins with votes under different numbers.',
     file: 'src/core/election/leases/candidate.ts',
     find: 'agreeing.find(({ length }) => length >= quorumSize)',
@@ -65,6 +74,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'voter-without-past',
+    rule: 'recover',
     text: 'A voter that has lost its disk begins with nothing.',
     file: 'src/core/election/recovery/seat-recovery.ts',
     find: 'answers.flatMap((answer) => answer.promised)',
@@ -73,6 +83,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'old-disk-votes',
+    rule: 'witness',
     text: 'A returning voter votes at once, although its disk may have gone back in time.',
     file: 'src/core/election/recovery/seat-recovery.ts',
     find: 'if (haveWitnessed(',
@@ -81,6 +92,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'replaced-voter-returns',
+    rule: 'successor',
     text: 'A voter that returns with its witnesses draws its incarnation from the clock, and outranks its successor.',
     file: 'src/core/election/recovery/own-seat.ts',
     find: 'voters.nextIncarnation(seat)',
@@ -89,6 +101,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'state-forgotten',
+    rule: 'state',
     text: 'A new holder does not find the newest state.',
     file: 'src/core/election/leases/candidate.ts',
     find: 'state !== undefined && isNewer(state, found) ? state : found',
@@ -97,6 +110,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'released-too-early',
+    rule: 'exclusive',
     text: 'A voter gives a lease to another candidate although nobody has released it.',
     file: 'src/core/election/leases/voter.ts',
     find: 'const isHeld = nowMs < lease.untilMs;',
@@ -105,10 +119,83 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     ...LEASES,
     id: 'seats-change-together',
+    rule: 'replace',
     checker: 'I29',
     text: 'A seat changes hands although the other voters do not vote.',
     file: 'src/core/election/changes/voter-replacement.ts',
     find: 'const wanted = seats.holders.length - quorumSize + 1;',
     replace: 'const wanted = 1;',
+  },
+  {
+    ...AGREED,
+    id: 'voters-without-all',
+    rule: 'all',
+    text: 'A node names voters without the answers of all members.',
+    file: 'src/core/election/changes/first-voters.ts',
+    find: '!this.#haveEnoughAnswered(chosen) || ',
+    replace: '',
+  },
+  {
+    ...AGREED,
+    id: 'any-absence-excused',
+    rule: 'absent',
+    text: 'A node names voters without a dead member that has never known all the others.',
+    file: 'src/core/election/changes/first-voters.ts',
+    find: 'member.heartbeat.viewHash === ownView',
+    replace: 'true',
+    scenario: 'first-voters',
+  },
+  {
+    ...AGREED,
+    id: 'voters-beside-seed',
+    rule: 'seeds',
+    text: 'A node that has lost its disk and is cut off names itself as the voter.',
+    file: 'src/core/election/changes/first-voters.ts',
+    find: 'silentSeeds.length > 0',
+    replace: 'false',
+  },
+  {
+    ...AGREED,
+    id: 'voters-before-peers',
+    rule: 'peers',
+    text: 'A node that has restarted empty chooses voters before its former peers have found it.',
+    file: 'src/core/election/base/former-peers.ts',
+    find: 'REDIAL_MS_MAX + 1_000',
+    replace: '500',
+    scenario: 'first-voters',
+  },
+  {
+    ...FIRST_LEASES,
+    id: 'voters-set-before-peers',
+    rule: 'peers',
+    text: 'A node that has restarted empty follows `voters set` before its former peers have found it.',
+    file: 'src/core/election/changes/bootstrap.ts',
+    find: "this.request.kind === 'first' && ",
+    replace: 'false && ',
+    also: [
+      {
+        file: 'src/core/election/changes/voter-commands.ts',
+        find: '!isAgain && this.#ports',
+        replace: 'false && this.#ports',
+      },
+    ],
+  },
+  {
+    ...FIRST_LEASES,
+    id: 'voters-before-peers-of-seed',
+    rule: 'peers',
+    text: 'A node names the voters of its option as soon as its seed has restarted empty.',
+    file: 'src/core/election/base/former-peers.ts',
+    find: ' || mayHaveMetSeed',
+    replace: '',
+  },
+  {
+    ...FIRST_LEASES,
+    id: 'option-before-leases-end',
+    rule: 'option',
+    text: 'A voter of the option that has lost its disk and is cut off waits only half of the longest lease.',
+    file: 'src/core/election/changes/first-voters.ts',
+    find: 'LEASE_MS_MAX * VOTER_MARGIN',
+    replace: 'LEASE_MS_MAX / 2',
   },
 ]

@@ -1,4 +1,4 @@
-/** Bugs in voters that move: at least one for each named rule in `src/core/election/README.md`. */
+/** Bugs in changes of the voters. Each breaks a rule of `src/core/election/README.md`. */
 
 import type { Mutant } from './mutant.ts'
 

@@ -1,6 +1,6 @@
 /**
  * `hearsay elect`: runs a command on one machine of the cluster at a time. The command gets the fencing token, and is
- * gone before another machine may begin.
+ * terminated before another machine can acquire the lease.
  */
 
 import { TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/calls/call-options.ts'
@@ -82,7 +82,7 @@ export const elect: Verb = defineVerb({
     if (!IS_WINDOWS) io.defer(passSignals(() => (group instanceof CommandGroup ? group : undefined)))
     try {
       for (;;) {
-        // cron sends all output by mail, and this machine need not get its turn.
+        // cron mails all output, and it is normal for another machine to run the job.
         const endNotices = onceInMs === undefined || io.stderr.isTerminal ? noticeWaiting(client, name, io) : undefined
         const onNoVoters = ({ message }: HearsayError): void => {
           endNotices?.()
@@ -123,8 +123,8 @@ function startCommand(command: readonly string[], env: NodeJS.ProcessEnv, io: Ve
 }
 
 /**
- * Whether another start of the same job has done the work. Each machine tells the time by its own clock, as its cron does.
- * A run in the far future is that of a wrong clock, which must not keep the job from running for years.
+ * Whether another invocation has already run the job. Each machine uses its own clock, as its cron does. A recorded run
+ * in the far future stems from a wrong clock, and must not block the job for years.
  */
 function hasRun(lease: Lease<Uint8Array>, askedMs: number, onceInMs: number, io: VerbIo): boolean {
   const beganMs = latestRun(lease)
@@ -173,10 +173,10 @@ async function watchOver(
   }
 }
 
-/** A lease that is free comes sooner, so the notice would only disturb. */
+/** The delay before a wait is reported. Acquiring a free lease takes less. */
 const NOTICE_MS = 3_000
 
-/** Tells a person why the command does not run yet, at each change of the reason. Returns a function that ends this. */
+/** Prints why the command is still waiting whenever the reason changes. Returns a function that stops the notices. */
 function noticeWaiting(client: Client<Uint8Array>, name: string, io: VerbIo): () => void {
   const over = new AbortController()
   let leader: LeaseHolder | undefined

@@ -1,7 +1,7 @@
 /**
- * Candidates at the node that `quorum-route.ts` chooses. The client asks for news again and again. It counts the
- * lease time from each question, so it never believes longer than the node. When it loses its node, nobody renews the
- * lease, and the holder has the rest of its time.
+ * A client's lease candidates, on the node that `quorum-route.ts` chooses. The client long-polls for events. It
+ * measures the remaining lease time from when it sent each poll, so its deadline is never later than the node's. If it
+ * loses its node, the lease is no longer renewed, but stays valid until that deadline.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -12,14 +12,14 @@ import type { LeaseSource } from '../leases/lease-source.ts'
 import type { PendingCalls } from './pending-calls.ts'
 import type { QuorumRoute } from './quorum-route.ts'
 
-/** A node answers a question without news after this time, ms. */
+/** The longest time for which a node keeps a poll open. */
 const ASKED_MS = 5_000
 const ANSWER_MS = 5_000
 /** Longer than a node tries to name voters, ms. */
 const VOTERS_MS = 10_000
-/** A candidate without a connection looks again after this time, ms. */
+/** How often a disconnected candidate checks for a connection. */
 const CONNECTED_MS = 20
-/** A candidate that has lost its node begins anew after this time, ms. */
+/** The delay before a candidate that has lost its node starts over. */
 const AGAIN_MS = 300
 
 type Held = Extract<LeaseEvent, { readonly kind: 'held' }>
@@ -59,40 +59,40 @@ interface LeaseOrder {
   readonly leaseMs: number | undefined
 }
 
-/** A candidate or a watcher, with the questions that it repeats. */
+/** A candidate or a watcher, with its polling loop. */
 class RemoteLease implements LeaseHandle {
   readonly #order: LeaseOrder
   readonly #source: RemoteLeases
   readonly #tell: LeaseListener
   readonly #withinMs: number
   readonly #over = new AbortController()
-  /** The connection to the node of the candidate, until the candidate begins anew. */
+  /** The connection to the candidate's node. It may change when the candidate starts over. */
   #calls: PendingCalls
-  /** By this id the node knows the candidate, until the candidate begins anew. */
+  /** The candidate's id on that node. */
   #id: number
   /** The number of the latest report from the node. */
   #seen = 0
   #isHeld = false
-  /** Why the node did not answer the latest question. */
+  /** Why the node did not answer the latest request. */
   #failure: HearsayError | undefined
-  /** The lease was over before this node's news arrived. The next renewal makes it good. */
+  /** A grant that had expired by the time it arrived. It is reported with the next renewal. */
   #late: Held | undefined
 
   constructor(order: LeaseOrder, source: RemoteLeases, tell: LeaseListener) {
     this.#order = order
     this.#source = source
     this.#tell = tell
-    // A holder loses the time that its question has waited.
+    // The time that a poll stays open is deducted from the lease, so keep it short.
     this.#withinMs = order.leaseMs === undefined ? ASKED_MS : Math.min(ASKED_MS, order.leaseMs / 10)
     this.#id = source.nextId()
     this.#calls = source.route.calls
     void this.#follow()
   }
 
-  /** Asks for news until the lease is over. */
+  /** Polls for events until the lease ends. */
   async #follow(): Promise<void> {
     while (!this.#over.signal.aborted) {
-      // A question that waits for the connection would take its time from the lease.
+      // Wait for the connection first, or that time would be deducted from the lease.
       if (!this.#isHeld && this.#calls.refusal === undefined && this.#calls.trouble !== undefined) {
         await this.#pause(CONNECTED_MS)
         continue
@@ -116,7 +116,7 @@ class RemoteLease implements LeaseHandle {
     return told
   }
 
-  /** The node keeps the lease for this client when it hears no more questions. */
+  /** Stops polling, so the node lets the lease expire. */
   abandon(): void {
     this.#over.abort()
   }
@@ -140,7 +140,7 @@ class RemoteLease implements LeaseHandle {
     const { report } = await this.#calls.ask(question, 'report', options)
     if (!Array.isArray(report)) throw new HearsayError('ERR_PROTOCOL', 'the node did not answer with a list')
     this.#failure = undefined
-    // The monotonic clock may stand still while the machine sleeps.
+    // The monotonic clock may stop while the machine is suspended.
     const asleepMs = Math.max(0, clock.wallMs() - sentWallMs - (clock.monoMs() - sentMs))
     for (const one of report as readonly LeaseReport[])
       if (!this.#over.signal.aborted) this.#hear(one, sentMs - asleepMs)
@@ -161,7 +161,7 @@ class RemoteLease implements LeaseHandle {
     this.#tell(event)
   }
 
-  /** The node has not answered. A candidate without the lease begins anew, unless that cannot help. */
+  /** Handles a failed poll. A candidate that does not hold the lease starts over, unless the error is permanent. */
   #fail(failure: HearsayError): void {
     this.#failure = failure
     this.#source.route.failed(this.#calls, failure)

@@ -14,9 +14,9 @@ import type { LeaseSource } from './lease-source.ts'
 
 const LEASE_MS_DEFAULT = 10_000
 const NAME_CHARS_MAX = 256
-/** Time that the work of `lead` has to end when the store closes, ms. */
+/** How long `close` waits for the work of `lead` to finish. */
 const WORK_MS_MAX = 3_000
-/** Errors of calls that the end of the lease has ended. */
+/** The errors that a call gets because its lease has ended. */
 const ENDS: readonly ErrorCode[] = ['ERR_ABORTED', 'ERR_LEASE_LOST']
 const OPTIONS: readonly string[] = ['signal', 'timeout', 'leaseMs', 'onNoVoters']
 const WATCH_OPTIONS: readonly string[] = ['signal']
@@ -28,8 +28,8 @@ type OnNoVoters = (refusal: HearsayError) => void
 /** Elections that end together with their store. */
 export interface OpenElections<V> extends Elections<V> {
   /**
-   * Releases all leases. The work of `lead` hears of it through its signal, and has a few seconds to end; after that its
-   * lease stays with it until its time is over.
+   * Releases all leases. The work of `lead` is aborted through its signal, and has a few seconds to finish. If it is
+   * still running then, its lease is left to expire.
    */
   closeLeases(): Promise<void>
 }
@@ -68,7 +68,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
     watchLease: (name, options) => holdersOf(source, name, options, waiting),
     lead(name, work, options) {
       const led = lead(name, work, options).catch((error: unknown) => {
-        // Nobody may wait for work in the background, and its end at the close is no failure.
+        // Background work may never be awaited, so closing the store must not cause an unhandled rejection.
         if (isClosed && error instanceof HearsayError && error.code === 'ERR_CLOSED') led.catch(() => {})
         throw error
       })
@@ -93,7 +93,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
   }
 }
 
-/** Asks the cluster to name its own voters, one request at a time, and warns once if it cannot. */
+/** Requests automatic voters, one request at a time, and warns once if that fails. */
 function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
   let isAsking = false
   let hasTold = false
@@ -106,7 +106,7 @@ function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
       const { code, message } = error as HearsayError
       if (hasTold || code === 'ERR_CLOSED') return
       hasTold = true
-      // A node of an older version cannot take the request.
+      // Nodes of older versions do not support the request.
       warn(`the lease ${name} must wait, because ${code === 'ERR_NO_VOTERS' ? message : refusal.message}`)
     } finally {
       isAsking = false
@@ -122,7 +122,7 @@ async function workUnder<V, T>(
 ): Promise<{ readonly result: T } | undefined> {
   try {
     const returned = work(lease)
-    // The callback of another library would have started its timers now.
+    // The caller may have only started timers, expecting to stay the leader as with other libraries.
     if (returned === undefined) warnOfReturn(lease.name)
     const result = await returned
     return lease.isKept || lease.isReleased ? { result } : undefined
@@ -148,7 +148,7 @@ function warn(text: string): void {
   else globalThis.process.emitWarning(`lead: ${text}`)
 }
 
-/** Skips holders that the reader is too late for. */
+/** A slow reader skips intermediate holders. */
 function holdersOf(
   source: LeaseSource,
   name: string,
@@ -222,7 +222,7 @@ function isEndOf({ signal }: Lease, error: unknown): boolean {
   return error === signal.reason || (error as Error | undefined)?.name === 'AbortError'
 }
 
-/** `noVoters`: hears of each refusal for lack of voters, unless the options have `onNoVoters`. Without both, the call fails. */
+/** `noVoters` is the fallback for the option `onNoVoters`. With neither, the call fails if the cluster has no voters. */
 function acquireLease<V>(
   source: LeaseSource,
   codec: Codec<V>,

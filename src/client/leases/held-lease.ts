@@ -1,4 +1,4 @@
-/** A lease that a caller of this process holds, or has held, and its end. */
+/** A lease that was granted to a caller in this process. It tracks the deadline, saves state, and signals the end. */
 
 import { STATE_BYTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
@@ -13,7 +13,6 @@ import type { LeaseSource } from './lease-source.ts'
 export class HeldLease<V> implements Lease<V> {
   readonly name: string
   readonly token: number
-  /** The holder has given it back. */
   isReleased = false
   readonly #clock: Clock
   readonly #timers: Timers
@@ -52,7 +51,7 @@ export class HeldLease<V> implements Lease<V> {
     return this.leftMs > 0
   }
 
-  /** Whether nobody else can have had the lease until now, although its work may have been told to stop. */
+  /** Whether the lease has been exclusive up to now, even if its work has been told to stop. */
   get isKept(): boolean {
     return !this.#hasResigned && this.#untilDeadlineMs() > 0
   }
@@ -65,7 +64,7 @@ export class HeldLease<V> implements Lease<V> {
     return 0
   }
 
-  /** The monotonic clock may stand still while the machine sleeps. */
+  /** The monotonic clock may stop while the machine is suspended. */
   #untilDeadlineMs(): number {
     return Math.min(this.#deadlineMs - this.#clock.monoMs(), this.#deadlineWallMs - this.#clock.wallMs())
   }
@@ -126,7 +125,7 @@ export class HeldLease<V> implements Lease<V> {
     this.#abort(error)
   }
 
-  /** The work may go on: nobody else gets the lease before its time is over. */
+  /** Lets the lease expire instead of releasing it, because the work may still be running. */
   abandon(): void {
     if (this.#hasResigned) return
     this.#hasResigned = true
@@ -143,7 +142,7 @@ export class HeldLease<V> implements Lease<V> {
     else if (event.kind === 'lost') this.#end(this.#lost(false))
     else if (event.kind === 'saved') {
       const [saved] = this.#saving
-      // It may belong to an earlier value, for which the caller does not wait any more.
+      // The event may confirm an earlier value, for which the caller is no longer waiting.
       if (saved === undefined || (event.value !== undefined && !isSame(event.value, saved.value))) return
       this.#saving.shift()
       this.#state = saved.value
@@ -158,7 +157,7 @@ export class HeldLease<V> implements Lease<V> {
     this.#deadlineWallMs = this.#clock.wallMs() + deadlineMs - this.#clock.monoMs()
   }
 
-  /** No news may come from a node that has stopped. */
+  /** A local timer is needed, since a node that has stopped sends no event. */
   #watchDeadline(): void {
     this.#cancelTimer = this.#timers.after(Math.max(1, this.#deadlineMs - this.#clock.monoMs()), () => {
       if (this.isHeld) this.#watchDeadline()
@@ -167,7 +166,7 @@ export class HeldLease<V> implements Lease<V> {
 
   #end(error: HearsayError): void {
     this.interrupt(error)
-    // Also when its time is over: the node may still renew the lease for a process that was paused.
+    // Resign even after the deadline: the node may have kept renewing the lease while this process was paused.
     this.#resign()
   }
 

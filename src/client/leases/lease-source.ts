@@ -6,9 +6,9 @@ import type { LeaseHandle, LeaseListener } from '../../core/protocol/step.ts'
 export interface LeaseSource {
   readonly clock: Clock
   readonly timers: Timers
-  /** Deadlines in events are times of `clock`. Never tells anything before it returns. */
+  /** Deadlines in events refer to `clock`. The listener is never called synchronously. */
   compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle
-  /** Resolves when the cluster has voters, and lets it name its own if it has none. `name`: the lease that needs them. */
+  /** Resolves when the cluster has voters, selecting automatic ones if necessary. `name` is the lease that needs them. */
   requestVoters(name: string): Promise<unknown>
   /** Tells which node holds the lease. */
   watch(name: string, tell: LeaseListener): LeaseHandle

@@ -1,6 +1,6 @@
 /**
- * Leader election and locks. A majority of the cluster's voters grants a lease to one holder at a time, with a token
- * that rises with each grant. `docs/leader-election.md` tells how to use it.
+ * Leader election and locks. A quorum of the voters grants a lease to one holder at a time, with a fencing token that
+ * increases with each grant. See `docs/leader-election.md`.
  */
 
 /// <reference lib="esnext.disposable" preserve="true" />
@@ -17,7 +17,7 @@ export interface LeaseOptions extends CallOptions {
   readonly leaseMs?: number | undefined
   /**
    * Called once if the cluster has no voters; the call then waits for them. Without it, `acquire` fails with
-   * `ERR_NO_VOTERS`, and `lead` lets the cluster name its own voters.
+   * `ERR_NO_VOTERS`, and `lead` makes the cluster select automatic voters.
    */
   readonly onNoVoters?: ((error: HearsayError) => void) | undefined
 }
@@ -27,8 +27,8 @@ export interface Lease<V = unknown> extends AsyncDisposable {
   readonly name: string
   /**
    * The fencing token: greater than that of every earlier holder. Pass it to each system that the holder writes to, and
-   * let that system refuse lower ones. Only that keeps out a holder that was paused and does not know yet that its time
-   * is over.
+   * have that system reject lower ones. Nothing else stops a holder that was paused and has not noticed that its lease
+   * expired.
    */
   readonly token: number
   /** Whether the lease is held at this moment. */
@@ -42,22 +42,20 @@ export interface Lease<V = unknown> extends AsyncDisposable {
    * and then stops them.
    */
   readonly ended: Promise<void>
-  /** The value that the last holder has saved, or this one since; `undefined` if none has. */
+  /** The value that this holder or an earlier one saved last; `undefined` if there is none. */
   readonly state: V | undefined
   /**
-   * Leaves up to 4 KiB for the next holder. Resolves when a majority of the voters has it on disk. `ERR_LEASE_LOST`:
-   * the lease ended before; with `maybeApplied` the next holder may find the value all the same.
+   * Saves up to 4 KiB for the next holder. Resolves when a quorum of the voters has it on disk. `ERR_LEASE_LOST`: the
+   * lease ended first; with `maybeApplied`, the next holder may still find the value.
    */
   save(value: V): Promise<void>
-  /**
-   * Gives the lease back, so that the next candidate has it at once. Stop the work first. A second call has no effect.
-   */
+  /** Releases the lease, so that the next candidate gets it immediately. Stop the work first. A second call has no effect. */
   release(): Promise<void>
 }
 
 /** The holder of a lease, as the voters know it. */
 export interface LeaseHolder {
-  /** The node that competes for the holder; `undefined` if nobody holds the lease. */
+  /** The node through which the holder acquired the lease; `undefined` if nobody holds it. */
   readonly node: string | undefined
   readonly token: number | undefined
 }
@@ -80,8 +78,8 @@ export interface Elections<V = unknown> {
    */
   lead<T>(name: string, work: (lease: Lease<V>) => T | Promise<T>, options?: LeaseOptions): Promise<T>
   /**
-   * Tells who holds the lease, now and after each change, about a second late. This is for people and dashboards: to
-   * decide anything by it would be wrong, since the lease may have another holder already.
+   * Reports who holds the lease, now and after each change, with a delay of about a second. Use it only for display,
+   * since the lease may already have another holder.
    */
   watchLease(name: string, options?: { readonly signal?: AbortSignal | undefined }): AsyncIterable<LeaseHolder>
 }

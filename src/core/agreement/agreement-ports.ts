@@ -1,4 +1,4 @@
-/** The access of coordinators and voters to their node. */
+/** What coordinators and voters need from their node. */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { PeerFacts } from '../election/base/election-ports.ts'
@@ -22,7 +22,7 @@ export interface AgreementPorts extends PeerFacts {
   refusalOf(key: string, now: Now): Refusal | undefined
   /** The longest round trip to a peer, ms. */
   roundTripMs(): number
-  /** The message leaves at the end of the turn, behind the writes of this node. */
+  /** The message is sent at the end of the turn, after this node's writes. */
   send(to: string, message: AgreementMessage): void
   nextAttempt(): number
 }

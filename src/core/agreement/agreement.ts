@@ -1,7 +1,7 @@
 /**
- * Agreed calls: reads and conditional writes that hold in the whole cluster. This part hands out their calls and messages.
- * It collects the messages of a turn of the event loop, and sends each peer one frame behind the writes of that turn. `README.md` in this
- * folder has the rules.
+ * The entry point for agreed calls, which are linearizable reads and writes of one key. It dispatches calls and
+ * messages to the coordinators and to this node's voter. Outgoing messages are batched per peer, and sent after the
+ * writes of the same turn. `README.md` explains the protocol.
  */
 
 import { FirstVoters } from '../election/changes/first-voters.ts'
@@ -15,9 +15,9 @@ import type { GrantedRanges } from './granted-ranges.ts'
 import type { Call } from './key-calls.ts'
 import { RangeVoter } from './range-voter.ts'
 
-/** Calls that wait for one key. */
+/** The most calls that may wait for one key. */
 const CALLS_MAX = 1_000
-/** A tick is too coarse for a coordinator that is due sooner, ms. */
+/** A coordinator that is due within this time gets a timer, because ticks are too coarse. */
 const SOON_MS = 50
 const OVERLOADED: Refusal = {
   code: 'ERR_OVERLOADED',
@@ -28,7 +28,7 @@ const STOPPING: Refusal = { code: 'ERR_NOT_READY', reason: 'this node is shuttin
 export interface AgreementParts extends Omit<AgreementPorts, 'send' | 'nextAttempt'> {
   readonly ranges: GrantedRanges
   stableTime(): number | undefined
-  /** Gives the log all writes and the clock of this node, and the peers its writes. */
+  /** Appends this node's pending writes and its clock to the log, and pushes the writes to the peers. */
   publish(): void
 }
 
@@ -38,12 +38,12 @@ export class Agreement {
   readonly #ports: AgreementPorts
   readonly #voter: RangeVoter
   readonly #coordinators = new Map<string, Coordinator>()
-  /** Those that have news, or are due soon. */
+  /** The coordinators that have a new call or answer, or are due soon. */
   readonly #active = new Set<Coordinator>()
   /** By receiver, which may be this node. */
   readonly #outbox = new Map<string, AgreementMessage[]>()
   #attempt: number
-  /** The time of the next `wake` that the host owes, monotonic ms. */
+  /** When the next requested `wake` is due, monotonic ms. */
   #wakeMs = Number.POSITIVE_INFINITY
   /** Whether the host must step `turn` at the end of this turn of the event loop. */
   needsTurn = false
@@ -88,7 +88,10 @@ export class Agreement {
     for (const message of messages) this.#handle(from, message, now)
   }
 
-  /** This node stops. With `mayFinish`, calls that have written go on, since their callers could not repeat them elsewhere. */
+  /**
+   * Rejects the waiting calls at shutdown. With `mayFinish`, calls that have written continue, since a retry would be
+   * unsafe.
+   */
   stop(mayFinish: boolean): void {
     this.firstVoters.stop()
     for (const { calls } of this.#coordinators.values()) {
@@ -97,7 +100,7 @@ export class Agreement {
     }
   }
 
-  /** Follows each step of the replica. Calls and answers of one turn of the event loop go on together, at its end. */
+  /** Runs after each step of the replica. The calls and answers of one turn are processed together at its end. */
   settle(input: Input, now: Now): void {
     if (input.kind === 'tick') this.firstVoters.tick(now)
     const hasWork = this.#coordinators.size > 0 || this.#outbox.size > 0 || this.#voter.isWaiting
@@ -186,7 +189,7 @@ export class Agreement {
     for (const coordinator of this.#coordinators.values()) {
       this.#active.add(coordinator)
       const { calls } = coordinator
-      // A call that has written stays, since its caller could not repeat it elsewhere.
+      // A call that has written cannot safely be retried on another node.
       const isMovable = (call: Call): boolean => call.canMove === true && !calls.hasWritten(call)
       const mustMove = (call: Call): boolean =>
         lacksQuorum && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && isMovable(call)

@@ -1,6 +1,7 @@
 /**
- * Leads the agreed calls of one key through attempts: it asks the voters for a range, runs the calls when it has all that
- * a majority has, and lets the voters confirm the last write. All calls that waited before an attempt share it.
+ * Runs the agreed calls of one key. In each attempt it requests a timestamp range, waits until it has the writes that a
+ * quorum reports, executes the calls, and has the voters confirm the last write. All calls that were waiting when an
+ * attempt began share that attempt.
  */
 
 import { invariant } from '../errors.ts'
@@ -11,9 +12,9 @@ import type { AgreementPorts } from './agreement-ports.ts'
 import { RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 import { type Call, KeyCalls } from './key-calls.ts'
 
-/** Reads ask so often without a range, so that they seldom disturb writers. */
+/** How often a read is tried without a range, which would block writers. */
 const FAST_READS_MAX = 3
-/** After an obstacle, a coordinator waits two round trips and this long for further answers and for pushes, ms. */
+/** After a denial or a missing write, further answers and pushes are awaited for this time plus two round trips. */
 const GRACE_MS = 10
 /** That wait doubles at most this often. */
 const DOUBLINGS_MAX = 8
@@ -24,9 +25,9 @@ const NO_ANSWERS = { answers: new Map() }
 interface Asking {
   readonly kind: 'asking'
   readonly attempt: number
-  /** `undefined`: without a range. */
+  /** The start of the requested range, HLC; `undefined` for a read without a range. */
   readonly begin: number | undefined
-  /** The rule `waited`: a later call may follow a write that the answers do not show. */
+  /** The rule `waited`: a call that arrives later may have to see a write that these answers do not include. */
   readonly calls: readonly Call[]
   readonly sinceMs: number
   readonly answers: Map<string, Grant | Denial>
@@ -35,15 +36,15 @@ interface Asking {
 interface Confirming {
   readonly kind: 'confirming'
   readonly attempt: number
-  /** A grant counts as a confirmation if it has named the entry. */
+  /** A grant that already reported the entry serves as a confirmation. */
   readonly answers: Map<string, Confirmed | Grant>
 }
 
 /** The answers to an attempt so far. */
 interface Tally {
-  /** Voter → its grant, whose write this node has. */
+  /** By voter: the grants that report a write which this node has. */
   readonly covered: ReadonlyMap<string, Grant>
-  /** Voter → its grant, which names a write that this node lacks. */
+  /** By voter: the grants that report a write which this node lacks. */
   readonly lacking: ReadonlyMap<string, Grant>
   /** A grant under an outdated incarnation counts as a denial. */
   readonly denials: number
@@ -52,19 +53,19 @@ interface Tally {
 }
 
 /**
- * `granted`: the calls can run. `denied`: no majority is possible any more. `obstructed`: it still is, but a voter has
+ * `granted`: the calls can run. `denied`: no quorum is possible any more. `obstructed`: it still is, but a voter has
  * denied the range, or this node lacks a write. `pending`: answers are under way, and nothing has gone wrong.
  */
 type Verdict = 'granted' | 'timedOut' | 'denied' | 'obstructed' | 'pending'
 
 export class Coordinator {
   readonly calls: KeyCalls
-  /** The present phase ends then, monotonic ms. */
+  /** When the current phase times out, monotonic ms. */
   dueMs = 0
   readonly key: string
   readonly #ports: AgreementPorts
   #phase: Asking | Confirming | { readonly kind: 'pausing' } = { kind: 'pausing' }
-  /** That of the voters whom the latest attempt has asked. */
+  /** The epoch of the voters that the latest attempt asked. */
   #epoch = 0
   /** Attempts without a range since the last result. */
   #fastReads = 0
@@ -77,7 +78,7 @@ export class Coordinator {
     this.calls = new KeyCalls(key, ports)
   }
 
-  /** Whether no call waits, and no voter waits for a word of this coordinator. */
+  /** Whether no call is waiting, and no requested range remains to be released. */
   get isIdle(): boolean {
     return this.calls.waiting.size === 0 && this.#phase.kind !== 'asking'
   }
@@ -89,7 +90,7 @@ export class Coordinator {
     else if (phase.kind === 'asking' && answer.kind !== 'confirmed') phase.answers.set(from, answer)
   }
 
-  /** Goes on as far as the answers, the entries of this node and the time allow. */
+  /** Makes as much progress as the answers and the local entries allow, and handles timeouts. */
   advance(now: Now): void {
     this.calls.failEarly(now)
     if (this.#epoch !== this.#ports.election.seats.epoch) this.#restartForNewVoters()
@@ -98,7 +99,7 @@ export class Coordinator {
     if (this.#phase.kind === 'pausing' && now.monoMs >= this.dueMs && !this.isIdle) this.#ask(now)
   }
 
-  /** The present voters have not been asked, so their answers would never arrive. */
+  /** The current voters have not been asked, so their answers would never arrive. */
   #restartForNewVoters(): void {
     this.#epoch = this.#ports.election.seats.epoch
     if (this.#phase.kind === 'asking') this.#release(this.#phase)
@@ -164,7 +165,7 @@ export class Coordinator {
 
   #canRunCalls({ lacking }: Tally): boolean {
     const { run, state } = this.#ports.node
-    // The rule `collected` holds for every voter that has answered, also beyond a majority.
+    // The rule `collected` applies to every voter that has answered, even if there is a quorum without it.
     const showsDeletedValue = [...lacking.values()].some(({ held }) => held === undefined)
     return run.isActive && !state.store.isApplying && !showsDeletedValue
   }
@@ -204,7 +205,7 @@ export class Coordinator {
     else this.#confirm(phase, now)
   }
 
-  /** The results of the calls rest on the present entry. Unless the voters agree on it, they must confirm it first. */
+  /** The results depend on the existing entry. Unless a quorum already agrees on it, it must be confirmed or written back. */
   #decideWithoutWrite(phase: Asking, { covered, awaited }: Tally, now: Now): void {
     const { node, election } = this.#ports
     const { state } = node
@@ -253,7 +254,7 @@ export class Coordinator {
     else this.#retry(phase, now)
   }
 
-  /** Asks the voters to confirm the present entry. `agreeing`: those whose grants have confirmed it already. */
+  /** Asks the voters to confirm the current entry. `agreeing`: those whose grants have confirmed it already. */
   #confirm({ attempt, begin }: Asking, now: Now, agreeing: Iterable<readonly [string, Grant]> = []): void {
     const { key } = this
     const held = this.#ports.node.state.store.held(key)
@@ -268,7 +269,7 @@ export class Coordinator {
     const { election } = this.#ports
     const { length } = [...phase.answers].filter(([voter, { incarnation }]) => election.isCurrent(voter, incarnation))
     if (length >= election.quorumSize) this.#commit()
-    // The next attempt finds out whether the write still stands.
+    // The next attempt finds out whether the write has been replaced.
     else if (now.monoMs >= this.dueMs || length + this.#awaited(phase) < election.quorumSize) this.#pause(0)
   }
 
@@ -279,7 +280,7 @@ export class Coordinator {
     this.#pause(0)
   }
 
-  /** Gives the range back. A random pause lets one of several rivals come first. */
+  /** Releases the range, and backs off for a random time so that one of several competing coordinators can win. */
   #retry(phase: Asking, { monoMs }: Now): void {
     this.#release(phase)
     const waitsMs = [...phase.answers.values()].map((answer) => (answer.kind === 'denial' ? answer.waitMs : 0))
@@ -296,7 +297,7 @@ export class Coordinator {
     this.dueMs = untilMs
   }
 
-  /** The number of voters that have not answered, and can. */
+  /** The number of reachable voters that have not answered yet. */
   #awaited({ answers }: { readonly answers: ReadonlyMap<string, unknown> }): number {
     const { node, election } = this.#ports
     const canAnswer = (voter: string): boolean => voter === node.options.name || node.linked.has(voter)

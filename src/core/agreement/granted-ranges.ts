@@ -1,7 +1,7 @@
 /**
- * The ranges that a voter has granted: the latest one of each key, in memory only. Invariant: a new range of a key begins
- * behind all that the voter's seat has ever granted for that key. For ranges that the voter has forgotten, or has never
- * known, two times stand in: the floor and the doubt.
+ * The timestamp ranges that a voter has granted: the latest one of each key, in memory only. Invariant: a new range
+ * begins after every range that the seat has ever granted for that key. Ranges that the voter has forgotten or never
+ * knew are summarized by two upper bounds that apply to all keys.
  */
 
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
@@ -10,7 +10,10 @@ export const RANGE_MS = 1_000
 /** The length of a range, HLC. */
 export const RANGE_LENGTH: number = RANGE_MS * HLC_PER_MS
 
-/** The end of a range, or the floor. The other times are monotonic ms: its first denial, and when a running clock passes it. */
+/**
+ * What caused a denial: the end of a range or the floor, HLC. `sinceMs` is the time of the first such denial, and
+ * `untilMs` is when a normally running clock will pass `end`, both monotonic.
+ */
 interface Obstacle {
   readonly end: number
   readonly sinceMs: number
@@ -21,7 +24,7 @@ interface TimestampRange {
   readonly attempt: number
   readonly begin: number
   end: number
-  /** Its coordinator has said that it writes no more. */
+  /** Whether its coordinator has declared that it will make no further write in it. */
   isFinished: boolean
   /** The latest end of an earlier range that was not finished. */
   readonly openUntil: number
@@ -29,23 +32,23 @@ interface TimestampRange {
 }
 
 export class GrantedRanges {
-  /** No range ends later, HLC. */
+  /** An upper bound on the ends of all ranges, HLC. */
   latestEnd = 0
-  /** No forgotten range ends later. The rule `floor`. */
+  /** The rule `floor`: an upper bound on the ends of forgotten ranges. */
   #floor = 0
-  /** No forgotten range that was not finished ends later. The rule `doubt`. */
+  /** The rule `forgotten`: an upper bound on the ends of forgotten ranges that were still open. */
   #forgottenOpenUntil = 0
   #floorObstacle: Obstacle | undefined
   #latest = new Map<string, TimestampRange>()
   #former = new Map<string, TimestampRange>()
   readonly #generationMax: number
 
-  /** The voter remembers the ranges of at least so many keys. */
+  /** Ranges are kept in two generations of `generationMax` keys. When the newer one is full, the older one is forgotten. */
   constructor(generationMax: number) {
     this.#generationMax = generationMax
   }
 
-  /** The greatest end of any range, HLC. Unlike `latestEnd` it is lowered by finished ranges, and visits all of them. */
+  /** The greatest end of any range, HLC. Unlike `latestEnd`, it reflects ranges that finished early, and takes linear time. */
   exactEnd(): number {
     let greatest = this.#floor
     for (const generation of [this.#former, this.#latest])
@@ -53,12 +56,12 @@ export class GrantedRanges {
     return greatest
   }
 
-  /** Unknown ranges of any key may end up to this time. */
+  /** Assumes that every key may have an unknown open range up to this time. */
   assume(end: number): void {
     this.#forgetAll(Math.max(end, this.exactEnd()))
   }
 
-  /** Only a clock far ahead has granted ranges behind this time, and no majority of right clocks has followed it. */
+  /** Caps all ranges at `end`. Later ones stem from a clock far ahead, and cannot have been granted by a quorum. */
   limit(end: number): void {
     if (this.latestEnd > end) this.#forgetAll(end)
   }
@@ -86,7 +89,7 @@ export class GrantedRanges {
     return obstacle
   }
 
-  /** The coordinator writes nothing in its range behind this time. */
+  /** Shortens the attempt's range to end at `time`, after which its coordinator writes nothing. */
   finish(key: string, attempt: number, time: number): void {
     const range = this.#find(key)
     if (range?.attempt !== attempt) return
@@ -100,7 +103,7 @@ export class GrantedRanges {
     return range?.attempt === attempt || time > (range?.begin ?? this.#floor)
   }
 
-  /** Up to this time, ranges that are not finished may bring writes of the key. */
+  /** The latest timestamp that a write from an open range of the key could have. */
   openUntil(key: string): number {
     const range = this.#find(key)
     if (range === undefined) return this.#forgottenOpenUntil
@@ -111,7 +114,7 @@ export class GrantedRanges {
     return this.#latest.get(key) ?? this.#former.get(key)
   }
 
-  /** `time`: where the newest range begins, HLC. Of the former generation, only open ranges of the last second stay. */
+  /** Forgets the older generation, except for ranges that are still running at `time`, HLC. */
   #forgetFormer(time: number): void {
     for (const [key, range] of this.#former) {
       const { end, isFinished } = range

@@ -1,6 +1,6 @@
 /**
- * The agreed calls that wait for one key at this node, and their results. Invariant: a result reaches its caller only
- * through `commit`, when a majority of the voters has the entry that the result rests on.
+ * The agreed calls that are waiting for one key on this node, and their tentative results. Invariant: a result reaches
+ * its caller only through `commit`, once a quorum has the entry on which it depends.
  */
 
 import type { Refusal } from '../errors.ts'
@@ -33,7 +33,7 @@ export class KeyCalls {
   readonly #key: string
   readonly #ports: AgreementPorts
   readonly #results = new Map<Call, Result>()
-  /** The last write for these results. No majority has confirmed it yet. */
+  /** The last write for these results. No quorum has confirmed it yet. */
   #written: Entry | undefined
 
   constructor(key: string, ports: AgreementPorts) {
@@ -54,7 +54,7 @@ export class KeyCalls {
     }
   }
 
-  /** Gives these calls their results, in order, and makes their writes, as far as the range reaches. */
+  /** Executes the calls in order, and stops at the first write whose timestamp would be after `end`. */
   run(calls: readonly Call[], end: number, now: Now): void {
     const { writes } = this.#ports
     if (this.#written === undefined || !isSameEntry(this.#written, this.#held)) this.#dropResults()
@@ -73,8 +73,8 @@ export class KeyCalls {
   }
 
   /**
-   * Writes the present entry again, so that it beats every late write of an earlier range. An expired value becomes a
-   * tombstone, or a slower clock could bring it back. Returns false if the range is over.
+   * Writes the current entry back, so that it overrides every late write from an earlier range. An expired value
+   * becomes a tombstone, since a slower clock could otherwise revive it. Returns false if the range has ended.
    */
   rewrite(end: number, now: Now): boolean {
     const [key, former] = [this.#key, this.#visible(now)]
@@ -115,7 +115,7 @@ export class KeyCalls {
       if (this.waiting.delete(call)) this.#ports.node.effects.refuse(call.op, code, reason, this.hasWritten(call))
   }
 
-  /** A later write may not have seen the unconfirmed ones, so no node can tell whether they count. */
+  /** The write that replaced the unconfirmed ones may or may not have seen them, so their outcome is unknown. */
   #dropResults(): void {
     const writers = [...this.#results.keys()].filter((call) => this.hasWritten(call))
     this.refuse(writers, REPLACED)

@@ -1,6 +1,6 @@
 /**
- * A voter of agreed calls: it grants ranges, and confirms writes. Invariant: an answer leaves only when the disk has the
- * entry that it names, and a clock from which a later start can tell the end of its range.
+ * A voter's part in agreed calls: it grants timestamp ranges and confirms writes. Invariant: before an answer is sent,
+ * the disk has the entry that it reports, and a clock value that bounds the end of its range after a restart.
  */
 
 import { type Version, valueVersionOf } from '../model/entry.ts'
@@ -10,11 +10,11 @@ import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 import { type GrantedRanges, RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 
-/** Ranges end at most so far behind the clock on their voter's disk, HLC. The rule `clock`. */
+/** The rule `clock`: how far the end of a granted range may be ahead of the clock in the voter's log, HLC. */
 export const RANGE_UNLOGGED_MAX: number = CLOCK_UNLOGGED_MAX + RANGE_LENGTH
-/** A coordinator asks a node that does not vote again within this time, ms. */
+/** The retry delay that a node suggests while it cannot vote. */
 const NOT_VOTING_MS = 20
-/** Questions that wait for a write, and answers that wait for the disk. Beyond that, coordinators get no answer. */
+/** The limit on requests that wait for a write, and on answers that wait for the disk. Further ones are dropped. */
 const WAITING_MAX = 20_000
 
 interface Answer {
@@ -26,11 +26,11 @@ export class RangeVoter {
   readonly #ports: AgreementPorts
   readonly #ranges: GrantedRanges
   readonly #stableTime: () => number | undefined
-  /** Questions whose write has not arrived. */
+  /** Requests to confirm a write that has not arrived yet. */
   #awaitingWrites: { readonly from: string; readonly confirm: Confirm; readonly sinceMs: number }[] = []
   /** Answers of this turn that wait for the disk. */
   #unlogged: Answer[] = []
-  /** Those of earlier turns, with the index of the log record that they wait for. */
+  /** Answers of earlier turns, with the index of the log record that must become durable. */
   readonly #unsynced: (Answer & { readonly index: number })[] = []
 
   constructor(ports: AgreementPorts, ranges: GrantedRanges, stableTime: () => number | undefined) {
@@ -43,12 +43,12 @@ export class RangeVoter {
     return this.needsTurn || this.#unsynced.length > 0
   }
 
-  /** Whether `look` or `logged` may have work. */
+  /** Whether `retryConfirmations` or `logged` may have work. */
   get needsTurn(): boolean {
     return this.#awaitingWrites.length > 0 || this.awaitsLog
   }
 
-  /** Whether `logged` has answers to take. */
+  /** Whether answers are waiting for a call of `logged`. */
   get awaitsLog(): boolean {
     return this.#unlogged.length > 0
   }
@@ -65,19 +65,19 @@ export class RangeVoter {
     if (this.#ranges.latestEnd > limit + RANGE_UNLOGGED_MAX) this.#ranges.limit(this.#latestPlausibleEnd(now))
     const held = store.held(key)
     const openUntil = this.#ranges.openUntil(key)
-    // A late write beats a touch of an older value, whatever the time of that touch.
+    // A late write overrides a touch of an older value, so compare with the value's version, not the touch's.
     const isOpen = openUntil > (held ? valueVersionOf(held).time : 0) && openUntil > (this.#stableTime() ?? 0)
     if (begin === undefined || this.#ranges.grant(key, attempt, begin)) {
       this.#answer(from, { kind: 'grant', key, attempt, incarnation, held, floor, isOpen }, held, begin)
       return
     }
     const { end, sinceMs, untilMs } = this.#ranges.obstacle(key, clock.now(now.wallMs), now.monoMs)
-    // A hybrid clock that has followed a faster one stands still.
+    // A hybrid clock that has followed a faster one stalls until real time catches up, so advance it explicitly.
     if (now.monoMs >= untilMs) clock.observe(end, now.wallMs)
     this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: Math.floor(now.monoMs - sinceMs) })
   }
 
-  /** The latest end of a range that the machine clocks of a majority allow. A voter without a link may have any clock. */
+  /** The latest end of a range that the wall clocks of a quorum would allow. An unreachable voter may have any clock. */
   #latestPlausibleEnd(now: Now): number {
     const { node, election } = this.#ports
     const wallsMs = election.seats.holders.map(({ node: voter }) => {
@@ -102,7 +102,6 @@ export class RangeVoter {
     this.#answer(from, { kind: 'confirmed', key, attempt, incarnation }, version)
   }
 
-  /** Writes of other nodes may have arrived. */
   retryConfirmations(now: Now): void {
     for (const { from, confirm, sinceMs } of this.#awaitingWrites.splice(0)) this.confirm(from, confirm, now, sinceMs)
   }
@@ -116,7 +115,7 @@ export class RangeVoter {
         antiEntropy.pullFrom(from, now, () => !node.state.coverage.versionVector.covers(version))
   }
 
-  /** The log has all that the answers of this turn name. They leave when the disk has it too. */
+  /** Called once the entries and the clock for this turn's answers have been appended. The answers now wait for the sync. */
   logged(): void {
     const { pendingRecords, effects } = this.#ports.node
     for (const answer of this.#unlogged.slice(0, WAITING_MAX - this.#unsynced.length))
@@ -126,7 +125,7 @@ export class RangeVoter {
     else effects.add({ kind: 'sync' })
   }
 
-  /** The disk holds the log up to this index. */
+  /** Sends the answers whose log records are durable. */
   durable(index: number): void {
     const count = this.#unsynced.findLastIndex((answer) => answer.index <= index) + 1
     for (const { to, message } of this.#unsynced.splice(0, count)) this.#ports.send(to, message)
@@ -137,7 +136,7 @@ export class RangeVoter {
     const { pendingRecords, run, options, membership } = this.#ports.node
     const durable = pendingRecords.coverage.versionVector
     const hasClock = durable.get(run.origin) >= begin - CLOCK_UNLOGGED_MAX
-    // A voter that finds no member in its log knows that only its own process had ranges.
+    // The requester must be in the log: after a restart, a voter without logged members assumes that no range is open.
     const hasMember = to === options.name || durable.has(membership.members.get(to)?.heartbeat.origin ?? '')
     const hasWrite = write === undefined || durable.covers(write)
     if (hasClock && hasMember && hasWrite) this.#ports.send(to, message)

@@ -1,6 +1,6 @@
 /**
- * Leases that a majority of named voters grants, and this node's part in them: the calls that ask the voters, its own seat
- * if it has one, and the list of voters. `README.md` in this folder has the rules.
+ * The entry point for leases and voters. It owns this node's view of the voter list, and dispatches inputs and messages
+ * to the node's own seat and to its calls, such as candidates and reconfigurations. `README.md` explains the protocol.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -40,11 +40,11 @@ import { OwnSeat } from './recovery/own-seat.ts'
 import { Quorum } from './status/quorum.ts'
 import { Standings } from './status/standings.ts'
 
-/** A jump of the wall clock by this much ends all leases of this node, ms: the machine may have slept. */
+/** If the wall clock jumps ahead by more than this, the machine may have been suspended, and the node gives up its leases. */
 const CLOCK_JUMP_MS = 1_000
 /** Time to learn the voters before `compete` fails with `ERR_NO_VOTERS`, ms. */
 const VOTERS_DISCOVERY_MS = 2_000
-/** Calls that this node makes itself count from here. Neither the numbers of operations nor those of candidates come near. */
+/** The ids of internal calls start here, to avoid collisions with the ids that the host assigns. */
 const FIRST_OWN_CALL: number = 2 ** 50
 const NO_VOTERS: Refusal = {
   code: 'ERR_NO_VOTERS',
@@ -60,7 +60,7 @@ type LeaseRequest = Extract<LeaseInput, { readonly kind: 'compete' | 'watchLease
 type VoterCommand = Extract<OperatorCommand, { readonly kind: 'nameVoters' | 'autoVoters' | 'replaceVoter' }>
 type CommandEnd = (refusal: Refusal | undefined) => void
 
-/** The other parts of the replica, as far as leases need them. */
+/** What the election needs from the other parts of the replica. */
 interface ElectionParts extends PeerFacts, Pick<ReconfigurationPorts, 'roundTripMs'> {
   readonly ranges: SeatRanges
 }
@@ -75,18 +75,18 @@ export class Election {
   readonly #standings: Standings
   readonly #autopilot: Autopilot
   readonly #commands: VoterCommands
-  /** By the number of the call, which is the `candidate` in its messages. */
+  /** By call id, which messages carry in the field `candidate`. */
   readonly #calls = new Map<number, VoterCall>()
-  /** Calls that began before this node has heard of any voters. */
+  /** Calls that began before this node knew of any voters. */
   readonly #awaitingVoters = new Map<number, { readonly request: LeaseRequest; readonly untilMs: number }>()
-  /** Commands that this node has given itself → who hears of their end. */
+  /** The completion callbacks of commands that the replica issued itself, by id. */
   readonly #ownCommands = new Map<number, CommandEnd>()
   #ownCall = FIRST_OWN_CALL
-  /** Reconfigurations that this node has brought to an end. */
+  /** The number of reconfigurations that this node has completed. */
   #voterChanges = 0
-  /** The wall clock minus the monotonic clock at the latest look, ms. */
+  /** The wall clock minus the monotonic clock at the last check. */
   #offsetMs: number | undefined
-  /** Damage of the log that it does not name yet. */
+  /** Identifies a corruption of the log that has yet to be recorded in it. */
   #newDamage: number | undefined
   /** A call has failed for lack of voters. */
   #hasLackedVoters = false
@@ -148,7 +148,7 @@ export class Election {
     return this.#voters.state !== 'none'
   }
 
-  /** The disk is that of a restored backup of a cluster with voters. */
+  /** Whether the data was restored from a backup of a cluster that had voters. */
   get isRestored(): boolean {
     return this.#voters.ofBackup !== undefined
   }
@@ -164,7 +164,7 @@ export class Election {
     return this.#voters.quorumSize
   }
 
-  /** Whether this node names the voters just now. */
+  /** Whether this node is bootstrapping a voter list. */
   get isNaming(): boolean {
     return this.#commands.isNaming
   }
@@ -178,7 +178,7 @@ export class Election {
     return this.hasVoters ? this.#quorum(now).report : undefined
   }
 
-  /** Why a call has found no majority in time. */
+  /** The error message for a call that did not reach a quorum in time. */
   timeoutReason(now: Now): string {
     return this.#quorum(now).timeoutReason
   }
@@ -189,7 +189,7 @@ export class Election {
     return voter?.isVoting === true && !voter.isSilent(nowMs) ? voter.incarnation : undefined
   }
 
-  /** Whether this node may grant ranges of agreed calls. The rule `freeze`. */
+  /** The rule `freeze`: whether this node may grant timestamp ranges for agreed calls. */
   get mayGrant(): boolean {
     return this.#ownSeat.voter?.isFrozen !== true
   }
@@ -203,7 +203,7 @@ export class Election {
     return this.#voters.isCurrent(node, incarnation)
   }
 
-  /** A peer has named these voters in a message about agreed calls. */
+  /** Merges the voter list that came with a peer's messages about agreed calls. */
   learn(seats: Seats, now: Now): void {
     this.#learn(seats, now)
     this.#finishStep(now)
@@ -214,7 +214,7 @@ export class Election {
     return [...this.#calls.values()].some(({ isHolder }) => isHolder)
   }
 
-  /** Why the voters cannot do without this node, if it has a seat. */
+  /** Why this node must not leave the cluster, if its seat prevents that. */
   refusalOfLeave(now: Now): Refusal | undefined {
     const { self, statusOf } = this.#ports
     const { names, quorumSize } = this.#voters
@@ -229,7 +229,7 @@ export class Election {
     return others.length < quorumSize ? { code: 'ERR_NOT_ALLOWED', reason } : undefined
   }
 
-  /** This node stops, leaves, or stays after all. It takes no new seat while it departs, and hands over the one it has. */
+  /** Announces or cancels a shutdown or leave. A departing node hands over its seat, and accepts no invitation. */
   depart(departure: Departure, now: Now): void {
     this.#standings.departure = departure
     this.#standings.departedMs = now.monoMs
@@ -239,7 +239,7 @@ export class Election {
     this.#finishStep(now)
   }
 
-  /** Whether this node, which departs, is still needed for a change of the voters. */
+  /** Whether this departing node is still needed for a change of the voters. */
   isHandingOver(now: Now): boolean {
     return this.#autopilot.isHandingOver(now)
   }
@@ -249,12 +249,12 @@ export class Election {
     return this.#standings.mode.isAutomatic && this.#voters.seatOf(this.#ports.self) !== undefined
   }
 
-  /** The log takes no more records. */
+  /** Called when the log has permanently stopped accepting records. */
   diskFailed(): void {
     this.#standings.hasDiskFailed = true
   }
 
-  /** Takes in a record of the log, before the start. */
+  /** Applies a log record. Called before `start`. */
   replay(change: ElectionChange): void {
     this.#voters.replay(change)
     this.#standings.mode.replay(change)
@@ -262,8 +262,9 @@ export class Election {
   }
 
   /**
-   * Before the start: the disk may lack promises of this node. It takes its seat again, as after the loss of the disk.
-   * `damage` identifies this damage, because the files of an earlier one may lie there for long.
+   * Called before `start` if the log is corrupt and may have lost promises. The node then recovers its seat as if it
+   * had lost its disk. `damage` identifies the corruption, so that leftover files of an earlier one do not trigger this
+   * again.
    */
   distrustDisk(damage: number): void {
     if (!this.#voters.distrusted(damage)) return
@@ -282,13 +283,13 @@ export class Election {
     this.#finishStep(now)
   }
 
-  /** The node stops in good order. */
+  /** Called at a clean shutdown. */
   close(): void {
     const standings = this.#standings
     this.#ownSeat.close((voter) => standings.mode.isAutomatic && standings.hasStoppedAlongside(voter))
   }
 
-  /** The changes whose replay leads to the present state. */
+  /** The changes that recreate the current state, for a checkpoint. */
   *changes(): Iterable<ElectionChange> {
     yield* this.#voters.changes()
     yield* this.#standings.mode.changes()
@@ -303,7 +304,7 @@ export class Election {
         this.#begin(input, now)
         break
       case 'abandonLease':
-        // The voters keep the lease for its candidate until its time is over.
+        // Nothing is released, so the voters keep the lease until it expires.
         this.#calls.delete(op)
         break
       case 'saveLease':
@@ -354,14 +355,14 @@ export class Election {
     this.#finishStep(now)
   }
 
-  /** As the command `nameVoters`, for a caller within the replica. */
+  /** Runs the command `nameVoters` for a caller within the replica. */
   nameVoters(nodes: readonly string[], isAgain: boolean, end: CommandEnd, now: Now): void {
     const op = ++this.#ownCall
     this.#ownCommands.set(op, end)
     this.command({ kind: 'nameVoters', op, nodes, isAgain }, now)
   }
 
-  /** The cluster names its own first voters. The `absent` ones are a minority, and need not answer. */
+  /** Bootstraps the first automatic voters. The `absent` ones are a minority, and need not answer. */
   nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
     this.#commands.nameFirstVoters(nodes, absent, now)
     this.#finishStep(now)
@@ -370,7 +371,7 @@ export class Election {
   linked(peer: string, now: Now): void {
     this.#standings.linked(peer, now)
     if (this.hasVoters) this.#node.effects.send([peer], { kind: 'election', message: this.#listMessage() })
-    // A message to this voter may have got no further than the request for a link.
+    // Messages to this peer were dropped while there was no link, so resend them.
     this.#mailbox.linked(peer, now)
     this.#ownSeat.linked(peer)
     const seat = this.#voters.seatOf(peer)
@@ -383,7 +384,7 @@ export class Election {
     this.#finishStep(now)
   }
 
-  /** Follows each step of the replica, since any of them may bring the writes that a snapshot waits for. */
+  /** Runs after each step of the replica, since any step may deliver the writes that a snapshot is waiting for. */
   settle(now: Now): void {
     const { incoming } = this.#ownSeat
     if (!incoming.awaitsWrites) return
@@ -391,14 +392,14 @@ export class Election {
     this.#finishStep(now)
   }
 
-  /** The disk holds all records up to this index. */
+  /** Called when the log is durable up to this index. */
   durable(index: number, now: Now): void {
     if (!this.#mailbox.durable(index)) return
     this.#detectClockJump(now)
     this.#finishStep(now)
   }
 
-  /** The votes of this node that still hold. */
+  /** This node's unexpired votes. */
   votes(nowMs: number): readonly LeaseVote[] {
     return this.#ownSeat.voter?.votes(nowMs, VOTES_MAX) ?? []
   }
@@ -421,13 +422,12 @@ export class Election {
     this.#finishStep(now)
   }
 
-  /** Ends a step: reads the messages of this node to itself, and tells the peers if its standing has changed. */
   #finishStep(now: Now): void {
     this.#mailbox.drain(now)
     this.#standings.broadcast(now)
   }
 
-  /** Looks at the clocks, before anything else: a message may have waited while the machine slept. */
+  /** Must run before a message is handled, since it may have been queued while the machine was suspended. */
   #detectClockJump(now: Now): void {
     const offsetMs = now.wallMs - now.monoMs
     const hasJumped = this.#offsetMs !== undefined && offsetMs - this.#offsetMs > CLOCK_JUMP_MS
@@ -436,7 +436,7 @@ export class Election {
   }
 
   #handle(from: string, message: ElectionMessage, now: Now): void {
-    // Commands that wait for the list need to know at once whether it is automatic.
+    // The mode comes first: learning the list resumes commands that depend on it.
     if (message.kind === 'standing') this.#standings.mode.learn(message.mode)
     if ('seats' in message) this.#learn(message.seats, now)
     switch (message.kind) {
@@ -476,7 +476,7 @@ export class Election {
       case 'seats':
         this.#standings.heardList(from, message.seats.epoch)
         if (message.seats.epoch === this.#voters.seats.epoch) this.#ownSeat.heard(from, now)
-        // The sender has missed a change, or asks.
+        // The sender has missed a change, or has sent an empty list to request this one.
         if (this.#voters.isAheadOf(message.seats)) this.#mailbox.send(from, this.#listMessage())
         break
       default:
@@ -498,7 +498,7 @@ export class Election {
         this.#ownSeat.sendSnapshot(from, message, now)
         break
       case 'install':
-        // The voters are frozen by now. A node that has begun to stop takes the seat, and hands it on.
+        // The voters are already frozen, so even a departing node accepts the seat, and hands it over afterwards.
         incoming.offered(from, message, now)
         break
       default:
@@ -514,13 +514,13 @@ export class Election {
     this.#autopilot.tick(now)
   }
 
-  /** A seat of a former list has nothing in common with the seat of that number in the present one. */
+  /** Ignores answers from earlier epochs, whose seat numbers refer to another list. */
   #receiveHeld(from: string, answer: Held, now: Now): void {
     if (answer.seats.epoch < this.seats.epoch) this.#mailbox.send(from, this.#listMessage())
     else this.#calls.get(answer.candidate)?.held(from, answer, now)
   }
 
-  /** The rule `rank`: a recall names no list, so it counts only for a seat that its sender has in the present one. */
+  /** The rule `rank`: a recall carries no epoch, so it is valid only if its sender has that seat in the current list. */
   #receiveRecall(from: string, recall: Recall, now: Now): void {
     if (this.#voters.seatOf(from) !== recall.seat) {
       this.#mailbox.send(from, this.#listMessage())
@@ -548,7 +548,7 @@ export class Election {
     this.#calls.set(op, new Reconfiguration(this.#ports, { ...request, op, end }, now))
   }
 
-  /** This node is the first to know of a list. */
+  /** Publishes a list that this node has bootstrapped or decided. */
   #announce(seats: Seats, isAutomatic: boolean, now: Now): void {
     this.#standings.mode.learn({ epoch: seats.epoch, number: 0, isAutomatic })
     this.#learn(seats, now)
@@ -564,7 +564,7 @@ export class Election {
     if (this.#voters.learned(seats)) this.#publishList(former, now)
   }
 
-  /** The voters have changed. The disk, the peers and the parts of this node learn of it. */
+  /** Logs the changed list, sends it to the peers, and notifies the other parts of the election. */
   #publishList(former: Seats, now: Now): void {
     const { names: voters, seats } = this.#voters
     const { effects, linked } = this.#node
@@ -596,7 +596,7 @@ export class Election {
     return { kind: 'seats', seats: this.#voters.seats }
   }
 
-  /** Ends the call or command. */
+  /** Unregisters the call or command, and answers its caller. */
   #end(op: number, refusal?: Refusal): void {
     const ownEnd = this.#ownCommands.get(op)
     this.#ownCommands.delete(op)

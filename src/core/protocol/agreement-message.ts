@@ -6,37 +6,37 @@ import type { Seats } from './election-message.ts'
 /** The answer repeats these fields. */
 interface OfAttempt {
   readonly key: string
-  /** Rises from a random number, so no answer to a former process fits. */
+  /** Counts up from a random number, so that answers to an earlier run do not match. */
   readonly attempt: number
 }
 
-/** Asks a voter for its entry of the key, and for a range. */
+/** Asks a voter for the version of its entry, and for a timestamp range. */
 export interface Ask extends OfAttempt {
   readonly kind: 'ask'
-  /** The range follows this time. `undefined`: the coordinator only reads, and needs no range. */
+  /** The range starts just after this time; `undefined` for a read without a range. */
   readonly begin: number | undefined
 }
 
-/** The disk of the voter has all that this answer tells. */
+/** Everything that a grant reports is durable on the voter. */
 export interface Grant extends OfAttempt {
   readonly kind: 'grant'
   /** The incarnation of the voter's seat. */
   readonly incarnation: number
-  /** The write of the entry that the voter holds. */
+  /** The version of the voter's entry. */
   readonly held: Version | undefined
   /** The collection floor of the voter. */
   readonly floor: number
-  /** An earlier range may still bring a newer write. */
+  /** Whether an earlier range may still produce a write that is newer than the voter's value. */
   readonly isOpen: boolean
 }
 
 export interface Denial extends OfAttempt {
   readonly kind: 'denial'
-  /** The obstacle has lasted this long, ms, so it may last as long again. */
+  /** A hint for the backoff: how long the cause of the denial has lasted so far. */
   readonly waitMs: number
 }
 
-/** The results of the coordinator rest on this write, which may be older than its range. It makes no further one. */
+/** Finishes the range, and asks the voter to confirm the write on which the results depend. It may predate the range. */
 export interface Confirm extends OfAttempt {
   readonly kind: 'confirm'
   readonly version: Version
@@ -48,7 +48,7 @@ export interface Confirmed extends OfAttempt {
   readonly incarnation: number | undefined
 }
 
-/** The range brings no write. */
+/** Finishes a range in which nothing was written. */
 interface Release extends OfAttempt {
   readonly kind: 'release'
 }
@@ -62,7 +62,7 @@ interface MembersQuery {
 export interface MembersAnswer {
   readonly kind: 'members'
   readonly attempt: number
-  /** Sorted, with the sender. */
+  /** Sorted, including the sender. */
   readonly names: readonly string[]
 }
 
@@ -71,12 +71,12 @@ export type AgreementMessage = Ask | Grant | Denial | Confirm | Confirmed | Rele
 /** The messages of one turn of the event loop for one peer. */
 export interface AgreementBody {
   readonly kind: 'agreement'
-  /** The receiver's clock follows, or it would wait for the ranges of faster clocks. */
+  /** The receiver advances its clock to this time. Otherwise it would have to wait out the ranges of faster clocks. */
   readonly clock: number
   /** The receiver learns these voters before it counts a vote. */
   readonly seats: Seats
   readonly messages: readonly AgreementMessage[]
 }
 
-/** A frame has at most so many. */
+/** The most messages in one frame. */
 export const AGREEMENT_MESSAGES_MAX = 256

@@ -5,7 +5,7 @@
 
 import type { VectorEntries } from '../model/version-vector.ts'
 
-/** The node that has a seat, under an incarnation. A later incarnation replaces an earlier one. */
+/** The node that occupies a seat. A greater incarnation replaces a lesser one. */
 export interface SeatHolder {
   readonly node: string
   /** HLC. No two holders of a seat have the same incarnation and the same name. */
@@ -14,16 +14,13 @@ export interface SeatHolder {
 
 /** One list of voters. Its size never changes, but another node may take a seat. */
 export interface Seats {
-  /**
-   * Identifies the list: the time of the command that named the voters, HLC, plus one for each reconfiguration since. A
-   * later epoch replaces an earlier one.
-   */
+  /** Identifies the list: the time of its bootstrap, HLC, plus one for each reconfiguration since. The greater epoch wins. */
   readonly epoch: number
   /** By seat. */
   readonly holders: readonly SeatHolder[]
 }
 
-/** A value that a holder leaves for the next one. The greater number, then the greater count, is the newer state. */
+/** The value that a holder saves for its successors. States are ordered by `number`, and then by `count`. */
 export interface LeaseState {
   readonly number: number
   readonly count: number
@@ -43,7 +40,7 @@ export interface Promised {
 
 /** Everything that a voter has promised. */
 export interface Promises {
-  /** The greatest number of the names that the voter has forgotten. */
+  /** The least number for a new lease. It covers the names that the voter has discarded. */
   readonly floor: number
   readonly promised: readonly Promised[]
 }
@@ -52,10 +49,10 @@ export interface Promises {
 export interface Question {
   /** The name of a lease. */
   readonly name: string
-  /** The number of the asking call at its node. */
+  /** The id of the call on the requesting node. */
   readonly candidate: number
   readonly attempt: AttemptId
-  /** By the clock of the asking node. */
+  /** When the request was sent, by the clock of the requesting node. */
   readonly sentMs: number
 }
 
@@ -64,14 +61,14 @@ export interface Hold extends Question {
   readonly kind: 'hold'
   /** The hybrid time at which the candidate began to wait. Voters offer a free lease to the earliest first. */
   readonly ticket: number
-  /** The greatest number in the answers so far; 0 in the first question of an attempt. */
+  /** The greatest number in the answers so far; 0 in the first request of an attempt. */
   readonly number: number
   readonly leaseMs: number
   /** State to keep for the next holder. */
   readonly state: LeaseState | undefined
 }
 
-/** Asks a voter who holds the lease, and for no vote. A node that does not vote gives no answer. */
+/** Asks a voter who holds the lease, without requesting its vote. A node that is not voting does not answer. */
 export interface Query extends Question {
   readonly kind: 'query'
 }
@@ -82,8 +79,8 @@ export interface Held extends Question {
   readonly isVote: boolean
   readonly number: number
   /**
-   * For how long the voter is with another holder. A voter that refuses its vote although the lease is free has no room
-   * for a further name.
+   * How much longer another candidate holds the vote. A refused `hold` with 0 means that the voter has no room for the
+   * name.
    */
   readonly freeInMs: number
   /** The node of that holder. */
@@ -107,7 +104,7 @@ export interface TokenAnswer extends Question {
   readonly seats: Seats
 }
 
-/** The candidate gives its vote back. With a ticket it keeps its place in the queue. */
+/** Releases a vote. With a ticket, the candidate keeps its place in the queue. */
 export interface Release {
   readonly kind: 'release'
   readonly name: string
@@ -116,7 +113,7 @@ export interface Release {
   readonly ticket: number | undefined
 }
 
-/** The lease is free, and the voter keeps it for this candidate for a moment. */
+/** The lease is free, and the voter has reserved it briefly for this candidate. */
 interface Free {
   readonly kind: 'free'
   readonly name: string
@@ -136,36 +133,36 @@ export interface Recalled {
   /** The incarnation of the node that asked. */
   readonly forIncarnation: number
   readonly seat: number
-  /** `undefined` if the sender does not vote now: it tells what its disk holds, which may be too little. */
+  /** `undefined` if the sender is itself recovering. It then reports the promises on its disk, which may be incomplete. */
   readonly incarnation: number | undefined
   readonly seats: Seats
-  /** The greatest number of the names that the voter has forgotten; `undefined` if its disk holds nothing of a voter. */
+  /** As in `Promises`; `undefined` if the sender's disk has no voter state. */
   readonly floor: number | undefined
   readonly promised: readonly Promised[]
   /** Only between nodes with the feature `agree`. */
   readonly agreed?: AgreedFacts | undefined
 }
 
-/** The knowledge of a voter about agreed calls. */
+/** What a voter passes on about agreed calls. */
 export interface AgreedFacts {
-  /** No range that it has granted ends later, HLC. */
+  /** An upper bound on the ends of the timestamp ranges that it has granted, HLC. */
   readonly latestEnd: number
   /** They cover all writes that it has confirmed. */
   readonly latestWrites: VectorEntries
 }
 
-/** An operator or the cluster names the voters: each node in the list shall draw an incarnation. */
+/** Asks a node to choose an incarnation for a seat in a list that is being bootstrapped. */
 export interface Nominate {
   readonly kind: 'nominate'
   readonly epoch: number
   readonly seat: number
   /** The cluster has had voters before, which this epoch replaces. */
   readonly isAgain: boolean
-  /** The cluster names its first voters itself. Only nodes with the feature `reconfigure` are told. */
+  /** Whether the list is automatic. Set only for receivers with the feature `reconfigure`. */
   readonly isAutomatic: boolean
 }
 
-/** The incarnation is on the disk of the sender. */
+/** Accepts a nomination. The incarnation is durable on the sender. */
 export interface Nominated {
   readonly kind: 'nominated'
   readonly epoch: number
@@ -179,7 +176,7 @@ interface SeatsKnown {
   readonly seats: Seats
 }
 
-/** A vote that counts for at most `leftMs` more. */
+/** A vote that expires in at most `leftMs`. */
 export interface LiveVote {
   /** `undefined`: it may be for any attempt. */
   readonly attempt: AttemptId | undefined
@@ -192,7 +189,7 @@ export interface LeaseSnapshot extends Promised {
   readonly live: readonly LiveVote[]
 }
 
-/** Everything that a frozen voter has promised, or a majority of them together. */
+/** All promises of one frozen voter, or the merged promises of a quorum. */
 export interface VoteSnapshot {
   readonly floor: number
   readonly leases: readonly LeaseSnapshot[]
@@ -211,7 +208,7 @@ interface Accepted {
 
 /** Identifies one attempt to replace a list. */
 export interface Ballot {
-  /** That of the next list. */
+  /** The epoch of the next list. */
   readonly epoch: number
   /** The number of the lease `hearsay/voters` under which the voters were frozen. */
   readonly ballot: number
@@ -229,38 +226,38 @@ export interface SnapshotAnswer extends Ballot {
   readonly snapshot: VoteSnapshot
 }
 
-/** The receiver shall begin with these promises if the next list comes to exist. */
+/** Gives a voter of the next list the promises with which it starts if that list is decided. */
 export interface Install extends Ballot {
   readonly kind: 'install'
   readonly seat: number
-  /** The present list. */
+  /** The current list. */
   readonly seats: Seats
   readonly snapshot: VoteSnapshot
 }
 
-/** The disk of the sender holds the promises, and the incarnation that it has drawn. */
+/** Confirms that the promises and the sender's new incarnation are durable. */
 export interface Installed extends Ballot {
   readonly kind: 'installed'
   readonly incarnation: number
 }
 
 /**
- * Whether a node can vote. `recovering`: it has a seat, and asks the other voters for its promises. `silent`: it waits
- * until the leases of former voters are over. `failed`: its disk has failed for good.
+ * Whether a node can vote. `recovering`: it is asking the other voters for the promises of its seat. `silent`: it is
+ * waiting for the leases of previous voters to expire. `failed`: its disk has failed permanently.
  */
 export type VoteState = 'ready' | 'recovering' | 'silent' | 'failed'
 
-/** `stopping`: the node stops, and may return with its disk. `retiring`: it leaves, or stops without a disk. */
+/** `stopping`: the node is shutting down, and may return with its disk. `retiring`: it is leaving, or has no disk. */
 export type Departure = 'staying' | 'stopping' | 'retiring'
 
-/** Whether a list is automatic, by the configuration that was saved under this number. The greater epoch, then number, wins. */
+/** Whether a list is automatic, according to the configuration saved under `number`. Ordered by epoch, and then by number. */
 export interface ListMode {
   readonly epoch: number
   readonly number: number
   readonly isAutomatic: boolean
 }
 
-/** What a node tells its peers about itself and the list. It grants nothing. */
+/** A node's report on its own availability and its view of the list. No vote depends on it. */
 export interface Standing {
   readonly kind: 'standing'
   readonly vote: VoteState
@@ -287,30 +284,30 @@ export type ElectionMessage =
   | SeatsKnown
   | ReconfigurationMessage
 
-/** The node has drawn an incarnation for a seat in the next list, and begins with these promises if that list comes to exist. */
+/** This node's incarnation and initial promises for a seat in the next list, in case that list is decided. */
 export interface IncomingChange extends Ballot, Promises {
   readonly kind: 'incoming'
   readonly seat: number
   readonly incarnation: number
-  /** No range of the former voters ends later, HLC. */
+  /** An upper bound on the ends of the timestamp ranges that the previous voters granted, HLC. */
   readonly latestEnd: number
 }
 
-/** A change of the facts that a node keeps as a voter. */
+/** A logged change of this node's election state. */
 export type ElectionChange =
-  /** The node has drawn an incarnation for an epoch, and has promised nothing yet. */
+  /** The node has accepted a nomination, and has promised nothing yet. */
   | ({ readonly kind: 'nominee'; readonly incarnation: number } & Omit<Nominate, 'kind'>)
-  /** The log was damaged, so the votes before this record do not count. `damage`: a number that identifies the damage. */
+  /** The log was corrupt, so the votes before this record may be incomplete. `damage` identifies the corruption. */
   | { readonly kind: 'distrusted'; readonly damage: number }
-  /** The node has a vote, and begins with these promises. */
+  /** The node has taken a seat, and starts with these promises. */
   | ({ readonly kind: 'seat'; readonly seat: number; readonly incarnation: number; readonly seats: Seats } & Promises)
-  /** Another node has taken a seat, or the voters are others. */
+  /** The voter list has changed. */
   | { readonly kind: 'seats'; readonly seats: Seats }
   | {
       readonly kind: 'vote'
       readonly name: string
       readonly number: number
-      /** `undefined`: the voter has the promise from others, and does not know whose it is. */
+      /** `undefined` if the promise was recovered from other voters, which do not report the attempt. */
       readonly attempt: AttemptId | undefined
       readonly leaseMs: number
     }
@@ -320,9 +317,9 @@ export type ElectionChange =
   | { readonly kind: 'forget'; readonly name: string; readonly floor: number }
   /** The node has no seat any more. */
   | { readonly kind: 'left' }
-  /** The voter is sure of its promises, and votes under another incarnation from now on. */
+  /** The voter has recovered its promises, and continues under a new incarnation. */
   | { readonly kind: 'resumed'; readonly incarnation: number; readonly floor: number }
-  /** The voter has stopped in good order. The holders of these seats can tell whether it has voted since. */
+  /** The voter shut down cleanly. The holders of these seats can tell whether it has voted since. */
   | { readonly kind: 'closed'; readonly witnesses: readonly number[] }
   /** The list of this epoch has been automatic. */
   | { readonly kind: 'automatic'; readonly epoch: number }

@@ -1,4 +1,4 @@
-/** The changes that a node keeps as a voter: the body of a record of type 14 behind its empty table. See FORMAT.md. */
+/** Encodes a change of the election state: the body of a record of type 14, after its empty origin table. See FORMAT.md. */
 
 import type {
   AttemptId,
@@ -15,14 +15,14 @@ import { FieldReader } from './field-reader.ts'
 
 /** The epoch of a nominee that stands for a damaged log. Its incarnation identifies the damage. */
 const NO_EPOCH = 0
-/** The seat of a nominee is so much greater if its epoch replaces another one. */
+/** Flag in the seat field of a nominee: the list replaces existing voters. */
 const AGAIN = 8
-/** And so much if the cluster names its first voters itself. */
+/** Flag in the seat field of a nominee: the list is automatic. */
 const AUTOMATIC = 16
 
 /** A `free` with this attempt stands for an `incoming`. No attempt has this id, so older versions ignore the record. */
 const INCOMING_ATTEMPT = Number.MAX_SAFE_INTEGER
-/** And one with this attempt for a `automatic`. */
+/** Likewise, a `free` with this attempt encodes the change `automatic`. */
 const AUTOMATIC_ATTEMPT: number = INCOMING_ATTEMPT - 1
 
 /** A change as the disk holds it: `distrusted`, `isAgain` and `isAutomatic` are forms of a nominee. */
@@ -30,7 +30,7 @@ type Stored =
   | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' | 'automatic' }>
   | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain' | 'isAutomatic'>
 
-/** 0: the voter has the promise from others. */
+/** 0 encodes an unknown attempt. */
 const ATTEMPT: Field<AttemptId | undefined> = {
   bound: () => TIME.bound(0),
   put: (bytes, at, attempt, table) => TIME.put(bytes, at, attempt ?? 0, table),
@@ -71,7 +71,7 @@ const INCOMING = struct<IncomingChange>(
   { epoch: TIME, ballot: TIME, seat: VARINT, incarnation: TIME, floor: TIME, promised: PROMISED, latestEnd: TIME },
   'incoming',
 )
-/** The place is the number on disk, less one. A number never gets another meaning, so a new kind comes last. */
+/** A kind is stored as its index plus one. Stored numbers never change their meaning, so append new kinds. */
 const KINDS: readonly Stored['kind'][] = [
   'nominee',
   'seat',

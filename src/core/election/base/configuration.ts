@@ -1,14 +1,14 @@
 /**
- * The configuration of a list of voters is the saved state of the lease `hearsay/voters`. It says whether the list may follow the
- * membership, and how far a reconfiguration has got. As saved state it is replicated, recovered and ordered like any other,
- * so all holders of that lease agree on it. A list without a configuration is fixed.
+ * The configuration of a voter list records whether the list is automatic, and how far a reconfiguration has
+ * progressed. It is stored as the saved state of the lease `hearsay/voters`, so it is replicated, recovered and ordered
+ * like any other lease state, and all holders of that lease agree on it. A list without a configuration is fixed.
  */
 
 import { isNodeName } from '../../model/origin.ts'
 import type { LeaseSnapshot, LeaseState, SeatHolder } from '../../protocol/election-message.ts'
 import { CONFIGURATION_LEASE } from './election-ports.ts'
 
-/** `open`: the voters vote. `frozen`: they do not. `decided`: they never will again, and these nodes vote instead. */
+/** `open`: the voters vote. `frozen`: voting is suspended. `decided`: it has ended permanently, and `holders` take over. */
 type Phase =
   | { readonly kind: 'open' }
   | { readonly kind: 'frozen' }
@@ -17,7 +17,7 @@ type Phase =
 export interface Configuration {
   /** In the phase `decided`, this refers to the next list. */
   readonly isAutomatic: boolean
-  /** The epoch of the next list. Invariant: it is greater than that of the list with this configuration. */
+  /** The epoch of the next list. Invariant: it is greater than the epoch of the list that has this configuration. */
   readonly next: number
   readonly phase: Phase
 }
@@ -40,7 +40,7 @@ export function encodeConfiguration({ isAutomatic, next, phase }: Configuration)
   return Uint8Array.from(JSON.stringify(stored), (char) => char.charCodeAt(0))
 }
 
-/** Returns `undefined` for other bytes: nodes of older versions let programs save anything under that lease. */
+/** Returns `undefined` for any other bytes, because older versions let applications save anything under that lease. */
 export function decodeConfiguration(bytes: Uint8Array | undefined): Configuration | undefined {
   if (bytes === undefined) return undefined
   try {
@@ -54,7 +54,10 @@ export function decodeConfiguration(bytes: Uint8Array | undefined): Configuratio
   }
 }
 
-/** The lease `hearsay/voters` as the voters of a new list begin with it. If they differ, the greatest `next` wins. */
+/**
+ * The initial state of the lease `hearsay/voters` in a new list. If voters start with different ones, the greatest
+ * `next` wins.
+ */
 export function firstConfigurationLease(isAutomatic: boolean, next: number): LeaseSnapshot {
   const state: LeaseState = { number: 0, count: next, value: encodeConfiguration({ isAutomatic, next, phase: OPEN }) }
   return { name: CONFIGURATION_LEASE, number: 0, leaseMs: 0, state, live: [] }

@@ -1,4 +1,4 @@
-/** The access of voters and candidates to their node, and the limits of leases. */
+/** What voters and candidates need from their node, and the limits of leases. */
 
 import type { ReplicaContext } from '../../context/replica-context.ts'
 import type { FeatureSupport } from '../../membership/feature-support.ts'
@@ -11,7 +11,7 @@ import type { VoterList } from './voter-list.ts'
 /** What this node has learned from the hellos of its peers. */
 export interface PeerFacts {
   readonly featureSupport: Pick<FeatureSupport, 'has' | 'lacks'>
-  /** Whether the member, or this node, keeps nothing on disk. */
+  /** Whether the member, which may be this node, runs without a disk. */
   isVolatile(name: string): boolean
 }
 
@@ -19,7 +19,7 @@ export interface ElectionPorts extends PeerFacts {
   /** The name of this node. */
   readonly self: string
   readonly node: ReplicaContext
-  /** Only `Election` changes the list, because other nodes and the disk must learn of each change. */
+  /** Read-only: only `Election` changes the list, because each change must be logged and sent to the peers. */
   readonly voters: Omit<VoterList, 'replay' | 'distrusted' | 'replaced' | 'learned'>
   readonly ranges: SeatRanges
   readonly formerPeers: Pick<FormerPeers, 'mayStillArrive'>
@@ -28,31 +28,31 @@ export interface ElectionPorts extends PeerFacts {
   send(to: string, message: ElectionMessage): void
   /** Sends the message to the node that currently has the seat, if the seat still exists. */
   sendToSeat(seat: number, message: ElectionMessage): void
-  /** Sends the message when the disk holds the log up to this index. */
+  /** Sends the message once the log is durable up to this index. */
   sendAfter(index: number, to: string, message: ElectionMessage): void
-  /** Calls back when the disk holds the log up to this index. */
+  /** Calls back once the log is durable up to this index. */
   afterDisk(index: number, call: (now: Now) => void): void
   /** A random number below 2^48. */
   randomId(): number
   /** A new timestamp, HLC. */
   timestamp(now: Now): number
-  /** `undefined`: the name is no member. This node is alive. */
+  /** `undefined` if there is no such member. This node itself is always alive. */
   statusOf(name: string): MemberStatus | undefined
 }
 
-/** The part of agreed calls that a seat hands on to its next holder. */
+/** The state of agreed calls that must be transferred with a seat: the timestamp ranges that it has granted. */
 export interface SeatRanges {
-  /** The facts for a node that takes a seat; `undefined` if that node has an older version. */
+  /** What a peer needs in order to recover its seat; `undefined` if its version has no agreed calls. */
   factsFor(peer: string): AgreedFacts | undefined
-  /** No range that this node has granted ends later, HLC. It visits all ranges. */
+  /** The latest end of any range that this node has granted, HLC. Takes time linear in the number of ranges. */
   exactEnd(): number
-  /** This node takes a seat, whose ranges may end up to this time. */
+  /** Assumes that the previous holders of this node's seat have granted ranges up to `end`, HLC. */
   assume(end: number): void
 }
 
 /**
- * A voter waits so much longer than the holder believes, because both judge by clocks of their own: these may differ by
- * 4.7 % from true time.
+ * A voter keeps a vote for this multiple of the lease time. Voter and holder measure time with their own clocks, and
+ * the margin lets each clock run 4.7 % fast or slow.
  */
 export const VOTER_MARGIN = 1.1
 /** The shortest and the longest lease, ms. */
@@ -60,19 +60,19 @@ export const LEASE_MS_MIN = 2_000
 export const LEASE_MS_MAX = 60_000
 /** Only the holder of this lease changes the voters. Its saved state is the configuration. */
 export const CONFIGURATION_LEASE = 'hearsay/voters'
-/** A voter that has just frozen waits at most this long for agreed writes that are under way, ms. */
+/** How long a newly frozen voter waits for agreed writes in flight. */
 export const DRAIN_MS = 300
-/** Nodes that begin to stop within this time of each other stop together, ms. */
+/** Shutdowns that begin within this time of each other are treated as simultaneous. */
 export const TOGETHER_MS = 500
-/** Commands that change the voters end within this time, ms. Callers wait 10 s by default, and shall hear the reason. */
+/** The timeout of commands that change the voters. It is below the callers' default of 10 s, so that they get the reason. */
 export const COMMAND_MS_MAX = 8_000
-/** Leases in the status of a voter. */
+/** The most leases that the status of a voter lists. */
 export const VOTES_MAX = 100
-/** Names for which a voter keeps promises or state. One frame tells another node about all of them. */
+/** The most lease names that a voter stores. All of them must fit into one frame when another voter recovers. */
 export const LEASES_MAX = 750
-/** Bytes of the state that a holder leaves. */
+/** The maximum size of the state that a holder saves. */
 export const STATE_BYTES_MAX = 4_096
 
-/** For voters that have restarted, and wait for one that does not return. */
+/** Advice for operators whose restarted voters are waiting for one that does not return. */
 export const TRUST_DISK_ADVICE =
   'if the missing voters are gone for good, and no data folder was replaced by an older copy, restart the remaining voters with the option trustDisk (--trust-disk)'

@@ -7,28 +7,28 @@ import type { ReplicaContext } from '../../context/replica-context.ts'
 import { REDIAL_MS_MAX } from '../../membership/dialer.ts'
 import type { Now } from '../../protocol/step.ts'
 
-/** Running nodes reach a seed that has restarted within this time, ms. */
+/** The time within which running nodes reconnect to a restarted seed. */
 export const FOUND_BY_PEERS_MS: number = REDIAL_MS_MAX + 1_000
 
 export class FormerPeers {
   readonly #node: ReplicaContext
   #silentSeeds: readonly string[] = []
   #memberCount = 0
-  /** When former peers would have arrived, monotonic ms; `undefined` before the first tick, when no peer can connect. */
+  /** When the wait for former peers ends, monotonic ms; `undefined` before the first tick, when no peer can connect yet. */
   #foundMs: number | undefined
 
   constructor(node: ReplicaContext) {
     this.#node = node
   }
 
-  /** The seeds that lead to no member, as of the latest tick. */
+  /** The seed addresses at which no member answered, as of the latest tick. */
   get silentSeeds(): readonly string[] {
     return this.#silentSeeds
   }
 
   tick(silentSeeds: readonly string[], { monoMs }: Now): void {
     const memberCount = this.#node.membership.members.size
-    // That seed may have restarted just now, and the former peers of this node may know no other address.
+    // The seed may have just restarted, and the former peers of this node may know only its address.
     const mayHaveMetSeed = this.#silentSeeds.length > 0 && memberCount > this.#memberCount
     if (this.#foundMs === undefined || mayHaveMetSeed) this.#foundMs = monoMs + FOUND_BY_PEERS_MS
     this.#silentSeeds = silentSeeds

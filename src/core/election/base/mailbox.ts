@@ -1,6 +1,6 @@
 /**
- * The messages about leases that this node sends. Some of them wait: for the disk, if they promise what it must hold, or for
- * the link to a voter. The node reads those to itself when it has done with the present one.
+ * Sends this node's election messages. A message that makes a promise waits until the promise is durable, and a release
+ * waits for a link to its voter. Messages to this node itself are queued until the current one has been handled.
  */
 
 import type { ReplicaContext } from '../../context/replica-context.ts'
@@ -8,11 +8,11 @@ import type { ElectionMessage, ReconfigurationMessage, Release } from '../../pro
 import type { Now } from '../../protocol/step.ts'
 import { LEASE_MS_MAX, type PeerFacts } from './election-ports.ts'
 
-/** Released leases that wait for the link to a voter, ms and number. */
+/** How long releases wait for a link to their voter, and how many may wait. */
 const RELEASED_MS = LEASE_MS_MAX
 const RELEASED_MAX = 1_000
 
-/** The next list of voters gets the releases of this time again, ms. It is longer than the voters stay frozen. */
+/** Releases up to this age are resent to a new voter list. Voters stay frozen for less than that. */
 const RECENT_MS = 10_000
 
 /** Nodes of older versions close a link on which one of these arrives. */
@@ -37,9 +37,9 @@ export class Mailbox {
   readonly #peers: PeerFacts
   readonly #receive: (from: string, message: ElectionMessage, now: Now) => void
   readonly #toSelf: ElectionMessage[] = []
-  /** Steps that wait for the disk, each with the index of a log record. Invariant: the indexes never fall. */
+  /** Callbacks that wait until a log record is durable, sorted by its index. */
   readonly #afterDisk: { readonly index: number; readonly call: (now: Now) => void }[] = []
-  /** The disk holds the log up to this index. */
+  /** The log is durable up to this index. */
   #durable = 0
   #released: Released[] = []
   /** By attempt, the oldest first. At most `RELEASED_MAX`. */
@@ -63,7 +63,7 @@ export class Mailbox {
     this.#deliver(to, message)
   }
 
-  /** The rule `repeat`: the snapshot that these voters begin with may be older than a release. */
+  /** The rule `repeat`: the new voters may have started from a snapshot that predates a release. */
   repeatReleases(voters: readonly string[]): void {
     for (const { release } of this.#recentReleases.values()) for (const voter of voters) this.#deliver(voter, release)
   }
@@ -89,13 +89,13 @@ export class Mailbox {
     }
   }
 
-  /** Calls back when the disk holds the log up to this index. */
+  /** Calls back once the log is durable up to this index. */
   afterDisk(index: number, call: (now: Now) => void): void {
     const at = this.#afterDisk.findLastIndex((waiting) => waiting.index <= index)
     this.#afterDisk.splice(at + 1, 0, { index, call })
   }
 
-  /** The disk holds the log up to this index. Returns whether a step has waited for the disk. */
+  /** Records how far the log is durable. Returns whether any callback is waiting, in which case the caller must `drain`. */
   durable(index: number): boolean {
     this.#durable = index
     return this.#afterDisk.length > 0
@@ -107,7 +107,7 @@ export class Mailbox {
     for (const { to, message, untilMs } of released) if (to === peer && monoMs < untilMs) this.#deliver(to, message)
   }
 
-  /** Reads the messages of this node to itself, and takes the steps that need not wait any more. */
+  /** Delivers this node's messages to itself, and runs the callbacks whose records are durable. */
   drain(now: Now): void {
     this.#monoMs = now.monoMs
     if (this.#isDraining) return

@@ -1,11 +1,11 @@
-/** Combines the promises of several voters, for a node that takes a seat and for the voters of the next list. */
+/** Merges the promises of several voters, for the recovery of a seat and for a reconfiguration. */
 
 import { invariant } from '../../errors.ts'
 import type { OriginId } from '../../model/origin.ts'
 import type { VectorEntries } from '../../model/version-vector.ts'
 import type { AttemptId, LeaseState, LiveVote, Promised, VoteSnapshot } from '../../protocol/election-message.ts'
 
-/** Possible holders of one lease that a snapshot lists. With more, the holder counts as unknown. */
+/** The most possible holders that a snapshot lists for one lease. With more, the holder is treated as unknown. */
 export const RIVALS_MAX = 7
 
 export function isNewer(state: LeaseState, other: LeaseState | undefined): boolean {
@@ -29,7 +29,7 @@ export function mergePromises(all: readonly Promised[]): Promised[] {
   return [...byName.values()]
 }
 
-/** Returns what the next list begins with. `snapshots`: those of different voters of a list with `voterCount` seats. */
+/** Returns the initial state of the next list. Each snapshot is from a different voter of a list with `voterCount` seats. */
 export function mergeSnapshots(snapshots: readonly VoteSnapshot[], voterCount: number): VoteSnapshot {
   const quorumSize = Math.floor(voterCount / 2) + 1
   invariant(snapshots.length >= quorumSize, 'the next list begins with the promises of a majority')
@@ -50,7 +50,7 @@ export function mergeSnapshots(snapshots: readonly VoteSnapshot[], voterCount: n
   return { floor, leases, agreed: { latestEnd, latestWrites } }
 }
 
-/** The rule `holder`. `byVoter`: the votes that still count. A holder has those of at least `votesNeeded` voters. */
+/** The rule `holder`: an attempt may hold the lease if `votesNeeded` voters support it. `byVoter` has their unexpired votes. */
 function possibleHolders(byVoter: readonly (readonly LiveVote[])[], votesNeeded: number): readonly LiveVote[] {
   const attempts = new Set<AttemptId | undefined>(byVoter.flat().map(({ attempt }) => attempt))
   const possible = [...attempts].flatMap((attempt) => {

@@ -1,4 +1,4 @@
-/** A call of a program or an operator that asks the voters until it ends: for a lease, for example. */
+/** A long-running operation that exchanges messages with the voters, such as a candidate or a reconfiguration. */
 
 import type { Held, ReconfigurationMessage, TokenAnswer } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
@@ -8,20 +8,20 @@ export interface VoterCall {
   held(from: string, answer: Held, now: Now): void
   /** Whether the caller has a lease, or is about to get it. */
   readonly isHolder?: boolean
-  /** The lease is free, and this voter keeps it for the caller for a moment. */
+  /** Prompts a request to this voter, which has reserved the free lease for the caller or has just become reachable. */
   offered?(seat: number, now: Now): void
-  /** Another list of voters has replaced the one that the call has asked so far. */
+  /** Called when a list with a new epoch replaces the voters. */
   listChanged?(now: Now): void
   /** A node has answered a step of a reconfiguration. */
   answered?(from: string, answer: ReconfigurationMessage, now: Now): void
-  /** The node of a holder has told its token. */
+  /** Receives the fencing token from the node of the holder. */
   receiveToken?(from: string, answer: TokenAnswer, now: Now): void
   /** The token of the lease `name`, if the caller holds it. */
   tokenOf?(name: string): number | undefined
-  /** Leaves state for the next holder. */
+  /** Saves state for the next holder. */
   save?(value: Uint8Array, now: Now): void
-  /** The machine may have slept, and its monotonic clock with it. */
+  /** Called when the machine may have been suspended, which can stop its monotonic clock. */
   interrupt?(now: Now): void
-  /** Withdraws. A holder stops its work first. */
+  /** Releases the lease, or stops waiting for it. A holder must stop its work first. */
   resign?(): void
 }

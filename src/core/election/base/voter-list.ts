@@ -1,24 +1,30 @@
 /**
- * The voters, as far as this node knows, and the incarnations that it has drawn to become one. The list never goes back: a later
- * epoch replaces an earlier one, and in each seat a later holder replaces an earlier one.
+ * This node's view of the voter list, and the nominations that it has accepted. The view only moves forward: a greater
+ * epoch replaces the whole list, and a greater incarnation replaces the holder of one seat.
  */
 
 import { HLC_PER_MS } from '../../model/hybrid-clock.ts'
 import type { ElectionChange, SeatHolder, Seats } from '../../protocol/election-message.ts'
 
-/** Proposed voter lists that a node keeps until one takes effect. */
+/** The most nominations that a node remembers. */
 const NOMINEES_MAX = 8
-/** Rule 18: clean restarts of a former holder add 1 each, and must not reach the incarnation of its successor. */
+/** The rule `successor`: each clean restart of a replaced voter adds 1 to its incarnation, and must not close this gap. */
 export const INCARNATION_GAP: number = HLC_PER_MS
-/** An operator's list outranks this many reconfigurations that the node of the command has missed, whatever its clock shows. */
+/**
+ * A list from `voters set --again` outranks this many reconfigurations that its node has missed, even if its clock is
+ * behind.
+ */
 export const EPOCH_GAP: number = 100 * HLC_PER_MS
-/** Epochs of one time are at most this far apart, HLC: the duration of a command, and the skew that clocks may have. */
+/**
+ * The greatest difference between the epochs of concurrent bootstraps, HLC: the command timeout plus the allowed clock
+ * skew.
+ */
 const CONCURRENT_SPAN = 70_000 * HLC_PER_MS
 
-/** A node that sends this list asks for the other's. */
+/** The empty list. Sending it to a peer requests the peer's list. */
 export const NO_SEATS: Seats = { epoch: 0, holders: [] }
 
-/** An incarnation that this node has drawn for an epoch. */
+/** A nomination that this node has accepted, with the incarnation that it chose. */
 export interface Nominee {
   readonly epoch: number
   readonly seat: number
@@ -26,18 +32,18 @@ export interface Nominee {
   /** The cluster had voters before. */
   readonly isAgain: boolean
   readonly isAutomatic: boolean
-  /** Index of its log record; `undefined` if an earlier run of this node has drawn the incarnation, and may have voted under it. */
+  /** The index of its log record; `undefined` if an earlier run of this node accepted it, and may have voted since. */
   readonly index: number | undefined
 }
 
 export class VoterList {
-  /** Invariant: each change makes the epoch later, or the holder of a seat. */
+  /** Invariant: each change increases the epoch, or gives a seat a later holder. */
   #seats: Seats = NO_SEATS
-  /** The voters of another epoch, whose leases may still last. Invariant: their epoch is earlier than that of `#seats`. */
+  /** The previous list, whose leases may not have expired yet. Invariant: its epoch is less than that of `#seats`. */
   #former: Seats | undefined
-  /** Several, if operators name voters at one time. Invariant: the disk holds all of them, or will before they are told. */
+  /** Concurrent bootstraps leave several. Invariant: a nomination is durable before this node answers it. */
   #nominees: readonly Nominee[] = []
-  /** Identifies the latest damage of the log. Invariant: all nominees are from after it. */
+  /** Identifies the latest corruption of the log. Invariant: all nominations were accepted after it. */
   #damage: number | undefined
   /** The voters at the time of the backup that this disk was restored from. Their promises are gone. */
   ofBackup: Seats | undefined
@@ -47,9 +53,9 @@ export class VoterList {
   }
 
   /**
-   * `unnamed`: this node knows no voters. `founded`: the first voters of the cluster, so they know of all leases.
-   * `refounded`: the list has replaced another one. Unless a reconfiguration did that, the former voters may have granted
-   * leases that the present ones do not know.
+   * `none`: this node knows no voters. `first`: the cluster's first list, which knows of all leases. `successor`: the
+   * list has replaced another one. Unless that was a reconfiguration, the previous voters may have granted leases that
+   * it does not know.
    */
   get state(): 'none' | 'first' | 'successor' {
     if (this.#seats.epoch === 0) return 'none'
@@ -60,7 +66,6 @@ export class VoterList {
     return this.#seats.holders.map(({ node }) => node)
   }
 
-  /** The number of votes that a lease needs. */
   get quorumSize(): number {
     return Math.floor(this.#seats.holders.length / 2) + 1
   }
@@ -79,7 +84,7 @@ export class VoterList {
     return [...this.#seats.holders.keys()].filter((other) => other !== seat)
   }
 
-  /** Whether the node has a seat under this incarnation. The rule `incarnation` of agreed calls. */
+  /** The rule `incarnation` of agreed calls: a vote is valid only under the current incarnation of its seat. */
   isCurrent(node: string, incarnation: number | undefined): boolean {
     return this.#seats.holders.some((holder) => holder.node === node && holder.incarnation === incarnation)
   }
@@ -89,15 +94,15 @@ export class VoterList {
     return names.length === this.names.length && this.names.every((name) => names.includes(name))
   }
 
-  /** The nominee that has got this seat. */
+  /** This node's nomination for the seat, if the current list resulted from it. */
   nomineeIn(seat: number): Nominee | undefined {
     const { epoch, holders } = this.#seats
     return this.#nominees.find((one) => one.epoch === epoch && one.incarnation === holders[seat]?.incarnation)
   }
 
   /**
-   * The epoch that the first reconfiguration of this nominee's list will have; `undefined` if the list is fixed. Several
-   * nodes may have named the same voters at one time, and the list of any of them may still arrive.
+   * The epoch for the first reconfiguration of this nominee's list; `undefined` if the list is fixed. It exceeds the
+   * epochs of all concurrent bootstraps, because the list of any of them may still arrive.
    */
   successorOf(nominee: Nominee): number | undefined {
     const concurrent = this.#nominees.filter(({ epoch }) => Math.abs(epoch - nominee.epoch) <= CONCURRENT_SPAN)
@@ -106,17 +111,23 @@ export class VoterList {
     return Math.max(...concurrent.map(({ epoch }) => epoch)) + 1
   }
 
-  /** Returns the epoch for a command: `clock`, unless a clock that ran ahead has been corrected since the last one. */
+  /**
+   * Returns the epoch for a bootstrap: `clock`, but at least `EPOCH_GAP` above the current epoch, in case a clock was
+   * set back.
+   */
   laterEpoch(clock: number): number {
     return this.state === 'none' ? Math.max(clock, 1) : Math.max(clock, this.#seats.epoch + EPOCH_GAP)
   }
 
-  /** Returns an incarnation for a new holder of the seat: `clock`, but at least `INCARNATION_GAP` above that of the present holder. */
+  /**
+   * Returns an incarnation for a new holder of the seat: `clock`, but at least `INCARNATION_GAP` above that of the
+   * current holder.
+   */
   laterIncarnation(seat: number, clock: number): number {
     return Math.max(clock, this.#incarnationOf(seat) + INCARNATION_GAP)
   }
 
-  /** Returns the incarnation with which the present holder of the seat continues after a clean restart. */
+  /** Returns the incarnation with which the current holder of the seat continues after a clean restart. */
   nextIncarnation(seat: number): number {
     return this.#incarnationOf(seat) + 1
   }
@@ -125,9 +136,8 @@ export class VoterList {
     return this.#seats.holders[seat]?.incarnation ?? 0
   }
 
-  /** Takes in a change that the disk of this node holds. */
   replay(change: ElectionChange): void {
-    // Earlier versions have not marked the nominees of a `voters set --again`.
+    // Older versions did not set `isAgain` in this record.
     if (change.kind === 'nominee')
       this.#keep({ ...change, isAgain: change.isAgain || this.state !== 'none', index: undefined })
     else if (change.kind === 'distrusted') this.distrusted(change.damage)
@@ -135,10 +145,10 @@ export class VoterList {
     else if (change.kind === 'seats' || change.kind === 'seat') this.learned(change.seats)
   }
 
-  /** The changes whose replay leads to the present state. */
+  /** The changes that recreate the current state, for a checkpoint. */
   *changes(): Iterable<ElectionChange> {
     if (this.#damage !== undefined) yield { kind: 'distrusted', damage: this.#damage }
-    // Replay must see in this order whether the cluster had voters.
+    // The order matters: replay derives `isAgain` from whether a list precedes the nomination.
     if (this.#former !== undefined) yield { kind: 'seats', seats: this.#former }
     for (const { epoch, seat, incarnation, isAgain, isAutomatic } of this.#nominees)
       yield { kind: 'nominee', epoch, seat, incarnation, isAgain, isAutomatic }
@@ -146,7 +156,7 @@ export class VoterList {
     if (seats !== undefined) yield { kind: 'seats', seats }
   }
 
-  /** The log was damaged: the disk may lack promises under any incarnation. Returns whether this damage is new. */
+  /** Drops all nominations, since a corrupt log may have lost votes cast under them. Returns whether this corruption is new. */
   distrusted(damage: number): boolean {
     if (damage === this.#damage) return false
     this.#damage = damage
@@ -154,18 +164,18 @@ export class VoterList {
     return true
   }
 
-  /** An operator wants this node in a seat. `draw` logs a new incarnation; for a known epoch the first one counts. */
+  /** Accepts a nomination. `draw` chooses and logs an incarnation, and is not called again for a repeated request. */
   nominated(epoch: number, seat: number, draw: () => Nominee): Nominee {
     return this.#nominees.find((one) => one.epoch === epoch && one.seat === seat) ?? this.#keep(draw())
   }
 
-  /** Another node has taken the seat. Returns whether that is news. */
+  /** Records a new holder of the seat. Returns whether the list changed. */
   replaced(seat: number, holder: SeatHolder): boolean {
     const { epoch, holders } = this.#seats
     return holders[seat] !== undefined && this.learned({ epoch, holders: holders.with(seat, holder) })
   }
 
-  /** Takes in what another node knows. Returns whether it is news. */
+  /** Merges another node's view. Returns whether the list changed. */
   learned(seats: Seats): boolean {
     const known = this.#seats
     this.#seats = merged(known, seats)
@@ -173,7 +183,7 @@ export class VoterList {
     return this.#seats !== known
   }
 
-  /** Whether a node with these facts lacks some of this list. */
+  /** Whether merging this view into `seats` would change them. */
   isAheadOf(seats: Seats): boolean {
     return merged(seats, this.#seats) !== seats
   }
@@ -183,14 +193,14 @@ export class VoterList {
     return nominee
   }
 
-  /** Whether two operators have named the same voters at one time. Then each voter keeps what it has promised. */
+  /** Whether the current list and `known` come from concurrent bootstraps of the same voters, who then keep their promises. */
   #duplicates(known: Seats): boolean {
     const nominee = this.#nominees.find(({ epoch }) => epoch === this.#seats.epoch)
     return nominee?.isAgain === false && this.consistsOf(known.holders.map(({ node }) => node))
   }
 }
 
-/** Returns `known` itself if `learned` tells nothing new. */
+/** Returns the same object `known` if `learned` adds nothing. */
 function merged(known: Seats, learned: Seats): Seats {
   if (learned.epoch !== known.epoch) return learned.epoch > known.epoch ? learned : known
   const holders = known.holders.map((holder, seat) => {

@@ -1,7 +1,7 @@
 /**
- * Makes an automatic list follow the membership. Each voter compares the list with the choice of `voter-choice.ts`, and
- * starts a reconfiguration when they differ. It also ends reconfigurations that their nodes have left unfinished, and tells
- * a node that stops how long it is still needed.
+ * Makes automatic voters follow the membership. Each voter compares the list with the result of `voter-choice.ts`, and
+ * starts a reconfiguration when they differ. It also finishes abandoned reconfigurations, and decides how long a node
+ * that is shutting down must wait for the handover of its seat.
  */
 
 import { isPresent } from '../../membership/member-table.ts'
@@ -15,13 +15,13 @@ import type { Standings } from '../status/standings.ts'
 import type { Goal, Outcome, ReconfigurationRequest } from './reconfiguration.ts'
 import { type Choice, chooseVoters, type Eligible, type VoterCondition } from './voter-choice.ts'
 
-/** Voters act in the order of their seats, this far apart, so that they seldom compete for the lease, ms. */
+/** Each voter waits this much longer than the one before it in the list, so that they seldom compete for the lease. */
 const STAGGER_MS = 250
-/** A reconfiguration that is still under way after this time may have lost its node, ms. */
+/** A reconfiguration that takes longer than this may have been abandoned. */
 const UNFINISHED_MS = 1_000
 /** The pause after a failure, ms. It doubles with each further one, up to three times `voterPatienceMs`. */
 const RETRY_MS = 100
-/** A node that has not answered is passed over for this time, ms. */
+/** How long a node that failed to answer is excluded from the choice. */
 const EXCLUDED_MS = 5_000
 
 interface AutopilotPorts extends ElectionPorts {
@@ -36,33 +36,33 @@ export class Autopilot {
   readonly counters = { voterChangesFailed: 0 }
   readonly #ports: AutopilotPorts
   #isRunning = false
-  /** Since when the list has needed a change without a break, monotonic ms. */
+  /** Since when the list has continuously needed a change, monotonic ms. */
   #wantedSinceMs: number | undefined
   /** Since when that change has been due, monotonic ms. */
   #dueSinceMs: number | undefined
   /** Failures since the latest success. */
   #failures = 0
   #retryMs = Number.NEGATIVE_INFINITY
-  /** Node → until when it is passed over, monotonic ms. */
+  /** Node → the end of its exclusion, monotonic ms. */
   readonly #excluded = new Map<string, number>()
 
   constructor(ports: AutopilotPorts) {
     this.#ports = ports
   }
 
-  /** Whether this node, which stops, is still needed for a change of the voters. The rule `depart`. */
+  /** The rule `depart`: whether this departing node is still needed for a change of the voters. */
   isHandingOver(now: Now): boolean {
     const { self, voters, standings, ownSeat, node } = this.#ports
     if (standings.departure === 'staying' || voters.state === 'none') return false
     if (this.#isRunning || ownSeat.incoming.isPending(now)) return true
     if (voters.seatOf(self) !== undefined)
       return standings.mode.isAutomatic && (this.#canHandOver(now) || this.#awaitsOtherStops(now))
-    // The former voters may be the only nodes that know the decision.
+    // The previous voters may be the only nodes that know the decision.
     const reachable = voters.names.filter((voter) => node.linked.has(voter) && this.#canReconfigure(voter))
     return reachable.length > 0 && !reachable.some((voter) => standings.knowsList(voter))
   }
 
-  /** A node has begun to stop, and cannot wait for the end of a pause. */
+  /** Called when a node begins to shut down, since it cannot wait for the next retry. */
   skipBackoff(): void {
     this.#retryMs = Number.NEGATIVE_INFINITY
   }
@@ -103,7 +103,8 @@ export class Autopilot {
   #delayOfChoice({ nodes, isUrgent }: Choice, now: Now): number {
     const { voters, node } = this.#ports
     if (!isUrgent) return node.options.voterPatienceMs
-    // The rule `together`: the last node may be about to stop too, and then the cluster would need just that one to return.
+    // The rule `together`: the last node may be about to shut down too, and the cluster would then depend on its
+    // return.
     const shrinksToOne = nodes.length === 1 && voters.names.length > 1
     const hasStoppedVoter = voters.names.some((voter) => this.#conditionOf(voter, now) === 'stopped')
     return shrinksToOne && hasStoppedVoter ? TOGETHER_MS : 0
@@ -113,7 +114,7 @@ export class Autopilot {
     return monoMs >= (this.#wantedSinceMs ?? monoMs) + delayMs
   }
 
-  /** Only its hello tells whether a voter has a disk, and in a large cluster the voters may have had no link yet. */
+  /** Only its hello reveals whether a voter has a disk, and in a large cluster the voters may never have been linked. */
   #dialUnknownVoters(): void {
     const { self, node, voters, featureSupport, statusOf } = this.#ports
     for (const voter of voters.names) {
@@ -135,7 +136,7 @@ export class Autopilot {
   }
 
   #goalFor({ isAutomatic }: Configuration, now: Now): Goal | undefined {
-    // The rule `configuration`: the copy of this voter may be outdated, but the one found under the lease is not.
+    // The rule `configuration`: this voter's own copy may be stale, so use the one that was read under the lease.
     const choice = isAutomatic ? this.#choose(now) : undefined
     if (choice === undefined) return undefined
     const isDue = this.#hasWaited(this.#delayOfChoice(choice, now), now)
@@ -159,7 +160,7 @@ export class Autopilot {
     for (const name of outcome.silent) this.#excluded.set(name, monoMs + EXCLUDED_MS)
   }
 
-  /** A voter that recovers counts, since it votes as soon as this node has answered it. */
+  /** Recovering voters are included, since they can vote as soon as this node has answered them. */
   #canHandOver(now: Now): boolean {
     const { voters, standings, ownSeat } = this.#ports
     const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering')
@@ -167,7 +168,7 @@ export class Autopilot {
     return ownSeat.voter?.isFrozen === true || this.#choose(now)?.isUrgent === true
   }
 
-  /** The rule `together`: a voter that seems to stay may have begun to stop, and cannot hand over without this one. */
+  /** The rule `together`: another voter may just have begun to shut down too, and needs this one for its handover. */
   #awaitsOtherStops(now: Now): boolean {
     const { standings, roundTripMs } = this.#ports
     if (now.monoMs >= standings.departedMs + TOGETHER_MS + roundTripMs()) return false
@@ -177,7 +178,7 @@ export class Autopilot {
 
   #choose(now: Now): Choice | undefined {
     const { self, node, voters, isVolatile } = this.#ports
-    // Voters of older versions give no snapshot.
+    // Voters of older versions cannot provide a snapshot.
     if (voters.names.filter((voter) => this.#canReconfigure(voter)).length < voters.quorumSize) return undefined
     const present = voters.names.map((name) => ({
       name,

@@ -1,6 +1,7 @@
 /**
- * A command that names voters without any promises. Each of them first draws an incarnation and writes it to its disk. Only then
- * does the list of voters exist, so a voter that finds its incarnation in the list knows that it has promised nothing.
+ * Creates a voter list that inherits no promises: the first list, or that of `voters set --again`. Each nominee chooses
+ * an incarnation and makes it durable before the list exists. A voter that finds this incarnation in the list therefore
+ * knows that its seat has no earlier promises.
  */
 
 import type { Refusal } from '../../errors.ts'
@@ -10,13 +11,13 @@ import { COMMAND_MS_MAX, type ElectionPorts } from '../base/election-ports.ts'
 import { Round } from '../base/round.ts'
 
 const ASK_EVERY_MS = 500
-/** The incarnation of a voter that was absent. It has drawn none, so it takes its seat as after the loss of its disk. */
+/** The incarnation of a voter that was absent. It later recovers its seat as if it had lost its disk. */
 const NO_INCARNATION = 0
 
 export interface BootstrapRequest {
   readonly op: number
   readonly nodes: readonly string[]
-  /** An operator names the `first` voters, or names voters `again`; or the cluster names its first ones itself. */
+  /** `first`: `voters set`. `again`: `voters set --again`. `automatic`: the cluster selects its first voters itself. */
   readonly kind: 'first' | 'again' | 'automatic'
   /** A minority of the nodes, which need not answer. */
   readonly absent: readonly string[]
@@ -40,7 +41,7 @@ export class Bootstrap {
     this.#round = new Round(asked, (node) => this.#nominate(node), { askEveryMs: ASK_EVERY_MS, untilMs })
   }
 
-  /** Asks again. Returns the reason when the epoch has failed. */
+  /** Repeats unanswered nominations. Returns a refusal once the bootstrap has failed. */
   tick(now: Now): Refusal | undefined {
     if (this.#round.isLate(now) || this.#isOutdated) return this.#refusal()
     // The rule `peers`.
@@ -60,7 +61,7 @@ export class Bootstrap {
   /** Returns the voters as soon as all have answered. */
   nominated(from: string, { epoch, seat, incarnation }: Nominated, now: Now): Seats | undefined {
     const { nodes } = this.request
-    // The voters count from the time of the epoch, so an answer that was long on its way comes too late.
+    // New voters measure their wait for old leases from the epoch, so the list must not appear after the timeout.
     if (epoch !== this.#epoch || nodes[seat] !== from || this.#round.isLate(now)) return undefined
     this.#round.answered(from, incarnation)
     if (this.#round.missing.length > 0 || this.#isOutdated) return undefined
@@ -70,7 +71,7 @@ export class Bootstrap {
     }
   }
 
-  /** The cluster has chosen these voters among other members than this node knows now. */
+  /** Whether the membership has changed since these automatic voters were selected. */
   get #isOutdated(): boolean {
     return this.request.kind === 'automatic' && this.#ports.node.membership.members.size !== this.#memberCount
   }

@@ -1,8 +1,8 @@
 /**
- * Decides when a cluster without voters gets its first ones: those of the option `voters` or of a waiting `setVoters`, or
- * else a list that the cluster chooses at its first agreed call or on request. Invariant: two nodes never choose different
- * voters. A node chooses only when every member has known the members that it knows itself, and the choice follows from
- * those. A node that is naming voters gives no answer.
+ * Decides when a cluster without voters gets its first ones. They come from the option `voters` or a pending
+ * `setVoters`, or are selected automatically at the first agreed call or on request. Invariant: two nodes never select
+ * different voters. The selection is a function of the membership, and a node makes it only after the members have
+ * reported the same membership. A node that is already naming voters does not report.
  */
 
 import type { Refusal } from '../../errors.ts'
@@ -16,11 +16,11 @@ import { PendingNaming } from './pending-naming.ts'
 import { AUTOMATIC_VOTERS, chooseFirstVoters } from './voter-choice.ts'
 
 const ASK_EVERY_MS = 1_000
-/** A request for voters fails after this time, ms. Clients wait 10 s, and shall hear the reason. */
+/** The timeout of a request for voters. It is below the clients' 10 s, so that they get the reason. */
 const REQUEST_MS = 8_000
-/** Every lease of former voters has ended after this time, ms. */
+/** The time after which every lease of previous voters has expired. */
 const LEASES_END_MS: number = LEASE_MS_MAX * VOTER_MARGIN
-/** Nodes with the option try in the order of their names, this far apart, so that only one list comes to exist, ms. */
+/** Nodes with the option `voters` start their bootstraps this far apart, ordered by name, so that only one list is created. */
 const STAGGER_MS = 500
 const ADVICE = 'or name the voters with `hearsay voters set NAME…`'
 const AWAITS_PEERS = 'this node has just started, and waits a few seconds for members of a former cluster'
@@ -30,14 +30,14 @@ const CLOSED: Refusal = { code: 'ERR_CLOSED', reason: 'the node is not running' 
 
 export class FirstVoters {
   readonly #ports: FirstVotersPorts
-  /** Command → when it fails, monotonic ms. The host limits their number. */
+  /** Command id → its deadline, monotonic ms. The host limits their number. */
   readonly #requests = new Map<number, number>()
-  /** The calls of `setVoters`, by their number. The host limits them too. */
+  /** The pending `setVoters` calls by id. The host limits them too. */
   readonly #namings = new Map<number, PendingNaming>()
   #option: PendingNaming | undefined
-  /** The latest time at which a voter of the option was absent, monotonic ms. */
+  /** When a node listed in the option `voters` was last seen to be absent, monotonic ms. */
   #absentMs = 0
-  /** The latest time at which the option had any obstacle, monotonic ms. */
+  /** When anything last prevented the option `voters` from being applied, monotonic ms. */
   #blockedMs = 0
   #attempt = 0
   /** Each member answers with the members that it knows. Answers get stale, so each attempt has a new round. */
@@ -47,7 +47,7 @@ export class FirstVoters {
     this.#ports = ports
   }
 
-  /** The node has begun to serve. It names the voters of its option unless the cluster has other fixed ones. */
+  /** Applies the option `voters`, unless the cluster has other fixed voters. Called when the node begins to serve. */
   followOption(now: Now): void {
     const { options, effects } = this.#ports.node
     const nodes = options.voters
@@ -109,7 +109,7 @@ export class FirstVoters {
     if (this.#requests.size > 0 && this.#namings.size === 0) this.ask(now)
   }
 
-  /** A call waits for voters. */
+  /** Asks all members for their view of the membership. Called repeatedly while a call is waiting for voters. */
   ask(now: Now): void {
     if (this.#round?.isLate(now) === false || this.#obstacle(now) !== undefined) return
     this.#attempt = this.#ports.nextAttempt()
@@ -125,7 +125,7 @@ export class FirstVoters {
   }
 
   answer(to: string, attempt: number, now: Now): void {
-    // Every message names the voters that its sender knows.
+    // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
     if (this.#ports.election.hasVoters || this.#obstacle(now) === undefined)
       this.#ports.send(to, { kind: 'members', attempt, names: this.#members })
   }
@@ -163,7 +163,7 @@ export class FirstVoters {
     return hasMajorityOf(this.#members) && hasMajorityOf(chosen) && missing.every((name) => this.#isExcused(name))
   }
 
-  /** The rule `absent`: wherever this member is now, it knows these members or more, and cannot name others without them. */
+  /** The rule `absent`: this member knows at least the same members, so it cannot select other voters without asking them. */
   #isExcused(name: string): boolean {
     const { node, featureSupport } = this.#ports
     const { members } = node.membership
@@ -191,7 +191,7 @@ export class FirstVoters {
     const { monoMs } = now
     const absence = this.#absence(voters)
     if (absence !== undefined) this.#absentMs = monoMs
-    // The rule `option`: former voters have granted nothing since the time when all listed ones were present.
+    // The rule `option`: previous voters have granted nothing since all listed nodes became reachable.
     const mayLeasesLast = monoMs - this.#absentMs < LEASES_END_MS
     const formerLeases = mayLeasesLast ? this.#formerLeases() : undefined
     const obstacle = absence ?? formerLeases ?? this.#awaitedPeers(now)
@@ -212,7 +212,7 @@ export class FirstVoters {
     return absent.length === 0 ? undefined : `all of them must run, and ${absent.join(', ')} did not answer yet`
   }
 
-  /** Why someone may hold a lease of voters that have lost their disks. */
+  /** Why a lease may still be held although its voters have lost their disks. */
   #formerLeases(): string | undefined {
     const { isRestored, formerPeers } = this.#ports.election
     const end = `this wait ends after ${Math.round(LEASES_END_MS / 1_000)} s`
@@ -227,20 +227,20 @@ export class FirstVoters {
     return names.filter((name) => !heard.has(name))
   }
 
-  /** The other members that are alive. A member that only the log names counts after a sign of life. */
+  /** The other members that are alive. A member that is known only from the log must have been heard from since the start. */
   get #heardMembers(): readonly string[] {
     const { membership, linked } = this.#ports.node
     const alive = [...membership.members.values()].filter(({ status }) => status === 'alive')
     return alive.filter(({ name, heardMs, knownMs }) => heardMs > knownMs || linked.has(name)).map(({ name }) => name)
   }
 
-  /** With this node, sorted. */
+  /** All members including this node, sorted. */
   get #members(): readonly string[] {
     const { membership, options } = this.#ports.node
     return [options.name, ...Array.from(membership.members.values(), ({ name }) => name)].sort()
   }
 
-  /** The members that have not answered with the members that this node knows. */
+  /** The members that have not reported the same membership as this node has. */
   get #missing(): readonly string[] {
     const members = this.#members
     const known = members.join(' ')

@@ -1,7 +1,7 @@
 /**
- * Names fixed voters for the option `voters`, or for `setVoters` of an embedded node. The nodes of an application start in
- * any order, so it waits while there is an obstacle, repeats an attempt that may succeed later, and logs the reason of a
- * long wait. `first-voters.ts` decides what an obstacle is.
+ * A pending request for fixed voters, from the option `voters` or from `setVoters` of an embedded node. Nodes start in
+ * any order, so it waits while there is an obstacle, retries after temporary errors, and logs the reason for a long
+ * wait. `first-voters.ts` defines the obstacles.
  */
 
 import type { ErrorCode, Refusal } from '../../errors.ts'
@@ -9,7 +9,7 @@ import type { Now } from '../../protocol/step.ts'
 import { FOUND_BY_PEERS_MS } from '../base/former-peers.ts'
 import type { FirstVotersPorts } from './first-voters-ports.ts'
 
-/** The log gets the reason of a wait after this time, ms. The usual wait for former peers is over by then. */
+/** A wait is logged after this time, which is longer than the normal wait for former peers. */
 const NOTICE_MS = FOUND_BY_PEERS_MS + 500
 /** After these errors a later attempt may succeed. */
 const TEMPORARY: readonly ErrorCode[] = ['ERR_TIMEOUT', 'ERR_NO_SUCH_MEMBER', 'ERR_NOT_READY']
@@ -19,7 +19,7 @@ export interface NamingRequest {
   readonly isAgain: boolean
   /** No further attempt begins after this time, monotonic ms. */
   readonly untilMs: number
-  /** Why no new list of voters may be founded now. */
+  /** Why a new list must not be bootstrapped yet. */
   obstacle(now: Now): string | undefined
   /** Called once. */
   end(refusal: Refusal | undefined): void
@@ -27,7 +27,7 @@ export interface NamingRequest {
 
 interface Wait {
   readonly reason: string
-  /** When the log gets the reason, monotonic ms; `undefined` once it has. */
+  /** When to log the reason, monotonic ms; `undefined` once it has been logged. */
   noticeMs: number | undefined
 }
 
@@ -35,7 +35,7 @@ export class PendingNaming {
   readonly #ports: FirstVotersPorts
   readonly #request: NamingRequest
   #state: 'waiting' | 'trying' | 'over' = 'waiting'
-  /** Of the latest attempt, until the next tick. */
+  /** The failure of the latest attempt, until the next tick handles it. */
   #failure: Refusal | undefined
   #wait: Wait | undefined
   /** Why no further attempt may begin. */
@@ -52,7 +52,7 @@ export class PendingNaming {
     if (this.#state !== 'waiting') return
     const { nodes, isAgain } = this.#request
     const { election } = this.#ports
-    // Existing voters are confirmed or moved, which keeps their promises.
+    // Confirming or reconfiguring existing voters preserves their promises, so it need not wait.
     const isEpoch = !election.hasVoters || isAgain
     const obstacle = isEpoch ? this.#request.obstacle(now) : undefined
     if (obstacle !== undefined) {
@@ -63,7 +63,7 @@ export class PendingNaming {
     election.nameVoters(nodes, isAgain, (refusal) => this.#tried(refusal), now)
   }
 
-  /** An attempt that is under way still runs to its end, so that the caller learns whether it took effect. */
+  /** An attempt in progress is allowed to finish, so that the caller learns whether it took effect. */
   cancel(refusal: Refusal): void {
     this.#cancellation = refusal
     if (this.#state === 'waiting') this.#end({ ...this.#failure, ...refusal })

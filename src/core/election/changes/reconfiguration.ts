@@ -1,7 +1,8 @@
 /**
- * Replaces the list of voters by any other one, and keeps all promises. It holds the lease `hearsay/voters`, freezes the
- * voters, installs the promises of a majority at the next voters, and saves the next list in the configuration. Invariant: until a
- * majority has saved that list, the present voters can still be thawed, and afterwards they are not needed any more.
+ * Replaces the voter list with any other, preserving all promises. It acquires the lease `hearsay/voters`, freezes the
+ * voters, installs the promises of a quorum on the next voters, and saves the next list in the configuration.
+ * Invariant: until a quorum has saved that list, the current voters can be thawed, and afterwards they are no longer
+ * needed.
  */
 
 import { invariant } from '../../errors.ts'
@@ -31,7 +32,7 @@ import { Candidate, type CandidateEvent } from '../leases/candidate.ts'
 /** A step fails when nodes have not answered within this time plus two round trips, ms. */
 const STEP_MS = 1_000
 const ASK_EVERY_MS = 50
-/** A snapshot may be megabytes. */
+/** Resent less often, because a snapshot may be several megabytes. */
 const INSTALL_EVERY_MS = 500
 
 export interface Goal {
@@ -40,8 +41,8 @@ export interface Goal {
 }
 
 /**
- * `reached`: the goal holds. `overtaken`: another reconfiguration came first, or had to be ended first. `failed`: `silent`
- * are the nodes that did not answer; none if the lease was not to be had, or was lost.
+ * `reached`: success. `overtaken`: another reconfiguration came first, or had to be finished first. `failed`: `silent`
+ * lists the nodes that did not answer, and is empty if the lease was unavailable or lost.
  */
 export type Outcome =
   | { readonly kind: 'reached' }
@@ -51,9 +52,9 @@ export type Outcome =
 export interface ReconfigurationPorts extends ElectionPorts {
   /** Whether this voter is expected to answer. */
   isAvailable(voter: string, now: Now): boolean
-  /** Whether this node has said that it stops or leaves. */
+  /** Whether the node has announced that it is shutting down or leaving. */
   isDeparting(name: string, now: Now): boolean
-  /** The next list is decided. */
+  /** Publishes the next list once it is decided. */
   announce(seats: Seats, isAutomatic: boolean, now: Now): void
   /** The longest round trip to a peer, ms. */
   roundTripMs(): number
@@ -61,9 +62,9 @@ export interface ReconfigurationPorts extends ElectionPorts {
 
 export interface ReconfigurationRequest {
   readonly op: number
-  /** It waits for the lease until then, monotonic ms. */
+  /** The deadline for acquiring the lease, monotonic ms. */
   readonly untilMs: number
-  /** Called under the lease. `undefined`: nothing shall change. */
+  /** Called while the lease is held. Returns `undefined` to change nothing. */
   goalFor(configuration: Configuration, now: Now): Goal | undefined
   end(outcome: Outcome, now: Now): void
 }
@@ -71,7 +72,7 @@ export interface ReconfigurationRequest {
 type Step =
   | { readonly kind: 'locking' }
   | { readonly kind: 'inviting'; readonly goal: Goal; readonly round: Round<true> }
-  /** Waits until a majority has saved the configuration. */
+  /** Waits until a quorum has saved the configuration. */
   | { readonly kind: 'saving'; saved(now: Now): void }
   | Collecting
   | Installing
@@ -82,7 +83,7 @@ interface Collecting {
   readonly goal: Goal
   readonly ballot: Ballot
   readonly round: Round<SnapshotAnswer>
-  /** Until then it waits for more snapshots than a majority, monotonic ms. */
+  /** The end of the wait for snapshots beyond a quorum, monotonic ms. */
   readonly graceUntilMs: number
 }
 
@@ -101,10 +102,10 @@ export class Reconfiguration implements VoterCall {
   readonly #ports: ReconfigurationPorts
   readonly #request: ReconfigurationRequest
   readonly #lock: Candidate
-  /** The lock reports from within its own methods, so its events are handled afterwards. */
+  /** The lock emits events from within its own methods, so they are queued to avoid reentrancy. */
   readonly #events: CandidateEvent[] = []
   #step: Step = { kind: 'locking' }
-  /** The latest one that this call has found or saved. */
+  /** The latest configuration that this call has read or saved. */
   #configuration: Configuration
 
   constructor(ports: ReconfigurationPorts, request: ReconfigurationRequest, now: Now) {
@@ -164,12 +165,12 @@ export class Reconfiguration implements VoterCall {
     const { voters } = this.#ports
     if (found !== undefined && found.next > voters.seats.epoch) this.#configuration = found
     const { phase, isAutomatic } = this.#configuration
-    // The rule `decide`: the former holder may have announced this list, so no other one may come to exist.
+    // The rule `decide`: the previous holder may already have announced this list, so it is final.
     if (phase.kind === 'decided') {
       this.#announce(OVERTAKEN, now)
       return
     }
-    // The rule `resume`: a minority may hold a decision, which only a newer freeze overrules before any voter thaws.
+    // The rule `resume`: a minority may have stored a decision. A newer freeze must override it before any voter thaws.
     if (phase.kind === 'frozen') {
       this.#save({ phase: FROZEN }, now, (later) => this.#thaw(OVERTAKEN, later))
       return
@@ -189,7 +190,7 @@ export class Reconfiguration implements VoterCall {
 
   #checkInvitations(goal: Goal, round: Round<true>, now: Now): void {
     const { isDeparting, statusOf } = this.#ports
-    // These will never accept, and the voters that stop have little time for another attempt.
+    // Fail early: these nodes will never accept, and a voter that is shutting down has little time for a retry.
     const departed = round.missing.filter((node) => isDeparting(node, now) || statusOf(node) === 'left')
     if (round.missing.length === 0) this.#save({ phase: FROZEN }, now, (later) => this.#collect(goal, later))
     else if (departed.length > 0) this.#end(failure(departed), now)
@@ -204,7 +205,7 @@ export class Reconfiguration implements VoterCall {
     this.#step = { kind: 'collecting', goal, ballot, round, graceUntilMs }
   }
 
-  /** The rule `snapshot`. Each snapshot beyond a majority helps to tell the holders of leases from their rivals. */
+  /** The rule `snapshot`. Snapshots beyond a quorum help to distinguish lease holders from candidates that lost. */
   #checkSnapshots(step: Collecting, now: Now): void {
     const { voters, isAvailable } = this.#ports
     const { round } = step

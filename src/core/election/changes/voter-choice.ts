@@ -1,4 +1,4 @@
-/** Chooses the voters that an automatic list should have. The rule `choice`, as a pure function. */
+/** The rule `choice`: pure functions that select automatic voters from the members. */
 
 /** A member that could vote in the next list. */
 export interface Eligible {
@@ -10,9 +10,9 @@ export interface Eligible {
 }
 
 /**
- * `present`: the voter is eligible. `outdated`: it votes, but has an older version. `away`: it is not eligible, but may soon
- * be again. `stopped`: it stops or has stopped in good order, and has a disk. `retiring`: it still votes, and is about to go
- * for good. `gone`: its promises are lost.
+ * `present`: eligible. `outdated`: voting, but on an older version. `away`: not eligible, perhaps only briefly.
+ * `stopped`: in or after a clean shutdown, with a disk. `retiring`: still voting, but about to leave permanently.
+ * `gone`: its promises are lost.
  */
 export type VoterCondition = 'present' | 'outdated' | 'away' | 'stopped' | 'retiring' | 'gone'
 
@@ -24,7 +24,7 @@ export interface CurrentVoter {
 
 export interface Choice {
   readonly nodes: readonly string[]
-  /** Other changes wait, so that a brief absence moves nothing. */
+  /** A change that is not urgent is delayed, so that a brief absence causes no reconfiguration. */
   readonly isUrgent: boolean
 }
 
@@ -40,7 +40,7 @@ export function chooseFirstVoters(
   return disksFirst.slice(0, members.length < AUTOMATIC_VOTERS ? 1 : AUTOMATIC_VOTERS)
 }
 
-/** Returns `undefined` if the voters should stay, or if no member can take over. `eligible` includes present voters. */
+/** Returns `undefined` if the voters should stay, or if no member can take over. `eligible` includes current voters. */
 export function chooseVoters(voters: readonly CurrentVoter[], eligible: readonly Eligible[]): Choice | undefined {
   const has = (wanted: VoterCondition): boolean => voters.some(({ condition }) => condition === wanted)
   const best = rank(eligible, voters)
@@ -63,7 +63,7 @@ export function chooseVoters(voters: readonly CurrentVoter[], eligible: readonly
   return choiceOf(list, has('stopped') || list.length > voters.length)
 }
 
-/** The best three: disks first, then zones without a voter, then present voters, then the youngest, which deploys stop last. */
+/** The best three: disks first, then zones without a voter, then current voters, then the youngest, which deploys stop last. */
 function rank(eligible: readonly Eligible[], voters: readonly CurrentVoter[]): readonly Eligible[] {
   const chosen: Eligible[] = []
   const isZoneTaken = ({ zone }: Eligible): boolean => chosen.some((other) => other.zone === zone)

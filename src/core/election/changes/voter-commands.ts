@@ -1,4 +1,4 @@
-/** The commands that name and change the voters, and the answers of this node when it is named. */
+/** Executes the commands that set and change the voters, and answers nominations of this node. */
 
 import type { Refusal } from '../../errors.ts'
 import type { Nominate, Nominated, SeatHolder, Seats } from '../../protocol/election-message.ts'
@@ -11,17 +11,17 @@ import type { Goal, Outcome, ReconfigurationRequest } from './reconfiguration.ts
 import { VoterPoll } from './voter-poll.ts'
 import { refusalOf, VoterReplacement } from './voter-replacement.ts'
 
-/** Named voters have this time to learn of each other before the command ends, ms. */
+/** How long a successful command waits for all new voters to start voting. */
 const ALL_VOTE_MS = 2_000
-/** No caller waits for the first voters as for a command. */
+/** The id of an automatic bootstrap, which has no caller to answer. */
 const NO_OP = 0
 const NAMING: Refusal = { code: 'ERR_NOT_READY', reason: 'another command is already naming the voters' }
 
 interface VoterCommandsPorts extends ElectionPorts {
   readonly standings: Standings
-  /** The call gets the answers for this number. */
+  /** Registers the call, so that it receives the answers addressed to `op`. */
   begin(op: number, call: VoterCall): void
-  /** Ends that call, and answers its caller. */
+  /** Unregisters the call, and answers its caller. */
   end(op: number, refusal?: Refusal): void
   reconfigure(request: Omit<ReconfigurationRequest, 'op'>, now: Now): void
   announce(seats: Seats, isAutomatic: boolean, now: Now): void
@@ -30,7 +30,6 @@ interface VoterCommandsPorts extends ElectionPorts {
 
 export class VoterCommands {
   readonly #ports: VoterCommandsPorts
-  /** The command that names the voters just now. */
   #bootstrap: Bootstrap | undefined
 
   constructor(ports: VoterCommandsPorts) {
@@ -41,19 +40,19 @@ export class VoterCommands {
     return this.#bootstrap !== undefined
   }
 
-  /** Names the voters. `isAgain`: also if the cluster has had others, whose leases then no longer count. */
+  /** `voters set`. With `isAgain`, any existing voters are replaced without their promises. */
   nameVoters(op: number, nodes: readonly string[], isAgain: boolean, now: Now): void {
     if (this.#hasVoters && !isAgain) this.#fix(op, nodes, now.monoMs + COMMAND_MS_MAX, now)
     else if (this.#bootstrap !== undefined) this.#ports.end(op, NAMING)
     else this.#startBootstrap({ op, nodes, kind: isAgain ? 'again' : 'first', absent: [] }, now)
   }
 
-  /** The cluster names its own first voters. The `absent` ones get their seats without an answer. */
+  /** Bootstraps the first automatic voters. The `absent` ones get their seats without being asked. */
   nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
     this.#startBootstrap({ op: NO_OP, nodes, kind: 'automatic', absent }, now)
   }
 
-  /** The present voters follow the membership from now on. */
+  /** `voters auto`: makes the current voters follow the membership. */
   makeAutomatic(op: number, now: Now, untilMs: number = now.monoMs + COMMAND_MS_MAX): void {
     const { voters, reconfigure, end } = this.#ports
     const goalFor = (): Goal => ({ nodes: voters.names, isAutomatic: true })
@@ -64,7 +63,7 @@ export class VoterCommands {
     reconfigure({ untilMs, goalFor, end: ended }, now)
   }
 
-  /** Another node takes the seat of a voter. */
+  /** `voters replace`: gives the seat of `former` to `next`. */
   replaceVoter(op: number, former: string, next: string, now: Now): void {
     const { voters, timestamp, replaced, begin } = this.#ports
     const end = (failure?: Refusal): void => this.#ports.end(op, failure)
@@ -86,14 +85,14 @@ export class VoterCommands {
     this.#ports.end(bootstrap.request.op, refusal)
   }
 
-  /** Draws an incarnation for the epoch, and tells it when the disk holds it. */
+  /** Accepts a nomination, and answers with a new incarnation once that is durable. */
   nominate(from: string, { epoch, seat, isAgain, isAutomatic }: Nominate, now: Now): void {
     const { voters, send, sendAfter, append } = this.#ports
     if (voters.seats.epoch >= epoch || (this.#hasVoters && !isAgain)) {
       send(from, { kind: 'seats', seats: voters.seats })
       return
     }
-    // The rule `peers`: this node may have forgotten the voters. The sender repeats its question.
+    // The rule `peers`: this node may have forgotten the voters. The sender repeats its request.
     if (!isAgain && this.#ports.formerPeers.mayStillArrive(now)) return
     const { incarnation, index = 0 } = voters.nominated(epoch, seat, () => {
       const nominee = { epoch, seat, incarnation: this.#ports.timestamp(now), isAgain, isAutomatic }
@@ -102,7 +101,7 @@ export class VoterCommands {
     sendAfter(index, from, { kind: 'nominated', epoch, seat, incarnation })
   }
 
-  /** With the last answer the list of voters exists. */
+  /** Announces the list when the last nominee has answered. */
   nominated(from: string, answer: Nominated, now: Now): void {
     const bootstrap = this.#bootstrap
     const seats = bootstrap?.nominated(from, answer, now)
@@ -112,7 +111,7 @@ export class VoterCommands {
     this.#endWhenAllVote(bootstrap.request.op, now)
   }
 
-  /** This node has learned of a list, so a first epoch comes too late. */
+  /** Abandons a bootstrap of the first voters, since the cluster turns out to have some. */
   listChanged(now: Now): void {
     const request = this.#bootstrap?.request
     if (request === undefined || request.kind === 'again') return
@@ -129,7 +128,7 @@ export class VoterCommands {
     this.tick(now)
   }
 
-  /** An operator names voters although the cluster has some. An automatic list moves to these nodes, and stays there. */
+  /** `voters set` in a cluster that has voters: an automatic list is reconfigured to these nodes, and becomes fixed. */
   #fix(op: number, nodes: readonly string[], untilMs: number, now: Now): void {
     const { standings, voters, reconfigure, end } = this.#ports
     const refusal = standings.mode.isFixed ? this.#refusalOfFixed(nodes) : this.#refusalOfMove(nodes)

@@ -1,6 +1,6 @@
 /**
- * Asks voters whether they vote, again and again until so many have said so. Only a node that votes answers. It also tells
- * for how long it cannot renew the leases of others, because it has just got its seat.
+ * Polls voters until enough of them confirm that they are voting; a node that is still recovering does not answer. An
+ * answer also says how long the voter remains unable to renew leases because it is new and does not know their holders.
  */
 
 import type { AttemptId, Held } from '../../protocol/election-message.ts'
@@ -12,13 +12,13 @@ import type { VoterCall } from '../base/voter-call.ts'
 const ASK_EVERY_MS = 100
 
 export interface VoterPollRequest {
-  /** The number of the caller, to which the answers go. */
+  /** The id of the call to which the answers are routed. */
   readonly id: number
   readonly seats: readonly number[]
-  /** So many must vote. */
+  /** How many voters must confirm. */
   readonly wanted: number
   readonly untilMs: number
-  /** Whether a voter counts that cannot renew all leases yet. */
+  /** Whether to accept a new voter that cannot renew all leases yet. */
   readonly mayBeNew: boolean
 }
 
@@ -30,7 +30,7 @@ export class VoterPoll implements VoterCall {
   readonly #round: Round<true, number>
   #isOver = false
 
-  /** `end`: hears once which voters did not answer, none of them if enough did. */
+  /** `end` is called once: with an empty list on success, and with the voters that did not confirm on timeout. */
   constructor(ports: ElectionPorts, request: VoterPollRequest, end: (missing: readonly string[], now: Now) => void) {
     this.#ports = ports
     this.#request = request
@@ -47,7 +47,7 @@ export class VoterPoll implements VoterCall {
   }
 
   held(_from: string, { attempt, seat, incarnation, freeInMs }: Held, now: Now): void {
-    // The node may still vote for the seat as it had it before.
+    // The answer may come from an earlier incarnation of the seat.
     if (
       attempt !== this.#attempt ||
       this.#isOver ||

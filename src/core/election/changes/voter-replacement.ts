@@ -1,7 +1,7 @@
 /**
- * An operator's command that gives a seat to another node. The new voter first learns from the others what the seat has
- * promised, so enough of them must vote, and no other seat may change hands meanwhile. A lease of its own keeps other
- * commands out until the new voter votes.
+ * `voters replace`: gives one seat to another node. The new voter recovers the seat's promises from the others, so
+ * enough of them must be voting, and no other seat may be reassigned meanwhile. The command therefore holds the lease
+ * `hearsay/voters` until the new voter votes.
  */
 
 import type { Refusal } from '../../errors.ts'
@@ -37,7 +37,7 @@ export class VoterReplacement implements VoterCall {
   readonly #lock: Candidate
   readonly #untilMs: number
   #poll: VoterPoll | undefined
-  /** Until then no other command changes the seats, monotonic ms. */
+  /** When the lease expires, monotonic ms. */
   #lockedUntilMs = Number.NEGATIVE_INFINITY
   #isOver = false
 
@@ -70,7 +70,7 @@ export class VoterReplacement implements VoterCall {
     this.#lock.offered(seat, now)
   }
 
-  /** The seats that the command refers to exist no more. */
+  /** Seat numbers are meaningless in another epoch. */
   listChanged(): void {
     if (!this.#isOver) this.#end(OVERTAKEN)
   }
@@ -91,7 +91,7 @@ export class VoterReplacement implements VoterCall {
     const { seats, quorumSize } = this.#ports.voters
     const seat = seats.holders.findIndex(({ node }) => node === former)
     const others = this.#ports.voters.seatsExcept(seat)
-    // So many know together all that the seat has promised.
+    // The rule `replace`: this many voters intersect every quorum, so together they know all promises of the seat.
     const wanted = seats.holders.length - quorumSize + 1
     this.#startPoll({ seats: others, wanted, mayBeNew: false }, now, (missing, later) => {
       if (missing.length === 0 && later.monoMs >= this.#lockedUntilMs) this.#end(UNLOCKED)

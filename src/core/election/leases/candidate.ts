@@ -1,6 +1,6 @@
 /**
- * One candidate for a lease. It holds the lease when a majority of the voters answers with one number, which is then
- * its fencing token. The lease time counts from the moment at which it sent the oldest question of that majority.
+ * Acquires and renews a lease for one caller. The candidate wins when a quorum votes for it with the same number, which
+ * becomes its fencing token. The lease time is measured from when the candidate sent its request, not from the answers.
  */
 
 import type { Held, LeaseState } from '../../protocol/election-message.ts'
@@ -10,17 +10,17 @@ import { isNewer } from '../base/promises.ts'
 import type { VoterCall } from '../base/voter-call.ts'
 
 /**
- * A round of questions without a majority ends after this part of the lease time. The next one may take twice as long, up
- * to the time after which a candidate asks again: the voters may be far away.
+ * The timeout of the first attempt, as a fraction of the lease time. It doubles after each timeout, up to
+ * `RENEWAL_SHARE`, because the voters may be far away.
  */
 const ROUND_SHARE = 1 / 10
-/** A holder renews, and a waiting candidate asks again, after this part of the lease time. */
+/** The interval at which a holder renews and a waiting candidate retries, as a fraction of the lease time. */
 const RENEWAL_SHARE = 1 / 3
 
-/** Former attempts whose late votes a candidate gives back. */
+/** How many attempts a candidate remembers, in order to release votes that arrive late. */
 const ATTEMPTS_KEPT = 8
 
-/** `full`: the voters remember as many names as they can, and this is another one. */
+/** `full`: the voters have reached their limit of lease names, and this name is new. */
 export type CandidateEvent = LeaseEvent | { readonly kind: 'full' }
 
 interface Vote {
@@ -31,7 +31,7 @@ interface Vote {
 }
 
 interface Refusal {
-  /** Until then the voter is with another candidate, monotonic ms. */
+  /** Until when another candidate holds this voter's vote, monotonic ms. */
   readonly untilMs: number
   /** The node of that candidate, if the voter knows it. */
   readonly holder: string | undefined
@@ -47,15 +47,13 @@ export class Candidate implements VoterCall {
   readonly #emit: (event: CandidateEvent) => void
   /** Its place in the queues of the voters. */
   readonly #ticket: number
-  /**
-   * `waiting`: too many voters are with another candidate. `opening`: the state of the former holder is not safe yet.
-   */
+  /** `waiting`: the last attempt failed. `opening`: the lease is won, but the inherited state is not yet stored on a quorum. */
   #phase: 'asking' | 'waiting' | 'opening' | 'holding' | 'over' = 'waiting'
-  /** Attempts of this candidate. A vote for a former one goes back to the voter. */
+  /** The recent attempts. A late vote for an earlier one is released. */
   readonly #attempts = new Set<number>()
   #attempt = -1
   #number = 0
-  /** The number that a majority has promised last. The token is the first of them. */
+  /** The latest number that a quorum has promised. It starts at the token, and may rise while the lease is held. */
   #promised = 0
   #token = 0
   #deadlineMs = Number.NEGATIVE_INFINITY
@@ -66,9 +64,9 @@ export class Candidate implements VoterCall {
   /** By seat. */
   readonly #refusals = new Map<number, Refusal>()
   #state: LeaseState | undefined
-  /** Whether a majority has the state. */
+  /** Whether a quorum has the state. */
   #isSaved = true
-  /** Whether the caller waits for that. */
+  /** Whether the caller is waiting for the event `saved`. */
   #isSaveAwaited = false
 
   constructor(ports: ElectionPorts, request: CandidateRequest, emit: (event: CandidateEvent) => void, now: Now) {
@@ -87,12 +85,12 @@ export class Candidate implements VoterCall {
     return this.#phase === 'holding' || this.#phase === 'opening'
   }
 
-  /** The number under which the latest state was written. After the event `saved`, a majority has it under this number. */
+  /** The number under which the latest state was written. After the event `saved`, a quorum has it under this number. */
   get savedNumber(): number {
     return this.#state?.number ?? 0
   }
 
-  /** The rule `repeat`: the new voters may have missed the latest question, and have no queues. */
+  /** The rule `repeat`: the new voters may have missed the latest request, and have no queues. */
   listChanged(now: Now): void {
     if (this.#phase === 'over') return
     this.#votes = []
@@ -157,6 +155,7 @@ export class Candidate implements VoterCall {
       }
     }
     if (valid.length < quorumSize) return
+    // The rule `token`.
     const agreeing = valid.map(({ number }) => valid.filter((vote) => vote.number === number))
     const agreed = agreeing.find(({ length }) => length >= quorumSize)
     if (agreed !== undefined) this.#quorumReached(agreed, quorumSize, now)
@@ -166,7 +165,7 @@ export class Candidate implements VoterCall {
     this.#ask(now)
   }
 
-  /** A majority has promised one number. */
+  /** Handles a quorum of votes with the same number. */
   #quorumReached(votes: readonly Vote[], quorumSize: number, now: Now): void {
     const number = votes[0]?.number ?? 0
     const newest = votes.reduce<LeaseState | undefined>(
@@ -186,16 +185,17 @@ export class Candidate implements VoterCall {
       this.#deadlineMs = deadlineMs
       this.#dueMs = now.monoMs + this.#request.leaseMs * RENEWAL_SHARE
       this.#state = newest
-      // The voters differ, so another holder could still find an older state.
+      // The rule `state`: unless a quorum has the newest state, write it back, or a later holder could read an older
+      // one.
       if (newest === undefined || upToDate.length >= quorumSize) this.#open()
       else this.#write(newest.value, now)
     } else if (this.isHolder) {
-      // Another candidate has written since, which only wrong clocks allow.
+      // Another candidate has saved state since, which is possible only if clocks drift beyond the margin.
       if (newest !== undefined && isNewer(newest, this.#state)) this.#lose()
       else if (number > this.#promised) {
         this.#promised = number
         this.#number = number
-        // A voter joined late. The state counts only under a number that a majority has promised.
+        // A late voter has raised the number. State must be saved under the number that a quorum has promised.
         if (this.#state !== undefined && this.#state.number >= this.#token) this.#write(this.#state.value, now)
       } else if (!this.#isSaved && votes.filter(({ state }) => isSame(state, this.#state)).length >= quorumSize)
         this.#saved()
@@ -231,7 +231,7 @@ export class Candidate implements VoterCall {
     this.#ask(now)
   }
 
-  /** Answers that are under way since before that time prove nothing. */
+  /** Gives up the lease or the attempt, since votes from before a suspension may have expired. */
   interrupt(now: Now): void {
     if (this.isHolder) this.#lose()
     else if (this.#phase === 'asking') this.#wait(now)
@@ -273,7 +273,7 @@ export class Candidate implements VoterCall {
     })
   }
 
-  /** The candidate has not won. A voter will offer it the lease; if none does, it asks again. */
+  /** Releases the votes of a failed attempt, and waits for an offer from a voter or for the next retry. */
   #wait(now: Now): void {
     this.#phase = 'waiting'
     const refusals = [...this.#refusals.values()]
@@ -286,7 +286,7 @@ export class Candidate implements VoterCall {
     this.#emit(isFull ? { kind: 'full' } : { kind: 'waiting', holder, isKept: this.#cannotWin(now) })
   }
 
-  /** The caller may still believe in the lease. So its votes go back only when its time is over. */
+  /** The caller may rely on the lease until its deadline, so the votes are not released before that. */
   #lose(now?: Now): void {
     if (now !== undefined && now.monoMs >= this.#deadlineMs) this.resign()
     this.#phase = 'over'
@@ -298,7 +298,7 @@ export class Candidate implements VoterCall {
     this.#ports.send(node, { kind: 'release', name: this.#request.name, candidate: this.#request.op, attempt, ticket })
   }
 
-  /** More voters are with another candidate than this one can do without. */
+  /** Whether other candidates hold too many votes for this one to reach a quorum soon. */
   #cannotWin({ monoMs }: Now): boolean {
     const soonMs = monoMs + this.#request.leaseMs * ROUND_SHARE
     return this.#blockQuorum([...this.#refusals.values()].filter(({ untilMs }) => untilMs > soonMs))
@@ -309,7 +309,7 @@ export class Candidate implements VoterCall {
     return refusals.length > seats.holders.length - quorumSize
   }
 
-  /** The end of the lease: a lease time after the oldest question of the latest majority. */
+  /** The rule `deadline`: the lease ends one lease time after the oldest request in the most recent quorum was sent. */
   #deadlineOf(votes: readonly Vote[], quorumSize: number): number {
     const sent = votes.map(({ sentMs }) => sentMs).sort((a, b) => b - a)
     return (sent[quorumSize - 1] ?? Number.NEGATIVE_INFINITY) + this.#request.leaseMs

@@ -1,6 +1,6 @@
 /**
- * Asks the voters again and again which node holds a lease, without taking a vote or a place in a queue. The answer is for
- * people and dashboards: by the time it arrives, another node may hold the lease.
+ * Polls the voters for the holder of a lease, without competing for it. The result is only informational: by the time
+ * it arrives, another node may hold the lease.
  */
 
 import type { Held, Question, TokenAnswer } from '../../protocol/election-message.ts'
@@ -26,7 +26,7 @@ export class LeaseWatcher implements VoterCall {
   /** By seat. */
   readonly #answers: (Answer | undefined)[] = []
   #reported: string | undefined
-  /** The leader by the latest votes. `token`: as its node has told it. */
+  /** The holder according to the latest answers. `token` is set once its node has reported it. */
   #leader:
     | { readonly node: string; readonly number: number; readonly askedMs: number; token: number | undefined }
     | undefined
@@ -44,7 +44,7 @@ export class LeaseWatcher implements VoterCall {
     this.#dueMs = monoMs + POLL_MS
     const query = { kind: 'query', ...this.#question(monoMs) } as const
     for (const { node } of this.#ports.voters.seats.holders) this.#ports.send(node, query)
-    // A lease also ends while no voter answers.
+    // A lease can expire even if no voter answers.
     this.#reportLeader(monoMs)
   }
 
@@ -54,7 +54,7 @@ export class LeaseWatcher implements VoterCall {
   }
 
   held(_from: string, { seat, incarnation, number, holder, freeInMs, isVote }: Held, { monoMs }: Now): void {
-    // A late answer to a candidate of an earlier run of this node, whose call had the same number.
+    // A late answer to a candidate in an earlier run of this node, which had the same call id.
     if (isVote) return
     this.#answers[seat] = { incarnation, number, holder, untilMs: monoMs + freeInMs }
     this.#reportLeader(monoMs)
@@ -65,7 +65,6 @@ export class LeaseWatcher implements VoterCall {
     this.#reportLeader(monoMs)
   }
 
-  /** All its questions are of one attempt. */
   #question(monoMs: number): Question {
     return { name: this.#name, candidate: this.#id, attempt: 0, sentMs: Math.floor(monoMs) }
   }
@@ -89,14 +88,14 @@ export class LeaseWatcher implements VoterCall {
     this.#emit({ kind: 'leader', holder, token })
   }
 
-  /** Returns nothing while the node of the holder may still answer. */
+  /** Asks the holder's node for its token, and returns `undefined` while the answer is pending. */
   #tokenAt(node: string, number: number, monoMs: number): number | undefined {
     if (this.#leader?.node !== node || this.#leader.number !== number) {
       this.#leader = { node, number, askedMs: monoMs, token: undefined }
       this.#ports.send(node, { kind: 'tokenQuery', ...this.#question(monoMs) })
     }
     const { token, askedMs } = this.#leader
-    // A node of an earlier version does not answer.
+    // Older versions do not answer, so fall back to the voters' number.
     return token ?? (monoMs < askedMs + POLL_MS ? undefined : number)
   }
 }

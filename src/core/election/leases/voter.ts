@@ -1,6 +1,6 @@
 /**
- * The voter of one seat. It votes for one candidate of a name at a time, and each vote for another one raises the
- * number of the name. An answer leaves when the disk holds everything in it.
+ * The lease state of one voter. For each lease name it votes for one attempt at a time, and increases the name's number
+ * whenever the vote goes to another attempt. A vote is sent only once it is durable.
  */
 
 import { invariant } from '../../errors.ts'
@@ -24,10 +24,10 @@ import { CONFIGURATION_LEASE, DRAIN_MS, type ElectionPorts, LEASES_MAX, VOTER_MA
 import { isNewer } from '../base/promises.ts'
 
 const NEVER = Number.NEGATIVE_INFINITY
-/** A voter keeps a free lease this long for the candidate to which it offers the lease, as a part of the lease time. */
+/** How long a free lease is reserved for the candidate to which it was offered, as a fraction of the lease time. */
 const RESERVATION_SHARE = 1 / 20
 
-/** A candidate that waits asks again after a third of the lease time. One that has not done so twice is gone. */
+/** A waiting candidate retries every third of the lease time. It is dropped from the queue after missing two retries. */
 const WAITING_SHARE = 2 / 3
 
 interface Waiting {
@@ -43,21 +43,21 @@ interface Rival {
   readonly untilMs: number
 }
 
-/** The voter's knowledge about a lease name. The first five fields are on its disk. */
+/** The voter's state for one lease name. The first five fields are stored in the log. */
 interface Lease {
   number: number
-  /** `undefined`: the voter has the promise from others, and does not know whose it is. */
+  /** `undefined` if the promise was recovered from other voters, which do not report the attempt. */
   attempt: AttemptId | undefined
   leaseMs: number
   state: LeaseState | undefined
   isFree: boolean
-  /** Index of the log record with the latest of them. */
+  /** The index of the log record that last changed the fields above. */
   index: number
-  /** The node with the latest vote; `undefined` since the voter has started. */
+  /** The node that last received the vote; `undefined` if none has since this voter started. */
   holder: string | undefined
-  /** Until then the voter votes for no other attempt, monotonic ms. */
+  /** When the vote expires, monotonic ms. */
   untilMs: number
-  /** Attempts that had split the votes of the former list. One of them may hold the lease. Empty, or two and more. */
+  /** Attempts that split the votes of the previous list, one of which may hold the lease. There is never exactly one. */
   rivals: readonly Rival[]
   readonly queue: Waiting[]
   reservedFor: Waiting | undefined
@@ -66,20 +66,22 @@ interface Lease {
 
 export class Voter {
   readonly seat: number
-  /** The epoch that named the voters. */
   readonly epoch: number
-  /** Whether it is sure of everything that the seat has promised before. Only then does it get messages. */
+  /** A voter must not handle requests until it has recovered all promises made under its seat. */
   isVoting = false
   #incarnation: number
   readonly #ports: ElectionPorts
   readonly #leases = new Map<string, Lease>()
-  /** No lease begins below this number: the ms since 2020 at which it took its seat, or that of a forgotten name. */
+  /**
+   * The least number for a new lease: when the seat was taken (ms since 2020), or the number of a discarded name if
+   * greater.
+   */
   #floor: number
-  /** Until then the voter votes for no candidate, monotonic ms. */
+  /** The end of the wait for the leases of previous voters after `voters set --again`, monotonic ms. */
   #silentUntilMs = NEVER
-  /** Until then a frozen voter still confirms agreed writes, monotonic ms. Invariant: it is over once a snapshot is taken. */
+  /** Until when a frozen voter still confirms agreed writes, monotonic ms. Taking a snapshot ends this period. */
   #drainUntilMs = NEVER
-  /** The configuration in this state. Every agreed call asks for it. */
+  /** Caches the decoded configuration, which every agreed call reads. */
   #decoded: { readonly state: LeaseState | undefined; readonly configuration: Configuration | undefined } | undefined
 
   constructor(ports: ElectionPorts, seat: number, incarnation: number, floor: number) {
@@ -98,7 +100,7 @@ export class Voter {
     return this.#floor
   }
 
-  /** The newest one that this voter has. A majority may have a newer one. */
+  /** This voter's copy, which may be stale. */
   get configuration(): Configuration | undefined {
     const state = this.#leases.get(CONFIGURATION_LEASE)?.state
     if (this.#decoded === undefined || this.#decoded.state !== state)
@@ -111,7 +113,7 @@ export class Voter {
     return this.#leases.get(CONFIGURATION_LEASE)?.state?.number ?? 0
   }
 
-  /** `undefined` without a configuration, and once the configuration tells of the next list. */
+  /** `undefined` without a configuration, and after a decision, when the configuration describes the next list. */
   get mode(): ListMode | undefined {
     const { configuration, epoch } = this
     if (configuration === undefined || configuration.phase.kind === 'decided') return undefined
@@ -127,7 +129,6 @@ export class Voter {
     return nowMs < this.#drainUntilMs
   }
 
-  /** Takes in a change that its disk holds. */
   replay(change: ElectionChange): void {
     if (change.kind === 'vote') {
       const { name, number, attempt, leaseMs } = change
@@ -145,15 +146,15 @@ export class Voter {
     }
   }
 
-  /** Begins with promises of the seat's former voter. */
+  /** Adopts a promise that was made before this voter was created. */
   promise({ name, number, leaseMs, state }: Promised): void {
     const lease = this.#leaseOf(name)
     Object.assign(lease, { number: Math.max(lease.number, number, this.#floor), leaseMs, state, isFree: false })
   }
 
   /**
-   * Continues under a new incarnation. The other voters know of these promises, and the disk of this one may have gone back to
-   * a time before them.
+   * Continues under a new incarnation, and adopts the promises that the other voters report, since this disk may be an
+   * old copy. Returns the change to log.
    */
   resume(incarnation: number, { floor, promised }: Promises): ElectionChange {
     for (const { name, number, leaseMs, state } of promised) {
@@ -173,8 +174,8 @@ export class Voter {
   }
 
   /**
-   * The voter may have answered just before it stopped, so it waits as if it had. `silentMs`: time
-   * in which leases of former voters may still last.
+   * Starts voting after `silentMs`, during which leases of previous voters may still be held. The rule `margin`:
+   * renewals are not logged, so the voter assumes that it has just renewed every lease.
    */
   start(nowMs: number, silentMs = 0): void {
     this.isVoting = true
@@ -186,8 +187,8 @@ export class Voter {
   }
 
   /**
-   * Takes over the votes of the former list, after `promise` for each of these leases, and in place of `start`. A frozen voter
-   * renews nothing, so each vote ends when it would have ended there. `arrivedMs`: a time after the snapshot was taken.
+   * Takes over the votes of the previous list. Call it instead of `start`, after `promise` for each lease. Frozen
+   * voters renew nothing, so each vote keeps its remaining time, measured from `arrivedMs`, when the snapshot arrived.
    */
   continueVotes(leases: readonly LeaseSnapshot[], arrivedMs: number): void {
     for (const { name, live } of leases) {
@@ -209,7 +210,7 @@ export class Voter {
     lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs: lease.leaseMs })
   }
 
-  /** The promises for the next list, which gets a configuration of its own. From now on the voter confirms no agreed write. */
+  /** Returns the promises for the next list, without the configuration, and stops confirming agreed writes. */
   snapshot(nowMs: number): LeaseSnapshot[] {
     invariant(this.isVoting && this.isFrozen, 'only a frozen voter that knows all its promises gives a snapshot')
     this.#drainUntilMs = NEVER
@@ -223,12 +224,12 @@ export class Voter {
     })
   }
 
-  /** For a checkpoint, and for a node that takes over another seat. */
+  /** The promises that a recovering voter needs. */
   promises(): Promised[] {
     return Array.from(this.#leases, ([name, { number, leaseMs, state }]) => ({ name, number, leaseMs, state }))
   }
 
-  /** The votes that still hold, at most `max`. */
+  /** At most `max` unexpired votes. */
   votes(nowMs: number, max: number): LeaseVote[] {
     const votes: LeaseVote[] = []
     for (const [name, { number, holder, untilMs }] of this.#leases) {
@@ -239,7 +240,7 @@ export class Voter {
     return votes
   }
 
-  /** The changes whose replay leads to the present state. */
+  /** The changes that recreate the current state, for a checkpoint. */
   *changes(): Iterable<ElectionChange> {
     const { seats } = this.#ports.voters
     yield { kind: 'seat', seat: this.seat, incarnation: this.incarnation, seats, floor: this.#floor, promised: [] }
@@ -270,6 +271,7 @@ export class Voter {
     }
     const lease = this.#leaseOf(name)
     if (lease.attempt !== attempt) {
+      // The rule `exclusive`.
       const isHeld = nowMs < lease.untilMs
       const { reservedFor } = lease
       const isReserved =
@@ -279,7 +281,7 @@ export class Voter {
         this.#refuse(from, hold, { ...lease, untilMs: isHeld ? lease.untilMs : lease.reservedUntilMs }, nowMs)
         return
       }
-      // A lease that begins gets a number above all former ones, even if the disks of all voters have gone back together.
+      // The floor keeps tokens increasing even if the disks of all voters were rolled back together.
       const least = number > 0 ? number : this.#floor
       Object.assign(lease, { number: Math.max(lease.number + 1, least), attempt, leaseMs, isFree: false, rivals: [] })
       lease.index = this.#ports.append({ kind: 'vote', name, number: lease.number, attempt, leaseMs })
@@ -292,6 +294,7 @@ export class Voter {
     lease.untilMs = nowMs + leaseMs * VOTER_MARGIN
     lease.reservedUntilMs = NEVER
     leaveQueue(lease, from, candidate)
+    // The rule `durable`.
     this.#ports.sendAfter(lease.index, from, this.#answer(lease, hold, true, 0))
   }
 
@@ -312,7 +315,7 @@ export class Voter {
     if (lease.attempt !== attempt || nowMs >= lease.untilMs) return
     lease.untilMs = NEVER
     lease.isFree = true
-    // No caller waits for this record. Without it, the name is free a lease time later.
+    // Nothing waits for this record. If it is lost, the vote merely expires one lease time after the restart.
     this.#ports.append({ kind: 'free', name, attempt })
     if (ticket !== undefined)
       enqueue(lease, { node: from, candidate, ticket, untilMs: nowMs + lease.leaseMs * WAITING_SHARE })
@@ -324,12 +327,12 @@ export class Voter {
     for (const [name, lease] of this.#leases) if (lease.queue.length > 0) this.#offer(name, lease, nowMs)
   }
 
-  /** Until then former voters may have granted leases for which this one cannot vote. */
+  /** Whether this voter is still waiting for the leases of previous voters to expire. */
   isSilent(nowMs: number): boolean {
     return nowMs < this.#silentUntilMs
   }
 
-  /** Until then there may be holders that this voter does not know, because another one had its seat. */
+  /** When the last vote expires that this voter has inherited without knowing its holder. */
   #unknownHoldersUntilMs(): number {
     let untilMs = this.#silentUntilMs
     for (const [name, lease] of this.#leases)
@@ -338,7 +341,7 @@ export class Voter {
     return untilMs
   }
 
-  /** Offers a free lease to the first in the queue, and keeps it for that candidate for a moment. */
+  /** Offers a free lease to the candidate that has waited longest, and reserves it briefly. */
   #offer(name: string, lease: Lease, nowMs: number): void {
     if (nowMs < lease.untilMs || nowMs < lease.reservedUntilMs) return
     const gone = lease.queue.filter(({ untilMs }) => nowMs >= untilMs)
@@ -351,7 +354,7 @@ export class Voter {
     this.#ports.send(first.node, { kind: 'free', name, candidate: first.candidate, seat: this.seat })
   }
 
-  /** Forgets names without state that no candidate has held for long. */
+  /** Discards the names that have no saved state and are no longer in use. */
   #forgetIdle(nowMs: number): void {
     for (const [name, lease] of this.#leases) {
       if (lease.state !== undefined || nowMs < lease.untilMs + lease.leaseMs || nowMs < lease.reservedUntilMs) continue

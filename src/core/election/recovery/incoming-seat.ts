@@ -1,6 +1,6 @@
 /**
- * This node as a voter of the next list, before that list exists. Invariant: it confirms a snapshot only when its disk
- * holds the promises in it and the writes that it names. So the former voters are not needed once the list is decided.
+ * Receives a seat in the next list during a reconfiguration. Invariant: this node confirms a snapshot only once its
+ * promises and the writes that it refers to are durable here, so the previous voters are not needed after the decision.
  */
 
 import type { VectorEntries } from '../../model/version-vector.ts'
@@ -16,12 +16,12 @@ import type {
 import type { Now } from '../../protocol/step.ts'
 import type { ElectionPorts } from '../base/election-ports.ts'
 
-/** A reconfiguration that has not ended this long after its snapshot arrived has been given up or interrupted, ms. */
+/** A reconfiguration is considered abandoned if it is still undecided this long after its snapshot arrived. */
 const PENDING_MS = 2_000
 
 export interface Incoming {
   readonly change: IncomingChange
-  /** The snapshot, and when it arrived, monotonic ms; `undefined` if an earlier process got it, and may have voted since. */
+  /** The snapshot and its arrival time, monotonic ms; `undefined` if an earlier run received it, and may have voted since. */
   readonly arrived: { readonly leases: readonly LeaseSnapshot[]; readonly atMs: number } | undefined
 }
 
@@ -33,16 +33,16 @@ interface Offer {
 
 export class IncomingSeat {
   readonly #ports: ElectionPorts
-  /** Invariant: its ballot never falls. A later ballot exists only if no earlier one can be decided any more. */
+  /** Invariant: its ballot never decreases. A greater ballot exists only if no earlier one can still be decided. */
   #latest: Incoming | undefined
-  /** A snapshot that waits for the writes that it names. */
+  /** A snapshot that refers to writes which have not arrived yet. */
   #offer: Offer | undefined
 
   constructor(ports: ElectionPorts) {
     this.#ports = ports
   }
 
-  /** The promises with which this node begins in this seat of the present list, if a reconfiguration made that list. */
+  /** The initial promises of this seat, if this node received it through the reconfiguration that created the current list. */
   of(seat: number): Incoming | undefined {
     const { epoch, holders } = this.#ports.voters.seats
     const change = this.#latest?.change
@@ -65,13 +65,13 @@ export class IncomingSeat {
     else if (change.kind === 'distrusted') this.forget()
   }
 
-  /** The disk may lack later promises. */
+  /** Discards the snapshot, since a corrupt log may have lost promises that were made after it. */
   forget(): void {
     this.#latest = undefined
   }
 
   start(): void {
-    // The clock in the log may be too far behind that of the former voters to stand in for their ranges.
+    // The logged clock bounds only this node's own ranges. The clocks of the previous voters may have been ahead of it.
     if (this.#latest !== undefined) this.#ports.ranges.assume(this.#latest.change.latestEnd)
   }
 
@@ -84,7 +84,7 @@ export class IncomingSeat {
     if (isObsolete) this.#latest = undefined
   }
 
-  /** Shows that this node is up to date and its disk works, before any voter is frozen for it. */
+  /** Accepts if this node is up to date and its disk works, so that the voters are not frozen in vain. */
   invited(from: string, { latestWrites }: Invite): void {
     if (this.#hasWrites(latestWrites)) this.#answerAfterDisk(from, { kind: 'accepted' })
   }

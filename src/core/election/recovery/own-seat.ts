@@ -1,7 +1,7 @@
 /**
- * The seat of this node, if it has one. Its voter votes only while it is sure of everything that the seat has promised.
- * After a start, and after the loss of a disk, the other voters must say first that it still has the seat, and what it has
- * promised.
+ * Manages this node's seat, if it has one. A voter must not vote until it has recovered all promises made under its
+ * seat. After a restart or the loss of its disk, it therefore asks the other voters whether the seat is still its own
+ * (`SeatCheck`), and then what the seat has promised (`SeatRecovery`).
  */
 
 import { HLC_PER_MS, unixMsFromHlc } from '../../model/hybrid-clock.ts'
@@ -35,12 +35,12 @@ import { type Incoming, IncomingSeat } from './incoming-seat.ts'
 import { SeatCheck, type Witnesses } from './seat-check.ts'
 import { SeatRecovery } from './seat-recovery.ts'
 
-/** Messages that wait until the voter votes, ms and number. After this time the sender asks again. */
+/** How long and how many requests are kept while the voter cannot vote. Senders retry after this time anyway. */
 const POSTPONED_MS = LEASE_MS_MIN / 3
 const POSTPONED_MAX = 1_000
-/** Former voters hear of an epoch within this time, ms. */
+/** The time that previous voters are given to learn of a new epoch. */
 const LIST_PROPAGATION_MS = 4_000
-/** A voter that asks the others, and cannot vote after this time, logs the reason, ms. */
+/** A recovery that takes longer than this is logged. */
 const WARN_MS = 5_000
 
 interface OwnSeatPorts extends ElectionPorts {
@@ -56,9 +56,9 @@ export class OwnSeat {
   #recovery: SeatRecovery | undefined
   /** Set until this node knows whether the seat is still its own. */
   #seatCheck: SeatCheck | undefined
-  /** The voters that this one has named when it stopped in good order. Set until it takes its seat again. */
+  /** The witnesses recorded at the last clean shutdown. Cleared when the seat check ends. */
   #witnesses: readonly number[] | undefined
-  /** Messages for the voter while it does not vote. */
+  /** Requests that arrived while the voter was recovering or frozen. */
   #postponed: { readonly from: string; readonly message: ToVoter; readonly atMs: number }[] = []
   #warnDueMs = Number.POSITIVE_INFINITY
 
@@ -71,14 +71,14 @@ export class OwnSeat {
     return this.#voter
   }
 
-  /** The voters that this one waits for before it votes; `undefined` if it votes, or has no seat. */
+  /** The voters whose answers the recovery still needs; `undefined` if no recovery is in progress. */
   get awaited(): readonly string[] | undefined {
     return this.#recovery?.missing ?? this.#seatCheck?.missing
   }
 
   replay(change: ElectionChange): void {
     this.incoming.replay(change)
-    // These are no votes, and may follow a stop in good order.
+    // These changes are not votes, so they do not invalidate the record of a clean shutdown.
     if (['nominee', 'distrusted', 'seats', 'incoming', 'automatic'].includes(change.kind)) return
     this.#witnesses = change.kind === 'closed' ? change.witnesses : undefined
     if (change.kind === 'left') this.#voter = undefined
@@ -86,7 +86,7 @@ export class OwnSeat {
     else this.#voter?.replay(change)
   }
 
-  /** The disk may lack any promise. */
+  /** Discards the voter's state, since a corrupt log may have lost any promise. */
   forget(): void {
     this.incoming.forget()
     this.#voter = undefined
@@ -101,32 +101,32 @@ export class OwnSeat {
     const { epoch, seat, incarnation } = this.#voter
     const holder = voters.seats.holders[seat]
     if (epoch !== voters.seats.epoch || holder?.node !== self) return
-    // The former process may have counted its incarnation on by rule 18, and stopped before it voted.
+    // The previous run may have incremented its incarnation (see `#recover`), and stopped before it voted.
     const isTrusted = node.options.trustDisk && holder.incarnation - incarnation < INCARNATION_GAP
     if (isTrusted) this.#claim(seat, 'any', now)
     else if (holder.incarnation === incarnation) this.#claim(seat, this.#witnesses, now)
   }
 
-  /** The node stops in good order. It votes no more, and names the voters that will know whether its disk is the latest. */
+  /** Stops voting for a clean shutdown, and logs the witnesses that can later confirm that this disk is up to date. */
   close(hasStoppedAlongside: (voter: string) => boolean): void {
     if (this.#voter?.isVoting !== true) return
     this.#voter.isVoting = false
     const { seat } = this.#voter
     const { node, voters, append } = this.#ports
     const { quorumSize } = voters
-    // A voter that is there, or was there a moment ago, returns sooner than one that has been away for long.
+    // Prefer recently seen voters, which are the most likely to be available at the restart.
     const seenMs = (name: string): number => {
       const isPresent = node.linked.has(name) || hasStoppedAlongside(name)
       return isPresent ? Number.MAX_SAFE_INTEGER : (node.membership.members.get(name)?.heardMs ?? -1)
     }
-    // The rule `pair`: among equals the names decide, so voters that stop together choose each other.
+    // The rule `pair`: ties are broken by name, so voters that shut down together choose each other.
     const others = voters.names.filter((_, other) => other !== seat).sort()
     others.sort((one, other) => seenMs(other) - seenMs(one))
     const witnesses = others.slice(0, quorumSize - 1).map((name) => voters.names.indexOf(name))
     append({ kind: 'closed', witnesses })
   }
 
-  /** The changes whose replay leads to the present state. */
+  /** The changes that recreate the current state, for a checkpoint. */
   *changes(): Iterable<ElectionChange> {
     yield* this.incoming.changes()
     if (this.#voter !== undefined) yield* this.#voter.changes()
@@ -154,7 +154,7 @@ export class OwnSeat {
     effects.log('warn', { voters: awaited }, mayTrust ? `${text}; ${TRUST_DISK_ADVICE}` : text)
   }
 
-  /** While the voter does not vote, it keeps the message. */
+  /** Handles a request, or postpones it if the voter cannot vote yet. */
   receive(from: string, message: ToVoter, now: Now): void {
     if (message.kind === 'recall') this.#sendPromises(from, message)
     const voter = this.#voter
@@ -167,7 +167,7 @@ export class OwnSeat {
   #release(voter: Voter, from: string, release: Release, now: Now): void {
     voter.release(from, release, now.monoMs)
     if (!voter.isFrozen) return
-    // A postponed question of this attempt would leave its state at this voter alone.
+    // Handling a postponed request of the released attempt would save its state on this voter alone.
     const isReleased = (message: ToVoter): boolean => message.kind === 'hold' && message.attempt === release.attempt
     this.#postponed = this.#postponed.filter(({ message }) => !isReleased(message))
     // The snapshot may be older than the release, and nodes of older versions do not repeat it.
@@ -184,7 +184,7 @@ export class OwnSeat {
   #holdConfigurationLease(voter: Voter, from: string, hold: Hold, now: Now): void {
     const { seats } = this.#ports.voters
     const configuration = decodeConfiguration(hold.state?.value)
-    // The rule `rank`: the configuration of a former list would overrule that of the present one by its number.
+    // The rule `rank`: a configuration of a previous list has a greater number, and would overwrite the current one.
     if (configuration !== undefined && configuration.next <= voter.epoch) {
       this.#ports.send(from, { kind: 'seats', seats })
       return
@@ -201,7 +201,7 @@ export class OwnSeat {
     if (voter?.isVoting !== true || !voter.isFrozen) return
     if (voter.configuration?.next !== epoch || voter.configurationNumber < ballot) return
     const latestEnd = ranges.exactEnd()
-    // The rule `drain`: the node that asked repeats its question.
+    // The rule `drain`: do not answer yet. The request will be repeated.
     const hasOpenRange = latestEnd > node.state.clock.now(now.wallMs)
     if (hasOpenRange && voter.isDraining(now.monoMs)) return
     const agreed = { latestEnd, latestWrites: node.state.coverage.latestWrites.toEntries() }
@@ -229,7 +229,7 @@ export class OwnSeat {
       if (now.monoMs < atMs + POSTPONED_MS) this.receive(from, message, now)
   }
 
-  /** The answer names the new holder of the other seat, and waits until the disk of this node does so too. */
+  /** Answers a recovering voter, but only once its new incarnation is durable here. */
   #sendPromises(from: string, recall: Recall): void {
     const { self, node, voters, ranges } = this.#ports
     const { seats } = voters
@@ -248,13 +248,13 @@ export class OwnSeat {
     this.#endRecovery(now)
   }
 
-  /** Another node has told which voters it knows, and it knows no later holder of this seat. */
+  /** Called when a peer's view of the current list has been merged. A later holder of this seat would be known by now. */
   heard(from: string, now: Now): void {
     this.#seatCheck?.heard(from)
     this.#endSeatCheck(now)
   }
 
-  /** The voters have changed: this node may have got a seat, or lost it. */
+  /** Takes, keeps or drops the seat according to the changed list. */
   votersChanged(now: Now): void {
     const { self, voters } = this.#ports
     const { epoch, holders } = voters.seats
@@ -274,7 +274,7 @@ export class OwnSeat {
       this.#dropVoter()
       return
     }
-    // The record of a seat in a new list replaces the former one, so a crash between the two loses no promise.
+    // No `left` is logged here: the new `seat` record replaces the old one atomically, so a crash loses no promise.
     const incoming = this.incoming.of(seat)
     const nominee = voters.nomineeIn(seat)
     if (incoming !== undefined) this.#beginFromSnapshot(incoming, now)
@@ -291,7 +291,7 @@ export class OwnSeat {
     this.#voter = undefined
   }
 
-  /** The voters of a reconfiguration begin with the promises of the former list. The rule `install`. */
+  /** The rule `install`: after a reconfiguration, the voter starts with the promises of the previous list. */
   #beginFromSnapshot({ change, arrived }: Incoming, now: Now): void {
     const { seat, incarnation, floor, promised, latestEnd } = change
     const voter = this.#newVoter(seat, incarnation, change)
@@ -308,11 +308,11 @@ export class OwnSeat {
     })
   }
 
-  /** The voters of an epoch begin with nothing, or with their own promises. */
+  /** After a bootstrap, the voter has no promises except those that it made under a concurrent bootstrap. */
   #beginAsNominee(nominee: Nominee, now: Now): void {
     const { seats } = this.#ports.voters
     const { seat, incarnation } = nominee
-    // Their numbers are above those of any earlier epoch.
+    // This floor is above the tokens of all earlier epochs.
     const floor = Math.floor(seats.epoch / HLC_PER_MS)
     const promised = this.#firstPromises(nominee)
     const voter = this.#newVoter(seat, incarnation, { floor, promised })
@@ -326,7 +326,7 @@ export class OwnSeat {
     this.#claimAfterRestart(seat, now)
   }
 
-  /** The rule `configuration`: only a list that the cluster has named begins with one. */
+  /** The rule `configuration`: only an automatic list starts with a configuration. */
   #firstPromises(nominee: Nominee): readonly Promised[] {
     const { voters } = this.#ports
     const kept = voters.state === 'first' ? (this.#voter?.promises() ?? []) : []
@@ -335,12 +335,12 @@ export class OwnSeat {
     return mergePromises([...kept, firstConfigurationLease(true, next)])
   }
 
-  /** An earlier process has drawn the incarnation. The disk shows no vote under it, but may have gone back in time. */
+  /** An earlier run chose the incarnation. The log shows no vote under it, but the disk may be an old copy. */
   #claimAfterRestart(seat: number, now: Now): void {
     this.#claim(seat, this.#ports.node.options.trustDisk ? 'any' : undefined, now)
   }
 
-  /** Takes the seat as soon as the other voters say that no other node has got it. */
+  /** Starts the seat check, which is followed by the recovery. */
   #claim(seat: number, witnesses: Witnesses | undefined, now: Now): void {
     this.#warnDueMs = now.monoMs + WARN_MS
     this.#seatCheck = new SeatCheck(this.#ports, seat, witnesses)
@@ -367,12 +367,13 @@ export class OwnSeat {
     return members.some(({ name }) => !check.hasHeard(name))
   }
 
-  /** Draws an incarnation for the seat, and asks the other voters what the seat has promised. */
+  /** Chooses a new incarnation, and asks the other voters what the seat has promised. */
   #recover(seat: number, now: Now, witnesses?: Witnesses): void {
     if (this.#voter !== undefined) this.#voter.isVoting = false
     const { self, node, voters } = this.#ports
     const incarnationByClock = voters.laterIncarnation(seat, this.#ports.timestamp(now))
-    // Rule 18: witnesses report no promises, so this incarnation must lose against any node that got the seat since they answered.
+    // The rule `successor`: another node may have taken the seat since the witnesses answered, and must outrank this
+    // one.
     const incarnation = witnesses === undefined ? incarnationByClock : voters.nextIncarnation(seat)
     const disk = { hasPromises: this.#voter !== undefined, witnesses }
     const floor = Math.floor(incarnationByClock / HLC_PER_MS)
@@ -393,11 +394,11 @@ export class OwnSeat {
     const voter = former ?? this.#newVoter(seat, incarnation, promises)
     const { seats } = this.#ports.voters
     const change = former?.resume(incarnation, promises) ?? { kind: 'seat', seat, incarnation, seats, ...promises }
-    // A list gets its configuration from a reconfiguration, which keeps all leases, or when its voters are silent no more.
+    // A list with a configuration need not wait: it has inherited all leases, or has already waited for them to expire.
     this.#voteWith(voter, change, voter.configuration === undefined ? this.#silentMs(now) : 0)
   }
 
-  /** The time in which leases of the former voters may still last after a later epoch, ms. */
+  /** How much longer leases of the previous voters may be held after `voters set --again`. */
   #silentMs({ wallMs }: Now): number {
     const { state, seats } = this.#ports.voters
     if (state !== 'successor') return 0
@@ -417,7 +418,7 @@ export class OwnSeat {
     this.#afterDisk(voter, (now) => voter.start(now.monoMs, silentMs))
   }
 
-  /** The voter votes when the disk holds what it begins with, unless it has lost its seat by then. */
+  /** Calls `start` once the voter's initial state is durable, unless it has lost its seat by then. */
   #afterDisk(voter: Voter, start: (now: Now) => void): void {
     const { incarnation } = voter
     this.#ports.afterDisk(this.#ports.node.pendingRecords.appended, (now) => {

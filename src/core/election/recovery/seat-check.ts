@@ -1,6 +1,6 @@
 /**
- * A node that had a seat returns. Before it takes the seat again, it asks the other voters whether another node has got it
- * meanwhile, or a later start of this one. Enough of them know every holder that has voted.
+ * The first step of a voter's recovery: it asks the other voters whether its seat has a later holder, which may be
+ * another node or a later run of this one. It waits for its witnesses, or for enough voters to intersect every quorum.
  */
 
 import type { Now } from '../../protocol/step.ts'
@@ -8,16 +8,15 @@ import type { ElectionPorts } from '../base/election-ports.ts'
 import { Round } from '../base/round.ts'
 import { NO_SEATS } from '../base/voter-list.ts'
 
-/** The node repeats unanswered questions after this time, ms. */
 const ASK_EVERY_MS = 1_000
 
 /**
- * The voters whose word shows that the disk of this one is the latest: the seats that it has named when it stopped in good
- * order, or with `trustDisk` any that make a majority with it.
+ * The voters that can confirm that this node's disk is up to date: the seats that it recorded at a clean shutdown, or
+ * with `trustDisk`, any that form a quorum with it.
  */
 export type Witnesses = readonly number[] | 'any'
 
-/** `answered`: seats of other voters. */
+/** The rule `witness`: whether the seats in `answered` prove that this node's disk is up to date. */
 export function haveWitnessed(
   witnesses: Witnesses | undefined,
   answered: readonly number[],
@@ -32,7 +31,7 @@ export function haveWitnessed(
 export class SeatCheck {
   readonly epoch: number
   readonly seat: number
-  /** That of the holder whom this node knows: itself. */
+  /** This node's incarnation when the check began. */
   readonly incarnation: number | undefined
   readonly witnesses: Witnesses | undefined
   readonly #ports: ElectionPorts
@@ -51,7 +50,7 @@ export class SeatCheck {
     this.#round = new Round(ports.voters.seatsExcept(seat), ask, { askEveryMs: ASK_EVERY_MS })
   }
 
-  /** The voters that have told nothing yet, though they would be enough. */
+  /** The witnesses that have not answered yet, or all such voters if there are no recorded witnesses. */
   get missing(): readonly string[] {
     const named = this.witnesses === 'any' ? undefined : this.witnesses
     const awaited = this.#round.missing.filter((seat) => named?.includes(seat) ?? true)
@@ -62,7 +61,7 @@ export class SeatCheck {
     this.#round.askIfDue(now)
   }
 
-  /** A node has told which holders it knows, and it knows no later one of this seat. */
+  /** Records that this peer knows no later holder of the seat. */
   heard(from: string): void {
     const seat = this.#ports.voters.seatOf(from)
     if (seat !== undefined) this.#round.answered(seat, true)
@@ -74,8 +73,8 @@ export class SeatCheck {
   }
 
   /**
-   * `latest`: the disk of this node has all promises of the seat, as its witnesses say. `still ours`: the seat is this
-   * node's, but the disk may lack promises.
+   * `latest`: the witnesses confirm that the disk has all promises of the seat. `still ours`: the seat has no later
+   * holder, but the disk may lack promises. `undefined`: more answers are needed.
    */
   get result(): 'latest' | 'still ours' | undefined {
     const { seats, quorumSize } = this.#ports.voters

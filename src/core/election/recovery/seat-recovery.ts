@@ -1,7 +1,7 @@
 /**
- * A node that takes a seat whose former promises it may not know. It has lost its disk, replaces another node, or returns
- * with a disk that may have gone back in time. It draws an incarnation and asks the other voters, until their answers and its own
- * disk must hold everything that the seat has promised. `README.md` in this folder has the rules.
+ * The second step of a voter's recovery, after it has lost its disk, replaced another node, or restarted with a disk
+ * that may be an old copy. It announces its new incarnation and collects the promises of the other voters, until these
+ * and its own disk are certain to include every promise of the seat.
  */
 
 import type { Promises, Recall, Recalled } from '../../protocol/election-message.ts'
@@ -11,16 +11,14 @@ import { mergePromises } from '../base/promises.ts'
 import { Round } from '../base/round.ts'
 import { haveWitnessed, type Witnesses } from './seat-check.ts'
 
-/** The node repeats unanswered questions after this time, ms. */
 const ASK_EVERY_MS = 1_000
-/** Answers whose writes this node still lacks. With more, the oldest is dropped. */
+/** The most answers that wait for writes. Beyond that, the oldest is dropped. */
 const AWAITING_WRITES_MAX = 64
 
-/** The disk of this node, as far as it matters for the seat. */
 interface OwnDisk {
-  /** It holds promises of this seat. */
+  /** Whether the disk has any state of this seat. */
   readonly hasPromises: boolean
-  /** It holds all of them if these voters learn of the incarnation before the node votes. */
+  /** Set if that state is complete. These voters must store the new incarnation before this node votes. */
   readonly witnesses?: Witnesses | undefined
 }
 
@@ -28,7 +26,7 @@ interface OwnDisk {
 interface Claim {
   readonly seat: number
   readonly incarnation: number
-  /** New leases get at least this number, which is above all former ones even if every disk has gone back in time. */
+  /** The least number for a new lease. It exceeds all earlier tokens, even if every disk was rolled back. */
   readonly floor: number
 }
 
@@ -40,7 +38,7 @@ export class SeatRecovery {
   readonly #floor: number
   readonly #disk: OwnDisk
   readonly #round: Round<Recalled, number>
-  /** The rule `writes` of agreed calls: these answers count when this node has the writes that they name. */
+  /** The rule `writes` of agreed calls: an answer is accepted only once this node has the writes that it refers to. */
   #awaitingWrites: readonly Recalled[] = []
 
   constructor(ports: ElectionPorts, { seat, incarnation, floor }: Claim, disk: OwnDisk) {
@@ -56,12 +54,12 @@ export class SeatRecovery {
     })
   }
 
-  /** The nodes that have not told all their promises yet. */
+  /** The voters that have not sent a complete answer yet. */
   get missing(): readonly string[] {
     return this.#ports.voters.nodesIn(this.#round.missing)
   }
 
-  /** No range of these voters ends later, HLC. The rule `ends` of agreed calls. */
+  /** The rule `ends` of agreed calls: the latest end of any timestamp range that the answering voters have granted, HLC. */
   get latestEnd(): number {
     return Math.max(0, ...Array.from(this.#round.answers.values(), ({ agreed }) => agreed?.latestEnd ?? 0))
   }
@@ -93,7 +91,7 @@ export class SeatRecovery {
     this.#awaitingWrites = this.#awaitingWrites.filter((answer) => !isCovered(answer))
   }
 
-  /** Returns all possible promises of the seat beyond those on this disk, or `undefined` while some may be missing. */
+  /** The rule `recover`: returns the promises to add to those on disk, or `undefined` while some may still be missing. */
   promises(): Promises | undefined {
     const { seats, quorumSize } = this.#ports.voters
     const voters = seats.holders.length
@@ -109,7 +107,7 @@ export class SeatRecovery {
     return { floor: Math.max(this.#floor, ...answers.map(({ floor = 0 }) => floor)), promised }
   }
 
-  /** A voter whose seat has changed hands since does not know the promises of the latest holder. */
+  /** An answer may lack promises if its sender was itself recovering, or has been replaced since. */
   #isComplete({ seat, incarnation }: Recalled): boolean {
     return incarnation !== undefined && incarnation === this.#ports.voters.seats.holders[seat]?.incarnation
   }

@@ -1,6 +1,6 @@
 /**
- * What this node has heard of the mode of the voter list: whether the list is automatic, or an operator has fixed it. The
- * configuration of the voters decides. The log keeps only that a list has been automatic, which the rule `confirm` needs.
+ * This node's view of whether the voters are automatic or fixed. The authority is the configuration that the voters
+ * store. The log records only that a list was once automatic, which the rule `confirm` needs.
  */
 
 import type { ElectionChange, ListMode } from '../../protocol/election-message.ts'
@@ -17,7 +17,7 @@ export class KnownMode {
     this.#ports = ports
   }
 
-  /** The latest mode that this node has heard, perhaps that of a former list. */
+  /** The latest mode that this node has heard, perhaps that of a previous list. */
   get latest(): ListMode {
     return this.#mode
   }
@@ -26,7 +26,7 @@ export class KnownMode {
     return this.#mode.epoch === this.#ports.voters.seats.epoch && this.#mode.isAutomatic
   }
 
-  /** Whether this node has ever seen the present list automatic, or one that it has replaced by reconfigurations. */
+  /** Whether this node has ever seen the current list as automatic, or a list from which it descends by reconfigurations. */
   get hasBeenAutomatic(): boolean {
     return this.#descendsFromAutomatic(this.#ports.voters.seats.epoch)
   }
@@ -48,14 +48,14 @@ export class KnownMode {
   learn(mode: ListMode): void {
     const known = this.#mode
     const order = mode.epoch - known.epoch || mode.number - known.number
-    // Voters of older versions begin without the configuration that the others of their list have.
+    // On a tie, automatic wins: voters of older versions start without the configuration that the others have.
     if (order > 0 || (order === 0 && mode.isAutomatic)) this.#mode = mode
     if (!mode.isAutomatic || this.#descendsFromAutomatic(mode.epoch)) return
     this.#automaticEpoch = mode.epoch
     this.#ports.append({ kind: 'automatic', epoch: mode.epoch })
   }
 
-  /** The rule `rank`: reconfigurations count the epoch on by 1, and `set --again` leaves a gap. */
+  /** The rule `rank`: a reconfiguration increments the epoch, whereas `voters set --again` leaves a gap. */
   #descendsFromAutomatic(epoch: number): boolean {
     return this.#automaticEpoch !== undefined && epoch < this.#automaticEpoch + EPOCH_GAP
   }

@@ -1,4 +1,4 @@
-/** Which voters this node can use at one moment, and why too few of them are available. */
+/** Which voters are available to this node at one instant, with an explanation for operators if they are too few. */
 
 import type { VoteState } from '../../protocol/election-message.ts'
 import type { QuorumReport } from '../../protocol/report.ts'
@@ -38,7 +38,7 @@ export class Quorum {
     return { exists: this.exists, available, failuresTolerated, isSelfNamed: this.#standings.mode.isAutomatic }
   }
 
-  /** Why a call has found no majority in time. */
+  /** The error message for a call that did not reach a quorum in time. */
   get timeoutReason(): string {
     const causes = this.exists
       ? ['a quorum is available, so the key is contended, or the network or their disks are slow']

@@ -1,7 +1,7 @@
 /**
- * What this node and its peers tell each other about themselves: whether they can vote, whether they stop, and which list
- * they know. It is used to choose voters and to report on them, and never to count a vote. A node in the usual state sends
- * only changes, and reminders to peers that may have missed the list. So an idle cluster stays silent.
+ * Exchanges `standing` messages, in which a node reports whether it can vote, whether it is departing, and which list
+ * it knows. They inform the choice of voters and the status, and never affect whether a vote is valid. A node that is
+ * ready and staying sends only changes and reminders of a missed list, so an idle cluster sends nothing.
  */
 
 import type { Departure, Standing, VoteState } from '../../protocol/election-message.ts'
@@ -11,11 +11,11 @@ import { NO_SEATS } from '../base/voter-list.ts'
 import type { OwnSeat } from '../recovery/own-seat.ts'
 import { KnownMode } from './known-mode.ts'
 
-/** A node repeats an unusual standing this often, ms. */
+/** How often a node repeats a standing other than `USUAL`. */
 const REPEAT_MS = 500
-/** Without a repetition, a peer is in the usual state again after this time, ms. */
+/** A peer's standing reverts to `USUAL` unless it is repeated within this time. */
 const VALID_MS = 4 * REPEAT_MS
-/** A peer that has not shown that it knows the present list is told again this often, ms. */
+/** How often the current list is resent to a peer that has not acknowledged it. */
 const REMIND_MS = 2_000
 
 type Condition = Pick<Standing, 'vote' | 'departure'>
@@ -32,11 +32,10 @@ export class Standings {
   readonly #ownSeat: OwnSeat
   /** The latest standing of each linked peer. */
   readonly #peers = new Map<string, { readonly standing: Standing; readonly untilMs: number }>()
-  /** The latest epoch that each linked peer has named. */
+  /** The greatest epoch that each linked peer has reported. */
   readonly #epochs = new Map<string, number>()
-  /** Linked peers that may not know the present list → when they are told again, monotonic ms. */
+  /** Linked peer that may not know the current list → the time of its next reminder, monotonic ms. */
   readonly #reminders = new Map<string, number>()
-  /** What the peers have last been told. */
   #lastSent: Standing | undefined
   #repeatDueMs = 0
 
@@ -46,25 +45,25 @@ export class Standings {
     this.mode = new KnownMode(ports)
   }
 
-  /** A node of an older version tells nothing, and counts as ready. */
+  /** Nodes of older versions send no standing, and are assumed to be ready. */
   of(name: string, now: Now): Condition {
     if (name === this.#ports.self) return { vote: this.#ownVote(now), departure: this.departure }
     const heard = this.#peers.get(name)
     return heard !== undefined && now.monoMs < heard.untilMs ? heard.standing : USUAL
   }
 
-  /** Whether this member has stopped since, or just before, this node began to stop. */
+  /** Whether the member shut down after, or just before, this node began its own shutdown. */
   hasStoppedAlongside(name: string): boolean {
     const member = this.#ports.node.membership.members.get(name)
     return member?.status === 'left' && member.statusChangedMs >= this.departedMs - TOGETHER_MS
   }
 
-  /** Whether the peer has shown that it knows the present list. */
+  /** Whether the peer has shown that it knows the current list. */
   knowsList(peer: string): boolean {
     return this.#epochs.get(peer) === this.#ports.voters.seats.epoch
   }
 
-  /** The peer has named the list of this epoch. */
+  /** Records that the peer knows the list of this epoch. */
   heardList(from: string, epoch: number): void {
     this.#epochs.set(from, Math.max(epoch, this.#epochs.get(from) ?? 0))
   }
@@ -72,7 +71,7 @@ export class Standings {
   heard(from: string, standing: Standing, now: Now): void {
     this.#peers.set(from, { standing, untilMs: now.monoMs + VALID_MS })
     this.heardList(from, standing.seats.epoch)
-    // A node that stops waits until it hears that the next voters know their list.
+    // A departing node waits for evidence that the next voters know their list.
     const isAnswerDue = standing.departure !== 'staying' && this.departure === 'staying'
     if (isAnswerDue) this.#ports.send(from, this.#own(now))
   }
@@ -82,7 +81,7 @@ export class Standings {
     if (this.#ports.voters.state !== 'none') this.#ports.send(peer, this.#own(now))
   }
 
-  /** Tells the peers of a change, or repeats an unusual standing. */
+  /** Sends this node's standing to all peers if it has changed, or if a repetition is due. */
   broadcast(now: Now): void {
     const { node, voters, send } = this.#ports
     if (voters.state === 'none') return
@@ -102,7 +101,7 @@ export class Standings {
     if (voters.state !== 'none') for (const peer of node.linked) this.#remind(peer, now)
   }
 
-  /** The rule `remind`. The question makes the peer answer even if only its former answer was lost. */
+  /** The rule `remind`. It also requests the peer's list, in case only the acknowledgement was lost. */
   #remind(peer: string, now: Now): void {
     const { featureSupport, send } = this.#ports
     if (this.knowsList(peer) || featureSupport.lacks(peer, 'reconfigure')) {
