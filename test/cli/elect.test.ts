@@ -20,7 +20,7 @@ function electAt({ url }: HearsayNode<unknown>, file: string, ...flags: string[]
   return start(['elect', 'job', ...flags, '--url', url, '--', ...script(job, file)])
 }
 
-it('ends with the exit code of the command, or says that it cannot run it, and gives the lease back at once', async () => {
+it('exits with the code of the command or reports that it cannot run, and releases the lease', async () => {
   const { url } = await startVoter()
   for (const words of [['add', 'n4'], ['--again']])
     expect(await run(['voters', ...words, '--url', url])).toMatchObject({ code: 2 })
@@ -73,7 +73,9 @@ it('runs a job of cron on one of the machines, and on the next one if it fails',
     expect(await line('--once-in', '12h')).toMatchObject({ code: 0 })
     return runs().length
   }
-  expect([await startedAt(-hour), await startedAt(hour), await startedAt(24 * hour)]).toEqual([2, 2, 3])
+  expect(await startedAt(-hour)).toBe(2)
+  expect(await startedAt(hour)).toBe(2)
+  expect(await startedAt(24 * hour)).toBe(3)
 })
 
 describeTogether('elect', () => {

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { command, DiskStage } from './disk-stage.ts'
 
-it('needs no tick for an agreed write that a caller makes in the answer to another', async () => {
+it('starts an agreed write from the callback of another without waiting for a tick', async () => {
   const stage = new DiskStage()
   const { host } = stage.host('a', undefined)
   await stage.time.advance(100)
@@ -23,7 +23,7 @@ it('needs no tick for an agreed write that a caller makes in the answer to anoth
   expect(answers).toEqual([undefined, undefined, undefined])
 })
 
-it('takes operator commands while the most agreed reads wait for the voters', async () => {
+it('accepts operator commands while the limit of waiting agreed reads is reached', async () => {
   const stage = new DiskStage()
   const { host } = stage.host('a', undefined, [], { voters: ['absent'] })
   await stage.time.advance(100)
@@ -31,5 +31,6 @@ it('takes operator commands while the most agreed reads wait for the voters', as
   for (let at = 0; at < 12_000; at++) host.readAgreed(`k${at}`, 1_000, (error) => codes.add(error?.code))
   const naming = command(host, { kind: 'nameVoters', nodes: ['a'], isAgain: false })
   await stage.time.settle()
-  expect([codes.has('ERR_OVERLOADED'), naming.answers]).toEqual([true, ['done']])
+  expect(codes.has('ERR_OVERLOADED')).toBe(true)
+  expect(naming.answers).toEqual(['done'])
 })

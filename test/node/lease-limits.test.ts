@@ -5,7 +5,7 @@ import { startClient, startVoter } from '../suites/nodes.ts'
 
 const INVALID = { code: 'ERR_INVALID_ARGUMENT' }
 
-it('takes names of 1 to 256 characters', async () => {
+it('accepts names of 1 to 256 characters', async () => {
   const node = await startVoter()
   for (const name of ['', 'x'.repeat(257)]) await expect(node.acquire(name)).rejects.toMatchObject(INVALID)
   await expect(node.acquire('x'.repeat(256))).resolves.toHaveProperty('token')

@@ -64,11 +64,11 @@ describeTogether('a lease', () => {
     expect((await b.acquire('job', LEASE)).state).toBe('monday')
   })
 
-  it('cannot come from trusted disks that are never synced', async () => {
+  it('is protected by rejecting trustDisk together with fsync: never', async () => {
     await expect(startNode({ trustDisk: true, fsync: 'never' })).rejects.toThrow(/^trustDisk must be off/)
   })
 
-  it('comes from the voters of the option, which must be an odd number of names', async () => {
+  it('is granted by the nodes in the option voters, whose number must be odd', async () => {
     for (const voters of [['a', 'b'], ['a', 'a', 'b'], ['n 1']])
       await expect(startNode({ voters })).rejects.toThrow(/^voters must be 1, 3, 5 or 7/)
     const node = await startNode({ voters: ['a'] })
@@ -88,15 +88,17 @@ describeTogether('a lease', () => {
     const waiting = b.acquire('job', LEASE)
     await first.release()
     const second = await waiting
-    expect([first.isHeld, first.signal.aborted]).toEqual([false, true])
+    expect(first.isHeld).toBe(false)
+    expect(first.signal.aborted).toBe(true)
     await expect(first.save(1)).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
-    expect([second.state, second.token > first.token]).toEqual([{ upTo: 7 }, true])
+    expect(second.state).toEqual({ upTo: 7 })
+    expect(second.token).toBeGreaterThan(first.token)
     const last = c.acquire('job', LEASE)
     await b.close()
     expect((await last).token).toBeGreaterThan(second.token)
   })
 
-  it('goes to the next holder at once when the node of the present one leaves the cluster', async () => {
+  it('passes to the next candidate immediately when the node of its holder leaves', async () => {
     const [a, b, c] = await startCluster('abc')
     await a.setVoters(['a'])
     const held = await c.acquire('lock', LEASE)
@@ -118,7 +120,8 @@ describeTogether('a lease', () => {
     await c.leave()
     await work.catch(() => {})
     expect((await next).every(({ isHeld }) => isHeld)).toBe(true)
-    expect([steps, held.isHeld]).toEqual([['begun', 'told', 'ended', 'next'], false])
+    expect(steps).toEqual(['begun', 'told', 'ended', 'next'])
+    expect(held.isHeld).toBe(false)
   })
 
   it('is granted and keeps its state after other nodes have taken the seats of most voters', async () => {
@@ -132,7 +135,8 @@ describeTogether('a lease', () => {
     await Promise.all([a.replaceVoter('b', 'd'), a.replaceVoter('c', 'e')])
     await a.replaceVoter('a', 'b')
     const second = await b.acquire('job', SHORT_LEASE)
-    expect([second.state, second.token > first.token]).toEqual(['done', true])
+    expect(second.state).toBe('done')
+    expect(second.token).toBeGreaterThan(first.token)
   })
 
   it('shows the token of its holder also after another node has taken the seat of a voter', async () => {
@@ -154,7 +158,7 @@ describeTogether('a lease', () => {
     }
   })
 
-  it('stays with work that waits for its end, and warns of work that returns at once', async () => {
+  it('is kept while the work awaits `ended`, with a warning if the work returns immediately', async () => {
     const node = await startVoter()
     const warned = new Promise((resolve) => process.once('warning', resolve))
     await node.lead('job', () => {}, LEASE)
@@ -192,7 +196,7 @@ describeTogether('a lease', () => {
     await expect(b.acquire('job', BEFORE_ITS_END)).resolves.toMatchObject({ isHeld: true })
   })
 
-  it('of a client goes back before the client closes', async () => {
+  it('is released before its client closes', async () => {
     const node = await startVoter()
     const kv = startClient(node.url)
     const lease = await kv.acquire('job', LEASE)
@@ -204,7 +208,7 @@ describeTogether('a lease', () => {
     expect((await next).state).toEqual({ upTo: 3 })
   })
 
-  itNeeds('signals')('goes on from a process that stands still, and that process finds its time over', async () => {
+  itNeeds('signals')('is taken over from a paused process, which then finds it expired', async () => {
     const node = await startVoter()
     const program = `
     import { connect } from 'hearsay/client'

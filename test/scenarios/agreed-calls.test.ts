@@ -41,10 +41,11 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
     expect(await names.update('ada', (name) => `${name}!`)).toBe('two!')
     expect(await codeOf(names.delete('ada', { ...agree, ifVersion: second }))).toBe('ERR_VERSION_CHANGED')
     await names.delete('ada', agree)
-    expect([await names.has('ada', agree), await names.get('ada', agree)]).toEqual([false, undefined])
+    expect(await names.has('ada', agree)).toBe(false)
+    expect(await names.get('ada', agree)).toBeUndefined()
   })
 
-  it('refuses agree in calls that cannot keep its promise', async () => {
+  it('rejects agree in calls that cannot be linearizable', async () => {
     const kv = await open()
     const untyped = agree as never
     await kv.counter('merged').add()
@@ -76,12 +77,14 @@ describe.each(['a node', 'a client'])('%s', (kind) => {
     await kv.update('k', addOne, { ttl: 60_000 })
     const first = await expiry()
     await kv.update('k', addOne)
-    expect([first, await expiry()]).toEqual([expect.any(Number), first])
+    expect(first).toEqual(expect.any(Number))
+    expect(await expiry()).toEqual(first)
     await kv.update('k', addOne, { ttl: null })
-    expect([await kv.get('k'), await expiry()]).toEqual([3, undefined])
+    expect(await kv.get('k')).toBe(3)
+    expect(await expiry()).toBeUndefined()
   })
 
-  it('lets updates of one key take turns, and goes on when one of them fails', async () => {
+  it('runs the updates of one key in sequence, and continues after one fails', async () => {
     const kv = await open()
     const seen: (number | undefined)[] = []
     const add = async (count?: number): Promise<number> => seen.push(count)
@@ -149,10 +152,11 @@ it('repeats an agreed read after a broken link, but no agreed write', async () =
   await eventually(() => node.hasSync('k'))
   for (const socket of sockets.splice(0)) socket.destroy()
   losesAnswers = false
-  expect([await write, await read]).toEqual(['ERR_UNREACHABLE, maybe applied', undefined])
+  expect(await write).toBe('ERR_UNREACHABLE, maybe applied')
+  expect(await read).toBeUndefined()
 })
 
-it('decides once among three nodes, and tells the reason on the smaller side of a partition', async () => {
+it('decides once among three nodes, and explains the failure on the minority side of a partition', async () => {
   const nodes = await startCluster('abc', { faults: true })
   const [a, b, c] = nodes
   const kv = startClient<number>(c.url, { discover: false })
@@ -174,7 +178,8 @@ it('decides once among three nodes, and tells the reason on the smaller side of 
   const waiting = [kv.get('count', { ...agree, ...patient }), kv.put('k', 1, { ...agree, ...patient })].map(codeOf)
   waiting.push(...[1, 2, 3].map(() => codeOf(kv.update('other', addOne, patient))))
   await kv.put('plain', await a.update('count', (count) => Number(count) + 1).then(Number))
-  expect([await kv.get('plain'), kv.pending]).toEqual([7, 3])
+  expect(await kv.get('plain')).toBe(7)
+  expect(kv.pending).toBe(3)
   stop.abort()
   await Promise.all(waiting)
   const soon = { ...agree, timeout: 1_200 }
@@ -191,7 +196,7 @@ it('decides once among three nodes, and tells the reason on the smaller side of 
   expect(await kv.get('count', agree)).toBe(7)
 })
 
-it('takes agree over HTTP only where it counts', async () => {
+it('accepts agree over HTTP only where it has an effect', async () => {
   const { url } = await startVoter()
   const statusOf = async (...request: [string, string, object?, string?]): Promise<number> =>
     (await ask(url, ...request)).status
@@ -204,7 +209,7 @@ it('takes agree over HTTP only where it counts', async () => {
   expect(await statusOf('GET', '?agree')).toBe(400)
 })
 
-it('takes --agree in put, get and del, and tells missing voters from a missing key', async () => {
+it('accepts --agree in put, get and del, and distinguishes missing voters from a missing key', async () => {
   const env = { HEARSAY_URL: (await startVoter()).url }
   const hearsay = (line: string) => run([...line.split(' '), '--agree'], { env })
   expect(await hearsay('put k 1 --if-version none')).toMatchObject({ code: 0 })

@@ -44,7 +44,7 @@ function play(save: LeaseHandle['save'] = async () => {}): Played {
 
 const bytes = (value: unknown): Uint8Array => json.encode(value)
 
-it('confirms a saved value only by news of this value', async () => {
+it('resolves a save only when that same value is confirmed', async () => {
   const save = vi.fn<LeaseHandle['save']>().mockRejectedValueOnce(new HearsayError('ERR_TIMEOUT', 'late'))
   const { elections, tell } = play(save.mockResolvedValue(undefined))
   const lease = await elections.acquire('job')
@@ -76,7 +76,7 @@ it.each([
   expect(await result).toBe('second')
 })
 
-it('releases a lease at the close when its work has ended, and keeps it for work that goes on', async () => {
+it('releases a lease on close if its work has finished, and keeps it if the work is still running', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   try {
     const { elections, done } = play()
@@ -101,7 +101,7 @@ it('releases a lease at the close when its work has ended, and keeps it for work
   }
 })
 
-it('ends a watch at once, also while it waits', async () => {
+it('ends a watch immediately, also while it waits', async () => {
   const { elections, tell, done } = play()
   const holders = elections.watchLease('job')[Symbol.asyncIterator]()
   const first = holders.next()
@@ -113,7 +113,7 @@ it('ends a watch at once, also while it waits', async () => {
   expect(done).toEqual(['end of watch'])
 })
 
-it('ends background work and a loop over the holders at the close, and nothing is unhandled', async () => {
+it('stops background work and lease watches on close, without an unhandled rejection', async () => {
   const { elections, tell } = play()
   // Vitest fails if this promise is an unhandled rejection.
   const led = elections.lead(

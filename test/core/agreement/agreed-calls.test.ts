@@ -45,7 +45,7 @@ const votersOf = ({ replica }: ReplicaBench): readonly string[] =>
   replica.election.seats.holders.map(({ node }) => node)
 
 describe('an agreed write', () => {
-  it('creates a key at one of three nodes that try at one time', () => {
+  it('succeeds on exactly one of three nodes that create a key concurrently', () => {
     const nodes = voters()
     const ops = nodes.map((node) => node.agree('k', create('mine')))
     runRivals(nodes)
@@ -53,7 +53,7 @@ describe('an agreed write', () => {
     expect(outcomes.sort()).toEqual(['ERR_VERSION_CHANGED', 'ERR_VERSION_CHANGED', 'mine'])
   })
 
-  it('succeeds at once in a burst of more keys than the voters remember', () => {
+  it('succeeds immediately in a burst of more keys than the voters remember', () => {
     const nodes = cluster(['a', 'b', 'c'] as const, { replica: { grantedRangesKept: 3 } })
     const [a] = nodes
     a.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
@@ -64,25 +64,28 @@ describe('an agreed write', () => {
     expect(ops.map((op) => outcome(a, op))).toEqual(keys)
   })
 
-  it('waits for the disks of a majority', () => {
+  it('waits for the disks of a quorum', () => {
     const [a, b, c] = voters()
     const op = a.agree('k', create('v'))
     deliverAll(a, b, c)
     b.sync()
     deliverAll(a, b, c)
-    expect([a.read('k'), outcome(a, op)]).toEqual(['v', undefined])
+    expect(a.read('k')).toBe('v')
+    expect(outcome(a, op)).toBeUndefined()
     c.sync()
     deliverAll(a, b, c)
     expect(outcome(a, op)).toBe('v')
   })
 
-  it('writes nothing on the side of a minority, and succeeds on the other', () => {
+  it('writes nothing on the minority side of a partition, and succeeds on the other', () => {
     const [a, b, c] = voters()
     isolate(c, a, b)
     const [alone, together] = [c.agree('k', create('c')), a.agree('k', create('a'))]
     run(5_100, a, b)
     run(5_100, c)
-    expect([outcome(c, alone), c.read('k'), outcome(a, together)]).toEqual(['ERR_NO_MAJORITY', undefined, 'a'])
+    expect(outcome(c, alone)).toBe('ERR_NO_MAJORITY')
+    expect(c.read('k')).toBeUndefined()
+    expect(outcome(a, together)).toBe('a')
   })
 
   it('succeeds in a later range if its confirmations were lost', () => {
@@ -92,7 +95,8 @@ describe('an agreed write', () => {
     run(1_500, a)
     linkAll(a, b, c)
     run(1_000, a, b, c)
-    expect([outcome(a, op), b.read('k')]).toEqual(['a', 'a'])
+    expect(outcome(a, op)).toBe('a')
+    expect(b.read('k')).toBe('a')
   })
 
   it('may have been applied if another write has replaced it meanwhile', () => {
@@ -104,7 +108,9 @@ describe('an agreed write', () => {
     passTime(1_500, a)
     linkAll(a, b, c)
     run(1_000, a, b, c)
-    expect([outcome(a, op), outcome(b, other), a.read('k')]).toEqual(['ERR_NO_MAJORITY?', 'b', 'b'])
+    expect(outcome(a, op)).toBe('ERR_NO_MAJORITY?')
+    expect(outcome(b, other)).toBe('b')
+    expect(a.read('k')).toBe('b')
   })
 
   it.each([
@@ -126,7 +132,8 @@ describe('an agreed write', () => {
     run(2_000, b, c)
     linkAll(a, b, c)
     run(2_000, a, b, c)
-    expect([outcome(c, 100), b.read('k')]).toEqual(['ERR_VERSION_CHANGED', left])
+    expect(outcome(c, 100)).toBe('ERR_VERSION_CHANGED')
+    expect(b.read('k')).toEqual(left)
   })
 
   it('takes two round trips', () => {
@@ -163,7 +170,7 @@ describe('an agreed write', () => {
     expect(outcome(a, a.agree('k', create('v')))).toBe('ERR_INVALID_ARGUMENT')
   })
 
-  it('comes back unwritten when its node stops, so that the client may try another', () => {
+  it('is rejected without effect when its node shuts down, so that the client can retry elsewhere', () => {
     const [a] = voters()
     const op = a.agree('k', create('v'))
     a.step({ kind: 'handOver', op: 99 })
@@ -205,7 +212,7 @@ describe('the version of a value', () => {
     expect(versionAt(b)).toEqual(version)
   })
 
-  it('reaches that voter before the call ends', () => {
+  it('is replicated to a lagging voter before a failed condition returns', () => {
     const [, b, c, version] = lockOfBareMajority()
     call(b, c, [create('rival')])
     expect(versionAt(c)).toEqual(version)
@@ -276,10 +283,11 @@ describe('a wrong clock', () => {
     for (const { to, message } of delayed) if (to.includes('b')) b.step({ kind: 'message', from: 'a', message })
     b.sync()
     deliverSent(a, b)
-    expect([outcome(a, late), outcome(c, other)]).toEqual([undefined, 'c'])
+    expect(outcome(a, late)).toBeUndefined()
+    expect(outcome(c, other)).toBe('c')
   })
 
-  it('that all clocks have followed does not prolong the range of a lost coordinator', () => {
+  it('does not prolong the range of a lost coordinator, even if all hybrid clocks have followed it', () => {
     const [a, b, c] = voters()
     c.wallMs += 30_000
     run(1_500, a, b, c)
@@ -300,10 +308,11 @@ describe('an agreed read', () => {
     const [records, op] = [b.records.length, b.agree('k')]
     deliverSent(a, b, c)
     deliverSent(a, b, c)
-    expect([outcome(b, op), b.records.length]).toEqual(['v', records])
+    expect(outcome(b, op)).toBe('v')
+    expect(b.records.length).toEqual(records)
   })
 
-  it('keeps its result against a late write, although a touch of the value is later still', () => {
+  it('overrides a late write even if the value has a newer touch', () => {
     const all = cluster(['a', 'b', 'c', 'd', 'e'] as const)
     const [a, b, c, d, e] = all
     a.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
@@ -322,7 +331,8 @@ describe('an agreed read', () => {
     run(1_000, a, b, c, d)
     linkAll(...all)
     run(1_000, ...all)
-    expect([outcome(b, op), b.read('k')]).toEqual(['d', 'd'])
+    expect(outcome(b, op)).toBe('d')
+    expect(b.read('k')).toBe('d')
   })
 
   it('finds a value expired by the fastest clock, although the clock of its node is right', () => {
@@ -349,7 +359,7 @@ describe('an agreed read', () => {
 })
 
 describe('a cluster without voters', () => {
-  it('names the same three when several nodes need them at one time', () => {
+  it('selects the same three voters when several nodes need them concurrently', () => {
     const nodes = cluster(['d', 'c', 'b', 'a'])
     const ops = nodes.map((node) => node.agree('k', create('mine')))
     runRivals(nodes)
@@ -357,16 +367,17 @@ describe('a cluster without voters', () => {
     expect(nodes.filter((node, at) => outcome(node, ops[at] ?? 0) === 'mine')).toHaveLength(1)
   })
 
-  it('names three although one of them is dead, if that one knew all the others', () => {
+  it('selects three voters although one is dead, if it knew all members', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     isolate(c, a, b)
     run(15_000, a, b)
     const op = a.agree('k', create('v'))
     run(500, a, b)
-    expect([outcome(a, op), votersOf(a)]).toEqual(['v', ['a', 'b', 'c']])
+    expect(outcome(a, op)).toBe('v')
+    expect(votersOf(a)).toEqual(['a', 'b', 'c'])
   })
 
-  it('names none while a member is dead that has not known all the others', () => {
+  it('selects no voters while a member is dead that did not know all members', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     isolate(c, a, b)
     const d = ReplicaBench.ready('d')
@@ -374,24 +385,27 @@ describe('a cluster without voters', () => {
     run(15_000, a, b, d)
     const op = a.agree('k')
     run(5_100, a, b, d)
-    expect([outcome(a, op), votersOf(a)]).toEqual(['ERR_NO_VOTERS', []])
+    expect(outcome(a, op)).toBe('ERR_NO_VOTERS')
+    expect(votersOf(a)).toEqual([])
   })
 
-  it('names none on the side of a minority', () => {
+  it('selects no voters on the minority side of a partition', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     isolate(a, b, c)
     run(60_000, a)
     const op = a.agree('k')
     run(5_100, a)
-    expect([outcome(a, op), votersOf(a)]).toEqual(['ERR_NO_VOTERS', []])
+    expect(outcome(a, op)).toBe('ERR_NO_VOTERS')
+    expect(votersOf(a)).toEqual([])
   })
 
-  it('is its own voter if it is one node, unless a seed is silent', () => {
+  it('selects its only node as the voter, unless a seed is silent', () => {
     const node = ReplicaBench.ready('a')
     node.step({ kind: 'tick', silentSeeds: ['ws://b'] })
     const op = node.agree('k', create('v'))
     expect(votersOf(node)).toEqual([])
     run(500, node)
-    expect([outcome(node, op), votersOf(node)]).toEqual(['v', ['a']])
+    expect(outcome(node, op)).toBe('v')
+    expect(votersOf(node)).toEqual(['a'])
   })
 })

@@ -58,7 +58,7 @@ it('grants no lease to another candidate for a lease time after all voters have 
   expect(next && tokens(next, second)).toHaveLength(1)
 })
 
-it('ends the replacement of a voter when the new one votes for this seat, not for one that it had before', () => {
+it('completes a replacement only when the new voter answers under its current incarnation', () => {
   const [a, b, c, d] = voters()
   const op = a.command({ kind: 'replaceVoter', former: 'c', next: 'd' })
   const hasEnded = (): boolean => a.done.includes(op)
@@ -112,7 +112,7 @@ it.each([0, 1, 2, 3, 4, 5, 6])('has voters when two nodes name them %i messages 
   expect(tokens(a, op)).toHaveLength(1)
 })
 
-it('keeps the seats when the other voters could not tell the new one what it must know', () => {
+it('refuses a replacement if too few voters are available for the recovery of the seat', () => {
   const [a, b, c, d] = voters()
   for (const bench of [a, b, d]) bench.unlink(c)
   const op = a.command({ kind: 'replaceVoter', former: 'b', next: 'd' })
@@ -134,7 +134,7 @@ it('grants no lease for the longest lease time after a `voters set --again`, and
   expect(tokens(a, second)[0]).toBeGreaterThan(tokens(d, first)[0] ?? 0)
 })
 
-it('gives a free lease to a candidate that still asks, and not to the many that are gone', () => {
+it('offers a free lease to an active candidate, skipping those that stopped retrying', () => {
   const [a, b, c, d] = voters()
   const first = a.compete('job', LEASE_MS)
   run(200, a, b, c, d)
@@ -148,7 +148,7 @@ it('gives a free lease to a candidate that still asks, and not to the many that 
   expect(tokens(b, next)).toHaveLength(1)
 })
 
-it('does not win by an answer that waited while the machine slept', () => {
+it('ignores votes that were queued while the machine was suspended', () => {
   const [a, b, c, d] = voters()
   const op = d.compete('job', LEASE_MS)
   for (const bench of [a, b, c]) bench.sent = []

@@ -72,7 +72,7 @@ describe('an operator', () => {
     expect(new Set(a.leaseEvents.map(({ event }) => event.kind))).toEqual(new Set(['held', 'renewed']))
   })
 
-  it('fixes the present voters by naming them, and frees them with auto', () => {
+  it('makes the current voters fixed with `set`, and automatic again with `auto`', () => {
     const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     expect(outcomeOf(d, set('abc'), 500, [a, b, c, d])).toBe('done')
     expect(outcomeOf(d, set('abd'), 500, [a, b, c, d])).toBe('ERR_NOT_ALLOWED')
@@ -94,7 +94,8 @@ describe('an operator', () => {
     linkAll(a, b, c, d)
     run(5_000, a, b, c, d)
     expect(d.done.includes(op)).toBe(true)
-    expect([votersOf(a), quorumOf(a)?.isSelfNamed]).toEqual([names, false])
+    expect(votersOf(a)).toEqual(names)
+    expect(quorumOf(a)?.isSelfNamed).toBe(false)
   })
 
   it('gets no confirmation of fixed voters from a node that has missed auto', () => {
@@ -105,15 +106,18 @@ describe('an operator', () => {
     expect(outcomeOf(d, set('abc'), 9_000, [d])).toBe('ERR_TIMEOUT')
   })
 
-  it.each([false, true])('repeats voters that were never automatic without a quorum (again: %s)', (isAgain) => {
-    const names = ['a', 'b', 'c', 'd'] as const
-    const nodes = isAgain ? automatic(names) : cluster(names)
-    expect(outcomeOf(nodes[3], { kind: 'nameVoters', nodes: [...'abc'], isAgain }, 3_000, nodes)).toBe('done')
-    const alone = restarted([nodes[3]], false)
-    expect(outcomeOf(alone[0]!, set('abc'), 100, alone)).toBe('done')
-  })
+  it.each([false, true])(
+    'needs no quorum to repeat `set` for voters that were never automatic (again: %s)',
+    (isAgain) => {
+      const names = ['a', 'b', 'c', 'd'] as const
+      const nodes = isAgain ? automatic(names) : cluster(names)
+      expect(outcomeOf(nodes[3], { kind: 'nameVoters', nodes: [...'abc'], isAgain }, 3_000, nodes)).toBe('done')
+      const alone = restarted([nodes[3]], false)
+      expect(outcomeOf(alone[0]!, set('abc'), 100, alone)).toBe('done')
+    },
+  )
 
-  it('cannot move the voters to a node of an older version, which hears nothing of reconfigurations', () => {
+  it('cannot move a seat to an older node, which is sent no reconfiguration messages', () => {
     const [a, b, c, old] = ['a', 'b', 'c', 'old'].map((name) => ReplicaBench.ready(name))
     old!.features = ['touch', 'values', 'elements', 'agree']
     const nodes = [a!, b!, c!, old!]
@@ -122,13 +126,14 @@ describe('an operator', () => {
     a!.agree('k')
     const heard = new Set<string>()
     deliverOnly(nodes, (to, { kind }) => to !== 'old' || Boolean(heard.add(kind)))
-    expect([votersOf(old!), [...heard]]).toEqual(['abc', ['seats']])
+    expect(votersOf(old!)).toBe('abc')
+    expect([...heard]).toEqual(['seats'])
     expect(outcomeOf(a!, { kind: 'nameVoters', nodes: ['old'], isAgain: false }, 100, nodes)).toBe('ERR_NOT_ALLOWED')
   })
 })
 
 describe('a reconfiguration', () => {
-  it('that only one of five voters has saved as decided does not come back after others have voted again', () => {
+  it('stays aborted after the voters have thawed, although one of five had saved its decision', () => {
     const nodes = cluster(['a', 'b', 'c', 'd', 'e'] as const)
     const [a, b, c, d, e] = nodes
     outcomeOf(a, set('abcde'), 500, nodes)
@@ -163,7 +168,7 @@ describe('a reconfiguration', () => {
     expect(votersOf(a)).toBe('abd')
   })
 
-  it('reaches a node that has missed its announcement, and then the nodes fall silent', () => {
+  it('is resent to a node that missed the announcement, until it acknowledges', () => {
     const nodes = automatic(['a', 'b', 'c', 'd'] as const)
     const [a, , , d] = nodes
     const runPassing = (ms: number, passes: Parameters<typeof deliverOnly>[1]): void => {
@@ -197,7 +202,7 @@ describe('a reconfiguration', () => {
     expect(a.replica.election.seats.epoch).toBe(epoch + 1)
   })
 
-  it('thaws the voters at once if a next voter stops after it has accepted the invitation', () => {
+  it('thaws the voters immediately if a next voter stops after it has accepted the invitation', () => {
     const nodes = automatic(['a', 'b', 'c', 'd'] as const)
     const [a, b, c, d] = nodes
     a.command(set('d'))
@@ -212,7 +217,7 @@ describe('a reconfiguration', () => {
     expect(a.replica.election.mayGrant).toBe(true)
   })
 
-  it('cannot be imitated by a program', () => {
+  it('uses a lease that applications cannot acquire', () => {
     const [a] = automatic(['a'] as const)
     const op = a.compete('hearsay/voters', 2_000)
     expect(a.refusals).toContainEqual({ op, code: 'ERR_INVALID_ARGUMENT' })
@@ -220,7 +225,7 @@ describe('a reconfiguration', () => {
 })
 
 describe('a voter that leaves', () => {
-  it('is refused at once without a quorum', () => {
+  it('is refused immediately without a quorum', () => {
     const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     isolate(b, a, c, d)
     isolate(c, a, d)
@@ -238,7 +243,7 @@ describe('a voter that leaves', () => {
 })
 
 describe('the report on the quorum', () => {
-  it('counts the failures that the voters still tolerate, also at a node that is no voter', () => {
+  it('shows how many more failures are tolerated, even on a node that is not a voter', () => {
     const [a, b, c, d] = automatic(['a', 'b', 'c', 'd'] as const)
     expect(quorumOf(d)).toEqual({ exists: true, available: ['a', 'b', 'c'], failuresTolerated: 1, isSelfNamed: true })
     isolate(c, a, b, d)
@@ -252,8 +257,8 @@ describe('the report on the quorum', () => {
   })
 })
 
-describe('an agreed call that finds no majority', () => {
-  it('names trustDisk when two of three voters have returned from a power failure, and succeeds with it', () => {
+describe('an agreed call without a quorum', () => {
+  it('suggests trustDisk when two of three voters return from a power failure, and succeeds with it', () => {
     const [a, b] = automatic(['a', 'b', 'c'] as const)
     const read = (trustDisk: boolean): string | undefined => {
       const nodes = restarted([a, b], trustDisk)
@@ -265,7 +270,7 @@ describe('an agreed call that finds no majority', () => {
     expect(read(true)).toBe('done')
   })
 
-  it('does not advise other voters while a quorum is available', () => {
+  it('does not suggest new voters while a quorum is available', () => {
     const [a] = automatic(['a', 'b', 'c'] as const)
     const op = a.agree('k')
     a.advance(5_100)

@@ -73,7 +73,7 @@ it.each([
   { when: 'after a clean shutdown', ally: 'a', other: 'c' },
   // The witness of that stop is a, which learns of the later start and of nothing more.
   { when: 'after a clean shutdown', ally: 'c', other: 'a' },
-])('waits for $ally, which knows more than an old disk of b that was copied $when', ({ when, ally, other }) => {
+])('makes b recover from $ally if its disk is an old copy made $when', ({ when, ally, other }) => {
   const voters = new Voters()
   voters.lead(ally, 'monday')
   const isStopped = when !== 'while it runs'
@@ -97,7 +97,7 @@ it.each([
   expect(next?.token).toBeGreaterThan(tuesday?.token ?? 0)
 })
 
-it('grants greater tokens after the disks of all voters have gone back together', () => {
+it('keeps tokens increasing after the disks of all voters are rolled back together', () => {
   const voters = new Voters()
   voters.lead('a', 'monday')
   const old = voters.names.map((name) => voters.copy(name))
@@ -113,7 +113,7 @@ it('grants greater tokens after the disks of all voters have gone back together'
   expect(next?.token).toBeGreaterThan(last?.token ?? 0)
 })
 
-it('finds what was saved if the disks of two voters go back and the third one has it', () => {
+it('recovers saved state from the third voter if two disks are rolled back', () => {
   const voters = new Voters()
   const old = voters.names.map((name) => voters.copy(name))
   const last = voters.lead('a', 'tuesday')
@@ -151,7 +151,7 @@ it('keeps a lease through a clean rolling restart while one voter is down', () =
   expect(voters.lead('b', 'last', 500)?.found).toBe('2')
 })
 
-it('relies on the voter that was there last, not on one that has been away for long', () => {
+it('chooses the most recently seen voter as its witness', () => {
   const voters = new Voters()
   voters.lead('a', 'monday')
   voters.stop('a', true)
@@ -164,7 +164,7 @@ it('relies on the voter that was there last, not on one that has been away for l
   expect(voters.lead('b', 'tuesday', 3_000)?.found).toBe('monday')
 })
 
-it('asks all others for what it has promised if a witness never returns', () => {
+it('recovers from all other voters if a witness never returns', () => {
   const voters = new Voters(['a', 'b', 'c', 'd', 'e'])
   voters.lead('a', 'monday')
   voters.stop('a', true)
@@ -195,7 +195,7 @@ it.each([
     expect(voters.node(name).replica.election.seats.holders.map(({ node }) => node)).toEqual(['a', 'd', 'c'])
 })
 
-it('votes at once after a crash of all voters, and for a single voter', () => {
+it('votes immediately after a crash of all voters, and for a single voter', () => {
   const voters = new Voters()
   voters.lead('a', 'monday')
   for (const name of voters.names) voters.stop(name, false)

@@ -55,7 +55,7 @@ describe('the choice of voters', () => {
     expect(chooseVoters(voters, nodes)).toEqual({ nodes: ['c', 'e', 'd'], isUrgent: false })
   })
 
-  it('comes to rest after one change while the members stay the same', () => {
+  it('is stable after one change if the membership stays the same', () => {
     const someNode = fc.record({ hasDisk: fc.boolean(), zone: fc.constantFrom('', 'x', 'y', 'z'), birth: fc.nat(3) })
     const someCluster = fc.array(someNode, { minLength: 3, maxLength: 8 })
     const law = fc.property(someCluster, fc.constantFrom(1, 3), (drawn, size) => {

@@ -13,7 +13,7 @@ function heldUntilMs(bench: ReplicaBench, op: number): number {
   return Math.max(0, ...events.flatMap((event) => ('deadlineMs' in event ? [event.deadlineMs] : [])))
 }
 
-it('comes to nothing if the node that names the voters was paused meanwhile', () => {
+it('creates no list if the node that runs the command is paused meanwhile', () => {
   const all = cluster(['a', 'b', 'c', 'd', 'e'] as const)
   const [a, b, c, d, e] = all
   a.command({ ...SET, isAgain: false })
@@ -38,7 +38,7 @@ it('comes to nothing if the node that names the voters was paused meanwhile', ()
   expect(heldUntilMs(a, second)).toBe(0)
 })
 
-it('keeps the longest lease to its end, although a voter has answered late', () => {
+it('waits out the longest lease even if a nominee answers late', () => {
   const all = cluster(['a', 'b', 'c', 'd'] as const)
   const [a, b, c, d] = all
   a.command({ ...SET, isAgain: false })
@@ -61,7 +61,7 @@ it('keeps the longest lease to its end, although a voter has answered late', () 
   expect(heldUntilMs(a, second)).toBe(0)
 })
 
-it('keeps a lease to its end also after two such commands at one time and a restart of the voters', () => {
+it('waits out an old lease even after two concurrent commands and a restart of the voters', () => {
   const all = cluster(['a', 'b', 'c', 'd'] as const)
   const [a, b, c, d] = all
   b.unlink(c)
