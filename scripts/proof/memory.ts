@@ -96,6 +96,7 @@ async function startSoak(
     flags: ['--faults', '--evict-prefixes', CACHE_PREFIX, '--resp', `127.0.0.1:${redisPorts[at]}`],
   }))
   await cluster.untilLinked()
+  await cluster.withClient(VETERAN, (client) => client.admin.autoVoters({ timeout: 60_000 }))
   const samples = new MemorySamples(scope, cluster)
   const load = new SoakLoad(scope, cluster.urls, seed)
   await load.start(sessions)
@@ -103,7 +104,6 @@ async function startSoak(
   const isFull = (): boolean => samples.fullStoreBytes.length > 0
   cache.start(scope, 1_000 * cacheKb, isFull)
   await until('the cache is full', STUCK_MS, isFull)
-  await cluster.withClient(VETERAN, (client) => client.admin.autoVoters({ timeout: 60_000 }))
   const application = new Application(scope, cluster, load)
   application.start()
   const visits = startDemandingClients(scope, load, cluster.urls, redisPorts)

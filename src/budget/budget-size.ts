@@ -21,6 +21,8 @@ export interface BudgetSize {
   readonly bytes: number
   /** How much one connection may use beyond `bytes`, by the rule `loan`. */
   readonly loanBytes: number
+  /** The operator has chosen the size, so the rule `spare` does not apply. */
+  readonly isFixed: boolean
 }
 
 /** `limitBytes`: the node's own memory limit, if it has one. `givenBytes`: the option `connectionBytesMax`. */
@@ -32,5 +34,5 @@ export function connectionBudgetBytes(limitBytes: number | undefined, valueBytes
 export function budgetSize(limitBytes?: number, valueBytesMax?: number, givenBytes?: number): BudgetSize {
   const bytes = connectionBudgetBytes(limitBytes, valueBytesMax, givenBytes)
   const replyBytesMax = Math.floor(REPLY_SHARE * (limitBytes ?? Number.POSITIVE_INFINITY))
-  return { bytes, loanBytes: Math.max(0, replyBytesMax - bytes) }
+  return { bytes, loanBytes: Math.max(0, replyBytesMax - bytes), isFixed: givenBytes !== undefined }
 }

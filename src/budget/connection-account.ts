@@ -20,6 +20,8 @@ export const LINGERING_MS = 500
 /** The socket of a connection. */
 export interface Wire {
   readonly remote: string
+  /** Identifies the socket in the tables of the kernel. */
+  readonly inode?: number | undefined
   /** The cost of the idle connection. */
   readonly fixedBytes: number
   readonly standingBytes?: number
@@ -94,6 +96,10 @@ export class ConnectionAccount {
 
   get isClosed(): boolean {
     return this.#phase === 'closed'
+  }
+
+  get isAdmitted(): boolean {
+    return this.#phase === 'admitted'
   }
 
   get isShort(): boolean {

@@ -4,16 +4,15 @@
  */
 
 import type { Logger, Timers } from '../core/ports.ts'
-import { type BudgetSize, budgetSize, CLIENTS_MAX, CONNECTION_BYTES, SMALL_BYTES } from './budget-size.ts'
+import { type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
+import { ClientLimit } from './client-limit.ts'
 import { type AccountOwner, ConnectionAccount, type Wire } from './connection-account.ts'
 import { Ledger } from './ledger.ts'
 import { TICK_MS } from './progress-meter.ts'
 import { type Waiter, WaitingRoom } from './waiting-room.ts'
 
-/** Shares of the budget: for the fixed cost of clients, for the connections in their handshake, and for both together. */
-const CLIENTS_SHARE = 1 / 2
-const HANDSHAKES_SHARE = 3 / 8
-const SOCKETS_SHARE = 5 / 8
+/** `onTraffic` is called after this many changes of accounts. */
+const TRAFFIC_CHANGES = 16
 /** A client above this share of the budget holds more than the largest value. */
 const GREEDY_SHARE = 1 / 4
 
@@ -22,6 +21,8 @@ const REASONS = {
   slow: 'Disconnected a slow client, because the memory budget for connections is used up',
   overflow: 'Disconnected a client, because the connections exceed their memory budget',
   backlog: 'Disconnected a client that does not read its messages',
+  spare: 'Disconnected a client, because the data now needs the memory of its connection',
+  kernel: 'Disconnected a client, because its socket buffers use memory that the container needs',
 } as const
 
 export interface ConnectionsReport {
@@ -43,12 +44,14 @@ interface ConnectionBudgetOptions {
 export class ConnectionBudget implements AccountOwner {
   readonly ledger: Ledger
   readonly waiting: WaitingRoom
+  readonly clients: ClientLimit
   isShedding = false
+  /** Called regularly while data flows, also within a turn. It may disconnect clients. */
+  onTraffic: (() => void) | undefined
   readonly #options: Required<ConnectionBudgetOptions>
   readonly #accounts = new Set<ConnectionAccount>()
   readonly #toResume = new Set<Waiter>()
-  #handshakeBytes = 0
-  #clients = 0
+  #changes = 0
   #disconnected = 0
   #refused = 0
   #isResumeScheduled = false
@@ -57,33 +60,24 @@ export class ConnectionBudget implements AccountOwner {
   constructor({ timers, logger, size = budgetSize }: ConnectionBudgetOptions) {
     this.#options = { timers, logger, size }
     this.ledger = new Ledger(size())
+    this.clients = new ClientLimit(this.ledger)
     this.waiting = new WaitingRoom(this.ledger, (waiter) => this.resumeSoon(waiter))
   }
 
   get report(): ConnectionsReport {
     this.#measureAll()
     return {
-      clients: this.#clients,
+      clients: this.clients.count,
       usedBytes: this.ledger.usedBytes,
-      budgetBytes: this.ledger.size.bytes,
+      budgetBytes: this.ledger.size.bytes + this.ledger.borrowedBytes,
       disconnected: this.#disconnected,
       refused: this.#refused,
     }
   }
 
-  /** How many clients without TLS fit. */
-  get clientsMax(): number {
-    return Math.min(CLIENTS_MAX, Math.floor((CLIENTS_SHARE * this.ledger.size.bytes) / CONNECTION_BYTES))
-  }
-
   /** The longest frame that a client may send. A frame needs its size twice while it is decoded. */
   get frameBytesMax(): number {
     return Math.floor(this.ledger.size.bytes / 2)
-  }
-
-  get hasTooManyHandshakes(): boolean {
-    const { admittedBytes, size } = this.ledger
-    return this.#handshakeBytes > Math.min(HANDSHAKES_SHARE * size.bytes, SOCKETS_SHARE * size.bytes - admittedBytes)
   }
 
   /** Call this when the memory limit has changed. */
@@ -97,20 +91,30 @@ export class ConnectionBudget implements AccountOwner {
     return account
   }
 
-  /** Charges a connection that has not identified itself yet. A negative amount ends the charge. */
-  chargeHandshake(bytes: number): void {
-    this.#handshakeBytes += bytes
-    this.ledger.standingBytes += bytes
+  admit(fixedBytes: number): boolean {
+    return this.clients.admit(fixedBytes)
   }
 
-  admit(fixedBytes: number): boolean {
-    const { ledger } = this
-    if (this.#clients >= CLIENTS_MAX || ledger.admittedBytes + fixedBytes > CLIENTS_SHARE * ledger.size.bytes)
-      return false
-    this.#clients++
-    ledger.admittedBytes += fixedBytes
-    ledger.standingBytes += fixedBytes
-    return true
+  /**
+   * The rule `spare`. `totalBytes`: what the process can give to connections beside its present data. `isTight`: it is
+   * nearly full all the same, so no further client may borrow.
+   */
+  offer(totalBytes: number, isTight: boolean): void {
+    this.clients.offer(totalBytes, isTight)
+    if (this.clients.excessBytes > 0) this.#disconnectQuietest(this.clients.excessBytes)
+    this.changed(true)
+  }
+
+  /** The rule `kernel`. `queuedBytes`: the contents of the kernel's buffers by inode. Returns how much it has freed. */
+  freeSocketBuffers(queuedBytes: ReadonlyMap<number | undefined, number>, missingBytes: number): number {
+    const holders = [...this.#accounts].map((account) => ({ account, bytes: queuedBytes.get(account.wire.inode) ?? 0 }))
+    let freedBytes = 0
+    for (const { account, bytes } of holders.sort((a, b) => b.bytes - a.bytes)) {
+      if (freedBytes >= missingBytes || bytes <= SMALL_BYTES) break
+      this.disconnect(account, 'kernel')
+      freedBytes += bytes
+    }
+    return freedBytes
   }
 
   /** Counts a client that was not admitted. Clients retry, so the gaps between the log lines double. */
@@ -118,12 +122,14 @@ export class ConnectionBudget implements AccountOwner {
     this.#refused++
     if (!Number.isInteger(Math.log2(this.#refused))) return
     this.#options.logger.warn(
-      { clients: this.#clients, refused: this.#refused },
-      'Refused a client, because the node has reached its maximum of connections. A larger connectionBytesMax allows more',
+      { clients: this.clients.count, refused: this.#refused },
+      'Refused a client, because the node has reached its maximum of connections. More memory or a larger connectionBytesMax allows more',
     )
   }
 
   changed(hasGrown: boolean): void {
+    this.#changes = (this.#changes + 1) % TRAFFIC_CHANGES
+    if (this.#changes === 0) this.onTraffic?.()
     if (!this.ledger.isShort && this.waiting.isEmpty) return
     if (hasGrown && this.ledger.freeBytes < 0) this.#shed()
     if (this.waiting.canCall) this.#scheduleResume()
@@ -138,11 +144,7 @@ export class ConnectionBudget implements AccountOwner {
   closed(account: ConnectionAccount, wasAdmitted: boolean): void {
     this.#accounts.delete(account)
     this.waiting.leave(account)
-    if (wasAdmitted) {
-      this.#clients--
-      this.ledger.admittedBytes -= account.wire.fixedBytes
-      this.ledger.standingBytes -= account.wire.fixedBytes
-    }
+    if (wasAdmitted) this.clients.release(account.wire.fixedBytes)
     this.changed(false)
     if (this.#accounts.size > 0) return
     this.#cancelTick?.()
@@ -157,6 +159,16 @@ export class ConnectionBudget implements AccountOwner {
     this.#disconnected++
     account.close()
     wire.cut()
+  }
+
+  #disconnectQuietest(fixedBytes: number): void {
+    const keptBytes = this.ledger.admittedBytes - fixedBytes
+    const admitted = [...this.#accounts].filter(({ isAdmitted }) => isAdmitted)
+    const ranked = admitted.map((account) => ({ account, bytes: account.wire.receivedBytes + account.wire.sentBytes }))
+    for (const { account } of ranked.sort((a, b) => a.bytes - b.bytes)) {
+      if (this.ledger.admittedBytes <= keptBytes) return
+      this.disconnect(account, 'spare')
+    }
   }
 
   /** The rules `stalled` and `slow`. */

@@ -27,6 +27,8 @@ export class Ledger {
   pacingBytes = 0
   /** The part of the buffers that the rule `loan` covers. */
   lentBytes = 0
+  /** What the rule `spare` adds to the size of the budget. */
+  borrowedBytes = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
   readonly #shared = new Map<object, { readonly bytes: number; holders: number }>()
 
@@ -62,12 +64,12 @@ export class Ledger {
 
   /** Backlogs do not count: they shrink only when their clients get room, so they would wait for themselves. */
   get isDrained(): boolean {
-    return this.#leavingBytes <= DRAINED_SHARE * this.#capacityBytes
+    return this.#leavingBytes <= DRAINED_SHARE * this.capacityBytes
   }
 
   /** A request can wait for backlogs too. */
   get isDrainedWithBacklogs(): boolean {
-    return this.#leavingBytes + this.flowingBytes <= DRAINED_SHARE * this.#capacityBytes
+    return this.#leavingBytes + this.flowingBytes <= DRAINED_SHARE * this.capacityBytes
   }
 
   share(value: object, bytes: number): void {
@@ -93,11 +95,11 @@ export class Ledger {
     return this.outgoingBytes - this.lentBytes - this.slowBytes
   }
 
-  get #capacityBytes(): number {
-    return this.size.bytes - this.standingBytes
+  get capacityBytes(): number {
+    return this.size.bytes + this.borrowedBytes - this.standingBytes
   }
 
   #bytesBelow(share: number): number {
-    return share * this.#capacityBytes - (this.arrivingBytes + this.outgoingBytes + this.backlogBytes - this.lentBytes)
+    return share * this.capacityBytes - (this.arrivingBytes + this.outgoingBytes + this.backlogBytes - this.lentBytes)
   }
 }

@@ -1,18 +1,16 @@
-/** Fits a node into the memory of its process: sizes its queues, and starts the tasks that watch and return memory. */
+/** Divides the memory of a process among the store, its queues and its clients. `docs/memory.md` adds up the parts. */
 
-import type { Logger } from '../core/ports.ts'
-import type { Host } from '../host/host.ts'
+import { largeChunkBytes } from '../core/store/table/chunks.ts'
+import { deadShareMaxAt } from '../core/store/table/dead-space.ts'
 import { HOST_DEFAULTS, type QueueLimits } from '../host/host-options.ts'
-import { limitBufferGarbage } from '../platform/buffer-garbage.ts'
-import { systemTimers } from '../platform/clock.ts'
-import { watchHeap } from '../platform/heap-watch.ts'
-import { availableMemoryBytes, residentBytes } from '../platform/memory.ts'
-import { returnFreedMemory } from '../platform/memory-return.ts'
-import { warnIfLimitDoesNotFit } from './limit-warning.ts'
 
-/** The bounds of queues and garbage are multiples of this unit. `docs/memory.md` adds them up. */
+const MIB = 2 ** 20
+/** New writes for the members, and the pieces for one that catches up. */
+const LINK_BYTES = 12 * MIB
+
+/** The bounds of queues and garbage are multiples of this unit. */
 export function queueUnitBytes(availableBytes: number): number {
-  return Math.min(64 * 2 ** 20, Math.max(8 * 2 ** 20, Math.floor(availableBytes / 128)))
+  return Math.min(64 * MIB, Math.max(8 * MIB, Math.floor(availableBytes / 128)))
 }
 
 export function queueLimits(availableBytes: number): QueueLimits {
@@ -25,16 +23,20 @@ export function queueLimits(availableBytes: number): QueueLimits {
   }
 }
 
-/** Runs until the returned function is called. Start it before the host, because replay and joining produce garbage. */
-export function superviseMemory(host: Host, logger: Logger): () => void {
-  const availableBytes = availableMemoryBytes()
-  const ends = [
-    watchHeap(systemTimers, logger),
-    returnFreedMemory(systemTimers, () => host.memory.usedBytes + host.memory.transferBytes),
-    limitBufferGarbage(systemTimers, { availableBytes, garbageBytesMax: queueUnitBytes(availableBytes) }),
-    warnIfLimitDoesNotFit(systemTimers, logger, { availableBytes, residentBytes, report: () => host.memory }),
-  ]
-  return () => {
-    for (const end of ends) end()
-  }
+/** An estimate for Node.js and its heap. */
+export function runtimeBytes(availableBytes: number): number {
+  return Math.min(256 * MIB, 40 * MIB + availableBytes / 32)
+}
+
+/** The most memory that entries of this size take together with their dead space. It never falls as they grow. */
+export function footprintBytes(entryBytes: number, limitBytes: number): number {
+  const roomyBytes = Math.min(entryBytes / (1 - deadShareMaxAt(0)), limitBytes)
+  return Math.max(roomyBytes, entryBytes / (1 - deadShareMaxAt(1)))
+}
+
+/** What is left for connections beside a store with this footprint, even if all queues are full. */
+export function bytesForConnections(availableBytes: number, storeBytes: number): number {
+  const queueBytes = Object.values(queueLimits(availableBytes)).reduce((sum, bytes) => sum + bytes, LINK_BYTES)
+  const garbageBytes = queueUnitBytes(availableBytes) + 2 * largeChunkBytes(storeBytes)
+  return availableBytes - storeBytes - queueBytes - garbageBytes - runtimeBytes(availableBytes)
 }

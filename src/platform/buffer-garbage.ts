@@ -1,33 +1,28 @@
 /**
  * Bounds the memory of buffers that are no longer used: frames, log records, and chunks that the store has released. V8
- * lets 64 MiB of them accumulate before it collects them, however small the container is.
+ * lets 64 MiB of them accumulate however small the container is, and `malloc` keeps the peak for good.
  */
 
 import { getHeapStatistics } from 'node:v8'
-import type { Timers } from '../core/ports.ts'
-import { residentBytes } from './memory.ts'
-import { requestGarbageCollection } from './memory-return.ts'
+import { collectGarbageNow, requestGarbageCollection } from './garbage-collector.ts'
 
-const CHECK_INTERVAL_MS = 100
-/** The interval while buffers grow quickly. */
-const BUSY_INTERVAL_MS = 10
-const BUSY_GROWTH_BYTES = 2 ** 20
-/** A process that uses less than this share of the available memory has room for V8's own schedule. */
-const CROWDED_SHARE = 1 / 2
 /** The cost of a collection grows with the heap, so an application with a large heap gets fewer of them. */
 const HEAP_SHARE = 1 / 4
+/** A larger heap is only collected incrementally, because the pause would be too long. */
+const PAUSED_HEAP_BYTES_MAX = 128 * 2 ** 20
+/** V8 collects by itself after this growth. */
+const ENGINE_GARBAGE_BYTES = 64 * 2 ** 20
 
-interface GarbageLimits {
-  readonly availableBytes: number
-  /** The growth of buffers that triggers a collection. */
-  readonly garbageBytesMax: number
+interface Usage {
+  /** Includes the buffers that await collection. */
+  readonly bufferBytes: number
+  readonly heapBytes: number
 }
 
 export interface Engine {
-  /** `bufferBytes` includes the buffers that await collection. */
-  usage(): { readonly bufferBytes: number; readonly heapBytes: number }
-  residentBytes(): number | undefined
-  collect(): void
+  usage(): Usage
+  requestCollection(): void
+  collectNow(): void
 }
 
 const V8: Engine = {
@@ -35,29 +30,37 @@ const V8: Engine = {
     const { external_memory: bufferBytes, used_heap_size: heapBytes } = getHeapStatistics()
     return { bufferBytes, heapBytes }
   },
-  residentBytes,
-  collect: requestGarbageCollection,
+  requestCollection: requestGarbageCollection,
+  collectNow: collectGarbageNow,
 }
 
-/** Requests a garbage collection whenever buffers have grown too much, until the returned function is called. */
-export function limitBufferGarbage(timers: Timers, limits: GarbageLimits, engine: Engine = V8): () => void {
-  let previousBytes = engine.usage().bufferBytes
-  /** The least size of all buffers since the latest request. Anything above it may be garbage. */
-  let baselineBytes = previousBytes
-  const isCrowded = (): boolean =>
-    (engine.residentBytes() ?? limits.availableBytes) > CROWDED_SHARE * limits.availableBytes
-  const check = (): void => {
-    const { bufferBytes, heapBytes } = engine.usage()
-    baselineBytes = Math.min(baselineBytes, bufferBytes)
-    const hasGrown = bufferBytes - baselineBytes > Math.max(limits.garbageBytesMax, HEAP_SHARE * heapBytes)
-    if (hasGrown) {
-      if (isCrowded()) engine.collect()
-      baselineBytes = engine.usage().bufferBytes
-    }
-    const isBusy = Math.abs(bufferBytes - previousBytes) > BUSY_GROWTH_BYTES
-    previousBytes = bufferBytes
-    cancel = timers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
+export class BufferGarbage {
+  readonly #engine: Engine
+  /** The least sizes since the latest collection. Anything above them may be garbage. */
+  #baseline: Usage
+
+  constructor(engine: Engine = V8) {
+    this.#engine = engine
+    this.#baseline = engine.usage()
   }
-  let cancel = timers.after(CHECK_INTERVAL_MS, check)
-  return () => cancel()
+
+  /**
+   * Collects if buffers have grown by more than `bytesMax`. `isUrgent`: the process has no room for what it would allocate
+   * during an incremental collection, nor for a heap that doubles.
+   */
+  limitTo(bytesMax: number, isUrgent: boolean): void {
+    if (bytesMax >= ENGINE_GARBAGE_BYTES && !isUrgent) return
+    const { bufferBytes, heapBytes } = this.#engine.usage()
+    this.#baseline = {
+      bufferBytes: Math.min(this.#baseline.bufferBytes, bufferBytes),
+      heapBytes: Math.min(this.#baseline.heapBytes, heapBytes),
+    }
+    const allowedBytes = Math.max(bytesMax, HEAP_SHARE * heapBytes)
+    const haveBuffersGrown = bufferBytes - this.#baseline.bufferBytes > allowedBytes
+    const hasHeapGrown = isUrgent && heapBytes - this.#baseline.heapBytes > bytesMax + allowedBytes
+    if (!haveBuffersGrown && !hasHeapGrown) return
+    if (isUrgent && heapBytes <= PAUSED_HEAP_BYTES_MAX) this.#engine.collectNow()
+    else this.#engine.requestCollection()
+    this.#baseline = this.#engine.usage()
+  }
 }

@@ -15,7 +15,7 @@ export interface CgroupLimits {
 }
 
 /** Returns the text of a file, or an empty string if the process cannot read it. */
-type ReadText = (path: string) => string
+export type ReadText = (path: string) => string
 
 interface Hierarchy {
   /** Finds the path of the process's group in /proc/self/cgroup. */
@@ -27,22 +27,20 @@ interface Hierarchy {
   readonly softFile: string
 }
 
-const HIERARCHIES: readonly Hierarchy[] = [
-  {
-    membership: /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m,
-    mountType: / - cgroup \S+ \S*\bmemory\b/,
-    usualMountPoint: '/sys/fs/cgroup/memory',
-    hardFile: 'memory.limit_in_bytes',
-    softFile: 'memory.soft_limit_in_bytes',
-  },
-  {
-    membership: /^0::(.*)$/m,
-    mountType: / - cgroup2 /,
-    usualMountPoint: '/sys/fs/cgroup',
-    hardFile: 'memory.max',
-    softFile: 'memory.high',
-  },
-]
+const VERSION_1: Hierarchy = {
+  membership: /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m,
+  mountType: / - cgroup \S+ \S*\bmemory\b/,
+  usualMountPoint: '/sys/fs/cgroup/memory',
+  hardFile: 'memory.limit_in_bytes',
+  softFile: 'memory.soft_limit_in_bytes',
+}
+const VERSION_2: Hierarchy = {
+  membership: /^0::(.*)$/m,
+  mountType: / - cgroup2 /,
+  usualMountPoint: '/sys/fs/cgroup',
+  hardFile: 'memory.max',
+  softFile: 'memory.high',
+}
 
 /** In version 1, `memory.stat` also reveals the limit of ancestors that a container cannot see. */
 const INHERITED_LIMIT = /^hierarchical_memory_limit (\d+)$/m
@@ -50,7 +48,7 @@ const INHERITED_LIMIT = /^hierarchical_memory_limit (\d+)$/m
 export function cgroupLimits(read: ReadText = readIfVisible): CgroupLimits {
   const hard: (string | undefined)[] = []
   const soft: string[] = []
-  for (const hierarchy of HIERARCHIES) {
+  for (const hierarchy of [VERSION_1, VERSION_2]) {
     for (const folder of groupFolders(hierarchy, read)) {
       hard.push(read(`${folder}/${hierarchy.hardFile}`))
       hard.push(INHERITED_LIMIT.exec(read(`${folder}/memory.stat`))?.[1])
@@ -58,6 +56,11 @@ export function cgroupLimits(read: ReadText = readIfVisible): CgroupLimits {
     }
   }
   return { hardBytes: Math.min(...limitsIn(hard)), softBytes: limitsIn(soft) }
+}
+
+/** The folders of this process in the hierarchy of version 2, the innermost last. */
+export function unifiedGroupFolders(read: ReadText): string[] {
+  return groupFolders(VERSION_2, read)
 }
 
 /** The folders in which the group of this process and its ancestors may be visible. */
@@ -82,7 +85,7 @@ function limitsIn(texts: readonly (string | undefined)[]): number[] {
   return texts.map(Number).filter((bytes) => bytes > 0 && Number.isSafeInteger(bytes))
 }
 
-function readIfVisible(path: string): string {
+export function readIfVisible(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {

@@ -4,6 +4,7 @@
  */
 
 import type { Timers } from '../core/ports.ts'
+import { requestGarbageCollection } from './garbage-collector.ts'
 
 const CHECK_INTERVAL_MS = 5_000
 /** A drop counts from this size on, and from this share of the former size. */
@@ -11,21 +12,6 @@ const DROP_BYTES_MIN = 16 * 2 ** 20
 const DROP_SHARE_MIN = 1 / 8
 /** The checks that request a collection, counted from a drop. The store may need a while to empty its chunks. */
 const REQUESTING_CHECKS: readonly number[] = [0, 1, 6]
-/** V8 starts an incremental collection once buffers have grown by 64 MiB since the last one. */
-const BALLAST_BYTES = 65 * 2 ** 20
-
-/**
- * Allocates a buffer and drops it. Its pages are never touched, so it takes no memory. Unlike `gc()`, this needs no flag
- * of the process, and does not stop an application with a large heap for the whole collection.
- */
-export function requestGarbageCollection(): void {
-  try {
-    new ArrayBuffer(BALLAST_BYTES)
-  } catch (error) {
-    // V8 has collected all garbage before it gives up an allocation.
-    if (!(error instanceof RangeError)) throw error
-  }
-}
 
 /** Requests garbage collections after each large drop of `usedBytes`, until the returned function is called. */
 export function returnFreedMemory(

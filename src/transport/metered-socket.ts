@@ -5,7 +5,9 @@
  * and the HTTP server undoes it. A runtime without these internals loses backpressure on reads, but not the bound.
  */
 
+import { fstatSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { nextTick } from 'node:process'
 import { CONNECTION_BYTES, TLS_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionAccount, Wire } from '../budget/connection-account.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
@@ -20,6 +22,7 @@ const LONG_SLICES_SHARE = 1 / 8
 
 interface Internals {
   readonly _handle?: {
+    readonly fd?: number
     /** Whether the stream wants to read. */
     readonly reading?: boolean
     /** Bytes passed to libuv, and the part of them that the kernel has not accepted yet. */
@@ -29,7 +32,7 @@ interface Internals {
     readStop?(): void
   } | null
   /** The TCP socket below TLS. */
-  readonly _parent?: Internals | null
+  readonly _parent?: (Socket & Internals) | null
   readonly _writableState?: { readonly bufferedRequestCount?: number }
 }
 
@@ -44,6 +47,7 @@ export class MeteredSocket implements Wire {
   readonly #socket: Socket & Internals
   readonly #isEncrypted: boolean
   #isStopped = false
+  #inode: number | undefined
 
   constructor(socket: Socket, budget: ConnectionBudget) {
     const { remoteAddress = 'unknown', remotePort = 0 } = socket
@@ -67,6 +71,16 @@ export class MeteredSocket implements Wire {
     return this.standingBytes
   }
 
+  get inode(): number | undefined {
+    const fd = this.#tcpSocket._handle?.fd ?? -1
+    if (fd >= 0) this.#inode ??= fstatSync(fd).ino
+    return this.#inode
+  }
+
+  get #tcpSocket(): Socket & Internals {
+    return this.#socket._parent ?? this.#socket
+  }
+
   get arrivingBytes(): number {
     return this.frameBytes + this.#socket.readableLength
   }
@@ -83,7 +97,7 @@ export class MeteredSocket implements Wire {
 
   get sentBytes(): number {
     const socket = this.#socket
-    const { bytesWritten, writeQueueSize } = (socket._parent ?? socket)._handle ?? {}
+    const { bytesWritten, writeQueueSize } = this.#tcpSocket._handle ?? {}
     // The public figures change only when a whole write is complete, which may be many megabytes.
     if (bytesWritten === undefined || writeQueueSize === undefined) return socket.bytesWritten - socket.writableLength
     return bytesWritten - writeQueueSize
@@ -98,9 +112,17 @@ export class MeteredSocket implements Wire {
   }
 
   cut(): void {
+    // After a reset, a TLS socket emits `close` synchronously, which must not happen in the middle of a request.
+    if (this.#isEncrypted) nextTick(() => this.#reset())
+    else this.#reset()
+  }
+
+  #reset(): void {
     const socket = this.#socket
+    const tcpSocket = this.#tcpSocket
     // A reset frees the buffers of the kernel too. Node.js offers it only for an open socket without TLS.
-    if (this.#isEncrypted || !socket.writable) socket.destroy()
-    else socket.resetAndDestroy()
+    const isOpen = socket.writable && tcpSocket.writable
+    if (isOpen && !('encrypted' in tcpSocket)) tcpSocket.resetAndDestroy()
+    socket.destroy()
   }
 }

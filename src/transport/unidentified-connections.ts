@@ -42,7 +42,7 @@ export class UnidentifiedConnections {
     const address = addressOf(socket)
     this.#remove(address)
     this.#sockets.set(address, socket)
-    this.#budget.chargeHandshake(this.#bytesEach)
+    this.#budget.clients.chargeHandshake(this.#bytesEach)
     socket.once('close', () => {
       if (this.#sockets.get(address) === socket) this.#remove(address)
     })
@@ -56,11 +56,13 @@ export class UnidentifiedConnections {
 
   get #areTooMany(): boolean {
     const { size } = this.#sockets
-    return size > (this.#budget.hasTooManyHandshakes ? UNIDENTIFIED_CONNECTIONS_MIN : UNIDENTIFIED_CONNECTIONS_MAX)
+    return (
+      size > (this.#budget.clients.hasTooManyHandshakes ? UNIDENTIFIED_CONNECTIONS_MIN : UNIDENTIFIED_CONNECTIONS_MAX)
+    )
   }
 
   #remove(address: string): void {
-    if (this.#sockets.delete(address)) this.#budget.chargeHandshake(-this.#bytesEach)
+    if (this.#sockets.delete(address)) this.#budget.clients.chargeHandshake(-this.#bytesEach)
   }
 
   /** The client has shown that it may use the node. */

@@ -92,7 +92,7 @@ describe('the budget', () => {
   it('admits as many clients as it announces, and another when one has left', () => {
     const { budget, crowd, connect } = setUp()
     const admitted = crowd(2_000).filter(({ account }) => account.admit())
-    expect(admitted).toHaveLength(budget.clientsMax)
+    expect(admitted).toHaveLength(budget.clients.countMax)
     admitted[0]?.account.close()
     expect(connect().account.admit()).toBe(true)
   })

@@ -110,6 +110,11 @@ it.runIf(RUNS_SLOW_TESTS).each(Object.entries(STALLS))('clients with %s make way
   expect(new Set(lengths)).toEqual(new Set([VALUE.length]))
 })
 
+it('a small memory limit does not limit the clients on a large machine', async () => {
+  const { redisUrl } = await start()
+  expect(await redis(redisUrl).config('GET', 'maxclients')).toEqual(['maxclients', '10000'])
+})
+
 it('a large change reaches a crowd of watchers', async () => {
   const { node, url, metric } = await start()
   const watches = CROWD.map(() => startClient(url, { codec: bytes }).watch('news'))
@@ -168,7 +173,7 @@ it('a pipelined HTTP request sees the write before it, and none runs after the c
 it.runIf(RUNS_SLOW_TESTS)(
   'a node with all its clients refuses more, but not peers, health checks or metrics',
   async () => {
-    const { url, redisUrl, http, metric } = await start()
+    const { url, redisUrl, http, metric } = await start({ connectionBytesMax: BUDGET_BYTES_MIN })
     const [, clientsMax] = (await redis(redisUrl).config('GET', 'maxclients')) as string[]
     for (let count = 1; count < Number(clientsMax); count++) await redisSocket(redisUrl)
     expect((await stall(redisUrl).toArray()).join('')).toBe('-ERR max number of clients reached\r\n')

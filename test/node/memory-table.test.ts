@@ -9,7 +9,13 @@ import { largeChunkBytes } from '../../src/core/store/table/chunks.ts'
 import { deadShareMaxAt } from '../../src/core/store/table/dead-space.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { LINK_DEFAULTS } from '../../src/host/links/peer-links.ts'
-import { queueLimits, queueUnitBytes } from '../../src/node/container-fit.ts'
+import {
+  bytesForConnections,
+  footprintBytes,
+  queueLimits,
+  queueUnitBytes,
+  runtimeBytes,
+} from '../../src/node/container-fit.ts'
 import { memoryBounds } from '../../src/platform/memory.ts'
 
 const MIB = 2 ** 20
@@ -36,7 +42,7 @@ function boundsIn(availableBytes: number): Record<string, number> {
     'writes that wait for a backup': queues.backupQueueBytesMax,
     'messages that wait for earlier writes': queues.heldMessageBytesMax,
     'unused buffers': queueUnitBytes(availableBytes),
-    'Node.js and its heap': Math.min(256 * MIB, 40 * MIB + availableBytes / 32),
+    'Node.js and its heap': runtimeBytes(availableBytes),
   }
   return { ...bounds, '**sum**': Object.values(bounds).reduce((sum, bytes) => sum + bytes) }
 }
@@ -60,6 +66,17 @@ it.each([
 it('the sum fits into every container from 384 MiB on', () => {
   for (let bytes = 384 * MIB; bytes < 2 ** 40; bytes = Math.ceil(1.01 * bytes))
     expect(boundsIn(bytes)['**sum**']).toBeLessThanOrEqual(bytes)
+})
+
+it('clients are offered no memory that the store may take', () => {
+  for (let fullness = 0; fullness < 1 + TRANSFER_SHARE; fullness += 1 / 256)
+    expect(footprintBytes(fullness, 1)).toBeGreaterThanOrEqual(withDeadSpace(fullness))
+})
+
+it('clients are offered what the other rows leave', () => {
+  const { entries = 0, 'client connections': connections = 0, '**sum**': sum = 0 } = boundsIn(384 * MIB)
+  const storeBytes = entries * withDeadSpace(1 + TRANSFER_SHARE)
+  expect(bytesForConnections(384 * MIB, storeBytes)).toBeCloseTo(384 * MIB - sum + connections)
 })
 
 it('a store with its dead space is largest at the ceiling', () => {

@@ -1,42 +1,87 @@
-/** A process that fills its container collects unused buffers before V8 would. */
+/** A process in a small container collects unused buffers before V8 would, and does not grow with each burst of them. */
 
+import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
-import { type Engine, limitBufferGarbage } from '../../src/platform/buffer-garbage.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { BufferGarbage } from '../../src/platform/buffer-garbage.ts'
 
 const MIB = 2 ** 20
+const BUILD = new URL('../../dist/src/', import.meta.url)
 
-/** The most garbage in a container of 384 MiB, if each of 60 checks finds another MiB. All sizes are in MiB. */
-function peakGarbage(resident: number, heap: number): number {
-  const time = new VirtualTime()
-  let garbage = 0
-  let peak = 0
-  const engine: Engine = {
-    usage: () => ({ bufferBytes: (100 + garbage) * MIB, heapBytes: heap * MIB }),
-    residentBytes: () => resident * MIB,
-    collect() {
-      garbage = 0
+/** Each of 60 checks finds another MiB of garbage, of which 8 are allowed. All sizes are in MiB. */
+function run({ heap = 20, isUrgent = false, place = 'buffers' as 'buffers' | 'heap' }) {
+  const garbage = { buffers: 0, heap: 0 }
+  const result = { peak: 0, pauses: 0 }
+  const limiter = new BufferGarbage({
+    usage: () => ({ bufferBytes: (100 + garbage.buffers) * MIB, heapBytes: (heap + garbage.heap) * MIB }),
+    requestCollection() {
+      garbage[place] = 0
     },
-  }
-  const end = limitBufferGarbage(time, { availableBytes: 384 * MIB, garbageBytesMax: 8 * MIB }, engine)
+    collectNow() {
+      garbage[place] = 0
+      result.pauses++
+    },
+  })
   for (let check = 0; check < 60; check++) {
-    garbage++
-    time.step()
-    peak = Math.max(peak, garbage)
+    garbage[place]++
+    limiter.limitTo(8 * MIB, isUrgent)
+    result.peak = Math.max(result.peak, garbage[place])
   }
-  end()
-  expect(time.armed).toBe(0)
-  return peak
+  return result
 }
 
-it('keeps the garbage of a crowded process within its limit', () => {
-  expect(peakGarbage(300, 20)).toBe(8)
-})
+/** Runs a program in a process of its own, and returns what it prints. */
+function outputOf(program: string, ...flags: string[]): string {
+  const imports = `
+    import { Chunks } from '${BUILD}core/store/table/chunks.js'
+    import { collectGarbageNow } from '${BUILD}platform/garbage-collector.js'
+    const print = (value) => console.log(String(value))\n`
+  const args = [...flags, '--input-type=module', '--eval', imports + program]
+  return execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' }).trim()
+}
 
-it('leaves a process with plenty of room to V8', () => {
-  expect(peakGarbage(150, 20)).toBe(60)
+it('keeps garbage within its limit', () => {
+  expect(run({}).peak).toBe(8)
 })
 
 it('collects less often beside a large heap', () => {
-  expect(peakGarbage(300, 100)).toBe(25)
+  expect(run({ heap: 100 }).peak).toBe(25)
+})
+
+it('pauses only a nearly full process with a small heap', () => {
+  expect(run({ isUrgent: true }).pauses).toBe(6)
+  expect(run({}).pauses).toBe(0)
+  expect(run({ isUrgent: true, heap: 200 }).pauses).toBe(0)
+})
+
+it('leaves the heap to V8 unless the process is nearly full', () => {
+  expect(run({ place: 'heap' }).peak).toBe(60)
+  expect(run({ place: 'heap', isUrgent: true }).peak).toBe(17)
+})
+
+it('does not expose the collector to an application', () => {
+  expect(outputOf(`collectGarbageNow(); print((await import('node:vm')).runInNewContext('typeof gc'))`)).toBe(
+    'undefined',
+  )
+})
+
+it.runIf(process.platform === 'linux')('a chunk that follows a burst of requests costs only its own size', () => {
+  const program = `
+    const chunks = new Chunks()
+    const survivors = []
+    const burst = () => Array.from({ length: 45 }, () => Buffer.allocUnsafeSlow(900_000).fill(1)).pop()
+    const sizes = []
+    for (let round = 0; round < 8; round++) {
+      survivors.push(burst())
+      collectGarbageNow()
+      for (let mib = 0; mib < 8; mib++) chunks.append(chunks.withRoomFor(2 ** 18), 2 ** 18)
+      for (const bytes of chunks.bytes) bytes.fill(1)
+      sizes.push(process.memoryUsage.rss())
+    }
+    print((sizes[7] - sizes[1]) / 6)`
+  expect(Number(outputOf(program))).toBeLessThan(16 * MIB)
+})
+
+it('a large store works without WebAssembly', () => {
+  const program = 'const chunks = new Chunks(); print(chunks.bytes[chunks.withRoomFor(2 ** 21)].length)'
+  expect(Number(outputOf(program, '--jitless'))).toBe(16 * MIB)
 })

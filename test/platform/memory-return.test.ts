@@ -6,7 +6,7 @@ import { returnFreedMemory } from '../../src/platform/memory-return.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
 const MIB = 2 ** 20
-const MODULE = new URL('../../dist/src/platform/memory-return.js', import.meta.url)
+const MODULE = new URL('../../dist/src/platform/garbage-collector.js', import.meta.url)
 
 /** The checks that request a collection, if the store has these sizes at its start and at each check, MiB. */
 function requestingChecks([first = 0, ...sizes]: readonly number[]): number[] {

@@ -43,6 +43,8 @@ export class MemoryGuard {
   readonly limits: MemoryLimits
   readonly backlog: Backlog
   readonly transfers: TransferRoom
+  /** The host sets this while the process has little room left in its container. It affects only compaction. */
+  isCrowded = false
   readonly #context: ReplicaContext
   readonly #admission: Admission
   /** Peer → when a transfer from it was last abandoned at the ceiling, monotonic ms. */
@@ -141,7 +143,7 @@ export class MemoryGuard {
     const { state, effects } = this.#context
     const { store } = state
     const fullness = (store.memoryBytes + this.transfers.usedBytes) / this.limits.smallest.bytes
-    store.records.deadShareMax = deadShareMaxAt(fullness)
+    store.records.deadShareMax = deadShareMaxAt(fullness, this.isCrowded)
     this.#admission.tick(monoMs)
     for (const [peer, atMs] of this.#abandonedMs) if (monoMs - atMs > ABANDONED_FOR_MS) this.#abandonedMs.delete(peer)
     if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return

@@ -38,7 +38,7 @@ function settingsOf(shared: RespShared): ReadonlyMap<string, string> {
     ['slowlog-log-slower-than', '-1'],
     ['slowlog-max-len', '0'],
     ['timeout', '0'],
-    ['maxclients', String(Math.min(options.clientsMax, budget.clientsMax))],
+    ['maxclients', String(Math.min(options.clientsMax, budget.clients.countMax))],
     ['proto-max-bulk-len', String(api.valueBytesMax)],
     [MEMORY, String(api.memory.ownLimitBytes ?? 0)],
     [POLICY, evictionPolicy(shared)],

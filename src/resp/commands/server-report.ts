@@ -71,7 +71,7 @@ const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports)
   },
   Clients: ({ all, shared }) => [
     ['connected_clients', all.size],
-    ['maxclients', Math.min(shared.options.clientsMax, shared.budget.clientsMax)],
+    ['maxclients', Math.min(shared.options.clientsMax, shared.budget.clients.countMax)],
     ['blocked_clients', [...all].filter(({ isBlocked }) => isBlocked).length],
   ],
   Memory: ({ shared }) => {

@@ -5,6 +5,7 @@
 
 import { HearsayError } from '../../errors.ts'
 import { CHUNK_BITS, NO_BYTES, NO_WORDS } from './record-reader.ts'
+import { allocatePages } from './system-pages.ts'
 
 const MIB_WORDS = 2 ** 18
 const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
@@ -127,8 +128,9 @@ export class Chunks {
     const isLarge = liveWords + recordWords >= LARGE_STORE_WORDS
     const wanted = isLarge ? largeChunkBytes(4 * liveWords) / 4 : Math.min(MIB_WORDS, this.usedWords)
     const length = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted))
-    // glibc returns a freed buffer to the system only if it has 32 MiB or more. Untouched pages cost no memory.
-    const buffer = new ArrayBuffer(4 * (isLarge ? CHUNK_WORDS_MAX : length))
+    // Pages reserve much address space, and `malloc` itself returns buffers of the greatest size to the system.
+    const needsPages = isLarge && length < CHUNK_WORDS_MAX
+    const buffer = needsPages ? allocatePages(4 * length) : new ArrayBuffer(4 * length)
     this.words[chunk] = new Int32Array(buffer, 0, length)
     this.bytes[chunk] = new Uint8Array(buffer, 0, 4 * length)
     this.used[chunk] = 0

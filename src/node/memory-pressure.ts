@@ -1,0 +1,121 @@
+/**
+ * Compares the measured memory of the process with its container, and bounds what no counter of the node covers: garbage,
+ * socket buffers, and memory that the allocator keeps. Whatever the store does not need is lent to clients.
+ */
+
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import type { Logger } from '../core/ports.ts'
+import type { MemoryReport } from '../core/protocol/report.ts'
+import { size } from '../diagnosis/words.ts'
+import type { BufferGarbage } from '../platform/buffer-garbage.ts'
+import { memoryBounds } from '../platform/memory.ts'
+import type { SocketBuffers } from '../platform/socket-buffers.ts'
+import { bytesForConnections, footprintBytes, queueUnitBytes } from './container-fit.ts'
+
+/** The free memory below which the process is crowded, tight or critical, in queue units. */
+const CROWDED_UNITS = 10
+const TIGHT_UNITS = 6
+const CRITICAL_UNITS = 3
+/** Garbage may take this share of the memory that a full store would leave free. */
+const GARBAGE_SHARE = 1 / 8
+/** The pause after a search that found the socket buffers to belong to peers or to an application. */
+const SOCKET_SEARCH_PAUSE_MS = 1_000
+/** Eviction and compaction get this time to follow a lowered limit. */
+const LOWERING_PAUSE_MS = 5_000
+
+export interface PressureParts {
+  readonly availableBytes: number
+  residentBytes(): number | undefined
+  readonly host: {
+    readonly memory: Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
+    readonly isRunning: boolean
+    setCrowded(isCrowded: boolean): void
+    setMemoryLimit(bytes: number): void
+  }
+  readonly budget: ConnectionBudget
+  readonly garbage: Pick<BufferGarbage, 'limitTo'>
+  readonly sockets: SocketBuffers
+  readonly logger: Pick<Logger, 'info' | 'warn'>
+}
+
+export class MemoryPressure {
+  readonly #parts: PressureParts
+  readonly #unitBytes: number
+  #nextSocketSearchMs = Number.NEGATIVE_INFINITY
+  #peakBorrowedBytes = 0
+  #lowered: { readonly fromBytes: number; readonly toBytes: number; readonly atMs: number } | undefined
+
+  constructor(parts: PressureParts) {
+    this.#parts = parts
+    this.#unitBytes = queueUnitBytes(parts.availableBytes)
+  }
+
+  /** Frees garbage and socket buffers. It does not step the host, so it may be called in the middle of a request. */
+  relieve(nowMs: number): void {
+    const { availableBytes, host, garbage, sockets } = this.#parts
+    const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
+    const socketBytes = sockets.chargedBytes()
+    const freeBytes = this.#unusedBytes - socketBytes
+    const limitBytes = Math.min(ownLimitBytes, memoryBounds(undefined, availableBytes).memoryBytesMax)
+    const growthBytes = Math.max(0, footprintBytes(limitBytes, limitBytes) - usedBytes - transferBytes)
+    const garbageBytesMax = Math.max(this.#unitBytes, GARBAGE_SHARE * (freeBytes - growthBytes))
+    garbage.limitTo(garbageBytesMax, freeBytes < TIGHT_UNITS * this.#unitBytes)
+    if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(socketBytes, freeBytes, nowMs)
+  }
+
+  /** Divides the memory between the store and the clients. */
+  rebalance(nowMs: number): void {
+    const { availableBytes, host, budget } = this.#parts
+    const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
+    const freeBytes = this.#unusedBytes
+    const storeBytes = footprintBytes(usedBytes + transferBytes, ownLimitBytes)
+    this.#peakBorrowedBytes = Math.max(this.#peakBorrowedBytes, budget.ledger.borrowedBytes)
+    budget.offer(bytesForConnections(availableBytes, storeBytes), freeBytes < TIGHT_UNITS * this.#unitBytes)
+    const isCrowded = freeBytes < CROWDED_UNITS * this.#unitBytes
+    host.setCrowded(isCrowded)
+    // A limit that an operator has set meanwhile stays.
+    if (this.#lowered?.toBytes !== ownLimitBytes) this.#lowered = undefined
+    if (!host.isRunning) return
+    if (this.#isCritical(freeBytes)) this.#lowerLimit(usedBytes, ownLimitBytes, nowMs)
+    else if (!isCrowded) this.#restoreLimit()
+  }
+
+  /** Without a measurement the process counts as tight, which disconnects nobody. */
+  get #unusedBytes(): number {
+    const residentBytes = this.#parts.residentBytes()
+    return residentBytes === undefined ? CRITICAL_UNITS * this.#unitBytes : this.#parts.availableBytes - residentBytes
+  }
+
+  #isCritical(freeBytes: number): boolean {
+    return freeBytes < CRITICAL_UNITS * this.#unitBytes
+  }
+
+  #freeSockets(socketBytes: number, freeBytes: number, nowMs: number): void {
+    if (nowMs < this.#nextSocketSearchMs) return
+    const { budget, sockets } = this.#parts
+    const missingBytes = Math.min(TIGHT_UNITS * this.#unitBytes - freeBytes, socketBytes - this.#unitBytes / 2)
+    const freedBytes = budget.freeSocketBuffers(sockets.queuedBytes(), missingBytes)
+    if (freedBytes === 0) this.#nextSocketSearchMs = nowMs + SOCKET_SEARCH_PAUSE_MS
+  }
+
+  /** `malloc` may keep the memory of closed connections. The store must then do without it, but never without more. */
+  #lowerLimit(usedBytes: number, limitBytes: number, nowMs: number): void {
+    const { fromBytes = limitBytes, atMs = Number.NEGATIVE_INFINITY } = this.#lowered ?? {}
+    const toBytes = Math.ceil(Math.max(usedBytes, fromBytes - this.#peakBorrowedBytes, this.#unitBytes))
+    if (toBytes >= limitBytes || nowMs - atMs < LOWERING_PAUSE_MS) return
+    this.#lowered = { fromBytes, toBytes, atMs: nowMs }
+    this.#parts.host.setMemoryLimit(toBytes)
+    this.#parts.logger.warn(
+      { memoryLimit: size(toBytes), configured: size(fromBytes) },
+      'Lowered the memory limit, because client connections have used up the memory of the process. Give it more memory, or restart it',
+    )
+  }
+
+  #restoreLimit(): void {
+    if (this.#lowered === undefined) return
+    const { fromBytes } = this.#lowered
+    this.#lowered = undefined
+    this.#parts.host.setMemoryLimit(fromBytes)
+    this.#parts.logger.info({ memoryLimit: size(fromBytes) }, 'The configured memory limit applies again')
+  }
+}

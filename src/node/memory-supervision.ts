@@ -1,0 +1,62 @@
+/** Runs the tasks that watch, bound and return the memory of a node's process. */
+
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import type { Logger } from '../core/ports.ts'
+import type { Host } from '../host/host.ts'
+import { BufferGarbage } from '../platform/buffer-garbage.ts'
+import { systemClock, systemTimers } from '../platform/clock.ts'
+import { watchHeap } from '../platform/heap-watch.ts'
+import { availableMemoryBytes, residentBytes } from '../platform/memory.ts'
+import { returnFreedMemory } from '../platform/memory-return.ts'
+import { socketBuffers } from '../platform/socket-buffers.ts'
+import { warnIfLimitDoesNotFit } from './limit-warning.ts'
+import { MemoryPressure } from './memory-pressure.ts'
+
+const CHECK_INTERVAL_MS = 100
+/** The interval while sockets are busy, or while the resident size changes by this much between two checks. */
+const BUSY_INTERVAL_MS = 10
+const BUSY_CHANGE_BYTES = 2 ** 19
+
+/** Runs until the returned function is called. Start it before the host, because replay and joining produce garbage. */
+export function superviseMemory(host: Host, budget: ConnectionBudget, logger: Logger): () => void {
+  const measures = { availableBytes: availableMemoryBytes(), residentBytes }
+  const parts = { ...measures, host, budget, logger, garbage: new BufferGarbage(), sockets: socketBuffers() }
+  const ends = [
+    watchHeap(systemTimers, logger),
+    returnFreedMemory(systemTimers, () => host.memory.usedBytes + host.memory.transferBytes),
+    watchPressure(new MemoryPressure(parts), budget),
+    warnIfLimitDoesNotFit(systemTimers, logger, { ...measures, report: () => host.memory }),
+  ]
+  return () => {
+    for (const end of ends) end()
+  }
+}
+
+function watchPressure(pressure: MemoryPressure, budget: ConnectionBudget): () => void {
+  let dueMs = Number.NEGATIVE_INFINITY
+  let formerBytes = 0
+  let cancel = (): void => {}
+  const relieveIfDue = (): void => {
+    const nowMs = systemClock.monoMs()
+    if (nowMs < dueMs) return
+    // Disconnecting clients reports traffic too, which must not start another check.
+    dueMs = Number.POSITIVE_INFINITY
+    pressure.relieve(nowMs)
+    dueMs = systemClock.monoMs() + BUSY_INTERVAL_MS
+  }
+  const check = (): void => {
+    const bytes = residentBytes() ?? formerBytes
+    const isBusy = Math.abs(bytes - formerBytes) > BUSY_CHANGE_BYTES
+    formerBytes = bytes
+    relieveIfDue()
+    pressure.rebalance(systemClock.monoMs())
+    cancel = systemTimers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
+  }
+  // One turn of the event loop can move hundreds of megabytes, so a timer alone would come too late.
+  budget.onTraffic = relieveIfDue
+  check()
+  return () => {
+    budget.onTraffic = undefined
+    cancel()
+  }
+}

@@ -1,0 +1,174 @@
+/** Clients borrow the memory that the store does not need, and lose it before the container overflows. */
+
+import { readFileSync } from 'node:fs'
+import { describe, expect, it, vi } from 'vitest'
+import { budgetSize, CONNECTION_BYTES, TLS_BYTES } from '../../src/budget/budget-size.ts'
+import type { ConnectionAccount } from '../../src/budget/connection-account.ts'
+import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
+import { MemoryPressure } from '../../src/node/memory-pressure.ts'
+import { memoryBounds } from '../../src/platform/memory.ts'
+import { VirtualTime } from '../suites/virtual-time.ts'
+
+const MIB = 2 ** 20
+const TLS_CLIENT_BYTES = CONNECTION_BYTES + TLS_BYTES
+const ignore = (): void => {}
+const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
+
+/** All sizes are in MiB. */
+function setUp({ available = 512, limit = 268, given = undefined as number | undefined } = {}) {
+  const size = () => budgetSize(limit * MIB, 0, given && given * MIB)
+  const budget = new ConnectionBudget({ timers: new VirtualTime(), logger, size })
+  const memory = { usedBytes: 0, transferBytes: 0, ownLimitBytes: limit * MIB }
+  const queues = new Map<number, number>()
+  let residentBytes = 0
+  const setCrowded = vi.fn()
+  let nowMs = 0
+  const pressure = new MemoryPressure({
+    availableBytes: available * MIB,
+    residentBytes: () => residentBytes,
+    host: {
+      memory,
+      isRunning: true,
+      setCrowded,
+      setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
+    },
+    garbage: { limitTo: ignore },
+    sockets: { chargedBytes: () => [...queues.values()].reduce((a, b) => a + b, 0), queuedBytes: () => queues },
+    budget,
+    logger,
+  })
+  const measure = (used: number, resident: number): void => {
+    memory.usedBytes = used * MIB
+    residentBytes = resident * MIB
+    nowMs += 10_000
+    pressure.relieve(nowMs)
+    pressure.rebalance(nowMs)
+  }
+  /** Returns the admitted clients. The later ones have had more traffic. */
+  const admit = (length: number, fixedBytes = CONNECTION_BYTES): ConnectionAccount[] => {
+    const idle = { remote: '', fixedBytes, arrivingBytes: 0, unsentBytes: 0, sentBytes: 0, setReading: ignore }
+    const open = (inode: number) =>
+      budget.open({ ...idle, inode, receivedBytes: inode, cut: () => queues.delete(inode) })
+    return Array.from({ length }, (_, inode) => open(inode)).filter((account) => account.admit())
+  }
+  measure(0, 70)
+  return { budget, memory, queues, measure, admit, setCrowded }
+}
+
+it.each([
+  [420, false],
+  [440, true],
+])('at %i of 512 resident MiB, the store compacts sooner: %s', (resident, isCrowded) => {
+  const { measure, setCrowded } = setUp()
+  measure(250, resident)
+  expect(setCrowded).toHaveBeenLastCalledWith(isCrowded)
+})
+
+describe('clients', () => {
+  it('number 5,000 with TLS in a container of 512 MiB with little data', () => {
+    const { measure, admit } = setUp()
+    measure(20, 100)
+    expect(admit(5_000, TLS_CLIENT_BYTES)).toHaveLength(5_000)
+  })
+
+  it('number 10,000 beside a small full store on a large machine', () => {
+    const { measure, admit } = setUp({ available: 8_192, limit: 16 })
+    measure(16, 100)
+    expect(admit(10_000, TLS_CLIENT_BYTES)).toHaveLength(10_000)
+  })
+
+  it.each([
+    ['384 MiB', 384],
+    ['512 MiB', 512],
+    ['1 GiB', 1_024],
+  ])('fit into %s as the manual says', (name, available) => {
+    const limit = memoryBounds(undefined, available * MIB).memoryBytesMax / MIB
+    const countBeside = (used: number, fixedBytes: number): string => {
+      const { budget, measure } = setUp({ available, limit })
+      measure(used, 70 + used)
+      for (let client = 0; client < 10_000; client++) budget.admit(fixedBytes)
+      return (100 * Math.floor(budget.clients.count / 100)).toLocaleString('en-US')
+    }
+    const counts = [0, limit].flatMap((used) => [
+      countBeside(used, CONNECTION_BYTES),
+      countBeside(used, TLS_CLIENT_BYTES),
+    ])
+    const page = readFileSync(new URL('../../docs/memory.md', import.meta.url), 'utf8')
+    expect(page).toContain(`| ${name} | ${counts.join(' | ')} |`)
+  })
+
+  it('stay within a budget that the operator has set', () => {
+    expect(setUp({ given: 32 }).admit(2_000)).toHaveLength(1_365)
+  })
+
+  it('borrow nothing that an application uses', () => {
+    const { measure, admit } = setUp()
+    measure(0, 480)
+    expect(admit(2_000)).toHaveLength(1_365)
+  })
+
+  it('may all begin a large request at once, and return what they have borrowed', () => {
+    const { budget, admit } = setUp({ available: 8_192 })
+    const clients = admit(1_000)
+    for (const client of clients) {
+      Object.assign(client.wire, { arrivingBytes: 64 * 1024 })
+      client.update()
+    }
+    expect(budget.report.disconnected).toBe(0)
+    for (const client of clients) client.close()
+    expect(budget.report.budgetBytes).toBe(32 * MIB)
+  })
+
+  it('make way for a growing store, the quietest first', () => {
+    const { budget, measure, admit } = setUp()
+    const clients = admit(5_000, TLS_CLIENT_BYTES)
+    for (let used = 0; used <= 335; used += 5) {
+      measure(used, 400)
+      expect(used + budget.report.usedBytes / MIB).toBeLessThan(512 - 128)
+    }
+    expect(clients.filter(({ isClosed }) => !isClosed)).toHaveLength(341)
+    expect(clients.at(-1)?.isClosed).toBe(false)
+  })
+})
+
+it.each([
+  [400, []],
+  [450, [2]],
+  [500, [1, 2]],
+])('beside %i resident MiB, socket buffers cost the clients %j their connection', (resident, expected) => {
+  const { queues, measure, admit } = setUp()
+  const clients = admit(3)
+  queues
+    .set(0, MIB)
+    .set(1, 10 * MIB)
+    .set(2, 40 * MIB)
+  measure(250, resident)
+  expect(clients.filter(({ isClosed }) => isClosed).map(({ wire }) => wire.inode)).toEqual(expected)
+})
+
+describe('the memory limit', () => {
+  it('falls while the process keeps the memory of former clients', () => {
+    const { memory, measure, admit } = setUp()
+    admit(5_000, TLS_CLIENT_BYTES)
+    measure(200, 500)
+    expect(memory.ownLimitBytes).toBe(200 * MIB)
+    measure(100, 390)
+    expect(memory.ownLimitBytes).toBe(268 * MIB)
+  })
+
+  it('stays as an operator has set it meanwhile', () => {
+    const { memory, measure, admit } = setUp()
+    admit(5_000, TLS_CLIENT_BYTES)
+    measure(200, 500)
+    memory.ownLimitBytes = 150 * MIB
+    measure(100, 390)
+    expect(memory.ownLimitBytes).toBe(150 * MIB)
+  })
+
+  it('stays if clients have borrowed nothing', () => {
+    const { memory, measure, admit } = setUp()
+    admit(200)
+    measure(200, 500)
+    expect(memory.ownLimitBytes).toBe(268 * MIB)
+  })
+})
