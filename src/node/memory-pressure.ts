@@ -16,6 +16,8 @@ import { bytesForConnections, footprintBytes, queueUnitBytes } from './container
 const CROWDED_UNITS = 10
 const TIGHT_UNITS = 6
 const CRITICAL_UNITS = 3
+/** Below this, garbage is collected in pauses. They cost throughput, which a node that catches up needs. */
+const PAUSING_UNITS = 4
 /** Garbage may take this share of the memory that a full store would leave free. */
 const GARBAGE_SHARE = 1 / 8
 /** The pause after a search that found the socket buffers to belong to peers or to an application. */
@@ -59,7 +61,7 @@ export class MemoryPressure {
     const limitBytes = Math.min(ownLimitBytes, memoryBounds(undefined, availableBytes).memoryBytesMax)
     const growthBytes = Math.max(0, footprintBytes(limitBytes, limitBytes) - usedBytes - transferBytes)
     const garbageBytesMax = Math.max(this.#unitBytes, GARBAGE_SHARE * (freeBytes - growthBytes))
-    garbage.limitTo(garbageBytesMax, freeBytes < TIGHT_UNITS * this.#unitBytes)
+    garbage.limitTo(garbageBytesMax, freeBytes < PAUSING_UNITS * this.#unitBytes)
     if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(socketBytes, freeBytes, nowMs)
   }
 
@@ -83,7 +85,7 @@ export class MemoryPressure {
   /** Without a measurement the process counts as tight, which disconnects nobody. */
   get #unusedBytes(): number {
     const residentBytes = this.#parts.residentBytes()
-    return residentBytes === undefined ? CRITICAL_UNITS * this.#unitBytes : this.#parts.availableBytes - residentBytes
+    return residentBytes === undefined ? PAUSING_UNITS * this.#unitBytes : this.#parts.availableBytes - residentBytes
   }
 
   #isCritical(freeBytes: number): boolean {
