@@ -3,14 +3,15 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Scope } from '../../scripts/scope.ts'
-import { ServedNode } from '../../scripts/served-node.ts'
+import type { Subprocess } from '../../scripts/subprocess.ts'
 import type { Logger } from '../../src/core/ports.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { redis } from '../resp/redis-socket.ts'
-import { atEnd, scratchFolder } from '../suites/cleanup.ts'
+import { scratchFolder } from '../suites/cleanup.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startNode, startRedisNode } from '../suites/nodes.ts'
+import { ROOT } from '../suites/doc-page.ts'
+import { eventually, startClient, startNode, startRedisNode } from '../suites/nodes.ts'
+import { spawnProgram } from '../suites/programs.ts'
 
 function recordWarnings(): { logger: Logger; warnings: string[] } {
   const warnings: string[] = []
@@ -70,10 +71,11 @@ describe('a variable of hearsay serve', () => {
 })
 
 describe('a second process on a data folder', () => {
-  const serve = (dataDir: string): Promise<ServedNode> => {
-    const scope = new Scope()
-    atEnd(() => scope[Symbol.asyncDispose]())
-    return ServedNode.start(scope, { flags: ['--name', 'a', '--listen', '127.0.0.1:0', '--data-dir', dataDir] })
+  const serve = async (dataDir: string): Promise<{ predecessor: Subprocess; listen: string }> => {
+    const flags = ['--name', 'a', '--listen', '127.0.0.1:0', '--data-dir', dataDir]
+    const predecessor = spawnProgram(process.execPath, [join(ROOT, 'dist/src/program/main.js'), 'serve', ...flags])
+    const [listen] = await predecessor.until(/127\.0\.0\.1:\d+/)
+    return { predecessor, listen }
   }
 
   it('is told to share one node', async () => {
@@ -84,13 +86,12 @@ describe('a second process on a data folder', () => {
 
   it.runIf(RUNS_SLOW_TESTS)('takes over from its predecessor if it has seeds', async () => {
     const dataDir = scratchFolder()
-    const predecessor = await serve(dataDir)
-    await predecessor.client.put('order', '"paid"')
-    const [listen] = await predecessor.until(/127\.0\.0\.1:\d+/)
+    const { predecessor, listen } = await serve(dataDir)
+    await startClient(listen).put('order', 'paid')
     const { logger, warnings } = recordWarnings()
     const starting = startNode({ dataDir, listen, seeds: [listen], logger })
     await eventually(() => warnings.some((line) => line.includes('Waiting up to')))
-    await predecessor.stop()
+    predecessor.child.kill()
     expect(await (await starting).get('order')).toBe('paid')
   })
 })
