@@ -29,7 +29,7 @@ export const NPM_SUITES: Readonly<Record<string, NpmSuite>> = {
   current: {
     packages: latest(
       ...Object.keys({ ...PEERS, ...OLDEST }),
-      'redis ioredis connect-redis redis-sessions @keyv/redis cache-manager @socket.io/redis-adapter',
+      'redis ioredis connect-redis redis-sessions @keyv/redis @socket.io/redis-adapter',
       'rate-limit-redis rate-limiter-flexible @fastify/rate-limit redlock redis-semaphore',
       'better-auth @better-auth/core @better-auth/redis-storage @fortedigital/nextjs-cache-handler',
       '@nestjs/common @nestjs/core @nestjs/platform-express reflect-metadata rxjs',
@@ -41,9 +41,14 @@ export const NPM_SUITES: Readonly<Record<string, NpmSuite>> = {
     ),
     files: ['adapters.js', 'redis-port.js', 'interfaces.js', 'tools.js'],
   },
-  'redis-4': {
-    packages: { redis: '4.7.0', ...latest('@neshca/cache-handler @trieb.work/nextjs-turbo-redis-cache') },
-    files: ['redis-4.js'],
+  'older-peers': {
+    packages: {
+      redis: '4.7.0',
+      keyv: '5',
+      '@keyv/redis': '5',
+      ...latest('cache-manager @neshca/cache-handler @trieb.work/nextjs-turbo-redis-cache'),
+    },
+    files: ['older-peers.js'],
   },
 }
 

@@ -1,7 +1,8 @@
 /** The manual's recipes for user interfaces and editors, in jsdom. */
 
-import 'global-jsdom/register'
+// This comes first, because it would add its globals only to `window` if there were one.
 import 'fake-indexeddb/auto'
+import 'global-jsdom/register'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Editor, Node } from '@tiptap/core'

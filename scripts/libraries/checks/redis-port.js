@@ -14,7 +14,6 @@ import { ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
 import { createAdapter } from '@socket.io/redis-adapter'
 import { betterAuth } from 'better-auth'
 import { memoryAdapter } from 'better-auth/adapters/memory'
-import { createCache } from 'cache-manager'
 import { RedisStore } from 'connect-redis'
 import express from 'express'
 import { rateLimit } from 'express-rate-limit'
@@ -149,15 +148,13 @@ test('connect-redis', async () => {
   assert.equal(await two.length(), 0)
 })
 
-test('cache-manager with @keyv/redis', async () => {
-  const [one, two] = URLS.map((url) =>
-    createCache({ stores: [new Keyv({ store: new KeyvRedis(url), namespace: 'pages' })] }),
-  )
-  await one.wrap('home', () => 'first', 600_000)
+test('@keyv/redis', async () => {
+  const [one, two] = URLS.map((url) => new Keyv({ store: new KeyvRedis(url), namespace: 'pages' }))
+  await one.set('home', 'hello', 600_000)
   await replicated()
-  assert.equal(await two.wrap('home', () => 'second'), 'first')
+  assert.equal(await two.get('home'), 'hello')
   await two.clear()
-  assert.equal(await two.wrap('home', () => 'third'), 'third')
+  assert.equal(await two.get('home'), undefined)
 })
 
 test('@fortedigital/nextjs-cache-handler', () => checkPageCache(clients.map((client) => createHandler({ client }))))
@@ -166,7 +163,7 @@ test('redlock', async () => {
   const [one, two] = URLS.map((url) => new Redlock([new Redis(url)], { retryCount: 0 }))
   const lock = await one.acquire(['report'], 600_000)
   await assert.rejects(two.acquire(['report'], 600_000))
-  await (await lock.extend(600_000)).release()
+  await one.release(await lock.extend(600_000))
   await replicated()
   await two.acquire(['report'], 600_000)
 })
