@@ -1,5 +1,6 @@
 /** The sums over all accounts of a budget, and the thresholds that follow from them. */
 
+import { invariant } from '../core/errors.ts'
 import type { BudgetSize } from './budget-size.ts'
 
 /** Shares of the capacity. */
@@ -84,7 +85,7 @@ export class Ledger {
 
   unshare(value: object): void {
     const shared = this.#shared.get(value)
-    if (shared === undefined) return
+    invariant(shared !== undefined, 'a backlog releases only values that it was charged for')
     shared.holders--
     if (shared.holders > 0) return
     this.#shared.delete(value)

@@ -5,7 +5,7 @@
  * Entries are saved in the form in which nodes send them, in records that also say how far the watch has come.
  */
 
-import { type HearsayError, invalidArgument } from '../core/errors.ts'
+import { type HearsayError, invalidArgument, invariant } from '../core/errors.ts'
 import {
   compareBytes,
   compareVersions,
@@ -190,6 +190,7 @@ export class NodeEntries {
     this.releaseRevived()
     for (const key of this.#deleted) {
       if (this.#options.hasChange(key) || this.#unconfirmed.has(key)) continue
+      invariant(this.live(key) === undefined, 'a device collects only tombstones')
       this.#deleted.delete(key)
       this.#entries.delete(key)
     }

@@ -3,6 +3,7 @@
  * application does not see them yet. They are saved all the same, so that a long download continues after a reload.
  */
 
+import { invariant } from '../core/errors.ts'
 import type { Entry } from '../core/model/entry.ts'
 import { sizeOf } from './entry-frames.ts'
 
@@ -45,6 +46,7 @@ export class StagedEvents {
 
   /** The events for the next record, and whether those of the earlier records still count. */
   takeUnsaved(isWhole: boolean): { readonly entries: readonly Entry[]; readonly keepsStaged: boolean } {
+    invariant(this.#unsaved.size <= this.size, 'an applied event is not saved as staged')
     const entries = [...(isWhole ? this.#entries : this.#unsaved).values()]
     const keepsStaged = this.#hasSaved
     this.markSaved()

@@ -4,6 +4,7 @@
  * node promises no stable time.
  */
 
+import { invariant } from '../errors.ts'
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { MembershipContext } from './membership-context.ts'
@@ -58,6 +59,8 @@ export class HeartbeatSender {
       incarnation: former.incarnation,
       zone: former.zone,
     }
+    const keepsPromise = former.origin !== origin || effects.heartbeat.closedTime >= former.closedTime
+    invariant(keepsPromise, 'the closed time of a run never decreases')
     return isRenewed
   }
 

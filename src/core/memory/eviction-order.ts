@@ -3,6 +3,7 @@
  * merged value has its turn when the last of its rows leaves the queue, so its latest change decides.
  */
 
+import { invariant } from '../errors.ts'
 import { shownKeyOf } from '../model/hidden-key.ts'
 import { isEvictableRow } from '../store/collection-queues.ts'
 import { QUEUED_BYTES } from '../store/indexed-bytes.ts'
@@ -57,6 +58,7 @@ export class EvictionOrder implements RowObserver {
   rowWillChange(row: number): void {
     if (!this.#living.delete(row)) return
     this.livingBytes -= this.bytesAt(row)
+    invariant(this.livingBytes >= 0, 'a row frees no more of the cache than it has added')
     this.remains.forget(row)
     this.#wasQueued = !this.#passed.delete(row)
     if (this.#wasQueued) this.#queue.remove(row, this.#store.records.timeAt(row))
@@ -77,6 +79,7 @@ export class EvictionOrder implements RowObserver {
   takeOldest(): string | undefined {
     const { records } = this.#store
     const row = this.#queue.first
+    invariant(this.#isQueued(row), 'the eviction queue contains only live rows of the cache')
     this.#queue.remove(row, records.timeAt(row))
     this.#passed.add(row)
     const key = shownKeyOf(records.keyAt(row))

@@ -6,6 +6,7 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import { invariant } from '../errors.ts'
 import type { Collection } from '../model/collection.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
@@ -163,6 +164,7 @@ export class Eviction {
     // A collection may have left only garbage that cannot be collected.
     this.#isEvicting ||= this.#keptGarbageBytes > 0 && this.#excessBytes(IDLE_SHARE) > 0
     if (!this.#isEvicting) return 0
+    invariant(!state.store.isApplying, 'nothing is evicted while a pull is merged')
     values.indexes.update(unixMsFromHlc(state.clock.last))
     const bytes = this.#excessBytes(TARGET_SHARE)
     if (bytes <= 0 || !this.#evictionWrites.hasMore) return 0
