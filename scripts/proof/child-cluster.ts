@@ -1,8 +1,8 @@
-/** Nodes n1, n2, … in child processes, which know each other by their seeds. They record the changes of their members. */
+/** Nodes embedded in child processes. They are controlled over IPC, which reaches them in any network namespace. */
 
-import { join } from 'node:path'
 import type { StatusReport } from '../../src/client/index.ts'
 import { type ChildNode, childNode } from '../bench/remote-node.ts'
+import { LocalCluster, type NodeSettings } from '../local-cluster.ts'
 import type { Scope } from '../scope.ts'
 import { until } from '../until.ts'
 
@@ -22,22 +22,23 @@ export interface Death {
   readonly atMs: number
 }
 
-export class ChildCluster {
-  readonly nodes: ChildNode[] = []
+export class ChildCluster extends LocalCluster<ChildNode> {
   readonly #scope: Scope
   readonly #hosts: readonly NodeHost[]
-  readonly #folder: string
 
   private constructor(scope: Scope, hosts: readonly NodeHost[]) {
+    super(
+      scope.folder('proof'),
+      hosts.map(({ address }) => address),
+    )
     this.#scope = scope
     this.#hosts = hosts
-    this.#folder = scope.folder('proof')
   }
 
   /** Resolves when all nodes know each other. */
   static async start(scope: Scope, hosts: readonly NodeHost[]): Promise<ChildCluster> {
     const cluster = new ChildCluster(scope, hosts)
-    await Promise.all(hosts.map((_, at) => cluster.startNode(at)))
+    await cluster.startAll()
     await until('all nodes see each other', GATHER_WAIT_MS, async () => {
       const isStable = (await cluster.statuses()).every(({ stalenessMs }) => stalenessMs !== undefined)
       return isStable && (await cluster.areAlive())
@@ -45,24 +46,15 @@ export class ChildCluster {
     return cluster
   }
 
-  /** Starts a node, or restarts a killed one in its data folder. Nodes count from 0. */
-  async startNode(at: number): Promise<void> {
-    const { address: listen, inside } = this.#hosts[at] as NodeHost
-    const node = childNode(this.#scope, `n${at + 1}`, inside)
-    this.nodes[at] = node
-    const seeds = this.#hosts.map(({ address }) => address)
-    await node.ask('open', node.name, { dataDir: join(this.#folder, node.name), listen, seeds })
+  protected async launch({ name, ...options }: NodeSettings, at: number): Promise<ChildNode> {
+    const node = childNode(this.#scope, name, this.#hosts[at]?.inside)
+    await node.ask('open', name, options)
     await node.ask('followMembers')
+    return node
   }
 
   statuses(nodes: readonly ChildNode[] = this.nodes): Promise<readonly StatusReport[]> {
     return Promise.all(nodes.map((node) => node.ask('status')))
-  }
-
-  /** Whether every node has links to all others, and considers every member alive. */
-  async areAlive(): Promise<boolean> {
-    const { length } = this.nodes
-    return (await this.statuses()).every(({ members, links }) => members.alive === length && links === length - 1)
   }
 
   /** Returns which of these nodes considered which member dead since `sinceMs`. */

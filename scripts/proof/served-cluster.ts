@@ -1,8 +1,7 @@
 /** Three nodes n1, n2 and n3 of `hearsay serve`, which keep their addresses and data folders over restarts. */
 
-import { join } from 'node:path'
-import { type Client, connect, string } from '../../src/client/index.ts'
-import { freePorts } from '../free-ports.ts'
+import { type Client, connect, type StatusReport, string } from '../../src/client/index.ts'
+import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../local-cluster.ts'
 import type { Scope } from '../scope.ts'
 import { BASE64, contentsOf, ServedNode, type ServeOptions } from '../served-node.ts'
 import { until } from '../until.ts'
@@ -13,52 +12,36 @@ const SETTLE_MS = 30_000
 /** Options that a node gets at each of its starts, by its index. */
 export type OptionsOf = (at: number) => ServeOptions
 
-export class ServedCluster {
-  readonly urls: readonly string[]
-  /** Holds the data folders, each under the name of its node. */
-  readonly folder: string
-  readonly nodes: ServedNode[] = []
-  /** The names with which the nodes start. */
-  readonly names: string[] = Array.from({ length: NODES }, (_, at) => `n${at + 1}`)
+export class ServedCluster extends LocalCluster<ServedNode, ServeOptions> {
   readonly #scope: Scope
-  readonly #addresses: readonly string[]
   readonly #optionsOf: OptionsOf
 
-  private constructor(scope: Scope, ports: readonly number[], optionsOf: OptionsOf) {
+  private constructor(scope: Scope, addresses: readonly string[], optionsOf: OptionsOf) {
+    super(scope.folder('proof'), addresses)
     this.#scope = scope
     this.#optionsOf = optionsOf
-    this.#addresses = ports.map((port) => `127.0.0.1:${port}`)
-    this.urls = this.#addresses.map((address) => `ws://${address}`)
-    this.folder = scope.folder('proof')
   }
 
   static async start(scope: Scope, options: ServeOptions, optionsOf: OptionsOf = () => ({})): Promise<ServedCluster> {
-    const cluster = new ServedCluster(scope, await freePorts(NODES), optionsOf)
-    await Promise.all(cluster.urls.map((_, at) => cluster.restart(at, options)))
+    const cluster = new ServedCluster(scope, await freeAddresses(NODES), optionsOf)
+    await cluster.startAll(options)
     return cluster
   }
 
-  /** Stops a node if it runs, and starts it with these options. Nodes count from 0. */
-  async restart(at: number, options: ServeOptions = {}): Promise<void> {
-    await this.nodes[at]?.stop()
-    const name = this.names[at] ?? ''
+  protected launch(settings: NodeSettings, at: number, options: ServeOptions = {}): Promise<ServedNode> {
     const lasting = this.#optionsOf(at)
-    const own = ['--name', name, '--listen', this.#addresses[at] ?? '', '--data-dir', this.dataDirOf(at)]
-    const common = ['--seeds', this.#addresses.join(), '--log-level', 'warn']
-    const flags = [...own, ...common, ...(lasting.flags ?? []), ...(options.flags ?? [])]
-    this.nodes[at] = await ServedNode.start(this.#scope, { ...lasting, ...options, flags })
+    const flags = [...serveFlags(settings), '--log-level', 'warn', ...(lasting.flags ?? []), ...(options.flags ?? [])]
+    return ServedNode.start(this.#scope, { ...lasting, ...options, flags })
   }
 
-  dataDirOf(at: number): string {
-    return join(this.folder, this.names[at] ?? '')
+  /** Stops a node if it runs, and starts it with these options. */
+  async restart(at: number, options?: ServeOptions): Promise<void> {
+    await this.nodes[at]?.stop()
+    await this.startNode(at, options)
   }
 
-  /** Resolves when every node has a link to all others. */
-  async untilLinked(): Promise<void> {
-    await until('all nodes are linked', SETTLE_MS, async () => {
-      const statuses = await this.atEach((client) => client.admin.status())
-      return statuses.every(({ links, members }) => links === NODES - 1 && members.alive === NODES)
-    })
+  statuses(): Promise<readonly StatusReport[]> {
+    return this.atEach((client) => client.admin.status())
   }
 
   /** Calls `use` with a client that talks to one node only. */

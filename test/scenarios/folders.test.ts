@@ -91,7 +91,7 @@ describe.runIf(RUNS_SLOW_TESTS)('a node', () => {
     await cp(n3.dataDir, copy, { recursive: true, filter: (path) => !path.includes('LOCK') })
     const [port = 0] = await freePorts(1)
     const seeds = nodes.map(({ url }) => url)
-    const twin = new Served('n3', port, copy, seeds, [])
+    const twin = new Served({ name: 'n3', listen: `127.0.0.1:${port}`, dataDir: copy, seeds })
     const both = [n3.program, twin.launch()]
     const { program, code } = await Promise.race(
       both.map(async (program) => ({ program, code: (await program.ended).code })),
@@ -116,8 +116,8 @@ describe.runIf(RUNS_SLOW_TESTS)('a node', () => {
     const copy = join(newFolder(), 'copy')
     await cp(n3.dataDir, copy, { recursive: true, filter: (path) => !path.includes('LOCK') })
     const both = [
-      new Served('n3', port, n3.dataDir, [n1.url], []).launch(),
-      new Served('n3', twinPort, copy, [n1.url], []).launch(),
+      new Served({ name: 'n3', listen: `127.0.0.1:${port}`, dataDir: n3.dataDir, seeds: [n1.url] }).launch(),
+      new Served({ name: 'n3', listen: `127.0.0.1:${twinPort}`, dataDir: copy, seeds: [n1.url] }).launch(),
     ]
     const ended = await Promise.race(both.map(async ({ ended, stderr }) => ({ code: (await ended).code, stderr })))
     expect(ended.code).not.toBe(0)

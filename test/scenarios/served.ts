@@ -5,9 +5,8 @@
  * until a condition holds.
  */
 
-import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
+import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../../scripts/local-cluster.ts'
 import type { Subprocess } from '../../scripts/subprocess.ts'
 import { type Client, connect, type StatusReport } from '../../src/client/index.ts'
 import { start } from '../cli/command.ts'
@@ -25,12 +24,11 @@ export class Served {
   #program: Subprocess | undefined
   #client: Client<unknown> | undefined
 
-  constructor(name: string, port: number, dataDir: string, seeds: readonly string[], more: readonly string[]) {
-    this.name = name
-    this.url = `ws://127.0.0.1:${port}`
-    this.dataDir = dataDir
-    const flags = ['--name', name, '--listen', `127.0.0.1:${port}`, '--data-dir', dataDir]
-    this.#flags = [...flags, ...seeds.flatMap((seed) => ['--seeds', seed]), ...more]
+  constructor(settings: NodeSettings, flags: readonly string[] = []) {
+    this.name = settings.name
+    this.url = `ws://${settings.listen}`
+    this.dataDir = settings.dataDir
+    this.#flags = [...serveFlags(settings), ...flags]
     onTestFinished(() => this.#client?.close())
   }
 
@@ -90,21 +88,28 @@ export class Served {
   }
 }
 
+/** Tests kill only n3, so the other nodes run in this process. */
+class TestCluster extends LocalCluster<Served, readonly string[]> {
+  protected async launch(settings: NodeSettings, _at: number, flags?: readonly string[]): Promise<Served> {
+    const node = new Served(settings, flags)
+    await (node.name === 'n3' ? node.start() : node.startHere())
+    return node
+  }
+
+  statuses(): Promise<readonly StatusReport[]> {
+    return statuses(this.nodes)
+  }
+}
+
 export type Trio = readonly [Served, Served, Served]
 export const KEYS = 1_000
 
 /** Starts n1, n2 and n3, and waits until all have `KEYS` keys with the prefix `k` on disk. n3 has a process of its own. */
 export async function servedTrio(more: readonly string[]): Promise<Trio> {
-  const folder = newFolder()
-  const ports = await freePorts(3)
-  const seeds = ports.map((port) => `127.0.0.1:${port}`)
-  const served = (at: number): Served =>
-    new Served(`n${at + 1}`, ports[at] ?? 0, join(folder, `n${at + 1}`), seeds, ['--faults', ...more])
-  const nodes = [served(0), served(1), served(2)] as const
-  await Promise.all([nodes[0].startHere(), nodes[1].startHere(), nodes[2].start()])
-  await until('all see each other', async () =>
-    (await statuses(nodes)).every(({ links, members }) => links === 2 && members.alive === 3),
-  )
+  const cluster = new TestCluster(newFolder(), await freeAddresses(3))
+  await cluster.startAll(['--faults', ...more])
+  await cluster.untilLinked()
+  const nodes = cluster.nodes as [...Trio]
   await nodes[2].putAll('k', KEYS)
   await untilEqual(nodes, KEYS)
   await Promise.all(nodes.map(untilOnDisk))
