@@ -5,22 +5,22 @@ import { useState } from 'preact/hooks'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import { nameOf } from '../core/model/origin.ts'
 import { LostUpdates } from './lost-updates.tsx'
-import { Moment } from './parts/moment.tsx'
 import { keysLink } from './parts/route.ts'
-import { Shown, Table } from './parts/table.tsx'
-import { onTypedLine } from './parts/typed-line.ts'
+import { SafeText, Table } from './parts/table.tsx'
+import { onTextSubmit } from './parts/text-submit.ts'
+import { Timestamp } from './parts/timestamp.tsx'
 import { useChanges } from './parts/use-changes.ts'
 import { preview } from './parts/value-text.ts'
 
-/** Unless `isOpen`, the stream stands still, as its reader left it. */
+/** The list is paused while the tab is not open. */
 export function ChangesView({ isOpen }: { readonly isOpen: boolean }): JSX.Element {
   const [prefix, setPrefix] = useState('')
   return (
     <>
-      <form class="line" onSubmit={onTypedLine(setPrefix)}>
-        <label for="prefix">Only keys that begin with</label>
+      <form class="line" onSubmit={onTextSubmit(setPrefix)}>
+        <label for="prefix">Key prefix</label>
         <input id="prefix" autocomplete="off" />
-        <button type="submit">Show</button>
+        <button type="submit">Filter</button>
       </form>
       <Stream prefix={prefix} isOpen={isOpen} />
       <LostUpdates prefix={prefix} />
@@ -29,40 +29,40 @@ export function ChangesView({ isOpen }: { readonly isOpen: boolean }): JSX.Eleme
 }
 
 function Stream({ prefix, isOpen }: { readonly prefix: string; readonly isOpen: boolean }): JSX.Element {
-  const [isHeld, setHeld] = useState(false)
-  /** The reader has scrolled down. New rows would push the present ones away. */
-  const [isReading, setReading] = useState(false)
-  const { changes, rate, failure } = useChanges(prefix, isHeld || isReading || !isOpen)
-  // Those of a former prefix stay for the reader who comes back to it.
+  const [isPaused, setPaused] = useState(false)
+  /** The user has scrolled down, so new rows would shift the ones being read. */
+  const [isScrolled, setScrolled] = useState(false)
+  const { changes, rate, failure } = useChanges(prefix, isPaused || isScrolled || !isOpen)
+  // Changes under earlier prefixes are kept, in case the user switches back.
   const shown = changes.filter(({ key }) => key.startsWith(prefix))
   return (
     <section>
-      <h2>Changes as they happen</h2>
+      <h2>Live changes</h2>
       <p>
-        {rate} a second{' '}
-        <button type="button" aria-pressed={isHeld} onClick={() => setHeld(!isHeld)}>
-          Hold
+        {rate} per second{' '}
+        <button type="button" aria-pressed={isPaused} onClick={() => setPaused(!isPaused)}>
+          Pause
         </button>{' '}
-        {isReading && !isHeld && <span class="quiet">Scroll to the top to see newer changes.</span>}
+        {isScrolled && !isPaused && <span class="quiet">Scroll to the top to see newer changes.</span>}
       </p>
       {failure !== undefined && <p class="notice fail">{failure}</p>}
       {shown.length === 0 ? (
-        <p class="quiet">No change yet.</p>
+        <p class="quiet">No changes yet.</p>
       ) : (
-        <Table columns={['Time', 'Key', 'Change', 'By']} onScroll={(top) => setReading(top > 0)}>
+        <Table columns={['Time', 'Key', 'Change', 'Node']} onScroll={(top) => setScrolled(top > 0)}>
           {shown.map((change) => (
             <tr key={`${change.version.time}/${change.version.origin}/${change.key}/${change.type}`}>
               <td>
-                <Moment atMs={unixMsFromHlc(change.version.time)} />
+                <Timestamp atMs={unixMsFromHlc(change.version.time)} />
               </td>
               <td>
                 <a href={keysLink('', change.key)}>
-                  <Shown text={change.key} />
+                  <SafeText text={change.key} />
                 </a>
               </td>
               <td>
                 {change.type === 'put' ? (
-                  <Shown text={preview(change.value)} />
+                  <SafeText text={preview(change.value)} />
                 ) : (
                   <em>{change.cause === 'expire' ? 'expired' : 'deleted'}</em>
                 )}

@@ -1,4 +1,4 @@
-/** Breaks a local cluster on purpose: cuts and heals the network, kills, restarts and pauses the chosen nodes. */
+/** Fault injection for the demo cluster: partitions and heals the network, and kills, restarts or pauses nodes. */
 
 import type { JSX } from 'preact'
 import { useContext, useRef, useState } from 'preact/hooks'
@@ -6,40 +6,40 @@ import { listWords } from '../diagnosis/words.ts'
 import { call } from './parts/server-call.ts'
 import { Access } from './parts/use-client.ts'
 
-type ClusterOrder =
+type ClusterCommand =
   | { readonly do: 'cut'; readonly nodes: readonly string[] }
   | { readonly do: 'heal' }
-  | { readonly do: (typeof NODE_ORDERS)[number][0]; readonly node: string }
+  | { readonly do: (typeof NODE_COMMANDS)[number][0]; readonly node: string }
 
-interface Orders {
-  /** Orders wait for those before them. */
-  readonly give: (...orders: readonly ClusterOrder[]) => void
-  /** Tells the reader why an order cannot be given. */
-  readonly refuse: (words: string) => void
-  /** The answers to the latest orders, or why there was none. */
-  readonly words: string
+interface Commands {
+  /** Queues commands, which run one at a time. */
+  readonly send: (...commands: readonly ClusterCommand[]) => void
+  /** Shows why a command cannot run. */
+  readonly refuse: (message: string) => void
+  /** The result of the latest commands, or their error. */
+  readonly message: string
 }
 
-export function useOrders(): Orders {
+export function useCommands(): Commands {
   const { token } = useContext(Access)
-  const [words, setWords] = useState('')
+  const [message, setMessage] = useState('')
   const latest = useRef(Promise.resolve())
-  const carryOut = async (orders: readonly ClusterOrder[]): Promise<void> => {
+  const execute = async (commands: readonly ClusterCommand[]): Promise<void> => {
     const answers: string[] = []
-    for (const order of orders) {
-      const { answer, failure } = await call<{ words: string }>('control', token, order)
+    for (const command of commands) {
+      const { answer, failure } = await call<{ words: string }>('control', token, command)
       answers.push(answer?.words ?? failure?.message ?? '')
       if (failure !== undefined) break
     }
-    setWords(answers.join(' '))
+    setMessage(answers.join(' '))
   }
-  const give = (...orders: readonly ClusterOrder[]): void => {
-    latest.current = latest.current.then(() => carryOut(orders))
+  const send = (...commands: readonly ClusterCommand[]): void => {
+    latest.current = latest.current.then(() => execute(commands))
   }
-  return { give, refuse: setWords, words }
+  return { send, refuse: setMessage, message }
 }
 
-const NODE_ORDERS = [
+const NODE_COMMANDS = [
   ['write', 'Write'],
   ['kill', 'Kill'],
   ['restart', 'Restart'],
@@ -47,44 +47,44 @@ const NODE_ORDERS = [
 ] as const
 
 export function ClusterControls({
-  orders: { give, refuse, words },
-  chosen,
+  commands: { send, refuse, message },
+  selected,
   canCut,
 }: {
-  readonly orders: Orders
-  readonly chosen: readonly string[]
+  readonly commands: Commands
+  readonly selected: readonly string[]
   readonly canCut: boolean
 }): JSX.Element {
-  const names = <span class="hidden">{listWords(chosen)}</span>
-  const order = (isPossible: boolean, ...orders: readonly ClusterOrder[]): void => {
-    if (isPossible) give(...orders)
+  const names = <span class="hidden">{listWords(selected)}</span>
+  const sendIf = (isPossible: boolean, ...commands: readonly ClusterCommand[]): void => {
+    if (isPossible) send(...commands)
     else
       refuse(
-        chosen.length === 0 ? 'Choose a node first.' : 'A partition needs a node on each side. Select fewer nodes.',
+        selected.length === 0 ? 'Select a node first.' : 'A partition needs a node on each side. Select fewer nodes.',
       )
   }
   return (
     <>
       <p class="buttons">
-        <button type="button" aria-disabled={!canCut} onClick={() => order(canCut, { do: 'cut', nodes: chosen })}>
-          Cut off {names}
+        <button type="button" aria-disabled={!canCut} onClick={() => sendIf(canCut, { do: 'cut', nodes: selected })}>
+          Isolate {names}
         </button>
-        <button type="button" onClick={() => give({ do: 'heal' })}>
+        <button type="button" onClick={() => send({ do: 'heal' })}>
           Heal the network
         </button>
-        {NODE_ORDERS.map(([kind, label]) => (
+        {NODE_COMMANDS.map(([kind, label]) => (
           <button
             key={kind}
             type="button"
-            aria-disabled={chosen.length === 0}
-            onClick={() => order(chosen.length > 0, ...chosen.map((node) => ({ do: kind, node })))}
+            aria-disabled={selected.length === 0}
+            onClick={() => sendIf(selected.length > 0, ...selected.map((node) => ({ do: kind, node })))}
           >
             {label} {names}
           </button>
         ))}
       </p>
       <p role="status">
-        {words === '' ? 'Draw a line between the nodes to cut the network, or choose nodes first.' : words}
+        {message === '' ? 'Drag a line between the nodes to partition the network, or select nodes first.' : message}
       </p>
     </>
   )

@@ -1,65 +1,69 @@
-/** The picture of the cluster with the latest writes, and in a local cluster the controls that break it. */
+/** The cluster diagram with the latest writes, and the fault controls of the demo cluster. */
 
 import type { JSX } from 'preact'
 import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import { nameOf } from '../core/model/origin.ts'
-import { ClusterControls, useOrders } from './cluster-controls.tsx'
+import { ClusterControls, useCommands } from './cluster-controls.tsx'
 import { keysLink } from './parts/route.ts'
 import { type ClusterAnswer, SETTINGS } from './parts/server-call.ts'
-import { Shown } from './parts/table.tsx'
+import { SafeText } from './parts/table.tsx'
 import { type Change, useChanges } from './parts/use-changes.ts'
 import { Access } from './parts/use-client.ts'
 import { graphOf } from './picture/cluster-graph.ts'
 import { Drawing } from './picture/drawing.tsx'
-import { wordsOf } from './picture/node-mark.tsx'
+import { summaryOf } from './picture/node-mark.tsx'
 
-const canBreak = SETTINGS.controls !== undefined
+const canInjectFaults = SETTINGS.controls !== undefined
 
-/** Shows each write at once in a local cluster. To others that would cost more: a node reads whole values for a watch. */
-const useLatestChanges: () => readonly Change[] = canBreak ? () => useChanges('', false).changes : () => []
+/** Only the demo watches all keys. That is too expensive in production, because a watch transfers whole values. */
+const useLatestChanges: () => readonly Change[] = canInjectFaults ? () => useChanges('', false).changes : () => []
 
 export function ClusterPicture({ nodes }: Pick<ClusterAnswer, 'nodes'>): JSX.Element {
   const changes = useLatestChanges()
-  const place = useRef<HTMLDivElement>(null)
-  const width = useWidth(place)
+  const container = useRef<HTMLDivElement>(null)
+  const width = useWidth(container)
   const graph = useMemo(() => graphOf(nodes), [nodes])
-  const [pointed, point] = useState<string>()
-  const [chosen, setChosen] = useState<readonly string[]>([])
-  const orders = useOrders()
+  const [hovered, setHovered] = useState<string>()
+  const [selected, setSelected] = useState<readonly string[]>([])
+  const commands = useCommands()
   const { node: own } = useContext(Access)
-  const choose = (name: string): void =>
-    setChosen(chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name])
+  const toggle = (name: string): void =>
+    setSelected(selected.includes(name) ? selected.filter((other) => other !== name) : [...selected, name])
   const cut = (names: readonly string[]): void => {
-    if (names.length > 0) orders.give({ do: 'cut', nodes: names })
-    else orders.refuse('Nothing is cut: the line must pass between nodes that see each other.')
+    if (names.length > 0) commands.send({ do: 'cut', nodes: names })
+    else commands.refuse('No partition was created: the line must pass between connected nodes.')
   }
-  const shown = pointed ?? chosen.at(-1)
-  const node = graph.sides.flat().find(({ name }) => name === shown)
+  const highlighted = hovered ?? selected.at(-1)
+  const node = graph.sides.flat().find(({ name }) => name === highlighted)
   const [latest] = changes
   return (
     <section class="picture">
-      <div ref={place}>
+      <div ref={container}>
         {width > 0 && (
           <Drawing
-            {...{ graph, width, chosen, choose, shown, point }}
+            {...{ graph, width, selected, toggle, highlighted, setHovered }}
             writes={latestWrites(changes)}
-            cut={canBreak ? cut : undefined}
+            cut={canInjectFaults ? cut : undefined}
           />
         )}
       </div>
-      {canBreak && (
-        <ClusterControls orders={orders} chosen={chosen} canCut={chosen.length > 0 && chosen.length < nodes.length} />
+      {canInjectFaults && (
+        <ClusterControls
+          commands={commands}
+          selected={selected}
+          canCut={selected.length > 0 && selected.length < nodes.length}
+        />
       )}
       <p class="quiet">
-        {node === undefined ? 'Select a node to see its connections and statistics.' : wordsOf(node)}
-        <span class="keyboard"> (Arrows move, Space chooses.)</span>
+        {node === undefined ? 'Select a node to see its connections and statistics.' : summaryOf(node)}
+        <span class="keyboard"> (Arrow keys move, Space selects.)</span>
       </p>
       {latest !== undefined && (
         <p class="quiet">
-          Latest write that {own} knows of:{' '}
+          Latest write seen by {own}:{' '}
           <a href={keysLink('', latest.key)}>
-            <Shown text={latest.key} />
+            <SafeText text={latest.key} />
           </a>
           , written at {nameOf(latest.version.origin)}
         </p>
@@ -74,12 +78,12 @@ function latestWrites(changes: readonly Change[]): ReadonlyMap<string, number> {
 }
 
 /** The width of an element, px; 0 before the first measurement. */
-function useWidth(place: { readonly current: HTMLElement | null }): number {
+function useWidth(container: { readonly current: HTMLElement | null }): number {
   const [width, setWidth] = useState(0)
   useLayoutEffect(() => {
-    const { current } = place
+    const { current } = container
     if (current === null) return
-    // While another part of the page is open, the element has no width.
+    // The width is 0 while another tab is open.
     const measure = (): void => setWidth((former) => current.clientWidth || former)
     measure()
     const observer = new ResizeObserver(measure)

@@ -1,4 +1,4 @@
-/** The cluster as a picture, its problems with advice, and its nodes as each of them sees the others. */
+/** The Cluster view: a diagram, health checks with advice, events, charts, and the state of each node. */
 
 import type { JSX, RenderableProps } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -6,13 +6,13 @@ import { type NodeView, sidesOf } from '../diagnosis/node-inspection.ts'
 import { modeWords, quorumWords } from '../diagnosis/quorum.ts'
 import { heldLeases, votersIn } from '../diagnosis/voters.ts'
 import { duration, listWords, NAMES_MAX, namesOrCount, signed, statusWord } from '../diagnosis/words.ts'
+import { Charts } from './charts.tsx'
 import { ClusterPicture } from './cluster-picture.tsx'
 import { MemoryView } from './memory-view.tsx'
 import { type Answered, type ClusterAnswer, type History, type NodeAnswer, usePolled } from './parts/server-call.ts'
-import { Fact, Shown, Table } from './parts/table.tsx'
+import { Fact, SafeText, Table } from './parts/table.tsx'
 import { Access } from './parts/use-client.ts'
 import { byName } from './picture/cluster-graph.ts'
-import { Plots } from './plots.tsx'
 import { Timeline } from './timeline.tsx'
 
 type Answering = NodeAnswer & NodeView
@@ -25,12 +25,12 @@ interface Answers {
 }
 
 const HISTORY_EVERY_MS = 5_000
-const VIEWS_CAPTION = 'Each row is the view of one node: status, round trip, and the entries that a member still lacks.'
+const VIEWS_CAPTION = 'Each row shows how one node sees the others: status, round-trip time and replication lag.'
 const SIGNS = { alive: '●', suspect: '◐', dead: '✕', left: '○' } as const
 
 export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.Element {
   const history = usePolled<History>('history', useContext(Access).token, HISTORY_EVERY_MS).answer
-  if (answer === undefined) return <p class="quiet">{failure?.message ?? 'Asking all nodes…'}</p>
+  if (answer === undefined) return <p class="quiet">{failure?.message ?? 'Querying all nodes…'}</p>
   const all = answer.nodes.toSorted(byName)
   const nodes = all.filter((node): node is Answering => node.status !== undefined && node.members !== undefined)
   return (
@@ -44,11 +44,11 @@ export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.E
       <ClusterPicture nodes={answer.nodes} />
       <Findings findings={answer.findings} />
       {history !== undefined && <Timeline events={history.events} />}
-      {history !== undefined && <Plots nodes={history.nodes.toSorted(byName)} />}
-      <Views all={all} nodes={nodes} />
-      <Foldable title="Memory" length={nodes.length}>
+      {history !== undefined && <Charts nodes={history.nodes.toSorted(byName)} />}
+      <Connectivity all={all} nodes={nodes} />
+      <Collapsible title="Memory" length={nodes.length}>
         <MemoryView statuses={nodes.map(({ status }) => status)} />
-      </Foldable>
+      </Collapsible>
       <Nodes nodes={all} />
       <Leases nodes={nodes} />
     </>
@@ -59,39 +59,39 @@ function Headline({ all, nodes }: Answers): JSX.Element {
   // A node that starts knows no members yet.
   const sides = sidesOf(nodes.filter(({ members }) => members.length > 0))
   const silent = all.filter(({ status }) => status === undefined).map(({ name }) => name)
-  const isCut = sides.length > 1
+  const isPartitioned = sides.length > 1
   return (
-    <section class={`headline ${isCut || silent.length > 0 ? 'warn' : 'ok'}`}>
+    <section class={`headline ${isPartitioned || silent.length > 0 ? 'warn' : 'ok'}`}>
       <div role="status">
         <h2>{sidesSentence(sides)}</h2>
       </div>
-      {isCut && (
+      {isPartitioned && (
         <p>
           Each side accepts reads and writes, but sees only its own writes. When the partition heals, all nodes receive
           all writes. If two sides wrote the same key, the later write wins.
         </p>
       )}
-      {silent.length > 0 && <p>{namesOrCount(silent)} did not answer this server.</p>}
-      {nodes.length > 0 && <p>{isCut ? apartSentence(nodes, sides) : stalenessSentence(nodes)}</p>}
+      {silent.length > 0 && <p>{namesOrCount(silent)} did not respond to this server.</p>}
+      {nodes.length > 0 && <p>{isPartitioned ? partitionSentence(nodes, sides) : stalenessSentence(nodes)}</p>}
     </section>
   )
 }
 
 function sidesSentence(sides: readonly (readonly string[])[]): string {
   const [first = [], ...others] = sides
-  if (others.length > 0) return `The network is cut: ${sides.map(namesOrCount).join(' | ')}`
+  if (others.length > 0) return `Network partition: ${sides.map(namesOrCount).join(' | ')}`
   if (first.length === 0) return 'No node is ready'
-  return first.length === 1 ? `${first[0]} runs alone` : `${namesOrCount(first)} see each other`
+  return first.length === 1 ? `${first[0]} is the only active node` : `${namesOrCount(first)} are connected`
 }
 
-function apartSentence(nodes: readonly Answering[], sides: readonly (readonly string[])[]): string {
+function partitionSentence(nodes: readonly Answering[], sides: readonly (readonly string[])[]): string {
   const sideOf = (name: string): readonly string[] | undefined => sides.find((side) => side.includes(name))
   const silentMs = nodes.flatMap(({ name: observer, members }) =>
     members
       .filter(({ name }) => sideOf(name) !== undefined && sideOf(name) !== sideOf(observer))
       .map((member) => member.silentMs),
   )
-  if (silentMs.length === 0) return 'The sides have not met yet.'
+  if (silentMs.length === 0) return 'The sides have not been connected yet.'
   const [who, whose] = sides.length === 2 ? ['Neither side', "the other's"] : ['No side', "the others'"]
   return `${who} has seen ${whose} writes for ${wholeSeconds(Math.min(...silentMs))}.`
 }
@@ -103,7 +103,7 @@ function stalenessSentence(nodes: readonly Answering[]): string {
     const [they, their, have, wait] =
       unknown.length === 1 ? ['It', 'its', 'has', 'waits'] : ['They', 'their', 'have', 'wait']
     const why = awaited.length === 0 ? `${have} not met all members yet` : `${wait} for ${namesOrCount(awaited)}`
-    return `${namesOrCount(unknown.map(({ name }) => name))} cannot tell how old ${their} data may be. ${they} ${why}.`
+    return `${namesOrCount(unknown.map(({ name }) => name))} cannot tell how stale ${their} data may be. ${they} ${why}.`
   }
   const age = wholeSeconds(Math.max(0, ...nodes.map(({ status }) => status.stalenessMs ?? 0)))
   const awaited = [...new Set(nodes.flatMap(({ status }) => status.stableTimeAwaits))]
@@ -112,7 +112,7 @@ function stalenessSentence(nodes: readonly Answering[]): string {
     : `Reads may be missing writes that ${namesOrCount(awaited)} accepted in the last ${age}.`
 }
 
-/** With parts of seconds, the lines would break elsewhere at each refresh, and move the buttons below. */
+/** Fractions would change the line breaks at each refresh, and move the buttons below. */
 function wholeSeconds(ms: number): string {
   return ms > 59_000 ? duration(ms) : `${Math.max(1, Math.ceil(ms / 1_000))} s`
 }
@@ -122,15 +122,15 @@ function Findings({ findings }: Pick<ClusterAnswer, 'findings'>): JSX.Element {
   const good = findings.filter(({ verdict }) => verdict === 'ok')
   return (
     <section>
-      <h2>Checks</h2>
+      <h2>Health checks</h2>
       {bad.length === 0 && <p class="quiet">No problems found.</p>}
       <ul class="findings">
         {bad.map(({ check, verdict, what, advice }) => (
           <li key={what} class={`notice ${verdict}`}>
-            <strong>{verdict === 'fail' ? 'Problem' : 'Warning'}</strong> ({check}): <Shown text={what} />
+            <strong>{verdict === 'fail' ? 'Problem' : 'Warning'}</strong> ({check}): <SafeText text={what} />
             {advice !== undefined && (
               <p>
-                → <Shown text={advice} />
+                → <SafeText text={advice} />
               </p>
             )}
           </li>
@@ -142,7 +142,7 @@ function Findings({ findings }: Pick<ClusterAnswer, 'findings'>): JSX.Element {
           <ul>
             {good.map(({ what }) => (
               <li key={what}>
-                <Shown text={what} />
+                <SafeText text={what} />
               </li>
             ))}
           </ul>
@@ -152,27 +152,27 @@ function Findings({ findings }: Pick<ClusterAnswer, 'findings'>): JSX.Element {
   )
 }
 
-function Views({ all, nodes }: Answers): JSX.Element {
+function Connectivity({ all, nodes }: Answers): JSX.Element {
   const known = [...all, ...nodes.flatMap(({ members }) => members)].sort(byName)
   const names = [...new Set(known.map(({ name }) => name))]
   return (
-    <Foldable title="Who sees whom" length={names.length}>
-      <Table columns={['seen by', ...names]} caption={VIEWS_CAPTION}>
+    <Collapsible title="Connectivity" length={names.length}>
+      <Table columns={['Observer', ...names]} caption={VIEWS_CAPTION}>
         {nodes.map(({ name: observer, members }) => (
           <tr key={observer}>
             <th scope="row">{observer}</th>
             {names.map((name) => (
-              <View key={name} member={members.find((member) => member.name === name)} />
+              <MemberCell key={name} member={members.find((member) => member.name === name)} />
             ))}
           </tr>
         ))}
       </Table>
-    </Foldable>
+    </Collapsible>
   )
 }
 
-/** A section with a part for each node. For many nodes it begins closed, or it would hide what follows. */
-function Foldable({ title, length, children }: RenderableProps<{ title: string; length: number }>): JSX.Element {
+/** A section that grows with the number of nodes. It starts collapsed in a large cluster. */
+function Collapsible({ title, length, children }: RenderableProps<{ title: string; length: number }>): JSX.Element {
   return (
     <section>
       <details open={length <= NAMES_MAX}>
@@ -185,9 +185,9 @@ function Foldable({ title, length, children }: RenderableProps<{ title: string; 
   )
 }
 
-function View({ member }: { readonly member: Answering['members'][number] | undefined }): JSX.Element {
+function MemberCell({ member }: { readonly member: Answering['members'][number] | undefined }): JSX.Element {
   if (member === undefined) return <td class="quiet">unknown</td>
-  if (member.self) return <td class="quiet">itself</td>
+  if (member.self) return <td class="quiet">self</td>
   const { status, roundTripMs, lagEntries, statusForMs, linked } = member
   return (
     <td class={`member ${status}`}>
@@ -196,7 +196,7 @@ function View({ member }: { readonly member: Answering['members'][number] | unde
         {status === 'alive'
           ? [
               roundTripMs === undefined ? undefined : `${roundTripMs.toFixed(1)} ms`,
-              lagEntries === undefined || lagEntries === 0 ? undefined : `lacks ${lagEntries.toLocaleString('en-US')}`,
+              lagEntries === undefined || lagEntries === 0 ? undefined : `${lagEntries.toLocaleString('en-US')} behind`,
               linked ? undefined : 'no direct link',
             ]
               .filter((word) => word !== undefined)
@@ -209,7 +209,7 @@ function View({ member }: { readonly member: Answering['members'][number] | unde
 
 function Nodes({ nodes }: Pick<ClusterAnswer, 'nodes'>): JSX.Element {
   return (
-    <Foldable title="Nodes" length={nodes.length}>
+    <Collapsible title="Nodes" length={nodes.length}>
       <ul class="cards">
         {nodes.map(({ name, url, status, error, aheadMs, roundTripMs }) => (
           <li key={name} class={status === undefined ? 'card silent' : 'card'}>
@@ -217,29 +217,31 @@ function Nodes({ nodes }: Pick<ClusterAnswer, 'nodes'>): JSX.Element {
             <p class="quiet">{url}</p>
             {status === undefined ? (
               <p>
-                <Shown text={error?.message ?? 'no answer'} />
+                <SafeText text={error?.message ?? 'no response'} />
               </p>
             ) : (
               <dl>
                 <Fact name="State">{status.state}</Fact>
                 <Fact name="Keys">{status.keys.toLocaleString('en-US')}</Fact>
-                <Fact name="Data at most">
-                  {status.stalenessMs === undefined ? 'unknown' : `${duration(status.stalenessMs)} old`}
+                <Fact name="Maximum staleness">
+                  {status.stalenessMs === undefined ? 'unknown' : duration(status.stalenessMs)}
                 </Fact>
                 <Fact name="Disk">
                   {status.fsync === 'none' ? 'none, in memory' : `${status.disk}, fsync ${status.fsync}`}
                 </Fact>
                 <Fact name="Clock">{`${status.clock}${aheadMs === undefined ? '' : `, ${signed(aheadMs)}`}`}</Fact>
                 {status.quorum && <Fact name="Quorum">{quorumWords(status.quorum)}</Fact>}
-                <Fact name="Answers in">{roundTripMs === undefined ? 'unknown' : `${roundTripMs.toFixed(1)} ms`}</Fact>
+                <Fact name="Round-trip time">
+                  {roundTripMs === undefined ? 'unknown' : `${roundTripMs.toFixed(1)} ms`}
+                </Fact>
                 <Fact name="Lost updates">{status.conflicts.toLocaleString('en-US')}</Fact>
-                <Fact name="Version">{status.programVersion ?? 'earlier'}</Fact>
+                <Fact name="Version">{status.programVersion ?? 'not reported'}</Fact>
               </dl>
             )}
           </li>
         ))}
       </ul>
-    </Foldable>
+    </Collapsible>
   )
 }
 
@@ -253,15 +255,15 @@ function Leases({ nodes }: { readonly nodes: readonly Answering[] }): JSX.Elemen
   return (
     <section>
       <h2>Leases</h2>
-      <p class="quiet">{`${listWords(voters)} grant them${mode}.`}</p>
+      <p class="quiet">{`Granted by ${listWords(voters)}${mode}.`}</p>
       {leases.length === 0 ? (
         <p>No lease is held.</p>
       ) : (
-        <Table columns={['Lease', 'Held at', 'Token']}>
+        <Table columns={['Lease', 'Holder', 'Fencing token']}>
           {leases.map(({ name, holder, token }) => (
             <tr key={name}>
               <th scope="row">
-                <Shown text={name} />
+                <SafeText text={name} />
               </th>
               <td>{holder}</td>
               <td>{token}</td>

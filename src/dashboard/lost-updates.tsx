@@ -1,38 +1,38 @@
-/** The lost updates that the nodes have found: all of them as a table, and those that an event of the timeline tells of. */
+/** Detected lost updates, as a table and as details of a timeline event. */
 
 import type { JSX } from 'preact'
 import { useContext } from 'preact/hooks'
 import { fromBase64 } from '../client/connection/remote-leases.ts'
 import type { ConflictReport } from '../core/protocol/report.ts'
 import type { TimelineEvent } from '../diagnosis/timeline.ts'
-import { Moment } from './parts/moment.tsx'
 import { keysLink } from './parts/route.ts'
 import { usePolled } from './parts/server-call.ts'
-import { Shown, Table } from './parts/table.tsx'
+import { SafeText, Table } from './parts/table.tsx'
+import { Timestamp } from './parts/timestamp.tsx'
 import { Access } from './parts/use-client.ts'
 import { preview } from './parts/value-text.ts'
 
 type Found = readonly ConflictReport[]
 
 const EVERY_MS = 3_000
-/** For a reader that also asks at each loss. */
-const SELDOM_MS = 60_000
+/** The timeline also reloads after each reported loss, so it can poll rarely. */
+const TIMELINE_EVERY_MS = 60_000
 const FOUND_MAX = 50
-/** A node notes every five seconds what it has found, and the clocks of two nodes differ a little. */
-const NOTED_WITHIN_MS = 10_000
-/** Lost updates beside one event. */
-const TOLD_MAX = 3
+/** Nodes report lost updates every five seconds, and their clocks differ slightly. */
+const REPORTED_WITHIN_MS = 10_000
+/** The maximum number of lost updates listed under one event. */
+const PER_EVENT_MAX = 3
 
 function pathOf(prefix: string): string {
   return `conflicts?${new URLSearchParams({ prefix, limit: `${FOUND_MAX}` })}`
 }
 
-/** The latest lost updates. `lossMs`: when the nodes last noted one. The page asks anew when that changes. */
+/** The latest lost updates. They are reloaded whenever `lossMs`, the time of the latest report, changes. */
 export function useLostUpdates(lossMs: number | undefined): Found {
   const { token } = useContext(Access)
-  // The server does not get what stands behind `#`.
+  // A new fragment triggers a reload, and is not sent to the server.
   const path = lossMs === undefined ? undefined : `${pathOf('')}#${lossMs}`
-  return usePolled<Found>(path, token, SELDOM_MS).answer ?? []
+  return usePolled<Found>(path, token, TIMELINE_EVERY_MS).answer ?? []
 }
 
 export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Element {
@@ -44,7 +44,7 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
       <p class="quiet">Two clients wrote the same key concurrently. The later write won.</p>
       {failure !== undefined && <p class="notice fail">{failure.message}</p>}
       {found.length === 0 ? (
-        <p>No node has found one.</p>
+        <p>None detected.</p>
       ) : (
         <Table columns={['Key', 'Lost', 'Kept']}>
           {found.map((one) => (
@@ -64,13 +64,15 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
 
 /** The latest lost updates that the nodes found around the time of the event. */
 export function LostUpdatesOf({ atMs, latestMs, found }: TimelineEvent & { readonly found: Found }): JSX.Element {
-  const own = found.filter(({ foundMs }) => foundMs > atMs - NOTED_WITHIN_MS && foundMs < latestMs + NOTED_WITHIN_MS)
+  const own = found.filter(
+    ({ foundMs }) => foundMs > atMs - REPORTED_WITHIN_MS && foundMs < latestMs + REPORTED_WITHIN_MS,
+  )
   return (
     <ul>
-      {own.slice(0, TOLD_MAX).map((one) => (
+      {own.slice(0, PER_EVENT_MAX).map((one) => (
         <li key={idOf(one)}>
-          <KeyOf {...one} />: lost <Value side={one.lost} /> of {one.lost.node}, kept <Value side={one.kept} /> of{' '}
-          {one.kept.node}
+          <KeyOf {...one} />: lost <Value side={one.lost} /> ({one.lost.node}), kept <Value side={one.kept} /> (
+          {one.kept.node})
         </li>
       ))}
       <li>
@@ -88,12 +90,12 @@ function KeyOf({ key, field }: Pick<ConflictReport, 'key' | 'field'>): JSX.Eleme
   return (
     <>
       <a href={keysLink('', key)}>
-        <Shown text={key} />
+        <SafeText text={key} />
       </a>
       {field !== undefined && (
         <>
           {' field '}
-          <Shown text={field} />
+          <SafeText text={field} />
         </>
       )}
     </>
@@ -105,7 +107,7 @@ function Side({ side }: { readonly side: ConflictReport['lost'] }): JSX.Element 
     <td>
       <Value side={side} />
       <small>
-        <Moment atMs={side.writtenMs} /> at {side.node}
+        <Timestamp atMs={side.writtenMs} /> at {side.node}
       </small>
     </td>
   )
@@ -113,5 +115,5 @@ function Side({ side }: { readonly side: ConflictReport['lost'] }): JSX.Element 
 
 function Value({ side: { kind, size, value } }: { readonly side: ConflictReport['lost'] }): JSX.Element {
   if (kind === 'tombstone') return <em>deleted</em>
-  return <Shown text={value === undefined ? `${size} bytes` : preview(fromBase64(value))} />
+  return <SafeText text={value === undefined ? `${size} bytes` : preview(fromBase64(value))} />
 }

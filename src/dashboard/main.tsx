@@ -1,4 +1,4 @@
-/** The dashboard of a cluster: one page with the cluster, its keys and its changes. The address names the open part. */
+/** The dashboard: a single page with the tabs Cluster, Keys and Changes. The URL fragment selects the tab. */
 
 import { type JSX, type RenderableProps, render } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -7,14 +7,14 @@ import type { NodeAddress } from '../diagnosis/cluster-views.ts'
 import { ChangesView } from './changes-view.tsx'
 import { ClusterView } from './cluster-view.tsx'
 import { KeysView } from './keys/keys-view.tsx'
-import { keysLink, PARTS, useKeptScroll, useRoute } from './parts/route.ts'
+import { keysLink, TABS, useRoute, useScrollRestoration } from './parts/route.ts'
 import { type ClusterAnswer, pageUrl, SETTINGS, usePolled } from './parts/server-call.ts'
-import { Shown } from './parts/table.tsx'
-import { onTypedLine } from './parts/typed-line.ts'
+import { SafeText } from './parts/table.tsx'
+import { onTextSubmit } from './parts/text-submit.ts'
 import { Access, useClient } from './parts/use-client.ts'
 
 const TOKEN = 'hearsay token'
-/** A reader who breaks a local cluster wants to see the effect at once. */
+/** The demo cluster is polled more often, so that injected faults show immediately. */
 const CLUSTER_EVERY_MS = SETTINGS.controls === undefined ? 2_000 : 500
 
 /** The WebSocket address of the server of this page. */
@@ -32,16 +32,16 @@ function Dashboard(): JSX.Element {
   const [token, setToken] = useState(readToken)
   const [url, setUrl] = useState(NODES.find((node) => isOwn(node.url))?.url ?? OWN_URL)
   const route = useRoute()
-  const { part } = route
-  /** The folder and the key that the reader finds again behind the link to all keys. */
+  const { tab } = route
+  /** The folder and key that reopen when the user returns to the Keys tab. */
   const keys = useRef(route)
-  if (part === 'keys') keys.current = route
-  const { prefix, chosen } = keys.current
+  if (tab === 'keys') keys.current = route
+  const { prefix, selected } = keys.current
   const cluster = usePolled<ClusterAnswer>('nodes', token, CLUSTER_EVERY_MS)
-  const { client, node, openings, failure } = useClient(url, token)
+  const { client, node, connectCount, failure } = useClient(url, token)
   const needsToken = cluster.failure?.status === 401
   const isRefused = failure?.retryable === false
-  const useToken = (typed: string): void => {
+  const signIn = (typed: string): void => {
     if (typed === '') return
     keepToken(typed)
     setToken(typed)
@@ -50,49 +50,52 @@ function Dashboard(): JSX.Element {
   useEffect(() => {
     document.title = own === undefined ? 'hearsay' : `${own.cluster} – hearsay`
   }, [own?.cluster])
-  // On a narrow screen, as the style of the page defines it, an open key takes the place of the list.
+  // Matches the breakpoint in page.css, below which the open key replaces the list.
   const isNarrow = matchMedia('(max-width: 48rem)').matches
-  useKeptScroll(part === 'keys' ? `${prefix}\n${isNarrow ? chosen : ''}` : part)
+  useScrollRestoration(tab === 'keys' ? `${prefix}\n${isNarrow ? selected : ''}` : tab)
   return (
-    <Access.Provider value={{ client, node, openings, token }}>
+    <Access.Provider value={{ client, node, connectCount, token }}>
       <header>
         <h1>{own?.cluster ?? 'hearsay'}</h1>
-        <nav aria-label="Parts">
-          {PARTS.map(([name, label]) => (
+        <nav aria-label="Views">
+          {TABS.map(([name, label]) => (
             <a
               key={name}
-              href={name === 'keys' && part !== 'keys' ? keysLink(prefix, chosen) : `#/${name}`}
-              aria-current={part === name ? 'page' : undefined}
+              href={name === 'keys' && tab !== 'keys' ? keysLink(prefix, selected) : `#/${name}`}
+              aria-current={tab === name ? 'page' : undefined}
             >
               {label}
             </a>
           ))}
         </nav>
-        {NODES.length > 1 && part !== 'cluster' && <NodeChoice url={url} setUrl={setUrl} />}
+        {NODES.length > 1 && tab !== 'cluster' && <NodeSelector url={url} setUrl={setUrl} />}
       </header>
       <main>
-        {needsToken && <TokenForm reason={cluster.failure?.message ?? ''} use={useToken} />}
+        {needsToken && <TokenForm reason={cluster.failure?.message ?? ''} use={signIn} />}
         {!needsToken && failure !== undefined && (
-          <NoConnection failure={failure} isServerUp={isOwn(url) && openings === 0 && cluster.failure === undefined} />
+          <NoConnection
+            failure={failure}
+            isServerUp={isOwn(url) && connectCount === 0 && cluster.failure === undefined}
+          />
         )}
-        <Part isOpen={!needsToken && part === 'cluster'}>
+        <Tab isOpen={!needsToken && tab === 'cluster'}>
           <ClusterView {...cluster} />
-        </Part>
-        <Part isOpen={!needsToken && !isRefused && part === 'keys'}>
-          <KeysView prefix={prefix} chosen={chosen} />
-        </Part>
-        <Part isOpen={!needsToken && !isRefused && part === 'changes'}>
-          <ChangesView isOpen={part === 'changes'} />
-        </Part>
+        </Tab>
+        <Tab isOpen={!needsToken && !isRefused && tab === 'keys'}>
+          <KeysView prefix={prefix} selected={selected} />
+        </Tab>
+        <Tab isOpen={!needsToken && !isRefused && tab === 'changes'}>
+          <ChangesView isOpen={tab === 'changes'} />
+        </Tab>
       </main>
     </Access.Provider>
   )
 }
 
-function NodeChoice({ url, setUrl }: { readonly url: string; readonly setUrl: (url: string) => void }): JSX.Element {
+function NodeSelector({ url, setUrl }: { readonly url: string; readonly setUrl: (url: string) => void }): JSX.Element {
   return (
     <label class="line">
-      Read and write at
+      Connect to
       <select value={url} onChange={({ currentTarget }) => setUrl(currentTarget.value)}>
         {NODES.map((one) => (
           <option key={one.url} value={one.url}>
@@ -104,14 +107,14 @@ function NodeChoice({ url, setUrl }: { readonly url: string; readonly setUrl: (u
   )
 }
 
-/** Stays as its reader left it while another part is open. */
-function Part({ isOpen, children }: RenderableProps<{ readonly isOpen: boolean }>): JSX.Element | null {
+/** Mounts a tab when it is first opened, and keeps its state while it is hidden. */
+function Tab({ isOpen, children }: RenderableProps<{ readonly isOpen: boolean }>): JSX.Element | null {
   const wasOpen = useRef(false)
   wasOpen.current ||= isOpen
   return wasOpen.current ? <div hidden={!isOpen}>{children}</div> : null
 }
 
-/** The token lasts as long as the tab. In the frame of another site, a browser may refuse to keep it. */
+/** The token is kept in session storage, which a browser may block inside a cross-site frame. */
 function readToken(): string | undefined {
   try {
     return sessionStorage.getItem(TOKEN) ?? undefined
@@ -124,11 +127,11 @@ function keepToken(token: string): void {
   try {
     sessionStorage.setItem(TOKEN, token)
   } catch {
-    // The page asks again after it was loaded again.
+    // Without storage, the user enters the token again after a reload.
   }
 }
 
-/** Tells why the page has no connection to the node that it should ask for keys and changes. */
+/** Explains why the WebSocket for keys and changes is not connected. */
 function NoConnection({
   failure,
   isServerUp,
@@ -140,7 +143,7 @@ function NoConnection({
   return (
     <div role="status" class="notice warn">
       <p>
-        <strong>No connection for keys and changes</strong>: <Shown text={failure.message} />
+        <strong>No connection for keys and changes</strong>: <SafeText text={failure.message} />
       </p>
       {failure.retryable && isServerUp && (
         <p>
@@ -155,20 +158,20 @@ function NoConnection({
 
 function TokenForm({ reason, use }: { readonly reason: string; readonly use: (token: string) => void }): JSX.Element {
   return (
-    <form class="token" onSubmit={onTypedLine((typed) => use(typed.trim()))}>
+    <form class="token" onSubmit={onTextSubmit((typed) => use(typed.trim()))}>
       <h2>This cluster needs a token</h2>
       <p class="quiet">{reason}</p>
       <p>
-        An operator makes one with <code>hearsay token --name NAME --admin</code>.
+        An operator can create one with <code>hearsay token --name NAME --admin</code>.
       </p>
       <label for="token">Token</label>
       <input id="token" type="password" autocomplete="off" />
       <button type="submit" class="main">
-        Use it
+        Sign in
       </button>
     </form>
   )
 }
 
-const place = document.getElementById('page')
-if (place !== null) render(<Dashboard />, place)
+const root = document.getElementById('page')
+if (root !== null) render(<Dashboard />, root)

@@ -6,10 +6,18 @@ import { HearsayError } from '../core/errors.ts'
 import type { PrefixMemoryReport, StatusReport } from '../core/protocol/report.ts'
 import { backlogWords, isNearLimit, transferWords, usageWords } from '../diagnosis/memory.ts'
 import { count, namesOrCount, size } from '../diagnosis/words.ts'
-import { Shown, Table } from './parts/table.tsx'
+import { SafeText, Table } from './parts/table.tsx'
 import { Access } from './parts/use-client.ts'
 
-const NODE_COLUMNS = ['Node', 'Memory used', 'Limit set by', 'Backlog', 'Keys evicted', 'Writes refused', 'Out of sync']
+const NODE_COLUMNS = [
+  'Node',
+  'Memory used',
+  'Limit set by',
+  'Backlog',
+  'Keys evicted',
+  'Writes rejected',
+  'Out of sync',
+]
 const PREFIX_COLUMNS = ['Prefix', 'Keys', 'Memory', 'Backlog']
 
 type Lookup =
@@ -37,7 +45,7 @@ function NodeRow({ status }: { readonly status: StatusReport }): JSX.Element {
       <tr>
         <th scope="row">{name}</th>
         <td class="quiet" colSpan={NODE_COLUMNS.length - 1}>
-          {status.state === 'recovering' ? 'still reading its log' : 'not reported by this version'}
+          {status.state === 'recovering' ? 'recovering from its log' : 'not reported by this version'}
         </td>
       </tr>
     )
@@ -53,16 +61,16 @@ function NodeRow({ status }: { readonly status: StatusReport }): JSX.Element {
         {transferWords(memory)}
         {limitBytes !== undefined && <progress class={verdict} aria-hidden="true" max={limitBytes} value={usedBytes} />}
       </td>
-      <td>{limitedBy ?? 'nobody'}</td>
+      <td>{limitedBy ?? 'none'}</td>
       <td>{backlogWords(memory)}</td>
       <td>{(counters.keysEvicted ?? 0).toLocaleString('en-US')}</td>
       <td>{(counters.writesRefusedForMemory ?? 0).toLocaleString('en-US')}</td>
-      <td>{namesOrCount(outOfSync) || 'nobody'}</td>
+      <td>{namesOrCount(outOfSync) || 'none'}</td>
     </tr>
   )
 }
 
-/** The node reads all keys for this table, so the page asks only when its reader does. */
+/** This report scans all keys, so it runs only on request. */
 function Prefixes(): JSX.Element {
   const { client } = useContext(Access)
   const [lookup, setLookup] = useState<Lookup>({ kind: 'idle' })
@@ -101,7 +109,7 @@ function PrefixTable({
 }): JSX.Element {
   const { largest, prefixCount } = report
   const shown = largest.length < prefixCount ? `; the largest ${largest.length} are shown` : ''
-  const caption = `${count(report.keys, 'key')} in ${count(prefixCount, 'group')} take ${size(report.bytes)}${shown}.`
+  const caption = `${count(report.keys, 'key')} in ${count(prefixCount, 'group')} use ${size(report.bytes)}${shown}.`
   return (
     <Table columns={PREFIX_COLUMNS} caption={caption}>
       {largest.map(({ prefix, keys, bytes, backlogBytes }) => (
@@ -109,10 +117,10 @@ function PrefixTable({
           <th scope="row">
             {/[/:]$/.test(prefix) && prefix !== report.prefix ? (
               <button type="button" onClick={() => open(prefix)}>
-                <Shown text={prefix} />
+                <SafeText text={prefix} />
               </button>
             ) : (
-              <Shown text={prefix} />
+              <SafeText text={prefix} />
             )}
           </th>
           <td>{keys.toLocaleString('en-US')}</td>

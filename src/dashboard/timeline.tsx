@@ -1,57 +1,57 @@
-/** The story of the cluster, the latest event first. */
+/** The events of all nodes, newest first. */
 
 import type { JSX, RenderableProps } from 'preact'
 import { useState } from 'preact/hooks'
 import type { TimelineEvent } from '../diagnosis/timeline.ts'
 import { namesOrCount } from '../diagnosis/words.ts'
 import { LostUpdatesOf, useLostUpdates } from './lost-updates.tsx'
-import { Moment } from './parts/moment.tsx'
 import type { History } from './parts/server-call.ts'
-import { Shown } from './parts/table.tsx'
+import { SafeText } from './parts/table.tsx'
+import { Timestamp } from './parts/timestamp.tsx'
 
-const FIRST = 12
+const COLLAPSED_EVENTS_MAX = 12
 
 export function Timeline({ events }: Pick<History, 'events'>): JSX.Element {
-  const [isLong, setLong] = useState(false)
+  const [isExpanded, setExpanded] = useState(false)
   const found = useLostUpdates(events.findLast(({ isLoss }) => isLoss)?.latestMs)
   const latest = events.toReversed()
-  const shown = isLong ? latest : latest.slice(0, FIRST)
+  const shown = isExpanded ? latest : latest.slice(0, COLLAPSED_EVENTS_MAX)
   return (
     <section>
-      <h2>What happened</h2>
-      {latest.length === 0 && <p class="quiet">Nothing since the nodes started.</p>}
+      <h2>Events</h2>
+      {latest.length === 0 && <p class="quiet">No events since the nodes started.</p>}
       <ol class="timeline">
         {shown.map((event) => (
-          <Happening key={`${event.atMs} ${event.text} ${event.about}`} {...event}>
+          <EventItem key={`${event.atMs} ${event.text} ${event.about}`} {...event}>
             {event.isLoss && <LostUpdatesOf {...event} found={found} />}
-          </Happening>
+          </EventItem>
         ))}
       </ol>
-      {latest.length > FIRST && (
-        <button type="button" aria-expanded={isLong} onClick={() => setLong(!isLong)}>
-          {isLong ? 'Show less' : `Show all ${latest.length}`}
+      {latest.length > COLLAPSED_EVENTS_MAX && (
+        <button type="button" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+          {isExpanded ? 'Show less' : `Show all ${latest.length}`}
         </button>
       )}
     </section>
   )
 }
 
-function Happening(event: RenderableProps<TimelineEvent>): JSX.Element {
+function EventItem(event: RenderableProps<TimelineEvent>): JSX.Element {
   const { atMs, latestMs, level, text, about, times, nodes, children } = event
   return (
     <li class={level}>
-      <Moment atMs={latestMs} />
+      <Timestamp atMs={latestMs} />
       <div>
         {level !== 'info' && <strong>{level === 'error' ? 'Problem: ' : 'Warning: '}</strong>}
-        <Shown text={about === '' ? text : `${text}: ${about}`} />
+        <SafeText text={about === '' ? text : `${text}: ${about}`} />
         {times > 1 && (
           <>
             {' '}
-            ({times} times since <Moment atMs={atMs} />)
+            ({times} times since <Timestamp atMs={atMs} />)
           </>
         )}
         {children}
-        <small>seen by {namesOrCount(nodes)}</small>
+        <small>reported by {namesOrCount(nodes)}</small>
       </div>
     </li>
   )

@@ -57,7 +57,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await admin.fault([])
     await eventually(() => a.conflicts().length + b.conflicts().length > 0)
     await open()
-    await until('.headline', /^a and b see each other/)
+    await until('.headline', /^a and b are connected/)
     await click('Changes')
     // Which of both wins is open if they were written within the same millisecond.
     expect((await until('main', /greeting/)).match(/"(left|right)"/g)?.sort()).toEqual(['"left"', '"right"'])
@@ -146,7 +146,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     expect(a.hasSync('session')).toBe(false)
     expect(await browser.evaluate('document.activeElement.innerText')).toBe('Undo')
     await click('Undo')
-    await until('.undo', /session is back/)
+    await until('.undo', /session is restored/)
     expect(a.getSync('session')).toBe('mine')
     expect(Math.abs(((await a.getEntry('session'))?.expiresAt ?? 0) - expiresAt)).toBeLessThan(5_000)
 
@@ -157,7 +157,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await until('.undo', /session has a new value/)
     expect(a.getSync('session')).toBe('theirs')
     await click('Replace it with the deleted value')
-    await until('.undo', /session is back/)
+    await until('.undo', /session is restored/)
     expect(a.getSync('session')).toBe('mine')
   })
 
@@ -172,7 +172,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await until('.undo', /cart is deleted/)
     expect(await cart?.size()).toBe(0)
     await click('Undo')
-    await until('.undo', /cart is back/)
+    await until('.undo', /cart is restored/)
     expect(await cart?.entries()).toEqual(
       new Map<string, unknown>([
         ['eggs', 6],
@@ -190,7 +190,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await until('.editor', /301 members.*new\s+500\s+p299/s)
     // The page deletes only the version that it shows.
     await until('.facts', new RegExp(`${(await a.getEntry('board'))?.version.time}/`))
-    await click('Delete for good')
+    await click('Delete permanently')
     await until('.editor', /This key has no value/)
     await board.set('ada', 1)
     await until('.editor', /ranking with 1 member\b/)
@@ -218,7 +218,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await until('h2', /long.250/)
     expect(await browser.evaluate(place)).toEqual([900, '200'])
     await browser.evaluate('history.back()')
-    await until('.hint', /Choose/)
+    await until('.hint', /Select/)
     await until(':focus', /^250$/)
     expect(await browser.evaluate('scrollY')).toBe(900)
     await type('#search', '33')

@@ -5,8 +5,8 @@ import { expect, it } from 'vitest'
 import type { MemberReport, StatusReport } from '../../src/core/protocol/report.ts'
 import { graphOf } from '../../src/dashboard/picture/cluster-graph.ts'
 import { cutOff } from '../../src/dashboard/picture/cut-line.ts'
-import { fitting } from '../../src/dashboard/picture/fitting-text.ts'
 import { layOut } from '../../src/dashboard/picture/layout.ts'
+import { truncate } from '../../src/dashboard/picture/truncate.ts'
 import { memberReport } from '../suites/peer.ts'
 
 const placed = (...names: string[]) => names.map((name) => ({ name, zone: '' }))
@@ -20,9 +20,9 @@ it('places all nodes within the picture, and no two cells upon each other', () =
       const sides = [0, 1, 2, 3]
         .map((side) => named.filter((one) => one.side === side))
         .filter(({ length }) => length > 0)
-      const { spots, cell, height } = layOut(sides, width)
-      expect(spots.size).toBe(all.length)
-      const cells = [...spots.values()].map(({ x, y }) => ({ left: x - cell.width / 2, top: y - cell.radius }))
+      const { positions, cell, height } = layOut(sides, width)
+      expect(positions.size).toBe(all.length)
+      const cells = [...positions.values()].map(({ x, y }) => ({ left: x - cell.width / 2, top: y - cell.radius }))
       for (const [at, { left, top }] of cells.entries()) {
         expect(Math.min(left, top)).toBeGreaterThanOrEqual(-0.001)
         expect(left + cell.width).toBeLessThanOrEqual(width + 0.001)
@@ -46,9 +46,9 @@ it('fits seven nodes on the screen of a phone', () => {
 it('sets the sides of a partition apart, with a cut between them', () => {
   const whole = layOut([placed('a', 'b', 'c')], 900)
   expect(whole.cuts).toEqual([])
-  const { spots, cuts } = layOut([placed('a', 'b'), placed('c')], 900)
+  const { positions, cuts } = layOut([placed('a', 'b'), placed('c')], 900)
   expect(cuts).toHaveLength(1)
-  const isLeft = (name: string) => (spots.get(name)?.x ?? 0) < (cuts[0]?.from.x ?? 0)
+  const isLeft = (name: string) => (positions.get(name)?.x ?? 0) < (cuts[0]?.from.x ?? 0)
   // Without the cut, c is on the left.
   expect(['a', 'b', 'c'].map(isLeft)).toEqual([false, false, true])
   // On a narrow screen the sides stand below each other.
@@ -57,7 +57,7 @@ it('sets the sides of a partition apart, with a cut between them', () => {
 })
 
 it('cuts off the smaller part of each side that the line divides', () => {
-  const spots = new Map([
+  const positions = new Map([
     ['a', { x: 0, y: 0 }],
     ['b', { x: 100, y: 0 }],
     ['c', { x: 50, y: 100 }],
@@ -69,7 +69,7 @@ it('cuts off the smaller part of each side that the line divides', () => {
     ['d', 'e'],
   ]
   const cut = (x: number, y: number, toX: number, toY: number) =>
-    cutOff({ from: { x, y }, to: { x: toX, y: toY } }, sides, spots)
+    cutOff({ from: { x, y }, to: { x: toX, y: toY } }, sides, positions)
   expect(cut(-50, 50, 150, 50)).toEqual(['c'])
   expect(cut(150, 50, -50, 50)).toEqual(['c'])
   expect(cut(40, -10, 40, 10)).toEqual(['a'])
@@ -81,9 +81,9 @@ it('cuts off the smaller part of each side that the line divides', () => {
 
 it('shortens a label in the middle, until it fits', () => {
   const measure = (text: string) => text.length
-  expect(fitting('n1', 5, measure)).toBe('n1')
-  expect(fitting('eu-west-node-17', 9, measure)).toBe('eu-…de-17')
-  expect(fitting('long', 0, measure)).toBe('')
+  expect(truncate('n1', 5, measure)).toBe('n1')
+  expect(truncate('eu-west-node-17', 9, measure)).toBe('eu-…de-17')
+  expect(truncate('long', 0, measure)).toBe('')
 })
 
 const member = (name: string, known: Partial<MemberReport> = {}) =>
@@ -107,9 +107,9 @@ it('tells of nodes that are silent, dead, behind, or hold a lease', () => {
   expect(sides.map((side) => side.map(({ name, condition, notes }) => [name, condition, ...notes]))).toEqual([
     [
       ['n1', 'up'],
-      ['n2', 'up', 'lacks 7', 'lease nightly'],
+      ['n2', 'up', '7 behind', 'lease nightly'],
       ['n3', 'dead', 'dead'],
-      ['n10', 'silent', 'no answer'],
+      ['n10', 'silent', 'no response'],
     ],
   ])
   expect(links).toEqual([

@@ -11,7 +11,7 @@ import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { eventually } from '../suites/nodes.ts'
 import { spawnHearsay } from '../suites/programs.ts'
 
-const WHOLE = /^n1, n2 and n3 see each other/
+const WHOLE = /^n1, n2 and n3 are connected/
 /** Keys from one place of the page to the next. */
 const TABS_MAX = 60
 const SHIFT = 8
@@ -74,21 +74,21 @@ it.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('cuts and heals the network, and tells
   await mouse('mouseMoved', left.x + 50, above + 50)
   await mouse('mouseMoved', top.x, above + 170)
   await mouse('mouseReleased', top.x, above + 170)
-  await until(headline, /^The network is cut: n1 and n2 \| n3/)
+  await until(headline, /^Network partition: n1 and n2 \| n3/)
   await click(disc('n3'))
   await click(labelled('Write n3'))
   await until(answer, /^n3 stored "from n3" as hello/)
   await until(node('n3'), /1 key,/, 'ariaLabel')
   await until(node('n1'), /0 keys,/, 'ariaLabel')
   await click(disc('n3'))
-  await click(labelled('Cut off '))
-  await until(answer, /^Choose a node first/)
+  await click(labelled('Isolate '))
+  await until(answer, /^Select a node first/)
   await click(disc('n1'))
   await click(labelled('Write n1'))
   await until(answer, /^n1 stored "from n1" as hello/)
   await click(labelled('Heal the network'))
   await until(headline, WHOLE)
-  await until('.timeline', /1 lost update\s+hello: lost "from n3" of n3, kept "from n1" of n1/)
+  await until('.timeline', /1 lost update\s+hello: lost "from n3" \(n3\), kept "from n1" \(n1\)/)
   await click(labelled('hello'))
   await until(openKey, /Written[\s\S]* at n1/)
 
@@ -100,7 +100,7 @@ it.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('cuts and heals the network, and tells
   await tabTo(/^Write n2/)
   await press('Enter')
   await until(answer, /^n2 stored/)
-  await tabTo(/^Cut off n2/, SHIFT)
+  await tabTo(/^Isolate n2/, SHIFT)
   await press('Enter')
   await until(answer, /^Cut: n1,n3 \| n2/)
   await tabTo(/^Heal/)

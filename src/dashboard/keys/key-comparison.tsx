@@ -1,4 +1,4 @@
-/** Shows how each node answers for a key. After a cut the sides may differ until they meet again. */
+/** Compares the value of a key on all nodes, which may differ during a partition. */
 
 import type { JSX } from 'preact'
 import { useContext, useState } from 'preact/hooks'
@@ -6,11 +6,11 @@ import { fromBase64 } from '../../client/connection/remote-leases.ts'
 import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { nameOf } from '../../core/model/origin.ts'
-import { Moment } from '../parts/moment.tsx'
 import { type Answered, type ClusterAnswer, call, type EntryAnswer } from '../parts/server-call.ts'
-import { Shown, Table } from '../parts/table.tsx'
+import { SafeText, Table } from '../parts/table.tsx'
+import { Timestamp } from '../parts/timestamp.tsx'
 import { Access } from '../parts/use-client.ts'
-import { beginning, preview } from '../parts/value-text.ts'
+import { preview, previewText } from '../parts/value-text.ts'
 
 export function KeyComparison({
   name,
@@ -26,10 +26,10 @@ export function KeyComparison({
   const compare = async (): Promise<void> => setAnswered(await call(`nodes?key=${encodeURIComponent(name)}`, token))
   return (
     <section>
-      <h3>What each node answers</h3>
+      <h3>Value on each node</h3>
       <p class="buttons">
         <button type="button" onClick={compare}>
-          {nodes === undefined ? 'Ask all nodes' : 'Ask again'}
+          {nodes === undefined ? 'Compare nodes' : 'Compare again'}
         </button>
       </p>
       {failure !== undefined && <p class="notice fail">{failure.message}</p>}
@@ -42,12 +42,12 @@ export function KeyComparison({
             >
               <th scope="row">{node.name}</th>
               <td>
-                <Shown text={node.error?.message ?? shown(node.entry)} />
+                <SafeText text={node.error?.message ?? shown(node.entry)} />
               </td>
               <td>
                 {node.entry && (
                   <>
-                    <Moment atMs={unixMsFromHlc(node.entry.version.time)} /> at {nameOf(node.entry.version.origin)}
+                    <Timestamp atMs={unixMsFromHlc(node.entry.version.time)} /> at {nameOf(node.entry.version.origin)}
                   </>
                 )}
               </td>
@@ -61,5 +61,5 @@ export function KeyComparison({
 
 function shown(entry: EntryAnswer | null | undefined): string {
   if (!entry) return 'no value'
-  return entry.base64 === undefined ? beginning(JSON.stringify(entry.value)) : preview(fromBase64(entry.base64))
+  return entry.base64 === undefined ? previewText(JSON.stringify(entry.value)) : preview(fromBase64(entry.base64))
 }

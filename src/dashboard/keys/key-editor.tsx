@@ -11,14 +11,14 @@ import { invalidArgument } from '../../core/errors.ts'
 import { isSameWrite, type Version } from '../../core/model/entry.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import { nameOf } from '../../core/model/origin.ts'
-import { duration } from '../../diagnosis/words.ts'
-import { Moment } from '../parts/moment.tsx'
-import { Fact, Shown } from '../parts/table.tsx'
+import { count, duration } from '../../diagnosis/words.ts'
+import { Fact, SafeText } from '../parts/table.tsx'
+import { Timestamp } from '../parts/timestamp.tsx'
 import { Access, type PageClient } from '../parts/use-client.ts'
 import { formOf, preview, toEdited, toStored, type ValueForm } from '../parts/value-text.ts'
 import { KeyComparison } from './key-comparison.tsx'
 import { ElementTable, isLarge, mergedWords } from './merged-value.tsx'
-import { type DeletedKey, type Outcome, type Present, useKeyValue, useWrites } from './use-key-value.ts'
+import { type CurrentValue, type DeletedKey, type Outcome, useKeyValue, useWrites } from './use-key-value.ts'
 
 const TTL_MS_MAX = 10 * 365 * 86_400_000
 /** Browsers need seconds for a field with more text. */
@@ -33,7 +33,7 @@ interface Draft {
   readonly base: Version | null
 }
 
-/** A text stays while the reader looks at other keys, and the browser asks before it closes the page. */
+/** Unsaved edits by key. They survive navigation, and the browser asks for confirmation before it closes the page. */
 const drafts = new Map<string, Draft>()
 globalThis.addEventListener?.('beforeunload', (event) => drafts.size > 0 && event.preventDefault())
 
@@ -43,31 +43,31 @@ interface KeyEditorProps {
   readonly onDeleted: (deleted: DeletedKey) => void
 }
 
-/** The unsaved text for a key, or else its present value as text. */
-function useDraft(name: string, present: Present) {
+/** The unsaved edit of a key, or else its current value as text. */
+function useDraft(name: string, current: CurrentValue) {
   const [draft, showDraft] = useState(drafts.get(name))
   const setDraft = (next: Draft | undefined): void => {
     if (next === undefined) drafts.delete(name)
     else drafts.set(name, next)
     showDraft(next)
   }
-  const isLong = draft === undefined && present != null && isLongValue(present.value)
-  const form = draft?.form ?? (present && !isLong ? formOf(present.value) : 'json')
-  const text = draft?.text ?? (present && !isLong ? toEdited(present.value, form) : '')
-  const shown: Draft = draft ?? { text, form, ttl: '', base: present?.version ?? null }
+  const isLong = draft === undefined && current != null && isLongValue(current.value)
+  const form = draft?.form ?? (current && !isLong ? formOf(current.value) : 'json')
+  const text = draft?.text ?? (current && !isLong ? toEdited(current.value, form) : '')
+  const shown: Draft = draft ?? { text, form, ttl: '', base: current?.version ?? null }
   return { draft, shown, isLong, setDraft }
 }
 
 /** Puts the value of a draft, and returns its version. Throws `ERR_INVALID_ARGUMENT` if that would change the type. */
 async function putDraft(client: PageClient, name: string, stored: Uint8Array, { ttl, base }: Draft): Promise<Version> {
-  const life = ttl === '' ? undefined : toMs('the expiry', ttl, TTL_MS_MAX)
+  const ttlMs = ttl === '' ? undefined : toMs('the expiry', ttl, TTL_MS_MAX)
   // The page shows a new version before it knows its type.
   const type = await mergedTypeAt(client.admin, name)
   if (changesType(type, stored)) {
-    const cure = type === 'counter' ? 'save a whole number' : 'change its elements on the command line'
-    throw invalidArgument(typeChangeWords(name, type, cure))
+    const advice = type === 'counter' ? 'save a whole number' : 'change its elements on the command line'
+    throw invalidArgument(typeChangeWords(name, type, advice))
   }
-  const { time, origin } = await client.put(name, stored, { ifVersion: base, ttl: life })
+  const { time, origin } = await client.put(name, stored, { ifVersion: base, ttl: ttlMs })
   return { time, origin }
 }
 
@@ -75,24 +75,24 @@ async function putDraft(client: PageClient, name: string, stored: Uint8Array, { 
 function useEditor({ name, onWritten, onDeleted }: KeyEditorProps) {
   const { client } = useContext(Access)
   const { isBusy, outcome, setOutcome, write } = useWrites(onWritten)
-  const { present, merged, expectDeletion } = useKeyValue(name, onDeleted, setOutcome)
-  const { draft, shown, isLong, setDraft } = useDraft(name, present)
+  const { current, merged, expectDeletion } = useKeyValue(name, onDeleted, setOutcome)
+  const { draft, shown, isLong, setDraft } = useDraft(name, current)
   const field = useRef<HTMLTextAreaElement>(null)
-  const base = present?.version ?? null
-  // The own write arrives before its answer.
-  const isOutdated = !isBusy && present !== undefined && !isSameWrite(shown.base, base)
+  const base = current?.version ?? null
+  // The watch event of our own write arrives before its reply, and must not look like a conflict.
+  const isOutdated = !isBusy && current !== undefined && !isSameWrite(shown.base, base)
   const edit = (change: Partial<Draft>): void => {
     setOutcome(undefined)
     setDraft({ ...shown, ...change })
   }
-  /** The button of the reader disappears with the draft. */
-  const goOn = (next: Draft | undefined): void => {
+  /** Moves the focus to the text field, because the clicked button is about to disappear. */
+  const resumeEditing = (next: Draft | undefined): void => {
     setOutcome(undefined)
     setDraft(next)
     requestAnimationFrame(() => field.current?.focus())
   }
   const onSaved = (version: Version): void => {
-    // The reader may have typed on while the write was under way.
+    // The user may have kept typing while the write was in flight.
     const latest = drafts.get(name)
     setDraft(latest === draft ? undefined : latest && { ...latest, base: version })
   }
@@ -107,10 +107,10 @@ function useEditor({ name, onWritten, onDeleted }: KeyEditorProps) {
     void write(() => client.delete(name, { ifVersion: base }).then(() => setDraft(undefined)))
   }
   const change = (form: ValueForm): void =>
-    edit({ form, text: draft === undefined && present ? toEdited(present.value, form) : shown.text })
-  const replace = (text: string): void => goOn({ ...shown, text, base })
-  const state = { ...shown, present, merged, isBusy, outcome, isLong, isOutdated, hasDraft: draft !== undefined, field }
-  return { ...state, edit, change, replace, discard: () => goOn(undefined), save, remove }
+    edit({ form, text: draft === undefined && current ? toEdited(current.value, form) : shown.text })
+  const replace = (text: string): void => resumeEditing({ ...shown, text, base })
+  const state = { ...shown, current, merged, isBusy, outcome, isLong, isOutdated, hasDraft: draft !== undefined, field }
+  return { ...state, edit, change, replace, discard: () => resumeEditing(undefined), save, remove }
 }
 
 type Editor = ReturnType<typeof useEditor>
@@ -118,14 +118,14 @@ type Editor = ReturnType<typeof useEditor>
 export function KeyEditor(props: KeyEditorProps): JSX.Element {
   const { name } = props
   const editor = useEditor(props)
-  const { present, merged } = editor
+  const { current, merged } = editor
   const heading = useRef<HTMLHeadingElement>(null)
   // On a narrow screen the key takes the place of the list.
   useEffect(() => heading.current?.focus({ preventScroll: true }), [])
   return (
     <>
       <h2 ref={heading} tabIndex={-1}>
-        <Shown text={name} />
+        <SafeText text={name} />
       </h2>
       {/* The facts and the form appear together. */}
       {merged === undefined && editor.outcome !== undefined ? (
@@ -139,7 +139,7 @@ export function KeyEditor(props: KeyEditorProps): JSX.Element {
           <ElementTable {...merged} />
           {editor.hasDraft && (
             <div role="alert" class="notice warn">
-              <p>Another client has made this key a {merged.type}, which no text replaces. Your text was:</p>
+              <p>Another client has made this key a {merged.type}, which cannot be edited as text. Your text was:</p>
               <pre>{editor.text}</pre>
               <button type="button" onClick={editor.discard}>
                 Discard changes
@@ -147,8 +147,8 @@ export function KeyEditor(props: KeyEditorProps): JSX.Element {
             </div>
           )}
           <p class="buttons">
-            <button type="button" aria-disabled={editor.isBusy} disabled={!present} onClick={editor.remove}>
-              {isLarge(merged) ? 'Delete for good' : 'Delete'}
+            <button type="button" aria-disabled={editor.isBusy} disabled={!current} onClick={editor.remove}>
+              {isLarge(merged) ? 'Delete permanently' : 'Delete'}
             </button>
             {isLarge(merged) && <span class="quiet">This value is too large for Undo.</span>}
           </p>
@@ -156,18 +156,18 @@ export function KeyEditor(props: KeyEditorProps): JSX.Element {
         </>
       )}
       {/* Each node would send the whole value. */}
-      {!(merged && isLarge(merged)) && <KeyComparison name={name} version={present?.version} />}
+      {!(merged && isLarge(merged)) && <KeyComparison name={name} version={current?.version} />}
     </>
   )
 }
 
 /** The form that changes a plain value or a counter. */
 function ValueEditor(editor: Editor): JSX.Element {
-  const { present, isBusy, isLong, isOutdated } = editor
+  const { current, isBusy, isLong, isOutdated } = editor
   return (
     <form onSubmit={editor.save}>
-      {isLong && present ? (
-        <LongValue value={present.value} onReplace={() => editor.replace('')} />
+      {isLong && current ? (
+        <LongValue value={current.value} onReplace={() => editor.replace('')} />
       ) : (
         <ValueField {...editor} />
       )}
@@ -178,7 +178,7 @@ function ValueEditor(editor: Editor): JSX.Element {
           id="ttl"
           size={8}
           placeholder="never"
-          disabled={isLong || present === undefined}
+          disabled={isLong || current === undefined}
           value={editor.ttl}
           onInput={({ currentTarget }) => editor.edit({ ttl: currentTarget.value.trim() })}
         />
@@ -189,7 +189,7 @@ function ValueEditor(editor: Editor): JSX.Element {
           type="submit"
           class="main"
           aria-disabled={isBusy}
-          disabled={present === undefined || isOutdated || isLong}
+          disabled={current === undefined || isOutdated || isLong}
         >
           Save
         </button>
@@ -198,7 +198,7 @@ function ValueEditor(editor: Editor): JSX.Element {
             Discard changes
           </button>
         )}
-        <button type="button" aria-disabled={isBusy} disabled={!present || isOutdated} onClick={editor.remove}>
+        <button type="button" aria-disabled={isBusy} disabled={!current || isOutdated} onClick={editor.remove}>
           Delete
         </button>
       </p>
@@ -223,12 +223,12 @@ function readable(value: Uint8Array): string {
   return isLongValue(value) ? preview(value) : toEdited(value, formOf(value))
 }
 
-/** Asks the reader what becomes of the text in the form, since another client has changed the key. */
-function NewerValue({ present, text, discard, replace }: Editor): JSX.Element {
+/** Lets the user resolve a conflict between their edit and another client's write. */
+function NewerValue({ current, text, discard, replace }: Editor): JSX.Element {
   return (
     <div role="alert" class="notice warn">
-      <p>Another client has changed this key since you began. The value is now:</p>
-      <pre>{present ? readable(present.value) : '(no value)'}</pre>
+      <p>Another client has changed this key since you started editing. The value is now:</p>
+      <pre>{current ? readable(current.value) : '(no value)'}</pre>
       <p class="buttons">
         <button type="button" onClick={discard}>
           Use the new value
@@ -241,22 +241,20 @@ function NewerValue({ present, text, discard, replace }: Editor): JSX.Element {
   )
 }
 
-function Facts({ present, merged }: Editor): JSX.Element {
+function Facts({ current, merged }: Editor): JSX.Element {
   const { node } = useContext(Access)
-  const nowMs = useNow(present?.expiresAt !== undefined)
-  if (present === undefined || merged === undefined) return <p class="quiet">Reading…</p>
-  if (present === null) return <p>This key has no value at {node}. Save one to create it.</p>
-  const { version, expiresAt, value } = present
+  const nowMs = useNow(current?.expiresAt !== undefined)
+  if (current === undefined || merged === undefined) return <p class="quiet">Reading…</p>
+  if (current === null) return <p>This key has no value at {node}. Save one to create it.</p>
+  const { version, expiresAt, value } = current
   const expiry = expiresAt === undefined ? 'never' : `in ${duration(Math.max(0, expiresAt - nowMs))}`
   return (
     <dl class="facts">
       <Fact name="Written">
-        <Moment atMs={unixMsFromHlc(version.time)} /> at {nameOf(version.origin)}
+        <Timestamp atMs={unixMsFromHlc(version.time)} /> at {nameOf(version.origin)}
       </Fact>
       <Fact name="Expires">{expiry}</Fact>
-      <Fact name={merged ? 'Type' : 'Size'}>
-        {merged ? mergedWords(merged) : `${value.length.toLocaleString('en-US')} bytes`}
-      </Fact>
+      <Fact name={merged ? 'Type' : 'Size'}>{merged ? mergedWords(merged) : count(value.length, 'byte')}</Fact>
       <Fact name="Version">
         <code>
           {version.time}/{version.origin}
@@ -317,7 +315,7 @@ function LongValue({ value, onReplace }: { readonly value: Uint8Array; readonly 
         This value is too long to edit here. <code>hearsay get</code> prints all of it. It begins with:
       </p>
       <pre>
-        <Shown text={preview(value)} />
+        <SafeText text={preview(value)} />
       </pre>
       <p class="buttons">
         <button type="button" onClick={onReplace}>

@@ -6,7 +6,7 @@
 import type { Store } from '../../client/store/store.ts'
 
 export interface LevelItem {
-  /** The whole key, or the common beginning of all keys in the folder. */
+  /** The whole key, or the common prefix of the keys in the folder. */
   readonly name: string
   readonly isFolder: boolean
 }

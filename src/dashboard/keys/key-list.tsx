@@ -1,30 +1,30 @@
-/** One folder of keys, page by page. A reader who comes back to a folder finds the page as it was, then its news. */
+/** A paginated folder of keys. Returning to a folder shows its cached page until that has been reloaded. */
 
 import type { JSX } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { HearsayError } from '../../core/errors.ts'
 import { count } from '../../diagnosis/words.ts'
-import { type KeysPlace, keysLink } from '../parts/route.ts'
-import { Shown } from '../parts/table.tsx'
+import { type KeysRoute, keysLink } from '../parts/route.ts'
+import { SafeText } from '../parts/table.tsx'
 import { Access } from '../parts/use-client.ts'
 import { type Level, type LevelCursor, listLevel } from './key-level.ts'
 
 /** The list is read again when `writes` rises. */
-export function KeyList({ prefix, chosen, writes }: KeysPlace & { readonly writes: number }): JSX.Element {
+export function KeyList({ prefix, selected, writes }: KeysRoute & { readonly writes: number }): JSX.Element {
   const { starts, level, total, failure, open, refresh } = useFolder(prefix, writes)
   const { node } = useContext(Access)
   const summary = useRef<HTMLParagraphElement>(null)
   const list = useRef<HTMLUListElement>(null)
-  const opened = useRef(chosen)
+  const opened = useRef(selected)
   useEffect(() => {
-    // With a keyboard, a reader goes on at the key that was open.
+    // Return the keyboard focus to the key that was open.
     const at = level?.items.findIndex(({ name }) => name === opened.current) ?? -1
-    if (chosen === undefined && at >= 0) list.current?.querySelectorAll('a')[at]?.focus({ preventScroll: true })
-    opened.current = chosen
-  }, [chosen])
+    if (selected === undefined && at >= 0) list.current?.querySelectorAll('a')[at]?.focus({ preventScroll: true })
+    opened.current = selected
+  }, [selected])
   const turnTo = (next: readonly LevelCursor[]): void => {
     open(next)
-    // Otherwise the reader would begin at the end of the new page.
+    // Otherwise the focus would stay at the bottom of the new page.
     summary.current?.focus()
   }
   return (
@@ -50,9 +50,9 @@ export function KeyList({ prefix, chosen, writes }: KeysPlace & { readonly write
             <a
               href={isFolder ? keysLink(name) : keysLink(prefix, name)}
               class={isFolder ? 'folder' : ''}
-              aria-current={name === chosen ? 'true' : undefined}
+              aria-current={name === selected ? 'true' : undefined}
             >
-              <Shown text={name === prefix ? name : name.slice(prefix.length)} />
+              <SafeText text={name === prefix ? name : name.slice(prefix.length)} />
             </a>
           </li>
         ))}
@@ -78,48 +78,48 @@ const PAGE_ITEMS = 100
 const KEPT_MAX = 100
 
 interface OpenPage {
-  /** The beginnings of all pages up to the open one. */
+  /** The cursors of all pages up to the open one. */
   readonly starts: readonly LevelCursor[]
   /** `undefined`: still reading. */
   readonly level: Level | undefined
 }
 
-/** The open page of each folder, the latest last. */
+/** The open page of each folder, least recently used first. */
 const kept = new Map<string, OpenPage>()
 
-/** Reads the page again after a write of this page, and with each new connection. */
+/** Reloads the list after a write from the dashboard, and after a reconnect. */
 function useFolder(prefix: string, writes: number) {
-  const { client, openings } = useContext(Access)
+  const { client, connectCount } = useContext(Access)
   const [{ starts, level }, setPage] = useState<OpenPage>(kept.get(prefix) ?? { starts: [undefined], level: undefined })
   const [failure, setFailure] = useState<HearsayError>()
   const [total, setTotal] = useState<number>()
-  const [looks, setLooks] = useState(0)
+  const [refreshes, setRefreshes] = useState(0)
   const start = starts.at(-1)
   useEffect(() => {
-    let isOver = false
+    let isCancelled = false
     const show = (error: unknown): void => {
       if (!(error instanceof HearsayError)) throw error
-      // The page tells when it has no connection, and reads again with the next one.
-      if (!isOver && error.code !== 'ERR_UNREACHABLE') setFailure(error)
+      // A lost connection has its own banner, and the list reloads after the reconnect.
+      if (!isCancelled && error.code !== 'ERR_UNREACHABLE') setFailure(error)
     }
     listLevel(client, prefix, start, PAGE_ITEMS).then((found) => {
-      if (isOver) return
+      if (isCancelled) return
       setPage((former) => ({ ...former, level: found }))
       setFailure(undefined)
     }, show)
     client.count(prefix).then((all) => {
-      if (!isOver) setTotal(all)
+      if (!isCancelled) setTotal(all)
     }, show)
     return () => {
-      isOver = true
+      isCancelled = true
     }
-  }, [client, prefix, start, looks, openings, writes])
+  }, [client, prefix, start, refreshes, connectCount, writes])
   useEffect(() => {
     kept.delete(prefix)
     kept.set(prefix, { starts, level })
     for (const oldest of kept.keys()) if (kept.size > KEPT_MAX) kept.delete(oldest)
   }, [prefix, starts, level])
-  /** Opens the page behind these beginnings. */
+  /** Opens the page at the last of these cursors. */
   const open = (next: readonly LevelCursor[]): void => setPage({ starts: next, level })
-  return { starts, level, total, failure, open, refresh: () => setLooks(looks + 1) }
+  return { starts, level, total, failure, open, refresh: () => setRefreshes(refreshes + 1) }
 }

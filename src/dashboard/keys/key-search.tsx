@@ -1,18 +1,18 @@
 /**
- * Finds keys that contain a text. It reads all keys of the folder, page by page, and can be stopped. Meanwhile the list of
- * the folder waits as it was.
+ * Searches key names for a substring with a cancellable scan. The folder's list is hidden meanwhile, and keeps its
+ * state.
  */
 
 import type { JSX, RenderableProps } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import { HearsayError } from '../../core/errors.ts'
-import { type KeysPlace, keysLink } from '../parts/route.ts'
-import { Shown } from '../parts/table.tsx'
-import { onTypedLine } from '../parts/typed-line.ts'
+import { type KeysRoute, keysLink } from '../parts/route.ts'
+import { SafeText } from '../parts/table.tsx'
+import { onTextSubmit } from '../parts/text-submit.ts'
 import { Access, type PageClient } from '../parts/use-client.ts'
 
 const FOUND_MAX = 200
-/** Keys between two updates of the page. */
+/** The number of keys scanned between two progress updates. */
 const STEP_KEYS = 20_000
 
 interface Search {
@@ -22,7 +22,7 @@ interface Search {
 }
 
 /** `children`: the list of the folder. */
-export function KeySearch({ prefix, chosen, children }: RenderableProps<KeysPlace>): JSX.Element {
+export function KeySearch({ prefix, selected, children }: RenderableProps<KeysRoute>): JSX.Element {
   const { client } = useContext(Access)
   const [wanted, setWanted] = useState<{ readonly text: string }>()
   const [search, setSearch] = useState<Search>()
@@ -48,7 +48,7 @@ export function KeySearch({ prefix, chosen, children }: RenderableProps<KeysPlac
   return (
     <>
       <search>
-        <form class="line" onSubmit={onTypedLine(submit)}>
+        <form class="line" onSubmit={onTextSubmit(submit)}>
           <label for="search">Find keys that contain</label>
           <input id="search" type="search" onInput={({ currentTarget }) => type(currentTarget.value)} />
           <button type="submit">Find</button>
@@ -63,8 +63,8 @@ export function KeySearch({ prefix, chosen, children }: RenderableProps<KeysPlac
             <ul class="items">
               {search.found.map((name) => (
                 <li key={name}>
-                  <a href={keysLink(prefix, name)} aria-current={name === chosen ? 'true' : undefined}>
-                    <Shown text={name} />
+                  <a href={keysLink(prefix, name)} aria-current={name === selected ? 'true' : undefined}>
+                    <SafeText text={name} />
                   </a>
                 </li>
               ))}
@@ -92,7 +92,7 @@ async function searchKeys(
     if (found.length === FOUND_MAX) break
     if (read % STEP_KEYS === 0) {
       show({ found: [...found], read, state: 'running' })
-      // The page stays usable meanwhile.
+      // Yield, so that the page stays responsive.
       await new Promise((resolve) => setTimeout(resolve))
     }
   }

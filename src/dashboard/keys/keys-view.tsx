@@ -1,42 +1,42 @@
-/** The keys: a list that finds and browses them, and beside it the open key. On a narrow screen only one of them shows. */
+/** The Keys view: a searchable list beside the editor of the open key. A narrow screen shows one of them at a time. */
 
 import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { type KeysPlace, keysLink } from '../parts/route.ts'
-import { Shown } from '../parts/table.tsx'
-import { onTypedLine } from '../parts/typed-line.ts'
+import { type KeysRoute, keysLink } from '../parts/route.ts'
+import { SafeText } from '../parts/table.tsx'
+import { onTextSubmit } from '../parts/text-submit.ts'
 import { KeyEditor } from './key-editor.tsx'
 import { KeyList } from './key-list.tsx'
 import { KeySearch } from './key-search.tsx'
 import { UndoDelete } from './undo-delete.tsx'
 import type { DeletedKey } from './use-key-value.ts'
 
-export function KeysView({ prefix, chosen }: KeysPlace): JSX.Element {
-  /** Rises when this page has written a key, so that the list shows it. */
+export function KeysView({ prefix, selected }: KeysRoute): JSX.Element {
+  /** Incremented after each write by this page, to reload the list. */
   const [writes, setWrites] = useState(0)
   const [deleted, setDeleted] = useState<DeletedKey>()
   const view = useRef<HTMLDivElement>(null)
   const written = (): void => setWrites((former) => former + 1)
   return (
     <>
-      <div class={chosen === undefined ? 'keys' : 'keys open'} ref={view} tabIndex={-1}>
+      <div class={selected === undefined ? 'keys' : 'keys open'} ref={view} tabIndex={-1}>
         <section class="list">
           <Path prefix={prefix} />
-          <KeySearch prefix={prefix} chosen={chosen}>
-            <KeyList key={prefix} prefix={prefix} chosen={chosen} writes={writes} />
+          <KeySearch prefix={prefix} selected={selected}>
+            <KeyList key={prefix} prefix={prefix} selected={selected} writes={writes} />
           </KeySearch>
           <NewKey prefix={prefix} />
         </section>
-        {chosen === undefined ? (
+        {selected === undefined ? (
           <section class="quiet hint">
-            <p>Choose a key to see its value, who wrote it, and when it expires.</p>
+            <p>Select a key to see its value, who wrote it, and when it expires.</p>
           </section>
         ) : (
-          <section class="editor" aria-label={`The key ${chosen}`}>
+          <section class="editor" aria-label={`The key ${selected}`}>
             <a class="back" href={keysLink(prefix)}>
-              ← All keys in <Shown text={prefix === '' ? 'this cluster' : prefix} />
+              ← All keys in <SafeText text={prefix === '' ? 'this cluster' : prefix} />
             </a>
-            <KeyEditor key={chosen} name={chosen} onWritten={written} onDeleted={setDeleted} />
+            <KeyEditor key={selected} name={selected} onWritten={written} onDeleted={setDeleted} />
           </section>
         )}
       </div>
@@ -62,7 +62,7 @@ function Path({ prefix }: { readonly prefix: string }): JSX.Element {
       <a href={keysLink('')}>all keys</a>
       {ends.map((end, at) => (
         <a key={end} href={keysLink(prefix.slice(0, end))}>
-          <Shown text={prefix.slice(ends[at - 1] ?? 0, end)} />
+          <SafeText text={prefix.slice(ends[at - 1] ?? 0, end)} />
         </a>
       ))}
     </nav>
@@ -75,10 +75,8 @@ function NewKey({ prefix }: { readonly prefix: string }): JSX.Element {
     location.hash = name.endsWith('/') ? keysLink(prefix + name) : keysLink(prefix, prefix + name)
   }
   return (
-    <form class="line" onSubmit={onTypedLine(open)}>
-      <label for="new-key">
-        New or known key, or a folder/, in <Shown text={prefix === '' ? 'all keys' : prefix} />
-      </label>
+    <form class="line" onSubmit={onTextSubmit(open)}>
+      <label for="new-key">Open or create a key or folder/{prefix !== '' && <SafeText text={` in ${prefix}`} />}</label>
       <input id="new-key" autocomplete="off" />
       <button type="submit">Open</button>
     </form>

@@ -9,12 +9,12 @@ import type { HearsayError } from '../../core/errors.ts'
 import { toElement } from '../../core/model/hidden-key.ts'
 import type { Content, MergedType } from '../../core/values/reading.ts'
 import { count } from '../../diagnosis/words.ts'
-import { Shown, Table } from '../parts/table.tsx'
-import { Access, keepTrying, type PageClient } from '../parts/use-client.ts'
+import { SafeText, Table } from '../parts/table.tsx'
+import { Access, type PageClient, withRetries } from '../parts/use-client.ts'
 import { preview } from '../parts/value-text.ts'
 
 const ROWS_MAX = 100
-/** The page reads no more elements of a value. It can bring back only a value that it has read whole. */
+/** The maximum number of elements read. Undo is available only for a value that was read completely. */
 const READ_ELEMENTS_MAX = 256
 const HIGHEST_FIRST = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY] as const
 
@@ -22,7 +22,7 @@ export interface MergedState {
   readonly type: MergedType
   /** The number of all elements. */
   readonly size: number
-  /** The first ones. */
+  /** At most `READ_ELEMENTS_MAX` elements. */
   readonly elements: Elements
 }
 
@@ -31,15 +31,15 @@ export function isLarge({ size, elements }: MergedState): boolean {
 }
 
 /**
- * Reads the merged value at a key, again for each new `change`. `null`: a plain value, or none. `undefined`: still reading,
- * or `fail` was called because another attempt would not help.
+ * Reads a merged value, and again whenever `change` changes. Returns `null` for a plain or missing value, and
+ * `undefined` while loading or after a permanent error, which goes to `fail`.
  */
 export function useMergedValue(
   name: string,
   change: unknown,
   fail: (error: HearsayError) => void,
 ): MergedState | null | undefined {
-  const { client, openings } = useContext(Access)
+  const { client, connectCount } = useContext(Access)
   const [merged, setMerged] = useState<MergedState | null>()
   /** The numbers of the latest read, and of the latest one that was answered. */
   const reads = useRef({ begun: 0, shown: 0 }).current
@@ -51,15 +51,15 @@ export function useMergedValue(
       reads.shown = number
       setMerged(found)
     }
-    // The next change and the next connection have a read of their own.
-    return keepTrying(
+    // A change or a reconnect cancels these retries, and starts a new read.
+    return withRetries(
       () => readMerged(client, name).then(show),
       (error) => {
         show(undefined)
         fail(error)
       },
     )
-  }, [client, openings, name, change])
+  }, [client, connectCount, name, change])
   return merged
 }
 
@@ -95,11 +95,11 @@ export function ElementTable({ type, size, elements }: MergedState): JSX.Element
         {rows.map(([element, content]) => (
           <tr key={element}>
             <th scope="row">
-              <Shown text={element.slice(1)} />
+              <SafeText text={element.slice(1)} />
             </th>
             {type !== 'set' && (
               <td>
-                <Shown text={textOf(content)} />
+                <SafeText text={textOf(content)} />
               </td>
             )}
           </tr>

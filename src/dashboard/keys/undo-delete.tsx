@@ -1,13 +1,13 @@
 /**
- * Brings back the key that this page has deleted last, with the life that it had left. If the key has a new value by
- * then, the reader decides between the two.
+ * Restores the key that this page deleted last, with its remaining time to live. If the key has been written since,
+ * the user must confirm overwriting it.
  */
 
 import type { JSX } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { replacement } from '../../client/store/elements.ts'
 import { isSameWrite, type Version } from '../../core/model/entry.ts'
-import { Shown } from '../parts/table.tsx'
+import { SafeText } from '../parts/table.tsx'
 import { Access } from '../parts/use-client.ts'
 import { type DeletedKey, useWrites } from './use-key-value.ts'
 
@@ -17,7 +17,7 @@ const WORDS: Readonly<Record<Phase, string>> = {
   deleted: 'is deleted.',
   overwritten: 'has a new value in the meantime.',
   expired: 'would have expired by now.',
-  restored: 'is back.',
+  restored: 'is restored.',
 }
 
 export function UndoDelete({
@@ -32,15 +32,15 @@ export function UndoDelete({
   const { client } = useContext(Access)
   const [phase, setPhase] = useState<Phase>('deleted')
   const { isBusy, outcome, write } = useWrites(onWritten)
-  /** The new value that the reader knows of. */
+  /** The newer version about which the user has been warned. */
   const seen = useRef<Version | null>(null)
   const main = useRef<HTMLButtonElement>(null)
-  // The button that had the focus is disabled with the value.
+  // The Delete button had the focus, and is now disabled.
   useEffect(() => main.current?.focus({ preventScroll: true }), [])
   const undo = async (): Promise<void> => {
-    const present = (await client.getEntry(key))?.version ?? null
-    if (present !== null && !isSameWrite(present, seen.current)) {
-      seen.current = present
+    const current = (await client.getEntry(key))?.version ?? null
+    if (current !== null && !isSameWrite(current, seen.current)) {
+      seen.current = current
       setPhase('overwritten')
       return
     }
@@ -49,8 +49,8 @@ export function UndoDelete({
       setPhase('expired')
       return
     }
-    if (elements === undefined) await client.put(key, value, { ifVersion: present, ttl })
-    else for (const batch of replacement(key, elements, { ifVersion: present, ttl })) await client.batch(batch)
+    if (elements === undefined) await client.put(key, value, { ifVersion: current, ttl })
+    else for (const batch of replacement(key, elements, { ifVersion: current, ttl })) await client.batch(batch)
     setPhase('restored')
   }
   const isOver = phase === 'restored' || phase === 'expired'
@@ -58,7 +58,7 @@ export function UndoDelete({
     <div class="undo notice">
       <p role="status">
         <strong>
-          <Shown text={key} />
+          <SafeText text={key} />
         </strong>{' '}
         {isBusy ? 'is being restored.' : WORDS[phase]} {outcome?.text}
       </p>

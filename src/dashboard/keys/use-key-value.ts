@@ -1,6 +1,6 @@
 /**
- * Follows the value of one key, and writes it. A watch of the key would bring a large map, set or ranking whole after each
- * change. So the page waits for an event of its elements instead, and then reads the first ones again.
+ * Watches and writes one key. A watch of the key would transfer all of a large map, set or ranking at each change, so
+ * the page instead waits for an element event, and then reloads the first elements.
  */
 
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
@@ -10,12 +10,12 @@ import { HearsayError } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import type { CollectionType } from '../../core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
-import { Access, keepTrying, type PageClient, presentCursor } from '../parts/use-client.ts'
+import { Access, currentCursor, type PageClient, withRetries } from '../parts/use-client.ts'
 import { isLarge, type MergedState, useMergedValue } from './merged-value.tsx'
 
-/** The least time between two reads of a large value, ms. */
+/** The minimum interval between two reads of a large value, ms. */
 const PAUSE_MS = 250
-/** The greatest, since a new expiry changes no element. */
+/** The maximum interval, ms. Polling is needed because a new expiry causes no element event. */
 const QUIET_MS = 5_000
 
 interface Value {
@@ -26,68 +26,68 @@ interface Value {
 }
 
 /** `undefined`: still reading. `null`: the key has no value. */
-export type Present = Value | null | undefined
+export type CurrentValue = Value | null | undefined
 
 /** `deletion`: the version of the delete that has removed the value. */
-type Show = (present: Present, deletion?: Version) => void
+type Show = (current: CurrentValue, deletion?: Version) => void
 
 export interface DeletedKey {
   readonly key: string
   readonly value: Uint8Array
-  /** Of a merged value. */
+  /** Set for a merged value. */
   readonly elements: Elements | undefined
-  /** Life that the value had left, ms; `undefined`: it did not expire. */
+  /** The remaining time to live, ms; `undefined` without an expiry. */
   readonly leftMs: number | undefined
   /** The moment of the deletion on the clock of `performance.now()`. */
   readonly sinceMs: number
 }
 
 interface KeyValue {
-  readonly present: Present
+  readonly current: CurrentValue
   readonly merged: MergedState | null | undefined
-  /** The page is about to delete the present value. */
+  /** Call before a delete, so that the value is kept for Undo. */
   readonly expectDeletion: () => void
 }
 
 /**
- * Notices when the value is gone that this page has asked the node to delete, unless that is large. `tell` gets the failure
- * of a read, and `undefined` when the watch begins.
+ * Calls `onDeleted` when a delete by this page takes effect, unless the value is too large for Undo. `onOutcome`
+ * receives read errors, and `undefined` when the watch starts.
  */
 export function useKeyValue(
   key: string,
   onDeleted: (deleted: DeletedKey) => void,
-  tell: (outcome: Outcome | undefined) => void,
+  onOutcome: (outcome: Outcome | undefined) => void,
 ): KeyValue {
   const { client } = useContext(Access)
-  const [present, setPresent] = useState<Present>()
-  const fail = (error: HearsayError): void => tell({ kind: 'fail', text: error.message })
-  const merged = useMergedValue(key, present, fail)
+  const [current, setCurrent] = useState<CurrentValue>()
+  const fail = (error: HearsayError): void => onOutcome({ kind: 'fail', text: error.message })
+  const merged = useMergedValue(key, current, fail)
   const largeType = merged && merged.type !== 'counter' && isLarge(merged) ? merged.type : undefined
   /** Reports the deletion that this page has asked for, with its time in Unix ms. */
   const onGone = useRef<((atMs: number) => void) | undefined>(undefined)
   useEffect(() => {
     if (merged === undefined) return
-    return keepTrying((signal) => {
+    return withRetries((signal) => {
       const show: Show = (next, deletion) => {
         if (signal.aborted) return
         // The answer to the deletion may be lost, but not its event.
         if (deletion !== undefined) onGone.current?.(unixMsFromHlc(deletion.time))
         if (next !== undefined) onGone.current = undefined
-        setPresent(next)
+        setCurrent(next)
       }
-      tell(undefined)
+      onOutcome(undefined)
       return largeType ? followLarge(client, key, largeType, show, signal) : follow(client, key, show, signal)
     }, fail)
   }, [client, key, merged === undefined, largeType])
   const expectDeletion = (): void => {
-    if (!present || largeType !== undefined) return
-    const { value, expiresAt } = present
+    if (!current || largeType !== undefined) return
+    const { value, expiresAt } = current
     onGone.current = (atMs) => {
       const leftMs = expiresAt === undefined ? undefined : expiresAt - atMs
       onDeleted({ key, value, elements: merged?.elements, leftMs, sinceMs: performance.now() })
     }
   }
-  return { present, merged, expectDeletion }
+  return { current, merged, expectDeletion }
 }
 
 async function follow(client: PageClient, key: string, show: Show, signal: AbortSignal): Promise<void> {
@@ -111,8 +111,8 @@ async function followLarge(
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
-    // A token that allows a key allows all longer ones.
-    const from = await presentCursor(client, `${key}\0`)
+    // A token that may read a key may also read every key with that prefix.
+    const from = await currentCursor(client, `${key}\0`)
     const { entry } = await partsOf(client).bytes.read(key, false, { signal })
     show(entry?.kind === 'live' ? { ...entry, version: { time: entry.time, origin: entry.origin } } : null)
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
@@ -132,11 +132,11 @@ interface Writes {
   readonly isBusy: boolean
   readonly outcome: Outcome | undefined
   readonly setOutcome: (outcome: Outcome | undefined) => void
-  /** `done`: what a reader hears of a success. Does nothing while another write is under way. */
+  /** `done` is the success message. Does nothing while another write is in flight. */
   readonly write: (act: () => Promise<unknown>, done?: string) => Promise<void>
 }
 
-/** Makes one write at a time, and keeps what became of the latest for its reader. */
+/** Runs one write at a time, and keeps the latest outcome for display. */
 export function useWrites(onWritten: () => void): Writes {
   const [isBusy, setBusy] = useState(false)
   const [outcome, setOutcome] = useState<Outcome>()

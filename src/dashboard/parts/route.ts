@@ -1,22 +1,22 @@
-/** The route within the page, kept in its address: so the back button works, and people can send each other a key. */
+/** Keeps the route in the URL fragment, so that the back button works and links to keys can be shared. */
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-export const PARTS = [
+export const TABS = [
   ['cluster', 'Cluster'],
   ['keys', 'Keys'],
   ['changes', 'Changes'],
 ] as const
 
-export interface KeysPlace {
+export interface KeysRoute {
   /** The folder of keys that is open. */
   readonly prefix: string
   /** The key that is open. */
-  readonly chosen: string | undefined
+  readonly selected: string | undefined
 }
 
-interface Route extends KeysPlace {
-  readonly part: (typeof PARTS)[number][0]
+interface Route extends KeysRoute {
+  readonly tab: (typeof TABS)[number][0]
 }
 
 export function useRoute(): Route {
@@ -31,13 +31,13 @@ export function useRoute(): Route {
 
 function readRoute(): Route {
   const [, name = '', search = ''] = /^#\/(\w+)(?:\?(.*))?$/.exec(location.hash) ?? []
-  const part = PARTS.find(([known]) => known === name)?.[0] ?? 'cluster'
+  const tab = TABS.find(([known]) => known === name)?.[0] ?? 'cluster'
   const query = new URLSearchParams(search)
-  return { part, prefix: query.get('in') ?? '', chosen: query.get('key') ?? undefined }
+  return { tab, prefix: query.get('in') ?? '', selected: query.get('key') ?? undefined }
 }
 
-/** Brings each view back to where its reader left it. `view` names what is shown. */
-export function useKeptScroll(view: string): void {
+/** Restores the scroll position of each view, which `view` identifies. */
+export function useScrollRestoration(view: string): void {
   const tops = useRef(new Map<string, number>()).current
   useEffect(() => {
     // The browser would scroll before the page has changed.

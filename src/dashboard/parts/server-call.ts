@@ -36,7 +36,7 @@ export interface History {
 /** The answer of the server, or the reason why none came. */
 export interface Answered<T> {
   readonly answer?: T | undefined
-  /** `status` is absent if no answer came, or one of another server: a proxy, or a login page. */
+  /** `status` is absent without a response, or if the response came from a proxy or a login page. */
   readonly failure?: { readonly status?: number; readonly message: string } | undefined
 }
 
@@ -48,7 +48,7 @@ export async function call<T>(path: string, token: string | undefined, body?: ob
   const servers = SETTINGS.controls === undefined ? [pageUrl()] : [SETTINGS.controls, pageUrl()]
   let response: Response | undefined
   for (const server of servers) response ??= await fetch(new URL(path, server), request).catch(() => undefined)
-  if (response === undefined) return { failure: { message: 'The server of this page does not answer.' } }
+  if (response === undefined) return { failure: { message: 'The server of this page is not responding.' } }
   const { status } = response
   const answer: unknown = await response.json().catch(() => undefined)
   if (response.ok && answer !== undefined) return { answer: answer as T }
@@ -72,26 +72,23 @@ export function pageUrl(): string {
   return `${location.origin}${location.pathname.replace(/\/?$/, '/')}`
 }
 
-/**
- * Asks the server for a path again and again, while somebody looks at the page. Without a path it does not ask.
- * After a failure the latest answer stays.
- */
+/** Polls a path while the page is visible, unless `path` is undefined. A failure keeps the previous answer. */
 export function usePolled<T>(path: string | undefined, token: string | undefined, everyMs: number): Answered<T> {
   const [state, setState] = useState<Answered<T>>({})
   useEffect(() => {
     if (path === undefined) return
-    let isOver = false
+    let isCancelled = false
     let timer: ReturnType<typeof setTimeout> | undefined
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       if (document.visibilityState === 'visible') {
         const { answer, failure } = await call<T>(path, token)
-        if (!isOver) setState((former) => ({ answer: answer ?? former.answer, failure }))
+        if (!isCancelled) setState((former) => ({ answer: answer ?? former.answer, failure }))
       }
-      if (!isOver) timer = setTimeout(look, everyMs)
+      if (!isCancelled) timer = setTimeout(poll, everyMs)
     }
-    void look()
+    void poll()
     return () => {
-      isOver = true
+      isCancelled = true
       clearTimeout(timer)
     }
   }, [path, token, everyMs])

@@ -1,4 +1,4 @@
-/** A table that scrolls by itself, so that the page stays as wide as a narrow screen. */
+/** A table with its own scrollbar, so that it never widens the page on a narrow screen. */
 
 import type { ComponentChildren, JSX } from 'preact'
 import { escapeUnsafe } from '../../diagnosis/safe-text.ts'
@@ -11,7 +11,7 @@ export function Table({
 }: {
   readonly columns: readonly string[]
   readonly caption?: string
-  /** For a table that grows at its top. Called with the distance from there, px. */
+  /** For a table that receives rows at its top. Called with the scroll offset, px. */
   readonly onScroll?: (top: number) => void
   /** The rows. */
   readonly children: ComponentChildren
@@ -38,7 +38,8 @@ export function Table({
   )
 }
 
-export function Shown({ text }: { readonly text: string }): JSX.Element {
+/** Untrusted text, with invisible characters escaped and its writing direction isolated. */
+export function SafeText({ text }: { readonly text: string }): JSX.Element {
   return <bdi>{escapeUnsafe(text)}</bdi>
 }
 

@@ -2,58 +2,55 @@
 
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import type { WatchEvent } from '../../client/store/store.ts'
-import { Access, keepTrying, presentCursor } from './use-client.ts'
+import { Access, currentCursor, withRetries } from './use-client.ts'
 
 export type Change = Extract<WatchEvent<Uint8Array>, { type: 'put' | 'delete' }>
 
-/** Changes that a view gets. */
+/** The number of changes kept for display. */
 const SHOWN_MAX = 100
 /** Time between two updates of the page, whatever the number of changes, ms. */
 const SHOW_EVERY_MS = 250
 /**
- * Changes that the page reads between two updates. While it reads no more, the node keeps only the latest change of each
- * key, so a page costs a busy cluster little.
+ * The maximum number of changes read between two renders. Beyond it, backpressure makes the node coalesce the changes
+ * of each key, so an open dashboard costs a busy cluster little.
  */
 const READ_MAX = 250
 
 interface LatestChanges {
   /** The newest first. */
   readonly changes: readonly Change[]
-  /** The changes of a second, in words. */
+  /** Changes per second, formatted for display. */
   readonly rate: string
-  /** Why there are none; `undefined` while the watch goes on. */
+  /** The error that ended the watch, if any. */
   readonly failure: string | undefined
 }
 
-/**
- * The latest changes, also those of earlier prefixes, and their number in a second. While `isStill`, the list stays as it is,
- * and the rate goes on.
- */
-export function useChanges(prefix: string, isStill: boolean): LatestChanges {
+/** The latest changes, including those under earlier prefixes, and their rate. `isPaused` freezes only the list. */
+export function useChanges(prefix: string, isPaused: boolean): LatestChanges {
   const { client } = useContext(Access)
   const [changes, setChanges] = useState<readonly Change[]>([])
   const [rate, setRate] = useState('0')
   const [failure, setFailure] = useState<string>()
-  const waiting = useRef<{ changes: Change[]; count: number; goOn: () => void }>({
+  const waiting = useRef<{ changes: Change[]; count: number; resume: () => void }>({
     changes: [],
     count: 0,
-    goOn: () => {},
+    resume: () => {},
   })
   useEffect(() => {
     const follow = async (signal: AbortSignal): Promise<void> => {
       const { current } = waiting
-      for await (const event of client.watch({ prefix, from: await presentCursor(client, prefix || 'a'), signal })) {
+      for await (const event of client.watch({ prefix, from: await currentCursor(client, prefix || 'a'), signal })) {
         if (event.type !== 'put' && event.type !== 'delete') continue
         current.count++
         current.changes.push(event)
         if (current.changes.length > 2 * SHOWN_MAX) current.changes.splice(0, SHOWN_MAX)
         if (current.count < READ_MAX) continue
         await new Promise<void>((resolve) => {
-          current.goOn = resolve
+          current.resume = resolve
         })
       }
     }
-    return keepTrying(follow, (error) => setFailure(error.message))
+    return withRetries(follow, (error) => setFailure(error.message))
   }, [client, prefix])
   useEffect(() => {
     let sinceMs = performance.now()
@@ -64,12 +61,12 @@ export function useChanges(prefix: string, isStill: boolean): LatestChanges {
       setRate(`${current.count < READ_MAX ? '' : 'more than '}${perSecond.toLocaleString('en-US')}`)
       sinceMs = nowMs
       current.count = 0
-      current.goOn()
-      if (isStill || current.changes.length === 0) return
+      current.resume()
+      if (isPaused || current.changes.length === 0) return
       const fresh = current.changes.splice(0).reverse()
       setChanges((former) => [...fresh, ...former].slice(0, SHOWN_MAX))
     }, SHOW_EVERY_MS)
     return () => clearInterval(timer)
-  }, [isStill])
+  }, [isPaused])
   return { changes, rate, failure }
 }

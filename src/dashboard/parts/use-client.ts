@@ -1,4 +1,4 @@
-/** The connection of the page to a node, and the reason while there is none. Views follow keys over it. */
+/** The WebSocket client with which the views read and watch keys, and its connection state. */
 
 import { type Context, createContext } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
@@ -12,15 +12,15 @@ interface PageAccess extends Omit<PageConnection, 'failure'> {
   readonly token: string | undefined
 }
 
-/** The page provides it around all of its views. */
+/** Provided at the root of the page. */
 export const Access: Context<PageAccess> = createContext({} as PageAccess)
 
 interface PageConnection {
   readonly client: PageClient
-  /** The name of the node, for readers. */
+  /** The display name of the node. */
   readonly node: string
-  /** Rises each time that the node answers again, so that views read what they have missed. */
-  readonly openings: number
+  /** Incremented at each reconnect, so that views reload what they have missed. */
+  readonly connectCount: number
   /** `undefined`: connected, or the first answer is still awaited. */
   readonly failure: HearsayError | undefined
 }
@@ -32,14 +32,14 @@ export function useClient(url: string, token: string | undefined): PageConnectio
       codec: bytes,
       token,
       discover: false,
-      // Reports an address at which nobody answers, instead of a silent wait.
+      // Report an unreachable address instead of waiting silently.
       failFast: true,
       onStatus: ({ status, node, error }) => {
         if (status === 'closed') return
         setState((former) => {
           const known = former?.client === made ? former : unopened(made)
-          const openings = known.openings + (status === 'open' ? 1 : 0)
-          return { client: made, node: node ?? known.node, openings, failure: error }
+          const connectCount = known.connectCount + (status === 'open' ? 1 : 0)
+          return { client: made, node: node ?? known.node, connectCount, failure: error }
         })
       },
     })
@@ -50,18 +50,18 @@ export function useClient(url: string, token: string | undefined): PageConnectio
 }
 
 function unopened(client: PageClient): PageConnection {
-  return { client, node: 'this node', openings: 0, failure: undefined }
+  return { client, node: 'this node', connectCount: 0, failure: undefined }
 }
 
 const CURSOR_WAIT_MS = 100
-/** Time until a watch or a read begins again, after a failure that may pass. */
-const AGAIN_MS = 1_000
+/** The delay before a watch or read is retried. */
+const RETRY_MS = 1_000
 
 /**
- * Repeats `attempt` after each failure that may pass, and calls `fail` after any other. The returned function ends this,
- * and aborts the signal.
+ * Repeats `attempt` after retryable errors, and calls `fail` after any other. The returned function cancels the
+ * retries and aborts the signal.
  */
-export function keepTrying(
+export function withRetries(
   attempt: (signal: AbortSignal) => Promise<void>,
   fail: (error: HearsayError) => void,
 ): () => void {
@@ -71,7 +71,7 @@ export function keepTrying(
     attempt(stop.signal).catch((error: unknown) => {
       if (!(error instanceof HearsayError)) throw error
       if (stop.signal.aborted) return
-      if (error.retryable) timer = setTimeout(begin, AGAIN_MS)
+      if (error.retryable) timer = setTimeout(begin, RETRY_MS)
       else fail(error)
     })
   }
@@ -86,7 +86,7 @@ export function keepTrying(
  * The cursor for a watch of changes from now on. A watch without one would first send all present entries, perhaps a
  * million. The token must allow `key`.
  */
-export async function presentCursor(client: PageClient, key: string): Promise<string> {
+export async function currentCursor(client: PageClient, key: string): Promise<string> {
   const probe = client.watch({ key })
   try {
     let event = await probe.next()

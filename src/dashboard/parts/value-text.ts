@@ -32,7 +32,7 @@ export function toEdited(stored: Uint8Array, form: ValueForm): string {
 }
 
 /**
- * Returns the bytes to store, or what the reader must correct. As with `hearsay put`, a word needs no quotes: text that is not
+ * Returns the bytes to store, or what the user must correct. As with `hearsay put`, a word needs no quotes: text that is not
  * JSON becomes a JSON string, and so does a number that programs would read as infinite, such as the commit 2e12345.
  */
 export function toStored(edited: string, form: ValueForm): Uint8Array | string {
@@ -56,7 +56,7 @@ export function toStored(edited: string, form: ValueForm): Uint8Array | string {
   }
 }
 
-/** An escape within a JSON string means the same, and hides nothing. */
+/** Escapes invisible characters, which reveals them without changing the JSON value. */
 function indented(value: unknown): string {
   return escapeUnsafe(JSON.stringify(value, undefined, 2), '\n')
 }
@@ -65,11 +65,11 @@ function indented(value: unknown): string {
 export function preview(stored: Uint8Array): string {
   const text = textOf(stored.subarray(0, 4 * PREVIEW_CHARS))
   if (text === undefined && formOf(stored) === 'bytes') return `${stored.length} bytes`
-  return beginning(text ?? textOf(stored) ?? '')
+  return previewText(text ?? textOf(stored) ?? '')
 }
 
-/** The same for text. */
-export function beginning(text: string): string {
+/** Truncates and escapes text for a one-line preview. */
+export function previewText(text: string): string {
   const line = escapeUnsafe(text.slice(0, PREVIEW_CHARS + 1))
   return line.length > PREVIEW_CHARS ? `${line.slice(0, PREVIEW_CHARS)}…` : line
 }

@@ -1,7 +1,4 @@
-/**
- * The cluster as a graph: what the picture tells of each node, the links, and the sides of a partition. It is made of the
- * reports of all nodes, so it claims nothing that no node has reported.
- */
+/** The model of the diagram: nodes, links and the sides of a partition, derived only from what the nodes report. */
 
 import { LAG_ENTRIES_MAX, type MemberReport } from '../../core/protocol/report.ts'
 import { type NodeInspection, type NodeView, sidesOf } from '../../diagnosis/node-inspection.ts'
@@ -28,9 +25,9 @@ export interface GraphNode {
   readonly leases: readonly string[]
   /** Unix ms by the clock of the node; `undefined` while unknown. */
   readonly lastWriteMs: number | undefined
-  /** All that is unusual about the node, the most important first. */
+  /** Labels below the node, such as its lag or leases, most important first. */
   readonly notes: readonly string[]
-  /** Further facts, for a reader who points at the node. */
+  /** Further details, shown on hover or focus. */
   readonly facts: readonly string[]
 }
 
@@ -41,9 +38,9 @@ export interface ClusterGraph {
   readonly links: readonly (readonly [string, string])[]
 }
 
-/** Members confirm about once a second that they lack nothing. A shorter lag is no news. */
+/** Members confirm their progress about once a second, so a shorter lag is normal. */
 const LAG_SHOWN_MS = 3_000
-/** Two sides heard from a node at the same time if the difference is shorter. */
+/** Two sides count as having heard from a node simultaneously if they differ by less than this. */
 const SAME_TIME_MS = 2_000
 
 const collator = new Intl.Collator('en', { numeric: true })
@@ -84,7 +81,7 @@ function nodeOf(
 ): GraphNode {
   const condition = conditionOf(status?.state, seen)
   const lagging = seen.filter(({ lagMs = 0 }) => lagMs >= LAG_SHOWN_MS)
-  const lacks = Math.max(0, ...lagging.map(({ lagEntries = 0 }) => lagEntries))
+  const missing = Math.max(0, ...lagging.map(({ lagEntries = 0 }) => lagEntries))
   const stalenessMs = status?.stalenessMs ?? 0
   const zone = escapeUnsafe(status?.zone ?? seen.find((member) => member.zone !== '')?.zone ?? '')
   return {
@@ -97,14 +94,14 @@ function nodeOf(
     notes: [
       ...(condition === 'up' ? [] : [conditionWord(condition)]),
       ...(status?.state === 'read-only' ? ['read-only'] : []),
-      ...(lacks === 0 ? [] : [`lacks ${lacks.toLocaleString('en-US')}${lacks < LAG_ENTRIES_MAX ? '' : ' or more'}`]),
+      ...(missing === 0 ? [] : [`${missing.toLocaleString('en-US')}${missing < LAG_ENTRIES_MAX ? '' : '+'} behind`]),
       ...(leases.length > 1 ? [`${leases.length} leases`] : leases.map((lease) => `lease ${lease}`)),
-      ...(stalenessMs < LAG_SHOWN_MS ? [] : [`≤ ${duration(stalenessMs)} old`]),
+      ...(stalenessMs < LAG_SHOWN_MS ? [] : [`≤ ${duration(stalenessMs)} stale`]),
     ],
     facts: [
       ...(status === undefined ? [] : [count(status.keys, 'key')]),
       ...(zone === '' ? [] : [`zone ${zone}`]),
-      ...(roundTripMs === undefined ? [] : [`answers in ${roundTripMs.toFixed(1)} ms`]),
+      ...(roundTripMs === undefined ? [] : [`round trip ${roundTripMs.toFixed(1)} ms`]),
       ...(leases.length > 1 ? [`leases ${listWords(leases)}`] : []),
     ],
   }
@@ -118,11 +115,11 @@ function conditionOf(state: string | undefined, seen: readonly MemberReport[]): 
 }
 
 function conditionWord(condition: Exclude<Condition, 'up'>): string {
-  if (condition === 'silent') return 'no answer'
+  if (condition === 'silent') return 'no response'
   return condition === 'starting' ? condition : statusWord(condition)
 }
 
-/** A node without a view of its own stands beside the nodes that had its latest sign of life. Any side, if none had one. */
+/** Places an unresponsive node on the side that heard from it last, or on the first side if none has. */
 function sideThatHeardLast(
   name: string,
   sides: readonly string[][],

@@ -1,27 +1,27 @@
 /** Finds the nodes that a line across the picture cuts off. */
 
-import type { Line, Spot } from './layout.ts'
+import type { Line, Position } from './layout.ts'
 
 /**
- * The line divides each side of which it crosses a connection, and goes on straight beyond its ends there. Returns the
- * smaller part of each divided side, or no name if the line crosses no connection.
+ * If the line crosses a link of a side, its infinite extension splits that side in two. Returns the nodes in the
+ * smaller part of each split side.
  */
 export function cutOff(
   line: Line,
   sides: readonly (readonly string[])[],
-  spots: ReadonlyMap<string, Spot>,
+  positions: ReadonlyMap<string, Position>,
 ): readonly string[] {
   return sides.flatMap((side) => {
     const placed = side.flatMap((name) => {
-      const spot = spots.get(name)
-      return spot === undefined ? [] : [{ name, spot }]
+      const position = positions.get(name)
+      return position === undefined ? [] : [{ name, position }]
     })
     const isCrossed = placed.some((one) =>
-      placed.some((other) => areCrossing(line, { from: one.spot, to: other.spot })),
+      placed.some((other) => areCrossing(line, { from: one.position, to: other.position })),
     )
     if (!isCrossed) return []
-    const left = placed.filter(({ spot }) => isLeftOf(line, spot))
-    const right = placed.filter(({ spot }) => !isLeftOf(line, spot))
+    const left = placed.filter(({ position }) => isLeftOf(line, position))
+    const right = placed.filter(({ position }) => !isLeftOf(line, position))
     return (left.length < right.length ? left : right).map(({ name }) => name)
   })
 }
@@ -30,6 +30,6 @@ function areCrossing(one: Line, other: Line): boolean {
   return isLeftOf(one, other.from) !== isLeftOf(one, other.to) && isLeftOf(other, one.from) !== isLeftOf(other, one.to)
 }
 
-function isLeftOf({ from, to }: Line, { x, y }: Spot): boolean {
+function isLeftOf({ from, to }: Line, { x, y }: Position): boolean {
   return (to.x - from.x) * (y - from.y) < (to.y - from.y) * (x - from.x)
 }

@@ -1,14 +1,14 @@
-/** Draws the graph of a cluster. A click chooses a node. In a local cluster, a line across the graph cuts the network. */
+/** Draws the cluster diagram. A click selects a node. In the demo, dragging a line partitions the network. */
 
 import type { JSX, TargetedKeyboardEvent } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { ClusterGraph } from './cluster-graph.ts'
 import { cutOff } from './cut-line.ts'
-import { Flights } from './flights.tsx'
-import { type Frame, type Line, layOut, type Spot } from './layout.ts'
+import { type Frame, type Line, layOut, type Position } from './layout.ts'
 import { NodeMark } from './node-mark.tsx'
+import { useAnimatedPositions } from './use-animated-positions.ts'
 import { useCutLine } from './use-cut-line.ts'
-import { useGlide } from './use-glide.ts'
+import { WriteDots } from './write-dots.tsx'
 
 const STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }
 
@@ -16,26 +16,35 @@ interface DrawingProps {
   readonly graph: ClusterGraph
   /** px */
   readonly width: number
-  /** The time of the latest write of each author, as far as the page knows more than the graph, Unix ms. */
+  /** The time of each node's latest write, Unix ms. It comes from a watch, so it may be newer than the graph. */
   readonly writes: ReadonlyMap<string, number>
-  readonly chosen: readonly string[]
-  /** Chooses a node, or ends its choice. */
-  readonly choose: (name: string) => void
-  /** The node whose links stand out. */
-  readonly shown: string | undefined
-  /** Tells which node the reader points at, with the pointer or the keyboard. */
-  readonly point: (name: string | undefined) => void
-  /** Receives the nodes that a line cuts off, or none. Missing: the page cannot break this cluster. */
+  readonly selected: readonly string[]
+  /** Selects or deselects a node. */
+  readonly toggle: (name: string) => void
+  /** The node whose links are highlighted. */
+  readonly highlighted: string | undefined
+  /** Reports the node that is hovered or focused. */
+  readonly setHovered: (name: string | undefined) => void
+  /** Called with the nodes that a dragged line isolates; `undefined` without fault injection. */
   readonly cut: ((names: readonly string[]) => void) | undefined
 }
 
-export function Drawing({ graph, width, writes, chosen, choose, shown, point, cut }: DrawingProps): JSX.Element {
+export function Drawing({
+  graph,
+  width,
+  writes,
+  selected,
+  toggle,
+  highlighted,
+  setHovered,
+  cut,
+}: DrawingProps): JSX.Element {
   const layout = useMemo(() => layOut(graph.sides, width), [graph, width])
-  const spots = useGlide(layout.spots)
-  const spotOf = (name: string): Spot => spots.get(name) as Spot
+  const positions = useAnimatedPositions(layout.positions)
+  const positionOf = (name: string): Position => positions.get(name) as Position
   const sides = graph.sides.map((side) => side.map(({ name }) => name))
-  const { line, listeners } = useCutLine((drawn) => cut?.(cutOff(drawn, sides, spots)))
-  const apart = line === undefined ? [] : cutOff(line, sides, spots)
+  const { line, listeners } = useCutLine((drawn) => cut?.(cutOff(drawn, sides, positions)))
+  const isolated = line === undefined ? [] : cutOff(line, sides, positions)
   const nodes = graph.sides.flat()
   const [focused, setFocused] = useState<string>()
   const tabStop = nodes.some(({ name }) => name === focused) ? focused : nodes[0]?.name
@@ -50,54 +59,54 @@ export function Drawing({ graph, width, writes, chosen, choose, shown, point, cu
       >
         {layout.frames.map(zoneMark)}
         {graph.links
-          .map(([one, other]) => ({ one, other, isNear: one === shown || other === shown }))
-          .filter(({ isNear }) => layout.isRing || isNear)
-          .map(({ one, other, isNear }) => (
+          .map(([one, other]) => ({ one, other, isHighlighted: one === highlighted || other === highlighted }))
+          .filter(({ isHighlighted }) => layout.isRing || isHighlighted)
+          .map(({ one, other, isHighlighted }) => (
             <Stroke
               key={`${one} ${other}`}
-              kind={isNear ? 'link near' : 'link'}
-              from={spotOf(one)}
-              to={spotOf(other)}
+              kind={isHighlighted ? 'link near' : 'link'}
+              from={positionOf(one)}
+              to={positionOf(other)}
             />
           ))}
         {layout.cuts.map((mark) => (
           <CutMark key={JSON.stringify(mark)} {...mark} />
         ))}
-        <Flights sides={graph.sides} spots={layout.spots} writes={writes} radius={layout.cell.radius / 4} />
+        <WriteDots sides={graph.sides} positions={layout.positions} writes={writes} radius={layout.cell.radius / 4} />
         {nodes.map((node) => (
           <NodeMark
             key={node.name}
             node={node}
-            spot={spotOf(node.name)}
+            position={positionOf(node.name)}
             cell={layout.cell}
-            isChosen={chosen.includes(node.name)}
-            isApart={apart.includes(node.name)}
-            isFirst={node.name === tabStop}
+            isSelected={selected.includes(node.name)}
+            wouldBeIsolated={isolated.includes(node.name)}
+            isTabStop={node.name === tabStop}
             listeners={{
-              onClick: () => choose(node.name),
-              onKeyDown: (event) => press(event, () => choose(node.name)),
+              onClick: () => toggle(node.name),
+              onKeyDown: (event) => press(event, () => toggle(node.name)),
               onFocus: () => {
                 setFocused(node.name)
-                point(node.name)
+                setHovered(node.name)
               },
-              onBlur: () => point(undefined),
-              onPointerEnter: () => point(node.name),
-              // A finger leaves each node that it taps.
-              onPointerLeave: ({ pointerType }) => pointerType !== 'touch' && point(undefined),
+              onBlur: () => setHovered(undefined),
+              onPointerEnter: () => setHovered(node.name),
+              // Every tap ends with this event, which must not clear the highlight.
+              onPointerLeave: ({ pointerType }) => pointerType !== 'touch' && setHovered(undefined),
             }}
           />
         ))}
-        {line !== undefined && <Stroke kind="knife" {...line} />}
+        {line !== undefined && <Stroke kind="drag-line" {...line} />}
       </svg>
     </div>
   )
 }
 
-/** Space and Enter choose a node, and the arrows move to its neighbours. */
-function press(event: TargetedKeyboardEvent<SVGGElement>, choose: () => void): void {
+/** Space and Enter select a node, and the arrow keys move the focus. */
+function press(event: TargetedKeyboardEvent<SVGGElement>, toggle: () => void): void {
   const { key, currentTarget } = event
   const step = STEPS[key]
-  if (key === ' ' || key === 'Enter') choose()
+  if (key === ' ' || key === 'Enter') toggle()
   else if (step === undefined) return
   else {
     const options = [...(currentTarget.parentNode?.querySelectorAll<SVGGElement>('[role=option]') ?? [])]
@@ -127,7 +136,7 @@ function CutMark({ from, to }: Line): JSX.Element {
     <g class="cut">
       <Stroke from={from} to={to} />
       <text x={(from.x + to.x) / 2} y={(from.y + to.y) / 2 + 5}>
-        cut
+        partition
       </text>
     </g>
   )

@@ -1,24 +1,24 @@
 /**
- * Places the nodes of the picture, in pixels. Each node has a cell for its disc and the words below it. No two cells
- * overlap, and none is outside of the picture, so no two labels do either.
+ * Lays out the diagram, in pixels. Each node has a cell for its disc and labels. Cells never overlap or leave the
+ * diagram, so labels do not either.
  */
 
 import { byName, type GraphNode } from './cluster-graph.ts'
 
-export interface Spot {
+export interface Position {
   readonly x: number
   readonly y: number
 }
 
 export interface Line {
-  readonly from: Spot
-  readonly to: Spot
+  readonly from: Position
+  readonly to: Position
 }
 
-/** The zone around some nodes. */
+/** The outline around the nodes of one zone. */
 export interface Frame {
   readonly title: string
-  readonly corner: Spot
+  readonly corner: Position
   readonly width: number
   readonly height: number
 }
@@ -26,18 +26,18 @@ export interface Frame {
 export interface Cell {
   readonly width: number
   readonly height: number
-  /** Of the disc, which touches the upper edge of the cell. */
+  /** The radius of the disc, which touches the upper edge of the cell. */
   readonly radius: number
-  /** Lines of words below the name. */
+  /** The number of labels that fit below the name. */
   readonly notesMax: number
 }
 
-/** A part of the picture, with places relative to its upper left corner. */
+/** A part of the diagram, with coordinates relative to its upper left corner. */
 interface Block {
   readonly width: number
   readonly height: number
   /** The centres of the discs. */
-  readonly spots: ReadonlyMap<string, Spot>
+  readonly positions: ReadonlyMap<string, Position>
   readonly frames: readonly Frame[]
   /** Lines between the sides of a partition. */
   readonly cuts: readonly Line[]
@@ -51,14 +51,14 @@ export interface Layout extends Block {
 
 type Placed = Pick<GraphNode, 'name' | 'zone'>
 
-/** More nodes stand in rows. */
+/** Larger clusters are laid out in rows. */
 const RING_NODES_MAX = 7
 const RING_CELL = { width: 136, height: 100, radius: 24, notesMax: 2 }
 /** With wider cells, the ring of seven nodes would be taller than the screen of a phone. */
 const RING_CELL_SHARE = 0.28
-/** Four stand side by side on a phone. */
+/** Four cells fit across a phone. */
 const ROW_CELL = { width: 82, height: 66, radius: 13, notesMax: 1 }
-/** Three zones stand side by side on a page of usual width. */
+/** Three zones fit across a desktop page. */
 const ZONE_WIDTH_MIN = 290
 const HEIGHT_MIN = 280
 const CUT_GAP = 48
@@ -78,12 +78,12 @@ export function layOut(sides: readonly (readonly Placed[])[], width: number): La
   return { ...moved(whole, (width - whole.width) / 2, (height - whole.height) / 2), width, height, cell, isRing }
 }
 
-/** Orders the sides as their nodes stand on the ring without a partition, so that a cut moves them little. */
+/** Sorts the sides by where their nodes are on the undivided ring, so that a partition moves them little. */
 function fromLeft(sides: readonly (readonly Placed[])[], cell: Cell, width: number): readonly (readonly Placed[])[] {
   const all = sides.flat().sort(byName)
-  const { spots } = ring(all, cell, width)
+  const { positions } = ring(all, cell, width)
   const leftOf = (side: readonly Placed[]): number =>
-    side.reduce((sum, { name }) => sum + (spots.get(name)?.x ?? 0), 0) / side.length
+    side.reduce((sum, { name }) => sum + (positions.get(name)?.x ?? 0), 0) / side.length
   return sides
     .map((side) => (side.length === 2 ? side.toSorted((one, other) => leftOf([one]) - leftOf([other])) : side))
     .sort((one, other) => leftOf(one) - leftOf(other))
@@ -92,9 +92,9 @@ function fromLeft(sides: readonly (readonly Placed[])[], cell: Cell, width: numb
 function ring(nodes: readonly Placed[], cell: Cell, widthMax: number): Block {
   const { length } = nodes
   const radius = length === 1 ? 0 : Math.min((widthMax - cell.width) / 2, 50 + 34 * length)
-  // Two nodes stand side by side. Of more nodes, the first is at the top.
+  // Two nodes are placed side by side. With more, the first is at the top.
   const begin = length === 2 ? Math.PI : -Math.PI / 2
-  const placed = (height: number): readonly Spot[] =>
+  const placed = (height: number): readonly Position[] =>
     nodes.map((_, at) => {
       const angle = begin + (2 * Math.PI * at) / length
       return { x: radius * Math.cos(angle), y: height * Math.sin(angle) }
@@ -104,30 +104,30 @@ function ring(nodes: readonly Placed[], cell: Cell, widthMax: number): Block {
   return blockOf(nodes, placed(height), cell)
 }
 
-function overlap(spots: readonly Spot[], { width, height }: Cell): boolean {
-  return spots.some((one, at) =>
-    spots.slice(at + 1).some((other) => Math.abs(one.x - other.x) < width && Math.abs(one.y - other.y) < height),
+function overlap(positions: readonly Position[], { width, height }: Cell): boolean {
+  return positions.some((one, at) =>
+    positions.slice(at + 1).some((other) => Math.abs(one.x - other.x) < width && Math.abs(one.y - other.y) < height),
   )
 }
 
 function rows(nodes: readonly Placed[], cell: Cell, widthMax: number): Block {
   const wanted = Math.ceil(Math.sqrt(nodes.length * 2.5))
   const columns = Math.max(1, Math.min(wanted, Math.floor(widthMax / cell.width)))
-  const spots = nodes.map((_, at) => ({
+  const positions = nodes.map((_, at) => ({
     x: (at % columns) * cell.width,
     y: Math.floor(at / columns) * cell.height,
   }))
-  return blockOf(nodes, spots, cell)
+  return blockOf(nodes, positions, cell)
 }
 
-/** Moves the cells of these spots into the upper left corner. */
-function blockOf(nodes: readonly Placed[], spots: readonly Spot[], { width, height, radius }: Cell): Block {
-  const [left, top] = [Math.min(...spots.map(({ x }) => x)), Math.min(...spots.map(({ y }) => y))]
-  const placed = spots.map(({ x, y }) => ({ x: x - left + width / 2, y: y - top + radius }))
+/** Moves the cells of these positions into the upper left corner. */
+function blockOf(nodes: readonly Placed[], positions: readonly Position[], { width, height, radius }: Cell): Block {
+  const [left, top] = [Math.min(...positions.map(({ x }) => x)), Math.min(...positions.map(({ y }) => y))]
+  const placed = positions.map(({ x, y }) => ({ x: x - left + width / 2, y: y - top + radius }))
   return {
     width: Math.max(...placed.map(({ x }) => x)) + width / 2,
     height: Math.max(...placed.map(({ y }) => y)) + height - radius,
-    spots: new Map(nodes.map(({ name }, at) => [name, placed[at] as Spot])),
+    positions: new Map(nodes.map(({ name }, at) => [name, placed[at] as Position])),
     frames: [],
     cuts: [],
   }
@@ -135,10 +135,10 @@ function blockOf(nodes: readonly Placed[], spots: readonly Spot[], { width, heig
 
 function zonesOf(nodes: readonly Placed[], cell: Cell, widthMax: number): Block {
   const zones = [...new Set(nodes.map(({ zone }) => zone))].sort()
-  const abreast = Math.max(1, Math.min(zones.length, Math.floor(widthMax / ZONE_WIDTH_MIN)))
+  const columns = Math.max(1, Math.min(zones.length, Math.floor(widthMax / ZONE_WIDTH_MIN)))
   const blocks = zones.map((zone) => {
     const own = nodes.filter((node) => node.zone === zone)
-    const inside = rows(own, cell, (widthMax + FRAME_GAP) / abreast - FRAME_GAP - 2 * FRAME_PADDING)
+    const inside = rows(own, cell, (widthMax + FRAME_GAP) / columns - FRAME_GAP - 2 * FRAME_PADDING)
     const width = inside.width + 2 * FRAME_PADDING
     const height = inside.height + FRAME_TITLE + FRAME_PADDING
     const frame = { title: zone === '' ? 'no zone' : zone, corner: { x: 0, y: 0 }, width, height }
@@ -147,7 +147,7 @@ function zonesOf(nodes: readonly Placed[], cell: Cell, widthMax: number): Block 
   return pack(blocks, widthMax, FRAME_GAP, false)
 }
 
-/** Sets blocks side by side as far as there is room, and goes on below. `isCut`: with a line between two blocks. */
+/** Arranges blocks in rows that wrap at `widthMax`. With `isCut`, partition lines separate them. */
 function pack(blocks: readonly Block[], widthMax: number, gap: number, isCut: boolean): Block {
   const lines: Block[][] = []
   for (const block of blocks) {
@@ -174,7 +174,7 @@ function pack(blocks: readonly Block[], widthMax: number, gap: number, isCut: bo
   return {
     width,
     height: Math.max(0, top - gap),
-    spots: new Map(placed.flatMap(({ spots }) => [...spots])),
+    positions: new Map(placed.flatMap(({ positions }) => [...positions])),
     frames: placed.flatMap(({ frames }) => frames),
     cuts: isCut ? cuts : [],
   }
@@ -185,10 +185,10 @@ function widthOf(line: readonly Block[], gap: number): number {
 }
 
 function moved(block: Block, right: number, down: number): Block {
-  const shift = ({ x, y }: Spot): Spot => ({ x: x + right, y: y + down })
+  const shift = ({ x, y }: Position): Position => ({ x: x + right, y: y + down })
   return {
     ...block,
-    spots: new Map([...block.spots].map(([name, spot]) => [name, shift(spot)])),
+    positions: new Map([...block.positions].map(([name, position]) => [name, shift(position)])),
     frames: block.frames.map((frame) => ({ ...frame, corner: shift(frame.corner) })),
     cuts: block.cuts.map(({ from, to }) => ({ from: shift(from), to: shift(to) })),
   }

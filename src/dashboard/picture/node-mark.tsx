@@ -1,9 +1,9 @@
-/** One node of the picture: its disc, and the words below it. */
+/** One node of the diagram: its disc and labels. */
 
 import type { JSX, SVGAttributes } from 'preact'
 import type { GraphNode } from './cluster-graph.ts'
-import { fitting } from './fitting-text.ts'
-import type { Cell, Spot } from './layout.ts'
+import type { Cell, Position } from './layout.ts'
+import { truncate } from './truncate.ts'
 
 /** Signs within the discs of nodes that are not up. */
 const SIGNS = { up: '', starting: '…', silent: '?', suspect: '?', dead: '✕', left: '○' } as const
@@ -11,34 +11,42 @@ const SIGNS = { up: '', starting: '…', silent: '?', suspect: '?', dead: '✕',
 const LABEL_GAP = 6
 const NAME_BELOW = 17
 const NOTE_BELOW = 15
-/** Weight and size, as in the style of each kind of label. */
+/** Must match the fonts in picture.css. */
 const FONTS = { name: '600 13px', note: '12px' } as const
 
 interface NodeMarkProps {
   readonly node: GraphNode
-  readonly spot: Spot
+  readonly position: Position
   readonly cell: Cell
-  readonly isChosen: boolean
-  /** The line that somebody draws would cut it off. */
-  readonly isApart: boolean
+  readonly isSelected: boolean
+  /** The line being dragged would isolate this node. */
+  readonly wouldBeIsolated: boolean
   /** The keyboard reaches one node with Tab, and the others from there with the arrow keys. */
-  readonly isFirst: boolean
+  readonly isTabStop: boolean
   readonly listeners: SVGAttributes<SVGGElement>
 }
 
-export function NodeMark({ node, spot, cell, isChosen, isApart, isFirst, listeners }: NodeMarkProps): JSX.Element {
+export function NodeMark({
+  node,
+  position,
+  cell,
+  isSelected,
+  wouldBeIsolated,
+  isTabStop,
+  listeners,
+}: NodeMarkProps): JSX.Element {
   const { name, condition, keys, leases, notes } = node
   const { radius, width, height, notesMax } = cell
   const isLarge = notesMax > 1
-  const marks = [condition === 'up' ? '' : 'faded', isChosen ? 'chosen' : '', isApart ? 'apart' : '']
+  const marks = [condition === 'up' ? '' : 'faded', isSelected ? 'selected' : '', wouldBeIsolated ? 'isolated' : '']
   return (
     <g
       role="option"
-      aria-selected={isChosen}
-      aria-label={wordsOf(node)}
-      tabindex={isFirst ? 0 : -1}
+      aria-selected={isSelected}
+      aria-label={summaryOf(node)}
+      tabindex={isTabStop ? 0 : -1}
       class={`node ${marks.join(' ')}`}
-      transform={`translate(${spot.x} ${spot.y})`}
+      transform={`translate(${position.x} ${position.y})`}
       {...listeners}
     >
       <rect class="cell" x={-width / 2} y={-radius} width={width} height={height} />
@@ -63,7 +71,7 @@ export function NodeMark({ node, spot, cell, isChosen, isApart, isFirst, listene
           ⚑
         </text>
       )}
-      {isChosen && (
+      {isSelected && (
         <text class="flag" x={-radius - 6} y={6 - radius}>
           ✓
         </text>
@@ -75,11 +83,11 @@ export function NodeMark({ node, spot, cell, isChosen, isApart, isFirst, listene
   )
 }
 
-/** Words on a plate that hides the links behind them. The first row is the name, and the others are notes. */
+/** A label whose background hides the links behind it. Row 0 is the name, and later rows are notes. */
 function Label({ text, row, cell }: { readonly text: string; readonly row: number; readonly cell: Cell }): JSX.Element {
   const kind = row === 0 ? 'name' : 'note'
   const y = cell.radius + NAME_BELOW + NOTE_BELOW * row
-  const shown = fitting(text, cell.width - LABEL_GAP, (part) => widthOf(part, FONTS[kind]))
+  const shown = truncate(text, cell.width - LABEL_GAP, (part) => widthOf(part, FONTS[kind]))
   const width = widthOf(shown, FONTS[kind]) + LABEL_GAP
   return (
     <>
@@ -91,8 +99,8 @@ function Label({ text, row, cell }: { readonly text: string; readonly row: numbe
   )
 }
 
-/** All that the picture knows of a node, in one line. */
-export function wordsOf({ name, notes, facts }: GraphNode): string {
+/** A one-line summary of a node. */
+export function summaryOf({ name, notes, facts }: GraphNode): string {
   return `${name}: ${[...notes, ...facts].join(', ')}`
 }
 

@@ -2,20 +2,20 @@
 
 import type { SVGAttributes, TargetedPointerEvent } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import type { Line, Spot } from './layout.ts'
+import type { Line, Position } from './layout.ts'
 
 /** A shorter movement is a click, px. */
 const LENGTH_MIN = 12
 
 interface CutLine {
-  /** `undefined` while nobody draws. */
+  /** `undefined` unless a drag is in progress. */
   readonly line: Line | undefined
   readonly listeners: SVGAttributes<SVGSVGElement>
 }
 
 /** Calls `done` when a line is complete. */
 export function useCutLine(done: (line: Line) => void): CutLine {
-  const begin = useRef<Spot | undefined>(undefined)
+  const begin = useRef<Position | undefined>(undefined)
   const [line, setLine] = useState<Line>()
   const stop = (): void => {
     begin.current = undefined
@@ -25,14 +25,14 @@ export function useCutLine(done: (line: Line) => void): CutLine {
     line,
     listeners: {
       onPointerDown: (event) => {
-        if (event.isPrimary && event.button === 0) begin.current = spotOf(event)
+        if (event.isPrimary && event.button === 0) begin.current = positionOf(event)
       },
       onPointerMove: (event) => {
         const from = begin.current
         if (from === undefined) return
         // The button was released outside of the picture.
         if (event.buttons === 0) return stop()
-        const to = spotOf(event)
+        const to = positionOf(event)
         if (line === undefined && Math.hypot(to.x - from.x, to.y - from.y) < LENGTH_MIN) return
         event.currentTarget.setPointerCapture(event.pointerId)
         setLine({ from, to })
@@ -46,7 +46,7 @@ export function useCutLine(done: (line: Line) => void): CutLine {
   }
 }
 
-function spotOf({ clientX, clientY, currentTarget }: TargetedPointerEvent<SVGSVGElement>): Spot {
+function positionOf({ clientX, clientY, currentTarget }: TargetedPointerEvent<SVGSVGElement>): Position {
   const { left, top } = currentTarget.getBoundingClientRect()
   return { x: clientX - left, y: clientY - top }
 }

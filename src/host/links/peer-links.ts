@@ -359,7 +359,7 @@ export class PeerLinks {
   refuse(names: ReadonlySet<string>): void {
     this.#refused = names
     for (const connection of this.#connections)
-      if (names.has(connection.peer ?? '')) this.#close(connection, 'refused by a fault')
+      if (names.has(connection.peer ?? '')) this.#close(connection, 'blocked by fault injection')
   }
 
   close(): void {
@@ -476,7 +476,7 @@ export class PeerLinks {
       this.#close(connection, isSelf ? 'this is the same node' : 'this name is in use')
     } else if (this.#refused.has(name)) {
       this.counters.linksRefused++
-      this.#close(connection, 'refused by a fault')
+      this.#close(connection, 'blocked by fault injection')
     } else if (connection.purpose.isWanted?.(name, hello.heartbeat.origin) === false) {
       connection.isSettled = true
       this.#events.reached(dialled ?? '', name)

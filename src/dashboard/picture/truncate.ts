@@ -2,8 +2,8 @@
 
 export type Measure = (text: string) => number
 
-/** Keeps more of the end, since names of nodes often begin alike. `measure` returns the width of a text, px. */
-export function fitting(text: string, widthMax: number, measure: Measure): string {
+/** Cuts the middle and favours the end, since node names often share a prefix. `measure` returns a text's width, px. */
+export function truncate(text: string, widthMax: number, measure: Measure): string {
   if (measure(text) <= widthMax) return text
   const letters = [...text]
   for (let kept = letters.length - 1; kept > 0; kept--) {
