@@ -16,7 +16,7 @@ import { clientNames, drawPlan, nodeNames, SWARM_DEFAULTS } from '../plan/swarm.
 import { drawAnyTarget, drawValueOperations } from '../plan/value-workload.ts'
 import { World } from '../time/world.ts'
 import { forDevices } from './devices.ts'
-import { drawCompetition, drawMoves, selfNaming } from './moving-voters.ts'
+import { autoVotersCommand, drawCompetition, drawMoves } from './moving-voters.ts'
 import { PRESENT_LIMITS } from './present-limits.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
@@ -87,7 +87,7 @@ function votingSteps(world: World, cast: Cast, features: readonly Feature[]): re
   if (!hasVoters(features)) return []
   const steps: Step[] = []
   if (features.includes('movingVoters'))
-    steps.push(selfNaming(FORMED_MS), ...drawMoves(world.rng('moving voters'), cast, BEGIN_MS, LENGTH_MS))
+    steps.push(autoVotersCommand(FORMED_MS), ...drawMoves(world.rng('moving voters'), cast, BEGIN_MS, LENGTH_MS))
   else steps.push({ kind: 'voters', atMs: FORMED_MS, ...voters.draw(world.rng('voters'), cast) })
   if (features.includes('leases')) steps.push(drawCompetition(world.rng('leases'), FORMED_MS, LENGTH_MS))
   if (features.includes('agreedCalls')) steps.push(...drawAgreedCalls(world.rng('agreed calls'), cast, AGREED_CALLS))

@@ -59,7 +59,7 @@ function withMovingVoters(seed: number, workload: (rng: Rng, cast: Cast) => read
   const changes =
     turn === 'lostDisk' ? withLostDisk(rng, cast, usual) : [...usual, ...drawMoves(rng, cast, NAMED_MS, LENGTH_MS)]
   const trustDisk = turn === 'trustedDisks' && plan.fsync !== 'never'
-  const steps = [selfNaming(FORMED_MS), ...changes, ...workload(rng, cast)].sort(byTime)
+  const steps = [autoVotersCommand(FORMED_MS), ...changes, ...workload(rng, cast)].sort(byTime)
   return { ...plan, trustDisk, core: { nodes: [], links: [] }, steps }
 }
 
@@ -72,7 +72,7 @@ function namedAgain(seed: number): Plan {
   const former = nodeNames(4)
   const restart = { order: [anyOf(rng, former.slice(0, 3))], everyMs: 0, downMs: 500, isOrderly: true }
   const steps: readonly Step[] = [
-    selfNaming(FORMED_MS),
+    autoVotersCommand(FORMED_MS),
     { kind: 'partition', atMs: NAMED_MS + 1_000, forMs: 8_000, parts: [former, ['n5']] },
     { kind: 'voterCommand', atMs: NAMED_MS + 2_000, forMs: 0, node: 'n5', voters: ['n5'], isAgain: true },
     {
@@ -96,7 +96,7 @@ function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly St
 }
 
 /** An operator runs `voters auto`. */
-export function selfNaming(atMs: number): Step {
+export function autoVotersCommand(atMs: number): Step {
   return { kind: 'voterCommand', atMs, forMs: 0, node: 'n1', voters: [] }
 }
 
