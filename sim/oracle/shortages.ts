@@ -4,7 +4,7 @@
  */
 
 import { isCacheKey } from '../../src/core/model/cache-keys.ts'
-import { collectableFrom, type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
+import { collectableFrom, type Entry, entrySize, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import type { Body } from '../../src/core/protocol/message.ts'
@@ -15,6 +15,19 @@ import { versionKey } from './wiped-writes.ts'
 
 /** Keys outside the cache are affected only above this multiple of the limit. */
 const OTHER_KEYS_FACTOR = 1.125
+/** The most memory that an entry takes beside its key and value, bytes. */
+const ENTRY_BYTES_MAX = 150
+
+/** The latest step with too little memory for the keys of the cache, and for other keys. */
+class LatestShortage {
+  cache = -1
+  other = -1
+
+  note(shareOfLimit: number, step: number): void {
+    if (shareOfLimit > 1) this.cache = step
+    if (shareOfLimit > OTHER_KEYS_FACTOR) this.other = step
+  }
+}
 
 /** The figures of one process. Times are numbers of its steps. */
 class Process {
@@ -22,8 +35,10 @@ class Process {
   readonly served = new Map<number, { readonly beganAt: number; readonly seen: VersionVector }>()
   readonly #replica: Replica
   #step = 0
-  /** The latest step that began or ended with too little memory for the keys of the cache, and for other keys. */
-  readonly #shortAt = { cache: -1, other: -1 }
+  readonly #betweenSteps = new LatestShortage()
+  readonly #withinStep = new LatestShortage()
+  /** The memory in use after the previous step. */
+  #before = { storeBytes: 0, transferBytes: 0 }
   /** The node has reached its ceiling, and has begun no reconciliation since. It then applies all that needs no memory. */
   #wasExhausted = false
 
@@ -31,13 +46,11 @@ class Process {
     this.#replica = replica
   }
 
-  stepped(input: Input): void {
-    const { store, memory, coverage } = this.#replica
+  stepped(input: Input, effects: readonly Effect[]): void {
+    const { memory, coverage } = this.#replica
     const body = input.kind === 'message' ? input.message.body : undefined
-    const share = (store.memoryBytes + memory.transfers.usedBytes) / memory.limits.smallest.bytes
     this.#step++
-    if (share > 1) this.#shortAt.cache = this.#step + 1
-    if (share > OTHER_KEYS_FACTOR) this.#shortAt.other = this.#step + 1
+    this.#measure(effects)
     if (body?.kind === 'reconcileRequest') this.#wasExhausted = false
     if (memory.isExhausted) this.#wasExhausted = true
     const begun = body && exchangeBegunBy(body)
@@ -45,9 +58,32 @@ class Process {
     this.served.set(begun, { beganAt: this.#step, seen: new VersionVector(coverage.versionVector.toEntries()) })
   }
 
+  /** A requester decides once for each message, before it changes anything. */
   isShortFor(key: string, since: number = this.#step): boolean {
-    const isCached = isCacheKey(this.#replica.options.evictPrefixes, key)
-    return this.#wasExhausted || this.#shortAt[isCached ? 'cache' : 'other'] >= since
+    return this.#wasExhausted || this.#betweenSteps[this.#kindOf(key)] >= since
+  }
+
+  /** A responder decides for each entry that it replaces, and eviction may end that shortage within the same step. */
+  wasShortFor(key: string, since: number): boolean {
+    return this.isShortFor(key, since) || this.#withinStep[this.#kindOf(key)] >= since
+  }
+
+  #kindOf(key: string): 'cache' | 'other' {
+    return isCacheKey(this.#replica.options.evictPrefixes, key) ? 'cache' : 'other'
+  }
+
+  #measure(effects: readonly Effect[]): void {
+    const { store, memory } = this.#replica
+    const limitBytes = memory.limits.smallest.bytes
+    const before = this.#before
+    const after = { storeBytes: store.memoryBytes, transferBytes: memory.transfers.usedBytes }
+    this.#before = after
+    this.#betweenSteps.note((after.storeBytes + after.transferBytes) / limitBytes, this.#step + 1)
+    const changed = effects.flatMap((effect) => (effect.kind === 'notify' ? effect.entries : []))
+    if (changed.length === 0) return
+    const addedBytes = changed.reduce((bytes, entry) => bytes + entrySize(entry) + ENTRY_BYTES_MAX, 0)
+    const peakBytes = before.storeBytes + addedBytes + Math.max(before.transferBytes, after.transferBytes)
+    this.#withinStep.note(peakBytes / limitBytes, this.#step)
   }
 }
 
@@ -68,7 +104,7 @@ export class Shortages {
     const hasHadLimit = Number.isFinite(replica.memory.limits.smallest.bytes) || this.#processes.has(replica)
     if (!hasHadLimit) return
     const process = getOrInsert(this.#processes, replica, () => new Process(replica))
-    process.stepped(input)
+    process.stepped(input, effects)
     for (const effect of effects) {
       if (effect.kind === 'append' && effect.record.kind === 'write')
         for (const { key } of effect.record.entries) this.#keyOfHash.set(replica.store.summary.kOf(key), key)
@@ -88,7 +124,7 @@ export class Shortages {
     if (body.kind !== 'piece' && body.kind !== 'successorsReply') return
     const served = process.served.get(body.exchange)
     if (served === undefined) return
-    const wasShortFor = (key: string): boolean => process.isShortFor(key, served.beganAt)
+    const wasShortFor = (key: string): boolean => process.wasShortFor(key, served.beganAt)
     for (const entry of body.entries)
       if (!served.seen.covers(entry) && wasShortFor(entry.key)) this.#wentAhead(peers, entry)
     const request = input.kind === 'message' ? input.message.body : undefined
