@@ -13,7 +13,7 @@ import type { Change } from '../../src/core/model/write-request.ts'
 import { DeviceMirror, type DevicePorts } from '../../src/offline/device-mirror.ts'
 import type { Conflict } from '../../src/offline/offline-options.ts'
 import type { TabEvents, Tabs } from '../../src/offline/tabs.ts'
-import type { Cluster } from '../program/program.ts'
+import type { Program } from '../program/program.ts'
 import { DeviceDisk } from './device-disk.ts'
 
 export const PREFIX = 'd/'
@@ -65,10 +65,10 @@ export class Device {
   nodeFault: ErrorCode | undefined
   tabs: Tab[] = []
   #keeper: Tab | undefined
-  readonly #cluster: Cluster
+  readonly #cluster: Program
   readonly #events: DeviceEvents
 
-  constructor(name: string, cluster: Cluster, events: DeviceEvents) {
+  constructor(name: string, cluster: Program, events: DeviceEvents) {
     this.name = name
     this.#cluster = cluster
     this.#events = events
@@ -120,6 +120,7 @@ export class Device {
     void mirror.ready.then(() => {
       tab.isReady = true
     })
+    cluster.tell((listener) => listener.deviceOpened?.({ name: this.name, prefixes: this.allowed, mirror }))
     this.tabs.push(tab)
     if (this.#keeper === undefined) this.#keep(tab)
     return tab

@@ -1,8 +1,10 @@
-/** Remembers which writes were made by one call, and judges whether a reader has seen only some of them. */
+/** Remembers which writes were made by one call or transaction, and judges whether a reader has seen only some of them. */
 
 import { collectableFrom, compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
+import { shownKeyOf } from '../../src/core/model/hidden-key.ts'
 import { nameOf } from '../../src/core/model/origin.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
+import { getOrInsert } from '../get-or-insert.ts'
 import type { Exemptions } from './exemptions.ts'
 import type { Shortages } from './shortages.ts'
 import { versionKey, type WipedWrites } from './wiped-writes.ts'
@@ -19,7 +21,11 @@ interface Truth {
 
 export class Batches {
   readonly #truth: Truth
-  /** Version of a write → the puts and deletes of its batch, in order. */
+  /** The keys that any batch has written. */
+  readonly keys: Set<string> = new Set()
+  /** Node → the writes of its latest call, which a transaction may continue. */
+  readonly #latest = new Map<string, Entry[]>()
+  /** Version of a write → the writes of its batch in order, with those of merged values, but without touches. */
   readonly #byVersion = new Map<string, readonly Entry[]>()
 
   constructor(truth: Truth) {
@@ -28,13 +34,25 @@ export class Batches {
 
   /** A node announces the entries of a call together, in the step that stamps them. */
   stepped(node: string, input: Input, effects: readonly Effect[]): void {
-    if (input.kind !== 'write' || input.changes.length < 2) return
-    const keys = input.changes.flatMap(({ kind, key }) => (kind === 'put' || kind === 'delete' ? key : []))
-    for (const effect of effects) {
-      if (effect.kind !== 'notify' || effect.entries.length !== keys.length) continue
-      if (!effect.entries.every(({ key, origin }, at) => key === keys[at] && nameOf(origin) === node)) continue
-      for (const entry of effect.entries) this.#byVersion.set(versionKey(entry), effect.entries)
+    if (input.kind !== 'write') return
+    const keys = new Set(input.changes.map(({ key }) => key))
+    const isOfCall = (entry: Entry): boolean => keys.has(shownKeyOf(entry.key)) && this.#isNewWrite(node, entry)
+    const announced = effects.map((effect) => (effect.kind === 'notify' ? effect.entries.filter(isOfCall) : []))
+    const batch = input.options?.isLaterPart === true ? (this.#latest.get(node) ?? []) : []
+    // The step may first announce the additions of earlier calls.
+    batch.push(...(announced.findLast((entries) => entries.length > 0) ?? []))
+    this.#latest.set(node, batch)
+    if (batch.length < 2) return
+    for (const entry of batch) {
+      this.#byVersion.set(versionKey(entry), batch)
+      this.keys.add(entry.key)
     }
+  }
+
+  #isNewWrite(node: string, entry: Entry): boolean {
+    const isEndOfValue = entry.kind === 'tombstone' && entry.expiresAt !== undefined
+    const isUnlogged = nameOf(entry.origin) === node && this.#truth.writeAt(entry) === undefined
+    return isUnlogged && !isEndOfValue
   }
 
   /** The batch to which this write belongs; empty for a single write. */
@@ -47,9 +65,12 @@ export class Batches {
    * of the value or tombstone that the reader found. `isRead`: whether it would have found a value of this key.
    */
   tornIn(shown: ReadonlyMap<string, Version>, isRead: (key: string) => boolean): string | undefined {
+    const missingByBatch = new Map<readonly Entry[], readonly Entry[]>()
+    const isMissing = (write: Entry): boolean => isRead(write.key) && !this.#isReflectedBy(write, shown.get(write.key))
     for (const [key, version] of shown) {
-      for (const write of this.of(version)) {
-        if (!isRead(write.key) || this.#isReflectedBy(write, shown.get(write.key))) continue
+      const batch = this.of(version)
+      if (batch.length === 0) continue
+      for (const write of getOrInsert(missingByBatch, batch, () => batch.filter(isMissing))) {
         if (this.#isExcused(version, write)) continue
         return `${key} at ${version.time} of ${version.origin}, but not the write of ${write.key} in the same batch`
       }

@@ -1,30 +1,30 @@
 /**
- * Each node has a writer that replaces a whole set of keys with every batch. Mirrors, watches and devices follow these sets
+ * Each node has a writer that replaces a whole set of keys with every batch or transaction. Mirrors, watches and devices follow these sets
  * over slow and unsteady lines, and must only ever show sets that one batch has written (I44).
  */
 
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'
-import type { BatchOperation } from '../../src/client/store/store-options.ts'
 import type { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { RESUME_MS } from '../../src/server/watch-feed.ts'
+import { VIEWS_SHOW_BATCHES } from '../checkers/clients/batch-views.ts'
 import { Device, PREFIX } from '../devices/device.ts'
 import { DeviceDisk } from '../devices/device-disk.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import { Violation } from '../history/violation.ts'
 import type { Program } from '../program/program.ts'
 import { disturbLine } from '../program/unsteady-line.ts'
-import { MIRRORS_SHOW_BATCHES } from '../run/simulation.ts'
+import { type KeySet, mixedSet, plainSet, roundsIn } from './key-sets.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 16_000
 /** The nodes are one cluster by then. */
 const FORMED_MS = 2_000
-/** A set is larger than a slice of a simulated merge. Each batch deletes one of its keys, and puts all others. */
-const SET_KEYS = 20
 /** With the longest values, a batch needs two frames. Simulated peer links are too small for them, so they go to a lone node. */
 const VALUE_LENGTHS = { cluster: [10, 100], lone: [10, 1_000, 3_000, 15_000] } as const
+/** A feed delays the events of a map with more than 256 fields. */
+const MAP_FIELDS = { cluster: [2, 5], lone: [5, 260] } as const
 const NEW_STORE_SHARE = 0.4
 const LINE_BYTES_PER_SECOND = [100_000, 1_000_000, 10_000_000] as const
 
@@ -32,17 +32,30 @@ export const mirroredBatches: StoryFamily = {
   name: 'mirrored-batches',
   text: 'Mirrors, watches and devices follow batches through partitions, slow lines and reloads. None shows a part of a batch.',
   draw: (seed) => planWith({ seed, nodes: 3, clients: 0, lengthMs: LENGTH_MS, steps: [] }),
-  program: (cluster) => new MirroredBatches(cluster as Program).run(),
+  program: (cluster) => new MirroredBatches(cluster as Program, 'batches').run(),
 }
+
+export const mirroredTransactions: StoryFamily = {
+  name: 'mirrored-transactions',
+  text: 'Mirrors, watches and devices follow transactions that change plain keys, a counter and a map. None shows a part of one.',
+  draw: mirroredBatches.draw,
+  program: (cluster) => new MirroredBatches(cluster as Program, 'transactions').run(),
+}
+
+type Writes = 'batches' | 'transactions'
 
 class MirroredBatches {
   readonly #program: Program
   readonly #untilMs: number
   readonly #servers: keyof typeof VALUE_LENGTHS
   readonly #nodes: readonly string[]
+  readonly #writes: Writes
+  /** By the node of their writer. */
+  readonly #sets = new Map<string, KeySet>()
   #finding: string | undefined
 
-  constructor(program: Program) {
+  constructor(program: Program, writes: Writes) {
+    this.#writes = writes
     this.#program = program
     this.#untilMs = program.now() + LENGTH_MS
     this.#servers = program.seed % 3 === 0 ? 'lone' : 'cluster'
@@ -59,7 +72,7 @@ class MirroredBatches {
       this.#watch(program.rng('watch')),
       this.#useDevice(program.rng('device')),
     ])
-    if (this.#finding !== undefined) throw new Violation(MIRRORS_SHOW_BATCHES, this.#finding)
+    if (this.#finding !== undefined) throw new Violation(VIEWS_SHOW_BATCHES, this.#finding)
   }
 
   get #isRunning(): boolean {
@@ -67,14 +80,14 @@ class MirroredBatches {
   }
 
   async #write(node: string, rng: Rng): Promise<void> {
-    const client = this.#program.connect<string>(node, { codec: string, discover: false })
+    const program = this.#program
+    const set =
+      this.#writes === 'batches'
+        ? plainSet(program, node)
+        : mixedSet(program, node, anyOf(rng, MAP_FIELDS[this.#servers]))
+    this.#sets.set(node, set)
     for (let round = 0; this.#isRunning; round++) {
-      const value = `${round}`.padEnd(anyOf(rng, VALUE_LENGTHS[this.#servers]))
-      const operations = Array.from({ length: SET_KEYS }, (_, at): BatchOperation<string> => {
-        const key = `${PREFIX}${at}/${node}`
-        return at === round % SET_KEYS ? { type: 'del', key } : { type: 'put', key, value }
-      })
-      await client.batch(operations).catch((error: HearsayError) => {
+      await set.write(round, anyOf(rng, VALUE_LENGTHS[this.#servers])).catch((error: HearsayError) => {
         if (error.code !== 'ERR_OVERLOADED') throw error
       })
       await this.#program.sleep(between(rng, 0, 1_500))
@@ -137,9 +150,9 @@ class MirroredBatches {
 
   #check(reader: string, shown: ReadonlyMap<string, string>): void {
     this.#program.count('mirrorChanges')
-    for (const node of this.#nodes) {
-      const rounds = [...shown].filter(([key]) => key.endsWith(node)).map(([, value]) => Number.parseInt(value, 10))
-      const isWhole = rounds.length === SET_KEYS - 1 && new Set(rounds).size === 1
+    for (const [node, { size }] of this.#sets) {
+      const rounds = roundsIn(shown, node)
+      const isWhole = rounds.length === size && new Set(rounds).size === 1
       if (rounds.length > 0 && !isWhole) this.#finding ??= `${reader} shows the set of ${node} from batches ${rounds}`
     }
   }

@@ -1,12 +1,10 @@
 /** I43: no `getMany` or scan of a client shows a part of a batch. */
 
-import { type Version, valueVersionOf } from '../../../src/core/model/entry.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
 import type { Call } from '../../history/history.ts'
 import { type Checker, isMerged } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
-
-const decoder = new TextDecoder()
+import { putsOf, tornInEntries, tornInValues } from '../../oracle/shown-batches.ts'
 
 export class BatchReads extends SceneChecker implements Checker {
   readonly id = 'I43'
@@ -17,22 +15,19 @@ export class BatchReads extends SceneChecker implements Checker {
     // A page may end before its range does.
     const last = entries.at(-1)?.key ?? ''
     const isRead = (key: string): boolean => key.startsWith(operation.prefix) && compareKeys(key, last) <= 0
-    this.#judge(`a scan of ${client}`, new Map(entries.map((entry) => [entry.key, entry])), isRead)
+    const torn = tornInEntries(this.scene, entries, isRead)
+    if (torn !== undefined) throw this.broken(`a scan of ${client} shows ${torn}`)
   }
 
   keysRead(reader: string, values: ReadonlyMap<string, string | undefined>): void {
-    const shown = new Map<string, Version>()
+    const found = new Map<string, string>()
     for (const [key, text] of values) {
       if (text === undefined) continue
-      const write = this.scene.ledger.writesOf(key).findLast(({ value }) => decoder.decode(value) === text)
-      if (write === undefined) throw this.broken(`${reader} shows a value of ${key} that nobody has written`)
-      shown.set(key, valueVersionOf(write))
+      if (putsOf(this.scene, key, text).length === 0 && !isMerged(this.scene, key))
+        throw this.broken(`${reader} shows a value of ${key} that nobody has written`)
+      found.set(key, text)
     }
-    this.#judge(reader, shown, (key) => values.has(key))
-  }
-
-  #judge(reader: string, shown: ReadonlyMap<string, Version>, isRead: (key: string) => boolean): void {
-    const torn = this.scene.ledger.batches.tornIn(shown, (key) => isRead(key) && !isMerged(this.scene, key))
+    const torn = tornInValues(this.scene, found, (key) => values.has(key))
     if (torn !== undefined) throw this.broken(`${reader} shows ${torn}`)
   }
 }

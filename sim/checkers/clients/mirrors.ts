@@ -1,7 +1,6 @@
 /**
  * I39: a mirror shows only values that were written, and never an older value of a key than before. It lacks no change of
  * its node for longer than `ageMs` admits, so in the end it equals its node. A closed mirror keeps its last state.
- * No listener finds a part of a batch in it.
  */
 
 import { compareWrites, type Entry } from '../../../src/core/model/entry.ts'
@@ -11,6 +10,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import type { OpenedMirror } from '../../history/history.ts'
 import { type Checker, type Handles, isMerged } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { putsOf } from '../../oracle/shown-batches.ts'
 
 /** A change needs at most this time from a node to a mirror, and an expiry until the node's next tick, ms. */
 const ON_ITS_WAY_MS = 1_000
@@ -46,7 +46,7 @@ interface MirrorState extends OpenedMirror {
 export class Mirrors extends SceneChecker implements Checker {
   readonly id = 'I39'
   readonly rule =
-    'a mirror shows only written values and whole batches, never goes back, and lacks no change of its node for longer than its age admits'
+    'a mirror shows only written values, never goes back, and lacks no change of its node for longer than its age admits'
   readonly handles: Handles = {}
   readonly #mirrors: MirrorState[] = []
   readonly #connections: Connection[] = []
@@ -70,7 +70,7 @@ export class Mirrors extends SceneChecker implements Checker {
     const { mirror } = opened
     mirror.subscribe((key) => {
       state.missedSinceMs.delete(key)
-      this.#finding ??= this.#faultOfChange(state, key) ?? this.#tornBatch(state)
+      this.#finding ??= this.#faultOfChange(state, key)
     })
     void mirror.closed.then(({ code }) => {
       state.lastState = JSON.stringify([...mirror])
@@ -123,33 +123,16 @@ export class Mirrors extends SceneChecker implements Checker {
     const wasForgotten = forgotten.delete(key)
     if (before === undefined || !this.#isOlder(key, value, before)) return undefined
     if (this.isExempt('mirrorAtNodeBehind', wasForgotten)) return undefined
-    if (this.#writesOf(key, before).some((write) => ledger.isCornerCase(key, write))) return undefined
+    if (putsOf(this.scene, key, before).some((write) => ledger.isCornerCase(key, write))) return undefined
     return `the mirror of ${name} goes back from ${show(before)} to ${show(value)} at ${key}`
-  }
-
-  /** Judges the keys whose value tells its write: a mirror shows no versions. */
-  #tornBatch({ name, prefix, mirror }: MirrorState): string | undefined {
-    const shown = new Map<string, Entry>()
-    for (const [key, value] of mirror) {
-      const [write, ...others] = this.#writesOf(key, value)
-      if (write !== undefined && others.length === 0) shown.set(key, write)
-    }
-    const isRead = (key: string): boolean =>
-      key.startsWith(prefix) && !isMerged(this.scene, key) && shown.has(key) === mirror.has(key)
-    const torn = this.scene.ledger.batches.tornIn(shown, isRead)
-    return torn && `the mirror of ${name} shows ${torn}`
   }
 
   /** A mirror shows no versions, and some values are written several times. So all writes of both values are compared. */
   #isOlder(key: string, value: string, other: string): boolean {
-    const writes = this.#writesOf(key, value)
-    const others = this.#writesOf(key, other)
+    const writes = putsOf(this.scene, key, value)
+    const others = putsOf(this.scene, key, other)
     const isBelowOthers = (write: Entry): boolean => others.every((one) => compareWrites(write, one) < 0)
     return writes.length > 0 && others.length > 0 && writes.every(isBelowOthers)
-  }
-
-  #writesOf(key: string, value: string): readonly Entry[] {
-    return this.scene.ledger.writesOf(key).filter((write) => write.renews === undefined && textOf(write) === value)
   }
 
   #checkEnded({ name, mirror, lastState }: MirrorState): void {

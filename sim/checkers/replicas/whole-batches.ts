@@ -1,6 +1,6 @@
 /** I42: a node has all writes of a batch or none of them, in memory and in every prefix of its log. */
 
-import { collectableFrom, valueVersionOf } from '../../../src/core/model/entry.ts'
+import { collectableFrom, type Entry, valueVersionOf } from '../../../src/core/model/entry.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
@@ -9,9 +9,24 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 export class WholeBatches extends SceneChecker implements Checker {
   readonly id = 'I42'
   readonly rule = 'a node has all writes of a batch or none, and a reconciliation removes nothing before its commit'
-  readonly handles: Handles = { effects: ['write', 'reconciled'] }
+  readonly handles: Handles = { effects: ['write', 'commit', 'reconciled'] }
 
-  stepped({ name }: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
+  stepped(node: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
+    this.#checkRecords(node, effects)
+    if (input.kind === 'message' && node.isServing) this.#checkArrivals(node, effects)
+  }
+
+  /** Reads each batch of which something has just arrived, as a `getMany` would right after this step. */
+  #checkArrivals(node: SimNode, effects: readonly Effect[]): void {
+    const arrived = effects.flatMap((effect) => (effect.kind === 'notify' ? effect.entries : []))
+    const batches = new Set(arrived.map((entry) => this.scene.ledger.batches.of(entry)))
+    const keys = new Set([...batches].flat().map(({ key }) => key))
+    if (keys.size === 0) return
+    const held = [...keys].flatMap((key) => node.host?.replica.store.held(key) ?? [])
+    this.#judge(node, held, (key) => keys.has(key))
+  }
+
+  #checkRecords({ name }: SimNode, effects: readonly Effect[]): void {
     const { batches, shortages } = this.scene.ledger
     for (const effect of effects) {
       if (effect.kind !== 'append') continue
@@ -40,9 +55,16 @@ export class WholeBatches extends SceneChecker implements Checker {
     return this.scene.ledger.writesOf(key).some((write) => write.kind === 'live' && collectableFrom(write) <= floor)
   }
 
-  #check({ name, host }: SimNode): void {
-    const held = new Map(host?.replica.store.all().map((entry) => [entry.key, valueVersionOf(entry)]))
-    const torn = this.scene.ledger.batches.tornIn(held, () => true)
+  #check(node: SimNode): void {
+    this.#judge(node, node.host?.replica.store.all() ?? [], () => true)
+  }
+
+  #judge({ name, host }: SimNode, held: readonly Entry[], isRead: (key: string) => boolean): void {
+    const floor = host?.replica.floor ?? 0
+    // A value that only awaits its collection is absent to readers.
+    const current = held.filter((entry) => entry.kind === 'tombstone' || collectableFrom(entry) > floor)
+    const versions = new Map(current.map((entry) => [entry.key, valueVersionOf(entry)]))
+    const torn = this.scene.ledger.batches.tornIn(versions, isRead)
     if (torn !== undefined) throw this.broken(`${name} holds ${torn}`)
   }
 }

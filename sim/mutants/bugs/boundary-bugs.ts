@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 const FEED = 'src/server/watch-feed.ts'
 const DEVICE_ENTRIES = 'src/offline/node-entries.ts'
 
-const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
+const BUGS: readonly Omit<Mutant, 'checker'>[] = [
   {
     id: 'boundary-inside-pull',
     text: 'A feed reports a boundary after each slice of a large pull.',
@@ -28,6 +28,30 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
     replace: 'watch.sink.boundary !== undefined',
   },
   {
+    id: 'boundary-inside-transaction',
+    text: 'A feed reports a boundary after each command of a transaction.',
+    scenario: 'mirrored-transactions',
+    file: 'src/host/local-reads.ts',
+    find: 'this.#openBatches > 0 ||',
+    replace: '',
+  },
+  {
+    id: 'boundary-before-large-value',
+    text: 'A feed reports a boundary while it still delays a large map of the same transaction.',
+    scenario: 'mirrored-transactions',
+    file: FEED,
+    find: "this.#pacing = 'splitsBatch';",
+    replace: ';',
+  },
+  {
+    id: 'ready-before-all-changes',
+    text: 'A resumed watch becomes ready without the first of the changes that it has missed.',
+    scenario: 'moving-watches',
+    file: FEED,
+    find: 'changes.map(queuedEntry)',
+    replace: 'changes.slice(1).map(queuedEntry)',
+  },
+  {
     id: 'device-restores-staged',
     rule: 'wholeBatch',
     text: 'After a reload, a device shows the entries of a download that was interrupted.',
@@ -38,7 +62,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
 ]
 
 export const BOUNDARY_BUGS: readonly Mutant[] = BUGS.map((bug) => ({
-  ...bug,
   checker: 'I44',
   scenario: 'mirrored-batches',
+  ...bug,
 }))
