@@ -9,10 +9,12 @@ import type { StoreEntry } from './store.ts'
 /** `undefined`: the key has no value. */
 export type FoundEntry = StoreEntry<unknown> | 'undecodable' | undefined
 
-export interface StoreParts {
+export interface StoreParts<V = unknown> {
   /** The prefix of the store's keys on the nodes. */
   readonly prefix: string
   readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs' | 'timeoutSource'>
+  /** As `getMany`, but an embedded node accepts any number of keys. */
+  getValues(keys: readonly string[], options?: CallOptions): Promise<(V | undefined)[]>
   /** As `getMany`, without transferring the values. */
   hasMany(keys: readonly string[]): Promise<boolean[]>
   /** As `getMany`, with the version and the expiry of each value. */
@@ -34,8 +36,8 @@ export interface StoreParts {
 /** Bundlers may load both modules twice, so the name of this property is global. */
 export const STORE_PARTS: unique symbol = Symbol.for('hearsay.store-parts') as typeof STORE_PARTS
 
-export function storePartsOf(store: object): StoreParts {
-  const parts = (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS]
+export function storePartsOf<V = unknown>(store: object): StoreParts<V> {
+  const parts = (store as { readonly [STORE_PARTS]?: StoreParts<V> })[STORE_PARTS]
   if (parts === undefined) throw invalidArgument('the store must be a client, a node, or the result of their sub')
   return parts
 }
