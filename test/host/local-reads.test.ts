@@ -126,6 +126,29 @@ describe('an embedded mirror whose node merges a large pull', () => {
     expect([...mirror]).toHaveLength(FILLERS.length + 1)
   })
 
+  it.each([
+    ['filler/99', 11],
+    ['gone', 0],
+    ['other', 0],
+  ])('counts the keys below %s, and merges no others', async (prefix, size) => {
+    const { host, mirror } = await mirrored(prefix)
+    const heldBefore = host.replica.store.heldCount
+    expect(mirror.size).toBe(size)
+    expect(host.replica.store.heldCount).toBe(heldBefore + size)
+  })
+
+  it('iterates over plain and merged values of each pull, and does not finish the merge', async () => {
+    const { time, host, pull } = await partitioned([add('counter', 1)])
+    const mirror = embeddedStore(host, string, async () => {}, time).mirror('m')
+    for (const round of [1, 2]) {
+      host.refuse(['a'])
+      await time.advance(2_000)
+      await pull([put('mode', `${round}`), ...fields(1)])
+      expect(Object.fromEntries(mirror)).toEqual({ mode: `${round}`, map: `{"0":${round}}` })
+      expect(host.reads.isApplying).toBe(true)
+    }
+  })
+
   it('calls its listeners at the end of the merge, even if the last slices have none of its keys', async () => {
     const { time, heard } = await mirrored('filler/0')
     expect(heard).toEqual([])

@@ -218,7 +218,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   #catchUp(): void {
     if (!this.#isBehindReads) return
     this.#owner.pushAhead(undefined)
-    // The elements of one value are complete before the rest of the pull is.
+    // The mirrored keys are complete before the rest of the pull is.
     if (this.#isBehindReads) this.boundary()
   }
 

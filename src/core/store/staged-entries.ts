@@ -5,10 +5,12 @@
  */
 
 import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
+import type { KeyRange } from '../model/key-range.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
 import { ENTRY_DISK_BYTES } from './indexes/origin-index.ts'
 import { StagedFamilies } from './staged-families.ts'
+import { shownKeysIn } from './staged-range.ts'
 import { StagedRemovals } from './staged-removals.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 
@@ -36,6 +38,7 @@ export class StagedEntries {
   diskBytes = 0
   /** The memory that the store's indexes will take for the entries that are left. */
   #indexBytes = 0
+  readonly #takenRanges = new WeakSet<KeyRange>()
   #isNew: (entry: Entry) => boolean = () => true
 
   constructor(seed: KeySeed) {
@@ -75,6 +78,16 @@ export class StagedEntries {
   takeHiddenKeysOf(key: string, max: number): string[] {
     const removed = this.removals.families.take(key, max)
     return removed.concat(this.#families.take(key, max - removed.length))
+  }
+
+  /**
+   * The keys of the plain and merged values in this range that have entries or removals left. The caller must merge them,
+   * because a second call with the same object skips the search.
+   */
+  takeKeysIn(range: KeyRange): readonly string[] {
+    if (this.#takenRanges.has(range)) return []
+    this.#takenRanges.add(range)
+    return this.removals.shownKeysIn(range).concat(shownKeysIn(this.#table.records, range))
   }
 
   /** Whether all entries have been taken. */

@@ -5,8 +5,10 @@
  */
 
 import { type Entry, isSameWrite, tombstone, valueVersionOf } from '../model/entry.ts'
+import type { KeyRange } from '../model/key-range.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { StagedFamilies } from './staged-families.ts'
+import { shownKeysIn } from './staged-range.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 export function removalOf(value: Entry): Entry {
@@ -53,6 +55,10 @@ export class StagedRemovals {
 
   keys(): Iterable<string> {
     return this.#table.keys()
+  }
+
+  shownKeysIn(range: KeyRange): readonly string[] {
+    return shownKeysIn(this.#table.records, range)
   }
 
   /** After the commit: takes up to `max` removals out of the table. */

@@ -183,7 +183,7 @@ export class VisibleEntries {
 
   /** The keys of the merged values in a range, in order. */
   *#owners(range: KeyRange, reverse: boolean): Generator<string, undefined> {
-    for (let rest = hiddenRange(range); ; ) {
+    for (let rest = keys.hiddenRange(range); ; ) {
       let owner: string | undefined
       this.#store.walk(rest, reverse, ({ key }) => {
         owner = keys.isHiddenKey(key) ? keys.ownerOf(key) : undefined
@@ -207,12 +207,4 @@ export function elementEntry(value: Value, element: string): Entry | undefined {
   const change: ElementChange =
     typeof content === 'number' ? { kind: 'sum', text: bytesOf(content) } : { kind: 'put', value: content }
   return elementEntryOf(value.prefix + element, version, change)
-}
-
-/** The range of the hidden entries of all values whose keys are in `range`. */
-function hiddenRange({ gt, gte = '', lt, lte }: KeyRange): KeyRange {
-  const entriesOf = (key: string): KeyRange => prefixRange(keys.hiddenPrefixOf(key))
-  const from = gt === undefined ? entriesOf(gte).gte : entriesOf(gt).lt
-  if (lte !== undefined) return { gte: from, lt: entriesOf(lte).lt }
-  return { gte: from, lt: lt === undefined ? undefined : entriesOf(lt).gte }
 }
