@@ -139,7 +139,7 @@ describe('an embedded mirror whose node merges a large pull', () => {
 
   it('iterates over plain and merged values of each pull, and does not finish the merge', async () => {
     const { time, host, pull } = await partitioned([add('counter', 1)])
-    const mirror = embeddedStore(host, string, async () => {}, time).mirror('m')
+    const mirror = embeddedStore(host, string, async () => {}, { timers: time }).mirror('m')
     for (const round of [1, 2]) {
       host.refuse(['a'])
       await time.advance(2_000)
