@@ -1,6 +1,6 @@
 /**
- * A map, a set or a ranking, read in parts. With an index, a call costs as much as it returns, whatever the size of the
- * value. Read a collection before the next write.
+ * Reads parts of a map, set or ranking. With an index, the cost of a call depends on the size of its result, not on the
+ * size of the value. A collection is valid only until the next write.
  */
 
 import { type CollectionType, toElement } from '../model/hidden-key.ts'
@@ -32,14 +32,14 @@ export abstract class Collection {
   abstract byScore(rank: number, limit: number, reverse?: boolean): Element<number>[]
   /** The number of members of a ranking before this one; `undefined` if it is not there. */
   abstract rankOf(name: string): number | undefined
-  /** The number of names before this one. No name lies between a name and the same with U+0000 behind it. */
+  /** The number of names that sort before this one. Append U+0000 to include the name itself. */
   abstract rankOfName(name: string): number
   /** The number of members with a lower score, or with this score and a name before `name`. */
   abstract rankOfScore(score: number, name?: string): number
   /** The number of members with at most this score. */
   abstract rankAbove(score: number): number
 
-  /** Of the lowest and the highest score of a ranking, the one further from 0. */
+  /** The greatest absolute value of any score in a ranking. */
   get greatestMagnitude(): number {
     const scoreAt = (rank: number): number => this.byScore(rank, 1)[0]?.[1] ?? 0
     return Math.max(-scoreAt(0), scoreAt(this.size - 1))
@@ -56,8 +56,8 @@ export abstract class Collection {
   }
 
   /**
-   * The members with scores from `from` to `to`, rising or falling. Members of one score stand in the order of their names
-   * in both directions. Of those with the score `from`, only the ones from `name` on.
+   * The members with scores from `from` to `to`, ascending or descending. In both directions, members with equal scores
+   * are in ascending name order. Members with the score `from` are skipped if they sort before `name`.
    */
   between(from: number, to: number, name: string, limit: number): Element<number>[] {
     const start = this.rankOfScore(from, name)
@@ -65,7 +65,7 @@ export abstract class Collection {
     if (from <= to) return first
     const end = this.rankOfScore(from)
     const falling = this.byScore(end - 1, Math.min(limit - first.length, end - this.rankOfScore(to)), true)
-    // The limit may cut the members of the last score, whose first names count.
+    // The limit may split the members with the last score. The result must contain those with the first names.
     const lowest = falling.at(-1)?.[1] ?? 0
     const higher = falling.filter(([, score]) => score > lowest).reverse()
     const last = this.byScore(this.rankOfScore(lowest), falling.length - higher.length)
@@ -73,7 +73,7 @@ export abstract class Collection {
   }
 }
 
-/** The collection of a small value. It reads all elements as soon as a call needs their order. */
+/** The collection of a value without an index. It reads all elements as soon as a call needs them in order. */
 export class ListedCollection extends Collection {
   readonly size: number
   readonly #read: () => readonly Element[]

@@ -1,9 +1,9 @@
 /**
- * The shard of a run: all that this run has added to one element. Only the run itself writes it, so that no addition of
- * another run is lost. It may carry a reset context, which says up to where the counts of all runs are over.
+ * A shard stores everything that one run has added to one element. Only that run adds to it, so concurrent additions
+ * never overwrite each other. It may also carry a reset context, which records how much of each run's count was reset.
  *
- * In its entry a shard is JSON: `[since, at, count, context, aloneAt]`, where missing fields at the end are left out. A
- * context is `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …]]`.
+ * A shard is stored as JSON: `[since, at, count, context, aloneAt]`, omitting missing fields at the end. A context is
+ * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …]]`.
  */
 
 import { isNatural, readNaturals, writeNaturals } from '../model/json-text.ts'
@@ -14,7 +14,7 @@ export interface CounterShard {
   readonly since: number
   /** HLC of the latest addition; 0 before the first. */
   readonly at: number
-  /** The sum of all additions since then. */
+  /** The sum of all additions since the count began. */
   readonly count: number
   readonly context?: ResetContext | undefined
   /** HLC at which this was the only shard left of a deleted counter. */
@@ -22,8 +22,8 @@ export interface CounterShard {
 }
 
 /**
- * Written by a reset, which takes away what its node has seen, or by a compaction, which adds up the counts of ended runs. A
- * compaction goes on behind the reset that it has seen, and keeps its time and run.
+ * Written by a reset, which cancels the counts that its node has seen, or by a compaction, which sums the counts of
+ * ended runs. A compaction builds on the latest reset that it has seen, and keeps that reset's `time` and `run`.
  */
 export interface ResetContext {
   /** HLC of the reset; 0 if there was none. */
@@ -32,11 +32,11 @@ export interface ResetContext {
   readonly run: string
   /** HLC of the compaction; 0 for a reset. */
   readonly compactedAt: number
-  /** The counts that compactions have taken in. */
+  /** The sum of the compacted counts. */
   readonly sum: number
   /** Whether the compacted counts make the element exist. */
   readonly isThere: boolean
-  /** Run → up to where its count is over, or part of `sum`. */
+  /** For each run, the point up to which its count was reset or is included in `sum`. */
   readonly seen: ReadonlyMap<string, Position>
 }
 
@@ -47,9 +47,9 @@ export interface Dot {
 }
 
 export interface Position extends Dot {
-  /** The shard has been missing since the last compaction. It may still be on its way to other nodes. */
+  /** The shard was already deleted here at the last compaction. Other nodes may still receive it. */
   readonly isGone: boolean
-  /** Only in a compaction: up to where resets have ended the count. The rest is part of the sum. */
+  /** Only in a compaction: the point up to which the count was reset. The remainder is included in the sum. */
   readonly reset?: Dot | undefined
 }
 
@@ -62,7 +62,7 @@ export function encodeShard({ since, at, count, context, aloneAt }: CounterShard
   return keyBytesOf(JSON.stringify(fields))
 }
 
-/** The shard in these bytes, which a node has written. Other bytes count nothing, so that they stop no node. */
+/** Malformed bytes decode as an empty shard, so that they cannot crash a node. */
 export function decodeShard(bytes: Uint8Array): CounterShard {
   try {
     const [since, at, count, context, aloneAt] = (readNaturals(bytes) ??
@@ -73,7 +73,7 @@ export function decodeShard(bytes: Uint8Array): CounterShard {
   }
 }
 
-/** Three numbers take at most so many bytes. Only a context or a marker has a string. */
+/** The maximum size of a shard with only three numbers. Only contexts and markers contain quotes. */
 const BARE_COUNT_BYTES_MAX = 64
 const QUOTE = '"'.charCodeAt(0)
 

@@ -1,19 +1,20 @@
 /**
- * Which of several expiries is that of a merged value. An entry has no field that tells who set its expiry, so the number
- * does: even milliseconds if a client asked for the expiry, odd ones if a node corrected it.
+ * Decides which of several expiries applies to a merged value. An entry has no field for who set its expiry, so the
+ * parity encodes it: an even number of milliseconds if a client requested the expiry, an odd one if a node corrected
+ * it.
  */
 
 import type { EntryHead } from '../model/entry.ts'
 
 export interface Expiry {
-  /** HLC at which a client asked for it by a touch; 0: no client did. */
+  /** HLC of the touch by which a client requested this expiry, or 0 if there was none. */
   readonly askedAt: number
   /** Unix ms. */
   readonly expiresAt: number | undefined
 }
 
 export const NO_EXPIRY: Expiry = { askedAt: 0, expiresAt: undefined }
-/** A correction to "never" needs a number too. */
+/** Represents "never" in a correction, which needs an odd number. */
 export const NEVER_MS: number = 2 ** 52 - 1
 
 export function askedExpiry(ms: number): number {
@@ -29,7 +30,7 @@ export function expiryOf({ time, renews, expiresAt }: EntryHead): Expiry {
   return askedAt === 0 && (expiresAt ?? NEVER_MS) >= NEVER_MS ? NO_EXPIRY : { askedAt, expiresAt }
 }
 
-/** The expiry that a client asked for last; without one, the earlier. Two clients may have asked at the same time. */
+/** The most recently requested expiry wins, and the longer one on a tie. If neither was requested, the shorter wins. */
 export function winningExpiry<T extends Expiry>(a: T, b: T): T {
   const later = (a.expiresAt ?? NEVER_MS) - (b.expiresAt ?? NEVER_MS)
   return (a.askedAt - b.askedAt || (a.askedAt === 0 ? -later : later)) >= 0 ? a : b

@@ -1,10 +1,10 @@
 /**
- * The additions of one turn of the event loop to one counter. The first is a write like any other. Those behind it join:
- * they get their sums at once, and a single write makes them all. So a counter to which many callers add costs two writes
- * a turn, not one for each call.
+ * Coalesces additions to the same counter within one turn. The first is an ordinary write. The following ones *join*
+ * it: their results are computed immediately, and a single write applies them all. A hot counter therefore costs two
+ * writes per turn instead of one per call.
  *
- * An addition joins only if nothing in the store has changed since the one before. Every other write of the turn comes
- * behind the joined additions, and so does every reader of more than this sum.
+ * An addition can join only if the store has not changed since the previous one. The joined additions are applied
+ * before any other write, and before any read that needs more than this counter's total.
  */
 
 import type { AckRequirement, Addition, Change, ChangeResult } from '../model/write-request.ts'
@@ -16,7 +16,7 @@ interface JoinedCall {
   readonly ackRequirement: AckRequirement | undefined
 }
 
-/** Additions that one write makes. */
+/** Several additions, combined into one write. */
 export interface JointWrite {
   readonly change: Addition
   readonly calls: readonly JoinedCall[]
@@ -28,7 +28,7 @@ export class JoinedAdditions {
   #latest: Addition | undefined
   /** The total that it returned. */
   #sum = 0
-  /** The changes of the store up to then. */
+  /** The store's change count after that addition. */
   #storeChanges = 0
   /** The sum of the joined additions. */
   #by = 0
@@ -39,7 +39,7 @@ export class JoinedAdditions {
     return this.#calls.length > 0
   }
 
-  /** The write has been made, with these results. */
+  /** Records a completed write. If it was a single integer addition, later additions may join it. */
   begin([change, second]: readonly Change[], [sum]: readonly ChangeResult[], storeChanges: number): void {
     const isAddition = change?.kind === 'add' && second === undefined && Number.isSafeInteger(sum)
     this.#latest = isAddition && Number.isSafeInteger(change.by) ? change : undefined
@@ -47,7 +47,7 @@ export class JoinedAdditions {
     this.#storeChanges = storeChanges
   }
 
-  /** The sum of a counter, if it is the one to which others may join. */
+  /** The current total of a counter, or `undefined` unless additions to it can currently join. */
   sumOf(key: string, element: string, storeChanges: number): number | undefined {
     const latest = this.#latest
     const isKnown = latest?.key === key && latest.element === element && this.#storeChanges === storeChanges
@@ -55,8 +55,8 @@ export class JoinedAdditions {
   }
 
   /**
-   * Whether the write can join. A write with an idempotency key cannot: a push names the entry of each key, and no two keys
-   * have one entry.
+   * Whether the write can join. A write with an idempotency key cannot, because a push associates each idempotency key
+   * with an entry of its own.
    */
   takes({ changes, options }: WriteInput, storeChanges: number): boolean {
     if (this.#latest === undefined) return false
@@ -76,7 +76,7 @@ export class JoinedAdditions {
     this.#now = now
   }
 
-  /** Ends the joining. Returns the write that is left to make. */
+  /** Stops coalescing. Returns the combined write that the caller must apply, if any. */
   end(): JointWrite | undefined {
     const change = this.#latest
     if (change === undefined) return undefined

@@ -1,9 +1,10 @@
 /**
- * Counts the visible keys of a few groups, such as the databases of a Redis port, without walking them.
+ * Counts the visible keys of a few groups, such as the databases of a Redis port, without scanning them.
  *
- * Invariant: once nothing is pending, each visible key is represented by exactly one row of the store. That is the row of
- * its plain value if it has one, and otherwise one row of its merged value. A plain value is counted when it changes.
- * Whether a merged value is visible takes longer to tell, so it is only marked, and examined at the next `catchUp`.
+ * Invariant: once nothing is pending, each visible key is represented by exactly one row of the store. That is the row
+ * of its plain value if it has one, and otherwise one row of its merged value. A plain value is counted when it
+ * changes. Deciding whether a merged value is visible is slower, so it is only marked, and examined at the next
+ * `catchUp`.
  */
 
 import { isHiddenKey, ownerOf } from '../model/hidden-key.ts'
@@ -18,7 +19,7 @@ import type { VisibleEntries } from './visible-entries.ts'
 const SLICE_ROWS = 1_000
 /** Keys from which the average expiry is estimated. */
 const EXPIRY_SAMPLES = 64
-/** Multiples of this number spread evenly over the ranks, and follow no pattern that the keys could have too. */
+/** Multiples of this number spread evenly over the ranks, and do not correlate with periodic patterns in the keys. */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2
 const NO_ROW = -1
 
@@ -31,7 +32,7 @@ export interface KeyGroups {
 
 export interface GroupCount {
   readonly keys: number
-  /** Those of the keys that have an expiry. */
+  /** The number of keys with an expiry. */
   readonly expiring: number
 }
 
@@ -50,10 +51,10 @@ export class KeyCensus {
   readonly #classes: RowClasses
   /** The rows below this one are older than the census, and not examined yet. */
   #unexaminedRows: number
-  /** The rows of small merged values that have changed. */
+  /** The rows of changed merged values that have no index. */
   readonly #changedRows = new RowSet()
   #changedRowCursor: Iterator<number, undefined> = this.#changedRows[Symbol.iterator]()
-  /** Large merged values have too many rows to mark, so they are listed by key. */
+  /** Indexed values have too many rows to mark, so they are tracked by key. */
   readonly #changedLarge = new Set<string>()
   readonly #rowOfLarge = new Map<string, number>()
 
@@ -68,9 +69,9 @@ export class KeyCensus {
   }
 
   /**
-   * Brings the counts up to date, and yields between slices. The other methods are exact from its end until the next
-   * write. Each slice also examines what has changed since the previous one, so it ends while writes continue.
-   * A slice reads the scope `values`.
+   * Brings the counts up to date, and yields between slices. Once it finishes, the other methods are exact until the
+   * next write. Each slice also examines what has changed since the previous one, so it terminates even while writes
+   * continue. A slice reads the scope `values`.
    */
   *catchUp(): Generator<void, void> {
     for (let targetRows = this.#pendingRows - SLICE_ROWS; ; targetRows -= SLICE_ROWS) {
@@ -86,13 +87,13 @@ export class KeyCensus {
     return { keys: this.#classes.countOf(classOf(group, false)) + expiring, expiring }
   }
 
-  /** Each rank below the number of keys in the group stands for another one of them, in no particular order. */
+  /** Maps each rank below the group's key count to a different key, in no particular order. */
   keyAt(group: number, rank: number): string {
     const lasting = this.#classes.countOf(classOf(group, false))
     return rank < lasting ? this.#keyIn(classOf(group, false), rank) : this.#keyIn(classOf(group, true), rank - lasting)
   }
 
-  /** The average expiry of the expiring keys, or of a sample if they are many, Unix ms; `undefined` without any. */
+  /** The average expiry in Unix ms, sampled if many keys expire; `undefined` if none does. */
   averageExpiryOf(group: number): number | undefined {
     const { store, visible } = this.#ports
     const { expiring } = this.countOf(group)
@@ -127,7 +128,7 @@ export class KeyCensus {
     if (this.#ports.values.families.has(key)) this.#markValue(key)
   }
 
-  /** Takes a merged value out of the counts until it is examined. */
+  /** Excludes a merged value from the counts until it is examined. */
   #markValue(key: string): void {
     if (this.#isLarge(key)) {
       this.#uncountLarge(key)
@@ -146,7 +147,7 @@ export class KeyCensus {
 
   #uncountLarge(key: string): void {
     const counted = this.#rowOfLarge.get(key)
-    // A value that has just become large is still counted by one of its rows.
+    // A value that has just become indexed is still counted through one of its rows.
     const parts = counted === undefined ? this.#ports.values.families.rowsOf(key) : [[counted]]
     for (const part of parts) for (const row of part) if (row !== NO_ROW) this.#classes.set(row, NO_CLASS)
     this.#rowOfLarge.set(key, NO_ROW)

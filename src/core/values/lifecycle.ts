@@ -1,10 +1,10 @@
 /**
- * The life of a merged value. Nothing stores its state: `lifeOf` derives it from the value's rows, together with the changes
- * that the present call has made so far. `WRITES` says what each call writes in each state.
+ * The states of a merged value. The state is not stored: `lifeOf` derives it from the value's rows and the changes that
+ * the current call has made so far. `WRITES` defines what each call writes in each state.
  *
- * A delete or an expiry of a large value frees nothing at once. Its marker hides the entries, `upkeep/sweep.ts` removes them
- * when every member has the marker, and at last the marker itself. The garbage collector then drops these removals.
- * "Small" and "large" only say whether a value gets markers. Whether it has an index is a matter of `rows/`.
+ * Deleting or expiring a large value frees no memory immediately. A marker hides the entries. Once every member has the
+ * marker, `upkeep/sweep.ts` removes them, and finally the marker itself. The garbage collector then drops these
+ * removals. "Small" and "large" only determine whether a value uses markers; `rows/` decides whether it has an index.
  */
 
 import { EXPIRY_MARKER } from '../model/hidden-key.ts'
@@ -13,18 +13,18 @@ import { removeEachElement } from './removals.ts'
 import type { Transaction } from './transaction.ts'
 
 export type Life =
-  /** Readers find nothing. Shards of a deleted counter, or entries that a delete marker hides, may be left. */
+  /** The value does not exist. Shards of a deleted counter, or entries that a delete marker hides, may remain. */
   | 'absent'
-  /** Readers find the value, and each of its entries has its expiry. */
+  /** The value exists, and each of its entries carries its expiry. */
   | 'small'
-  /** Readers find the value, and markers delete and expire it: it has many entries, or has had them when it got an expiry. */
+  /** The value exists and uses markers, because it has many entries, or had many when its expiry was set. */
   | 'large'
   /** A large value whose last element was removed. */
   | 'emptied'
-  /** A large value whose expiry marker has passed its time. */
+  /** A large value that has expired according to its marker. */
   | 'expired'
 
-/** The rows of a value, as a call finds them. */
+/** The rows of a value, as the current call sees them. */
 type Rows = Readonly<Pick<Transaction, 'element' | 'exists' | 'expiresAt' | 'isLarge' | 'stored'>>
 
 function lifeOf(rows: Rows): Life {
@@ -33,14 +33,14 @@ function lifeOf(rows: Rows): Life {
   const needsMarkers = hasAnyExpiryMarker || rows.isLarge
   if (!needsMarkers) return rows.exists ? 'small' : 'absent'
   if (rows.exists) return 'large'
-  // An entry with another expiry belongs to a later life of the key.
+  // An entry with a different expiry belongs to a newer value at the same key.
   const hasEnded = rows.stored.markers.hasEnded && rows.expiresAt === undefined
   return hasEnded ? 'expired' : 'emptied'
 }
 
-/** `expiresAt`: Unix ms; `undefined`: never. */
+/** `expiresAt` is in Unix ms, and `undefined` means never. */
 interface Writes {
-  /** Precedes the write of a new element. `expiresAt` counts only if that element begins the value. */
+  /** Called before a new element is written. `expiresAt` applies only if that element creates the value. */
   join(value: Transaction, expiresAt: number | undefined): void
   /** A client asks for an expiry. */
   expire(value: Transaction, expiresAt: number | undefined): void
@@ -72,12 +72,12 @@ const WRITES: Readonly<Record<Life, Writes>> = {
   expired: { join: keepEnd, expire: nothing, clear: hideAll, replace: hideAndPut, mend: mendMarker },
 }
 
-/** The row of the table for the present state of this value. */
+/** The row of `WRITES` for the current state of this value. */
 export function writesFor(value: Transaction): Writes {
   return WRITES[lifeOf(value)]
 }
 
-/** The rule `inherit`: an entry that joins a value takes over its expiry, which `Transaction.put` sees to. */
+/** The rule `inherit` needs no extra write: `Transaction.put` gives a new entry the expiry of the value. */
 function nothing(): void {}
 
 /** The rule `hiding`: one marker hides the entries that this node has seen. */
@@ -91,13 +91,13 @@ function putAndRemove(value: Transaction, content: Uint8Array): void {
   removeEachElement(value)
 }
 
-/** The plain entry comes last, so that it is the version of the value before and after the marker is gone. */
+/** The plain entry is written last, so that the value keeps its version when the marker is removed. */
 function hideAndPut(value: Transaction, content: Uint8Array): void {
   hideAll(value)
   value.put(value.key, content)
 }
 
-/** The marker of a value that has ended stays, since another node may have prolonged the value. */
+/** Keeps the marker of an expired value, because another node may have extended the expiry concurrently. */
 function keepEnd(value: Transaction, expiresAt: number | undefined): void {
   if (expiresAt !== undefined) expireByMarker(value, expiresAt)
 }

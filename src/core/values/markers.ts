@@ -1,7 +1,7 @@
 /**
- * One entry deletes a large value, or tells when it ends, however many elements the value has. Such a marker hides entries
- * from readers, and the upkeep removes them later. Each run has markers of its own. They hold a JSON object, which older
- * versions take for a shard that counts nothing.
+ * A marker is a single entry that deletes a large value or sets its expiry, however many elements the value has. It
+ * hides entries from readers, and the upkeep removes them later. Each run writes its own markers. A marker contains a
+ * JSON object, which older versions interpret as an empty shard.
  */
 
 import { type Entry, type EntryHead, type LiveEntry, REMOVED, type Version } from '../model/entry.ts'
@@ -17,7 +17,7 @@ import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from './exp
 export interface End {
   /** Entries that were written before it are hidden. */
   readonly at: number
-  /** These two identify the expiry that has ended: the latest delete that its author knew, and when a client asked for it. */
+  /** These two fields identify the expiry: the latest delete that its author had seen, and when it was requested. */
   readonly deletedAt: number
   readonly askedAt: number
 }
@@ -26,34 +26,34 @@ export const NO_END: End = { at: 0, deletedAt: 0, askedAt: 0 }
 
 /** The content of one marker. Only an expiry marker has an expiry. */
 export interface Marker extends Expiry {
-  /** The writes that a delete has seen. For an expiry, those that are stamped behind its end. */
+  /** The writes that a delete has seen. An expiry marker lists only those with timestamps at or after its expiry. */
   readonly seen: VectorEntries
   /** HLC of the latest delete that the author knew. */
   readonly deletedAt: number
-  /** The latest end that the author knew. */
+  /** The most recent past expiry that the author knew of. */
   readonly formerEnd: End
 }
 
-/** What all markers of a value say together at one time. */
+/** The combined effect of all markers of a value at a given time. */
 export interface Markers {
   readonly entries: readonly LiveEntry[]
   /** Origin → the time up to which its writes are hidden. */
   readonly deleted: ReadonlyMap<OriginId, number>
   /** HLC of the latest delete. */
   readonly deletedAt: number
-  /** The expiry marker that counts, also if its time has passed. */
+  /** The winning expiry marker, even if its time has passed. */
   readonly expiry: Marker | undefined
   /** Whether that time has passed. If not, `pending` is this expiry. */
   readonly hasEnded: boolean
   readonly pending: Expiry
-  /** The latest end before that expiry, and the latest end of all. They differ only once it has ended. */
+  /** The last time the value expired, excluding (`formerEnd`) and including (`end`) that marker. */
   readonly formerEnd: End
   readonly end: End
   /** Equal for markers that hide the same entries; empty if they hide none. */
   readonly hidingId: string
 }
 
-/** In place of a run: the expiry marker that only expires with the value, so that watchers hear of the end. */
+/** The run name of the *alarm*: an empty marker that expires with the value, so that watchers are notified. */
 export const ALARM = ''
 
 export const NO_MARKERS: Markers = {
@@ -68,7 +68,7 @@ export const NO_MARKERS: Markers = {
   hidingId: '',
 }
 
-/** `nowMs`: Unix ms. */
+/** `nowMs` is in Unix ms. */
 export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Markers {
   if (entries.length === 0) return NO_MARKERS
   const isDelete = ({ key }: LiveEntry): boolean => elementOf(key) === DELETE_MARKER
@@ -93,13 +93,16 @@ export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Marke
   }
 }
 
-/** The rule `ending`: an expiry for a value that another node has deleted meanwhile would end the next value. */
+/** The rule `ending`: ignores markers whose author had not seen the latest delete. They would expire the next value. */
 function countingExpiry(expiries: readonly Marker[], deletedAt: number): Marker | undefined {
   const [first, ...others] = expiries.filter((marker) => marker.deletedAt >= deletedAt)
   return first && others.reduce(winningExpiry, first)
 }
 
-/** Before an end that a marker repeats, another node may have prolonged the value, or deleted it and begun the next one. */
+/**
+ * The latest past expiry that the markers record. It is ignored if, before that time, another node had extended the
+ * expiry, or had deleted the value and so may have created a new one.
+ */
 function latestFormerEnd(deletes: readonly Marker[], expiries: readonly Marker[]): End {
   const isProlongedBy = (end: End, marker: Marker): boolean =>
     marker.askedAt >= end.askedAt && marker.formerEnd.at < end.at && end.at < endTimeOf(marker)
@@ -117,7 +120,10 @@ function unionOf(markers: readonly Marker[]): ReadonlyMap<OriginId, number> {
   return union
 }
 
-/** The rules `hiding` and `ending`. A touch that a client asked for later than for the expiry saves its entry from that end. */
+/**
+ * The rules `hiding` and `ending`. An entry survives an expiry marker if a client touched it after requesting that
+ * expiry.
+ */
 export function hides(markers: Markers, entry: EntryHead): boolean {
   if (markers.hidingId === '') return false
   const isAskedLater = markers.hasEnded && expiryOf(entry).askedAt > (markers.expiry?.askedAt ?? 0)
@@ -130,12 +136,12 @@ export function isDeleted({ deleted }: Markers, entry: EntryHead): boolean {
   return isSeen(entry) || isSeen(entry.renews ?? entry)
 }
 
-/** Whether an entry or an event removes a marker, or something that the markers hide. Readers notice nothing of that. */
+/** Whether an entry or event only removes a marker or an entry that markers hide, which is invisible to readers. */
 export function isUpkeep(entry: Entry, markers: Markers): boolean {
   return entry.expiresAt === REMOVED && (isMarkerKey(entry.key) || hides(markers, entry))
 }
 
-/** HLC. */
+/** The expiry as an HLC time. */
 export function endTimeOf({ expiresAt }: Expiry): number {
   return expiresAt === undefined ? Number.POSITIVE_INFINITY : hlcFromUnixMs(expiresAt)
 }
@@ -148,7 +154,7 @@ function laterEnd(a: End, b: End): End {
   return (a.at - b.at || a.deletedAt - b.deletedAt || a.askedAt - b.askedAt) < 0 ? b : a
 }
 
-/** A marker as JSON. Older versions write no `askedAt` in an end. */
+/** The JSON form of a marker. Older versions omit `askedAt` from `since`. */
 interface StoredMarker extends Partial<Omit<Marker, 'formerEnd'>> {
   readonly since?: readonly [at: number, deletedAt: number, askedAt?: number]
 }
@@ -161,7 +167,7 @@ export function encodeMarker({ askedAt, expiresAt, seen, formerEnd, deletedAt }:
 function decodeMarker(entry: LiveEntry): Marker {
   const stored = (parseJson(readKey(entry.value, 0, entry.value.length)) ?? {}) as StoredMarker
   const [at, deletedAt, askedAt = 0] = stored.since ?? [0, 0]
-  // An older version touches all entries, the markers too.
+  // Older versions set an expiry by touching all entries, including the markers.
   const expiry = winningExpiry({ askedAt: stored.askedAt ?? 0, expiresAt: stored.expiresAt }, expiryOf(entry))
   return { ...expiry, seen: stored.seen ?? [], deletedAt: stored.deletedAt ?? 0, formerEnd: { at, deletedAt, askedAt } }
 }

@@ -1,7 +1,8 @@
 /**
- * Counters, maps, sets and rankings that lose nothing when two nodes change them at the same time. A merged value is a
- * family of ordinary entries, so log, pushes and pulls know nothing of it. This class reads the family and computes the
- * changes of a call, in the step that writes them. `README.md` in this folder explains the rules.
+ * Counters, maps, sets and rankings, which merge concurrent changes from different nodes. A merged value is stored as a
+ * family of ordinary entries, so the log, pushes and pulls need no special handling for it. This class reads the family
+ * and computes the entries that a call changes, in the step that writes them. `README.md` in this folder explains the
+ * rules.
  */
 
 import { invalidArgument } from '../errors.ts'
@@ -24,7 +25,10 @@ import { ValueIndexes } from './rows/value-indexes.ts'
 import { Transaction, type Writer } from './transaction.ts'
 import type { Value } from './value.ts'
 
-/** The rule `older`: such versions ignore markers. While a member has one, only values that it would not take get them. */
+/**
+ * The rule `older`: older versions ignore markers. While a member runs one, only values above its element limit get
+ * markers.
+ */
 const OLDER_ELEMENTS_MAX = 10_000
 
 type ValueOptions = Pick<ReplicaOptions, 'smallValueEntriesMax' | 'evictPrefixes'>
@@ -56,12 +60,12 @@ export class MergedValues {
     }
   }
 
-  /** The keys whose value readers find. A merged value counts until its last entry has gone. */
+  /** The number of keys with a visible value. A merged value is counted until its last entry is removed. */
   get keyCount(): number {
     return this.#state.store.liveCount - this.families.livingRows + this.families.livingCount
   }
 
-  /** The value at a key, as of the time that the clock last had. The store must not be merging a pull. */
+  /** The value at a key, as of the latest clock reading. The store must not be merging a pull. */
   at(key: string): Value {
     return this.indexes.of(key, unixMsFromHlc(this.#state.clock.last))
   }
@@ -81,8 +85,8 @@ export class MergedValues {
   }
 
   /**
-   * The rule `step`: computes the changes of a write and their results. Throws, before anything changes, `ERR_INVALID_ARGUMENT` if one adds
-   * to something that is no number.
+   * The rule `step`: computes the entries that a write changes, and its results. Throws `ERR_INVALID_ARGUMENT`, before
+   * anything changes, if it adds to something that is not a number.
    */
   compute(changes: readonly Change[], now: Now): ComputedChanges {
     if (this.arePlain(changes)) return { changes, results: undefined }
@@ -92,7 +96,7 @@ export class MergedValues {
     const results = changes.map((change) => {
       const value = transactions.get(change.key) ?? new Transaction(this.at(change.key), writer)
       transactions.set(change.key, value)
-      // A plain value may still be on its way, so its delete is written in any case.
+      // A plain value may still be in flight to this node, so write the tombstone even if the key is absent.
       if (change.kind === 'delete' && this.arePlain([change]) && !value.element('').entry) value.make(change)
       const result = take(value, change)
       if (change.kind === 'removeElement' && result) shrunk.add(value)
@@ -102,7 +106,10 @@ export class MergedValues {
     return { changes: writer.changes, results }
   }
 
-  /** The rule `once`: the results of a write that an earlier attempt has made: the present sums, and `true` for other changes. */
+  /**
+   * The rule `once`: the results for a retry of a write that was already applied. Additions return the current total,
+   * and other changes return `true`.
+   */
   repeated(changes: readonly Change[], now: Now): readonly ChangeResult[] | undefined {
     if (!changes.some((change) => 'element' in change)) return undefined
     this.#state.clock.now(now.wallMs)
@@ -110,7 +117,7 @@ export class MergedValues {
   }
 }
 
-/** Throws `ERR_INVALID_ARGUMENT` if the key holds a value of another type, which the element would hide. */
+/** Throws `ERR_INVALID_ARGUMENT` if the key has a value of another type, which the new element would shadow. */
 function checkType(value: Transaction, element: string): void {
   const expected = typeOf(element)
   const other = VALUE_TYPES.find((type) => type !== expected && value.count(type) > 0)
@@ -123,7 +130,6 @@ function checkType(value: Transaction, element: string): void {
     )
 }
 
-/** Makes a change. */
 function take(value: Transaction, change: Change): ChangeResult {
   if (change.kind === 'add' || change.kind === 'putElement') checkType(value, change.element)
   if (change.kind === 'add') return add(value, change.element, change.by, expiryAfter(value, change.ttlMs))

@@ -54,7 +54,7 @@ export class ReadPreparation {
     return committed.hiddenCountOf(key) > 0 || values.families.has(key)
   }
 
-  /** Merges the committed entries of these keys ahead of all others, but at most `max` hidden ones. */
+  /** Merges the committed entries of these keys ahead of all others, but at most `max` internal entries. */
   mergeAhead(keys: readonly string[], now: Now, max: number = Number.POSITIVE_INFINITY): void {
     const { state, notify } = this.#ports
     const { committed } = state.store

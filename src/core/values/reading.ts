@@ -7,15 +7,15 @@ import { bytesOf } from './value-json.ts'
 
 export type { Content }
 
-/** A merged value as its users name it. */
+/** The public names of the types of merged values. */
 export type MergedType = 'counter' | 'map' | 'set' | 'ranking'
 
-/** One element, or the next ones. */
+/** Selects one element, or a page of elements. */
 export interface PartsQuery {
   readonly element?: string | undefined
-  /** Only elements behind the one with this name. With `scores`, that one has the first score. */
+  /** Starts after the element with this name. With `scores`, it applies only to members with the score `from`. */
   readonly after?: string | undefined
-  /** The members of a ranking from the first score to the second, rising or falling. Missing: in the order of names. */
+  /** Selects members of a ranking by score, ascending or descending. By default, elements are in name order. */
   readonly scores?: readonly [from: number, to: number] | undefined
   readonly limit: number
 }
@@ -25,15 +25,15 @@ export interface Parts {
   readonly type: ValueType
   /** Name → content. A plain value has one element without a name. */
   readonly elements: ReadonlyMap<string, Content>
-  /** The number of all elements. */
+  /** The total number of elements in the value. */
   readonly size: number
-  /** Whether the query may have more elements behind these. */
+  /** Whether more matching elements may follow. */
   readonly more: boolean
   /** Unix ms. */
   readonly expiresAt: number | undefined
 }
 
-/** `bytesMax`: names and contents of all but a single element have at most so many bytes. */
+/** `bytesMax` limits the total size of names and contents, except that the first element is always returned. */
 export function readParts(value: Value, { element, after, scores, limit }: PartsQuery, bytesMax: number): Parts {
   const collection = collectionOf(value)
   const type = collection?.type ?? 'plain'
@@ -56,14 +56,14 @@ export function readParts(value: Value, { element, after, scores, limit }: Parts
     return at === 0 || bytes <= bytesMax
   })
   const more = fitting.length < found.length || (found.length === limit && limit < head.size)
-  // The wire has no infinite numbers.
+  // The wire format cannot encode infinity as a number.
   const finite = fitting.map(
     ([name, one]) => [name, typeof one === 'number' && !Number.isFinite(one) ? bytesOf(one) : one] as const,
   )
   return { ...head, elements: new Map(scores ? finite : fitting), more }
 }
 
-/** The type of a merged value; `undefined`: the key holds a plain value or none. */
+/** Returns `undefined` if the key has a plain value or no value. */
 export function mergedTypeOf(value: Value): MergedType | undefined {
   const { type = 'plain' } = value
   if (type !== 'plain') return type

@@ -1,17 +1,17 @@
-/** Ends elements and counts. Each of these writes takes away what its node has seen, and nothing else. */
+/** Removes elements and resets counts. Each of these writes cancels what its node has seen, and nothing else. */
 
 import { type Counter, type ElementEntries, type RunShard, readCounter, resetOf } from './counter.ts'
 import type { Dot, Position } from './counter-shard.ts'
 import type { Transaction } from './transaction.ts'
 
-/** The rule `observed`. Returns whether the element was there. */
+/** The rule `observed`. Returns whether the element existed. */
 export function removeElement(value: Transaction, element: string): boolean {
   const entries = value.element(element)
   if (entries.entry !== undefined) value.remove(entries.entry.key)
   return resetCounts(value, element, entries)
 }
 
-/** Ends the hidden entries that readers find. The plain entry is the caller's. */
+/** Removes all visible elements and resets all counts. The caller handles the plain entry. */
 export function removeEachElement(value: Transaction): void {
   for (const element of value.allElements()) {
     if (element === '') resetCounts(value, element, value.element(element))
@@ -20,9 +20,9 @@ export function removeEachElement(value: Transaction): void {
 }
 
 /**
- * The rule `trace`: the version of a value is that of its latest entry, and a removal is collected after some seconds. So
- * that readers find no earlier version then, the run writes an empty shard of the whole value, in place of all former ones.
- * A value without elements has none.
+ * The rule `trace`: the version of a value is that of its latest entry, but a removal is garbage collected after a few
+ * seconds. To keep the version from going backwards then, the run writes an empty shard, which replaces all previous
+ * empty shards. A value without elements keeps none.
  */
 export function leaveEmptyShard(value: Transaction): void {
   const { exists } = value
@@ -34,7 +34,7 @@ export function leaveEmptyShard(value: Transaction): void {
   if (exists) value.putShard('', counter)
 }
 
-/** Ends the counts in these entries of an element. Returns whether readers found the element. */
+/** Resets the counts of an element. Returns whether the element existed. */
 export function resetCounts(value: Transaction, element: string, entries: ElementEntries): boolean {
   if (entries.shards.length === 0) return entries.entry !== undefined
   const counter = readCounter(entries)
@@ -44,7 +44,7 @@ export function resetCounts(value: Transaction, element: string, entries: Elemen
   return counter.isThere
 }
 
-/** The rule `reset`: writes a new context, which says up to where the counts of these runs are over. */
+/** The rule `reset`: writes a context that cancels the count of each run up to the given point. */
 export function resetUpTo(
   value: Transaction,
   element: string,
@@ -52,18 +52,18 @@ export function resetUpTo(
   dots: readonly (readonly [run: string, dot: Dot])[],
 ): void {
   const positions = new Map<string, Position>()
-  // The rule `carry`: the new context replaces the run's former one, which the counter lacks if a marker hides it.
+  // The rule `carry`: the new context overwrites this run's previous one, which `counter` omits if a marker hides it.
   const former = value.ownShard(element, counter).shard.context
   const carried = (former && resetOf(former))?.seen ?? []
   for (const [run, { at, count }] of [...dots, ...carried])
     if ((positions.get(run)?.at ?? -1) < at) positions.set(run, { at, count, isGone: false })
-  // A reset wins over those that it has seen, also if the clock was set back.
+  // A reset must win over the resets that it has seen, even if the clock was set back.
   const time = Math.max(value.now, (counter.latest?.shard.context?.time ?? 0) + 1)
   const context = { time, run: value.run, compactedAt: 0, sum: 0, isThere: false, seen: positions }
   value.putShard(element, counter, { context })
 }
 
-/** Whether a shard counts nothing, and ends no count. */
+/** Whether a shard has neither additions nor a reset context. */
 export function isEmpty({ shard }: RunShard): boolean {
   return shard.at === 0 && shard.context === undefined
 }

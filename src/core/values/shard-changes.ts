@@ -1,6 +1,7 @@
 /**
- * Recognizes writes to the shards of a counter that was already deleted. Compaction makes several of them, and watchers must not
- * get another delete for each. The entry alone does not tell: a lagging node may learn of the delete only by its compaction.
+ * Recognizes writes to the shards of a counter that was already deleted. Compaction makes several of them, and watchers
+ * must not receive another delete event for each. The new entry alone is not enough to decide, because a lagging node
+ * may first learn of the delete through its compaction.
  */
 
 import type { Entry } from '../model/entry.ts'

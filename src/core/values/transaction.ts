@@ -1,6 +1,6 @@
 /**
- * The changes of one call on one merged value. A later step of the call finds what the earlier ones have changed, and the
- * node makes all changes together.
+ * Collects the changes that one call makes to one merged value. Later operations of the call see the changes of earlier
+ * ones, and the node applies all of them together.
  */
 
 import { invariant } from '../errors.ts'
@@ -18,12 +18,12 @@ import type { Value } from './value.ts'
 export interface Writer {
   /** The random letters of its run. */
   readonly run: string
-  /** Its clock, HLC. All writes of this step are above it. */
+  /** The current HLC time. All writes of this step get later timestamps. */
   readonly now: number
-  /** Gets the changes of all values of the call, in the order in which the node makes them. */
+  /** Collects the call's changes to all values, in the order in which they will be applied. */
   readonly changes: ComputedChange[]
   readonly node: {
-    /** Whether a value with so many entries gets markers. */
+    /** Whether a value with this many entries uses markers. */
     isLarge(entries: number): boolean
     hasOlderMember(): boolean
     /** The time up to which the node has the writes of an origin. */
@@ -42,21 +42,21 @@ export class Transaction {
   readonly key: string
   /** The value before the call. */
   readonly stored: Value
-  /** Unix ms at which the value ends. */
+  /** The expiry of the value, in Unix ms. */
   expiresAt: number | undefined
-  /** Whether a marker tells that, so that the hidden entries need no expiry. */
+  /** Whether a marker stores the expiry, so that the internal entries need none. */
   hasExpiryMarker: boolean
   /** HLC of the latest delete marker. */
   deletedAt: number
   readonly #changes: ComputedChange[]
-  /** The changes that `#elements` lacks. Only the next read notes them, so a call with one change never does. */
+  /** Changes not yet applied to `#elements`. The next read applies them, so a call with one change skips that work. */
   readonly #unnoted: ComputedChange[] = []
-  /** Those that the call has changed, and by how much that changes the number of each type. */
+  /** The elements that the call has changed, and the resulting change in the element count of each type. */
   #elements: Map<string, ElementEntries> | undefined
   #counts: Map<keys.ValueType, number> | undefined
   /** A delete marker of this call hides all stored entries. */
   #isCleared = false
-  /** The stored element that was read last. Noting its change reads it again. */
+  /** Caches the stored element that was read last, because applying a change to it reads it again. */
   #lastRead: string | undefined
   #lastEntries = NOTHING
 
@@ -88,7 +88,7 @@ export class Transaction {
     return this.#entriesOf(isNew ? [''] : this.allElements())
   }
 
-  /** The plain entry, and all hidden ones that may have an expiry. A large value has few of these. */
+  /** The plain entry, and all internal entries that may have an expiry. A large value has few of these. */
   expiringEntries(): readonly LiveEntry[] {
     return this.#entriesOf(this.#withChanged(this.stored.expiringElements()))
   }
@@ -113,7 +113,6 @@ export class Transaction {
     return (this.#counts?.get(type) ?? 0) + (this.#isCleared ? 0 : this.stored.count(type))
   }
 
-  /** Whether readers find a value. */
   get exists(): boolean {
     return keys.VALUE_TYPES.some((type) => this.count(type) > 0)
   }
@@ -128,7 +127,7 @@ export class Transaction {
     this.#unnoted.push(change)
   }
 
-  /** Ends the version that the node has seen. */
+  /** Removes the version that this node has seen. */
   remove(key: string): void {
     this.make({ kind: 'removeVersion', key })
   }
@@ -137,13 +136,13 @@ export class Transaction {
     this.make({ kind: 'touchUntil', key, expiresAt })
   }
 
-  /** Writes an entry that ends with the value. */
+  /** Writes an entry that expires with the value. */
   put(key: string, value: Uint8Array): void {
     const expiresAt = this.hasExpiryMarker && key !== this.key ? undefined : this.expiresAt
     this.make({ kind: 'putUntil', key, value, expiresAt })
   }
 
-  /** The shard in which this run counts. */
+  /** This run's shard of the element, or a new empty one. */
   ownShard(element: string, { shards }: Counter): RunShard {
     const { run, now } = this
     const own = shards.find((one) => one.run === run)
@@ -152,7 +151,9 @@ export class Transaction {
     return { key, run, shard: { since: now, at: 0, count: 0, context: this.#hiddenReset(key) } }
   }
 
-  /** The rule `carry`: the reset in a shard that a delete marker hides. The next shard of the run replaces that shard. */
+  /**
+   * The rule `carry`: returns the reset stored in a hidden shard, so that the shard that overwrites it can preserve it.
+   */
   #hiddenReset(key: string): ResetContext | undefined {
     const { markers } = this.stored
     if (markers.deleted.size === 0) return undefined
@@ -162,7 +163,7 @@ export class Transaction {
     return context && resetOf(context)
   }
 
-  /** Writes that shard again, with these fields changed. */
+  /** Rewrites this run's shard with these fields changed. */
   putShard(element: string, counter: Counter, fields?: Partial<CounterShard>): void {
     const { key, shard } = this.ownShard(element, counter)
     this.put(key, encodeShard({ ...shard, ...fields }))
@@ -173,21 +174,21 @@ export class Transaction {
     this.make({ kind: 'putUntil', key: keys.shardPrefixOf(this.key, element) + run, value, expiresAt })
   }
 
-  /** The writes that the node has seen, of all authors of the value. */
+  /** This node's version vector, restricted to the origins that have written to the value. */
   seen(): VectorEntries {
     return Array.from(this.stored.origins, (origin) => [origin, this.node.seenOf(origin)])
   }
 
-  /** The marker hides these writes, and all that other markers have deleted. */
+  /** Writes a marker that hides `seen`, and everything that the existing markers have deleted. */
   putDeleteMarker(seen: VectorEntries, formerEnd: End = NO_END): void {
     const all = new Map(this.stored.markers.deleted)
     for (const [origin, time] of seen) all.set(origin, Math.max(time, all.get(origin) ?? 0))
     this.putMarker(keys.DELETE_MARKER, { seen: [...all], formerEnd, deletedAt: this.deletedAt })
   }
 
-  /** Hides all that the node has seen of the value, but for the plain entry. */
+  /** Hides everything that this node has seen of the value, except the plain entry. */
   hide(): void {
-    // The entries of this call are in no version vector yet, so each needs a removal.
+    // No version vector covers this call's entries yet, so they must be removed individually.
     const changed = this.#entriesOf([...(this.#changed()?.keys() ?? [])].filter((element) => !isMarker(element)))
     for (const { key, origin } of changed) if (origin === this.run && key !== this.key) this.remove(key)
     const { entry } = this.element('')

@@ -1,4 +1,4 @@
-/** Turns the stored entries that have changed into the events that watchers get: of whole values, and of their elements. */
+/** Converts changes of stored entries into watch events, both for whole values and for their elements. */
 
 import { type Entry, type LiveEntry, REMOVED, tombstone } from '../model/entry.ts'
 import * as keys from '../model/hidden-key.ts'
@@ -13,7 +13,7 @@ import { HOLDS_KEY } from './upkeep/holds.ts'
 import type { Value } from './value.ts'
 import { elementEntry, type VisibleEntries } from './visible-entries.ts'
 
-/** Whether anybody watches this key, or the elements that begin with it. */
+/** Whether anybody watches this key, or the elements under this prefix. */
 type IsWanted = (key: string) => boolean
 
 export class ValueEvents {
@@ -65,13 +65,13 @@ export class ValueEvents {
     const value = this.#values.at(key)
     const shown = changed.filter((entry) => entry.key === key || !isUpkeep(entry, value.markers))
     const news = this.#shardChanges.withoutRepeats(value, shown)
-    // A value that still exists gets a new version by each write.
+    // Every write changes the version of a value that still exists.
     const hasNewVersion = news.length < shown.length && value.type !== undefined
     const whole = isWanted(key) ? this.#wholeEvents(key, hasNewVersion ? shown : news) : []
     return [...whole, ...elementEvents(value, news, prefixes)]
   }
 
-  /** The event for watchers of the key itself, unless they would notice nothing. */
+  /** The event for watchers of the key itself, unless nothing visible has changed. */
   #wholeEvents(key: string, changed: readonly Entry[]): readonly Entry[] {
     const [first] = changed
     if (first === undefined) return []
@@ -88,7 +88,9 @@ export class ValueEvents {
     return [tombstone(key, merged.time, merged.origin, 0, expiresAt)]
   }
 
-  /** The counts of a deleted value expire later than it, which changes nothing for readers. */
+  /**
+   * Whether the value existed until these entries expired. If they are leftover shards of a deleted value, it did not.
+   */
   #wasThere(key: string, expired: readonly Entry[]): boolean {
     const isCount = (entry: Entry): boolean =>
       entry.key !== key && keys.isShardKey(entry.key) && !keys.isMarker(entry.key)
@@ -101,7 +103,7 @@ export class ValueEvents {
     return expired.some((one) => isThere({ entry: undefined, shards: shardsOf(keys.elementOf(one.key)) }))
   }
 
-  /** The plain value that shows when the merged value of its key has gone. */
+  /** The plain value that becomes visible once the merged value at its key is gone. */
   #lastingPlainValue(key: string): Entry | undefined {
     const held = this.#store.held(key)
     return held?.kind === 'live' && held.expiresAt === undefined ? held : undefined
@@ -130,7 +132,7 @@ function elementPrefixesOf(key: string): readonly string[] {
   return keys.COLLECTION_TYPES.map((type) => keys.elementKeyOf(key, keys.toElement(type, '')))
 }
 
-/** The event of a removed element has an expiry too, but the element has not expired. */
+/** Distinguishes an expiry from the removal of an element, whose event also has `expiresAt`. */
 function isExpiry(event: Entry): event is Entry & { readonly expiresAt: number } {
   return event.kind === 'tombstone' && event.expiresAt !== undefined && event.expiresAt !== REMOVED
 }

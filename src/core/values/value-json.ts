@@ -1,6 +1,6 @@
 /**
- * A merged value as one ordinary entry, for all readers that know nothing of its parts: its bytes are JSON. A map is an
- * object, a set an array of its members, a ranking an array of pairs in the order of their scores, a counter its number.
+ * Renders a merged value as JSON, for readers that treat it as one ordinary entry. A map becomes an object, a set an
+ * array of its members, a ranking an array of pairs sorted by score, and a counter a number.
  */
 
 import type { CollectionType } from '../model/hidden-key.ts'
@@ -9,9 +9,9 @@ import { keyBytesOf, readKey } from '../store/table/key-bytes.ts'
 import type { Collection, Element } from './collection.ts'
 import type { Content } from './counter.ts'
 
-/** A longer value shows as `null`: its parts can be read one by one. */
+/** A longer value is rendered as `null`. Its elements can still be read individually. */
 const JSON_CHARS_MAX: number = 1024 * 1024
-/** An element takes at least so many: two quotes, a comma, and nearly always a letter. */
+/** The shortest element has two quotes, a comma, and nearly always at least one character. */
 const ELEMENT_CHARS_MIN = 4
 const PAGE_ELEMENTS = 1_000
 
@@ -19,7 +19,7 @@ export function bytesOf(content: Content): Uint8Array {
   return typeof content === 'number' ? keyBytesOf(String(content)) : content
 }
 
-/** Without a collection, the value has gone since a reader got its entry. */
+/** `collection` is `undefined` if the value has disappeared since the reader obtained its entry. */
 export function jsonOf(type: CollectionType, collection: Collection | undefined): Uint8Array {
   const size = collection?.type === type ? collection.size : 0
   const toJson = ([name, content]: Element): string =>
@@ -28,7 +28,7 @@ export function jsonOf(type: CollectionType, collection: Collection | undefined)
       : JSON.stringify(type === 'set' ? name : [name, content])
   let text = ''
   for (let rank = 0; ; rank += PAGE_ELEMENTS) {
-    // Without its first comma, the text gets two brackets.
+    // The final text is one character longer: it loses the leading comma and gains two brackets.
     if (text.length + 1 + ELEMENT_CHARS_MIN * Math.max(0, size - rank) > JSON_CHARS_MAX) return keyBytesOf('null')
     if (collection === undefined || rank >= size)
       return keyBytesOf(type === 'map' ? `{${text.slice(1)}}` : `[${text.slice(1)}]`)
@@ -39,15 +39,15 @@ export function jsonOf(type: CollectionType, collection: Collection | undefined)
 
 const JSON_START = /^(?:[\s{["\d-]|(?:true|false|null)\s*$)/
 
-/** Bytes that are JSON stay as they are. Others are text. */
+/** Valid JSON is embedded unchanged. Any other content becomes a JSON string. */
 export function fieldJson(content: Content): string {
   if (typeof content === 'number') return String(content)
   const text = textOf(content)
-  // A failure of the parser takes long.
+  // Check the start first, because a failing parse is slow.
   return JSON_START.test(text) && parseJson(text) !== undefined ? text : JSON.stringify(text)
 }
 
-/** Each byte that is no UTF-8 shows as U+FFFD. `readKey` trusts its bytes, so it gets only the runs between these. */
+/** Replaces each invalid UTF-8 byte with U+FFFD. `readKey` does not validate, so it is given only the valid parts. */
 function textOf(bytes: Uint8Array): string {
   let [text, start] = ['', 0]
   for (let at = 0; at < bytes.length; ) {
@@ -61,7 +61,7 @@ function textOf(bytes: Uint8Array): string {
   return text + readKey(bytes, start, bytes.length - start)
 }
 
-/** The bytes of the letter at `at`; 0 if none begins there. UTF-8 has no surrogates and no needlessly long forms. */
+/** The length in bytes of the UTF-8 sequence at `at`, or 0 if it is invalid, overlong or a surrogate. */
 function letterLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0
   if (first < 0x80) return 1

@@ -1,4 +1,4 @@
-/** One merged value as readers find it. A small value is read from its rows, and every other one from its index. */
+/** One merged value as readers see it. A listed value is read directly from its rows, and any other from its index. */
 
 import { compareVersions, type Version } from '../model/entry.ts'
 import { COLLECTION_TYPES, type CollectionType, toElement, typeOf, type ValueType } from '../model/hidden-key.ts'
@@ -8,45 +8,47 @@ import { type ElementEntries, isThere, writtenAt } from './counter.ts'
 import type { Expiry } from './expiry-order.ts'
 import type { Markers } from './markers.ts'
 
-/** Read it before the next write. */
+/** Valid only until the next write. */
 export interface Value {
   readonly key: string
-  /** That of all its hidden keys. */
+  /** The common prefix of its hidden keys. */
   readonly prefix: string
   readonly markers: Markers
-  /** The number of its entries that readers find, without the plain one. */
+  /** The number of visible entries, excluding the plain one. */
   readonly size: number
-  /** `undefined`: readers find no value. If two nodes began the value with two types, the latest write tells. */
+  /** `undefined` if the value does not exist. If nodes created it with different types, the latest write decides. */
   readonly type: ValueType | undefined
   readonly expiry: Expiry
-  /** That of the latest entry that the store holds of the value; `undefined` if it holds no hidden one. */
+  /** The version of its latest stored entry; `undefined` if it has no internal entries. */
   readonly version: Version | undefined
-  /** The authors of all entries, and perhaps of former ones. */
+  /** The origins of all current entries, and possibly of earlier ones. */
   readonly origins: Iterable<OriginId>
   /** Whether any element has shards. */
   readonly hasShards: boolean
   element(element: string): ElementEntries
-  /** The elements with an entry or a shard. Only what concerns a whole small value may read them. */
+  /** The elements with an entry or a shard. Use this only for operations on a whole small value. */
   elements(): Iterable<string>
-  /** Those of them with an entry that has an expiry or a client's touch. */
+  /** The elements with an entry that has an expiry or was touched by a client. */
   expiringElements(): Iterable<string>
-  /** Whether each hidden entry ends within this distance of the time, ms. */
+  /** Whether every internal entry expires within `distanceMs` of `endMs`. */
   endsNear(endMs: number, distanceMs: number): boolean
   /** The number of elements of a type. A plain value or a counter is one. */
   count(type: ValueType): number
-  /** Whether that number is above 0, which is quicker to find out. */
+  /** Equivalent to `count(type) > 0`, but faster. */
   has(type: ValueType): boolean
   /** `undefined` if no element has this type. */
   collection(type: CollectionType): Collection | undefined
 }
 
-/** `undefined`: readers find a plain value, a counter or nothing. */
+/** Returns `undefined` for a plain value, a counter or an absent value. */
 export function collectionOf(value: Value): Collection | undefined {
   const { type = 'plain' } = value
   return type === 'plain' ? undefined : value.collection(type)
 }
 
-/** Whether readers find a value of another type. Two sides of a partition may have begun the value with two types. */
+/**
+ * Whether the visible value has a different type. The sides of a partition may have created it with different types.
+ */
 export function isOtherThan(value: Value, type: ValueType): boolean {
   const mayBeOther = type !== 'plain' || COLLECTION_TYPES.some((other) => value.has(other))
   return mayBeOther && (value.type ?? type) !== type
@@ -63,15 +65,15 @@ export function typeByCounts(value: Value): ValueType | 'several' | undefined {
   return type
 }
 
-/** HLC of the latest write of an element; −1 if readers do not find it. */
+/** HLC of the latest write of an element, or −1 if it does not exist. */
 export function timeOfElement(value: Value, element: string): number {
   const entries = value.element(element)
   return isThere(entries) ? writtenAt(entries) : -1
 }
 
 /**
- * An element of the type that was written last. In the type with most elements, one that is later than all of the other
- * types is enough. So a stray element costs no look at a million.
+ * Returns an element of the most recently written type. The type with the most elements is scanned last, and only until
+ * one is newer than all others, so that one stray element does not force a scan of a million.
  */
 export function latestElementOf(value: Value): string {
   let latest = ''

@@ -1,6 +1,6 @@
 /**
- * The entries as readers see them, by the clock of the store: each merged value is one entry at its own key, among the
- * plain ones in key order. Its elements show only in a range of their own, each under its hidden key.
+ * The entries as readers see them at the replica's current time. Each merged value appears as one entry at its own key,
+ * in key order among the plain values. Its elements appear only in a scan of their own range, under their hidden keys.
  */
 
 import {
@@ -30,7 +30,7 @@ import { bytesOf, jsonOf } from './value-json.ts'
 
 type Visit = (entry: Entry) => boolean
 
-/** A map, a set or a ranking as an entry. Its JSON is made when a reader asks for it, so read that before the next write. */
+/** A map, set or ranking as an entry. Its JSON is built lazily, so read `value` before the next write. */
 export class CollectionEntry implements LiveEntry {
   readonly kind = 'live'
   readonly key: string
@@ -58,7 +58,7 @@ export class CollectionEntry implements LiveEntry {
   }
 }
 
-/** An entry that stays as it is after the next write. Without `wantValue` its value is empty. */
+/** Returns an entry that later writes do not affect. Its value is empty unless `wantValue` is set. */
 export function withValue(entry: Entry, wantValue = true): Entry {
   if (!wantValue) return withoutValue(entry)
   return entry instanceof CollectionEntry
@@ -66,7 +66,7 @@ export function withValue(entry: Entry, wantValue = true): Entry {
     : entry
 }
 
-/** The entry for a queue: it keeps no chunk of the store alive, and the JSON of a merged value is not made yet. */
+/** Returns an entry that is cheap to queue: it retains no chunk of the store, and a collection's JSON stays unbuilt. */
 export function queuedEntry(entry: Entry): Entry {
   return entry instanceof CollectionEntry ? entry : detachedEntry(entry)
 }
@@ -103,7 +103,7 @@ export class VisibleEntries {
     return this.#state.noticeExpired(entry, now()) ? removalEvent(entry, entry.expiresAt) : entry
   }
 
-  /** The merged value at this key; `undefined`: there is none, so the entry of the key itself counts. */
+  /** The merged value at this key, or `undefined` if there is none and the plain entry applies. */
   readonly merged = (key: string): Entry | undefined => {
     if (!this.#values.families.has(key)) return undefined
     const value = this.#values.at(key)
@@ -142,7 +142,7 @@ export class VisibleEntries {
     const owners = this.#owners(range, reverse)
     let owner = owners.next().value
     let goesOn = true
-    /** Visits the merged values up to this key, or all. Returns whether one stands at the key. */
+    /** Visits the merged values up to `key`, or all remaining ones. Returns whether `key` itself has one. */
     const visitUpTo = (key?: string): boolean => {
       let value: Entry | undefined
       while (goesOn && owner && (key === undefined || compareKeys(owner, key) * (reverse ? -1 : 1) <= 0)) {
@@ -174,7 +174,9 @@ export class VisibleEntries {
     })
   }
 
-  /** The hidden entries stand behind all visible ones, but for the few keys of clients that begin as they do. */
+  /**
+   * Excludes the hidden keys, which sort last, from a range. That is impossible if a client's key starts with U+10FFFF.
+   */
   #visibleRange({ gt, gte, lt, lte }: KeyRange): KeyRange {
     const end = lt ?? lte
     const isBelow = end !== undefined && compareKeys(end, keys.HIDDEN) < 0
@@ -197,7 +199,7 @@ export class VisibleEntries {
   }
 }
 
-/** An element as an entry, with the version of its latest write; `undefined` if readers do not find it. */
+/** An element as an entry, with the version of its latest write; `undefined` if it does not exist. */
 export function elementEntry(value: Value, element: string): Entry | undefined {
   const entries = value.element(element)
   const content = contentOf(entries)

@@ -1,6 +1,7 @@
 /**
- * The elements of one map, set or ranking in the order of their names, and for a ranking in that of their scores too. An
- * element stands here by the row of its entry, or by that of a shard if it has no entry. So it costs no object and no text.
+ * Sorts the elements of one map, set or ranking by name, and those of a ranking also by score. An element is
+ * represented by the row of its entry, or by the row of a shard if it has no entry, so it needs no object or string on
+ * the heap.
  */
 
 import { type CollectionType, elementOf } from '../../model/hidden-key.ts'
@@ -9,7 +10,7 @@ import { SortedRows } from '../../store/indexes/sorted-rows.ts'
 import type { EntryRecords } from '../../store/table/entry-records.ts'
 import type { RowNumbers } from '../../store/table/row-numbers.ts'
 
-/** The first byte behind the prefix of a shard. */
+/** The byte that follows the value's prefix in the key of a shard. */
 const SHARD = '+'.charCodeAt(0)
 
 export class ElementIndex {
@@ -17,13 +18,13 @@ export class ElementIndex {
   readonly byName: SortedRows
   /** Empty unless this is a ranking. */
   readonly byScore: SortedRows
-  /** Elements with an entry of their own. */
+  /** The number of elements that have an entry, rather than only shards. */
   entryCount = 0
   readonly #records: EntryRecords
   readonly #prefixBytes: number
   readonly #scores: RowNumbers | undefined
 
-  /** `prefix`: that of all hidden keys of the value. */
+  /** `prefix` is the common prefix of the value's hidden keys. */
   constructor(type: CollectionType, records: EntryRecords, prefix: string, scores: RowNumbers) {
     this.type = type
     this.#records = records
@@ -34,8 +35,8 @@ export class ElementIndex {
   }
 
   /**
-   * The element to which `row` belongs stands by the row `present` from now on; −1: it has gone. `isLikelyThere`: a look at its
-   * former score may spare the search by name.
+   * Makes the row `present` represent the element that `row` belongs to, or removes the element if `present` is −1.
+   * With `isLikelyThere`, it first looks under the previous score, which may avoid the search by name.
    */
   place(row: number, present: number, score: number, isLikelyThere: boolean): void {
     const isThere = isLikelyThere && present >= 0 && this.byScore.find(present, this.scoreAt(present)) >= 0
@@ -60,10 +61,10 @@ export class ElementIndex {
     return this.#records.keyFrom(row, this.#prefixBytes + 1)
   }
 
-  /** Orders the element in a row and a name. */
+  /** Compares the name of the element in a row with `name`. */
   readonly compareWith = (row: number, name: string): number => compareKeys(this.nameAt(row), name)
 
-  /** Whether the row holds no shard. Its key is located afterwards. */
+  /** Whether the row is an element's entry rather than a shard. Callers rely on its call of `locateKey`. */
   #isEntry(row: number): boolean {
     if (row < 0) return false
     this.#records.locateKey(row)

@@ -1,13 +1,16 @@
-/** The expiries of the hidden entries of one indexed value. The entries of a large value have none, so it is mostly empty. */
+/**
+ * The expiries of the internal entries of one indexed value. It is usually empty for a large value, which uses a
+ * marker.
+ */
 
 import { type Expiry, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
 
 export class ExpiryIndex {
-  /** The rows that readers find, and that have an expiry or a client's touch. */
+  /** The visible rows that have an expiry or were touched by a client. */
   readonly #byRow = new Map<number, Expiry>()
   /** Invariant: no row expires before this time, Unix ms. */
   #earliestMs = NEVER_MS
-  /** Invariant: the winner of all expiries, or `undefined` after the winner has gone. */
+  /** The cached winning expiry, or `undefined` if it must be recomputed. */
   #winner: Expiry | undefined = NO_EXPIRY
 
   get size(): number {
@@ -34,7 +37,7 @@ export class ExpiryIndex {
     this.#winner = hasWinnerGone ? undefined : winningExpiry(winner, expiry)
   }
 
-  /** The rows that have expired by this time, Unix ms. The caller sets their expiries anew. */
+  /** Returns the rows that have expired by `nowMs` (Unix ms). The caller must call `set` for each of them. */
   takeExpired(nowMs: number): readonly number[] {
     const expired: number[] = []
     if (nowMs < this.#earliestMs) return expired

@@ -1,9 +1,10 @@
 /**
- * Groups the rows of the store by merged value. A *family* has the living hidden entries of a value, so removed and expired
- * ones cost readers nothing. Of those it keeps only the latest, which may be the version of the value.
+ * Groups the rows of the store by merged value. A *family* contains the living internal entries of a value, so readers
+ * never have to skip *ended* (removed or expired) ones. It keeps only the latest ended row, which may determine the
+ * value's version.
  *
- * The rule `listed`: a family of a few rows without markers is a linked list, first its ended row and then the living ones in
- * key order. It takes no room in the heap. Every other family has an object, and its value gets an index.
+ * The rule `listed`: a family with few rows and no markers is a linked list outside the heap, with the ended row first
+ * and then the living rows in key order. Every other family is an `IndexedFamily` object, and its value gets an index.
  */
 
 import { invariant } from '../../errors.ts'
@@ -22,11 +23,11 @@ import { FamilyTable, FIRST_OBJECT, NO_FAMILY, nameEndOf } from './family-table.
 /** Each call on a listed value reads all its rows, as Redis reads a listpack. */
 export const LISTED_ROWS_MAX = 64
 export const NO_ROW = -1
-/** The memory of a family in the table, of a row in its family, and of an object with its index, bytes. */
+/** Estimated memory for a family in the table, for a row in its family, and for an object with its index. */
 const FAMILY_BYTES = 16
 const ROW_BYTES = 8
 const OBJECT_BYTES = 2_500
-/** The memory of a row in the store, beside its key and value. */
+/** The store's overhead per row, excluding the key and value. */
 export const STORED_ROW_BYTES = 70
 const SHARD = '+'.charCodeAt(0)
 const MARKER_LETTERS: readonly number[] = ['d'.charCodeAt(0), 'e'.charCodeAt(0)]
@@ -38,32 +39,32 @@ export interface IndexedFamily {
   readonly rows: SortedRows
   markers: readonly number[]
   endedRow: number
-  /** The memory of all living rows, bytes. */
+  /** The memory used by all living rows. */
   bytes: number
-  /** No row has changed by a later write since the family got this object, HLC. */
+  /** HLC of the latest write to any row since this object was created. */
   latestAt: number
   /** The time of the oldest entry that any of its rows has had, HLC. */
   heldSince: number
 }
 
-/** A row of an indexed family has got another entry, has lost it, or its entry has expired. */
+/** The entry in a row of an indexed family was written, was dropped or has expired. */
 export interface FamilyChange {
   readonly family: IndexedFamily
   readonly row: number
   readonly key: string
   /** The entry that the row had before, if the family has a marker. */
   readonly former: Entry | undefined
-  /** A living entry of a family without markers has got other bytes, and nothing else. */
+  /** Only the content of a living entry has changed, and the family has no markers. */
   readonly isRenewed: boolean
 }
 
 export class Families implements RowObserver {
-  /** The rows whose values may need upkeep. The upkeep takes them. */
+  /** The rows whose values may need upkeep. `Upkeep` drains this set. */
   readonly changedRows: RowSet = new RowSet()
-  /** The families with living rows, and the number of these rows. Other classes only read them. */
+  /** The number of families with living rows, and the number of those rows. Read-only for other classes. */
   livingCount = 0
   livingRows = 0
-  /** Whether the store has ever held a hidden entry, and a key of a client that begins as hidden ones do. */
+  /** Whether the store has ever contained a hidden key, and whether a client's key has ever started with U+10FFFF. */
   hasEverHeld = false
   hasLastKeys = false
   readonly #store: Store
@@ -75,9 +76,9 @@ export class Families implements RowObserver {
   readonly #endedRows = new RowSet()
   readonly #objects = new Map<number, IndexedFamily & { readonly name: Uint8Array }>()
   readonly #freeNumbers: number[] = []
-  /** `undefined` until the first `takeChanges`, so that a start keeps none. */
+  /** `undefined` until the first `takeChanges`, so that changes do not accumulate during recovery. */
   #changes: FamilyChange[] | undefined
-  /** Facts of the row that is about to change. */
+  /** The previous state of the row that is changing, saved by `rowWillChange`. */
   #formerExpiry = 0
   #formerBytes = 0
   #formerEntry: Entry | undefined
@@ -93,7 +94,7 @@ export class Families implements RowObserver {
     return FAMILY_BYTES * this.#table.size + ROW_BYTES * this.livingRows + OBJECT_BYTES * this.#objects.size
   }
 
-  /** Whether the store holds hidden entries of a value with this key. */
+  /** Whether the store contains internal entries for this key. */
   has(key: string): boolean {
     return this.#numberOf(key) !== NO_FAMILY
   }
@@ -122,7 +123,7 @@ export class Families implements RowObserver {
     return this.#links.get(row) - 2
   }
 
-  /** The living rows of a value without its markers, in parts. Later changes leave these arrays as they are. */
+  /** The living rows of a value, excluding markers, in several arrays. Later changes do not modify the arrays. */
   rowsOf(key: string): readonly (Uint32Array | readonly number[])[] {
     const found = this.find(key)
     return typeof found === 'number' ? [this.#livingRowsFrom(found)] : found.rows.list()
@@ -142,14 +143,14 @@ export class Families implements RowObserver {
     return this.firstLivingOf(found) === found ? NO_ROW : found
   }
 
-  /** The changes of indexed families since the last call. Take them before `Store.advance`, which gives rows to other keys. */
+  /** Returns the changes of indexed families since the last call. Call it before `Store.advance`, which reuses rows. */
   takeChanges(): readonly FamilyChange[] {
     const changes = this.#changes ?? []
     if (changes.length > 0 || this.#changes === undefined) this.#changes = []
     return changes
   }
 
-  /** Turns a family back into a list if it has shrunk well below the limit. Returns whether it has no object any more. */
+  /** Converts a family back to a list if it has shrunk well below the limit. Returns whether the object is obsolete. */
   listIfSmall(family: IndexedFamily): boolean {
     if (family.markers.length > 0 || family.rows.size > LISTED_ROWS_MAX / 2) return false
     const number = this.#numberOf(family.key)
@@ -163,18 +164,18 @@ export class Families implements RowObserver {
     return true
   }
 
-  /** Marks the row as changed if it holds a shard. */
+  /** Marks the row as changed if it contains a shard. */
   markIfShard(row: number): void {
     const isHidden = this.#records.isUsed(row) && this.#table.kindOfKeyAt(row) === 'hidden'
     if (isHidden && this.#letterAt(row, 0) === SHARD) this.changedRows.add(row)
   }
 
-  /** Whether a living row holds a shard with more than a count. */
+  /** Whether a living row contains a shard with more than a count. */
   isResetOrMarker(row: number): boolean {
     return this.#table.kindOfKeyAt(row) === 'hidden' && !this.#needsNoUpkeep(row)
   }
 
-  /** About the memory of a living hidden row. A marker also keeps the object of its family. */
+  /** Estimates the memory that a living internal entry retains. A marker also retains its family's object. */
   bytesKeptBy(row: number): number {
     return this.#bytesAt(row) + (this.#isMarker(row) ? OBJECT_BYTES : 0)
   }
@@ -217,7 +218,9 @@ export class Families implements RowObserver {
     else if (this.#table.find() !== NO_FAMILY) this.changedRows.add(row)
   }
 
-  /** An empty row may get another key before the upkeep looks at it, so another row of its family stands for it. */
+  /**
+   * Marks a living row of the selected family as changed. An emptied row could be reused before the upkeep checks it.
+   */
   #markSelected(): void {
     const number = this.#table.find()
     const { rows, markers } = this.#objects.get(number) ?? {}
@@ -239,7 +242,7 @@ export class Families implements RowObserver {
     return undefined
   }
 
-  /** `number`: that of the family in the table. `head`: the first row of its list now. */
+  /** Converts the list at `head` to an object. `number` is what the table currently stores for the family. */
   #replaceList(number: number, head: number, row: number): IndexedFamily {
     const living = this.#livingRowsFrom(head)
     const endedRow = this.firstLivingOf(head) === head ? NO_ROW : head
@@ -343,7 +346,7 @@ export class Families implements RowObserver {
     return !this.#records.isTouchAt(row) && this.#records.expiryAt(row) === this.#formerExpiry
   }
 
-  /** Another content of an element needs none, and neither does another addition. A reset does. */
+  /** Overwriting an element or adding to a count needs no upkeep, but a reset does. */
   #needsNoUpkeep(row: number): boolean {
     if (this.#letterAt(row, 0) !== SHARD) return true
     const { keyBytes, keyEnd } = this.#records
@@ -354,7 +357,7 @@ export class Families implements RowObserver {
     return this.#letterAt(row, 0) === SHARD && MARKER_LETTERS.includes(this.#letterAt(row, 1))
   }
 
-  /** A byte of a hidden key behind the prefix of its value. The key is located afterwards. */
+  /** The byte at `offset` after the value's prefix in a hidden key. Callers rely on its call of `locateKey`. */
   #letterAt(row: number, offset: number): number {
     this.#records.locateKey(row)
     return this.#records.keyBytes[nameEndOf(this.#records) + 2 + offset] ?? 0

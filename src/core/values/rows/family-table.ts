@@ -1,6 +1,6 @@
 /**
- * Finds the family of a merged value by its key, outside the heap. The table holds one number for each family, and no
- * keys: a search compares the bytes of the key with those in a row of the family.
+ * An off-heap hash table from the key of a merged value to its family. It stores one number per family and no keys: a
+ * lookup compares the key with the bytes in one of the family's rows.
  */
 
 import { escaped } from '../../model/hidden-key.ts'
@@ -9,19 +9,19 @@ import type { EntryRecords } from '../../store/table/entry-records.ts'
 import { HIDDEN_BYTES, isHiddenAt, writeKey } from '../../store/table/key-bytes.ts'
 import { RowHashTable } from '../../store/table/row-hash-table.ts'
 
-/** Numbers from here on are no rows. They stand for families that have an object, and bring their own name. */
+/** Lower numbers are rows. Numbers from this one on identify family objects, which store their own name. */
 export const FIRST_OBJECT: number = 2 ** 30
 export const NO_FAMILY = -1
 /** No key is longer, even with all its U+0000 escaped. */
 const NAME_UNITS_MAX = 2_048
 const scratch = new Uint8Array(3 * NAME_UNITS_MAX)
 
-/** `plain`: the key of a client. `hidden`: an entry of a merged value. `last`: a client's key that begins as those do. */
+/** `hidden` is an entry of a merged value, `last` a client's key that also starts with U+10FFFF, `plain` any other. */
 export type KeyKind = 'plain' | 'hidden' | 'last'
 
 /** The methods act on the *selected* name, which is the escaped key of a value as bytes. */
 export class FamilyTable {
-  /** Other classes only read it. */
+  /** Read-only for other classes. */
   size = 0
   readonly #numbers = new RowHashTable()
   readonly #records: EntryRecords
@@ -54,7 +54,7 @@ export class FamilyTable {
     return nameEndOf(records) < records.keyEnd ? 'hidden' : 'last'
   }
 
-  /** Selects the value to which the hidden entry in this row belongs. */
+  /** Selects the value that owns the internal entry in this row. */
   selectOwnerOf(row: number): void {
     const records = this.#records
     records.locateKey(row)
@@ -80,7 +80,7 @@ export class FamilyTable {
     }
   }
 
-  /** The selected family gets another number. Either may be `NO_FAMILY`. */
+  /** Changes the number of the selected family. Either argument may be `NO_FAMILY`. */
   set(former: number, next: number): void {
     if (former === next) return
     if (former === NO_FAMILY) this.#numbers.add(this.#k, next)
@@ -119,7 +119,7 @@ export class FamilyTable {
   }
 }
 
-/** The position of the end behind the name in the located key; that of the key's own end if it has none. */
+/** The offset of the terminator after the value's name in the located key, or `keyEnd` if there is none. */
 export function nameEndOf({ keyBytes, keyStart, keyEnd }: EntryRecords): number {
   for (let at = keyStart + HIDDEN_BYTES; at < keyEnd - 1; at++) if (isEndAt(keyBytes, at)) return at
   return keyEnd

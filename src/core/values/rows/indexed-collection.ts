@@ -1,4 +1,4 @@
-/** The collection of a value with an index. Each call searches the orders of that index. */
+/** The collection of an indexed value. Each call searches the index by name or by score. */
 
 import { toElement } from '../../model/hidden-key.ts'
 import type { SortedRows } from '../../store/indexes/sorted-rows.ts'
@@ -9,7 +9,7 @@ import type { ElementIndex } from './element-index.ts'
 const NO_BYTES = new Uint8Array(0)
 
 interface IndexedElements extends Elements {
-  /** The row by which an element stands in the index; −1 if it has none. */
+  /** The row that represents an element in the index, or −1. */
   rowOf(element: string): number
 }
 

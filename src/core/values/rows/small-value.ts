@@ -1,6 +1,6 @@
 /**
- * A value whose family is a list. The rule `listed`: it has no index, and the node keeps nothing of it between two calls.
- * Each call looks at its rows, in which the shards stand before the entries of elements.
+ * Reads a value whose family is a linked list. The rule `listed`: it has no index, and nothing is cached between calls.
+ * Each call scans its rows, in which the shards precede the entries of elements.
  */
 
 import { isExpired, type LiveEntry, type Version } from '../../model/entry.ts'
@@ -27,7 +27,7 @@ export class SmallValue implements Value {
   readonly #families: Families
   readonly #head: number
   readonly #nowMs: number
-  /** The rows that readers find, in key order. The first `#shardCount` of them are shards. */
+  /** The visible rows, in key order. The first `#shardCount` of them are shards. */
   readonly #rows: number[] = []
   #shardCount = 0
   #prefixBytes = 0
@@ -40,7 +40,7 @@ export class SmallValue implements Value {
   #shardsByElement: ReadonlyMap<string, readonly LiveEntry[]> | undefined
   #countedElements: readonly string[] | undefined
 
-  /** `head`: the first row of the list, or `NO_ROW`. `nowMs`: the time by which entries have expired, Unix ms. */
+  /** `head` is the first row of the list, or `NO_ROW`. Entries that have expired by `nowMs` (Unix ms) are skipped. */
   constructor(key: string, head: number, store: Store, families: Families, nowMs: number) {
     this.key = key
     this.#store = store
@@ -156,7 +156,7 @@ export class SmallValue implements Value {
       const row = this.#rows[at] ?? 0
       records.locateKey(row)
       if (keys.typeOfLetter(records.keyBytes[records.keyStart + this.#prefixBytes + 1] ?? 0) !== type) continue
-      // Nearly always the first element is there. If not, one look at all of them is quicker than a search for each.
+      // The first element nearly always exists. If it does not, one pass over all is faster than a search for each.
       return isThere(this.element(this.#elementAt(row))) || this.count(type) > 0
     }
     return false
@@ -183,7 +183,7 @@ export class SmallValue implements Value {
     return found.sort(([a], [b]) => compareKeys(a, b))
   }
 
-  /** The elements of a type that readers find only by their counts. */
+  /** The elements of a type that exist only through shards, without an entry of their own. */
   #countedOnly(type: keys.CollectionType): readonly string[] {
     if (this.#countedElements === undefined) {
       const withEntry = new Set(this.#rows.slice(this.#shardCount).map((row) => this.#elementAt(row)))
@@ -226,7 +226,7 @@ export class SmallValue implements Value {
     return undefined
   }
 
-  /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
+  /** Sorted by run, because floating-point sums depend on the order, and all nodes must compute the same total. */
   #shardsOf(element: string): readonly LiveEntry[] {
     if (this.#shardCount === 0) return NO_SHARDS
     if (this.#shardsByElement !== undefined) return this.#shardsByElement.get(element) ?? NO_SHARDS

@@ -1,7 +1,7 @@
 /**
- * The index of a value with many entries or with markers. It spares each call the look at all other elements: it has their
- * order and number, their shards and their expiry. It learns of a row by `update`, which reads what the row holds now. So an
- * update may come twice, and the index can be made in slices while the value changes.
+ * The index of a value with many entries or with markers. It tracks the order and number of the elements, their shards
+ * and their expiries, so that no call has to scan the whole value. `update` reads the current content of a row, which
+ * makes it idempotent. The index can therefore be built in slices while the value changes.
  */
 
 import { invariant } from '../../errors.ts'
@@ -24,18 +24,20 @@ import { type Families, NO_ROW } from './families.ts'
 import { IndexedCollection } from './indexed-collection.ts'
 import { VersionIndex } from './version-index.ts'
 
-/** With more runs, a search among all shards is quicker than a look at the key of each run. */
+/** Above this many runs, searching the sorted shards is faster than looking up the key of each run. */
 const RUNS_MAX = 4
 const NO_SHARDS: readonly LiveEntry[] = []
 
 export interface IndexSources {
   readonly store: Store
   readonly families: Families
-  /** The score of each row by which a member stands in a ranking. */
+  /** The score of each row that represents a member of a ranking. */
   readonly scores: RowNumbers
 }
 
-/** `unread`: the index has not seen the row yet. `renewed`: readers found it before too, and only its bytes are new. */
+/**
+ * `unread`: the index has not seen the row yet. `renewed`: the row was already visible, and only its content changed.
+ */
 export type RowNews = 'changed' | 'unread' | 'renewed'
 
 export class ValueIndex implements Value {
@@ -44,7 +46,7 @@ export class ValueIndex implements Value {
   markers: Markers
   readonly #sources: IndexSources
   readonly #store: Store
-  /** One for each type that the value has had: mostly one. */
+  /** One for each type that the value has had, so usually only one. */
   #orders: readonly ElementIndex[] = []
   readonly #expiries = new ExpiryIndex()
   readonly #versions: VersionIndex
@@ -52,14 +54,17 @@ export class ValueIndex implements Value {
   readonly #shards: SortedRows
   /** The runs that have written shards, in order, until there are too many. */
   #runs: readonly string[] = []
-  /** Whether any element but the empty one has had a shard. That one gets a shard with the first removal. */
+  /** Whether a named element has ever had a shard. The empty element is excluded, because any removal gives it one. */
   #hasCountedElements = false
   /** The rows that the index has still to read. */
   #unread: Iterator<number> | undefined
   #nowMs: number
   /** Whether the shards of the empty element make a counter; `undefined` when the index must read them again. */
   #isCounted: boolean | undefined = false
-  /** With several types: an element of the latest one, and the time of the plain value when it was found. */
+  /**
+   * For a value with mixed types, caches an element of the latest type. Valid while the plain value's time is
+   * `plainAt`.
+   */
   #latest: { readonly element: string; readonly plainAt: number } | undefined
 
   /** `former`: the index that this one replaces. */
@@ -79,7 +84,10 @@ export class ValueIndex implements Value {
     this.#unread = eachRow((predecessor && this.#rowsLeftBy(predecessor)) ?? sources.families.rowsOf(key))
   }
 
-  /** The rows that the markers may leave visible, if these are fewer than the family has. So a delete costs no look at all. */
+  /**
+   * The rows that the markers may leave visible, or `undefined` unless they are fewer than the family's rows. This
+   * avoids scanning the whole value after a delete.
+   */
   #rowsLeftBy(former: ValueIndex): readonly Iterable<number>[] | undefined {
     const { deleted, end } = this.markers
     const hiddenUpTo = (origin: OriginId): number => Math.max(end.at - 1, deleted.get(origin) ?? 0)
@@ -92,7 +100,7 @@ export class ValueIndex implements Value {
     return this.#unread === undefined
   }
 
-  /** Reads up to `max` further rows, and returns their number. Only a complete index answers readers. */
+  /** Indexes up to `max` more rows, and returns how many it read. Only a complete index may serve reads. */
   build(max: number): number {
     const { records } = this.#store
     let read = 0
@@ -108,7 +116,10 @@ export class ValueIndex implements Value {
     return read
   }
 
-  /** Moves on to this time, Unix ms. Returns false if a new index must take over: other markers, or an earlier time, may show or hide any entry. */
+  /**
+   * Advances the index to `nowMs` (Unix ms). Returns false if it must be rebuilt, because different markers or an
+   * earlier time may show or hide any entry.
+   */
   advanceTo(nowMs: number, haveMarkersChanged: boolean): boolean {
     if (nowMs < this.#nowMs) return false
     this.#nowMs = nowMs
@@ -123,7 +134,7 @@ export class ValueIndex implements Value {
     return true
   }
 
-  /** The row of this hidden key, which is no marker, may have changed. */
+  /** Indexes a row that may have changed. `key` is its hidden key, and must not be that of a marker. */
   update(row: number, key: string, news: RowNews): void {
     const { records } = this.#store
     const held = records.entryAt(row, key)
@@ -132,7 +143,8 @@ export class ValueIndex implements Value {
     if (entry === undefined && news === 'unread') return
     this.#expiries.set(row, entry === undefined ? NO_EXPIRY : expiryOf(entry))
     const isShard = keys.isShardKey(key)
-    // The row may have changed between two markers that hide the same entries, and may have been one of these.
+    // The row may have been written between two markers that hide the same entries, so it may have been hidden until
+    // now.
     const isRenewed = news === 'renewed' && this.isComplete && this.markers.hidingId === ''
     if (isShard && entry === undefined) this.#shards.remove(row)
     else if (isShard && !isRenewed) this.#addShard(row, keys.runOf(key))
@@ -152,7 +164,7 @@ export class ValueIndex implements Value {
     return this.#orders.reduce((sum, { entryCount }) => sum + entryCount, this.#shards.size)
   }
 
-  /** The living rows that readers do not find. */
+  /** The number of living rows that are not visible. */
   get hiddenCount(): number {
     return this.#livingCount - this.size
   }
@@ -246,7 +258,9 @@ export class ValueIndex implements Value {
     return keys.elementOf(this.#store.records.keyAt(row))
   }
 
-  /** Only a write of another element of the latest type cannot change which type that is. */
+  /**
+   * Invalidates `#latest`, unless a different element of the same type changed, which cannot affect the latest type.
+   */
   #forgetLatest(changed: string): void {
     if (this.#latest === undefined) return
     const { element } = this.#latest
@@ -268,7 +282,7 @@ export class ValueIndex implements Value {
     if (this.#runs.length <= RUNS_MAX && !this.#runs.includes(run)) this.#runs = [...this.#runs, run].sort()
   }
 
-  /** In the order of their runs: sums of fractions depend on the order, and all nodes must find the same one. */
+  /** Sorted by run, because floating-point sums depend on the order, and all nodes must compute the same total. */
   #shardsOf(element: string): readonly LiveEntry[] {
     const mayHaveShards = element === '' || this.#hasCountedElements
     if (this.#shards.size === 0 || !mayHaveShards) return NO_SHARDS
@@ -293,7 +307,7 @@ export class ValueIndex implements Value {
     return found
   }
 
-  /** No marker hides it. */
+  /** Markers never hide the plain entry. */
   #plainEntry(): LiveEntry | undefined {
     const entry = this.#store.stored(this.key)
     return entry?.kind === 'live' && !isExpired(entry, this.#nowMs) ? entry : undefined

@@ -1,7 +1,8 @@
 /**
- * Gives each key its `Value`, and keeps the indexes of the families that have an object. An index follows every change of
- * its family, whatever node wrote it. That of a large value grows with the value; after a start or a delete the node makes
- * it in slices. Any other value gets its index at the first look, and the node keeps only the latest of those.
+ * Returns the `Value` for a key, and maintains the indexes of indexed families. An index reflects every change of its
+ * family, whichever node wrote it. The index of a large value is maintained continuously, and is rebuilt in slices
+ * after a restart or a delete. Other values are indexed on first access, and only the most recent of those indexes are
+ * cached.
  */
 
 import { invariant } from '../../errors.ts'
@@ -15,9 +16,11 @@ import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
 import { SmallValue } from './small-value.ts'
 import { type IndexSources, ValueIndex } from './value-index.ts'
 
-/** Rows that one slice reads: some 5 ms. */
+/** The number of rows that one slice reads, in about 5 ms. */
 const SLICE_ROWS = 2_000
-/** Indexes of values that are not large. The oldest one gives way, and is made again at the next look. */
+/**
+ * The number of indexes cached for values that are not large. The oldest is dropped, and rebuilt on the next access.
+ */
 const CACHED_MAX = 2_000
 
 /** A shard that has arrived for a value with a delete marker, and the entry that it has replaced. */
@@ -28,13 +31,13 @@ export interface ArrivedShard {
 
 export class ValueIndexes {
   readonly families: Families
-  /** The upkeep takes them, after the pull or the push that has brought them. */
+  /** `Upkeep` drains this list after the pull or push that delivered the shards. */
   arrived: ArrivedShard[] = []
-  /** The memory of the living entries that markers hide. Other classes only read it. */
+  /** The memory used by living entries that markers hide. Read-only for other classes. */
   hiddenBytes = 0
-  /** The part of that which belongs to the cache. */
+  /** The part of `hiddenBytes` that belongs to cache keys. */
   cacheHiddenBytes = 0
-  /** The values of the cache whose markers have hidden further entries. Eviction takes them. */
+  /** The values at cache keys whose markers have newly hidden entries. Eviction drains this set. */
   readonly hidingInCache: Set<IndexedFamily> = new Set()
   readonly #evictPrefixes: readonly string[]
   readonly #sources: IndexSources
@@ -64,7 +67,7 @@ export class ValueIndexes {
     return this.indexOf(found, nowMs)
   }
 
-  /** The complete index of a family. Call `update` before. */
+  /** Returns the index of a family, completing it if necessary. Call `update` first. */
   indexOf(family: IndexedFamily, nowMs: number): ValueIndex {
     const index = this.#current(family, nowMs, false) ?? this.#begin(family, nowMs)
     if (!index.isComplete) this.#build(family, Number.POSITIVE_INFINITY)
@@ -76,19 +79,19 @@ export class ValueIndexes {
     return this.#incomplete.size > 0
   }
 
-  /** Whether `of` would first do long work for any key. */
+  /** Whether `isPreparing` is true for any key. */
   get isPreparingAny(): boolean {
     for (const { rows } of this.#incomplete) if (rows.size > SLICE_ROWS) return true
     return false
   }
 
-  /** Whether `of` would first do long work for this key. */
+  /** Whether `of` may have to index more than one slice of rows for this key. */
   isPreparing(key: string): boolean {
     const family = this.isBuilding ? this.families.indexedOf(key) : undefined
     return family !== undefined && this.#incomplete.has(family) && family.rows.size > SLICE_ROWS
   }
 
-  /** Does a slice of the work for the indexes of large values, beginning with the one that a caller awaits. */
+  /** Builds one slice of the incomplete indexes, starting with the one that a caller is waiting for. */
   build(awaitedKey?: string): void {
     const awaited = awaitedKey === undefined ? undefined : this.families.indexedOf(awaitedKey)
     let left = SLICE_ROWS
@@ -116,7 +119,7 @@ export class ValueIndexes {
     return own
   }
 
-  /** Takes the changes of the store. */
+  /** Applies the store's recent changes to the indexes. */
   update(nowMs: number): void {
     if (!this.#hasBegun) this.#beginAll(nowMs)
     const changes = this.families.takeChanges()
@@ -136,8 +139,9 @@ export class ValueIndexes {
   }
 
   /**
-   * An index outlasts its last marker only if it counts no hidden row, both at that marker's change and after all changes.
-   * The first count misses rows whose changes are still to come, and the second misses entries that a shard has placed.
+   * An index can be kept after its last marker is removed only if it has no hidden rows. That is checked both when the
+   * marker changes and here, after all changes: the first check misses rows whose changes are still queued, and the
+   * second misses entries that the update of a shard has already indexed.
    */
   #showUnhiddenRows(family: IndexedFamily, nowMs: number): void {
     const index = this.#indexes.get(family)
@@ -162,7 +166,7 @@ export class ValueIndexes {
     if (mayRecount) this.arrived.push({ key, former })
   }
 
-  /** The index of a family, or a new one if that is no longer right. `undefined`: it has none and needs none yet. */
+  /** Returns the index of a family, replacing it if it is outdated, or `undefined` if the family needs none yet. */
   #current(family: IndexedFamily, nowMs: number, haveMarkersChanged: boolean): ValueIndex | undefined {
     const former = this.#indexes.get(family)
     if (former?.advanceTo(nowMs, haveMarkersChanged)) return former
@@ -209,7 +213,7 @@ export class ValueIndexes {
     this.#weigh(family)
   }
 
-  /** Estimates the memory of a family's hidden entries from their number. */
+  /** Updates the memory estimate for the entries that a family's markers hide, based on their number. */
   #weigh(family: IndexedFamily): void {
     const index = this.#indexes.get(family)
     const hiddenCount = index === undefined || index.markers.hidingId === '' ? 0 : index.hiddenCount

@@ -1,17 +1,17 @@
-/** The authors of the entries of one indexed value, and the latest of these entries. */
+/** Tracks the origins and the latest version among the entries of one indexed value. */
 
 import { compareVersions, type EntryHead, type Version } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import type { EntryRecords } from '../../store/table/entry-records.ts'
 
 export class VersionIndex {
-  /** Those of all entries, and perhaps of former ones. */
+  /** The origins of all current entries, and possibly of earlier ones. */
   readonly origins: Set<OriginId>
   /** Invariant: unless `#isNewestGone`, no living row is later. */
   #newest: (Version & { readonly row: number }) | undefined
   #isNewestGone = false
 
-  /** `former`: an index of the same rows, which need not be noted again. */
+  /** Copies `former`, an index of the same rows, so that they need not be read again. */
   constructor(former?: VersionIndex) {
     this.origins = new Set(former?.origins)
     if (former === undefined) return
@@ -19,7 +19,7 @@ export class VersionIndex {
     this.#isNewestGone = former.#isNewestGone
   }
 
-  /** `counts`: the row is in use, and its entry is no removal by the upkeep. */
+  /** `counts` is false if the row is unused or was removed by the upkeep. It then cannot determine the version. */
   note(row: number, entry: EntryHead, counts: boolean): void {
     const { time, origin, renews } = entry
     this.origins.add(origin).add(renews?.origin ?? origin)
@@ -29,7 +29,7 @@ export class VersionIndex {
     } else if (this.#newest?.row === row) this.#isNewestGone = true
   }
 
-  /** `livingRows` is called only if the latest entry has gone. Later rows mostly hold later entries. */
+  /** Scans `livingRows` only if the latest entry is gone, and backwards, since higher rows tend to be newer. */
   newest(records: EntryRecords, livingRows: () => readonly (Uint32Array | readonly number[])[]): Version | undefined {
     if (!this.#isNewestGone) return this.#newest
     this.#newest = undefined

@@ -1,7 +1,7 @@
 /**
- * Keeps a counter small, without changing its total. The shards of ended runs are compacted into one context, the compacted
- * shards go, and at last the shards of a deleted counter go too. Any node may do so, and two compactions at once agree, since
- * a compaction takes in only what every member has.
+ * Limits the number of shards of a counter without changing its total. The counts of ended runs are summed into one
+ * context, and their shards are then deleted. A deleted counter eventually loses all its shards. Any node may compact.
+ * Concurrent compactions agree, because they include only counts that every member has.
  */
 
 import { type Counter, type RunShard, readCounter, restOf } from '../counter.ts'
@@ -9,29 +9,33 @@ import { type Dot, encodeShard, type Position, type ResetContext } from '../coun
 import type { Transaction } from '../transaction.ts'
 import { type Horizon, STAMP_SLACK } from './horizon.ts'
 
-/** Makes a counter smaller, unless it is small or a member may lack something. `endedMax`: shards of ended runs that it may have. */
+/**
+ * Performs the next step of a compaction, if one is needed and every member has the data that it depends on. Up to
+ * `endedMax` shards of ended runs are left uncompacted.
+ */
 export function compact(value: Transaction, element: string, horizon: Horizon, endedMax: number): void {
   const counter = readCounter(value.element(element))
   const { shards, latest, isThere } = counter
-  // The rule `backlog`: only a deleted counter stops waiting. Two sides that compact a living one would lose a sum.
+  // The rule `backlog`: only a deleted counter stops waiting for members. If both sides of a partition compacted a live
+  // counter, one of the sums would be lost.
   const earlyFloor = isThere ? 0 : (horizon.early?.floor ?? 0)
   if (horizon.isHeld && earlyFloor === 0) return
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
   const ended = shards.filter(({ run }) => horizon.hasEnded(run))
   const context = latest?.shard.context
-  // The rule `contained`: a shard goes only when every member has the context with its count.
+  // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (context !== undefined && isStable(context, stable)) {
     const own = isThere ? [] : shards.filter(({ run }) => run === value.run)
     if (removeContained(value, counter, [...ended, ...own], stable)) return
   }
   const mustJoin = !isThere && shards.some((one) => one !== latest && hasSeenMore(one, counter))
   if (!mustJoin && ended.filter((one) => !isContained(one, counter)).length <= endedMax) return
-  // A reset that is under way must have seen all that this compaction takes in.
+  // Wait for contexts that are still in flight: a reset must have seen everything that this compaction includes.
   if (shards.some(({ shard }) => shard.context !== undefined && !isStable(shard.context, stable))) return
   value.putShard(element, counter, { context: compactedContext(counter, ended, value.now) })
 }
 
-/** Whether `compact` may have work now or later, as long as neither the counter nor the present runs change. */
+/** Whether `compact` may have work now or later, assuming that the counter and the current runs stay the same. */
 export function mayCompact(counter: Counter, presentRuns: ReadonlySet<string>, endedMax: number): boolean {
   const { shards, latest, isThere } = counter
   if (!isThere && latest !== undefined) return true
@@ -41,7 +45,7 @@ export function mayCompact(counter: Counter, presentRuns: ReadonlySet<string>, e
   return ended.filter((one) => !isContained(one, counter)).length > endedMax
 }
 
-/** Removes those of the `removable` shards that the latest context makes needless. Returns whether there were any. */
+/** Deletes the `removable` shards that the latest context makes redundant. Returns whether there were any. */
 function removeContained(
   value: Transaction,
   counter: Counter,
@@ -56,7 +60,7 @@ function removeContained(
   return isLast || needless.length > 0
 }
 
-/** Whether the latest context has all of this count. */
+/** Whether the latest context covers the whole count of this shard. */
 function isContained({ run, shard }: RunShard, { latest }: Counter): boolean {
   return shard.at === 0 || (latest?.shard.context?.seen.get(run)?.at ?? -1) >= shard.at
 }
@@ -84,7 +88,7 @@ function compactedContext(
   const keep = (run: string, { at, count }: Dot, isGone: boolean): void => {
     positions.set(run, { at, count, isGone, reset: resets.get(run) })
   }
-  // A shard that has gone may still be on its way to some nodes. At the next compaction it is not.
+  // Some nodes may still receive a deleted shard, so keep its position until the next compaction.
   for (const [run, position] of former?.seen ?? [])
     if (!position.isGone && !shards.some((one) => one.run === run)) keep(run, position, true)
   for (const one of shards) {
@@ -96,11 +100,11 @@ function compactedContext(
       keep(run, { at: Math.max(shard.at, shard.since), count: shard.count }, false)
     } else if (position !== undefined) keep(run, position, false)
   }
-  // The rule `yield`: it keeps the time of the reset that it has seen, so it loses to every other one.
+  // The rule `yield`: a compaction keeps the time of the reset that it builds on, so any later reset wins over it.
   return { time: former?.time ?? 0, run: former?.run ?? '', compactedAt: now, sum, isThere, seen: positions }
 }
 
-/** The last shard of a deleted counter goes when every member knows that the others have gone. */
+/** Deletes the last shard of a deleted counter, once every member knows that the other shards are deleted. */
 function endLast(value: Transaction, { key, shard }: RunShard, stable: number): void {
   const { aloneAt } = shard
   if (aloneAt === undefined) value.make({ kind: 'putUntil', key, value: encodeShard({ ...shard, aloneAt: value.now }) })

@@ -1,7 +1,7 @@
 /**
- * The rule `hold`: compactions need the word of every member that may return. When this node forgets a member for its
- * silence, it leaves a hold for all nodes, and no node compacts until the member is back, or until an operator confirms
- * its end.
+ * The rule `hold`: a compaction is safe only if it accounts for every member that may return. When this node forgets an
+ * unreachable member, it writes a replicated *hold*. No node compacts until that member returns, or an operator
+ * confirms that it is gone permanently.
  */
 
 import type { ComputedChange } from '../../model/entry-change.ts'
@@ -10,7 +10,7 @@ import { nameOf, type OriginId } from '../../model/origin.ts'
 import type { ReplicaState } from '../../state/replica-state.ts'
 import type { Families } from '../rows/families.ts'
 
-/** The holds are elements of the value with the empty key, which no client can name. */
+/** Holds are stored as elements under the empty key, which clients cannot access. */
 export const HOLDS_KEY = ''
 const HOLDS = elementKeyOf(HOLDS_KEY, 's')
 const NO_BYTES = new Uint8Array(0)
@@ -18,9 +18,9 @@ const NO_BYTES = new Uint8Array(0)
 export class Holds {
   readonly #state: ReplicaState
   readonly #families: Families
-  /** Member with a hold that is back → HLC at which this node noticed it. */
+  /** For each member that has a hold and has returned, the HLC at which this node noticed its return. */
   #returned: ReadonlyMap<string, number> = new Map()
-  /** Members that this node has forgotten for their silence, and that have no hold yet. */
+  /** Unreachable members that this node has forgotten, and whose holds are not written yet. */
   readonly #forgotten: string[] = []
 
   constructor(state: ReplicaState, families: Families) {
@@ -28,22 +28,26 @@ export class Holds {
     this.#families = families
   }
 
-  /** Whether a member that is missing may bring counts that no node knows. */
+  /** Whether any hold exists, which means that an absent member may return with unknown counts. */
   get exist(): boolean {
     return this.#forgotten.length > 0 || this.#names().length > 0
   }
 
-  /** This node has just forgotten these members for their silence. */
+  /** Records that this node has forgotten these members because they were unreachable. */
   forgot(names: readonly string[]): void {
     this.#forgotten.push(...names)
   }
 
-  /** An operator says that this member will not return. Returns the removal of its hold; none if it has no hold. */
+  /**
+   * Returns the change that removes a member's hold, if any. Called when an operator confirms that it will not return.
+   */
   release(name: string): readonly ComputedChange[] {
     return this.#names().includes(name) ? [{ kind: 'removeVersion', key: HOLDS + name }] : []
   }
 
-  /** Writes the holds of members that were just forgotten, and removes those of members that are back and have all writes. */
+  /**
+   * Returns the changes that add holds for newly forgotten members, and remove those of members that have caught up.
+   */
   takeChanges(runs: readonly OriginId[], stable: number): readonly ComputedChange[] {
     const present = new Set(runs.map(nameOf))
     const back = this.#names().filter((name) => present.has(name))

@@ -1,6 +1,6 @@
 /**
- * The rule `recount`: a run that had not seen a delete marker has gone on counting, or has compacted. Its new shard would
- * bring the deleted count back, so a reset ends that count.
+ * The rule `recount`: a run that has not seen a delete marker may continue counting, or compact. Its new shard still
+ * includes the deleted count, so the receiving node writes a reset that cancels that part.
  */
 
 import type { Entry } from '../../model/entry.ts'
@@ -21,7 +21,8 @@ export function resetDeletedCount(value: Transaction, { key, former }: ArrivedSh
   if (arrived === undefined) return
   const { run, shard } = arrived
   const deleted = deletedCounter(value, element, (one) => (one === key ? former : store.stored(one)))
-  // The hidden shard of the run itself, and the resets in other hidden shards, which may name more than the delete had seen.
+  // Consider the run's own hidden shard, and the resets in other hidden shards, which may cover more than the delete
+  // saw.
   const dots = [deleted.shards.find((one) => one.key === key)?.shard, deleted.seen.get(run)]
   const isStillCounted = (dot: Dot | undefined): dot is Dot =>
     dot !== undefined && dot.at >= shard.since && dot.at > (counter.resets.get(run)?.at ?? 0)

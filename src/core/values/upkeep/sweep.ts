@@ -16,10 +16,10 @@ import { eachRow } from '../rows/value-index.ts'
 import type { Transaction } from '../transaction.ts'
 import { type Horizon, STAMP_SLACK, waitedUpTo } from './horizon.ts'
 
-/** One look at all rows of the value. */
+/** One scan of all rows of the value. */
 interface Pass {
   readonly rows: Iterator<number>
-  /** Markers that wait no longer. The value may have got newer ones since. */
+  /** The markers that are old enough to sweep. The value may have newer ones by now. */
   readonly markers: Markers
   /** Set if a member may lack these markers. */
   readonly early: Collection | undefined
@@ -29,11 +29,13 @@ export class Sweep {
   readonly family: IndexedFamily
   readonly #store: Store
   #pass: Pass | undefined
-  /** The oldest markers that still wait. Without them, a value that gets new markers all the time would never be swept. */
+  /**
+   * The oldest markers that cannot be swept yet. Otherwise a value that keeps getting new markers would never be swept.
+   */
   #waiting: Markers | undefined
-  /** Describes the latest pass. Another one under the same conditions would find nothing. */
+  /** The conditions of the latest pass. Another pass under the same conditions would find nothing. */
   #latestConditions = ''
-  /** Since `at`, HLC, the markers with this id have hidden nothing here. */
+  /** The markers with this id have had no entries left to hide on this node since the HLC `at`. */
   #clean: { readonly hidingId: string; readonly at: number } | undefined
 
   constructor(family: IndexedFamily, store: Store) {
@@ -45,7 +47,9 @@ export class Sweep {
     return this.#pass !== undefined
   }
 
-  /** Looks at up to `max` rows, and returns their number. `hiddenCount`: the living rows that readers do not find. */
+  /**
+   * Examines up to `max` rows, and returns how many. `hiddenCount` is the number of living rows that are not visible.
+   */
   advance(value: Transaction, hiddenCount: number, horizon: Horizon, max: number): number {
     if (value.stored.markers.hidingId === '' || hiddenCount <= 0) {
       this.#pass = undefined
@@ -86,10 +90,10 @@ export class Sweep {
     // The row may belong to another key by now.
     const key = records.keyAt(row)
     if (!key.startsWith(value.stored.prefix) || isMarkerKey(key)) return
-    // The rule `recount` needs the hidden shard of a run that may go on counting.
+    // The rule `recount` needs the hidden shard of any run that may continue counting.
     const isOwn = horizon.early !== undefined && runOf(key) === value.run
     if (horizon.isHeld && isShardKey(key) && !isOwn) return
-    // The rule `backlog`: a lagging member may prolong the value, or go on counting, if it knows this entry.
+    // The rule `backlog`: a lagging member that has this entry may extend its expiry or continue counting.
     if (early !== undefined && isSpared(early, timeOf(markers), this.#store.heldSinceAt(row))) return
     value.remove(key)
   }
@@ -100,14 +104,14 @@ export class Sweep {
     // The rule `backlog`: a lagging member that knows the value may have given it an expiry, which only the marker cancels.
     const isKnown = early !== undefined && isSpared(early, this.family.latestAt, this.family.heldSince)
     const upTo = isKnown ? stable : waitedUpTo(horizon)
-    // Until then the entries that the markers hide may still be on their way.
+    // Entries that the markers hide may still be in flight.
     if (timeOf(markers) > upTo) return
     if (this.#clean?.hidingId !== markers.hidingId)
       this.#clean = { hidingId: markers.hidingId, at: Math.max(value.now, this.family.latestAt) }
     if (this.#clean.at > upTo) return
     invariant(value.stored.markers.entries.length > 0, 'only a value with markers has a sweep')
     if (markers.pending.expiresAt !== undefined) {
-      // The expiry is still to come. Its marker stays, but need not repeat the past any longer.
+      // The value has a future expiry. Keep its marker, but drop the record of past deletes and expiries.
       if (markers.hidingId === '' && markers.deletedAt === 0) return
       mark(value, markers.pending, NO_END)
     } else if (markers.entries.every(({ time }) => time <= upTo)) unmark(value)
@@ -117,7 +121,7 @@ export class Sweep {
   }
 }
 
-/** HLC: a member that has all writes up to it has these markers, and its clock has passed their end. */
+/** A member that has all writes up to the returned HLC has these markers, and its clock has passed their `end`. */
 function timeOf({ deletedAt, end }: Markers): number {
   return Math.max(deletedAt, end.at) + STAMP_SLACK
 }

@@ -1,10 +1,11 @@
 /**
- * The upkeep of merged values. It corrects expiries that differ, removes what markers hide, and compacts the shards of ended
- * runs. Every node does so, since only a living run may end its own shards.
+ * Background maintenance of merged values. It corrects inconsistent expiries, removes entries that markers hide, and
+ * compacts the shards of ended runs. Every node runs it, because the shards of an active run may be deleted only by
+ * that run.
  *
- * The rule `changes`: it checks each value soon after a change, and notes those with work that must wait for the stable
- * time. Only these get visits, in rounds at random times, so that nodes seldom do the same work. Any other value costs nothing.
- * All work is done in slices that keep pace with the writes.
+ * The rule `changes`: each value is checked soon after it changes, and is remembered if it has work that must wait for
+ * the stable time. Only those values are visited again, in rounds that start at random times so that nodes rarely
+ * duplicate work. All work is done in slices that grow with the write rate.
  */
 
 import { isCacheKey } from '../../model/cache-keys.ts'
@@ -35,27 +36,27 @@ import { type Horizon, waitedUpTo } from './horizon.ts'
 import { resetDeletedCount } from './recount.ts'
 import { Sweep } from './sweep.ts'
 
-/** Ended runs that a node remembers. With more it notices them anew, and acts later. */
+/** The number of ended runs that a node remembers. Beyond it, the node starts over, which only delays compaction. */
 const ENDED_RUNS_MAX = 65_536
-/** To mark a row costs so much less than to check it. */
+/** Marking this many rows costs about as much as checking one. */
 const MARKS_PER_CHECK = 16
-/** The memory of a shard with a reset context, bytes. */
+/** The estimated memory of a shard with a reset context. */
 const RESET_SHARD_BYTES = 220
 
 export interface UpkeepPorts {
   readonly options: ReplicaOptions
   readonly state: ReplicaState
   readonly values: MergedValues
-  /** The present runs of all members, this node's among them. */
+  /** The current runs of all members, including this node. */
   runs(): readonly OriginId[]
   /** HLC; `undefined` while unknown. */
   stableTime(): number | undefined
-  /** The garbage that waits for no member, because the backlog exceeds its budget. */
+  /** The garbage to collect without waiting for members, because the backlog exceeds its budget. */
   overdueGarbage(): Collection | undefined
   overdueCacheGarbage(): Collection | undefined
   /** The removal of a small element needs more memory than the element, until it is collected. */
   hasRoomForRemovals(): boolean
-  /** `read` finds all writes of clients before it. */
+  /** Applies all pending client writes, then calls `read` and writes the changes that it returns. */
   writeOwn(read: () => readonly EntryChange[], now: Now): void
 }
 
@@ -66,13 +67,15 @@ export class Upkeep implements RowObserver {
   readonly #pace: SlicePace
   readonly #stableTime = new ConfirmedStableTime()
   #horizon: Horizon = { stable: 0, isHeld: true, early: undefined, hasEnded: () => false }
-  /** The horizon for the values of the cache, which stop waiting first. It is never behind `#horizon`. */
+  /**
+   * The horizon for cache keys, whose garbage is the first to be collected early. It is never earlier than `#horizon`.
+   */
   #cacheHorizon: Horizon = this.#horizon
-  /** The letters of the present runs. */
+  /** The random letters that identify the current runs. */
   #runs: ReadonlySet<string> = new Set()
-  /** Run that is no member's present run → HLC at which this node noticed it. */
+  /** For each run that has ended, the HLC at which this node noticed that. */
   readonly #endedAt = new Map<string, number>()
-  /** When a run ends, any counter may have work. So all shards from this row on count as changed. */
+  /** When a run ends, any counter may need compaction, so a scan marks all shards as changed. This is its next row. */
   #nextRecheckedRow = Number.POSITIVE_INFINITY
   #nextChangedRow = 0
   /** Whether the latest slice has left changed rows unchecked. */
@@ -82,9 +85,9 @@ export class Upkeep implements RowObserver {
   readonly #deletedRows = new RowSet()
   readonly #deletedCacheRows = new RowSet()
   readonly #sweeps = new Map<IndexedFamily, Sweep>()
-  /** The sweeps of this run's own markers. They wait for no round, so that their garbage stays small. */
+  /** The sweeps of this run's own markers. They do not wait for a round, so that little garbage accumulates. */
   readonly #ownSweeps = new Set<Sweep>()
-  /** What is left of the present round: the due rows from this one on, and these sweeps. */
+  /** The remaining work of the current round: the due rows from this one on, and these sweeps. */
   #nextDueRow = NO_ROW
   readonly #dueSweeps = new Set<Sweep>()
   #nextRoundMs = 0
@@ -100,7 +103,7 @@ export class Upkeep implements RowObserver {
     state.store.observe(this)
   }
 
-  /** The memory of entries that only wait for their removal: hidden ones, and the shards of deleted counters. */
+  /** The memory of entries that await removal: those that markers hide, and the shards of deleted counters. */
   get backlogBytes(): number {
     return this.#ports.values.indexes.hiddenBytes + RESET_SHARD_BYTES * this.#deletedRows.size
   }
@@ -109,7 +112,7 @@ export class Upkeep implements RowObserver {
     return this.#ports.values.indexes.cacheHiddenBytes + RESET_SHARD_BYTES * this.#deletedCacheRows.size
   }
 
-  /** The check of the change tells whether the row is still one of a deleted counter. */
+  /** `#checkChanged` marks the row again if it still belongs to a deleted counter. */
   rowChanged(row: number): void {
     this.#unmarkDeleted(row)
   }
@@ -128,7 +131,7 @@ export class Upkeep implements RowObserver {
     return input === 'tick' ? this.#isBusy : this.#isInRound || (hasChanges && this.#isBehind)
   }
 
-  /** Recounts these values for a reader. They are complete, although the store still merges other entries. */
+  /** Recounts these values before a read. Their entries are merged, although the store is still merging others. */
   recountAhead(keys: readonly string[], now: Now): void {
     const shards = keys.flatMap((key) => this.#ports.values.indexes.takeArrivedOf(key))
     if (shards.length > 0) this.#recount(() => shards, now)
@@ -154,7 +157,7 @@ export class Upkeep implements RowObserver {
     })
   }
 
-  /** Renews the horizon, and begins a round if one is due. */
+  /** Updates the horizon, and starts a round if one is due. */
   #tick(now: Now): void {
     const { options } = this.#ports
     const runs = this.#ports.runs()
@@ -166,20 +169,20 @@ export class Upkeep implements RowObserver {
     if (holdChanges.length > 0) this.#ports.writeOwn(() => holdChanges, now)
     const upTo = waitedUpTo(this.#cacheHorizon)
     if (upTo !== formerUpTo) for (const sweep of this.#ownSweeps) this.#dueSweeps.add(sweep)
-    // While the horizon stands still, another round would find nothing to do.
+    // Unless the horizon has moved, another round would find nothing to do.
     if (now.monoMs >= this.#nextRoundMs && this.#nextDueRow === NO_ROW && upTo !== this.#roundUpTo) {
       this.#nextRoundMs = now.monoMs + (0.5 + options.rng()) * options.valueVisitMs
       this.#roundUpTo = upTo
       if (this.#dueRows.size > 0) this.#nextDueRow = 0
       for (const sweep of this.#sweeps.values()) this.#dueSweeps.add(sweep)
     }
-    // Slices begin small. They grow only while they do not keep pace.
+    // Slices start small, and grow only while the upkeep lags behind the writes.
     if (!this.#isBehind) this.#pace.restart()
   }
 
-  /** Does a slice of each job. They write separately, so that each finds the changes of the one before. */
+  /** Runs one slice of each job. The jobs write separately, so that each sees the changes of the previous one. */
   #runSlices(now: Now): void {
-    // A look at a value would finish its index at once.
+    // Accessing a value would build the rest of its index synchronously.
     if (this.#ports.values.indexes.isPreparingAny) return
     const max = this.#pace.entriesMax
     this.#markShards(MARKS_PER_CHECK * max)
@@ -218,7 +221,7 @@ export class Upkeep implements RowObserver {
   #presentHorizon(): Horizon {
     const { clock } = this.#ports.state
     const stableTime = this.#ports.stableTime()
-    // The rule `confirmed`: a stable time counts once a later one has followed it.
+    // The rule `confirmed`: a stable time is used only once a later one has confirmed it.
     const stable = stableTime === undefined ? 0 : this.#stableTime.confirm(stableTime, stableTime, clock.last)
     const isHeld = stableTime === undefined || this.holds.exist
     const hasEnded = (run: string): boolean => !isHeld && !this.#runs.has(run) && this.#endOf(run) <= stable
@@ -256,7 +259,7 @@ export class Upkeep implements RowObserver {
       const key = records.keyAt(row)
       const owner = shownKeyOf(key)
       if (owner === HOLDS_KEY) continue
-      // The rows of one value mostly follow each other.
+      // The rows of one value are usually adjacent.
       if (value?.key !== owner) {
         value = this.#ports.values.at(owner)
         this.#noteMarkers(value, writer)
@@ -282,7 +285,7 @@ export class Upkeep implements RowObserver {
     else this.#ownSweeps.delete(sweep)
   }
 
-  /** Notes whether the shards of an element need a visit. */
+  /** Schedules a visit to the shards of an element if they need one. */
   #noteCounter(value: Value, element: string): void {
     const counter = readCounter(value.element(element))
     // Two nodes may have removed the last two elements at the same time.
@@ -309,12 +312,12 @@ export class Upkeep implements RowObserver {
       if (!isHiddenKey(key) || isMarkerKey(key)) continue
       const value = transactionOf(ownerOf(key))
       const element = elementOf(key)
-      // What a visit has written is checked as a change. What it has left waits for the next round.
+      // Schedule any remaining work for the next round. The writes of this visit are checked like any other change.
       this.#noteCounter(value.stored, element)
       const counterKey = key.slice(0, key.length - runOf(key).length)
       if (visited.has(counterKey)) continue
       visited.add(counterKey)
-      // A compaction would take in counts that the rule `recount` has still to reset.
+      // With a delete marker, a compaction could include counts that the rule `recount` has yet to reset.
       if (value.stored.markers.deleted.size === 0) compact(value, element, this.#horizonOf(key), options.endedShardsMax)
       if (element === '' && !value.exists) leaveEmptyShard(value)
     }
@@ -340,7 +343,7 @@ export class Upkeep implements RowObserver {
         continue
       }
       left -= sweep.advance(value, hiddenCount, this.#horizonOf(family.key), left)
-      // A sweep that is under way goes behind the others.
+      // An unfinished sweep moves to the end of the queue.
       this.#dueSweeps.delete(sweep)
       if (!sweep.isUnderWay) continue
       this.#dueSweeps.add(sweep)
@@ -351,7 +354,7 @@ export class Upkeep implements RowObserver {
 
 type TransactionOf = (key: string) => Transaction
 
-/** Whether the entries of a value may differ from what its expiry calls for. Most changes leave them right. */
+/** Whether the entries of a value may be inconsistent with its expiry. After most changes they are not. */
 function needsMending(value: Value, { node }: Writer): boolean {
   const needsMarker = value.expiry.expiresAt !== undefined && node.isLarge(value.size)
   return value.markers.entries.length > 0 || needsMarker || !endsAsWhole(value)
