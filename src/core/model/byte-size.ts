@@ -1,4 +1,4 @@
-/** How people read an amount of memory or disk space. */
+/** Formats an amount of memory or disk space for display. */
 
 const UNITS = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 

@@ -1,4 +1,4 @@
-/** The cache is the set of keys below the option `evictPrefixes`. */
+/** The cache consists of the keys under the prefixes in the option `evictPrefixes`. */
 
 import type { Entry } from './entry.ts'
 import { shownKeyOf } from './hidden-key.ts'
@@ -15,7 +15,7 @@ export function isCacheKey(evictPrefixes: readonly string[], storedKey: string):
   return evictPrefixes.some((prefix) => key.startsWith(prefix)) && !TAG_MARKS.some((mark) => key.includes(mark))
 }
 
-/** Whether the cache may give up this entry. The rule `agreed`: what an agreed call has written is no part of the cache. */
+/** Whether this entry may be evicted. The rule `agreed`: entries written by agreed calls are not part of the cache. */
 export function isEvictable(evictPrefixes: readonly string[], entry: Pick<Entry, 'key' | 'isAgreed'>): boolean {
   return entry.isAgreed !== true && isCacheKey(evictPrefixes, entry.key)
 }

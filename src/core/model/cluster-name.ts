@@ -1,12 +1,12 @@
 /**
- * Cluster names as users give them. An earlier version took the quotes or the carriage return of a settings file for a
- * part of the name. Such a cluster keeps its name, which all its nodes have, and `prod` means the cluster `"prod"` too.
+ * Matches the cluster names that users specify. An earlier version included the quotes or the carriage return from a
+ * settings file in the name. Such a cluster keeps its name, which all its nodes have stored, so `prod` also matches the
+ * cluster `"prod"`.
  */
 
-/** The name of a cluster whose user gives none. */
 export const CLUSTER_DEFAULT = 'hearsay'
 
-/** Returns the name without what a settings file adds. */
+/** Strips surrounding quotes and a trailing carriage return. */
 export function bareClusterName(name: string): string {
   return name.replace(/^["']|["'\r]+$/g, '')
 }

@@ -1,9 +1,9 @@
 /** One round of garbage collection: which tombstones and expired values it drops. All times are HLC. */
 
 export interface Collection {
-  /** Garbage that ended at or before this time is due. */
+  /** Entries that were deleted or expired at or before this time may be collected. */
   readonly floor: number
-  /** The times since which members lag: this node lacks their writes, or they lack those of others. */
+  /** The times since which members have been lagging: this node lacks their writes, or they lack those of others. */
   readonly cuts: readonly number[]
   /** A member may have received writes for this long after its cut. */
   readonly slack: number
@@ -17,8 +17,8 @@ export function collectionUpTo(floor: number): Collection {
 }
 
 /**
- * The rule `spare`: an absent member may have touched or replaced the value of a key that existed when it fell silent.
- * `heldSince`: the time of the oldest value that the key has had.
+ * The rule `spare`: keeps the garbage of a key that existed when a member became unreachable, because that member may
+ * have touched or replaced its value. `heldSince` is the time of the oldest value that the key has had.
  */
 export function isSpared({ cuts, slack }: Collection, endedAt: number, heldSince: number): boolean {
   return cuts.some((cut) => heldSince <= cut + slack && endedAt > cut)

@@ -4,22 +4,22 @@ import { REMOVED } from './entry.ts'
 import { unixMsFromHlc } from './hybrid-clock.ts'
 import type { ChangeOf, Delete, PlainChange } from './write-request.ts'
 
-/** All entries of a merged value end together, so `expiresAt` is a moment, Unix ms; `undefined`: never. */
+/** All entries of a merged value expire together, so `expiresAt` is absolute, in Unix ms. `undefined` means never. */
 export type ComputedChange =
   | (ChangeOf<'putUntil'> & { readonly value: Uint8Array; readonly expiresAt?: number | undefined })
   | (ChangeOf<'touchUntil'> & { readonly expiresAt: number | undefined })
-  /** Ends the version that the node holds. Unlike a delete, it ends no newer one. */
+  /** Removes the version that this node stores. Unlike a delete, it loses to any newer version. */
   | ChangeOf<'removeVersion'>
   | Delete
 
 export type EntryChange = PlainChange | ComputedChange
 
-/** Whether the entry of the change is a touch: it repeats the value that the node holds, with another expiry. */
+/** Whether the change writes a touch: an entry with the stored value and a different expiry. */
 export function makesTouch({ kind }: EntryChange): boolean {
   return kind === 'touch' || kind === 'touchUntil' || kind === 'removeVersion'
 }
 
-/** The `expiresAt` of the entry that a change makes at this HLC, Unix ms. */
+/** The expiry, in Unix ms, of the entry that a change writes at the HLC time `stamp`. */
 export function expiresAtOf(change: EntryChange, stamp: number): number | undefined {
   switch (change.kind) {
     case 'put':

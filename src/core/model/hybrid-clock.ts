@@ -1,8 +1,8 @@
 /**
  * The hybrid logical clock (Kulkarni et al., 2014) in one safe integer: milliseconds since 2020-01-01 × 4096 + counter.
- * It never falls, and it follows every timestamp that the node meets. It ignores timestamps further than `maxSkewMs`
- * ahead of the machine's clock, so one broken clock cannot move the clocks of other nodes. A full counter carries over
- * into the next millisecond. Times fit 53 bits until 2089.
+ * It never runs backwards, and advances to every timestamp that the node receives. It ignores timestamps more than
+ * `maxSkewMs` ahead of the machine's clock, so one broken clock cannot move the clocks of other nodes. The counter
+ * overflows into the next millisecond. Times fit in 53 bits until 2089.
  */
 
 /** Milliseconds between the Unix epoch and 2020-01-01T00:00:00Z. */
@@ -16,7 +16,7 @@ export function hlcFromUnixMs(unixMs: number): number {
   return Math.max(0, Math.floor(unixMs) - HLC_EPOCH_MS) * HLC_PER_MS
 }
 
-/** Whether a machine's clock is certainly wrong: an HLC cannot show its time. */
+/** Whether a time is too early for an HLC to represent, which means that the machine's clock is wrong. */
 export function isBeforeEpoch(unixMs: number): boolean {
   return unixMs < HLC_EPOCH_MS
 }
@@ -40,27 +40,24 @@ export class HybridClock {
     return this.#last
   }
 
-  /** Issues a new time, above every earlier one. */
+  /** Issues a timestamp that is greater than all previous ones. */
   stamp(wallMs: number): number {
     this.#last = Math.max(this.#last + 1, hlcFromUnixMs(wallMs))
     return this.#last
   }
 
-  /** The present time. Later stamps are above it. */
+  /** The current time. All later timestamps are greater. */
   now(wallMs: number): number {
     this.#last = Math.max(this.#last, hlcFromUnixMs(wallMs))
     return this.#last
   }
 
-  /** Follows a timestamp from another node, unless it lies beyond the skew limit. */
+  /** Advances to a timestamp from another node, unless it exceeds the skew limit. */
   observe(time: number, wallMs: number, limit: number = this.limit(wallMs)): void {
     if (time > this.#last && time <= limit) this.#last = time
   }
 
-  /**
-   * Sets the clock on an operator's command: the next stamp is above `to`, whatever the clock issued or observed
-   * before.
-   */
+  /** Sets the clock on an operator's command, even if it has already issued or observed later times. */
   reset(to: number): void {
     this.#last = to
   }
@@ -70,7 +67,7 @@ export class HybridClock {
     return hlcFromUnixMs(wallMs) + this.#maxSkew
   }
 
-  /** The greatest time that a client may name if it may move this clock only `aheadMsMax` ahead of the machine's. */
+  /** The greatest time accepted from a client, which may advance this clock at most `aheadMsMax` past the machine's. */
   limitFor(aheadMsMax: number | undefined, wallMs: number): number {
     const limit = this.limit(wallMs)
     return aheadMsMax === undefined ? limit : Math.min(limit, Math.max(this.#last, hlcFromUnixMs(wallMs + aheadMsMax)))

@@ -1,12 +1,12 @@
 /**
- * The idempotency key of a write request: a client repeats it with each retry, at whatever node, and the write is made
- * once. It travels as one text, `client/request`.
+ * The idempotency key of a write request. A client sends the same key with each retry, to any node, so that the write
+ * is applied only once. It is transmitted as the string `client/request`.
  */
 
 export interface IdempotencyKey {
-  /** The name of the client, behind that of the holder of its token. At most `IDEMPOTENT_CLIENT_CHARS_MAX`. */
+  /** The name of the client, prefixed with that of its token's holder. At most `IDEMPOTENT_CLIENT_CHARS_MAX` long. */
   readonly client: string
-  /** The client's number of the request, from 1. */
+  /** The client's sequence number for the request, starting at 1. */
   readonly request: number
 }
 
@@ -19,8 +19,8 @@ export function formatIdempotencyKey({ client, request }: IdempotencyKey): strin
 }
 
 /**
- * The parts of the text, or `undefined` when it is no idempotency key. If the text names `formerClient`, the key gets that
- * very string, whose hash the engine has computed already.
+ * Returns `undefined` if the text is not an idempotency key. If its client equals `formerClient`, that string is
+ * reused, because the engine has already computed its hash.
  */
 export function parseIdempotencyKey(text: string, formerClient = ''): IdempotencyKey | undefined {
   const end = text.lastIndexOf('/')

@@ -1,6 +1,6 @@
-/** Reads text that may or may not be JSON, and has a quick way for the arrays of whole numbers that most shards are. */
+/** Parses text that may not be JSON. Also has a fast path for arrays of natural numbers, the form of most shards. */
 
-/** `undefined`: the text is no JSON. */
+/** Returns `undefined` if the text is not valid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)
@@ -10,7 +10,7 @@ export function parseJson(text: string): unknown {
 }
 
 const [OPEN, COMMA, CLOSE, ZERO] = [0x5b, 0x2c, 0x5d, 0x30]
-/** Numbers below it take the quick arithmetic of 32 bits. */
+/** Smaller numbers can use fast 32-bit arithmetic. */
 const BILLION = 1_000_000_000
 const digits = new Uint8Array(64)
 
@@ -38,7 +38,7 @@ function prependDigits(number: number, end: number, least: number): number {
   return at
 }
 
-/** Reads such an array of any length; `undefined` for all other bytes. */
+/** Parses a JSON array of natural numbers of any length. Returns `undefined` for any other input. */
 export function readNaturals(bytes: Uint8Array): number[] | undefined {
   const last = bytes.length - 1
   if (bytes[0] !== OPEN || bytes[last] !== CLOSE) return undefined

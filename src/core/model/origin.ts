@@ -1,9 +1,9 @@
 /**
- * An origin identifies one run of one node: name, run number, birth and some random letters. Every start draws a new
- * origin and makes it durable before the first write. So no version is ever used twice, even after a lost log tail, a
- * restored backup or a cloned disk. An origin travels as one ASCII string, `name/run/birth/random`. The byte order of
- * these strings decides between two versions of one time. Runs of one name are ordered by (run, random), never by
- * birth.
+ * An origin identifies one run of one node by its name, run number, birth and some random letters. At every start a
+ * node chooses a new origin, and makes it durable before the first write. No version is therefore ever reused, even
+ * after a lost log tail, a restored backup or a cloned disk. An origin is transmitted as the ASCII string
+ * `name/run/birth/random`, whose byte order breaks ties between versions with the same time. Runs with the same name
+ * are ordered by (run, random), never by birth.
  */
 
 import type { Rng } from './rng.ts'
@@ -13,21 +13,21 @@ export type OriginId = string
 
 export interface Origin {
   readonly name: string
-  /** 1 + the greatest run of this name that the node knew when it drew the origin. */
+  /** One more than the greatest run of this name that the node knew when it chose the origin. */
   readonly run: number
-  /** The HLC at which the node drew the origin. Every write of this origin has a greater time. */
+  /** The HLC at which the node chose the origin. Every write of this origin has a greater time. */
   readonly birth: number
   readonly random: string
 }
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
-/** Each origin has one spelling: no number begins with a zero, since `n/01/…` must not pass for `n/1/…`. */
+/** Leading zeros are invalid, so that each origin has one spelling: `n/01/…` must not be an alias of `n/1/…`. */
 const ORIGIN =
   /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})\/([1-9a-z][0-9a-z]{0,10})\/(0|[1-9a-z][0-9a-z]{0,10})\/([0-9a-z]{10})$/
 const RANDOM_LETTERS = 10
 /** More runs than a node could start in a thousand years, and far below the limit of exact numbers. */
 const RUN_MAX: number = 2 ** 32
-/** The greatest run that a node accepts from peers. It is below `RUN_MAX`, so a node can always draw a later run. */
+/** The greatest run that a node accepts from peers. It is below `RUN_MAX`, so a node can always start a later run. */
 export const RUN_ACCEPTED_MAX: number = 2 ** 31
 
 /** Whether `name` may name a node: 1 to 63 letters, digits, dots, dashes and underscores, the first a letter or digit. */
@@ -70,14 +70,14 @@ export function nameOf(id: OriginId): string {
 }
 
 /**
- * The origin under which a run stamps its writes `aheadBy` ahead of its clock, a power of two. All its times are above
- * that number, so its birth can be the number, and tells it.
+ * The origin that a run uses for writes with timestamps `aheadBy` ahead of its clock, where `aheadBy` is a power of
+ * two. All those timestamps exceed `aheadBy`, so the birth field can be used to store it.
  */
 export function aheadOrigin(run: Origin, aheadBy: number): OriginId {
   return formatOrigin({ ...run, birth: aheadBy })
 }
 
-/** How far ahead of the clock this origin stamps its writes, HLC; 0 for the run itself. */
+/** How far this origin's timestamps are ahead of the clock, in HLC units; 0 for an ordinary origin. */
 export function aheadByOf(id: OriginId): number {
   const birth = birthOf(id)
   return Number.isInteger(Math.log2(birth)) ? birth : 0

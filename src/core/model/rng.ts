@@ -1,6 +1,6 @@
 /**
- * The core gets its random numbers from a function, so that a run can be replayed from a seed. A real node passes a
- * generator of the system.
+ * The core gets its random numbers from an injected function, so that a simulation can be replayed from its seed. A
+ * real node passes the system's generator.
  */
 
 /** A number in [0, 1). */

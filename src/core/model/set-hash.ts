@@ -1,7 +1,7 @@
 /**
- * A set hash in two 32-bit lanes (`SetHash`). Adding an element adds its lanes, and removing it subtracts them. So the
- * hash of a million entries follows each change in constant time and does not depend on the order. It does not
- * withstand an adversary: a malicious member could overwrite every entry anyway.
+ * An incremental hash of a set, in two 32-bit lanes. Adding an element adds its lanes, and removing it subtracts them,
+ * so each update takes constant time and the order does not matter. It is not collision-resistant against an attacker,
+ * since a malicious member could overwrite any entry anyway.
  */
 
 /** Two 32-bit hashes of one string, read as UTF-16 units. Multiply–xor rounds with the finalizer of MurmurHash3. */
@@ -36,7 +36,7 @@ export function mixNumber(seed: number, value: number): number {
 }
 
 export class SetHash {
-  /** The two lanes. Other classes only read them. */
+  /** The two lanes. Read-only for other classes. */
   a = 0
   b = 0
 
@@ -50,7 +50,7 @@ export class SetHash {
     this.b = (this.b - b) | 0
   }
 
-  /** Adds the hash whose `toHex` this is. */
+  /** Adds a hash in the format of `toHex`. */
   addHex(hex: string): void {
     this.add(Number.parseInt(hex.slice(0, 8), 16), Number.parseInt(hex.slice(8), 16))
   }
@@ -67,7 +67,7 @@ export class SetHash {
   }
 }
 
-/** 16 hex digits. `toString(16)` would take 30 times as long, because most lanes are no small integers for V8. */
+/** 16 hex digits. `toString(16)` would be 30 times slower, because most lanes exceed V8's small integers. */
 export function lanesToHex(a: number, b: number): string {
   return String.fromCharCode(
     digitOf(a, 28),
@@ -89,7 +89,7 @@ export function lanesToHex(a: number, b: number): string {
   )
 }
 
-/** The ASCII code. */
+/** The ASCII code of one hex digit of a lane. */
 function digitOf(lane: number, shift: number): number {
   const digit = (lane >>> shift) & 15
   return digit + (digit < 10 ? 48 : 87)

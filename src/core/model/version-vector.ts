@@ -1,7 +1,7 @@
 /**
- * The version vector: origin → time. An origin at time t claims that this replica holds every write of it up to t, or
- * something newer for its key. An origin that the vector does not name counts as its birth: it has no write at or before
- * that time. The vector maintains a hash of itself, so replicas compare vectors in a few bytes.
+ * The version vector maps origins to times. A time t claims that, for every write of that origin up to t, this replica
+ * has the write or a newer entry for its key. A missing origin defaults to its birth, since it has no write at or
+ * before that time. The vector maintains its own hash, so that replicas can compare vectors by exchanging a few bytes.
  */
 
 import type { Version } from './entry.ts'
@@ -20,9 +20,9 @@ interface Claim {
 
 export class VersionVector {
   readonly #claims = new Map<OriginId, Claim>()
-  /** Of all claims but the open one. */
+  /** The hash of all claims except `#open`. */
   readonly #closedSum = new SetHash()
-  /** The claim that rose last, and its origin. Writes of one origin come in long sequences. */
+  /** The most recently raised claim. It is hashed lazily, because writes of one origin arrive in long sequences. */
   #open: Claim | undefined
   #openOrigin: OriginId | undefined
 
@@ -70,8 +70,8 @@ export class VersionVector {
   }
 
   /**
-   * Lowers V[origin] to `time` if it is above; drops the origin at its birth. For origins that are no member's present
-   * run.
+   * Lowers V[origin] to at most `time`, and drops the origin if that is its birth. Used for origins that are not the
+   * current run of any member.
    */
   clamp(origin: OriginId, time: number): void {
     const claim = this.#claims.get(origin)
@@ -95,14 +95,14 @@ export class VersionVector {
     return this.toEntries()[Symbol.iterator]()
   }
 
-  /** A copy that later changes do not touch. */
+  /** Returns a copy, which later changes do not affect. */
   toEntries(): VectorEntries {
     const entries: (readonly [OriginId, number])[] = []
     for (const [origin, { time }] of this.#claims) entries.push([origin, time])
     return entries
   }
 
-  /** A copy with these origins alone. An origin that the vector does not name is listed with its birth. */
+  /** Returns a copy with only these origins. An origin that is missing from the vector is listed with its birth. */
   toEntriesOf(origins: Iterable<OriginId>): VectorEntries {
     const entries: (readonly [OriginId, number])[] = []
     for (const origin of origins) entries.push([origin, this.get(origin)])
@@ -129,7 +129,7 @@ export class VersionVector {
     return this.#closeAndSum().toHex()
   }
 
-  /** The hash of the vector without these origins, each given once. Takes time for the given origins only. */
+  /** The hash of the vector without these distinct origins. The cost depends only on their number. */
   hashWithout(origins: Iterable<OriginId>): string {
     const sum = this.#closeAndSum().clone()
     for (const origin of origins) {
@@ -148,7 +148,7 @@ function subtract(sum: SetHash, { time, a, b }: Claim): void {
   sum.subtract(mixNumber(a, time), mixNumber(b, time))
 }
 
-/** The version vector of a peer: the part that it sent, and for all other origins `rest`, which is equal on both sides. */
+/** Reconstructs a peer's version vector from the part that it sent and from `rest`, which is equal on both nodes. */
 export function completedVector(sent: VectorEntries, rest: VersionVector | undefined): Pick<VersionVector, 'get'> {
   const claimed = new VersionVector(sent)
   if (rest === undefined) return claimed

@@ -1,4 +1,4 @@
-/** What a node tells the watchers of a range of keys, and how the elements of a merged value appear there. */
+/** The events that a node sends to the watchers of a key range, and how they represent elements of merged values. */
 
 import { type Entry, type LiveEntry, liveEntry, tombstone, type Version } from './entry.ts'
 
@@ -19,12 +19,12 @@ export function isEntryEvent(event: WatchEvent): event is Entry {
 /** The change of one element. */
 export type ElementChange =
   | { readonly kind: 'put'; readonly value: Uint8Array }
-  /** A number to which somebody has added, as text. */
+  /** The total of an element that has been incremented, as text. */
   | { readonly kind: 'sum'; readonly text: Uint8Array }
   | { readonly kind: 'delete' }
   | { readonly kind: 'expire'; readonly expiresAt: number }
 
-/** Elements travel to clients as entries. The wire has no flag for a sum, so it marks one in the unused field `prior`. */
+/** Elements are sent to clients as entries. The wire has no flag for a sum, so the unused field `prior` marks it. */
 const PRIOR_OF_SUMS = 1
 
 /** The entry under which an element appears in its range. */
@@ -41,7 +41,7 @@ export function elementEntryOf(key: string, { time, origin }: Version, change: E
   }
 }
 
-/** Whether the value of an element's entry is a sum. The bytes of a field cannot tell that. */
+/** Whether the value of an element's entry is a sum, which cannot be determined from its bytes. */
 export function isSum({ prior }: LiveEntry): boolean {
   return prior === PRIOR_OF_SUMS
 }

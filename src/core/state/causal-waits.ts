@@ -1,7 +1,8 @@
 /**
- * Calls that wait until this node has the writes that their client has met at other nodes. The node answers once
- * has them, or at the deadline. The clock moves up to them at once, so that later writes here are newer. If a missing
- * write lies too far ahead for that, the call fails at once, before the node answers any write of that client.
+ * Calls that wait until this node has the writes that their client has seen on other nodes. The node replies once it
+ * has them, or at the deadline. Its clock advances past them immediately, so that the client's next writes are newer.
+ * If a missing write is too far in the future for that, the call fails immediately, before the node replies to any
+ * write of that client.
  */
 
 import { nameOf, type OriginId } from '../model/origin.ts'
@@ -12,7 +13,7 @@ import type { ReplicaState } from './replica-state.ts'
 
 interface WaitingCall {
   readonly op: number
-  /** Writes not found here yet. `settle` removes them from the end. */
+  /** The writes that have not arrived yet. `settle` removes them from the end. */
   readonly missing: (readonly [origin: OriginId, time: number])[]
   readonly untilMs: number
 }
@@ -43,7 +44,7 @@ export class CausalWaits {
     this.#calls.push({ op, missing: [...seen], untilMs: now.monoMs + Math.min(withinMs, WAIT_MS_MAX) })
   }
 
-  /** Answers the calls whose writes are here by now. Called after the version vector has changed. */
+  /** Replies to the calls whose writes have arrived or whose deadline has passed. Call it when the vector changes. */
   settle(now: Now): void {
     const { versionVector } = this.#state.coverage
     this.#calls = this.#calls.filter(({ op, missing, untilMs }) => {

@@ -1,17 +1,19 @@
 /**
- * A stable time counts once a later one has reached the moment at which the node learned of the first. By then every
- * write that its authors made without knowing the first one has arrived too.
+ * A stable time is *confirmed* once a later stable time has reached the moment at which this node learned of it. By
+ * then, this node has also received every write whose author had not yet seen all writes up to the first stable time.
  */
 export class ConfirmedStableTime {
   /** HLC; 0 before the first one. */
   #confirmed = 0
-  /** The next one, as soon as the stable time has reached `#knownAt`. */
+  /** The candidate, which is confirmed when the stable time reaches `#knownAt`. */
   #next = 0
   #knownAt = 0
 
-  /** Returns the latest confirmed time. `stable`: the part of `stableTime` that counts. `clock`: the present HLC. */
+  /**
+   * Returns the latest confirmed time. `stable` is the new candidate, at most `stableTime`. `clock` is the current HLC.
+   */
   confirm(stable: number, stableTime: number, clock: number): number {
-    // After a reset of the clock, the stable time would reach the former one only much later.
+    // If the clock was reset, do not wait for `#knownAt`, which may now be far in the future.
     if (stableTime >= this.#knownAt || this.#knownAt > clock) {
       this.#confirmed = this.#next
       this.#next = stable

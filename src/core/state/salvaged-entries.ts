@@ -1,10 +1,11 @@
 /**
- * Entries from behind damage in the log. The valid prefix of a damaged log is that of an old disk, so pulls bring
- * whatever other members hold. The remaining salvaged entries were seen by damaged nodes only.
+ * Entries recovered from the part of a log that follows damage. The valid prefix of a damaged log is equivalent to an
+ * older disk, so pulls restore whatever other members have. The salvaged entries that remain were seen only by nodes
+ * with damaged logs.
  *
- * The node takes them in only after it has asked every member, since a member may have seen their deletion. It merges
- * them with the salvaged entries of other members, since the version vector may cover a run only if all its remaining
- * entries are here.
+ * The node applies them only after it has pulled from every member, since a member may have seen their deletion. It
+ * applies them together with the salvaged entries of other members, since the version vector may cover a run only if
+ * this node has all its surviving entries.
  */
 
 import { compareVersions, type Entry, encodedSize, renewedEntry, type WrittenEntry } from '../model/entry.ts'
@@ -13,15 +14,15 @@ import type { VersionVector } from '../model/version-vector.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 
-/** Entries in one log record. */
+/** The maximum number of entries in one log record. */
 const BATCH_MAX = 1_000
-/** A log record ends at the entry that passes this many bytes. */
+/** A log record ends with the entry that reaches this size. */
 const BATCH_BYTES_MAX = 1024 * 1024
 
-/** The questions that the present run of a member has answered. */
+/** The pulls that a member's current run has completed. */
 interface PullProgress {
   readonly run: OriginId
-  /** After it sent its salvaged entries, this node also pulled all entries that it holds. */
+  /** After the member's salvaged entries, this node has also pulled its stored entries. */
   isPulled: boolean
 }
 
@@ -29,7 +30,7 @@ export class SalvagedEntries {
   readonly counters = { entriesSalvaged: 0 }
   /** Salvaged records of members and forgotten runs, which the log must record again. */
   readonly memberRecords: LogRecord[] = []
-  /** Part of the log is missing, so this node may have forgotten entries and members. */
+  /** Part of the log is missing, so this node may have lost entries and records of members. */
   isPending = false
   /** All members have answered. The remaining entries are sorted and are being merged. */
   isApplying = false
@@ -45,9 +46,9 @@ export class SalvagedEntries {
     return this.#entries.length
   }
 
-  /** The entries for other members. A touch stays here, since no other node may have its value. */
+  /** The entries to send to other members. Touches are omitted, since the receiver may not have their values. */
   toSend(): readonly Entry[] {
-    // A checkpoint and the log behind it may both hold an entry.
+    // An entry may appear both in a checkpoint and in the log after it.
     const sent = new Map<string, Entry>()
     for (const entry of this.#entries) if (entry.kind !== 'renewal') sent.set(versionKey(entry), entry)
     return [...sent.values()]
@@ -55,8 +56,8 @@ export class SalvagedEntries {
 
   add(record: LogRecord): void {
     if ('versionVector' in record) for (const [origin] of record.versionVector) this.origins.add(origin)
-    // A tombstone directly before an entry of its key only tells since when the key is held. Its version may be that of a
-    // real write, which it would displace here.
+    // In a checkpoint, a tombstone directly before an entry with the same key only records since when the key has
+    // existed. Skip it, because it could displace a real write with the same version.
     if (record.kind === 'held') this.#add(record.entries.filter(({ key }, at) => key !== record.entries[at + 1]?.key))
     // This includes staged entries, since their commit record may be lost.
     else if ('entries' in record) this.#add(record.entries)
@@ -68,8 +69,8 @@ export class SalvagedEntries {
   }
 
   /**
-   * The next question for the present run of a member: first its salvaged entries, then those that it holds. In this
-   * order no entry is missed that a member takes in meanwhile.
+   * What to pull next from a member's current run: first its salvaged entries, then its stored ones. This order cannot
+   * miss an entry that the member moves into its store in between.
    */
   nextPullScope({ origin }: Heartbeat): 'salvaged' | 'missing' | undefined {
     if (!this.isPending) return undefined
@@ -92,7 +93,7 @@ export class SalvagedEntries {
     this.#add(entries.filter((entry) => !known.has(versionKey(entry))))
   }
 
-  /** All entries that a member holds have been pulled. */
+  /** Records that all stored entries of a member have been pulled. */
   pulled(member: string): void {
     const progress = this.#progress.get(member)
     if (progress !== undefined) progress.isPulled = true
@@ -104,8 +105,9 @@ export class SalvagedEntries {
   }
 
   /**
-   * The next batch of entries that no member holds, in rising order of version, so that the version vector is right
-   * after each batch. Empty after the last. A touch is left out if its value is neither in `held` nor in the batch.
+   * Returns the next batch of entries that no member has, or an empty one at the end. Entries are in ascending version
+   * order, so that the version vector is correct after each batch. A touch is omitted if its value is neither in `held`
+   * nor in the batch.
    */
   take(versionVector: Pick<VersionVector, 'covers'>, held: (key: string) => Entry | undefined): readonly Entry[] {
     if (!this.isApplying) this.#sort(versionVector)

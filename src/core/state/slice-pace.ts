@@ -10,13 +10,13 @@ export class SlicePace {
   readonly #usual: number
   #writesBefore = 0
 
-  /** `usual`: the entries of a slice while few writes arrive. */
+  /** `usual` is the number of entries per slice at a low write rate. */
   constructor(store: Store, usual: number) {
     this.#store = store
     this.#usual = usual
   }
 
-  /** The entries of the next slice: twice the writes since `restart`, within the limits. */
+  /** The size of the next slice: twice the number of writes since `restart`, within the limits. */
   get entriesMax(): number {
     const written = this.#store.writes - this.#writesBefore
     return Math.min(Math.max(this.#usual, 2 * written), SLICE_FACTOR_MAX * this.#usual)

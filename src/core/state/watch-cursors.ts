@@ -1,10 +1,10 @@
 /**
- * Watch cursors let any node continue a watch. A cursor records the latest writes of the node that made it, and that
- * node's clock. By then the watcher had received every write up to these, and every expiry.
+ * Watch cursors let any node resume a watch. A cursor records the latest writes and the clock of the node that created
+ * it. The watcher has received all those writes, and every expiry up to that time.
  *
- * Another node can continue once it covers the same writes and its clock has reached the same time. The watcher then
- * lacks the writes that the cursor does not cover, and later expiries. The node remembers recent removals for a while.
- * Beyond that it answers `lost`, so a watch never has a gap.
+ * Another node can resume once it covers the same writes and its clock has reached the same time. It then sends the
+ * writes that the cursor does not cover, and later expiries. Collected tombstones are remembered only for a while. For
+ * an older cursor the result is `lost`, so a watch never silently misses a change.
  */
 
 import { type Entry, isExpired, removalEvent, shownEntry } from '../model/entry.ts'
@@ -19,24 +19,24 @@ import type { ReplicaState } from './replica-state.ts'
 
 export interface WatchCursor {
   /**
-   * The latest writes of the node: whole, or only those of members' present runs and of runs that wrote within
+   * The node's latest writes. With many runs, it lists only the members' current runs and those that wrote within
    * `OLD_RUNS` before `at`.
    */
   readonly latestWrites: VectorEntries
-  /** Hash of the other latest writes; `undefined` when `latestWrites` is whole. */
+  /** The hash of the omitted runs; `undefined` if `latestWrites` is complete. */
   readonly restHash: string | undefined
   /** The clock of the node, HLC. */
   readonly at: number
 }
 
-/** A place in the order in which a mirror gets entries: small ones before large ones, each by key. */
+/** A position in the order in which a mirror receives entries: small ones before large ones, each sorted by key. */
 export interface Place {
   readonly isLarge: boolean
   /** Empty: before all keys. */
   readonly key: string
 }
 
-/** A mirror that still catches up has all entries up to this place, as of the cursor. */
+/** A mirror that is still catching up has all entries up to this position, as of the cursor. */
 export interface Progress extends Place {
   readonly cursor: WatchCursor
 }
@@ -49,10 +49,11 @@ export type Changes = readonly WatchEvent[] | 'behind' | 'lost'
 
 /** A cursor lists up to this many runs in full. */
 const WHOLE_MAX = 64
-/** Older runs go into the hash: those whose last write is this long before the cursor. An hour, HLC. */
+/** Runs whose last write is at least this long before the cursor are only hashed. One hour, in HLC units. */
 export const OLD_RUNS: number = 3_600_000 * 4_096
 /**
- * Writes checked for one watcher. More would block the event loop for long, and sending the whole state costs no more.
+ * The maximum number of writes to examine for one watcher. More would block the event loop, and sending the whole state
+ * would be as cheap.
  */
 const CHANGES_MAX = 32_768
 
@@ -60,12 +61,12 @@ export class WatchCursors {
   readonly #state: ReplicaState
   readonly #presentRuns: () => readonly OriginId[]
   readonly #visible: (entries: readonly Entry[]) => readonly WatchEvent[]
-  /** The last result by key, with the cursor and the state that it belongs to. */
+  /** The cached last result, sorted by key, with the cursor and state for which it is valid. */
   #lastResult:
     | { readonly cursor: WatchCursor; readonly state: string; readonly changes: readonly WatchEvent[] }
     | undefined
 
-  /** `presentRuns`: the present runs of all members, this node included. `visible`: changed entries as readers see them. */
+  /** `presentRuns` lists the current runs of all members, including this node. `visible` converts entries to events. */
   constructor(
     state: ReplicaState,
     presentRuns: () => readonly OriginId[],
@@ -76,7 +77,7 @@ export class WatchCursors {
     this.#visible = visible
   }
 
-  /** The cursor for the present state; `undefined` while watchers have not been told of every expiry. */
+  /** The cursor for the current state; `undefined` while some writes or expiries have not been reported to watchers. */
   now(): WatchCursor | undefined {
     this.#lastResult = undefined
     const { coverage, clock } = this.#state
@@ -90,8 +91,8 @@ export class WatchCursors {
   }
 
   /**
-   * The changes in `range` since `cursor`: for each key the latest entry. Many watchers that lost their node ask with
-   * one cursor, so the result is kept until the state changes or the next tick.
+   * The latest event of each key in `range` that has changed since `cursor`. When a node fails, many watchers resume
+   * with the same cursor, so the result is cached until the state changes or the next tick.
    */
   changesSince(cursor: WatchCursor, range: KeyRange): Changes {
     const { store, coverage, clock, missedDeletesUpTo } = this.#state
@@ -106,7 +107,7 @@ export class WatchCursors {
     return within(this.#lastResult.changes, range)
   }
 
-  /** Drops the kept result, whose values keep chunks of the store alive. */
+  /** Drops the cached result, whose values retain chunks of the store. */
   tick(): void {
     this.#lastResult = undefined
   }
@@ -139,7 +140,7 @@ export class WatchCursors {
     return this.#visible([...changes.values()]).toSorted((a, b) => compareKeys(a.key, b.key))
   }
 
-  /** Whether watchers have been told of every write that the node covers, and of every expiry up to the present clock. */
+  /** Whether watchers have been notified of every covered write, and of every expiry up to the current time. */
   get #isSettled(): boolean {
     const { store, clock } = this.#state
     return !store.isApplying && store.nextExpiry > unixMsFromHlc(clock.last)
@@ -159,7 +160,7 @@ function isSame(a: WatchCursor, b: WatchCursor): boolean {
   return a.latestWrites.every(([origin, time], i) => b.latestWrites[i]?.[0] === origin && b.latestWrites[i][1] === time)
 }
 
-/** The entries in the range, of a list sorted by key. */
+/** Selects the entries in a range from a list that is sorted by key. */
 function within(entries: readonly WatchEvent[], range: KeyRange): readonly WatchEvent[] {
   const from = range.gte ?? range.gt ?? ''
   const to = range.lte ?? range.lt
@@ -181,8 +182,8 @@ function firstFrom(entries: readonly WatchEvent[], key: string): number {
 }
 
 /**
- * The time up to which the watcher knows the writes of a run. `recent`: this node's list for the same cursor; runs in
- * neither list are equal on both nodes.
+ * Returns, for each run, the time up to which the watcher has its writes. `recent` lists the runs that this node would
+ * put in the same cursor. Runs in neither list are equal on both nodes.
  */
 function knownTimes(
   { latestWrites, at }: WatchCursor,
