@@ -1,7 +1,7 @@
 /**
- * The rows of tombstones and expiring values, by the time from which they may be collected. A collection takes effect
- * at once for merges, and hands out its rows in slices. What it drops depends only on the `Collection` and on the
- * entries at its start, so a replay of the log drops the same.
+ * Queues the rows of tombstones and expiring values by their *end*: the time from which they may be collected. A
+ * collection affects merges immediately, but drops its rows in slices. What it drops depends only on the `Collection`
+ * and on the entries at its start, so a replay of the log drops the same entries.
  */
 
 import { invariant } from '../errors.ts'
@@ -9,7 +9,7 @@ import { type Collection, collectionUpTo, isDue, isSpared } from '../model/colle
 import { DeadlineHeap } from './indexes/deadline-heap.ts'
 
 export interface QueuedRows {
-  /** Whether the row still holds an entry that ends at this time. Items of the queue may be stale. */
+  /** Whether the row still has an entry that ends at this time. Items in the queue may be stale. */
   endsAt(row: number, at: number): boolean
   heldSince(row: number): number
 }
@@ -17,15 +17,15 @@ export interface QueuedRows {
 export class CollectionQueue {
   readonly #rows: QueuedRows
   readonly #waiting = new DeadlineHeap()
-  /** The heaps that a collection reads: `#waiting`, and rows that former collections have spared for other reasons. */
+  /** The heaps that a collection reads: `#waiting`, and previously spared rows that must be examined again. */
   #sources: DeadlineHeap[] = [this.#waiting]
-  /** Rows that were due, and that `#sparedFor` has kept. */
+  /** Rows that were due, but that the collection `#sparedFor` has spared. */
   #spared = new DeadlineHeap()
   #sparedFor = collectionUpTo(0)
-  /** Rows with an entry that ends. */
+  /** The number of rows with a tombstone or an expiring value. */
   #count = 0
   #running: Collection | undefined
-  /** Rows that got a due entry after the start of the running collection. It leaves them alone. */
+  /** Rows that received a due entry after the running collection started, which therefore skips them. */
   readonly #arrivedSince = new Set<number>()
   #skipped: (readonly [at: number, row: number])[] = []
 
@@ -46,25 +46,27 @@ export class CollectionQueue {
     return Math.min(this.#earliestSource.peekAt(), this.#spared.peekAt())
   }
 
-  /** Whether this collection has rows to look at. */
+  /** Whether this collection has rows to examine. */
   hasWorkFor(collection: Collection): boolean {
     const oldest = this.#sparesLess(collection) ? this.oldest : this.#earliestSource.peekAt()
     return oldest <= collection.floor
   }
 
-  /** The row has got an entry that ends at `at`. `hasItem`: its former entry ended at the same time. */
+  /**
+   * Queues a row whose new entry ends at `at`. With `hasItem`, the previous entry's item has that time and is reused.
+   */
   add(row: number, at: number, hasItem: boolean): void {
     this.#count++
     if (at <= (this.#running?.floor ?? -1)) this.#arrivedSince.add(row)
     if (!hasItem) this.#waiting.add(at, row)
   }
 
-  /** The row is about to lose an entry that ends. */
+  /** Call this before the entry of a queued row is replaced or dropped. */
   remove(row: number): void {
     this.#count--
     this.#arrivedSince.delete(row)
     for (const heap of this.#sources) heap.prune(this.#count, this.#rows.endsAt)
-    // A spared key may end again and again while its member stays absent.
+    // A spared key may be rewritten and deleted many times while the member is absent, each time leaving a stale item.
     this.#spared.prune(this.#count, this.#rows.endsAt)
   }
 
@@ -84,7 +86,7 @@ export class CollectionQueue {
     return isDue(this.#running, at, this.#rows.heldSince(row))
   }
 
-  /** Looks at up to `max` rows of the running collection, and passes those that are due to `drop`. */
+  /** Examines up to `max` rows of the running collection, and passes those that are due to `drop`. */
   advance(max: number, drop: (row: number) => void): void {
     for (let taken = 0; taken < max && this.#running !== undefined; taken++) {
       const source = this.#earliestSource

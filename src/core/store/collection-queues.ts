@@ -1,6 +1,6 @@
 /**
- * Keeps the garbage of the cache apart from all other garbage. A full cache is collected many times a second, and must
- * not visit the other rows each time.
+ * Queues the garbage of cache keys separately from all other garbage. A full cache is collected many times a second,
+ * and those collections must not visit the other rows.
  */
 
 import { invariant } from '../errors.ts'
@@ -13,12 +13,12 @@ import { RowSet } from './table/row-set.ts'
 
 interface Rows {
   heldSince(row: number): number
-  /** The bytes that `countGarbage` has added for the present entry of the row. */
+  /** The bytes that `countGarbage` has added for the current entry of the row. */
   garbageBytes(row: number): number
 }
 
 export class CollectionQueues {
-  /** The memory of all tombstones and expired values, and of those in the cache. Other classes only read them. */
+  /** The memory of all tombstones and expired values, and of those at cache keys. Read-only for other classes. */
   garbageBytes = 0
   cacheGarbageBytes = 0
   readonly #records: EntryRecords
@@ -51,7 +51,7 @@ export class CollectionQueues {
     return this.#cache.oldest
   }
 
-  /** Visits all rows if the prefixes differ from the present ones. That happens only while a log is replayed. */
+  /** Scans all rows if the prefixes change, which happens only while a log is replayed. */
   setCachePrefixes(prefixes: readonly string[]): void {
     const present = this.#cachePrefixes
     if (prefixes.length === present.length && prefixes.every((prefix, at) => prefix === present[at])) return
@@ -68,7 +68,7 @@ export class CollectionQueues {
     }
   }
 
-  /** The row has got an entry that ends at `at`. `hasItem`: its former entry ended at the same time. */
+  /** Queues a row whose new entry ends at `at`. `hasItem` means that its previous entry ended at the same time. */
   add(row: number, at: number, hasItem: boolean): void {
     const formerQueue = this.#queueOf(row)
     if (isEvictableRow(this.#cachePrefixes, this.#records, row)) this.#cacheRows.add(row)
@@ -77,12 +77,12 @@ export class CollectionQueues {
     queue.add(row, at, hasItem && queue === formerQueue)
   }
 
-  /** The row is about to lose an entry that ends. */
+  /** Call this before the entry of a queued row is replaced or dropped. */
   remove(row: number): void {
     this.#queueOf(row).remove(row)
   }
 
-  /** A queued row has become garbage or, with negative bytes, is garbage no longer. */
+  /** Accounts for a queued row that has become garbage or, with negative `bytes`, is no longer garbage. */
   countGarbage(row: number, bytes: number): void {
     this.garbageBytes += bytes
     if (this.#cacheRows.has(row)) this.cacheGarbageBytes += bytes
@@ -104,7 +104,7 @@ export class CollectionQueues {
     return this.#queueOf(row).willDrop(row, at)
   }
 
-  /** Looks at up to `max` rows of each queue, and passes those that are due to `drop`. */
+  /** Examines up to `max` rows of each queue, and passes those that are due to `drop`. */
   advance(max: number, drop: (row: number) => void): void {
     this.#cache.advance(max, drop)
     this.#others.advance(max, drop)

@@ -1,6 +1,6 @@
 /**
- * What a reconciliation must know of replaced entries when it keeps no copy of them: their share of the sums that both
- * sides compare. That takes 21 bytes for an entry, whatever its key and value.
+ * The hashes of replaced entries that a snapshot had no memory to copy. A reconciliation still needs their contribution
+ * to the sums that both sides compare. Each needs 21 bytes, regardless of its key and value.
  */
 
 import { SetHash } from '../model/set-hash.ts'
@@ -14,13 +14,13 @@ export interface EntryHash {
   readonly b: number
 }
 
-/** The four numbers of a hash, and the link to the former item of its bucket. */
+/** The four numbers of a hash, and the link to the previous item in its bucket. */
 const ITEM_WORDS = 5
 const ITEMS_PER_BUCKET = 4
 const ITEM_BYTES = 4 * ITEM_WORDS + 4 / ITEMS_PER_BUCKET
 
 export class EntryHashes {
-  /** Other classes only read it. */
+  /** Read-only for other classes. */
   size = 0
   readonly #words = new RowNumbers(Uint32Array)
   /** The link to the latest item of each bucket. A link is an index plus 1, and 0 ends a chain. */

@@ -1,6 +1,7 @@
 /**
- * For each row, the time of the oldest value that its key has had since it last had no entry. Early garbage collection
- * needs it to tell which keys an absent member may know. Keys that were never overwritten take no memory here.
+ * For each row, the time of the oldest value that its key has had since it was added to the store. Early garbage
+ * collection uses it to determine which keys an absent member may have. Keys that were never overwritten need no memory
+ * here.
  */
 
 import { HLC_PER_MS } from '../model/hybrid-clock.ts'
@@ -10,21 +11,21 @@ import { RowNumbers } from './table/row-numbers.ts'
 const HLC_PER_SECOND = 1_000 * HLC_PER_MS
 
 export class HeldSince {
-  /** Seconds since 2020 plus 1; 0 while the row has had only its present value. */
+  /** Seconds since 2020 plus 1, or 0 if the row has had only its current value. */
   readonly #seconds = new RowNumbers(Uint32Array)
 
-  /** HLC; `Infinity` while the row has had only its present value. */
+  /** An HLC time, or `Infinity` if the row has had only its current value. */
   get(row: number): number {
     const seconds = this.#seconds.get(row)
     return seconds === 0 ? Number.POSITIVE_INFINITY : (seconds - 1) * HLC_PER_SECOND
   }
 
-  /** The key of this row has had a value of this time. */
+  /** Records that the key of this row has had a value with this timestamp. */
   note(row: number, time: number): void {
     if (time < this.get(row)) this.#seconds.set(row, Math.floor(time / HLC_PER_SECOND) + 1)
   }
 
-  /** The row has lost its key. */
+  /** Call this when the key of the row leaves the store. */
   forget(row: number): void {
     this.#seconds.set(row, 0)
   }

@@ -1,6 +1,6 @@
-/** The memory that the indexes of the store take for an entry, beside its record and its place in the table. */
+/** The memory that the store's indexes use per entry, in addition to its record and its slot in the hash table. */
 
-/** In the orders by key and by origin, bytes. */
+/** For the indexes by key and by origin. */
 export const INDEXED_BYTES = 28
-/** More for a tombstone or an expiring value, in the queues. */
+/** Additionally, for the queue items of a tombstone or an expiring value. */
 export const QUEUED_BYTES = 40

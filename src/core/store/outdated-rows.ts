@@ -1,18 +1,19 @@
 /**
- * Rows of a store whose entry has changed since the sketch took it in, each with the weight that the sketch still has for
- * it. A row has one possible place, so a search reads one number. The table grows with the rows that a burst overwrites,
- * up to a maximum. A row that finds its place taken stays out, and the sketch is updated at once.
+ * The rows whose entries have changed since they were added to the sketch, each with the weight that the sketch still
+ * has for it. The table is direct-mapped, so a lookup reads one slot. It grows, up to a maximum, with the number of
+ * rows that a burst overwrites. If a row's slot is occupied, the row is not added, and the caller updates the sketch
+ * immediately.
  */
 
-/** Powers of two. A place takes 12 bytes. */
+/** The number of slots is a power of two. Each needs 12 bytes. */
 const PLACES_MIN = 16_384
 const PLACES_MAX = 262_144
 
 export class OutdatedRows {
-  /** The row in each place, plus 1; 0 marks a free place. */
+  /** The row in each slot plus 1, or 0 if the slot is free. */
   #rows = new Uint32Array(PLACES_MIN)
   #weights = new Int32Array(PLACES_MIN)
-  /** The rows in all places. */
+  /** The same rows in insertion order. */
   #list = new Uint32Array(PLACES_MIN)
   length = 0
 
@@ -25,7 +26,7 @@ export class OutdatedRows {
     return this.#weights[this.#placeOf(row)] ?? 0
   }
 
-  /** Sets the weight of a row. Returns false if another row has its place. */
+  /** Sets the weight of a row. Returns false if another row occupies its slot. */
   set(row: number, weight: number): boolean {
     const places = this.#rows.length
     if (2 * this.length > places && places < PLACES_MAX) this.#grow()
@@ -38,7 +39,7 @@ export class OutdatedRows {
     return true
   }
 
-  /** Removes the row that came last, and returns it. */
+  /** Removes and returns the most recently added row. */
   take(): number {
     const row = this.#list[--this.length] ?? 0
     this.#rows[this.#placeOf(row)] = 0
@@ -49,7 +50,7 @@ export class OutdatedRows {
     return row & (this.#rows.length - 1)
   }
 
-  /** Rows with different places also have different places in a table of twice the size. */
+  /** Doubling the table cannot cause collisions: rows in different slots stay in different slots. */
   #grow(): void {
     const rows = this.#list.subarray(0, this.length)
     const weights = rows.map((row) => this.weightOf(row))

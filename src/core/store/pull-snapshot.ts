@@ -53,9 +53,11 @@ export class PullSnapshot implements Snapshot {
   readonly #mayCopy: PullSnapshotOptions['mayCopy']
   readonly #cursorOf = new Map<OriginId, OriginCursor>()
   readonly #cursors: readonly OriginCursor[]
-  /** The indexes of the unfinished cursors, by their time. The oldest entries go first, as eviction takes them first. */
+  /**
+   * The indexes of the unfinished cursors, by time. The oldest entries are read first, since they are evicted first.
+   */
   readonly #unfinished = new DeadlineHeap()
-  /** Rows that lie ahead of a cursor, but whose entry arrived after the instant. */
+  /** Rows that a cursor has yet to reach, but whose entries arrived after the snapshot was taken. */
   readonly #lateRows = new RowSet()
   /** Rows whose unread entry was replaced without a copy. */
   readonly #replacedRows = new RowSet()
@@ -90,7 +92,8 @@ export class PullSnapshot implements Snapshot {
     const isUnread = this.#replacedRows.has(row) || (!wasLate && this.#isAheadOfCursor(former))
     if (!isUnread) return
     const entry = this.#records.entryAt(row)
-    // The rule `successor`. A key that leaves the store has none, and the reader may hold an older value of it.
+    // The rule `successor`. A dropped entry has no successor and is always copied, since the reader may have an older
+    // value of its key.
     if (next !== undefined && !this.#mayCopy(entry)) {
       this.#replacedRows.add(row)
       return
@@ -99,7 +102,9 @@ export class PullSnapshot implements Snapshot {
     this.#copyRows.push(this.#copies.add(entry))
   }
 
-  /** Reads further entries, up to the one that passes `bytesMax`. Each key comes once. The values are views. */
+  /**
+   * Reads more entries, ending with the one that reaches `bytesMax`. No key is returned twice. The values are views.
+   */
   take(bytesMax: number): readonly Entry[] {
     const batch = new Batch(bytesMax)
     // The rule `copiesFirst`.

@@ -1,4 +1,4 @@
-/** What a reconciliation knows of one side: the summary of its store at one instant, and the entries of that instant. */
+/** One side of a reconciliation: the summary and the entries of its store, as of the same instant. */
 
 import type { SetHash } from '../model/set-hash.ts'
 import type { Cells } from '../sketch/cells.ts'
@@ -8,6 +8,6 @@ export interface ReconcileSnapshot {
   readonly entries: StoreSnapshot
   readonly cells: Cells
   readonly estimator: Uint8Array
-  /** The hash of all entries. Nobody changes it. */
+  /** The hash of all entries. It must not be modified. */
   readonly sum: SetHash
 }

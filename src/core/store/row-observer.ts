@@ -1,17 +1,17 @@
-/** How other parts follow the store. They learn of each change from one place, by the number of its row. */
+/** The interface through which the store notifies other components of every change, by row number. */
 
 /** `ended`: a tombstone, a removal, or a value whose expiry the store has processed. */
 export type RowState = 'empty' | 'living' | 'ended'
 
 export interface RowObserver {
-  /** The row still holds the entry that is about to change. There is no such call for a new key. */
+  /** Called while the row still has its previous entry. Not called for a new key. */
   rowWillChange?(row: number): void
   /** A row that has become empty still has its key. */
   rowChanged(row: number, was: RowState, is: RowState): void
-  /** The memory that the observer needs for the entries, bytes. */
+  /** The memory that the observer uses for the entries. */
   readonly memoryBytes?: number
-  /** The memory of living entries that the observer knows to be garbage, bytes. */
+  /** The memory of living entries that the observer knows to be garbage. */
   readonly backlogBytes?: number
-  /** The part of that which belongs to the cache. */
+  /** The part of `backlogBytes` that belongs to cache keys. */
   readonly cacheBacklogBytes?: number
 }

@@ -1,7 +1,7 @@
 /**
- * The entries that a pull or a reconciliation brings, found by key. They are no part of the store before their commit. From then on readers
- * find them here, until the store has merged them in slices. Each entry leaves as it is taken, so a first sync needs
- * little more memory than its data.
+ * The entries that a pull or a reconciliation has received, indexed by key. They are invisible until the commit. After
+ * it, readers find them here until the store has merged them, which it does in slices. Each entry is freed as it is
+ * merged, so an initial sync needs little more memory than its data.
  */
 
 import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
@@ -32,11 +32,11 @@ export class StagedEntries {
   readonly #families: StagedFamilies
   /** `take` has returned the entries before this cursor. */
   readonly #taken: Cursor = { next: 0 }
-  /** Entries that `take` and `takeKey` have returned. */
+  /** The number of entries that `take` and `takeKey` have returned. */
   takenCount = 0
-  /** The approximate size in a checkpoint of the entries that are left. Other classes only read it. */
+  /** The approximate size of the remaining entries in a checkpoint. Read-only for other classes. */
   diskBytes = 0
-  /** The memory that the store's indexes will take for the entries that are left. */
+  /** The memory that the store's indexes will need for the remaining entries. */
   #indexBytes = 0
   readonly #takenRanges = new WeakSet<KeyRange>()
   #isNew: (entry: Entry) => boolean = () => true
@@ -59,7 +59,7 @@ export class StagedEntries {
     this.newestTime = Math.max(this.newestTime, entry.time)
   }
 
-  /** From now on `get` and `take` leave out all other entries. */
+  /** Makes `get` and `take` skip the entries for which `isNew` is false. */
   select(isNew: (entry: Entry) => boolean): void {
     this.#isNew = isNew
   }
@@ -69,12 +69,12 @@ export class StagedEntries {
     return entry !== undefined && this.#isNew(entry) ? entry : undefined
   }
 
-  /** An upper bound of the hidden entries and removals that are left of the merged value at this key. */
+  /** An upper bound on the remaining internal entries and removals of the merged value at this key. */
   hiddenCountOf(key: string): number {
     return this.#families.countOf(key) + this.removals.families.countOf(key)
   }
 
-  /** A slice of their keys, which `hiddenCountOf` no longer counts. The caller must merge these entries. */
+  /** Returns up to `max` of their keys, which `hiddenCountOf` then no longer counts. The caller must merge them. */
   takeHiddenKeysOf(key: string, max: number): string[] {
     const removed = this.removals.families.take(key, max)
     return removed.concat(this.#families.take(key, max - removed.length))
@@ -111,7 +111,7 @@ export class StagedEntries {
     return entries
   }
 
-  /** The entry of this key, unless `take` has passed it. Later calls do not find it. */
+  /** Removes and returns the entry of this key, if it is still here. */
   takeKey(key: string): Entry | undefined {
     const entry = this.get(key)
     if (entry === undefined) return undefined
@@ -121,7 +121,7 @@ export class StagedEntries {
     return entry
   }
 
-  /** The memory that the entries will take in the store. */
+  /** The memory that the entries will need in the store. */
   get memoryBytes(): number {
     return this.#table.memoryBytes + this.#indexBytes + this.removals.memoryBytes
   }

@@ -1,7 +1,7 @@
 /**
- * Groups the hidden entries of a staging table by their merged value. After a commit, a reader of one value can then have
- * just that value merged, instead of the whole exchange. Values whose keys have the same hash share a list, which only
- * merges some entries earlier than necessary.
+ * Groups the hidden keys of a staging table by their merged value. After a commit, a read of one value then needs to
+ * merge only that value instead of the whole exchange. Values whose keys have the same hash share a list, which is
+ * harmless: some entries are merged earlier than necessary.
  */
 
 import { isHiddenKey, ownerOf } from '../model/hidden-key.ts'

@@ -1,7 +1,7 @@
 /**
- * The values that a reconciliation has found to be deleted, although their tombstones no longer exist. A removal has
- * the form of a tombstone with the version of the value itself, and ends only that value. So a write of the key between
- * the comparison and the commit stays.
+ * The values that a reconciliation has found to be deleted, although their tombstones no longer exist. Such a removal
+ * is represented as a tombstone with the version of the value, and removes only that version. A write to the key
+ * between the comparison and the commit therefore survives.
  */
 
 import { type Entry, isSameWrite, tombstone, valueVersionOf } from '../model/entry.ts'
@@ -61,7 +61,7 @@ export class StagedRemovals {
     return shownKeysIn(this.#table.records, range)
   }
 
-  /** After the commit: takes up to `max` removals out of the table. */
+  /** Removes and returns up to `max` removals. Call it only after the commit. */
   take(max: number): Entry[] {
     const removals: Entry[] = []
     while (removals.length < max) {

@@ -1,6 +1,6 @@
 /**
- * The entries of a store at one instant, while writes continue. The snapshot copies the former entry of each key that
- * changes, so its memory follows the changes, and is at most that of the store at that instant.
+ * A copy-on-write snapshot of a store. It copies the previous entry of each key that changes, so its memory grows with
+ * the number of changed keys, and never exceeds the size of the store when the snapshot was taken.
  */
 
 import { type Entry, type EntryHead, withoutValue } from '../model/entry.ts'
@@ -10,18 +10,18 @@ import type { Summary } from './summary.ts'
 import { type Cursor, EntryTable } from './table/entry-table.ts'
 import { RowSet } from './table/row-set.ts'
 
-/** A reader of a former state, which the store informs of each change until its `release`. */
+/** A view of an earlier state. The store notifies it of each change until it is passed to `release`. */
 export interface Snapshot {
-  /** The memory of its copies, bytes. */
+  /** The memory of its copies. */
   readonly memoryBytes: number
-  /** The row still holds `former`, and is about to get `next`. Without `former`, the row has just got a new key. */
+  /** Called before `next` replaces `former` in a row. For a new key, it is called afterwards and without `former`. */
   note(row: number, former: EntryHead | undefined, next: EntryHead | undefined): void
 }
 
 export interface SnapshotOptions {
   /** Whether the reader needs only the version of this entry. */
   omitsValue(entry: Entry): boolean
-  /** Whether there is memory for a copy of this entry; by default there is. If not, only its hash is kept. */
+  /** Whether there is memory for a copy of this entry, which is the default. If not, only its hash is kept. */
   mayCopy?(entry: Entry): boolean
   /** Set for a reader that only calls `next`, and needs no rows below this one. Visited entries are then not copied. */
   readonly onlyFromRow?: number
@@ -30,21 +30,21 @@ export interface SnapshotOptions {
 /** The entries under one key hash. */
 export interface SnapshotEntries {
   readonly entries: Entry[]
-  /** These have an empty value in place of their own. */
+  /** The entries whose values were omitted. */
   readonly omitted: Entry[]
   /**
-   * Set if an entry was replaced without a copy, so that `entries` has the current state of its key. Together with the
-   * hashes of both lists, it gives the hash of the snapshot's entries.
+   * Set if an entry was replaced without a copy, so that `entries` has the current state of its key. Adding it to the
+   * hashes of both lists gives the hash of the snapshot's original entries.
    */
   readonly correction?: SetHash
 }
 
 export class StoreSnapshot implements Snapshot {
-  /** The number of entries at the instant. */
+  /** The number of entries in the snapshot. */
   readonly size: number
   readonly #held: EntryTable
   readonly #options: SnapshotOptions
-  /** Rows of the store that have changed since the instant. */
+  /** The rows of the store that have changed since the snapshot was taken. */
   readonly #changed = new RowSet()
   /** The entries that these rows had. */
   readonly #copies: EntryTable
@@ -95,12 +95,14 @@ export class StoreSnapshot implements Snapshot {
     if (isVisited) this.#visitedCopies.add(copy)
   }
 
-  /** Whether this row of the store has changed between the instant and the release. */
+  /** Whether this row of the store has changed while the snapshot was open. */
   hasChanged(row: number): boolean {
     return this.#changed.has(row)
   }
 
-  /** The reader needs the entries with this sketch key no longer, so they leave the snapshot when they change. */
+  /**
+   * Declares that the reader no longer needs the entries with this sketch key, so they are not copied if they change.
+   */
   dismiss(k: number): void {
     for (const row of this.#held.rowsOf(k)) this.#dismissed.add(row)
   }

@@ -5,7 +5,7 @@
 
 /** A burst has more changes than this between two ticks. */
 const BURST_CHANGES = 1_000
-/** Updates that the sketch may lack. A reconciliation that needs them waits for some 1 s. */
+/** The number of updates that the sketch may lack. Applying this many delays a reconciliation by about 1 s. */
 const WAITING_UPDATES_MAX = 1_048_576
 
 export class WriteBurst {

@@ -50,8 +50,8 @@ export class DeadlineHeap {
   }
 
   /**
-   * An item has become stale, and `due` items are still valid. If more than half of the queue is stale, each call drops
-   * a few stale items. That is faster than new ones arrive, and avoids a long pause.
+   * Call this when an item becomes stale; `due` is the number of valid items. If more than half of the queue is stale,
+   * each call drops a few stale items. That removes them faster than they accumulate, without a long pause.
    */
   prune(due: number, isStillDue: (item: number, at: number) => boolean): void {
     if (this.size < PRUNED_MIN || this.size < 2 * due) return
@@ -74,7 +74,7 @@ export class DeadlineHeap {
     if (this.#times.length > CAPACITY_KEPT && this.#size * 8 < this.#times.length) this.#shrink()
   }
 
-  /** Puts the item into the free place `hole` or above. */
+  /** Sifts the item up from the empty slot `hole`. */
   #rise(hole: number, at: number, item: number): void {
     const times = this.#times
     const items = this.#items
@@ -90,7 +90,7 @@ export class DeadlineHeap {
     items[hole] = item
   }
 
-  /** Puts the item into the free place `hole` or below. */
+  /** Sifts the item down from the empty slot `hole`. */
   #sink(hole: number, at: number, item: number): void {
     const times = this.#times
     const items = this.#items

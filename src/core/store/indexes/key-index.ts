@@ -1,9 +1,10 @@
 /**
- * The rows of a store in the byte order of their keys, for range reads. A new row goes to the end of an unsorted list.
- * The next range read sorts that list. When the list is long, `advance` and `prepare` do so in steps. Sorted rows stand
- * in runs; a walk merges the runs on the fly, and `advance` merges them for good when there are many. A retired row
- * keeps its key and its place here until enough others are retired too, or until walks have skipped such rows too
- * often. Then the index frees it.
+ * Orders the rows of a store by key, for range reads. It works like a small LSM tree. A new row is appended to an
+ * unsorted list, which the next range read sorts; `advance` and `prepare` sort a long list in slices. The result is a
+ * *sorted run*. A walk merges the sorted runs on the fly, and `advance` merges them permanently when there are many.
+ *
+ * The row of a dropped key is *retired*: it keeps its key and its position here. The index frees retired rows once
+ * there are enough of them, or once walks have had to skip them too often.
  */
 
 import type { KeyRange } from '../../model/key-range.ts'
@@ -16,19 +17,19 @@ import { compareRows, compareRowWith, sortSteps } from './key-sort.ts'
  * of writes.
  */
 const UNSORTED_ROWS_MAX = 32_768
-/** The same during a write burst. A range read sorts so many in some 0.2 s. */
+/** The same limit during a write burst. A range read sorts this many rows in about 0.2 s. */
 const BURST_ROWS_MAX = 262_144
-/** `prepare` leaves so many new rows to the walk, which sorts them at once in some 3 ms. */
+/** `prepare` leaves up to this many new rows to the walk, which sorts them synchronously in about 3 ms. */
 const WALK_SORTS_MAX = 4_096
-/** Sorted runs before they are merged. A walk searches each of them. */
+/** The number of sorted runs above which they are merged. A walk must search each of them. */
 const RUNS_MAX = 16
 /** A last run with fewer rows than this is sorted again together with the new rows. */
 const SHORT_RUN_ROWS = 512
-/** Fewer retired rows, or fewer skips of them, stay as they are. */
+/** Up to this many retired rows, or skips over them, never cause a cleanup. */
 const RETIRED_ROWS_MIN = 1_000
 /** When this share of all rows is retired or was skipped, `advance` merges all runs without the retired rows. */
 const RETIRED_SHARE = 1 / 4
-/** Rows that one step merges or frees. Each is read from another part of the memory. */
+/** The number of rows that one slice merges or frees. Each is likely to cost a cache miss. */
 const STEP_ROWS = 2_048
 const PART_ROWS_MAX = 16_384
 const PART_ROWS_MIN = 16
@@ -37,10 +38,10 @@ export class KeyIndex {
   readonly #records: EntryRecords
   /** Sorted runs, the oldest first. */
   #runs: Uint32Array[] = []
-  /** New rows, not sorted yet: in parts, since a single long list would be copied whenever it grows. */
+  /** The unsorted new rows, in several arrays, since a single array would be copied whenever it grows. */
   #parts: Uint32Array[] = []
   #unsorted = 0
-  /** Free places at the end of the last part. */
+  /** The number of free slots at the end of the last part. */
   #free = 0
   /** The sort in progress. Its rows are in no run yet. */
   #sorting: Iterator<void, void> | undefined
@@ -55,7 +56,7 @@ export class KeyIndex {
     this.#records = records
   }
 
-  /** Adds a row whose key no other row in use has. */
+  /** Adds a row. No other row in use may have the same key. */
   add(row: number): void {
     if (this.#free === 0) {
       this.#free = Math.min(PART_ROWS_MAX, Math.max(PART_ROWS_MIN, this.#unsorted))
@@ -71,13 +72,13 @@ export class KeyIndex {
     this.#retired++
   }
 
-  /** Does one step of the work that keeps walks fast. Returns false when there is none. */
+  /** Does one slice of the work that keeps walks fast. Returns false when there is none. */
   advance(isBurst = false): boolean {
     const isDropDue = this.#merging === undefined && this.#isDropDue
     const unsortedMax = isBurst ? BURST_ROWS_MAX : UNSORTED_ROWS_MAX
     if (this.#sorting !== undefined || this.#unsorted > (isDropDue ? 0 : unsortedMax)) {
       this.#sort()
-      // Otherwise each new row would put the drop off again.
+      // Start the merge now, or each new row would postpone it again.
       if (isDropDue && this.#sorting === undefined) this.#merging = this.#mergeRuns()
     } else if (this.#merging !== undefined || isDropDue || this.#runs.length > RUNS_MAX) this.#merge()
     else return false
@@ -89,7 +90,7 @@ export class KeyIndex {
     return this.#sorting === undefined && this.#unsorted <= WALK_SORTS_MAX
   }
 
-  /** Does one step of the sorting that a walk would do at once. Returns false when little is left. */
+  /** Does one slice of the sorting that a walk would otherwise do synchronously. Returns false when little is left. */
   prepare(): boolean {
     if (this.isPrepared) return false
     this.#sort()
@@ -187,7 +188,7 @@ export class KeyIndex {
     }
   }
 
-  /** Index at which a key stands in the run or would stand; after it when `after` is set. */
+  /** The index of the first row whose key is at least `key`, or greater than `key` if `after` is set. */
   #slotOf(rows: Uint32Array, key: Uint8Array, after: boolean): number {
     let low = 0
     let high = key.length === 0 ? 0 : rows.length
@@ -247,7 +248,7 @@ class MergeIterator {
     return row
   }
 
-  /** Moves the first run behind those whose next key comes sooner. */
+  /** Moves the first sorted run after those whose next key is earlier. */
   #sink(first: Rest): void {
     const rests = this.#rests
     let to = 0

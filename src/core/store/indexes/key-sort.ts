@@ -1,8 +1,8 @@
 /**
- * Sorts many rows by the bytes of their keys in steps, so that other work can run in between. It partitions the rows by
- * the first byte after their common prefix, until a partition is small enough for one step. Within a partition it sorts
- * numbers, made of the next five bytes of each key and its index: the engine sorts numbers many times faster than
- * it calls a comparison. Keys with equal numbers are compared in full.
+ * A radix sort of rows by the bytes of their keys, which yields between steps so that other work can run. It partitions
+ * the rows by the first byte after their common prefix, until a partition is small enough for one step. Within a
+ * partition it packs the next five bytes of each key and its index into a number, because V8 sorts numbers many times
+ * faster than it calls a comparator. Ties are resolved by the remaining bytes.
  */
 
 import type { EntryRecords } from '../table/entry-records.ts'
@@ -11,22 +11,22 @@ import type { EntryRecords } from '../table/entry-records.ts'
 const PART_ROWS_MAX = 1_024
 /** Rows that one step compares with their neighbours. */
 const COMPARED_ROWS = 4_096
-/** Rows that a partitioning step handles. With a million rows, each is read from another part of the memory. */
+/** The number of rows per partitioning step. With a million rows, each is likely to cost a cache miss. */
 const STEP_ROWS = 2_048
-/** With fewer rows comparisons are as fast. */
+/** For fewer rows, a comparator is as fast as packed numbers. */
 const PACKED_MIN = 32
-/** So many bytes and an index below `PART_ROWS_MAX` fit into a safe integer. */
+/** This many bytes and an index below `PART_ROWS_MAX` fit into a safe integer. */
 const PACKED_BYTES = 5
-/** One for each byte, and the first for keys that end. */
+/** One partition for keys that have no further byte, and one for each byte value. */
 const PARTS = 257
 
-/** The order of the keys of two rows, by their bytes. */
+/** Compares the keys of two rows by their bytes. */
 export function compareRows(records: EntryRecords, a: number, b: number): number {
   records.locateKey(b)
   return compareRowWith(records, a, records.keyBytes, records.keyStart, records.keyEnd)
 }
 
-/** The order of the key of a row and the bytes from `start` to `end`. */
+/** Compares the key of a row with the bytes from `start` to `end`. */
 export function compareRowWith(
   records: EntryRecords,
   row: number,
@@ -44,7 +44,7 @@ export function compareRowWith(
   return keyEnd - keyStart - (end - start)
 }
 
-/** Sorts `rows` in place. Between the steps the order is undefined. `known`: all keys begin with so many equal bytes. */
+/** Sorts `rows` in place; their order is undefined until it finishes. All keys share their first `known` bytes. */
 export function* sortSteps(rows: Uint32Array, records: EntryRecords, known = 0): Generator<void, void> {
   if (yield* areSorted(rows, records)) return
   if (rows.length <= PART_ROWS_MAX) {
@@ -52,7 +52,7 @@ export function* sortSteps(rows: Uint32Array, records: EntryRecords, known = 0):
     return
   }
   const depth = yield* sharedBytes(rows, records, known)
-  // Copying all rows in one step would take long, since the system has to provide the memory.
+  // The rows are copied incrementally, because touching all this new memory in one step would be slow.
   const unsorted = new Uint32Array(rows.length)
   const parts = new Uint16Array(rows.length)
   /** The end of each part, once the sizes are added up. */
@@ -140,7 +140,7 @@ function sortPart(rows: Uint32Array, records: EntryRecords, known = 0): void {
   }
 }
 
-/** The bytes of a key from `depth` on as one number, with zeros behind its end. */
+/** Packs `PACKED_BYTES` of a key, starting at `depth`, into one number, padded with zeros. */
 function packedKey(records: EntryRecords, row: number, depth: number): number {
   records.locateKey(row)
   const { keyBytes, keyStart, keyEnd } = records

@@ -1,6 +1,6 @@
 /**
- * The held entries by author and time. The index finds the entries that a version vector does not cover, in time
- * proportional to their number and not to the store.
+ * Indexes the stored entries by origin and time. It finds the entries that a version vector does not cover, in time
+ * proportional to their number rather than to the size of the store.
  */
 
 import type { Entry } from '../../model/entry.ts'
@@ -9,7 +9,7 @@ import type { VersionVector } from '../../model/version-vector.ts'
 import type { EntryRecords } from '../table/entry-records.ts'
 import { SortedRows } from './sorted-rows.ts'
 
-/** Approximate size on disk of an entry without its key and value, bytes. */
+/** The approximate size of an entry on disk, excluding its key and value. */
 export const ENTRY_DISK_BYTES = 14
 
 interface Tail {
@@ -19,7 +19,7 @@ interface Tail {
 }
 
 export class OriginIndex {
-  /** Approximate size of all entries on disk, bytes. */
+  /** The approximate size of all entries on disk. */
   bytes = 0
   readonly #records: EntryRecords
   readonly #entriesByOrigin = new Map<OriginId, SortedRows>()
@@ -29,7 +29,7 @@ export class OriginIndex {
     this.#records = records
   }
 
-  /** A row has got an entry. `size`: that of `entrySize`. */
+  /** Indexes the new entry of a row. `size` is its `entrySize`. */
   add(row: number, origin: OriginId, time: number, size: number): void {
     let originEntries = this.#entriesByOrigin.get(origin)
     if (originEntries === undefined) {
@@ -40,7 +40,7 @@ export class OriginIndex {
     this.bytes += ENTRY_DISK_BYTES + size
   }
 
-  /** A row is about to lose the entry that `add` was told of. */
+  /** Call this before the entry of a row changes, with the arguments that were passed to `add`. */
   remove(row: number, origin: OriginId, time: number, size: number): void {
     const originEntries = this.#entriesByOrigin.get(origin)
     this.bytes -= ENTRY_DISK_BYTES + size
@@ -56,7 +56,7 @@ export class OriginIndex {
     return count
   }
 
-  /** These entries, those of one origin by rising time. A reader of many entries needs a `PullSnapshot`. */
+  /** The entries that `seen` does not cover, oldest first for each origin. Use a `PullSnapshot` if they may be many. */
   notCoveredBy(seen: Pick<VersionVector, 'get'>): Entry[] {
     const parts = [...this.origins].flatMap((origin) => this.rowsAbove(origin, seen.get(origin)))
     return parts.flatMap((rows) => Array.from(rows, (row) => this.#records.entryAt(row)))
@@ -74,7 +74,7 @@ export class OriginIndex {
     rows?.walk(rows.seekAbove(time), false, visit)
   }
 
-  /** The origins of all held entries. */
+  /** The origins of all stored entries. */
   get origins(): Iterable<OriginId> {
     return this.#entriesByOrigin.keys()
   }
@@ -89,15 +89,14 @@ export class OriginIndex {
     return first
   }
 
-  /** The rows of an author's entries above `time`. Later changes leave these arrays as they are. */
+  /** The rows of an origin's entries after `time`. Later changes do not modify the returned arrays. */
   rowsAbove(origin: OriginId, time: number): Uint32Array[] {
     const rows = this.#entriesByOrigin.get(origin)
     return rows?.list(rows.seekAbove(time)) ?? []
   }
 
   /**
-   * Counts the entries by other origins than `author` above `time`, up to `max`, and gives the time of the earliest
-   * counted.
+   * Counts up to `max` entries after `time` from origins other than `author`, and returns the earliest counted time.
    */
   tailAbove(time: number, author: OriginId, max: number): Tail {
     let [count, earliest] = [0, Number.POSITIVE_INFINITY]

@@ -8,7 +8,7 @@ import { invariant } from '../../errors.ts'
 const PAGE_BITS = 12
 const PAGE_MASK: number = 2 ** PAGE_BITS - 1
 
-/** The class of all rows that have no other one. It is not counted. */
+/** The default class, whose rows are not counted. */
 export const NO_CLASS = 0
 
 interface Page {
@@ -40,7 +40,7 @@ export class RowClasses {
     this.#count(page, rowClass, 1)
   }
 
-  /** The row that has `rank` lower rows of its class. `rank` is below `countOf(rowClass)`. */
+  /** The row at the zero-based position `rank` within its class. `rank` must be below `countOf(rowClass)`. */
   rowAt(rowClass: number, rank: number): number {
     invariant(rank < this.countOf(rowClass), 'a rank is below the count of its class')
     let left = rank

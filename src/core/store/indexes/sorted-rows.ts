@@ -1,7 +1,8 @@
 /**
- * Rows in the order of a number, such as a time or a score, and then in that of a comparison. They stand in blocks of
- * bounded size, so a change moves the rows of one block only. Rows that arrive in order fill one block after the other.
- * The rank of a row is the number of rows before it: a sum over the blocks, which are few.
+ * A list of rows sorted by a number, such as a time or a score, with a comparator to break ties. The rows are stored in
+ * blocks of bounded size, so a change moves only the rows of one block. Rows that arrive in order fill the blocks
+ * sequentially. The rank of a row is the number of rows before it, which is computed by summing the lengths of the few
+ * blocks.
  */
 
 const BLOCK_ROWS_MAX = 512
@@ -14,14 +15,14 @@ const INDEX_MASK: number = 2 ** INDEX_BITS - 1
 /** A block and an index in it, as one number. It is valid until the next change. */
 type Position = number
 
-/** Orders a row and a probe of the same number: negative if the row stands first. */
+/** Breaks a tie between a row and a search probe. Negative if the row sorts first. */
 type Compare<Probe> = (row: number, probe: Probe) => number
 
 interface Block {
-  /** Longer than `length` while there is room. */
+  /** May have spare capacity beyond `length`. */
   rows: Uint32Array
   length: number
-  /** Lists may have these rows, so a change copies them first. New rows behind them change no list. */
+  /** `list` has returned a view of `rows`, so they are copied on write. Appending does not affect such views. */
   isListed: boolean
 }
 
@@ -31,7 +32,7 @@ export class SortedRows {
   readonly #compare: Compare<number>
   /** No block is empty. */
   readonly #blocks: Block[] = []
-  /** The number of the first row of each block. A search reads these: each record would cost a cache miss. */
+  /** The sort number of each block's first row. Reading it from the record would cost a cache miss per search step. */
   readonly #starts: number[] = []
   /** No row has a greater number. */
   #greatest = Number.NEGATIVE_INFINITY
@@ -51,7 +52,7 @@ export class SortedRows {
     return block?.rows[block.length - 1] ?? 0
   }
 
-  /** Adds a row with this number, in place of an equal one. Returns that one; −1 if there was none. */
+  /** Adds a row with this sort number, replacing one that compares equal. Returns the replaced row, or −1. */
   put(row: number, number = 0): number {
     const last = this.#blocks.at(-1)
     const isGreatest = number > this.#greatest
@@ -103,7 +104,7 @@ export class SortedRows {
     return index < 0 ? -1 : (at << INDEX_BITS) + index
   }
 
-  /** The position of the first row that does not stand before the probe. */
+  /** The position of the first row that does not sort before the probe. */
   seek<Probe>(number: number, probe: Probe, compare: Compare<Probe>): Position {
     const at = this.#blockOf(number, probe, compare)
     const block = this.#blocks[at]
@@ -131,7 +132,7 @@ export class SortedRows {
     return (isLow ? rows : this.size - rows) + (position & INDEX_MASK)
   }
 
-  /** Visits the rows from a position on, or backwards, until `visit` returns false. */
+  /** Visits the rows from a position, forwards or backwards, until `visit` returns false. */
   walk(position: Position, reverse: boolean, visit: (row: number) => boolean): void {
     const by = reverse ? -1 : 1
     let [at, index] = [position >> INDEX_BITS, position & INDEX_MASK]
@@ -142,7 +143,7 @@ export class SortedRows {
     }
   }
 
-  /** The rows from a position on. Later changes leave these arrays as they are. */
+  /** The rows from a position onwards. Later changes do not modify the returned arrays. */
   list(position: Position = 0): Uint32Array[] {
     const parts = this.#blocks.slice(position >> INDEX_BITS).map((block, at) => {
       block.isListed = true
@@ -161,7 +162,7 @@ export class SortedRows {
     return index < length && this.#order(other, number, row, this.#compare) === 0 ? other : -1
   }
 
-  /** Index of the block that holds, or would hold, the probe. */
+  /** The index of the block that contains, or would contain, the probe. */
   #blockOf<Probe>(number: number, probe: Probe, compare: Compare<Probe>): number {
     let low = 0
     let high = this.#starts.length
@@ -174,7 +175,7 @@ export class SortedRows {
     return Math.max(0, low - 1)
   }
 
-  /** Index of the first row of the block that does not stand before the probe. */
+  /** The index of the first row in the block that does not sort before the probe. */
   #indexIn<Probe>({ rows, length }: Block, number: number, probe: Probe, compare: Compare<Probe>): number {
     let low = 0
     let high = length
@@ -203,7 +204,7 @@ export class SortedRows {
       block.rows = rows
       block.isListed = false
     }
-    // Most rows come last, and a call for nothing would take longer than the rest.
+    // Most rows are appended, and an empty `copyWithin` would cost more than the rest of this method.
     if (index < block.length) ownRows(block).copyWithin(index + 1, index, block.length)
     block.rows[index] = row
     block.length++
@@ -241,13 +242,15 @@ function byRow(row: number, other: number): number {
   return row - other
 }
 
-/** The engine looks at all rows of a block more quickly than a search reads nine records. −1: the block lacks the row. */
+/**
+ * Returns −1 if the row is absent. A native scan of the block is faster than a binary search that reads nine records.
+ */
 function indexOf(block: Block | undefined, row: number): number {
   const index = block?.rows.indexOf(row) ?? -1
   return index < (block?.length ?? 0) ? index : -1
 }
 
-/** The rows of the block, which no list has. */
+/** Returns the rows of the block for modification, copying them first if `list` has exposed them. */
 function ownRows(block: Block): Uint32Array {
   if (block.isListed) block.rows = block.rows.slice()
   block.isListed = false

@@ -1,6 +1,6 @@
 /**
- * The buffers that hold the records of one table. New records go to the end of the current chunk, and a replaced record
- * stays where it is as dead space. This class allocates chunks, counts their dead space, and chooses which one to empty.
+ * The buffers that store the records of one table. New records are appended to the current chunk, and a replaced record
+ * remains as dead space. This class allocates chunks, counts their dead space, and chooses which one to empty.
  */
 
 import { HearsayError } from '../../errors.ts'
@@ -11,16 +11,20 @@ const MIB_WORDS = 2 ** 18
 const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
 /** References have 32 bits. */
 const CHUNKS_MAX = 2 ** (32 - CHUNK_BITS)
-/** The last chunks are for deletes and for writes of other nodes: an entry without room would break a store. */
+/** Reserved for deletes and for writes of other nodes, because failing to store those would break the replica. */
 const CHUNKS_RESERVED = 8
-/** With fewer free chunk numbers, short chunks are emptied so that their numbers serve chunks of full size. */
+/**
+ * When fewer chunk numbers are free, short chunks are emptied so that their numbers can be reused for full-size ones.
+ */
 const CHUNKS_SCARCE = 64
-/** Small stores take little memory: simulations have thousands. */
+/** Keeps small stores cheap, since simulations create thousands of them. */
 const CHUNK_WORDS_MIN = 256
-/** From this size on, a store uses large chunks. The memory of the small ones may stay in the process for good. */
+/** From this size on, a store uses large chunks. The memory of small ones may never be returned to the system. */
 const LARGE_STORE_WORDS = 8 * MIB_WORDS
 const LARGE_CHUNK_WORDS_MIN = 8 * MIB_WORDS
-/** A large chunk is at most this share of the store, because a few of them may be mostly dead or await the engine. */
+/**
+ * Limits a large chunk to this share of the store, because a few may be mostly dead or await V8's garbage collector.
+ */
 const LARGE_CHUNK_SHARE = 1 / 32
 
 /** The size of the chunks of a store with this many bytes of records, unless a single record needs more. */
@@ -33,7 +37,7 @@ export class Chunks {
   /** Two views of each chunk. */
   readonly words: Int32Array[] = []
   readonly bytes: Uint8Array[] = []
-  /** Words that the records of each chunk take, dead ones included. Other classes only read it. */
+  /** The number of words used in each chunk, including dead records. Read-only for other classes. */
   readonly used: number[] = []
   /** Invariant: `deadWords` ≤ `usedWords`, and both are sums over all chunks. */
   usedWords = 0
@@ -63,7 +67,7 @@ export class Chunks {
     return CHUNKS_MAX - this.used.length + this.#freeNumbers.length
   }
 
-  /** Returns a chunk with room for a record of this many words at `used[chunk]`. */
+  /** Returns a chunk with at least this many free words, starting at `used[chunk]`. */
   withRoomFor(words: number): number {
     const { length } = this.words[this.#current] ?? NO_WORDS
     if ((this.used[this.#current] ?? 0) + words > length) this.#current = this.#allocate(words)
@@ -76,7 +80,7 @@ export class Chunks {
     this.usedWords += words
   }
 
-  /** A record of this size is dead. Returns whether it was the last one of its chunk, which is then released. */
+  /** Marks a record of this size as dead. Returns whether that emptied and released its chunk. */
   kill(chunk: number, words: number): boolean {
     this.#dead[chunk] = (this.#dead[chunk] ?? 0) + words
     this.deadWords += words
@@ -128,7 +132,8 @@ export class Chunks {
     const isLarge = liveWords + recordWords >= LARGE_STORE_WORDS
     const wanted = isLarge ? largeChunkBytes(4 * liveWords) / 4 : Math.min(MIB_WORDS, this.usedWords)
     const length = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted))
-    // Pages reserve much address space, and `malloc` itself returns buffers of the greatest size to the system.
+    // `allocatePages` reserves a lot of address space. Full-size buffers do not need it, because `malloc` already
+    // returns those to the system.
     const needsPages = isLarge && length < CHUNK_WORDS_MAX
     const buffer = needsPages ? allocatePages(4 * length) : new ArrayBuffer(4 * length)
     this.words[chunk] = new Int32Array(buffer, 0, length)

@@ -1,6 +1,6 @@
-/** Up to this length a loop copies faster than `set`, bytes. */
+/** Up to this many bytes, a loop copies faster than `set`. */
 const COPIED_SINGLY_MAX = 24
-/** Up to this length a loop over words copies faster than a `set` that needs a view first, bytes. */
+/** Up to this many bytes, a loop over words is faster than creating views for `set`. */
 const COPIED_WORDS_MAX = 256
 
 /** Copies the bytes from `start` to `end` to the position `at` of `into`. */
@@ -11,7 +11,7 @@ export function copyBytes(bytes: Uint8Array, start: number, end: number, into: U
   else into.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length), at)
 }
 
-/** The same between views that serve many copies. `into` begins where its buffer does. */
+/** Like `copyBytes`, for data views that are reused across many copies. `into` must start at offset 0 of its buffer. */
 export function copyWords(view: DataView, start: number, end: number, into: DataView, at: number): void {
   if (end - start > COPIED_WORDS_MAX) {
     new Uint8Array(into.buffer).set(new Uint8Array(view.buffer, view.byteOffset + start, end - start), at)

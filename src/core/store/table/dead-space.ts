@@ -4,8 +4,8 @@
  */
 
 /**
- * Returns a share of the chunks. `fullness`: the memory of the entries and transfers of the node, divided by its limit.
- * `isCrowded`: the process has little room left in its container.
+ * Returns the tolerated share of dead space. `fullness` is the memory of the node's entries and transfers, divided by
+ * its limit. `isCrowded` means that the process is close to the memory limit of its container.
  */
 export function deadShareMaxAt(fullness: number, isCrowded = false): number {
   if (fullness > 9 / 8) return 1 / 32

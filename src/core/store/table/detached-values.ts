@@ -1,6 +1,6 @@
 /**
- * A value that is read from the store is a view, which keeps a whole chunk of up to 32 MiB alive. Whoever keeps a value
- * beyond the present turn detaches it first, so that it costs its own size.
+ * A value that is read from the store is a view, which retains a whole chunk of up to 32 MiB. Code that keeps a value
+ * beyond the current turn must detach it first, so that it retains only its own bytes.
  */
 
 import { type Entry, liveEntry } from '../../model/entry.ts'

@@ -1,8 +1,8 @@
 /**
- * The memory of all held entries. A row is the number of a key for as long as the store holds it; the row finds the
- * present record of the key. A new version gets a new record if values that were read before may still use the
- * former one, which stays as dead space. When too much of the memory is dead, each change moves the next few living
- * records out of the chunk with the fewest of them, until the chunk can go.
+ * Allocates the records of all stored entries. A *row* is a number that identifies a key for as long as it is stored,
+ * and points to its current record. A new version gets a new record if a reader may still have a view of the previous
+ * one, which becomes dead space. When there is too much dead space, each change moves a few living records out of the
+ * emptiest chunk, until that chunk can be released.
  */
 
 import { type Entry, type EntryHead, tombstone } from '../../model/entry.ts'
@@ -36,18 +36,18 @@ import {
 } from './record-reader.ts'
 
 const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
-/** Longer values stay outside the records, bytes. Inside, their memory returns to the system when they are deleted. */
+/** Longer values are stored outside the chunks. Chunks are preferred, because their memory returns to the system. */
 const VALUE_BYTES_MAX = 16 * 1024 * 1024
-/** The same in a store of several GiB, which needs the room in its chunks for short values. */
+/** The same limit in a store of several GiB, which needs its remaining chunk capacity for short values. */
 const SHORT_VALUE_BYTES_MAX = 4_096
-/** Less dead space is left to later writes, words. */
+/** `compact` leaves less dead space than this for later writes to reclaim. */
 const IDLE_DEAD_WORDS_MIN = 2 ** 18
 /** Words of records that one slice of `compact` examines. */
 const SLICE_WORDS = 2 ** 16
-/** The flags that decide where the parts of a record lie. */
+/** The flags that determine the offsets of a record's fields. */
 const LAYOUT = TOMBSTONE | HAS_PRIOR | HAS_EXPIRY | RENEWS
 
-/** An entry, or the present one of the values of a log record. */
+/** An entry, or the value at the cursor of a log record. */
 export type EntrySource = Entry | LoggedValues
 
 export class EntryRecords extends RecordReader {
@@ -55,7 +55,7 @@ export class EntryRecords extends RecordReader {
   keyStart = 0
   keyEnd = 0
   readonly #originNumbers = new Map<OriginId, number>()
-  /** Rows below it have been used. */
+  /** The number of rows allocated so far, including freed ones. */
   #rows = 0
   readonly #freeRows: number[] = []
   readonly #chunks = new Chunks()
@@ -89,7 +89,7 @@ export class EntryRecords extends RecordReader {
     return row
   }
 
-  /** The row gets another entry of its key. */
+  /** Replaces the entry of a row with another entry of the same key. */
   replace(row: number, entry: EntrySource): void {
     const former = this.references.get(row)
     if (!(entry instanceof LoggedValues) && this.#overwrite(former, entry)) return
@@ -97,7 +97,7 @@ export class EntryRecords extends RecordReader {
     this.#leave(former)
   }
 
-  /** Writes the entry over a record of the same size that nobody can know. Returns false if this is not one. */
+  /** Overwrites a record in place if it has the same size and layout, and was never read. Returns whether it did. */
   #overwrite(reference: number, entry: Entry): boolean {
     const chunk = chunkOf(reference)
     const words = this.words[chunk] ?? NO_WORDS
@@ -115,7 +115,7 @@ export class EntryRecords extends RecordReader {
     return true
   }
 
-  /** The store drops the entry. The row keeps its key until `free`. */
+  /** Drops the entry of a row. The row keeps its key until `free`. */
   retire(row: number): void {
     const { kind, time, origin } = this.headAt(row)
     if (kind === 'live') this.replace(row, tombstone(this.keyAt(row), time, origin))
@@ -125,7 +125,7 @@ export class EntryRecords extends RecordReader {
     this.#retiredWords += sizeAt(words, wordOf(reference))
   }
 
-  /** The row may get another key. No index may have it any more. */
+  /** Makes the row available for another key. It must already be removed from all indexes. */
   free(row: number): void {
     const former = this.references.get(row)
     if (!this.isUsed(row)) this.#retiredWords -= sizeAt(this.words[chunkOf(former)] ?? NO_WORDS, wordOf(former))
@@ -139,14 +139,14 @@ export class EntryRecords extends RecordReader {
     return isKeyAt(this.keyBytes, this.keyStart, this.keyEnd - this.keyStart, key)
   }
 
-  /** Whether the row holds an entry. */
+  /** Whether the row has an entry. */
   isUsed(row: number): boolean {
     const reference = this.references.get(row)
     if (reference === 0) return false
     return (this.flagsOf(reference) & RETIRED) === 0
   }
 
-  /** Finds the key of a row: until the next call `keyBytes` has it from `keyStart` to `keyEnd`. */
+  /** Points `keyBytes`, `keyStart` and `keyEnd` at the key of a row, until the next call. */
   locateKey(row: number): void {
     const reference = this.references.get(row)
     const chunk = chunkOf(reference)
@@ -167,7 +167,7 @@ export class EntryRecords extends RecordReader {
     return this.#chunks.areExhausted
   }
 
-  /** Empties a slice of a chunk, so that memory returns also without further writes. Returns whether there was work. */
+  /** Does one slice of compaction, so that memory is released even without writes. Returns whether there was work. */
   compact(): boolean {
     if (this.#chunks.deadWords < IDLE_DEAD_WORDS_MIN) return false
     return (this.#leaving >= 0 || this.#hasTooMuchDeadSpace) && this.#reclaim(SLICE_WORDS)
@@ -218,7 +218,7 @@ export class EntryRecords extends RecordReader {
     return next
   }
 
-  /** The record has no row any more. */
+  /** Turns a record that no row points to into dead space. */
   #leave(reference: number): void {
     const chunk = chunkOf(reference)
     const words = this.words[chunk] ?? NO_WORDS
@@ -231,7 +231,7 @@ export class EntryRecords extends RecordReader {
     }
     const size = sizeAt(words, at)
     if (this.#chunks.kill(chunk, size)) this.#released(chunk)
-    // To keep pace, a change must examine more words than it leaves behind, divided by the share of dead space.
+    // To keep pace, a change must examine more words than the dead space it creates, divided by the tolerated share.
     if (this.#hasTooMuchDeadSpace) this.#reclaim(size + size / this.deadShareMax)
   }
 
@@ -273,7 +273,7 @@ export class EntryRecords extends RecordReader {
 
   #keepLong(value: Uint8Array): number {
     const number = this.#freeLongValues.pop() ?? this.longValues.length
-    // A view would keep all of its memory, and so would a slice of a Buffer.
+    // Copy a view, which would retain its whole buffer. `slice` would not do, because on a Buffer it returns a view.
     const isView = value.length < value.buffer.byteLength
     this.#longValueBytes += value.length
     this.longValues[number] = isView ? new Uint8Array(value) : value
@@ -296,7 +296,7 @@ function layoutOf({ kind, prior, expiresAt, renews }: EntryHead): number {
   return options | (kind === 'tombstone' ? TOMBSTONE : 0) | (renews === undefined ? 0 : RENEWS)
 }
 
-/** Words of the record at this position. */
+/** The size in words of the record at this position. */
 function sizeAt(words: Int32Array, at: number): number {
   const isShort = ((words[at + 1] ?? 0) & (HAS_LONG_VALUE | TOMBSTONE)) === 0
   const bytes = keyBytesAt(words, at) + (isShort ? (words[at + 4] ?? 0) : 0)

@@ -5,7 +5,7 @@ import { hashOf, type KeySeed, sketchKeyOf } from '../../sketch/key-hash.ts'
 import { EntryRecords, type EntrySource } from './entry-records.ts'
 import { RowHashTable } from './row-hash-table.ts'
 
-/** A place in the hash table at a usual load, and the reference of the row. */
+/** The memory per entry for its hash table slot at a typical load factor, and for its row's reference. */
 const PLACE_BYTES = 20
 
 /** The position of an iteration over the table. */
@@ -20,11 +20,11 @@ export class EntryTable {
   /** By the sketch key k of each key. */
   readonly #rows = new RowHashTable()
   #size = 0
-  /** The result of the latest search, until a key comes or goes. One write looks for its key up to five times. */
+  /** Caches the latest lookup until a key is added or removed. One write looks up its key up to five times. */
   #foundKey: string | undefined
   #foundRow = -1
 
-  /** `seed`: without it an attacker cannot choose keys that collide. */
+  /** An attacker who does not know `seed` cannot choose keys that collide. */
   constructor(seed: KeySeed) {
     this.#seed = seed
   }
@@ -83,8 +83,8 @@ export class EntryTable {
   }
 
   /**
-   * Frees the record of a row at once, for a table that is read once and gets no further keys. The place of the key
-   * stays, and a search passes over it, since the row has no key any more.
+   * Frees the record of a row immediately, in a table that is read once and receives no further keys. Its hash table
+   * slot remains, and lookups skip it because the row no longer has a key.
    */
   discard(row: number): void {
     this.records.free(row)
@@ -99,12 +99,12 @@ export class EntryTable {
     return rows
   }
 
-  /** The approximate memory of the entries, with their places in this table. */
+  /** The approximate memory of the entries, including their hash table slots. */
   get memoryBytes(): number {
     return this.records.liveBytes + PLACE_BYTES * this.#size
   }
 
-  /** The next entry; `undefined` while there is none. An iteration meets every key that stays. */
+  /** The next entry, or `undefined` at the current end. An iteration returns every key that exists throughout it. */
   next(cursor: Cursor): Entry | undefined {
     const { records } = this
     while (cursor.next < records.rowsEnd) {

@@ -1,8 +1,11 @@
-/** Keys as UTF-8 bytes, whose order is the order of keys. The core has no text decoder, and short keys need none. */
+/**
+ * Converts keys to and from UTF-8, whose byte order is the key order. The core has no `TextDecoder`, and short keys are
+ * faster without one.
+ */
 
 import { shortText, unitsFor } from '../../model/key.ts'
 
-/** Writes a well-formed key, which takes at most three bytes a unit. Returns the number of bytes. */
+/** Encodes a well-formed key, using at most three bytes per UTF-16 unit. Returns the number of bytes written. */
 export function writeKey(key: string, bytes: Uint8Array, start: number): number {
   let at = start
   for (let i = 0; i < key.length; i++) {
@@ -28,8 +31,8 @@ export function writeKey(key: string, bytes: Uint8Array, start: number): number 
 }
 
 /**
- * Writes a text of ASCII characters, which may follow U+10FFFF as in a hidden key. For a short text that is faster than
- * a call of the runtime's encoder. Returns false for any other text.
+ * Encodes an ASCII string, optionally preceded by U+10FFFF as in a hidden key. For short strings this is faster than
+ * the runtime's encoder. Returns false for any other string.
  */
 export function writeShortKey(key: string, bytes: Uint8Array, start: number): boolean {
   const extra = shortKeyLength(key) - key.length
@@ -48,7 +51,7 @@ export function shortKeyLength(key: string): number {
   return isHidden ? key.length + 2 : key.length
 }
 
-/** An array above 64 bytes takes long to make, and most texts need no more. */
+/** Avoids allocating for the worst case. Arrays above 64 bytes are slow to allocate, and most results are shorter. */
 const scratch = new Uint8Array(4_096)
 
 /** A key, the bound of a range of keys, or another well-formed text, as bytes. */
@@ -67,7 +70,7 @@ export function readShortKey(bytes: Uint8Array, start: number, length: number): 
   return isHiddenAt(bytes, start, length) ? shortHiddenKey(bytes, start, length) : shortText(bytes, start, length)
 }
 
-/** The bytes of U+10FFFF. */
+/** The length of U+10FFFF in UTF-8. */
 export const HIDDEN_BYTES = 4
 
 /** Whether the bytes begin with U+10FFFF, as the keys of all elements and shards do. */
@@ -106,7 +109,7 @@ function isScratchAt(bytes: Uint8Array, start: number, length: number): boolean 
   return true
 }
 
-/** A call takes a bounded number of arguments, and the contents of merged values are texts of any length. */
+/** Long strings, such as the contents of merged values, are decoded in parts, because `apply` limits its arguments. */
 const UNITS_MAX = 8_192
 
 function readLongKey(bytes: Uint8Array, start: number, length: number): string {

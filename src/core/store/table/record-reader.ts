@@ -1,11 +1,16 @@
 /**
- * Entries as records in large buffers, so that a key costs no object of the heap. A record begins with five words: the
- * row that holds it, the number of its origin and flags, the time in two words with the length of the key in the high
- * bits, and the length of the value. `prior`, the expiry and the version that a touch renews follow if there are any,
- * then key and value. A long value stands outside as an array; the record has its number.
+ * Reads entries that are stored as records in large buffers, so that a key needs no heap object. A record begins with
+ * five 32-bit words:
  *
- * A reference counts the words before the record, plus one: the chunk in its upper bits, the position in the lower
- * ones. Nobody changes a record that a reader may know, except its row and its last two flags.
+ * - its row;
+ * - the number of its origin, and flags;
+ * - the time, in two words, with the length of the key in the highest bits;
+ * - the length of the value, or the index of a long value, which is stored in a separate array.
+ *
+ * The optional fields `prior`, `expiresAt` and `renews` follow, and then the key and the value.
+ *
+ * A *reference* is the address of a record plus one, with the chunk in the upper bits and the word offset in the lower
+ * ones. Once a reader may have a view of a record, only its row and the flags `RETIRED` and `SHOWN` may change.
  */
 
 import { type Entry, type EntryHead, liveEntry, tombstone, type Version } from '../../model/entry.ts'
@@ -13,15 +18,15 @@ import type { OriginId } from '../../model/origin.ts'
 import { readKey } from './key-bytes.ts'
 import { RowReferences } from './row-references.ts'
 
-/** Words of the largest chunk, 32 MiB, as a power of two. */
+/** The base-2 logarithm of the number of words in the largest chunk, which has 32 MiB. */
 export const CHUNK_BITS = 23
 const WORD_MASK: number = (1 << CHUNK_BITS) - 1
 export const HEAD_WORDS = 5
-/** Above it, three words of a time and 11 bits for the length of the key. */
+/** The second word of a time uses this many bits. Its remaining 11 bits store the length of the key. */
 const TIME_HIGH_BITS = 21
 const TIME_HIGH_MASK: number = (1 << TIME_HIGH_BITS) - 1
 const TWO_32 = 0x1_0000_0000
-/** Flags below the number of the origin. */
+/** The flags occupy the low bits of the word that stores the number of the origin. */
 export const TOMBSTONE = 1
 export const HAS_PRIOR = 2
 export const HAS_EXPIRY = 4
@@ -30,7 +35,7 @@ export const RENEWS = 16
 export const AGREED = 32
 /** Only the key is still needed. */
 export const RETIRED = 64
-/** An entry, or what a codec has made of the value, may still refer to these bytes. */
+/** The value was read, so an entry or a decoded value may still refer to these bytes. */
 export const SHOWN = 128
 export const FLAG_BITS = 8
 
@@ -62,7 +67,7 @@ function floatAt(words: Int32Array, at: number): number {
   return float[0] ?? 0
 }
 
-/** Reads a value that lies in `bytes` from `from` to `to`. It must not change these bytes; to keep them keeps a chunk. */
+/** Decodes the value in `bytes` from `from` to `to`. It must not modify the bytes, and keeping them retains a chunk. */
 export type ReadValue<T> = (bytes: Uint8Array, from: number, to: number) => T
 
 export class RecordReader {
@@ -76,8 +81,8 @@ export class RecordReader {
   protected references: RowReferences = new RowReferences()
 
   /**
-   * The entry of a row. Its value is a view, which keeps a whole chunk: copy the value to keep it for long. A caller that
-   * knows the key saves the time to read it.
+   * The entry of a row. Its value is a view that retains a whole chunk, so copy it before keeping it. Pass `key` if it
+   * is known, to avoid decoding it.
    */
   entryAt(row: number, key: string = this.keyAt(row)): Entry {
     const reference = this.references.get(row)
@@ -123,7 +128,10 @@ export class RecordReader {
     return new Uint8Array(words.buffer, 4 * keyWordOf(words, at) + keyBytesAt(words, at), length)
   }
 
-  /** Passes the value of a row to `read`, without an object for its entry; `undefined` if it may expire, is long, or is none. */
+  /**
+   * Passes the value of a row to `read` without allocating an entry. Returns `undefined` for a tombstone, a value with
+   * an expiry, or a long value.
+   */
   valueAt<T>(row: number, read: ReadValue<T>): T | undefined {
     const reference = this.references.get(row)
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
@@ -139,7 +147,7 @@ export class RecordReader {
     return this.keyFrom(row, 0)
   }
 
-  /** The key of a row without its first bytes. */
+  /** The key of a row without its first `skipped` bytes. */
   keyFrom(row: number, skipped: number): string {
     const reference = this.references.get(row)
     const words = this.words[chunkOf(reference)] ?? NO_WORDS
@@ -148,7 +156,7 @@ export class RecordReader {
     return readKey(bytes, 4 * keyWordOf(words, at) + skipped, keyBytesAt(words, at) - skipped)
   }
 
-  /** The number of the origin, and the flags below it. */
+  /** The word with the number of the origin and the flags. */
   protected flagsOf(reference: number): number {
     return (this.words[chunkOf(reference)] ?? NO_WORDS)[wordOf(reference) + 1] ?? 0
   }

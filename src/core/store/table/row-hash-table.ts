@@ -1,39 +1,41 @@
 /**
- * Finds rows by a 31-bit hash k: a hash table in segments, outside the heap. A full segment is split in two, so that no
- * change moves more than a few thousand rows. The table holds no keys. Several rows may share a k, and the owner compares
- * their keys.
+ * An off-heap table that finds rows by a 31-bit hash k, using extendible hashing: a full segment is split in two, so no
+ * change moves more than a few thousand rows. The table stores no keys. Several rows may share a k, in which case the
+ * caller compares their keys.
  */
 
 import { invariant } from '../../errors.ts'
 
-/** Places of a segment, as powers of two. */
+/** The base-2 logarithm of the number of slots in a segment. */
 const PLACE_BITS_MIN = 4
 const PLACE_BITS_MAX = 13
 const HASH_BITS = 31
 const LOAD_MAX = 0.75
-/** Below this load a segment shrinks. Far from `LOAD_MAX`, so that a few additions and removals do not move all rows again. */
+/**
+ * A segment shrinks below this load factor. It is far from `LOAD_MAX`, so that a few changes cannot resize it again.
+ */
 const LOAD_MIN = 0.15
 
 /**
- * Two numbers per place: k, and the row plus 1; 0 marks a free place. A row stands at the place of the upper bits of k or
- * after it, wrapping around at the end, with no free place between.
+ * A table with linear probing, starting at the slot given by the upper bits of k. Each slot has two numbers: k, and the
+ * row plus 1, which is 0 if the slot is free.
  */
 interface Segment {
   places: Int32Array
   placeBits: number
   count: number
-  /** The segment holds all rows whose k has these lower bits. */
+  /** The number of low bits of k that all rows in this segment have in common. */
   depth: number
 }
 
-/** The places of a segment while it is split. */
+/** Scratch space for the slots of a segment that is being split. */
 const splitting = new Int32Array(2 * 2 ** PLACE_BITS_MAX)
 
 export class RowHashTable {
   /** The segment for each value of the lower bits of k. */
   #segments: Segment[] = [newSegment(PLACE_BITS_MIN, 0)]
 
-  /** One of the rows with this k, counted from 0; −1 if there are not so many. */
+  /** The `nth` row with this k, counting from 0, or −1 if there are fewer. */
   rowAt(k: number, nth: number): number {
     const { places, placeBits } = this.#segmentOf(k)
     const mask = places.length - 1
@@ -56,13 +58,13 @@ export class RowHashTable {
     put(segment, k, row + 1)
   }
 
-  /** Puts `next` in the place of a row that the table has. */
+  /** Replaces `row`, which must be in the table, with `next`. */
   replace(k: number, row: number, next: number): void {
     const segment = this.#segmentOf(k)
     segment.places[placeOf(segment, k, row) + 1] = next + 1
   }
 
-  /** Removes a row that the table has. */
+  /** Removes a row, which must be in the table. */
   remove(k: number, row: number): void {
     const segment = this.#segmentOf(k)
     const { placeBits } = segment
@@ -127,13 +129,13 @@ function resize(segment: Segment, placeBits: number): void {
     if (places[at + 1] !== 0) put(segment, places[at] ?? 0, places[at + 1] ?? 0)
 }
 
-/** Moves keys back into the gap, and on into the gaps that this leaves. Knuth, 6.4, algorithm R. */
+/** Deletes from a linear-probing table by shifting later rows back into the gap (Knuth, 6.4, algorithm R). */
 function closeGap(segment: Segment, gap: number): void {
   const { places, placeBits } = segment
   const mask = places.length - 1
   for (let at = (gap + 2) & mask; places[at + 1] !== 0; at = (at + 2) & mask) {
     const k = places[at] ?? 0
-    // If the gap is further back than the key's own place, the key must stay.
+    // A row must not move to before its home slot.
     if (((at - 2 * (k >>> (HASH_BITS - placeBits))) & mask) < ((at - gap) & mask)) continue
     places[gap] = k
     places[gap + 1] = places[at + 1] ?? 0

@@ -1,4 +1,4 @@
-/** A number for each row, outside the heap. It is 0 at first, and only pages with another number take memory. */
+/** An off-heap array with one number per row, initially 0. A page is allocated when it first gets a non-zero number. */
 
 const PAGE_BITS = 10
 const PAGE_ROWS = 2 ** PAGE_BITS

@@ -1,12 +1,12 @@
 /**
- * The reference of each row's record. The numbers stand in parts of bounded size: a single array would be copied when it
- * grows, which with a million rows takes longer than the event loop may be held.
+ * Maps each row to the reference of its record. It uses arrays of bounded size, because growing a single array would
+ * copy it, which with a million rows would block the event loop.
  */
 
 const PART_BITS = 12
 const PART_ROWS: number = 2 ** PART_BITS
 const PART_MASK: number = PART_ROWS - 1
-/** Small stores take little memory. */
+/** The first array starts small, so that small stores need little memory. */
 const FIRST_PART_ROWS_MIN = 16
 const NO_ROWS: Uint32Array = new Uint32Array(0)
 
@@ -19,7 +19,7 @@ export class RowReferences {
     return (this.#parts[row >>> PART_BITS] ?? NO_ROWS)[row & PART_MASK] ?? 0
   }
 
-  /** Rows may be new, in order. */
+  /** New rows must be added in ascending order. */
   set(row: number, reference: number): void {
     const number = row >>> PART_BITS
     let part = this.#parts[number] ?? NO_ROWS

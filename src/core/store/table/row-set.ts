@@ -3,7 +3,7 @@
 const NO_WORDS: Int32Array = new Int32Array(0)
 
 export class RowSet {
-  /** Other classes only read it. */
+  /** Read-only for other classes. */
   size = 0
   #words = NO_WORDS
 
@@ -31,7 +31,7 @@ export class RowSet {
     return true
   }
 
-  /** Removes and returns the first row from this one on; −1 if there is none. */
+  /** Removes and returns the lowest row that is at least `first`, or −1 if there is none. */
   takeFrom(first: number): number {
     let mask = -1 << first
     for (let at = first >>> 5; at < this.#words.length && this.size > 0; at++) {
@@ -45,7 +45,7 @@ export class RowSet {
     return -1
   }
 
-  /** The rows in rising order. The caller may delete the present row meanwhile. */
+  /** The rows in ascending order. The caller may delete the current row while iterating. */
   *[Symbol.iterator](): IterableIterator<number> {
     for (let at = 0; at < this.#words.length; at++)
       for (let bits = this.#words[at] ?? 0; bits !== 0; bits &= bits - 1) yield 32 * at + 31 - Math.clz32(bits & -bits)

@@ -11,7 +11,7 @@ declare const WebAssembly:
   | { readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer } }
   | undefined
 
-/** A refusal costs several garbage collections, so it is not provoked twice. */
+/** A failed allocation costs several garbage collections, so it is never attempted again. */
 let wasRefused = false
 
 /** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless` or `ulimit -v`. */

@@ -1,12 +1,12 @@
 /**
- * Short values share arrays, called slabs. An array per value would cost some 300 bytes more, most of the time of reading
- * an entry, and long pauses of the engine's garbage collection. A slab lives until the last of its values is gone, so
- * its size depends on how long they stay.
+ * Short values share buffers, called slabs. A buffer per value would cost about 300 more bytes, dominate the time to
+ * read an entry, and cause long garbage collection pauses. A slab is retained until its last value is freed, so
+ * long-lived values use smaller slabs.
  */
 
 import { copyBytes } from './copy-bytes.ts'
 
-/** For values that may stay for long, such as those in a mirror or in the queue of a slow client. */
+/** For values that may be long-lived, such as those in a mirror or in the queue of a slow client. */
 export const LASTING_SLAB_BYTES = 1024
 /** For values on their way into the store or a socket. Fewer arrays halve the background garbage collection of a busy node. */
 export const TRANSIENT_SLAB_BYTES = 16_384
@@ -15,7 +15,7 @@ export class ValueSlab {
   readonly #slabBytes: number
   /** Longer values get an array of their own. */
   readonly #sharedBytesMax: number
-  /** Asking an array for its buffer takes as long as copying a value. */
+  /** Cached, because reading `buffer` from a typed array is as slow as copying a value. */
   #buffer = new ArrayBuffer(0)
   #slab = new Uint8Array(this.#buffer)
   #used = 0
