@@ -1,4 +1,4 @@
-/** Hidden entries find their way back to their value and their element, whatever the texts contain. */
+/** A hidden key maps back to its value and its element, whatever characters they contain. */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -18,7 +18,7 @@ import { compareKeys, KEY_BYTES_MAX, utf8Length } from '../../../src/core/model/
 const text = fc.string({ unit: fc.constantFrom('\0', '\u0001', '\u0002', '+', 'a', '\u{10ffff}'), maxLength: 6 })
 const element = text.map((name) => `f${name}`)
 
-it('names its value and its element', () => {
+it('a hidden key identifies its value and its element', () => {
   fc.assert(
     fc.property(text, element, (key, of) => {
       const hidden = [elementKeyOf(key, of), `${shardPrefixOf(key, of)}0123456789`]
@@ -30,7 +30,7 @@ it('names its value and its element', () => {
   )
 })
 
-it('stands behind all visible keys, and apart from the entries of other values', () => {
+it('a hidden key sorts after ordinary keys, and outside the ranges of other values', () => {
   fc.assert(
     fc.property(text, text, element, (key, other, of) => {
       expect(compareKeys(elementKeyOf(key, of), `\u{10fffe}${other}`)).toBeGreaterThan(0)
@@ -39,7 +39,7 @@ it('stands behind all visible keys, and apart from the entries of other values',
   )
 })
 
-it('is never longer than a key that a log and a peer take', () => {
+it('a hidden key never exceeds the key length that logs and peers accept', () => {
   expect(() => checkElement('k', `f${'x'.repeat(1_000)}`)).toThrow('1000 bytes together')
   const [key, element] = ['\0'.repeat(300), `f${'\0'.repeat(199)}`]
   checkElement(key, element)

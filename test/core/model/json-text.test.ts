@@ -1,4 +1,4 @@
-/** The quick ways for shards and hidden keys give the same results as the engine. */
+/** The fast paths for shards and hidden keys give the same results as the built-in functions. */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -22,7 +22,7 @@ it('writes and reads arrays of natural numbers as JSON does', () => {
 })
 
 it.each(['', '[', '[]', '[1,]', '[1,-2]', '[1.5]', '[1e3]', '[1,[2]]', '[1]2]', '{}', '[9007199254740993]'])(
-  'leaves %j to the engine',
+  'leaves %j to JSON.parse',
   (text) => expect(readNaturals(Buffer.from(text))).toBeUndefined(),
 )
 

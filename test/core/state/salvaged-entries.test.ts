@@ -1,4 +1,4 @@
-/** Entries from behind damage in a log: the node merges them only after it has asked every member. */
+/** A node merges the entries that follow damage in its log only after it has asked every member. */
 
 import { describe, expect, it } from 'vitest'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
@@ -67,7 +67,7 @@ describe('a node with a damaged log', () => {
     ['k1', 'k3'],
     ['k3', 'k1'],
     ['k0', 'k5'],
-  ])('comes to the same as another, with other holes: %s and %s', (lost, alsoLost) => {
+  ])('converges with a node that lost a different record: %s and %s', (lost, alsoLost) => {
     const [a, b] = heard()
     const first = damaged(a, lost, 1)
     const second = damaged(b, alsoLost, 2)
@@ -119,7 +119,7 @@ describe('a node with a damaged log', () => {
     expect(keysOf(single)).toEqual(['k3', 'k4', 'k5'])
   })
 
-  it('salvages staged entries of a pull from before and behind the damage', () => {
+  it('salvages the staged entries of a pull from before and after the damage', () => {
     const source = ReplicaBench.ready('s')
     const keys = Array.from({ length: 100 }, (_, i) => `k${i}`)
     for (const key of keys) source.write(key, 'x'.repeat(2_000))
@@ -178,7 +178,7 @@ describe('a node with a damaged log', () => {
     expect(sizes).toEqual([4, 4, 2, 0])
   })
 
-  it('holds each salvaged entry of other members once, however often they send it', () => {
+  it('keeps one copy of each entry that other members salvaged, however often they send it', () => {
     const told = new SalvagedEntries()
     told.isPending = true
     const entries = KEYS.map((key, i) => liveEntry(key, 1_000 + i, 'c/1/0/x', Uint8Array.of(1)))

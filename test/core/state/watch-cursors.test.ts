@@ -126,7 +126,7 @@ describe('a cursor', () => {
     )
   })
 
-  it('lets a node continue although it has collected deletes and expired values since', () => {
+  it('can be resumed on a node that has since collected tombstones and expired values', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     for (const key of ['gone', 'short', 'kept', 'other']) a.write(key, 'v', key === 'short' ? 3_000 : undefined)
     runHeartbeats(1, a, b)
@@ -147,7 +147,7 @@ describe('a cursor', () => {
     expect(b.replica.watchCursors.changesSince(cursorOf(b), {})).toEqual([])
   })
 
-  it('brings the end of a value that a touch had shortened before the cursor, unknown to its node', () => {
+  it('reports an earlier expiry that was caused by a touch which its node had not received', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v')
     runHeartbeats(3, a, b)

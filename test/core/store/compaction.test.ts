@@ -93,16 +93,19 @@ describe('compaction', () => {
     expect(allocatedBytes(store)).toBeLessThan(4 * MIB)
   })
 
-  it.each([3 * MIB, 16 * MIB])('puts values of %i bytes into buffers that the system takes back', (valueBytes) => {
-    const store = newStore()
-    const entries = ['a', 'b', 'c'].map((key) => put(store, key, valueBytes))
-    expect(store.held('c')?.value?.buffer.byteLength).toBe(32 * MIB)
-    expect(textOf(store.all())).toBe(textOf(entries))
-  })
+  it.each([3 * MIB, 16 * MIB])(
+    'stores values of %i bytes in buffers that can be returned to the system',
+    (valueBytes) => {
+      const store = newStore()
+      const entries = ['a', 'b', 'c'].map((key) => put(store, key, valueBytes))
+      expect(store.held('c')?.value?.buffer.byteLength).toBe(32 * MIB)
+      expect(textOf(store.all())).toBe(textOf(entries))
+    },
+  )
 })
 
 describe('staged entries', () => {
-  it('leave in slices of about 1 MiB, so that large values are never all in memory twice', () => {
+  it('are merged in slices of about 1 MiB, so that large values are never all in memory twice', () => {
     const staged = new StagedEntries(SEED)
     for (let n = 1; n <= 5; n++) staged.push(entryOf(`k${n}`, n, 600_000))
     const lengths: number[] = []

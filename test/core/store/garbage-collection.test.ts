@@ -21,7 +21,7 @@ describe('a tombstone', () => {
     }
   })
 
-  it('waits for a silent member, but not for a forgotten one', () => {
+  it('waits for an unreachable member, but not for a forgotten one', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     isolate(c, a, b)
     a.write('k')
@@ -74,7 +74,7 @@ it('a node that returns after the others have collected a tombstone reconciles, 
   for (const { replica } of [a, b, c]) expect(replica.store.held('later')).toBeUndefined()
 })
 
-it('a write that is older than a collected delete shows on all members, also after a restart', () => {
+it('a write that is older than a collected delete is visible on all members, even after a restart', () => {
   const [a, b, c] = cluster(['a', 'b', 'c'] as const)
   isolate(c, a, b)
   c.write('late', 'old')
@@ -91,7 +91,7 @@ it('a write that is older than a collected delete shows on all members, also aft
   expect([a, b, c, again].map((node) => node.read('late'))).toEqual(['old', 'old', 'old', 'old'])
 })
 
-it('a collected entry does not show again after a restart with the clock set back', () => {
+it('a collected entry does not reappear after a restart with the clock set back', () => {
   const [a, b] = cluster(['a', 'b'] as const)
   b.write('k', 'by the other')
   deliverAll(a, b)
@@ -104,7 +104,7 @@ it('a collected entry does not show again after a restart with the clock set bac
 })
 
 describe('the floor', () => {
-  it('is not adopted by a plain pull of a node that holds entries', () => {
+  it('is not adopted through an ordinary pull by a node that already has entries', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k')
     runHeartbeats(4, a, b)
@@ -117,7 +117,7 @@ describe('the floor', () => {
     expect(b.replica.floor).toBe(floor)
   })
 
-  it('allows a plain pull to a member that was away and had seen all writes up to it', () => {
+  it('lets a returning member catch up by a pull if it has all writes up to the floor', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     a.write('k')
     runHeartbeats(4, a, b, c)

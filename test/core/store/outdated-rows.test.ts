@@ -8,7 +8,7 @@ import { OutdatedRows } from '../../../src/core/store/outdated-rows.ts'
 const aRow = fc.constantFrom(0, 1, 16_383, 16_384, 16_385, 49_152)
 const aStep = fc.oneof(fc.record({ row: aRow, weight: fc.integer({ min: 0, max: 2 ** 31 - 2 }) }), fc.constant('take'))
 
-it('holds each row with its weight until it is taken, and refuses a row whose place another has', () => {
+it('keeps each row with its weight until it is removed, and refuses a row whose slot is occupied', () => {
   fc.assert(
     fc.property(fc.array(aStep), (steps) => {
       const rows = new OutdatedRows()
@@ -30,7 +30,7 @@ it('holds each row with its weight until it is taken, and refuses a row whose pl
   )
 })
 
-it('grows with its rows up to 262,144 places, and keeps their weights', () => {
+it('grows up to 262,144 slots, and keeps the weights of its rows', () => {
   const rows = new OutdatedRows()
   const weightOf = (row: number): number => 2 ** 31 - 2 - row
   const offered = Array.from({ length: 300_000 }, (_, row) => row)

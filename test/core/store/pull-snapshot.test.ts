@@ -1,4 +1,4 @@
-/** A pull's snapshot returns the entries of one instant, and its memory does not grow with the time that takes. */
+/** A pull's snapshot returns the entries of one instant, and its memory does not grow with the duration of the pull. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -34,11 +34,11 @@ function checkReads(mayCopy: boolean, check: (read: Entry[], held: Entry[]) => v
 }
 
 describe('the snapshot of a pull', () => {
-  it('returns exactly the entries of its instant under any later steps', () => {
+  it('returns exactly the original entries, however the store changes', () => {
     checkReads(true, (read, held) => expect(read).toEqual(held))
   })
 
-  it('returns each key once, with the entry of its instant or a later one, if it may copy nothing', () => {
+  it('returns each key once, with its original or a later entry, if it has no memory for copies', () => {
     checkReads(false, (read, held) => {
       expect(read.map(({ key }) => key)).toEqual(held.map(({ key }) => key))
       expect(read.filter((entry, at) => compareEntries(entry, held[at] as Entry) < 0)).toEqual([])

@@ -1,4 +1,4 @@
-/** Collections that spare keys, against a model that drops all due entries at once. */
+/** Compares collections that spare keys with a model that drops all due entries in one step. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -67,7 +67,7 @@ class Model {
 }
 
 describe('a collection with cuts', () => {
-  it('drops in slices exactly what it would drop at once, whatever earlier collections have spared', () => {
+  it('drops the same entries in slices as in one step, whatever earlier collections have spared', () => {
     fc.assert(
       fc.property(fc.array(aStep, { maxLength: 60, size: 'max' }), (steps) => {
         const [store, model] = [newStore(), new Model()]
@@ -103,7 +103,7 @@ describe('a collection with cuts', () => {
     expect(store.hasGarbageFor(collectionUpTo(at(20)))).toBe(true)
   })
 
-  it('never takes a key to be younger than it is', () => {
+  it('never underestimates the age of a key', () => {
     const store = newStore()
     store.apply(liveEntry('k', at(1) + SECOND - 1, ORIGIN, Uint8Array.of(1)))
     store.apply(liveEntry('k', at(9), ORIGIN, Uint8Array.of(2)))
@@ -113,7 +113,7 @@ describe('a collection with cuts', () => {
     expect(store.heldSince('k')).toBe(at(10))
   })
 
-  it('keeps a bounded queue while spared keys end again and again', () => {
+  it('keeps its queue bounded while spared keys repeatedly become garbage', () => {
     const rows = Array.from({ length: 100 }, (_, row) => row)
     let endedAt = 1
     let examined = 0

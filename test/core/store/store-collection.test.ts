@@ -69,7 +69,7 @@ describe('collecting', () => {
     expect(store.oldestCollectable).toBe(hlcAt(50))
   })
 
-  it('applies to every merge at once, although slices take a while, and spares entries that arrive later', () => {
+  it('affects merges immediately, although it runs in slices, and skips entries that arrive later', () => {
     const { store } = new SteppedStore()
     for (let i = 10; i < 20; i++) store.apply(tombstone(`k${i}`, hlcAt(i), ORIGIN))
     store.startCollecting(collectionUpTo(hlcAt(30)))
@@ -105,7 +105,7 @@ describe('collecting', () => {
 })
 
 describe('expiry', () => {
-  it('reports each entry once that expired while readers saw it', () => {
+  it('reports each visible entry once when it expires', () => {
     fc.assert(
       fc.property(someSteps, (steps) => {
         const bench = new SteppedStore()

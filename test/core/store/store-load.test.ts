@@ -1,4 +1,6 @@
-/** A start copies keys and values from the bytes of the log. The store must end as if it had merged them as entries. */
+/**
+ * Recovery copies keys and values directly from the log's bytes. The result must equal that of merging them as entries.
+ */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -39,7 +41,7 @@ function factsOf(store: Store): unknown {
   return { walked, digests, liveCount, heldCount, newestTime, bytes: originIndex.bytes }
 }
 
-it('holds the same entries, counts and digests whether it loads values from the log or merges them', () => {
+it('a store has the same entries, counts and digests whether it loads values from the log or merges them', () => {
   const [decoder, values] = [new RecordDecoder(), new LoggedValues()]
   fc.assert(
     fc.property(fc.array(fc.array(anEntry, { maxLength: 8 }), { maxLength: 4 }), (records) => {

@@ -31,7 +31,7 @@ function putAll(store: Store, prefix: string, count: number, valueBytes = 8): vo
 const byKey = (a: Entry, b: Entry): number => compareKeys(a.key, b.key)
 
 describe('a snapshot of a store', () => {
-  it('keeps the entries and the summary of its instant under any later steps', () => {
+  it('keeps the original entries and summary, however the store changes', () => {
     fc.assert(
       fc.property(someSteps, someSteps, (before, after) => {
         const bench = new SteppedStore()
@@ -55,7 +55,7 @@ describe('a snapshot of a store', () => {
     )
   })
 
-  it('lists each entry of its instant once, however reads and steps interleave', () => {
+  it('lists each original entry once, however reads and changes interleave', () => {
     const someReads = fc.array(fc.oneof(aStoreStep, aStoreStep, aStoreStep, fc.constant('read')), { size: 'medium' })
     fc.assert(
       fc.property(someSteps, someReads, fc.constantFrom(undefined, 0), (before, after, onlyFromRow) => {
@@ -91,7 +91,7 @@ describe('a snapshot of a store', () => {
     )
   })
 
-  it('keeps its own instant beside other snapshots', () => {
+  it('is independent of other open snapshots', () => {
     fc.assert(
       fc.property(fc.array(someSteps, { maxLength: 4 }), (rounds) => {
         const bench = new SteppedStore()
@@ -106,7 +106,7 @@ describe('a snapshot of a store', () => {
     )
   })
 
-  it('keeps its entries when their rows go to other keys', () => {
+  it('keeps its entries when their rows are reused for other keys', () => {
     const store = newStore()
     putAll(store, 'old', 1_200)
     const held = store.all().toSorted(byKey)
@@ -118,7 +118,7 @@ describe('a snapshot of a store', () => {
     expect(restOf(snapshot).sort(byKey)).toEqual(held)
   })
 
-  it('needs at most the memory of the store at its instant, however much is written, and none after its release', () => {
+  it('never needs more memory than the original store, and none after its release', () => {
     const store = newStore()
     putAll(store, 'k', 100, 200)
     const { memoryBytes } = store

@@ -1,4 +1,4 @@
-/** The limits between which a burst of writes puts off the sketch. */
+/** The limits within which a burst of writes defers updates of the sketch. */
 
 import { expect, it } from 'vitest'
 import { WriteBurst } from '../../../src/core/store/write-burst.ts'

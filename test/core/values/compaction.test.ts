@@ -1,6 +1,6 @@
 /**
- * Nodes count, reset, restart, lose their disks and compact, and learn of each other's writes author by author. At every
- * moment each node finds the number that follows from the operations that it knows.
+ * Nodes count, reset, restart, lose their disks and compact, and receive each other's writes one origin at a time. Each
+ * node's total must always match the operations that it has received.
  */
 
 import assert from 'node:assert/strict'
@@ -68,7 +68,7 @@ function hasAllValues(push: readonly Operation[], known: ReadonlySet<Operation>)
   )
 }
 
-it('finds the right number at every moment', () => {
+it('every node computes the correct total after every step', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), (steps) => {
       let runs = 0
@@ -124,7 +124,7 @@ it('finds the right number at every moment', () => {
   )
 })
 
-it('keeps gone what a reset had ended, when a compaction behind it loses to a reset that had not seen that', () => {
+it('a count stays reset when a later compaction loses to a concurrent reset that had not seen it', () => {
   const [ended, first, other] = ['r0', 'r1', 'r2'].map((run) => new MemoryNode(run)) as [
     MemoryNode,
     MemoryNode,

@@ -1,4 +1,4 @@
-/** Whatever the order in which nodes learn of each other's writes, they find one value, and the right one. */
+/** Nodes converge on the correct value, whatever the order in which they receive each other's writes. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-/** The families of a store against a recount from all its rows. */
+/** Compares the families of a store with the result of scanning all its rows. */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -31,7 +31,7 @@ function newStore(): readonly [Store, Families] {
   return [store, new Families(store)]
 }
 
-it('have exactly the living rows of each value, in key order while they are listed', () => {
+it('a family has exactly the living rows of its value, in key order while it is a list', () => {
   const property = fc.property(fc.array(aStep, { maxLength: 30 }), (steps) => {
     const [store, families] = newStore()
     let time = 0
@@ -73,7 +73,7 @@ function expectRecount(store: Store, families: Families): void {
   expect(families.livingCount).toBe(new Set(living.map(ownerOf)).size)
 }
 
-it('need no object for a small value, and no memory once its rows are gone', () => {
+it('a family with few rows needs no object, and no memory once its rows are gone', () => {
   const [store, families] = newStore()
   const all = Array.from({ length: 20_000 }, (_, at) => elementKeyOf(`user/${at >> 1}`, `f${at & 1}`))
   for (const [at, key] of all.entries()) store.apply(liveEntry(key, at + 1, ORIGIN, new Uint8Array(1)))

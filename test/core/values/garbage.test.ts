@@ -57,24 +57,27 @@ const WORKLOADS: readonly (readonly [string, (node: ReplicaBench, at: number) =>
 ]
 
 describe.each(WORKLOADS)('the entries of %s', (_, write) => {
-  it.runIf(RUNS_SLOW_TESTS)('stay level', () => {
+  it.runIf(RUNS_SLOW_TESTS)('do not accumulate', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { valueVisitMs: 2_000 } })
     const [first = 0, second] = peaksOf(60, (at) => write(a, at), a, b)
     expect(second).toBeLessThan(1.3 * first)
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('stay level above the backlog budget while a member is away, which then catches up', () => {
-    const [a, b, c] = absentMember({ valueVisitMs: 2_000 }, [add('first')])
-    const [first = 0, second] = peaksOf(60, (at) => write(a, at), a, b)
-    expect(second).toBeLessThan(1.3 * first)
-    bringBack(c, a, b)
-    runHeartbeats(10, a, b, c)
-    expect(contentHash(c)).toBe(contentHash(a))
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'stop accumulating at the backlog budget while a member is away, and that member catches up',
+    () => {
+      const [a, b, c] = absentMember({ valueVisitMs: 2_000 }, [add('first')])
+      const [first = 0, second] = peaksOf(60, (at) => write(a, at), a, b)
+      expect(second).toBeLessThan(1.3 * first)
+      bringBack(c, a, b)
+      runHeartbeats(10, a, b, c)
+      expect(contentHash(c)).toBe(contentHash(a))
+    },
+  )
 })
 
 describe('the upkeep above the backlog budget', () => {
-  it('spares an expired set that the absent member may have prolonged', () => {
+  it('spares an expired set whose expiry the absent member may have extended', () => {
     const [a, b, c] = absentMember({}, [...members('set', ''), { kind: 'touch', key: 'set', ttlMs: 10_000 }])
     c.change({ kind: 'touch', key: 'set', ttlMs: 600_000 })
     runHeartbeats(5 * KEEP_HEARTBEATS, a, b)
@@ -95,7 +98,7 @@ describe('the upkeep above the backlog budget', () => {
     expect([a, b, c].map((node) => node.value('set').count('set'))).toEqual([LARGE, LARGE, LARGE])
   })
 
-  it('keeps the reset of a count that the absent member continues', () => {
+  it('keeps the reset of a count to which the absent member keeps adding', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { backlogBytesMax: 1, backlogKeepMs: 4_800 } })
     c.change(add('n', 10))
     runHeartbeats(2, a, b, c)
@@ -112,7 +115,7 @@ describe('the upkeep above the backlog budget', () => {
   })
 })
 
-it('leaves the version of a plain value that has replaced a large one', () => {
+it('the upkeep preserves the version of a plain value that has replaced a large one', () => {
   const [a] = cluster(['a'] as const)
   a.change(...members('key', ''))
   a.change({ kind: 'put', key: 'key', value: NO_BYTES })
@@ -121,7 +124,7 @@ it('leaves the version of a plain value that has replaced a large one', () => {
   expect(a.replica.store.all()).toMatchObject([{ key: 'key', time }])
 })
 
-it.runIf(RUNS_SLOW_TESTS)('resets every deleted count that one pull brings back', () => {
+it.runIf(RUNS_SLOW_TESTS)('the upkeep resets every deleted count that one pull brings back', () => {
   const [a, b] = cluster(['a', 'b'] as const)
   const fields = Array.from({ length: depth(3_000, 70_000) }, (_, at) => `f${at}`)
   const addToAll = (by: number): void => {
@@ -138,7 +141,7 @@ it.runIf(RUNS_SLOW_TESTS)('resets every deleted count that one pull brings back'
   expect(fields.filter((field) => contentOf(b.value('map').element(field)) !== 1)).toEqual([])
 })
 
-it.runIf(RUNS_SLOW_TESTS)('sweeps while more large values change than it gets steps of background work', () => {
+it.runIf(RUNS_SLOW_TESTS)('sweeps make progress when large values change more often than background work runs', () => {
   const [a] = cluster(['a'] as const, { replica: { valueVisitMs: 2_000 } })
   const living = Array.from({ length: 80 }, (_, round) => {
     for (const key of ['a', 'b', 'c', 'd'].map((name) => name + round)) {
@@ -154,7 +157,7 @@ it.runIf(RUNS_SLOW_TESTS)('sweeps while more large values change than it gets st
   expect(Math.max(...living.slice(40))).toBeLessThan(1.3 * Math.max(...living.slice(0, 40)))
 })
 
-it('reads no value while nothing changes', () => {
+it('the upkeep reads no value while nothing changes', () => {
   const [a, b] = cluster(['a', 'b'] as const)
   for (let at = 0; at < 100; at++) a.change(add(`counter${at}`), ...members(`map${at}`, '').slice(0, 2))
   a.change(...members('large', ''))

@@ -1,4 +1,4 @@
-/** The rule `carry`: a node may receive a run's new shard before the delete marker that hides the former one. */
+/** The rule `carry`: a node may receive a run's new shard before the delete marker that hides its previous shard. */
 
 import { expect, it } from 'vitest'
 import { add, deleteAll } from '../../../src/core/values/operations.ts'
@@ -18,13 +18,13 @@ function afterHiddenReset(): Readonly<Record<'resetter' | 'reader', MemoryNode>>
   return { resetter, reader }
 }
 
-it('keeps a count reset when the run of a hidden reset adds', () => {
+it('a reset in a hidden shard survives when its run adds to the counter', () => {
   const { resetter, reader } = afterHiddenReset()
   reader.take(resetter.write(add, '', 1))
   expect(reader.total).toBe(1)
 })
 
-it('keeps a count reset when the run of a hidden reset resets a newer count', () => {
+it('a reset in a hidden shard survives when its run resets a newer count', () => {
   const { resetter, reader } = afterHiddenReset()
   resetter.take(reader.write(add, '', 1))
   reader.take(resetter.write(deleteAll))

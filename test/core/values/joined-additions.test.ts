@@ -1,4 +1,4 @@
-/** Additions of one turn to one counter: each call gets its own sum, and a single write makes all but the first. */
+/** Additions to one counter in one turn each return their own total, and a single write applies all but the first. */
 
 import { describe, expect, it } from 'vitest'
 import type { Change, WriteRequestOptions } from '../../../src/core/model/write-request.ts'
@@ -20,7 +20,7 @@ function inOneTurn(node: ReplicaBench, ...writes: readonly (readonly [Change, Wr
 const total = (node: ReplicaBench, key = 'n'): number => readCounter(node.value(key).element('')).total
 
 describe('additions of one turn', () => {
-  it('return a sum each, and are two writes together', () => {
+  it('each return their own total, and need only two writes', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     const before = a.records.length
     expect(inOneTurn(a, [add()], [add(5)], [add(-2)], [add()])).toEqual([[1], [6], [4], [5]])
@@ -29,7 +29,7 @@ describe('additions of one turn', () => {
     expect([total(a), total(b)]).toEqual([5, 5])
   })
 
-  it('come before every other write of the turn, and start again behind it', () => {
+  it('are applied before any other write of the turn, and are coalesced again after it', () => {
     const [a] = cluster(['a', 'b'] as const)
     const reset = { kind: 'delete', key: 'n' } as const
     expect(inOneTurn(a, [add()], [add()], [reset], [add()], [add()])).toEqual([[1], [2], [true], [1], [2]])
@@ -46,7 +46,7 @@ describe('additions of one turn', () => {
     expect([total(a), total(b)]).toEqual([3, 3])
   })
 
-  it('of clients stay writes of their own, since a push names the entry of each idempotency key', () => {
+  it('are not coalesced if they have idempotency keys', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     const calls = [1, 2, 3].map((request) => [add(), { idempotencyKey: { client: 'c', request } }] as const)
     const before = a.records.length
@@ -56,14 +56,14 @@ describe('additions of one turn', () => {
     expect(total(b)).toBe(4)
   })
 
-  it('never add up to more than a number can hold', () => {
+  it('never overflow the safe integers', () => {
     const [a] = cluster(['a', 'b'] as const)
     const most = Number.MAX_SAFE_INTEGER
     expect(inOneTurn(a, [add(-most)], [add(most)], [add(most - 1)])).toEqual([[-most], [0], [most - 1]])
     expect(total(a)).toBe(most - 1)
   })
 
-  it('are there for readers of the same turn', () => {
+  it('are visible to readers in the same turn', () => {
     const [a] = cluster(['a', 'b'] as const)
     for (const op of [101, 102, 103]) a.step({ kind: 'write', op, changes: [add()] })
     const { values } = a.replica

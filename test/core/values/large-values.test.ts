@@ -1,4 +1,4 @@
-/** A large value behaves as a small one does, although markers delete it and tell its expiry. Its index stays right. */
+/** A large value behaves like a small one, although markers delete and expire it, and its index stays correct. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -85,7 +85,7 @@ describe('a large value', () => {
   it.each([
     ['through partitions', stepsOf(lasting, ['keep', 'keep', 'cut', 'join'])],
     ['with expiries', stepsOf(expiring, ['keep'])],
-  ])('has the elements that a small one has, %s', (_, steps) => {
+  ])('has the same elements as a small one after the same calls, %s', (_, steps) => {
     fc.assert(
       fc.property(steps, (all) => {
         const [large, small] = [1, 1_000].map((smallMax) => {
@@ -134,7 +134,7 @@ describe('a large value', () => {
     return record?.kind === 'write' ? record.entries.length : 0
   }
 
-  it.each([1, 1_000])('knows whether all its entries end at about one time, if up to %i are small', (smallMax) => {
+  it.each([1, 1_000])('detects whether all its entries expire together, with smallValueEntriesMax %i', (smallMax) => {
     const [a] = pair(smallMax)
     a.change(put('x'), put('y'))
     const endsIn = (ms: number): boolean => a.value(key).endsNear(a.wallMs + ms, 1_000)
@@ -143,7 +143,7 @@ describe('a large value', () => {
     expect(endsIn(60_000)).toBe(false)
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('is deleted by one entry, and leaves nothing', () => {
+  it.runIf(RUNS_SLOW_TESTS)('is deleted by writing one entry, and leaves no entries behind', () => {
     const [a, b] = filled()
     expect(entriesFor(a, DELETE)).toBe(1)
     deliverAll(a, b)
@@ -152,22 +152,25 @@ describe('a large value', () => {
     expect([a, b].map(({ replica }) => replica.store.all())).toEqual([[], []])
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('gets an expiry by two entries, ends with one event, and leaves nothing', () => {
-    const [a, b] = filled()
-    expect([entriesFor(a, touch(5_000)), entriesFor(a, touch(9_500))]).toEqual([2, 2])
-    runHeartbeats(7, a, b)
-    expect(sizes(a, b)).toEqual([1_500, 1_500])
-    b.shown.length = 0
-    runHeartbeats(3, a, b)
-    expect(sizes(a, b)).toEqual([0, 0])
-    expect(b.replica.events.ofStep(b.shown, (one) => one === key)).toMatchObject([
-      { kind: 'tombstone', expiresAt: expect.any(Number) },
-    ])
-    runHeartbeats(40, a, b)
-    expect([a, b].map(({ replica }) => replica.store.all())).toEqual([[], []])
-  })
+  it.runIf(RUNS_SLOW_TESTS)(
+    'gets an expiry by writing two entries, expires with one event, and leaves no entries behind',
+    () => {
+      const [a, b] = filled()
+      expect([entriesFor(a, touch(5_000)), entriesFor(a, touch(9_500))]).toEqual([2, 2])
+      runHeartbeats(7, a, b)
+      expect(sizes(a, b)).toEqual([1_500, 1_500])
+      b.shown.length = 0
+      runHeartbeats(3, a, b)
+      expect(sizes(a, b)).toEqual([0, 0])
+      expect(b.replica.events.ofStep(b.shown, (one) => one === key)).toMatchObject([
+        { kind: 'tombstone', expiresAt: expect.any(Number) },
+      ])
+      runHeartbeats(40, a, b)
+      expect([a, b].map(({ replica }) => replica.store.all())).toEqual([[], []])
+    },
+  )
 
-  it('stays ended and deleted after a restart, while a member is away', () => {
+  it('stays expired or deleted after a restart, while a member is away', () => {
     for (const change of [touch(1_000), DELETE]) {
       const [a, b] = filled()
       unlinkAll(a, b)
@@ -179,7 +182,7 @@ describe('a large value', () => {
     }
   })
 
-  it('comes back if the other side of a partition has prolonged it', () => {
+  it('is restored if the other side of a partition has extended its expiry', () => {
     const [a, b] = filled()
     a.change(touch(3_000))
     deliverAll(a, b)
@@ -191,7 +194,7 @@ describe('a large value', () => {
     expect(sizes(a, b)).toEqual([1_500, 1_500])
   })
 
-  it('stays ended after a later expiry, although the other side of a partition still has a longer, earlier one', () => {
+  it('stays expired although the other side of a partition has an older request for a longer expiry', () => {
     const [a, b] = filled()
     unlinkAll(a, b)
     b.change(touch(600_000))
@@ -206,7 +209,7 @@ describe('a large value', () => {
   it.each([
     ['a delete', [DELETE, put('new')], [['new', 1]]],
     ['a plain value', [{ kind: 'put', key, value: Buffer.from('1') } as const], []],
-  ])('does not end what %s has put in its place, by an expiry that had not seen that', (_, changes, members) => {
+  ])('does not pass a concurrent expiry on to the new value after %s', (_, changes, members) => {
     const [a, b] = filled()
     unlinkAll(a, b)
     a.change(...changes)
@@ -218,7 +221,7 @@ describe('a large value', () => {
   })
 
   it.runIf(RUNS_SLOW_TESTS).each([[[DELETE]], [[put('new'), touch(600_000)]]])(
-    'stays ended with elements that this node never saw',
+    'stays expired, including the elements that this node never saw',
     (changes) => {
       const [a, b] = filled()
       a.change(touch(3_000))
@@ -233,7 +236,7 @@ describe('a large value', () => {
   )
 
   it.each([[[DELETE]], [[put('other'), touch(600_000)]]])(
-    'spares the next value of a node that deleted it before its end',
+    'does not expire the new value of a node that deleted and recreated it before its expiry',
     (changes) => {
       const [a, b] = filled()
       a.change(touch(3_000))
@@ -247,7 +250,7 @@ describe('a large value', () => {
     },
   )
 
-  it('begins without the expiry that the same call gave the value before it', () => {
+  it('has no expiry after one call sets an expiry, removes the last element and adds another', () => {
     const [a, b] = filled()
     a.change(touch(1_000))
     runHeartbeats(2, a, b)
@@ -255,7 +258,7 @@ describe('a large value', () => {
     expect([sizes(a), a.value(key).expiry.expiresAt]).toEqual([[1], undefined])
   })
 
-  it('ends with the elements that were written in the millisecond of its end', () => {
+  it('expires together with the elements that were written in the millisecond of its expiry', () => {
     const [a] = filled()
     a.change(put('late'))
     a.change(touch(1))
@@ -263,7 +266,7 @@ describe('a large value', () => {
     expect(membersOf(a.value(key))).toEqual([['next', 1]])
   })
 
-  it('begins without the expiry that the same call gave to the deleted value', () => {
+  it('has no expiry after one call sets an expiry, deletes the value and recreates it', () => {
     const [a, b] = pair(1)
     a.change(put('a'), add('a'))
     a.change(touch(2_500))
@@ -284,7 +287,7 @@ describe('a large value', () => {
     expect([new Set(versions).size, b.replica.store.heldCount]).toEqual([1, 1])
   })
 
-  it('keeps its expiry when it grows large, and takes it from its entries', () => {
+  it('moves its expiry from its entries to a marker when it grows large', () => {
     const [a, b] = pair(256)
     a.change(put('first'), touch(20_000))
     a.change(...Array.from({ length: 300 }, (_, at) => put(`${at}`)))
@@ -296,7 +299,7 @@ describe('a large value', () => {
     expect(sizes(a, b)).toEqual([0, 0])
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('lets go of what deletes hide, although they never stop', () => {
+  it.runIf(RUNS_SLOW_TESTS)('frees hidden entries even if it is deleted continually', () => {
     const [a, b] = pair(4)
     for (let round = 0; round < 60; round++) {
       a.change(DELETE, ...Array.from({ length: 10 }, (_, at) => add(`${round} ${at}`)))
@@ -305,7 +308,7 @@ describe('a large value', () => {
     expect(b.replica.store.heldCount).toBeLessThan(300)
   })
 
-  it('tells an older version each new expiry by a touch', () => {
+  it('reports each new expiry to older versions by a touch', () => {
     const [a, b] = filled()
     a.change(touch(5_000))
     a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch', 'values'] })
@@ -350,7 +353,7 @@ describe('a delete marker', () => {
       expect([node.value(key).markers.entries, membersOf(node.value(key))]).toEqual([[], [['x', 2]]])
   })
 
-  it('brings back no count by hiding a reset of it that arrived before the count', () => {
+  it('does not restore a count by hiding a reset that arrived before that count', () => {
     const [a, b, c] = three(1_000)
     a.change(put('other'))
     deliverAll(a, b, c)

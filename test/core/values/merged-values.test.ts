@@ -50,7 +50,7 @@ describe('a merged value', () => {
     expect([total(a, 'n'), total(b, 'n')]).toEqual([1_100, 1_100])
   })
 
-  it('keeps its type at a node, and has that of the latest write if two nodes began it apart', () => {
+  it('cannot change its type on one node, and gets the latest type if two nodes create it concurrently', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     const type = (): string => b.value('k').type ?? 'plain'
     a.change(add('k', 1, 'fx'))
@@ -68,7 +68,7 @@ describe('a merged value', () => {
     expect(type()).toBe('plain')
   })
 
-  it('shows a number as its client wrote it, names in their order, and no expiry of a former value', () => {
+  it('preserves the spelling of a number, sorts names, and does not inherit the expiry of a previous value', () => {
     const [node] = cluster(['a'] as const)
     node.change(add('n'), set('n', '007'))
     expect(elementsOf(node, 'n')['']).toBe('007')
@@ -79,7 +79,7 @@ describe('a merged value', () => {
     expect(node.value('k').expiry.expiresAt).toBeUndefined()
   })
 
-  it('loses at a reset what the node had seen, and nothing else', () => {
+  it('loses only the counts that the resetting node had seen', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.change(add('n', 7))
     deliverAll(a, b)
@@ -93,7 +93,7 @@ describe('a merged value', () => {
     expect([total(a, 'n'), total(b, 'n')]).toEqual([131, 131])
   })
 
-  it('adds exactly after a reset, whatever it has counted before', () => {
+  it('has no rounding error from the counts before a reset', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.change(add('n', 1_000_000.7), set('n', '1'))
     deliverAll(a, b)
@@ -121,7 +121,7 @@ describe('a merged value', () => {
     for (const node of [a, b]) expect(elementsOf(node, 'cart')).toEqual({ eggs: '12', jam: '2' })
   })
 
-  it('ends as a whole, also the entries that were written meanwhile', () => {
+  it('expires as a whole, including entries that were written concurrently', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.change(put('h', 'fx', '1'))
     deliverAll(a, b)
@@ -134,7 +134,7 @@ describe('a merged value', () => {
     expect(ends[0]).toBeGreaterThan(a.wallMs)
   })
 
-  it('never shows an earlier version again after a removal, also when nodes have collected it', () => {
+  it('never reverts to an earlier version after a removal, even once the removal is collected', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     const version = (node: ReplicaBench): number => node.replica.visible.merged('h')?.time ?? 0
     for (const at of [0, 1, 2, 3]) a.change(put('h', `f${at}`, 'x'))
@@ -166,7 +166,7 @@ describe('a merged value', () => {
     for (const node of [a, b]) expect(node.value('h').expiry.expiresAt).toBeGreaterThan(a.wallMs + 3_000_000)
   })
 
-  it('leaves nothing behind its last element', () => {
+  it('leaves no entries after its last element is removed', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     for (const element of ['fx', 'fy', 'fz']) a.change(put('h', element, '1'))
     a.change(remove('h', 'fx'))
@@ -178,7 +178,7 @@ describe('a merged value', () => {
     expect([a, b].map(({ replica }) => replica.store.all())).toEqual([[], []])
   })
 
-  it('counts nothing that it would lose: a node that has added too much is refused', () => {
+  it('refuses an addition that would overflow the shard of its run, even if the total is small', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.change(add('n', Number.MAX_SAFE_INTEGER))
     deliverAll(a, b)
@@ -189,7 +189,7 @@ describe('a merged value', () => {
     expect([total(a, 'n'), b.change(add('n'))]).toEqual([0, [1]])
   })
 
-  it('is refused where it would add to a text, and changes nothing', () => {
+  it('refuses to add to a value that is not a number, and changes nothing', () => {
     const [a] = cluster(['a', 'b'] as const)
     a.write('t', 'text')
     expect(a.change(add('other'), add('t'))).toBeUndefined()
@@ -197,7 +197,7 @@ describe('a merged value', () => {
     expect([a.read('t'), total(a, 'other')]).toEqual(['text', 0])
   })
 
-  it('counts a repeated call once, also at another node', () => {
+  it('applies a retried call once, even on another node', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     const options = { idempotencyKey: { client: 'c', request: 1 } }
     a.step({ kind: 'write', op: 901, changes: [add('n', 4)], options })
@@ -210,7 +210,7 @@ describe('a merged value', () => {
     expect(total(b, 'n')).toBe(4)
   })
 
-  it('refuses a repeated batch with an addition if another run may have made it', () => {
+  it('refuses a retried batch with an addition if another run may have applied it', () => {
     const [a] = cluster(['a', 'b'] as const)
     runHeartbeats(10, a)
     const options = { idempotencyKey: { client: 'c', request: 1 }, triedForMs: 10, triedAtRun: 'anotherrun' }
@@ -218,7 +218,7 @@ describe('a merged value', () => {
     expect(a.refusals).toMatchObject([{ op: 901, code: 'ERR_UNREACHABLE', maybeApplied: true }])
   })
 
-  it('waits at its first write until every member understands it', () => {
+  it('cannot be written for the first time until every member supports merged values', () => {
     const [a, b] = [ReplicaBench.ready('a'), ReplicaBench.ready('b')]
     a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch'] })
     expect(a.change(add('n'))).toBeUndefined()

@@ -1,6 +1,6 @@
 /**
- * Each file in `scripts/` tells what happens to a merged value at the nodes a and b. A block has commands, a line of dashes,
- * and what the nodes then write and show. A value with more than four entries is large here.
+ * Each file in `scripts/` is a scenario for a merged value on the nodes a and b. A block has commands, a line of
+ * dashes, and the entries and values that result. A value with more than four entries is large here.
  * `npx vitest run test/core/values/scripts -u` writes the results into the files.
  */
 

@@ -1,4 +1,4 @@
-/** Nodes keep merged values small, and wait with that for members that may return. */
+/** Nodes compact merged values, but not while an absent member may return. */
 
 import { describe, expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
@@ -42,7 +42,7 @@ describe('the upkeep of merged values', () => {
     for (const node of [a, b]) expect(node.value('n').size).toBe(0)
   })
 
-  it('ends a set whose last members two nodes have removed at the same time', () => {
+  it('cleans up a set whose last members two nodes have removed concurrently', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     const member = (name: string): Change => ({
       kind: 'putElement',
@@ -74,7 +74,7 @@ describe('the upkeep of merged values', () => {
     for (const node of [a, b]) expect(node.value('h').size).toBe(0)
   })
 
-  it('compacts nothing while a member is missing that was forgotten for its silence', () => {
+  it('compacts nothing while an automatically forgotten member is absent', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { forgetAfterMs: 20_000 } })
     c.change(ADD)
     runHeartbeats(3, a, b, c)
@@ -94,7 +94,7 @@ describe('the upkeep of merged values', () => {
     expect(holdsAt(a)).toBe(0)
   })
 
-  it('counts each addition once when the number of a forgotten member outlives a delete', () => {
+  it('counts each addition once when a base that a forgotten member has set survives a delete', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { forgetAfterMs: 20_000 } })
     a.change(ADD)
     runHeartbeats(3, a, b)
@@ -112,7 +112,7 @@ describe('the upkeep of merged values', () => {
     expect([a, b].map((node) => counterAt(node).total)).toEqual([18, 18])
   })
 
-  it('goes on when an operator confirms the end of a forgotten member', () => {
+  it('resumes when an operator confirms that a forgotten member is gone', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { forgetAfterMs: 20_000 } })
     c.change(ADD)
     runHeartbeats(3, a, b, c)

@@ -40,7 +40,7 @@ it('shows a hidden member that is written again while one marker replaces anothe
   expect(membersAfter(pull)).toEqual(['hidden', 'shown'])
 })
 
-it('shows a hidden member whose marker goes together with another member', () => {
+it('shows a hidden member when its marker and another member are removed together', () => {
   const pull = [tombstone(markerKey('first'), 204, ORIGIN), tombstone(memberKey('shown'), 205, ORIGIN)]
   expect(membersAfter(pull)).toEqual(['hidden'])
 })
@@ -53,7 +53,7 @@ const pulledWrite = fc.record({
   back: fc.integer({ min: 1, max: 8 }),
 })
 
-it('keeps the index that a node would make from the same entries, whatever the pulls bring', () => {
+it('maintains an index that equals one rebuilt from the same entries, after any pulls', () => {
   const pulls = fc.array(fc.array(pulledWrite, { maxLength: 6 }), { maxLength: 8 })
   const fillers = Array.from({ length: LISTED_ROWS_MAX }, (_, at) =>
     liveEntry(memberKey(`filler${at}`), 1 + at, OTHER_ORIGIN, new Uint8Array()),

@@ -1,4 +1,4 @@
-/** Readers find each merged value as one entry among the plain ones, whatever becomes of its parts. */
+/** Readers see each merged value as one entry among the plain ones, however its internal entries change. */
 
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
@@ -18,7 +18,7 @@ function keysOf({ replica }: ReplicaBench, range = {}, reverse = false): string[
   return keys
 }
 
-it('stand in key order, beside keys of clients that begin as hidden ones do', () => {
+it('merged values are listed in key order, even next to client keys that start with U+10FFFF', () => {
   const node = ReplicaBench.ready('a')
   node.write('b', '1')
   node.write('\u{10ffff}x', '1')
@@ -29,7 +29,7 @@ it('stand in key order, beside keys of clients that begin as hidden ones do', ()
   expect(keysOf(node, { lt: '\u{10ffff}\u{10ffff}' })).toHaveLength(4)
 })
 
-it('tell a sum from a field with the same bytes, in the range of their elements', () => {
+it('a scan of elements distinguishes a sum from a field with the same bytes', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('m', 'fa'), { kind: 'putElement', key: 'm', element: 'fb', value: Buffer.from('1') })
   const priors: number[] = []
@@ -37,7 +37,7 @@ it('tell a sum from a field with the same bytes, in the range of their elements'
   expect(priors).toEqual([1, 0])
 })
 
-it('tell watchers of elements that a removed element has not expired', () => {
+it('watchers of elements see a removal as a delete, not as an expiry', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('m', 'fa'))
   const { origin, events } = node.replica
@@ -47,7 +47,7 @@ it('tell watchers of elements that a removed element has not expired', () => {
   ])
 })
 
-it('stay in an open scan as they were, also a number to which somebody adds', () => {
+it('an open scan does not see later changes of merged values, including additions to a plain number', () => {
   const node = ReplicaBench.ready('a')
   for (const key of ['a', 'b', 'c']) node.write(key, '7')
   const { store, visible } = node.replica
@@ -69,7 +69,7 @@ it('stay in an open scan as they were, also a number to which somebody adds', ()
   ])
 })
 
-it('tell watchers of the end of a value whose last part has gone already', () => {
+it('watchers see the delete of a value whose last entry is already gone', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('c'))
   const { origin, events } = node.replica
@@ -79,7 +79,7 @@ it('tell watchers of the end of a value whose last part has gone already', () =>
   ])
 })
 
-it('do not change the events of plain keys, also if a later write has followed in the same step', () => {
+it('the event of a plain key is unchanged, even if a later write follows in the same step', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('c'))
   node.write('k', 'later')
@@ -91,14 +91,14 @@ it('do not change the events of plain keys, also if a later write has followed i
   ])
 })
 
-it('show bytes that are no UTF-8 as U+FFFD, so that every reader of JSON takes them', () => {
+it('invalid UTF-8 is rendered as U+FFFD, so that any JSON parser accepts it', () => {
   const node = ReplicaBench.ready('a')
   node.change({ kind: 'putElement', key: 'm', value: Buffer.from('M\xfcller \xac\xed', 'latin1'), element: 'fx' })
   const { value } = node.replica.visible.merged('m') ?? {}
   expect(Buffer.from(value ?? []).toString()).toBe('{"x":"M\ufffdller \ufffd\ufffd"}')
 })
 
-it('show each letter of UTF-8, and one U+FFFD for each other byte', () => {
+it('valid UTF-8 is preserved, and each invalid byte becomes one U+FFFD', () => {
   const edges = fc.constantFrom(
     0x41,
     0x80,

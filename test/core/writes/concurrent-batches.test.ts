@@ -6,7 +6,7 @@ import { cluster } from '../clusters.ts'
 import { keysOf, put } from '../memory/short-memory.ts'
 import { deliverAll } from '../replica-bench.ts'
 
-it('gives all keys to one of two batches of the same millisecond, if both list them in the same order', () => {
+it('one of two batches in the same millisecond wins all keys, if both list them in the same order', () => {
   const keys = keysOf('k', 6)
   fc.assert(
     fc.property(fc.array(fc.nat(8), { minLength: 2, maxLength: 2 }), (earlierWrites) => {

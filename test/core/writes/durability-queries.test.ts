@@ -1,4 +1,4 @@
-/** The query for the disks of other members. */
+/** The queries that ask other members whether writes are durable. */
 
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
@@ -11,7 +11,7 @@ import { DurabilityQueries } from '../../../src/core/writes/durability-queries.t
 
 const options = { name: 'a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasSeeds: false }
 
-it('a query that arrives before its write has it made durable when it arrives, once', () => {
+it('a query that arrives before its write triggers one fsync when the write arrives', () => {
   const effects = new Effects(new PendingRecords())
   const received = new Coverage()
   const queries = new DurabilityQueries(new Membership(options, received, effects, new Set()), effects, 0)
@@ -25,7 +25,7 @@ it('a query that arrives before its write has it made durable when it arrives, o
   expect(effects.take()).toEqual([{ kind: 'makeDurable' }])
 })
 
-describe('the answers to durability queries', () => {
+describe('the replies to durability queries', () => {
   it('are kept only for members, and only while a query needs them', () => {
     const effects = new Effects(new PendingRecords())
     const membership = new Membership(options, new Coverage(), effects, new Set())

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { IdempotencyKeys } from '../../../src/core/writes/idempotency-keys.ts'
 
-it('lead to the latest version of each request, in whatever order the requests arrive', () => {
+it('an idempotency key maps to the latest version of its request, in whatever order requests arrive', () => {
   const request = fc.record({ client: fc.constantFrom('a', 'b'), request: fc.integer({ min: 1, max: 20 }) })
   fc.assert(
     fc.property(fc.array(request, { maxLength: 60 }), request, (added, other) => {

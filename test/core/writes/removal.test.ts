@@ -1,4 +1,4 @@
-/** A removal ends the version of a value that its author has seen, and no newer one. */
+/** A removal applies to the version of a value that its author has seen, and to no newer one. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -17,7 +17,7 @@ function remove(node: ReplicaBench, key: string): void {
 }
 
 describe('a removal', () => {
-  it('ends the value on all nodes, and tells watchers once', () => {
+  it('removes the value on all nodes, and notifies watchers once', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v')
     deliverAll(a, b)
@@ -64,7 +64,7 @@ describe('a removal', () => {
     expect([a, b].map((node) => node.read('k'))).toEqual(['new', 'new'])
   })
 
-  it('is read from the log', () => {
+  it('is recovered from the log', () => {
     const a = ReplicaBench.ready('a')
     a.write('k', 'v')
     remove(a, 'k')
@@ -72,7 +72,7 @@ describe('a removal', () => {
     expect(again.read('k')).toBeUndefined()
   })
 
-  it('stands in one order with puts, deletes and touches', () => {
+  it('is ordered consistently with puts, deletes and touches', () => {
     const version = fc.record({ time: fc.integer({ min: 1, max: 4 }), origin: fc.constantFrom('a/1/0/x', 'b/1/0/x') })
     const write = fc.record({ version, renews: fc.option(version), ends: fc.boolean(), isDelete: fc.boolean() })
     const entry = write.map(({ version: { time, origin }, renews, ends, isDelete }): Entry => {

@@ -1,4 +1,4 @@
-/** A touch changes only the expiry of a value, whatever crosses it on its way. */
+/** A touch changes only the expiry of a value, whatever writes are concurrent with it. */
 
 import { describe, expect, it } from 'vitest'
 import { valueVersionOf } from '../../../src/core/model/entry.ts'
@@ -24,7 +24,7 @@ function expiryOf(node: ReplicaBench, key: string): number | undefined {
 }
 
 describe('a touch', () => {
-  it('sets the expiry on all nodes, keeps the version of the value, and tells watchers nothing', () => {
+  it('sets the expiry on all nodes, keeps the version of the value, and causes no watch event', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v', 2_000)
     deliverAll(a, b)
@@ -43,7 +43,7 @@ describe('a touch', () => {
     expect([a, b].map((node) => expiryOf(node, 'k'))).toEqual([undefined, undefined])
   })
 
-  it('leaves no value of a large pull untold', () => {
+  it('does not suppress the watch event of a pulled value that is not merged yet', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { sliceEntriesMax: 1 } })
     unlinkAll(a, b)
     const keys = ['k1', 'k2', 'k3']
@@ -58,7 +58,7 @@ describe('a touch', () => {
     )
   })
 
-  it('is told to watchers if readers have found the value gone, although no tick has processed its end', () => {
+  it('causes a watch event if it revives a value that readers saw as expired, even before the next tick', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v', 2_000)
     deliverAll(a, b)
@@ -71,7 +71,7 @@ describe('a touch', () => {
     expect(b.shown.slice(told).map(valueVersionOf)).toEqual([valueVersionOf(a.replica.store.held('k') as never)])
   })
 
-  it('goes to the log and to the peers without the value, also beside the put', () => {
+  it('is logged and pushed without the value, even in the same batch as the put', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v')
     a.writeAll([
@@ -147,7 +147,7 @@ describe('a touch', () => {
     expect(contentHash(a)).toBe(contentHash(b))
   })
 
-  it('brings nothing back at a node that has collected the value', () => {
+  it('does not restore a value on a node that has collected it', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     a.write('k', 'v')
     runHeartbeats(3, a, b, c)
@@ -165,7 +165,7 @@ describe('a touch', () => {
     expect([a, b, c].map((node) => node.read('k'))).toEqual([undefined, undefined, undefined])
   })
 
-  it('outlives a shorter expiry that another node has set before', () => {
+  it('overrides a shorter expiry that another node set earlier', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     a.write('k', 'v')
     runHeartbeats(3, a, b, c)
@@ -195,7 +195,7 @@ describe('a touch', () => {
     expect(a.replica.store.held('k')).toBeUndefined()
   })
 
-  it('waits for members that may have an older version, and not once a touch exists', () => {
+  it('requires the support of every member only until the first touch is stored', () => {
     const [a, b] = [ReplicaBench.ready('a'), ReplicaBench.ready('b')]
     a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: [] })
     b.step({ kind: 'linkUp', peer: 'a', heartbeat: a.replica.heartbeat, features: ['touch'] })
