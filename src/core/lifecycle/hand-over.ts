@@ -61,7 +61,7 @@ export class HandOver {
 
   /** Whether the disk of this member holds the writes. */
   isHeldBy(member: string): boolean {
-    return this.#durabilityQueries.holds(member, this.query)
+    return this.#durabilityQueries.hasConfirmed(member, this.query)
   }
 
   #ask(now: Now): void {

@@ -59,21 +59,21 @@ const CHANGES_MAX = 32_768
 
 export class WatchCursors {
   readonly #state: ReplicaState
-  readonly #presentRuns: () => readonly OriginId[]
+  readonly #currentRuns: () => readonly OriginId[]
   readonly #visible: (entries: readonly Entry[]) => readonly WatchEvent[]
   /** The cached last result, sorted by key, with the cursor and state for which it is valid. */
   #lastResult:
     | { readonly cursor: WatchCursor; readonly state: string; readonly changes: readonly WatchEvent[] }
     | undefined
 
-  /** `presentRuns` lists the current runs of all members, including this node. `visible` converts entries to events. */
+  /** `currentRuns` lists the current runs of all members, including this node. `visible` converts entries to events. */
   constructor(
     state: ReplicaState,
-    presentRuns: () => readonly OriginId[],
+    currentRuns: () => readonly OriginId[],
     visible: (entries: readonly Entry[]) => readonly WatchEvent[],
   ) {
     this.#state = state
-    this.#presentRuns = presentRuns
+    this.#currentRuns = currentRuns
     this.#visible = visible
   }
 
@@ -86,7 +86,7 @@ export class WatchCursors {
     if (coverage.latestWrites.size <= WHOLE_MAX)
       return { latestWrites: coverage.latestWrites.toEntries(), restHash: undefined, at }
     // Runs that may still write are listed even after a long silence: their next write would change the hash.
-    const { above, rest: restHash } = coverage.latestWrites.split(at - OLD_RUNS, new Set(this.#presentRuns()))
+    const { above, rest: restHash } = coverage.latestWrites.split(at - OLD_RUNS, new Set(this.#currentRuns()))
     return { latestWrites: above, restHash, at }
   }
 

@@ -58,7 +58,7 @@ export class JoinedAdditions {
    * Whether the write can join. A write with an idempotency key cannot, because a push associates each idempotency key
    * with an entry of its own.
    */
-  takes({ changes, options }: WriteInput, storeChanges: number): boolean {
+  canJoin({ changes, options }: WriteInput, storeChanges: number): boolean {
     if (this.#latest === undefined) return false
     const [change] = changes
     if (change?.kind !== 'add' || changes.length > 1) return false

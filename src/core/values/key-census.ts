@@ -55,8 +55,8 @@ export class KeyCensus {
   readonly #changedRows = new RowSet()
   #changedRowCursor: Iterator<number, undefined> = this.#changedRows[Symbol.iterator]()
   /** Indexed values have too many rows to mark, so they are tracked by key. */
-  readonly #changedLarge = new Set<string>()
-  readonly #rowOfLarge = new Map<string, number>()
+  readonly #changedIndexed = new Set<string>()
+  readonly #rowOfIndexed = new Map<string, number>()
 
   /** A store has at most one census. */
   constructor(ports: CensusPorts, groups: KeyGroups) {
@@ -108,7 +108,7 @@ export class KeyCensus {
   }
 
   get #pendingRows(): number {
-    return this.#unexaminedRows + this.#changedRows.size + this.#changedLarge.size
+    return this.#unexaminedRows + this.#changedRows.size + this.#changedIndexed.size
   }
 
   #keyIn(rowClass: number, rank: number): string {
@@ -130,13 +130,13 @@ export class KeyCensus {
 
   /** Excludes a merged value from the counts until it is examined. */
   #markValue(key: string): void {
-    if (this.#isLarge(key)) {
-      this.#uncountLarge(key)
-      this.#changedLarge.add(key)
+    if (this.#isIndexed(key)) {
+      this.#uncountIndexed(key)
+      this.#changedIndexed.add(key)
       return
     }
-    this.#rowOfLarge.delete(key)
-    this.#changedLarge.delete(key)
+    this.#rowOfIndexed.delete(key)
+    this.#changedIndexed.delete(key)
     for (const part of this.#ports.values.families.rowsOf(key)) {
       for (const row of part) {
         this.#classes.set(row, NO_CLASS)
@@ -145,12 +145,12 @@ export class KeyCensus {
     }
   }
 
-  #uncountLarge(key: string): void {
-    const counted = this.#rowOfLarge.get(key)
+  #uncountIndexed(key: string): void {
+    const counted = this.#rowOfIndexed.get(key)
     // A value that has just become indexed is still counted through one of its rows.
     const parts = counted === undefined ? this.#ports.values.families.rowsOf(key) : [[counted]]
     for (const part of parts) for (const row of part) if (row !== NO_ROW) this.#classes.set(row, NO_CLASS)
-    this.#rowOfLarge.set(key, NO_ROW)
+    this.#rowOfIndexed.set(key, NO_ROW)
   }
 
   #examineNext(): void {
@@ -163,8 +163,8 @@ export class KeyCensus {
       this.#examineRow(this.#takeChangedRow())
       return
     }
-    const [key = ''] = this.#changedLarge
-    this.#changedLarge.delete(key)
+    const [key = ''] = this.#changedIndexed
+    this.#changedIndexed.delete(key)
     this.#examineValue(key)
   }
 
@@ -186,15 +186,15 @@ export class KeyCensus {
       return
     }
     const key = ownerOf(storedKey)
-    if (!this.#isLarge(key)) this.#examineValue(key)
-    else if (!this.#rowOfLarge.has(key)) this.#markValue(key)
+    if (!this.#isIndexed(key)) this.#examineValue(key)
+    else if (!this.#rowOfIndexed.has(key)) this.#markValue(key)
   }
 
   #examineValue(key: string): void {
     const { store, visible } = this.#ports
-    const isLarge = this.#isLarge(key)
-    if (!isLarge) {
-      this.#rowOfLarge.delete(key)
+    const isIndexed = this.#isIndexed(key)
+    if (!isIndexed) {
+      this.#rowOfIndexed.delete(key)
       for (const row of this.#rowsOf(key)) {
         this.#classes.set(row, NO_CLASS)
         this.#changedRows.delete(row)
@@ -208,10 +208,10 @@ export class KeyCensus {
     const value = visible.merged(key)
     if (value?.kind !== 'live') return
     this.#classes.set(row, this.#classOf(key, value.expiresAt !== undefined))
-    if (isLarge) this.#rowOfLarge.set(key, row)
+    if (isIndexed) this.#rowOfIndexed.set(key, row)
   }
 
-  #isLarge(key: string): boolean {
+  #isIndexed(key: string): boolean {
     return this.#ports.values.families.indexedOf(key) !== undefined
   }
 

@@ -75,7 +75,7 @@ export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Marke
   const deletes = entries.filter(isDelete).map(decodeMarker)
   const expiries = entries.filter((entry) => !isDelete(entry) && runOf(entry.key) !== ALARM).map(decodeMarker)
   const deletedAt = Math.max(0, ...deletes.map((marker) => marker.deletedAt))
-  const expiry = countingExpiry(expiries, deletedAt)
+  const expiry = effectiveExpiry(expiries, deletedAt)
   const ended = expiry !== undefined && (expiry.expiresAt ?? NEVER_MS) <= nowMs ? expiry : undefined
   const formerEnd = latestFormerEnd(deletes, expiries)
   const end = ended === undefined ? formerEnd : laterEnd(formerEnd, endOf(ended))
@@ -94,7 +94,7 @@ export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Marke
 }
 
 /** The rule `ending`: ignores markers whose author had not seen the latest delete. They would expire the next value. */
-function countingExpiry(expiries: readonly Marker[], deletedAt: number): Marker | undefined {
+function effectiveExpiry(expiries: readonly Marker[], deletedAt: number): Marker | undefined {
   const [first, ...others] = expiries.filter((marker) => marker.deletedAt >= deletedAt)
   return first && others.reduce(winningExpiry, first)
 }

@@ -98,7 +98,7 @@ export class MergedValues {
       transactions.set(change.key, value)
       // A plain value may still be in flight to this node, so write the tombstone even if the key is absent.
       if (change.kind === 'delete' && this.arePlain([change]) && !value.element('').entry) value.make(change)
-      const result = take(value, change)
+      const result = applyChange(value, change)
       if (change.kind === 'removeElement' && result) shrunk.add(value)
       return result
     })
@@ -130,7 +130,7 @@ function checkType(value: Transaction, element: string): void {
     )
 }
 
-function take(value: Transaction, change: Change): ChangeResult {
+function applyChange(value: Transaction, change: Change): ChangeResult {
   if (change.kind === 'add' || change.kind === 'putElement') checkType(value, change.element)
   if (change.kind === 'add') return add(value, change.element, change.by, expiryAfter(value, change.ttlMs))
   if (change.kind === 'putElement') return put(value, change.element, change.value)

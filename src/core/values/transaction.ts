@@ -50,7 +50,7 @@ export class Transaction {
   deletedAt: number
   readonly #changes: ComputedChange[]
   /** Changes not yet applied to `#elements`. The next read applies them, so a call with one change skips that work. */
-  readonly #unnoted: ComputedChange[] = []
+  readonly #pending: ComputedChange[] = []
   /** The elements that the call has changed, and the resulting change in the element count of each type. */
   #elements: Map<string, ElementEntries> | undefined
   #counts: Map<keys.ValueType, number> | undefined
@@ -73,7 +73,7 @@ export class Transaction {
   }
 
   element(element: string): ElementEntries {
-    return this.#changed()?.get(element) ?? this.#former(element)
+    return this.#updateElements()?.get(element) ?? this.#originalElement(element)
   }
 
   /** The elements with an entry or a shard, and the empty one. */
@@ -84,7 +84,7 @@ export class Transaction {
 
   /** The entries of all these elements. */
   allEntries(): readonly LiveEntry[] {
-    const isNew = this.stored.size === 0 && this.#changed() === undefined
+    const isNew = this.stored.size === 0 && this.#updateElements() === undefined
     return this.#entriesOf(isNew ? [''] : this.allElements())
   }
 
@@ -94,7 +94,7 @@ export class Transaction {
   }
 
   #withChanged(stored: Iterable<string>): readonly string[] {
-    const all = new Set(['', ...(this.#isCleared ? [] : stored), ...(this.#changed()?.keys() ?? [])])
+    const all = new Set(['', ...(this.#isCleared ? [] : stored), ...(this.#updateElements()?.keys() ?? [])])
     return [...all].filter((element) => !isMarker(element))
   }
 
@@ -109,7 +109,7 @@ export class Transaction {
   }
 
   count(type: keys.ValueType): number {
-    this.#changed()
+    this.#updateElements()
     return (this.#counts?.get(type) ?? 0) + (this.#isCleared ? 0 : this.stored.count(type))
   }
 
@@ -124,7 +124,7 @@ export class Transaction {
 
   make(change: ComputedChange): void {
     this.#changes.push(change)
-    this.#unnoted.push(change)
+    this.#pending.push(change)
   }
 
   /** Removes the version that this node has seen. */
@@ -189,7 +189,7 @@ export class Transaction {
   /** Hides everything that this node has seen of the value, except the plain entry. */
   hide(): void {
     // No version vector covers this call's entries yet, so they must be removed individually.
-    const changed = this.#entriesOf([...(this.#changed()?.keys() ?? [])].filter((element) => !isMarker(element)))
+    const changed = this.#entriesOf([...(this.#updateElements()?.keys() ?? [])].filter((element) => !isMarker(element)))
     for (const { key, origin } of changed) if (origin === this.run && key !== this.key) this.remove(key)
     const { entry } = this.element('')
     const markers = [...(this.#elements ?? [])].filter(([element]) => isMarker(element))
@@ -200,7 +200,7 @@ export class Transaction {
     this.putDeleteMarker(this.seen(), this.stored.markers.end)
   }
 
-  #former(element: string): ElementEntries {
+  #originalElement(element: string): ElementEntries {
     if (!isMarker(element)) return this.#isCleared ? NOTHING : this.#storedElement(element)
     const { entries } = this.stored.markers
     if (entries.length === 0) return NOTHING
@@ -213,15 +213,15 @@ export class Transaction {
     return this.#lastEntries
   }
 
-  #changed(): ReadonlyMap<string, ElementEntries> | undefined {
-    if (this.#unnoted.length > 0) for (const change of this.#unnoted.splice(0)) this.#note(change)
+  #updateElements(): ReadonlyMap<string, ElementEntries> | undefined {
+    if (this.#pending.length > 0) for (const change of this.#pending.splice(0)) this.#applyToElements(change)
     return this.#elements
   }
 
-  #note(change: ComputedChange): void {
+  #applyToElements(change: ComputedChange): void {
     const { key } = change
     const element = key === this.key ? '' : keys.elementOf(key)
-    const before = this.#elements?.get(element) ?? this.#former(element)
+    const before = this.#elements?.get(element) ?? this.#originalElement(element)
     const { entry, shards } = before
     const isShard = key !== this.key && keys.isShardKey(key)
     const next = this.#entryAfter(change, isShard ? shards.find((one) => one.key === key) : entry)

@@ -51,7 +51,7 @@ export function fieldJson(content: Content): string {
 function textOf(bytes: Uint8Array): string {
   let [text, start] = ['', 0]
   for (let at = 0; at < bytes.length; ) {
-    const length = letterLength(bytes, at)
+    const length = sequenceLength(bytes, at)
     if (length === 0) {
       text += `${readKey(bytes, start, at - start)}\ufffd`
       start = at + 1
@@ -62,7 +62,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 /** The length in bytes of the UTF-8 sequence at `at`, or 0 if it is invalid, overlong or a surrogate. */
-function letterLength(bytes: Uint8Array, at: number): number {
+function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0
   if (first < 0x80) return 1
   const length = first < 0xc2 || first > 0xf4 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4

@@ -141,20 +141,20 @@ export class VisibleEntries {
     }
     const owners = this.#owners(range, reverse)
     let owner = owners.next().value
-    let goesOn = true
+    let shouldContinue = true
     /** Visits the merged values up to `key`, or all remaining ones. Returns whether `key` itself has one. */
     const visitUpTo = (key?: string): boolean => {
       let value: Entry | undefined
-      while (goesOn && owner && (key === undefined || compareKeys(owner, key) * (reverse ? -1 : 1) <= 0)) {
+      while (shouldContinue && owner && (key === undefined || compareKeys(owner, key) * (reverse ? -1 : 1) <= 0)) {
         value = this.merged(owner)
-        goesOn = value === undefined || visit(value)
+        shouldContinue = value === undefined || visit(value)
         owner = owners.next().value
       }
       return value?.key === key
     }
     this.#store.walk(this.#visibleRange(range), reverse, (entry) => {
-      if (!keys.isHiddenKey(entry.key) && !visitUpTo(entry.key)) goesOn &&= visit(entry)
-      return goesOn
+      if (!keys.isHiddenKey(entry.key) && !visitUpTo(entry.key)) shouldContinue &&= visit(entry)
+      return shouldContinue
     })
     visitUpTo()
   }

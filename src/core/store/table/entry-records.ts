@@ -64,8 +64,8 @@ export class EntryRecords extends RecordReader {
   #retiredWords = 0
   #longValueBytes = 0
   /** The chunk whose living records are moved out, and the position reached in it. */
-  #leaving = -1
-  #leavingAt = 0
+  #emptyingChunk = -1
+  #emptyingAt = 0
   /** Above this share of dead space, chunks are emptied. */
   deadShareMax: number = deadShareMaxAt(0)
 
@@ -94,7 +94,7 @@ export class EntryRecords extends RecordReader {
     const former = this.references.get(row)
     if (!(entry instanceof LoggedValues) && this.#overwrite(former, entry)) return
     this.references.set(row, this.#write(row, entry))
-    this.#leave(former)
+    this.#markDead(former)
   }
 
   /** Overwrites a record in place if it has the same size and layout, and was never read. Returns whether it did. */
@@ -131,7 +131,7 @@ export class EntryRecords extends RecordReader {
     if (!this.isUsed(row)) this.#retiredWords -= sizeAt(this.words[chunkOf(former)] ?? NO_WORDS, wordOf(former))
     this.references.set(row, 0)
     this.#freeRows.push(row)
-    this.#leave(former)
+    this.#markDead(former)
   }
 
   isKey(row: number, key: string): boolean {
@@ -170,7 +170,7 @@ export class EntryRecords extends RecordReader {
   /** Does one slice of compaction, so that memory is released even without writes. Returns whether there was work. */
   compact(): boolean {
     if (this.#chunks.deadWords < IDLE_DEAD_WORDS_MIN) return false
-    return (this.#leaving >= 0 || this.#hasTooMuchDeadSpace) && this.#reclaim(SLICE_WORDS)
+    return (this.#emptyingChunk >= 0 || this.#hasTooMuchDeadSpace) && this.#reclaim(SLICE_WORDS)
   }
 
   #write(row: number, entry: EntrySource): number {
@@ -219,7 +219,7 @@ export class EntryRecords extends RecordReader {
   }
 
   /** Turns a record that no row points to into dead space. */
-  #leave(reference: number): void {
+  #markDead(reference: number): void {
     const chunk = chunkOf(reference)
     const words = this.words[chunk] ?? NO_WORDS
     const at = wordOf(reference)
@@ -242,19 +242,19 @@ export class EntryRecords extends RecordReader {
   /** Moves living records until it has examined this many words. Returns false if no chunk is worth the work. */
   #reclaim(examined: number): boolean {
     const chunks = this.#chunks
-    if (this.#leaving < 0) {
-      this.#leaving = chunks.chooseToEmpty(this.deadShareMax / 2)
-      this.#leavingAt = 0
+    if (this.#emptyingChunk < 0) {
+      this.#emptyingChunk = chunks.chooseToEmpty(this.deadShareMax / 2)
+      this.#emptyingAt = 0
     }
-    const chunk = this.#leaving
+    const chunk = this.#emptyingChunk
     if (chunk < 0) return false
     if (chunks.releaseIfDead(chunk)) this.#released(chunk)
     const words = this.words[chunk] ?? NO_WORDS
-    for (let left = examined; left > 0 && this.#leaving === chunk; ) {
-      const at = this.#leavingAt
+    for (let left = examined; left > 0 && this.#emptyingChunk === chunk; ) {
+      const at = this.#emptyingAt
       const size = sizeAt(words, at)
       const row = words[at] ?? 0
-      this.#leavingAt = at + size
+      this.#emptyingAt = at + size
       left -= size
       if (this.references.get(row) !== chunk * CHUNK_WORDS_MAX + at + 1) continue
       const to = chunks.withRoomFor(size)
@@ -268,7 +268,7 @@ export class EntryRecords extends RecordReader {
   }
 
   #released(chunk: number): void {
-    if (chunk === this.#leaving) this.#leaving = -1
+    if (chunk === this.#emptyingChunk) this.#emptyingChunk = -1
   }
 
   #keepLong(value: Uint8Array): number {

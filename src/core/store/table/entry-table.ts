@@ -6,7 +6,7 @@ import { EntryRecords, type EntrySource } from './entry-records.ts'
 import { RowHashTable } from './row-hash-table.ts'
 
 /** The memory per entry for its hash table slot at a typical load factor, and for its row's reference. */
-const PLACE_BYTES = 20
+const SLOT_BYTES = 20
 
 /** The position of an iteration over the table. */
 export interface Cursor {
@@ -101,7 +101,7 @@ export class EntryTable {
 
   /** The approximate memory of the entries, including their hash table slots. */
   get memoryBytes(): number {
-    return this.records.liveBytes + PLACE_BYTES * this.#size
+    return this.records.liveBytes + SLOT_BYTES * this.#size
   }
 
   /** The next entry, or `undefined` at the current end. An iteration returns every key that exists throughout it. */

@@ -7,8 +7,8 @@
 import { invariant } from '../../errors.ts'
 
 /** The base-2 logarithm of the number of slots in a segment. */
-const PLACE_BITS_MIN = 4
-const PLACE_BITS_MAX = 13
+const SLOT_BITS_MIN = 4
+const SLOT_BITS_MAX = 13
 const HASH_BITS = 31
 const LOAD_MAX = 0.75
 /**
@@ -21,28 +21,28 @@ const LOAD_MIN = 0.15
  * row plus 1, which is 0 if the slot is free.
  */
 interface Segment {
-  places: Int32Array
-  placeBits: number
+  slots: Int32Array
+  slotBits: number
   count: number
   /** The number of low bits of k that all rows in this segment have in common. */
   depth: number
 }
 
 /** Scratch space for the slots of a segment that is being split. */
-const splitting = new Int32Array(2 * 2 ** PLACE_BITS_MAX)
+const splitting = new Int32Array(2 * 2 ** SLOT_BITS_MAX)
 
 export class RowHashTable {
   /** The segment for each value of the lower bits of k. */
-  #segments: Segment[] = [newSegment(PLACE_BITS_MIN, 0)]
+  #segments: Segment[] = [newSegment(SLOT_BITS_MIN, 0)]
 
   /** The `nth` row with this k, counting from 0, or −1 if there are fewer. */
   rowAt(k: number, nth: number): number {
-    const { places, placeBits } = this.#segmentOf(k)
-    const mask = places.length - 1
+    const { slots, slotBits } = this.#segmentOf(k)
+    const mask = slots.length - 1
     let left = nth
-    for (let at = 2 * (k >>> (HASH_BITS - placeBits)); places[at + 1] !== 0; at = (at + 2) & mask) {
-      if (places[at] !== k) continue
-      if (left === 0) return (places[at + 1] ?? 0) - 1
+    for (let at = 2 * (k >>> (HASH_BITS - slotBits)); slots[at + 1] !== 0; at = (at + 2) & mask) {
+      if (slots[at] !== k) continue
+      if (left === 0) return (slots[at + 1] ?? 0) - 1
       left--
     }
     return -1
@@ -50,8 +50,8 @@ export class RowHashTable {
 
   add(k: number, row: number): void {
     let segment = this.#segmentOf(k)
-    while (segment.count + 1 > LOAD_MAX * (1 << segment.placeBits)) {
-      if (segment.placeBits < PLACE_BITS_MAX) resize(segment, segment.placeBits + 1)
+    while (segment.count + 1 > LOAD_MAX * (1 << segment.slotBits)) {
+      if (segment.slotBits < SLOT_BITS_MAX) resize(segment, segment.slotBits + 1)
       else this.#split(segment, k)
       segment = this.#segmentOf(k)
     }
@@ -61,15 +61,15 @@ export class RowHashTable {
   /** Replaces `row`, which must be in the table, with `next`. */
   replace(k: number, row: number, next: number): void {
     const segment = this.#segmentOf(k)
-    segment.places[placeOf(segment, k, row) + 1] = next + 1
+    segment.slots[slotOf(segment, k, row) + 1] = next + 1
   }
 
   /** Removes a row, which must be in the table. */
   remove(k: number, row: number): void {
     const segment = this.#segmentOf(k)
-    const { placeBits } = segment
-    closeGap(segment, placeOf(segment, k, row))
-    if (placeBits > PLACE_BITS_MIN && segment.count < LOAD_MIN * 2 ** placeBits) resize(segment, placeBits - 1)
+    const { slotBits } = segment
+    closeGap(segment, slotOf(segment, k, row))
+    if (slotBits > SLOT_BITS_MIN && segment.count < LOAD_MIN * 2 ** slotBits) resize(segment, slotBits - 1)
   }
 
   #segmentOf(k: number): Segment {
@@ -81,14 +81,14 @@ export class RowHashTable {
    * time than the split.
    */
   #split(segment: Segment, k: number): void {
-    const { depth, places, placeBits } = segment
+    const { depth, slots, slotBits } = segment
     if (2 ** depth === this.#segments.length) this.#segments = this.#segments.concat(this.#segments)
-    const other = newSegment(placeBits, depth + 1)
-    splitting.set(places)
-    places.fill(0)
+    const other = newSegment(slotBits, depth + 1)
+    splitting.set(slots)
+    slots.fill(0)
     segment.count = 0
     segment.depth = depth + 1
-    for (let at = 0; at < places.length; at += 2) {
+    for (let at = 0; at < slots.length; at += 2) {
       const of = splitting[at] ?? 0
       if (splitting[at + 1] !== 0) put((of >>> depth) & 1 ? other : segment, of, splitting[at + 1] ?? 0)
     }
@@ -97,50 +97,49 @@ export class RowHashTable {
   }
 }
 
-function newSegment(placeBits: number, depth: number): Segment {
-  return { places: new Int32Array(2 * 2 ** placeBits), placeBits, count: 0, depth }
+function newSegment(slotBits: number, depth: number): Segment {
+  return { slots: new Int32Array(2 * 2 ** slotBits), slotBits, count: 0, depth }
 }
 
-function placeOf({ places, placeBits }: Segment, k: number, row: number): number {
-  let at = 2 * (k >>> (HASH_BITS - placeBits))
-  while (places[at + 1] !== row + 1) {
-    invariant(places[at + 1] !== 0, 'the hash table has the row')
-    at = (at + 2) & (places.length - 1)
+function slotOf({ slots, slotBits }: Segment, k: number, row: number): number {
+  let at = 2 * (k >>> (HASH_BITS - slotBits))
+  while (slots[at + 1] !== row + 1) {
+    invariant(slots[at + 1] !== 0, 'the hash table has the row')
+    at = (at + 2) & (slots.length - 1)
   }
   return at
 }
 
 function put(segment: Segment, k: number, number: number): void {
-  const { places, placeBits } = segment
-  const mask = places.length - 1
-  let at = 2 * (k >>> (HASH_BITS - placeBits))
-  while (places[at + 1] !== 0) at = (at + 2) & mask
-  places[at] = k
-  places[at + 1] = number
+  const { slots, slotBits } = segment
+  const mask = slots.length - 1
+  let at = 2 * (k >>> (HASH_BITS - slotBits))
+  while (slots[at + 1] !== 0) at = (at + 2) & mask
+  slots[at] = k
+  slots[at + 1] = number
   segment.count++
 }
 
-function resize(segment: Segment, placeBits: number): void {
-  const { places } = segment
-  segment.places = new Int32Array(2 * 2 ** placeBits)
-  segment.placeBits = placeBits
+function resize(segment: Segment, slotBits: number): void {
+  const { slots } = segment
+  segment.slots = new Int32Array(2 * 2 ** slotBits)
+  segment.slotBits = slotBits
   segment.count = 0
-  for (let at = 0; at < places.length; at += 2)
-    if (places[at + 1] !== 0) put(segment, places[at] ?? 0, places[at + 1] ?? 0)
+  for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) put(segment, slots[at] ?? 0, slots[at + 1] ?? 0)
 }
 
 /** Deletes from a linear-probing table by shifting later rows back into the gap (Knuth, 6.4, algorithm R). */
 function closeGap(segment: Segment, gap: number): void {
-  const { places, placeBits } = segment
-  const mask = places.length - 1
-  for (let at = (gap + 2) & mask; places[at + 1] !== 0; at = (at + 2) & mask) {
-    const k = places[at] ?? 0
+  const { slots, slotBits } = segment
+  const mask = slots.length - 1
+  for (let at = (gap + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
+    const k = slots[at] ?? 0
     // A row must not move to before its home slot.
-    if (((at - 2 * (k >>> (HASH_BITS - placeBits))) & mask) < ((at - gap) & mask)) continue
-    places[gap] = k
-    places[gap + 1] = places[at + 1] ?? 0
+    if (((at - 2 * (k >>> (HASH_BITS - slotBits))) & mask) < ((at - gap) & mask)) continue
+    slots[gap] = k
+    slots[gap + 1] = slots[at + 1] ?? 0
     gap = at
   }
-  places[gap + 1] = 0
+  slots[gap + 1] = 0
   segment.count--
 }

@@ -35,21 +35,21 @@ export class ElementIndex {
   }
 
   /**
-   * Makes the row `present` represent the element that `row` belongs to, or removes the element if `present` is −1.
+   * Makes the row `next` represent the element that `row` belongs to, or removes the element if `next` is −1.
    * With `isLikelyThere`, it first looks under the previous score, which may avoid the search by name.
    */
-  place(row: number, present: number, score: number, isLikelyThere: boolean): void {
-    const isThere = isLikelyThere && present >= 0 && this.byScore.find(present, this.scoreAt(present)) >= 0
-    let former = present
-    if (present < 0) former = this.byName.remove(row)
-    else if (!isThere) former = this.byName.put(present)
-    if (former !== present) this.entryCount += Number(this.#isEntry(present)) - Number(this.#isEntry(former))
+  place(row: number, next: number, score: number, isLikelyThere: boolean): void {
+    const isThere = isLikelyThere && next >= 0 && this.byScore.find(next, this.scoreAt(next)) >= 0
+    let previous = next
+    if (next < 0) previous = this.byName.remove(row)
+    else if (!isThere) previous = this.byName.put(next)
+    if (previous !== next) this.entryCount += Number(this.#isEntry(next)) - Number(this.#isEntry(previous))
     const scores = this.#scores
-    if (scores === undefined || (former === present && (former < 0 || scores.get(former) === score))) return
-    if (former >= 0) this.byScore.remove(former, scores.get(former))
-    if (present < 0) return
-    scores.set(present, score)
-    this.byScore.put(present, score)
+    if (scores === undefined || (previous === next && (previous < 0 || scores.get(previous) === score))) return
+    if (previous >= 0) this.byScore.remove(previous, scores.get(previous))
+    if (next < 0) return
+    scores.set(next, score)
+    this.byScore.put(next, score)
   }
 
   scoreAt(row: number): number {

@@ -79,9 +79,9 @@ export class Families implements RowObserver {
   /** `undefined` until the first `takeChanges`, so that changes do not accumulate during recovery. */
   #changes: FamilyChange[] | undefined
   /** The previous state of the row that is changing, saved by `rowWillChange`. */
-  #formerExpiry = 0
-  #formerBytes = 0
-  #formerEntry: Entry | undefined
+  #previousExpiry = 0
+  #previousBytes = 0
+  #previousEntry: Entry | undefined
 
   constructor(store: Store) {
     this.#store = store
@@ -182,12 +182,12 @@ export class Families implements RowObserver {
 
   rowWillChange(row: number): void {
     if (this.#table.size === 0) return
-    this.#formerExpiry = this.#records.isTouchAt(row) ? Number.NaN : this.#records.expiryAt(row)
+    this.#previousExpiry = this.#records.isTouchAt(row) ? Number.NaN : this.#records.expiryAt(row)
     if (this.#links.get(row) !== 0 || this.#objects.size === 0 || this.#table.kindOfKeyAt(row) !== 'hidden') return
-    this.#formerBytes = this.#bytesAt(row)
+    this.#previousBytes = this.#bytesAt(row)
     this.#table.selectOwnerOf(row)
     const hasMarkers = (this.#objects.get(this.#table.find())?.markers.length ?? 0) > 0
-    this.#formerEntry = hasMarkers ? this.#records.entryAt(row) : undefined
+    this.#previousEntry = hasMarkers ? this.#records.entryAt(row) : undefined
   }
 
   rowChanged(row: number, was: RowState, is: RowState): void {
@@ -263,12 +263,12 @@ export class Families implements RowObserver {
     const records = this.#records
     const key = records.keyAt(row)
     const livingBefore = family.rows.size + family.markers.length
-    const former = was === 'empty' || family.markers.length === 0 ? undefined : this.#formerEntry
-    this.#formerEntry = undefined
+    const former = was === 'empty' || family.markers.length === 0 ? undefined : this.#previousEntry
+    this.#previousEntry = undefined
     this.#changes?.push({ family, row, key, former, isRenewed: isRenewed && family.markers.length === 0 })
     family.latestAt = Math.max(family.latestAt, records.timeAt(row))
     if (is !== 'empty') family.heldSince = Math.min(family.heldSince, this.#store.heldSinceAt(row))
-    family.bytes += (is === 'living' ? this.#bytesAt(row) : 0) - (was === 'living' ? this.#formerBytes : 0)
+    family.bytes += (is === 'living' ? this.#bytesAt(row) : 0) - (was === 'living' ? this.#previousBytes : 0)
     if (family.endedRow === row) family.endedRow = NO_ROW
     if (is === 'ended' && this.#isLaterEnd(row, family.endedRow)) family.endedRow = row
     if ((was === 'living') === (is === 'living')) return
@@ -282,26 +282,26 @@ export class Families implements RowObserver {
 
   #without(head: number, row: number): number {
     if (this.#links.get(row) === 0) return head
-    const behind = this.nextOf(row)
+    const after = this.nextOf(row)
     this.#unlink(row)
-    if (head === row) return behind
+    if (head === row) return after
     let before = head
     while (this.nextOf(before) !== row) {
       before = this.nextOf(before)
       invariant(before >= 0, 'a linked row is in the list of its family')
     }
-    this.#link(before, behind)
+    this.#link(before, after)
     return head
   }
 
   #withLiving(head: number, row: number): number {
-    let behind = this.firstLivingOf(head)
-    let before = behind === head ? NO_ROW : head
-    while (behind !== NO_ROW && compareRows(this.#records, behind, row) < 0) {
-      before = behind
-      behind = this.nextOf(behind)
+    let after = this.firstLivingOf(head)
+    let before = after === head ? NO_ROW : head
+    while (after !== NO_ROW && compareRows(this.#records, after, row) < 0) {
+      before = after
+      after = this.nextOf(after)
     }
-    this.#link(row, behind)
+    this.#link(row, after)
     if (before === NO_ROW) return row
     this.#link(before, row)
     return head
@@ -343,7 +343,7 @@ export class Families implements RowObserver {
   }
 
   #hasOnlyNewBytes(row: number): boolean {
-    return !this.#records.isTouchAt(row) && this.#records.expiryAt(row) === this.#formerExpiry
+    return !this.#records.isTouchAt(row) && this.#records.expiryAt(row) === this.#previousExpiry
   }
 
   /** Overwriting an element or adding to a count needs no upkeep, but a reset does. */

@@ -38,7 +38,7 @@ export interface IndexSources {
 /**
  * `unread`: the index has not seen the row yet. `renewed`: the row was already visible, and only its content changed.
  */
-export type RowNews = 'changed' | 'unread' | 'renewed'
+export type RowUpdate = 'changed' | 'unread' | 'renewed'
 
 export class ValueIndex implements Value {
   readonly key: string
@@ -135,7 +135,7 @@ export class ValueIndex implements Value {
   }
 
   /** Indexes a row that may have changed. `key` is its hidden key, and must not be that of a marker. */
-  update(row: number, key: string, news: RowNews): void {
+  update(row: number, key: string, news: RowUpdate): void {
     const { records } = this.#store
     const held = records.entryAt(row, key)
     const entry = this.#isVisible(held) ? held : undefined
@@ -270,11 +270,11 @@ export class ValueIndex implements Value {
   #place(type: keys.CollectionType, entries: ElementEntries, row: number, key: string, isRenewed: boolean): void {
     const content = contentOf(entries)
     const first = content === undefined ? undefined : (entries.entry ?? entries.shards[0])
-    let present = -1
-    if (first !== undefined) present = first.key === key ? row : this.#store.rowOf(first.key)
+    let representative = -1
+    if (first !== undefined) representative = first.key === key ? row : this.#store.rowOf(first.key)
     const order = this.#orderOf(type) ?? new ElementIndex(type, this.#store.records, this.prefix, this.#sources.scores)
     if (!this.#orders.includes(order)) this.#orders = [...this.#orders, order]
-    order.place(row, present, type === 'ranking' && content !== undefined ? scoreOf(content) : 0, isRenewed)
+    order.place(row, representative, type === 'ranking' && content !== undefined ? scoreOf(content) : 0, isRenewed)
   }
 
   #addShard(row: number, run: string): void {

@@ -13,7 +13,7 @@ import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Value } from '../value.ts'
 import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
-import { SmallValue } from './small-value.ts'
+import { ListedValue } from './listed-value.ts'
 import { type IndexSources, ValueIndex } from './value-index.ts'
 
 /** The number of rows that one slice reads, in about 5 ms. */
@@ -63,13 +63,13 @@ export class ValueIndexes {
   of(key: string, nowMs: number): Value {
     this.update(nowMs)
     const found = this.families.find(key)
-    if (typeof found === 'number') return new SmallValue(key, found, this.#sources.store, this.families, nowMs)
+    if (typeof found === 'number') return new ListedValue(key, found, this.#sources.store, this.families, nowMs)
     return this.indexOf(found, nowMs)
   }
 
   /** Returns the index of a family, completing it if necessary. Call `update` first. */
   indexOf(family: IndexedFamily, nowMs: number): ValueIndex {
-    const index = this.#current(family, nowMs, false) ?? this.#begin(family, nowMs)
+    const index = this.#refreshIndex(family, nowMs, false) ?? this.#createIndex(family, nowMs)
     if (!index.isComplete) this.#build(family, Number.POSITIVE_INFINITY)
     return index
   }
@@ -121,16 +121,16 @@ export class ValueIndexes {
 
   /** Applies the store's recent changes to the indexes. */
   update(nowMs: number): void {
-    if (!this.#hasBegun) this.#beginAll(nowMs)
+    if (!this.#hasBegun) this.#createLargeIndexes(nowMs)
     const changes = this.families.takeChanges()
     if (changes.length === 0) return
     const changed = new Set(changes.map(({ family }) => family))
     const hiding = [...changed].filter((family) => this.#hidesRows(family))
-    for (const change of changes) this.#follow(change, nowMs)
+    for (const change of changes) this.#applyChange(change, nowMs)
     for (const family of hiding) this.#showUnhiddenRows(family, nowMs)
     for (const family of changed) {
       if (this.families.listIfSmall(family)) this.#forget(family)
-      else this.#weigh(family)
+      else this.#updateHiddenBytes(family)
     }
   }
 
@@ -147,19 +147,19 @@ export class ValueIndexes {
     const index = this.#indexes.get(family)
     const lacksRows = index?.isComplete === true && index.hiddenCount > 0
     if (!lacksRows || this.#hidesRows(family)) return
-    this.#begin(family, nowMs)
+    this.#createIndex(family, nowMs)
     this.#reset.add(family.key)
   }
 
-  #beginAll(nowMs: number): void {
+  #createLargeIndexes(nowMs: number): void {
     this.#hasBegun = true
     for (const family of [...this.families.indexed()])
-      if (!this.families.listIfSmall(family) && this.#isLarge(family)) this.#begin(family, nowMs)
+      if (!this.families.listIfSmall(family) && this.#isLarge(family)) this.#createIndex(family, nowMs)
   }
 
-  #follow({ family, row, key, former, isRenewed }: FamilyChange, nowMs: number): void {
+  #applyChange({ family, row, key, former, isRenewed }: FamilyChange, nowMs: number): void {
     const isMarker = isMarkerKey(key)
-    const index = this.#current(family, nowMs, isMarker)
+    const index = this.#refreshIndex(family, nowMs, isMarker)
     if (index === undefined || isMarker) return
     index.update(row, key, isRenewed ? 'renewed' : 'changed')
     const mayRecount = index.markers.deleted.size > 0 && isShardKey(key)
@@ -167,11 +167,11 @@ export class ValueIndexes {
   }
 
   /** Returns the index of a family, replacing it if it is outdated, or `undefined` if the family needs none yet. */
-  #current(family: IndexedFamily, nowMs: number, haveMarkersChanged: boolean): ValueIndex | undefined {
+  #refreshIndex(family: IndexedFamily, nowMs: number, haveMarkersChanged: boolean): ValueIndex | undefined {
     const former = this.#indexes.get(family)
     if (former?.advanceTo(nowMs, haveMarkersChanged)) return former
     if (former === undefined && !this.#isLarge(family)) return undefined
-    const index = this.#begin(family, nowMs, former)
+    const index = this.#createIndex(family, nowMs, former)
     if (index.markers.hidingId !== (former?.markers.hidingId ?? '')) this.#reset.add(family.key)
     return index
   }
@@ -180,7 +180,7 @@ export class ValueIndexes {
     return rows.size > this.#smallMax || markers.length > 0
   }
 
-  #begin(family: IndexedFamily, nowMs: number, former?: ValueIndex): ValueIndex {
+  #createIndex(family: IndexedFamily, nowMs: number, former?: ValueIndex): ValueIndex {
     const index = new ValueIndex(family.key, this.#sources, nowMs, former)
     this.#indexes.set(family, index)
     this.#incomplete.add(family)
@@ -194,7 +194,7 @@ export class ValueIndexes {
     invariant(index !== undefined, 'only a family with an index is incomplete')
     const read = index.build(rowsMax)
     if (index.isComplete) this.#incomplete.delete(family)
-    this.#weigh(family)
+    this.#updateHiddenBytes(family)
     return read
   }
 
@@ -210,11 +210,11 @@ export class ValueIndexes {
     this.#indexes.delete(family)
     this.#cached.delete(family)
     this.#incomplete.delete(family)
-    this.#weigh(family)
+    this.#updateHiddenBytes(family)
   }
 
   /** Updates the memory estimate for the entries that a family's markers hide, based on their number. */
-  #weigh(family: IndexedFamily): void {
+  #updateHiddenBytes(family: IndexedFamily): void {
     const index = this.#indexes.get(family)
     const hiddenCount = index === undefined || index.markers.hidingId === '' ? 0 : index.hiddenCount
     const bytes = hiddenCount <= 0 ? 0 : Math.round((family.bytes * hiddenCount) / family.rows.size)

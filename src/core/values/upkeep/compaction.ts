@@ -36,10 +36,10 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
 }
 
 /** Whether `compact` may have work now or later, assuming that the counter and the current runs stay the same. */
-export function mayCompact(counter: Counter, presentRuns: ReadonlySet<string>, endedMax: number): boolean {
+export function mayCompact(counter: Counter, currentRuns: ReadonlySet<string>, endedMax: number): boolean {
   const { shards, latest, isThere } = counter
   if (!isThere && latest !== undefined) return true
-  const ended = shards.filter(({ run }) => !presentRuns.has(run))
+  const ended = shards.filter(({ run }) => !currentRuns.has(run))
   const isRemovable = (one: RunShard): boolean => isContained(one, counter) && !hasSeenMore(one, counter)
   if (latest !== undefined && ended.some((one) => one !== latest && isRemovable(one))) return true
   return ended.filter((one) => !isContained(one, counter)).length > endedMax
@@ -56,7 +56,7 @@ function removeContained(
   const needless = removable.filter((one) => one !== latest && isContained(one, counter) && !hasSeenMore(one, counter))
   for (const { key } of needless) value.make({ kind: 'delete', key })
   const isLast = !isThere && latest !== undefined && shards.length === 1 && removable.includes(latest)
-  if (isLast) endLast(value, latest, stable)
+  if (isLast) deleteLastShard(value, latest, stable)
   return isLast || needless.length > 0
 }
 
@@ -105,7 +105,7 @@ function compactedContext(
 }
 
 /** Deletes the last shard of a deleted counter, once every member knows that the other shards are deleted. */
-function endLast(value: Transaction, { key, shard }: RunShard, stable: number): void {
+function deleteLastShard(value: Transaction, { key, shard }: RunShard, stable: number): void {
   const { aloneAt } = shard
   if (aloneAt === undefined) value.make({ kind: 'putUntil', key, value: encodeShard({ ...shard, aloneAt: value.now }) })
   else if (aloneAt + STAMP_SLACK <= stable) value.make({ kind: 'delete', key })

@@ -43,7 +43,7 @@ export class Sweep {
     this.#store = store
   }
 
-  get isUnderWay(): boolean {
+  get isInProgress(): boolean {
     return this.#pass !== undefined
   }
 
@@ -67,14 +67,14 @@ export class Sweep {
     return read
   }
 
-  #begin(present: Markers, hiddenCount: number, horizon: Horizon): Pass | undefined {
-    const isRipe = (markers: Markers): boolean => timeOf(markers) <= waitedUpTo(horizon)
-    const markers = isRipe(present) ? present : (this.#waiting ?? present)
-    if (!isRipe(markers)) {
+  #begin(current: Markers, hiddenCount: number, horizon: Horizon): Pass | undefined {
+    const isSweepable = (markers: Markers): boolean => timeOf(markers) <= waitedUpTo(horizon)
+    const markers = isSweepable(current) ? current : (this.#waiting ?? current)
+    if (!isSweepable(markers)) {
       this.#waiting = markers
       return undefined
     }
-    this.#waiting = markers === present ? undefined : present
+    this.#waiting = markers === current ? undefined : current
     const early = timeOf(markers) <= horizon.stable ? undefined : horizon.early
     const conditions = `${markers.hidingId} ${hiddenCount} ${this.family.latestAt} ${horizon.isHeld} ${horizon.early?.cuts}`
     if (conditions === this.#latestConditions) return undefined

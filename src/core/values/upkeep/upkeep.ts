@@ -163,7 +163,7 @@ export class Upkeep implements RowObserver {
     const runs = this.#ports.runs()
     const formerUpTo = waitedUpTo(this.#cacheHorizon)
     this.#noteRuns(runs)
-    this.#horizon = this.#presentHorizon()
+    this.#horizon = this.#computeHorizon()
     this.#cacheHorizon = { ...this.#horizon, early: this.#ports.overdueCacheGarbage() ?? this.#horizon.early }
     const holdChanges = this.holds.takeChanges(runs, this.#horizon.stable)
     if (holdChanges.length > 0) this.#ports.writeOwn(() => holdChanges, now)
@@ -218,7 +218,7 @@ export class Upkeep implements RowObserver {
     this.#runs = runs
   }
 
-  #presentHorizon(): Horizon {
+  #computeHorizon(): Horizon {
     const { clock } = this.#ports.state
     const stableTime = this.#ports.stableTime()
     // The rule `confirmed`: a stable time is used only once a later one has confirmed it.
@@ -345,7 +345,7 @@ export class Upkeep implements RowObserver {
       left -= sweep.advance(value, hiddenCount, this.#horizonOf(family.key), left)
       // An unfinished sweep moves to the end of the queue.
       this.#dueSweeps.delete(sweep)
-      if (!sweep.isUnderWay) continue
+      if (!sweep.isInProgress) continue
       this.#dueSweeps.add(sweep)
       return
     }

@@ -20,7 +20,7 @@ import { nameEndOf } from './family-table.ts'
 const SHARD = '+'.charCodeAt(0)
 const NO_SHARDS: readonly LiveEntry[] = []
 
-export class SmallValue implements Value {
+export class ListedValue implements Value {
   readonly key: string
   readonly markers: Markers = NO_MARKERS
   readonly #store: Store
