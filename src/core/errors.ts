@@ -72,7 +72,7 @@ const RETRYABLE: readonly ErrorCode[] = [
   'ERR_WATCH_OVERFLOW',
 ]
 
-/** Every failed call throws this error. Decide by its `code`, never by its message. */
+/** The error that every failed call throws. Check its `code`, because messages may change. */
 export class HearsayError extends Error {
   override readonly name = 'HearsayError'
   readonly code: ErrorCode

@@ -1,22 +1,22 @@
 /**
- * The ports of the core and the host to the outside: clock, timers, disk, links and logger. A real process implements
- * them with Node.js (`platform/`, `transport/`), the simulator with virtual time. They use callbacks and no promises,
- * so a simulated run is one synchronous loop. An implementation never calls back before the call that asked has
- * returned.
+ * The interfaces through which the core and the host reach the outside world: clock, timers, disk, links and logger. A
+ * real process implements them with Node.js (`platform/`, `transport/`), and the simulator with virtual time. They use
+ * callbacks instead of promises, so a simulated run is one synchronous loop. An implementation never invokes a callback
+ * synchronously.
  */
 
 /** The wall clock, which people may set, and the monotonic clock, which only runs forward. */
 export interface Clock {
   /** Unix milliseconds. May jump. */
   wallMs(): number
-  /** Milliseconds since an arbitrary instant. Never falls. */
+  /** Milliseconds since an arbitrary instant. Never decreases. */
   monoMs(): number
 }
 
 export interface Timers {
   /** Calls `call` once after `ms`. The returned function cancels it. */
   after(ms: number, call: () => void): () => void
-  /** Calls `call` once, after the present turn of the event loop. */
+  /** Calls `call` once, after the current turn of the event loop. */
   afterTurn(call: () => void): void
 }
 
@@ -58,11 +58,11 @@ export interface Disk {
 }
 
 export interface DiskFile {
-  /** Size of the file when it was opened, bytes. */
+  /** Size of the file when it was opened, in bytes. */
   readonly sizeAtOpen: number
-  /** Fills `into` from `position`, and returns the part of it that is full: the file may end before. */
+  /** Reads into `into` from `position`, and returns the filled part, which is shorter at the end of the file. */
   read(position: number, into: Uint8Array, done: (error: SystemError | undefined, bytes: Uint8Array) => void): void
-  /** Writes all chunks in a row from `position`. A short write is an error. */
+  /** Writes all chunks consecutively from `position`. A short write is an error. */
   write(position: number, chunks: readonly Uint8Array[], done: Done): void
   /** On success, all bytes written before the call survive a power loss. */
   sync(done: Done): void
@@ -72,7 +72,7 @@ export interface DiskFile {
 
 /** A page in a browser, as the headers of its connection describe it. */
 export interface WebPage {
-  /** The site of the page, or `null` if the browser does not tell. */
+  /** The origin of the page, or `null` if the browser withholds it. */
   readonly origin: string
   /** The name or address, and the port, to which the page connects. */
   readonly host: string
@@ -82,17 +82,17 @@ export interface WebPage {
 export interface Link {
   /** The remote address, for logs. */
   readonly remote: string
-  /** The id of the secret that the other side has proved on this link; missing: none. */
+  /** The id of the secret with which the other side has authenticated, if any. */
   readonly secretId?: string | undefined
-  /** Whether the node at the other end reads tokens; known once the link is open. */
+  /** Whether the node at the other end accepts tokens; known once the link is open. */
   readonly takesToken?: boolean | undefined
-  /** The web page that opened this link; missing: a program did. */
+  /** The web page that opened this link, if a browser did. */
   readonly page?: WebPage | undefined
   /** Bytes accepted by `send` that have not left the process yet. */
   readonly queuedBytes: number
   /**
-   * Bytes received so far, including an incomplete frame where the transport can tell. A long frame in transfer proves
-   * that the peer is alive.
+   * The number of bytes received so far, including an incomplete frame if the transport exposes it. A long frame that
+   * is still arriving proves that the peer is alive.
    */
   readonly receivedBytes: number
   /** Never throws; on a closed link it does nothing. */
@@ -122,11 +122,11 @@ export interface LinkEvents {
 }
 
 /**
- * The reason of a link begins with this if one side refuses the other, as for a wrong secret. A later attempt fails too,
- * until somebody changes a setting.
+ * The prefix of the close reason when one side refuses the other, for example because of a wrong secret. Retrying does
+ * not help until a setting is changed.
  */
 export const REFUSED = 'ERR_NOT_ALLOWED: '
-/** The reason of a link that ends because one side has dropped its secret. */
+/** The close reason when one side has dropped the secret of the link. */
 export const DROPPED: string = `${REFUSED}the secret of this link is no longer valid`
 
 export interface Transport {
@@ -146,11 +146,11 @@ export interface Logger {
   error(fields: object, text: string): void
 }
 
-/** The memory of the container or machine, bytes. */
+/** The memory of the container or machine, in bytes. */
 export interface ContainerMemory {
   readonly availableBytes: number
-  /** Whether the process, whose entries take so much, is about to be killed because of them. */
+  /** Whether entries of this size are about to get the process killed for lack of memory. */
   isOutgrownBy(entryBytes: number): boolean
-  /** The size of a container whose default limit has room for these entries. */
+  /** The container size whose default memory limit would fit these entries. */
   neededFor(entryBytes: number): number
 }

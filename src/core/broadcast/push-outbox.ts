@@ -1,6 +1,6 @@
 /**
- * Decides when the pushes of this node leave. A push costs both ends more than a small write does, so consecutive
- * pushes may wait and leave as one: always with the option `pushDelayMs`, and otherwise by the rule `gather`.
+ * Decides when this node's pushes are sent. A message costs both ends more than a small write does, so consecutive
+ * pushes may be delayed and combined: always with the option `pushDelayMs`, and otherwise by the rule `gather`.
  */
 
 import { invariant } from '../errors.ts'
@@ -10,12 +10,12 @@ import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Input } from '../protocol/step.ts'
 import type { Effects } from '../state/effects.ts'
 
-/** How long a busy node gathers pushes, ms. */
+/** How long a busy node gathers pushes. */
 export const GATHER_MS = 2
 /** A node is busy after this many pushes without a pause. */
 export const BUSY_PUSHES = 32
 const PAUSE_MS = 5
-/** Each wait that has saved no message doubles the number of pushes before the next wait, up to this one. */
+/** Each wait that saves no message doubles the number of pushes before the next wait, up to this limit. */
 const BACKOFF_PUSHES_MAX = 2_048
 /** A push with more entries gains too little from waiting. */
 const SMALL_ENTRIES_MAX = 32

@@ -15,7 +15,7 @@ import { SalvagedEntries } from '../state/salvaged-entries.ts'
 
 export class ReplicaContext {
   readonly options: ReplicaOptions
-  /** When the replica was made, monotonic ms. */
+  /** When the replica was made, in monotonic ms. */
   readonly createdMs: number
   readonly run: OwnRun
   readonly state: ReplicaState
@@ -38,7 +38,7 @@ export class ReplicaContext {
     this.schedule = new GossipSchedule(options.rng, monoMs)
   }
 
-  /** The stable time, HLC: every write of every member up to it is on every member's disk. `undefined` while unknown. */
+  /** The stable time (HLC): every write of every member up to it is on every member's disk. `undefined` while unknown. */
   stableTime(): number | undefined {
     const { isPending } = this.salvagedEntries
     if (isPending || this.run.isJoining || this.membership.isAlone) return undefined
@@ -46,11 +46,11 @@ export class ReplicaContext {
   }
 
   /**
-   * How far this node may be behind, ms: it has every write that a member accepted longer ago. `undefined` without a
-   * stable time, because the node may then lack a member or the writes of a former run.
+   * How far this node may be behind: it has every write that a member accepted longer ago. `undefined` without a stable
+   * time, because the node may then be unaware of a member, or lack the writes of a previous run.
    *
-   * It is the greater of two ages. Timestamps are exact while all clocks agree, even if this machine was suspended. The
-   * ages of heartbeats hold when clocks differ.
+   * It is the greater of two estimates. The one from timestamps is exact while all clocks agree, even if this machine
+   * was suspended. The one from heartbeat ages remains valid when clocks differ.
    */
   stalenessMs(now: Now): number | undefined {
     if (this.stableTime() === undefined) return undefined
@@ -65,7 +65,7 @@ export class ReplicaContext {
     return Number.isFinite(stalenessMs) ? Math.round(stalenessMs) : undefined
   }
 
-  /** Whether an origin is the present run of a member or of this node. */
+  /** Whether an origin is the current run of a member or of this node. */
   readonly isCurrent = (origin: OriginId): boolean =>
     origin === this.run.origin || this.membership.members.isCurrent(origin)
 }

@@ -1,7 +1,7 @@
 /**
- * The identity of this node's cluster: the runs that founded it. A node that begins alone founds a cluster. Members
- * share the founders over their links and keep them in the log, so a node can tell its own cluster from another one of
- * the same name. `README.md` in this folder explains when two nodes link.
+ * The identity of this node's cluster: the runs that founded it. A node that starts alone founds a cluster. Members
+ * exchange the founders and log them, so that a node can distinguish its own cluster from another one of the same name.
+ * `README.md` in this folder explains when two nodes link.
  */
 
 import { birthOf, type OriginId } from '../model/origin.ts'
@@ -9,7 +9,10 @@ import type { LogRecord } from '../protocol/log-record.ts'
 import type { Coverage } from '../state/coverage.ts'
 import type { Effects } from '../state/effects.ts'
 
-/** The oldest founders are kept. Later ones stand for parts that began alone, and members of these parts learn the rest. */
+/**
+ * Only the oldest founders are kept. Later ones belong to parts that started alone, whose members learn the older ones
+ * when they merge.
+ */
 const FOUNDERS_MAX = 16
 
 export class ClusterIdentity {
@@ -21,25 +24,25 @@ export class ClusterIdentity {
     this.#effects = effects
   }
 
-  /** Takes in a record of the log. Returns whether it told something new. */
+  /** Replays a log record. Returns whether it added a founder. */
   recover(record: LogRecord): boolean {
     return record.kind === 'founders' && this.#add(record.runs)
   }
 
-  /** This run begins a cluster. */
+  /** Founds a new cluster with this run. */
   found(origin: OriginId): void {
     this.#learn([origin])
   }
 
   /**
-   * The log comes from a version without founders. The first authors of its entries take their place: every member that
-   * has received these writes names the same ones.
+   * Derives the founders for a log from a version that did not record them. The earliest authors of its entries are
+   * used instead, because every member that has these writes arrives at the same ones.
    */
   derive({ latestWrites }: Coverage): void {
     this.#learn(latestWrites.toEntries().map(([author]) => author))
   }
 
-  /** A linked peer knows these founders. Two clusters that meet here are one from now on. */
+  /** Adds the founders that a linked peer knows. If the peer belongs to another cluster, this merges the two. */
   receive(founders: readonly OriginId[], peer: string): void {
     const former = this.founders
     if (!this.#learn(founders) || former.length === 0 || hasCommon(former, founders)) return

@@ -1,6 +1,6 @@
 /**
- * Hands writes over to the linked peers: asks whether their disks hold the writes, and asks again until they do. A
- * digest beside each question lets a peer pull the writes that it lacks.
+ * Hands writes over to the linked peers by repeating a durability query until they have the writes on disk. A digest
+ * accompanies each query, so that a peer pulls the writes that it lacks.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -9,7 +9,7 @@ import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
 import type { DurabilityQueries } from '../writes/durability-queries.ts'
 
-/** The interval in which missing answers are requested again, ms. */
+/** How often an unanswered query is repeated. */
 const RETRY_MS = 1_000
 
 export class HandOver {
@@ -17,7 +17,7 @@ export class HandOver {
   readonly #antiEntropy: AntiEntropy
   readonly #durabilityQueries: DurabilityQueries
   #retryMs = 0
-  /** The durability query that names the writes; infinite before `begin` and after `end`. */
+  /** The number of the durability query for these writes; infinite before `begin` and after `end`. */
   query: number = Number.POSITIVE_INFINITY
 
   constructor(context: ReplicaContext, antiEntropy: AntiEntropy, durabilityQueries: DurabilityQueries) {
@@ -39,7 +39,6 @@ export class HandOver {
     return this.query !== Number.POSITIVE_INFINITY
   }
 
-  /** Repeats the question. */
   tick(now: Now): void {
     if (this.isUnderWay && now.monoMs >= this.#retryMs) this.#ask(now)
   }
@@ -54,12 +53,12 @@ export class HandOver {
     return [...this.#context.linked].filter((peer) => members.get(peer)?.status === 'alive')
   }
 
-  /** The peers whose disks do not hold all of the writes, as far as this node knows. */
+  /** The live peers that have not yet confirmed all of the writes. */
   lacking(): string[] {
     return this.peers().filter((peer) => !this.isHeldBy(peer))
   }
 
-  /** Whether the disk of this member holds the writes. */
+  /** Whether this member has confirmed that the writes are on its disk. */
   isHeldBy(member: string): boolean {
     return this.#durabilityQueries.hasConfirmed(member, this.query)
   }
@@ -67,7 +66,7 @@ export class HandOver {
   #ask(now: Now): void {
     const { membership, effects } = this.#context
     this.#retryMs = now.monoMs + RETRY_MS
-    // Released peers may have given the link to a duplicate node.
+    // Peers of older versions may have replaced this node's link with one to a duplicate node.
     if (this.peers().length === 0) for (const name of membership.topology.names) effects.dial(name)
     const lacking = this.lacking()
     this.#durabilityQueries.ask(lacking)

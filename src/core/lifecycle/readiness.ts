@@ -1,7 +1,7 @@
 /**
- * Decides when a starting node has the data of its reachable members, so that a supervisor may stop another node in
- * exchange for it. Readiness is never withdrawn: after a partition, both sides would drop out of service.
- * `README.md` in this folder has the rules.
+ * Decides when a starting node has the data of its reachable members, so that a supervisor may stop the node that it
+ * replaces. Readiness is never withdrawn, or both sides of a partition would drop out of service. `README.md` in this
+ * folder has the rules.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -11,13 +11,13 @@ import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
 
-/** A starting node normally links to a running member within this time, ms. */
+/** A starting node normally links to a running member within this time. */
 export const MEET_MS = 1_000
-/** If the first round of comparisons takes longer, its results are outdated, ms. */
+/** If the first round of comparisons takes longer, its results are outdated. */
 const FIRST_ROUND_MS_MAX = 2_000
-/** A peer may end a pull, so the node asks again at this interval, ms. */
+/** A peer may abort a pull, so the node retries at this interval. */
 const PULL_EVERY_MS = 500
-/** A write that has not arrived after this time is no longer just in flight, ms. */
+/** A write that has not arrived after this time is considered missing, not merely in flight. */
 const IN_FLIGHT_MS_MAX = 5_000
 /** A DNS cache may hide the new IP address of a restarted member. Kubernetes keeps answers for 30 s by default. */
 const DNS_CACHE_MS_MAX = 90_000
@@ -32,9 +32,9 @@ export class Readiness {
   readonly #memory: MemoryGuard
   /** Member → the run that this node's log knew at the start. */
   readonly #loggedRuns = new Map<string, string>()
-  /** The members whose latest announced write this node has had at some moment of this round. */
+  /** The members with whose latest announced write this node has caught up at least once in this round. */
   readonly #current = new Set<string>()
-  /** Member → until when the node waits for a link that has closed or was refused, monotonic ms. */
+  /** Member → until when the node waits for a link that has closed or was refused, in monotonic ms. */
   readonly #linkDeadlinesMs = new Map<string, number>()
   /** The peers that have sent a message over their current link. */
   readonly #heard = new Set<string>()
@@ -49,7 +49,7 @@ export class Readiness {
     this.#memory = memory
   }
 
-  /** The log has been read. */
+  /** Called once the log has been replayed. */
   start(nowMs: number): void {
     this.#startedMs = nowMs
     this.#roundStartedMs = nowMs
@@ -98,7 +98,7 @@ export class Readiness {
     return [...new Set([...this.awaited, ...ahead])].sort()
   }
 
-  /** Each round may take twice as long, so that many distant members cannot keep the node unready for ever. */
+  /** Each round may take twice as long, so that many distant members cannot keep the node unready forever. */
   #startNextRound(nowMs: number): void {
     if (this.#antiEntropy.compared.size > 0) this.#roundMsMax *= 2
     this.#antiEntropy.compared.clear()

@@ -1,7 +1,7 @@
 /**
- * How a node stops in good order. Its disk may never be read again, so the node first waits until another member has all
- * writes of its own. It does not wait without a living member, and never longer than `SHUTDOWN_MS_MAX`. Then it logs how
- * many writes may be on this node alone. Within the same time it hands over its seat in an automatic list of voters.
+ * Shuts a node down cleanly. Its disk may never be read again, so the node first waits until another member has all of
+ * its writes. It does not wait if no member is alive, and never longer than `SHUTDOWN_MS_MAX`; in those cases it logs
+ * how many writes may exist only on this node. An automatic voter hands over its seat within the same time.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -12,7 +12,7 @@ import type { Now } from '../protocol/step.ts'
 import type { HandOver } from './hand-over.ts'
 import { MEET_MS } from './readiness.ts'
 
-/** The limit for the hand-over, ms. Supervisors kill a process that takes much longer to stop. */
+/** The timeout of the hand-over. Supervisors kill a process that takes much longer to stop. */
 export const SHUTDOWN_MS_MAX = 3_000
 
 type StoppingElection = Pick<Election, 'depart' | 'isHandingOver'>
@@ -44,7 +44,7 @@ export class Shutdown {
     this.#election.depart(options.isVolatile === true ? 'retiring' : 'stopping', now)
   }
 
-  /** Ends the wait when its reason is gone. Called after each step. */
+  /** Called after each step. Completes the shutdown when there is nothing left to wait for, or at the timeout. */
   settle(now: Now): void {
     if (this.#op === undefined) return
     const isHeld = !this.#handOver.isUnderWay || this.#isHeld
@@ -64,15 +64,15 @@ export class Shutdown {
     this.#op = undefined
   }
 
-  /** Whether a member has confirmed all own writes. */
+  /** Whether a member has confirmed all writes of this node. */
   get #isHeld(): boolean {
     const members = [...this.#context.membership.members.values()]
     return members.some(({ name, status }) => status !== 'dead' && this.#handOver.isHeldBy(name))
   }
 
   /**
-   * A living or suspected member without a link may get one soon. One known only from the log may be long gone, unless
-   * this node has just started.
+   * Whether any member is worth waiting for. An alive or suspect member may reconnect soon. One that is known only from
+   * the log may be long gone, so it counts only just after this node has started.
    */
   #hasLivingMember({ monoMs }: Now): boolean {
     const members = [...this.#context.membership.members.values()]

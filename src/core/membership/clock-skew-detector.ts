@@ -1,30 +1,30 @@
 /**
- * Decides whether this node may trust its clock for timestamps. Each heartbeat carries its sender's machine clock. A
- * node refuses writes while its clock is further than the limit from the clocks of most members, its own included.
+ * Decides whether this node may trust its clock for timestamps. Each heartbeat carries its sender's wall clock. A node
+ * refuses writes while its time differs by more than the limit from the clocks of most members, including its own.
  *
- * The hybrid clock may run ahead after the machine's clock was ahead for a moment. Then writes are refused as well,
- * since peers would ignore their time. Two nodes whose clocks differ cannot tell which one is wrong, so both continue.
+ * The hybrid clock stays ahead after the wall clock was briefly ahead. Writes are then refused as well, since peers
+ * would ignore their timestamps. Two nodes cannot determine which of their clocks is wrong, so both continue.
  *
- * If the machine's clock is set back and no majority refutes the timestamps of this node, the hybrid clock stands still
- * until the machine's clock has caught up. The node then takes writes, but no value expires.
+ * If the wall clock is set back and no majority contradicts this node's timestamps, the hybrid clock stalls until the
+ * wall clock has caught up. The node then accepts writes, but no value expires.
  */
 
 import type { Now } from '../protocol/step.ts'
 
-/** Allows for the travel time of a heartbeat when a clock is exactly at the limit, ms. */
+/** Allows for the travel time of a heartbeat when a clock is exactly at the limit. */
 const SLACK_MS = 2_000
-/** A heartbeat older than this says nothing about a peer's clock, ms. */
+/** A heartbeat older than this says nothing about a peer's clock. */
 const FRESH_MS = 10_000
 
 export type ClockState = 'ok' | 'ahead' | 'behind' | 'stopped'
 
 interface Offset {
-  /** The peer's clock minus this node's when the heartbeat arrived, ms; too low by its travel time. */
+  /** The peer's clock minus this node's when the heartbeat arrived; too low by its travel time. */
   readonly ms: number
   readonly heardMs: number
 }
 
-/** The end of a log line or of an error in each state. A corrected clock does not take back earlier timestamps. */
+/** The advice at the end of a log line or error. Correcting the wall clock does not undo earlier timestamps. */
 export const CLOCK_ADVICE: Readonly<Record<ClockState, string>> = {
   ok: '',
   ahead: '; correct the clock of the machine if it is wrong, then run `hearsay clock reset`',
@@ -32,7 +32,10 @@ export const CLOCK_ADVICE: Readonly<Record<ClockState, string>> = {
   stopped: '; correct the clock of the machine, or run `hearsay clock reset` if it is right',
 }
 
-/** The log text for each new state. After a corrected clock, `stopped` comes first, and `ahead` once peers are heard. */
+/**
+ * The log message for entering each state. After a clock is corrected, the state is first `stopped`, and then `ahead`
+ * once heartbeats of peers arrive.
+ */
 export const CLOCK_WORDS: Readonly<Record<ClockState, string>> = {
   ok: 'The clock agrees with most members again: the node accepts writes',
   ahead: `The timestamps of this node are far ahead of most members' clocks: it refuses writes${CLOCK_ADVICE.ahead}`,
@@ -49,7 +52,7 @@ export class ClockSkewDetector {
     this.#limitMs = limitMs + SLACK_MS
   }
 
-  /** A heartbeat arrived directly from `peer`. */
+  /** Records the wall clock in a heartbeat that came directly from `peer`. */
   heard(peer: string, wallMs: number, now: Now): void {
     this.#offsets.set(peer, { ms: wallMs - Math.floor(now.wallMs), heardMs: now.monoMs })
   }
@@ -58,24 +61,24 @@ export class ClockSkewDetector {
     this.#offsets.delete(peer)
   }
 
-  /** Peer → how far its clock is ahead of this node's, ms. */
+  /** Peer → how far its clock is ahead of this node's, in ms. */
   offsets(): Record<string, number> {
     return Object.fromEntries([...this.#offsets].map(([peer, { ms }]) => [peer, ms]))
   }
 
-  /** The greatest difference to any peer's clock, ms. */
+  /** The greatest difference to any peer's clock. */
   get offsetMaxMs(): number {
     let most = 0
     for (const { ms } of this.#offsets.values()) most = Math.max(most, Math.abs(ms))
     return Math.round(most)
   }
 
-  /** How far the clock of `peer` is ahead of this node's, ms. */
+  /** How far the clock of `peer` is ahead of this node's, in ms. */
   offsetOf(peer: string): number | undefined {
     return this.#offsets.get(peer)?.ms
   }
 
-  /** Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, Unix ms. */
+  /** Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, in Unix ms. */
   judge(stampMs: number, now: Now): ClockState | undefined {
     let ahead = 0
     let behind = 0

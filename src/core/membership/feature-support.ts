@@ -1,7 +1,7 @@
 /**
- * Which members understand touches and merged values. A member of an older version cannot hold a touch: it would order
- * entries by the time of the touch, and delete newer values elsewhere. So the first write of such a feature waits until
- * every member has said that it understands it. From then on such nodes refuse links to older versions.
+ * Tracks which protocol features each member supports. For example, an older version cannot store a touch: it would
+ * order entries by the time of the touch, and delete newer values on other nodes. The first touch or merged value
+ * therefore waits until every member has announced the feature. From then on, nodes refuse links to older versions.
  */
 
 import { nameOf, type OriginId } from '../model/origin.ts'
@@ -11,19 +11,19 @@ import type { MemberTable } from './member-table.ts'
 export class FeatureSupport {
   /** Whether a peer with `evictPrefixes` has linked since the start. */
   hasEvictingPeer = false
-  /** Name of a member → its linked run, and the features that this run knows. */
+  /** Member name → its most recently linked run, and the features that this run supports. */
   readonly #known = new Map<string, { readonly run: OriginId; readonly features: readonly Feature[] }>()
 
   linked(run: OriginId, features: readonly Feature[] = []): void {
     this.#known.set(nameOf(run), { run, features })
   }
 
-  /** Whether the latest run of the peer that has linked knows the feature. */
+  /** Whether the peer supported the feature when it last linked. */
   has(peer: string, feature: Feature): boolean {
     return this.#known.get(peer)?.features.includes(feature) === true
   }
 
-  /** Whether the latest run of the peer that has linked lacks the feature. False for a peer that has never linked. */
+  /** Whether the peer lacked the feature when it last linked. False for a peer that has never linked. */
   lacks(peer: string, feature: Feature): boolean {
     return this.#known.get(peer)?.features.includes(feature) === false
   }
@@ -33,7 +33,7 @@ export class FeatureSupport {
     return this.missing(feature, members).some((name) => this.lacks(name, feature))
   }
 
-  /** The members that have not said yet that they know the feature. */
+  /** The members whose current run has not announced the feature, except for stopped ones. */
   missing(feature: Feature, members: MemberTable): readonly string[] {
     const unsure = [...members.values()].filter(({ name, status, heartbeat }) => {
       const known = this.#known.get(name)

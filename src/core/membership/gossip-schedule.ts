@@ -1,14 +1,14 @@
 /**
- * When the next heartbeat and the next digest are due, and how long the process stood still. Digests slow down while
- * they find no difference, and speed up after a write.
+ * Schedules heartbeats and digests, and measures the time between ticks. Digests become less frequent while they find
+ * no difference, and return to their normal rate after a write.
  */
 
 import type { Rng } from '../model/rng.ts'
 import { HEARTBEAT_INTERVAL_MS } from '../protocol/message.ts'
 
-/** The interval of digests to a random peer, ms; ± 10 %. */
+/** The interval of digests to a random peer; ± 10 %. */
 const DIGEST_MS = HEARTBEAT_INTERVAL_MS
-/** The interval of digests while the last one found no difference, ms. */
+/** The interval of digests while the last one found no difference. */
 const DIGEST_IDLE_MS = 3 * HEARTBEAT_INTERVAL_MS
 
 export class GossipSchedule {
@@ -45,12 +45,12 @@ export class GossipSchedule {
     return true
   }
 
-  /** The last digest found no difference. */
+  /** Postpones the next digest, because the last one found no difference. */
   slowDigest(nowMs: number): void {
     this.#digestDueMs = Math.max(this.#digestDueMs, nowMs + this.#jitter(DIGEST_IDLE_MS))
   }
 
-  /** This node has new entries. */
+  /** Restores the normal interval, because this node has new entries. */
   hurryDigest(): void {
     this.#digestDueMs = Math.min(this.#digestDueMs, this.#tickMs + DIGEST_MS)
   }

@@ -18,7 +18,10 @@ import { HEARTBEAT_INTERVAL_MS, type Heartbeat } from '../protocol/message.ts'
  */
 export const CLOCK_DRIFT_MAX = 0.001
 
-/** Heartbeats that wait for their writes. At this limit, a new one replaces the newest, and ages become coarser. */
+/**
+ * The maximum number of heartbeats whose writes have not arrived. At this limit, a new one replaces the newest, and
+ * ages become coarser.
+ */
 const UNCOVERED_MAX = 16
 
 /** Who has sent a heartbeat: the member itself, or a peer that considers the member alive or not. */
@@ -32,13 +35,13 @@ interface UncoveredHeartbeat {
 
 /** *Member time* counts the ms since the first heartbeat by the member's clock, and never runs backwards. */
 export class HeartbeatAges {
-  /** The member's wall clock in its latest heartbeat, Unix ms. */
+  /** The member's wall clock in its latest heartbeat, in Unix ms. */
   #latestWallMs: number | undefined
   /** When the member made its latest heartbeat, in member time. */
   #latestMs = 0
   /** Converts member time to this node's monotonic time. No heartbeat was made after it arrived. */
   #offsetMs = Number.POSITIVE_INFINITY
-  /** The member makes its next heartbeat after this, monotonic ms. */
+  /** A lower bound for when the member creates its next heartbeat, in this node's monotonic time. */
   #nextAfterMs = Number.NEGATIVE_INFINITY
   /** When the member made the latest heartbeat whose writes this node is known to have, in member time. */
   #coveredMs: number | undefined
@@ -68,7 +71,7 @@ export class HeartbeatAges {
     this.#nextAfterMs = sentMs
   }
 
-  /** The age of the latest heartbeat whose writes `coveredTime` includes, ms. Infinite if it is unknown. */
+  /** The age of the latest heartbeat whose writes `coveredTime` includes. Infinite if it is unknown. */
   coveredAgeMs(coveredTime: number, nowMs: number): number {
     const madeMs = this.#latestCoveredMs(coveredTime)
     if (madeMs === undefined || !this.#hasRecentHeartbeat) return Number.POSITIVE_INFINITY
@@ -81,7 +84,7 @@ export class HeartbeatAges {
     return coveredMs
   }
 
-  /** The member time from the latest heartbeat to one with this wall clock, ms. */
+  /** The member time from the latest heartbeat to one with this wall clock, in ms. */
   #elapsedUntil(wallMs: number): number {
     if (this.#latestWallMs === undefined) return 0
     const wasSetBack = wallMs < this.#latestWallMs

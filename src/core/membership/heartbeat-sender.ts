@@ -1,7 +1,7 @@
 /**
- * Renews this node's heartbeat once an interval and sends it to all peers; one or two of them also get updates about
- * other members. `localStableTime` and `viewHash` come from the durable state, which a crash now would leave. A joining
- * node promises no stable time.
+ * Renews this node's heartbeat once per interval and sends it to all peers; one or two of them also get updates about
+ * other members. `localStableTime` and `viewHash` are computed from the durable state, so they remain true after a
+ * crash. A joining node announces no stable time.
  */
 
 import { invariant } from '../errors.ts'
@@ -22,9 +22,9 @@ export class HeartbeatSender {
   }
 
   /**
-   * Makes the next heartbeat and logs the vector entries that rose without a write. The log must already hold all own
-   * writes. Returns whether `localStableTime` and `viewHash` are new. In a large cluster they are renewed less often,
-   * since each renewal visits all members.
+   * Creates the next heartbeat, and logs the vector entries that advanced without a write. All writes of this node must
+   * already be in the log. Returns whether `localStableTime` and `viewHash` were recomputed, which happens less often
+   * in a large cluster because it visits all members.
    */
   renew(now: Now): boolean {
     const { run, state, membership, effects, linked, pendingRecords, options } = this.#context
@@ -43,7 +43,7 @@ export class HeartbeatSender {
     const isRenewed = !mayWait || (former.sequence + 1) % membership.heartbeatsPerRelay === 0
     this.#membershipVersion = members.membershipVersion
     const durable = pendingRecords.coverage.versionVector
-    // The fields stand in the order of all heartbeats, so that V8 keeps call sites monomorphic.
+    // All heartbeats list their fields in this order, so that V8 keeps call sites monomorphic.
     effects.heartbeat = {
       origin,
       sequence: former.sequence + 1,
@@ -65,8 +65,8 @@ export class HeartbeatSender {
   }
 
   /**
-   * This node's clock followed a peer's far ahead. The log must record that, or values that have expired by this clock
-   * would show again after a restart.
+   * Whether this node's clock has jumped far ahead to follow a peer's. The jump must be logged, or values that have
+   * expired because of it would reappear after a restart.
    */
   get hasClockJumped(): boolean {
     const { run, state } = this.#context
@@ -74,7 +74,7 @@ export class HeartbeatSender {
     return state.clock.last - state.coverage.versionVector.get(run.origin) > CLOCK_UNLOGGED_MAX
   }
 
-  /** The log must already hold all own writes, as in `renew`. */
+  /** All writes of this node must already be in the log, as for `renew`. */
   logClockJump(): void {
     const { run, state, effects } = this.#context
     const { last } = state.clock
@@ -82,7 +82,7 @@ export class HeartbeatSender {
     effects.append({ kind: 'vector', versionVector: [[run.origin, last]] })
   }
 
-  /** Tells all peers that this process stops, so that none of them probes it. */
+  /** Notifies all peers that this process is shutting down, so that none of them probes it. */
   farewell(): void {
     const { effects, linked } = this.#context
     effects.send([...linked], {

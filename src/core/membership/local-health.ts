@@ -1,7 +1,7 @@
 /**
- * How far this node mistrusts itself. A node that was paused, gets no answers at all, or is under suspicion probably
- * has the problem itself. So it gives other members more time before it suspects them. (Lifeguard: Dadgar et al.,
- * *Lifeguard: Local Health Awareness for More Accurate Failure Detection*, DSN-W 2018.)
+ * Estimates whether this node is itself unhealthy. A node that was paused, gets no replies at all, or is suspected is
+ * probably the cause of the problem, so it waits longer before it suspects other members. (Dadgar et al., *Lifeguard:
+ * Local Health Awareness for More Accurate Failure Detection*, DSN-W 2018.)
  */
 
 const SCORE_MAX = 8

@@ -1,7 +1,8 @@
 /**
- * Keeps the silence of members across restarts and deploys, so that a dead member is forgotten after `forgetAfterMs`
- * however often the others are replaced. A node logs each silence as it grows, and tells it to new peers. Its own
- * downtime does not count, or a cluster that was switched off for a week would forget all its members.
+ * Remembers across restarts and deployments how long each member has been silent, so that a dead member is forgotten
+ * after `forgetAfterMs` however often the others are replaced. A node logs each duration as it grows, and reports it to
+ * new peers. Its own downtime does not count, or a cluster that was switched off for a week would forget all its
+ * members.
  */
 
 import { nameOf } from '../model/origin.ts'
@@ -10,7 +11,7 @@ import { HEARTBEAT_INTERVAL_MS, type Silence } from '../protocol/message.ts'
 import type { Effects } from '../state/effects.ts'
 import { type Member, type MemberTable, silenceOf } from './member-table.ts'
 
-/** A shorter silence is the gap between two heartbeats, ms. */
+/** A shorter silence is just the normal gap between heartbeats. */
 const SILENCE_MS_MIN = 2 * HEARTBEAT_INTERVAL_MS
 /** A crash loses at most this much of a silence: a share of `forgetAfterMs`, and at most a minute. */
 const STEP_SHARE = 1 / 100
@@ -20,7 +21,7 @@ export class Silences {
   readonly #members: MemberTable
   readonly #effects: Effects
   readonly #stepMs: number
-  /** The silences above 0 that the log has. */
+  /** The most recently logged silence of each member, in ms. */
   readonly #logged = new WeakMap<Member, number>()
 
   constructor(members: MemberTable, effects: Effects, forgetAfterMs: number) {
@@ -39,7 +40,7 @@ export class Silences {
     }
   }
 
-  /** Logs each silence that has grown by a step or has ended. `isLast`: the process stops, so any growth counts. */
+  /** Logs each silence that has ended or has grown by `#stepMs`. At shutdown (`isLast`), any growth is logged. */
   log(nowMs: number, isLast = false): void {
     const notes: [string, number][] = []
     for (const member of this.#members.values()) {
@@ -52,14 +53,14 @@ export class Silences {
     if (notes.length > 0) this.#effects.append({ kind: 'memberNotes', topic: 'silenceMs', notes })
   }
 
-  /** For a checkpoint. */
+  /** The records for a checkpoint. */
   records(): readonly MemberNotesRecord[] {
     const all = Array.from(this.#members.values(), (member) => [member.name, this.#logged.get(member) ?? 0] as const)
     const notes = all.filter(([, silenceMs]) => silenceMs > 0)
     return notes.length === 0 ? [] : [{ kind: 'memberNotes', topic: 'silenceMs', notes }]
   }
 
-  /** Tells a new peer the silences that are long enough to be in the log. */
+  /** Sends a new peer the silences that are long enough to have been logged. */
   tell(peer: string, nowMs: number): void {
     const silences = [...this.#members.values()]
       .filter((member) => (this.#logged.get(member) ?? 0) > 0)
@@ -67,7 +68,7 @@ export class Silences {
     if (silences.length > 0) this.#effects.send([peer], { kind: 'silences', silences })
   }
 
-  /** Only a member that this process has never heard takes over the silence that a peer reports. */
+  /** Adopts the silences that a peer reports, but only for members that this process has never heard from. */
   receive(silences: readonly Silence[], nowMs: number): void {
     for (const { run, silenceMs } of silences) {
       const member = this.#members.get(nameOf(run))

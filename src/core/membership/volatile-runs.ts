@@ -1,13 +1,13 @@
 /**
- * Members that keep nothing on disk. Such a run ends for good with its process, so no member may wait for it: a deploy
- * with new names would leave members that hold back every majority and the stable time. When such a member has stopped
- * cleanly, this node forgets it after a moment, in which the member may be back under its name.
+ * Tracks the members that have no disk. Their data ends with their process, so waiting for them is pointless: a
+ * deployment with new names would leave members behind that block the stable time and count towards every majority.
+ * When one shuts down cleanly, this node forgets it, after a short delay in which it may restart under the same name.
  */
 
 import { nameOf, type OriginId } from '../model/origin.ts'
 import type { MemberTable } from './member-table.ts'
 
-/** A supervisor starts a process again within this time, ms. */
+/** A supervisor is expected to restart a process within this time. */
 const RESTART_MS = 3_000
 
 export class VolatileRuns {
@@ -23,7 +23,7 @@ export class VolatileRuns {
     return this.#runs.has(name)
   }
 
-  /** Returns the runs to forget. The seat of a voter waits for the next node of its name. */
+  /** Returns the runs to forget. Voters are kept, because their seat waits for the next node of the same name. */
   ended(members: MemberTable, isVoter: (name: string) => boolean, nowMs: number): readonly OriginId[] {
     for (const [name, run] of this.#runs) if (!members.isCurrent(run)) this.#runs.delete(name)
     return [...this.#runs].flatMap(([name, run]) => {

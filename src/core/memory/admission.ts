@@ -1,6 +1,6 @@
 /**
- * The rule `refuse`: decides whether a node has room for a client's write. The memory of a cache counts as free, because
- * eviction reclaims it in the turn that makes the write.
+ * The rule `refuse`: decides whether a node has enough memory for a client's write. The memory of a cache counts as
+ * free, because eviction reclaims it in the same turn as the write.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -17,20 +17,23 @@ import type { TransferRoom } from './transfer-room.ts'
 const OVERSHOOT_FACTOR = 9 / 8
 /** The bound for entries and transfers together, for the cluster's own keys, and for the rest of a transaction. */
 const HARD_FACTOR = 5 / 4
-/** The reserve of a full node is this share of the limit, and is renewed after this time, ms. */
+/** The reserve of a full node, as a share of the limit, and the interval at which it is renewed. */
 const RESERVE_SHARE = 1 / 16
 const RESERVE_RENEWED_MS = 60_000
-/** A larger entry below `hearsay/` counts as data, bytes. */
+/** A larger entry under `hearsay/` counts as ordinary data. */
 const CLUSTER_ENTRY_BYTES_MAX = 4_096
-/** The memory of an entry beside its key and value, what an expiry or a delete adds, and what a shard adds, bytes. */
+/** The memory overhead of an entry, of an expiry or a delete, and of a shard. */
 const ENTRY_BYTES = 70
 const EXPIRY_BYTES = 50
 const SHARD_BYTES = 80
-/** Even an empty store exceeds a limit of a few bytes, which clients set to test their handling of a full one. */
+/**
+ * The minimum size of a store, so that a limit of a few bytes makes it full. Clients set one to test their error
+ * handling.
+ */
 const EMPTY_STORE_BYTES = 100
 
 interface Growth {
-  /** At the limit, a change `inPlace` of an entry continues, one for the `reserve` is rationed, and `data` is refused. */
+  /** At the limit, `inPlace` changes are accepted, `reserve` changes are rationed, and `data` is refused. */
   readonly kind: 'inPlace' | 'reserve' | 'data'
   readonly bytes: number
 }
@@ -39,7 +42,7 @@ const NO_GROWTH: Growth = { kind: 'inPlace', bytes: 0 }
 
 export interface AdmissionParts {
   values(): MergedValues
-  /** The memory that the cache can give up. */
+  /** The memory that eviction can free. */
   reclaimableBytes(): number
 }
 
@@ -114,7 +117,7 @@ export class Admission {
     return true
   }
 
-  /** A bound that needs no look at the store, which is enough for nearly all writes. */
+  /** An upper bound that needs no lookup in the store, and is good enough for nearly all writes. */
   #growthBytesMax(changes: readonly Change[]): number {
     const touchBytesMax = EXPIRY_BYTES * this.#context.options.smallValueEntriesMax
     let bytes = 0
@@ -163,12 +166,14 @@ export class Admission {
     const expiryBytes = hasTtl(change) && held?.expiresAt === undefined ? EXPIRY_BYTES : 0
     if (longerBytes <= 0) return { kind: 'inPlace', bytes: Math.max(0, longerBytes + expiryBytes) }
     const isClusterKey = change.key.startsWith(RESERVED_PREFIX) && changeSize(change) <= CLUSTER_ENTRY_BYTES_MAX
-    // These entries may stay for ever, so the renewed reserve alone would not bound them.
+    // These entries may stay forever, so the renewed reserve alone would not bound them.
     const kind = isClusterKey && this.#staysWithin(HARD_FACTOR, 0) ? 'reserve' : 'data'
     return { kind, bytes: held === undefined ? newEntryBytes(change) : longerBytes + expiryBytes }
   }
 
-  /** The number of entries that a touch of this key gives their first expiry. A large value only gets a marker. */
+  /**
+   * The number of entries that would get their first expiry from a touch of this key. A large value only gets a marker.
+   */
   #entriesWithoutExpiry(key: string): number {
     const { state, options } = this.#context
     const { families } = this.#parts.values()
@@ -197,7 +202,7 @@ function isExchange(changes: readonly Change[], deleted: readonly Entry[]): bool
   return putBytes < deletedBytes && sumOf(puts, changeSize) <= sumOf(deleted, entrySize)
 }
 
-/** About the memory of the entry that a change adds if the store has none for it. */
+/** The approximate memory that a change adds if it needs a new entry. */
 function newEntryBytes(change: Change): number {
   const elementBytes = 'element' in change ? change.element.length : 0
   const shardBytes = change.kind === 'add' ? SHARD_BYTES : 0

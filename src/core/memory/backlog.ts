@@ -22,13 +22,13 @@ export const BACKLOG_SHARE = 0.25
 const SHORT_SHARE = 0.97
 /** A smaller backlog is not worth giving up a guarantee for, however full the store is. */
 const BACKLOG_SHARE_MIN = 1 / 64
-/** A longer time between two heartbeats is a pause of this process, ms. */
+/** A longer time between two heartbeats is a pause of this process. */
 const PAUSE_MS = 2 * HEARTBEAT_INTERVAL_MS
-/** The clock of a member counts if it was heard within this time, ms. */
+/** The clock of a member counts if it was heard within this time. */
 const HEARD_MS = 3 * HEARTBEAT_INTERVAL_MS
-/** The number of samples that span `backlogKeepMs`, at most. */
+/** The maximum number of samples that span `backlogKeepMs`. */
 const SAMPLES_MAX = 60
-/** The rule `recent`: a healthy member receives a write within this time, HLC. */
+/** The rule `recent`: a healthy member receives a write within this time, in HLC units. */
 const RECENT_TIME = 3 * HEARTBEAT_INTERVAL_MS * HLC_PER_MS
 /** A full cache collects this share of the time that its garbage spans, and then checks whether that was enough. */
 const COLLECTED_SPAN_SHARE = 1 / 8
@@ -45,9 +45,9 @@ interface Usage {
 type Cut = readonly [run: OriginId, time: number]
 
 interface Sample {
-  /** The running time of this process, without its pauses, ms. */
+  /** The running time of this process, without its pauses. */
   readonly runMs: number
-  /** The time of the cluster, HLC. */
+  /** The time of the cluster (HLC). */
   readonly time: number
   readonly cuts: readonly Cut[]
 }
@@ -57,7 +57,9 @@ export class Backlog {
   readonly #limits: MemoryLimits
   readonly #cacheBytes: () => number
   readonly #slack: number
-  /** Oldest first. Once the process has run for `backlogKeepMs`, the first one is the latest that is so old. */
+  /**
+   * Oldest first. Once the process has run for `backlogKeepMs`, the first is the newest sample of at least that age.
+   */
   readonly #samples: Sample[] = []
   #latest: Sample | undefined
   #monoMs = 0
@@ -69,19 +71,22 @@ export class Backlog {
     this.#slack = context.options.backlogSlackMs * HLC_PER_MS
   }
 
-  /** The rule `budget`, bytes; `Infinity` if the node never collects early. */
+  /** The rule `budget`. `Infinity` if the node never collects early. */
   get budgetBytes(): number {
     return this.#budgetOf(this.#outsideCache)
   }
 
-  /** Whether the upkeep may remove more hidden elements before the former removals are collected. */
+  /** Whether the upkeep may remove more hidden elements before the previous removals are collected. */
   get hasRoomForRemovals(): boolean {
     const { store } = this.#context.state
     const limit = this.#limits.smallest.bytes
     return store.garbageBytes < REMOVALS_SHARE * limit || store.memoryBytes < (1 + REMOVALS_SHARE) * limit
   }
 
-  /** A member that lacks writes up to this time is out of sync. A busy cache also collects what members have yet to confirm. */
+  /**
+   * A member that lacks writes up to this time is out of sync. The floor of the cache is capped, because a busy cache
+   * also collects garbage that healthy members have not confirmed yet.
+   */
   get outOfSyncFloor(): number {
     const { earlyFloor, cacheFloor, clock } = this.#context.state
     return Math.max(earlyFloor, Math.min(cacheFloor, clock.last - this.#context.options.backlogKeepMs * HLC_PER_MS))
@@ -104,7 +109,7 @@ export class Backlog {
     return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - (memoryBytes - backlogBytes))
   }
 
-  /** With each heartbeat. */
+  /** Called with each heartbeat. Records the cluster's time, and how far this node has each member's writes. */
   sample({ monoMs }: Now): void {
     const { state, membership, options } = this.#context
     const passedMs = monoMs - this.#monoMs
@@ -112,7 +117,8 @@ export class Backlog {
     const members = [...membership.members.values()]
     const heard = members.filter(({ heartbeat, heardMs }) => heartbeat.sequence > 0 && monoMs - heardMs < HEARD_MS)
     const former = this.#latest
-    // The rule `clocks`: the clock of this node may be ahead, so its peers limit the time, or else the monotonic clock.
+    // The rule `clocks`: this node's clock may be ahead, so the time is capped by its peers, or else by the monotonic
+    // clock.
     const byOwnCount = former === undefined ? [] : [former.time + Math.round(passedMs * HLC_PER_MS)]
     const limits = heard.length > 0 ? heard.map(({ heartbeat }) => heartbeat.closedTime) : byOwnCount
     // The rule `keep`: a pause does not count, since the writes of members could not arrive meanwhile.
@@ -131,7 +137,7 @@ export class Backlog {
 
   /**
    * The garbage to collect without waiting for the members; `undefined` within the budget. An ordinary collection ends at
-   * `stableFloor`, which lags behind the stable time while a touch may be under way. Only a node that is short of memory
+   * `stableFloor`, which lags behind the stable time while a touch may be in progress. Only a node that is short of memory
    * collects the garbage between those two times early.
    */
   earlyCollection(stableFloor: number | undefined): Collection | undefined {
@@ -148,7 +154,7 @@ export class Backlog {
     return overdue.floor > (this.#context.stableTime() ?? 0) ? overdue : undefined
   }
 
-  /** The rule `gap`: the oldest part of the garbage of the cache, for a node that has no room to keep it any longer. */
+  /** The rule `gap`: the oldest part of the cache's garbage, for a node that has no memory left to keep it. */
   oldestOfCache(mayBeRecent: boolean): Collection | undefined {
     const { state, options } = this.#context
     if (!this.canCollectCache) return undefined
@@ -160,20 +166,22 @@ export class Backlog {
     return { ...collectionUpTo(floor), cachePrefixes: options.evictPrefixes }
   }
 
-  /** False if the cache has no garbage, if early collection is off, or if a wrong clock has stamped all of that garbage. */
+  /** False if the cache has no garbage, if early collection is off, or if all of that garbage has future timestamps. */
   get canCollectCache(): boolean {
     const { state, options } = this.#context
     return options.backlogBytesMax !== 0 && state.store.oldestCollectableOfCache <= this.#present
   }
 
-  /** The rule `clocks`: this node's time, as far as the members follow it, HLC. */
+  /** The rule `clocks`: this node's HLC time, capped so that it is not far ahead of the members. */
   get #present(): number {
     const { state, options } = this.#context
     const aheadMax = (PAUSE_MS + options.maxClockSkewMs) * HLC_PER_MS
     return Math.min(state.clock.last, (this.#latest?.time ?? state.clock.last) + aheadMax)
   }
 
-  /** The garbage that has waited for long enough; `undefined` while that outside the cache is within the budget. */
+  /**
+   * The garbage that has been kept long enough; `undefined` while the backlog outside the cache is within the budget.
+   */
   overdueGarbage(): Collection | undefined {
     return this.#overdue(this.#outsideCache)
   }
@@ -192,7 +200,7 @@ export class Backlog {
       return undefined
     if (this.#latest.runMs - oldest.runMs < options.backlogKeepMs) return undefined
     const floor = Math.min(oldest.time, this.#latest.time)
-    // The rule `short`: rather than refuse writes for days, the node gives up the spared keys too.
+    // The rule `short`: rather than refuse writes for days, the node collects the spared keys too.
     const isShort = this.#isShort(usage)
     // Salvaged entries may still turn out to be older values of the keys that are deleted here.
     if (salvagedEntries.isPending && !isShort) return undefined
@@ -226,8 +234,8 @@ export class Backlog {
   }
 
   /**
-   * For a checkpoint: a value that is older than this tells by itself that every member may know its key. For a newer
-   * one, the checkpoint must record since when the key is held.
+   * Every member may know the key of a value older than this, so the rule `spare` needs no history for it. For a newer
+   * value, a checkpoint must record since when its key has been stored.
    */
   get knownToAllUpTo(): number {
     const { state, membership } = this.#context
@@ -236,14 +244,14 @@ export class Backlog {
     return Math.min(...times, ...this.#laggingSince()) + this.#slack
   }
 
-  /** The rule `spare`: for each member, the times up to which this node has its writes, and it has those of all. */
+  /** The rule `spare` uses two times per member: up to when this node has its writes, and its local stable time. */
   #laggingSince(): number[] {
     const members = [...this.#context.membership.members.values()]
     const received = members.map(({ heartbeat }) => heartbeat.localStableTime).filter((time) => time >= 0)
     return [...new Set([...this.#cuts().map(([, time]) => time), ...received])]
   }
 
-  /** The runs are those of `backlogKeepMs` ago, so that the writes of a member's former run have time to arrive. */
+  /** Uses the runs as of `backlogKeepMs` ago, so that the writes of a member's previous run have time to arrive. */
   #cuts(): readonly Cut[] {
     const { versionVector } = this.#context.state.coverage
     return (this.#samples[0]?.cuts ?? []).map(([run, time]) => [run, Math.max(time, versionVector.get(run))])

@@ -1,6 +1,6 @@
 /**
- * The living entries of the cache, least recently written first, however and in whatever order they have arrived. A
- * merged value has its turn when the last of its rows leaves the queue, so its latest change decides.
+ * Orders the live entries of the cache, least recently written first, regardless of how and when they arrived. A merged
+ * value is evicted when the last of its rows leaves the queue, so its latest change determines its position.
  */
 
 import { invariant } from '../errors.ts'
@@ -14,13 +14,13 @@ import { RowSet } from '../store/table/row-set.ts'
 import { type Families, type IndexedFamily, NO_ROW, STORED_ROW_BYTES } from '../values/rows/families.ts'
 import { Remains } from './remains.ts'
 
-/** The memory of a row in the queue, bytes. */
+/** The memory of a row in the queue. */
 const ORDERED_BYTES = 6
 /** The rule `remains`: the latest resets and markers may take this share of the cache. */
 const REMAINS_SHARE_MAX = 1 / 16
 
 export class EvictionOrder implements RowObserver {
-  /** About the memory of the living entries of the cache. Other classes only read it. */
+  /** The approximate memory of the cache's live entries. Other classes only read it. */
   livingBytes = 0
   readonly remains: Remains
   readonly #store: Store
@@ -30,7 +30,7 @@ export class EvictionOrder implements RowObserver {
   /** The living rows that have left the queue. Most belong to merged values with a later change. */
   readonly #passed = new RowSet()
   readonly #queue = new SortedRows((row) => this.#store.records.timeAt(row))
-  /** A late row of each large value, so that its older rows need not search for one again. */
+  /** Caches the newest queued row of each large value, so that dequeuing its older rows needs no repeated search. */
   readonly #lateRows = new WeakMap<IndexedFamily, number>()
   /** Whether the row that is changing was in the queue. */
   #wasQueued = false
@@ -92,7 +92,7 @@ export class EvictionOrder implements RowObserver {
       if (row !== NO_ROW && this.#passed.delete(row)) this.#queue.put(row, this.#store.records.timeAt(row))
   }
 
-  /** About the memory of a living row. */
+  /** The approximate memory of a live row. */
   bytesAt(row: number): number {
     const { records } = this.#store
     const expiryBytes = records.expiryAt(row) === Number.POSITIVE_INFINITY ? 0 : QUEUED_BYTES

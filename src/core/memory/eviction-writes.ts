@@ -21,7 +21,7 @@ interface Slice {
   bytesLeft: number
 }
 
-/** One look at all rows of a large value that was deleted or has expired. */
+/** One pass over the rows of a large value that was deleted or has expired. */
 interface Purge {
   readonly key: string
   readonly rows: Iterator<number>
@@ -44,7 +44,10 @@ export class EvictionWrites {
     return this.#purge !== undefined || this.#values.indexes.hidingInCache.size > 0 || !this.#order.isEmpty
   }
 
-  /** The writes that free about `bytes`, as far as `rowsMax` rows allow. What was deleted goes before living values. */
+  /**
+   * Returns writes that free about `bytes`, visiting about `rowsMax` rows at most. Deleted data is evicted before live
+   * values.
+   */
   nextSlice(bytes: number, rowsMax: number, now: Now): Readonly<Slice> {
     const slice: Slice = { changes: [], rowsLeft: rowsMax, bytesLeft: bytes }
     this.#purge ??= this.#nextPurge()
@@ -76,7 +79,7 @@ export class EvictionWrites {
     if (values.at(key).type !== undefined) this.counters.keysEvicted++
     const family = values.families.indexedOf(key)
     if (family !== undefined && values.writer(now).node.isLarge(family.rows.size)) {
-      // A marker hides the value at once, and the next slices purge it.
+      // A marker hides the value immediately, and the next slices purge it.
       for (const change of values.compute([{ kind: 'delete', key }], now).changes) slice.changes.push(change)
       slice.bytesLeft -= family.bytes
       return
@@ -101,7 +104,7 @@ export class EvictionWrites {
     }
   }
 
-  /** The rows of the value or element that a reset or marker has ended; none if readers find it again. */
+  /** The rows of the value or element that a reset or marker has deleted; none if it has since been written again. */
   #deletedRowsOf(shardKey: string, now: Now): Iterable<number> {
     const { families } = this.#values
     const value = this.#values.at(ownerOf(shardKey))
@@ -109,7 +112,7 @@ export class EvictionWrites {
     const markers = family?.markers ?? []
     const isLarge = family !== undefined && this.#values.writer(now).node.isLarge(family.rows.size)
     if (!isLarge && value.type === undefined) return eachRow([...families.rowsOf(value.key), markers])
-    // By the rule `trace`, a shard of the empty element may hold the version of the whole value.
+    // By the rule `trace`, a shard of the empty element may carry the version of the whole value.
     if (isMarkerKey(shardKey) || elementOf(shardKey) === '') return []
     const entries = value.element(elementOf(shardKey))
     const isDeleted = !isThere(entries) && entries.shards.some(({ key }) => key === shardKey)

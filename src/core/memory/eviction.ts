@@ -1,8 +1,11 @@
 /**
- * Makes the cache pay when memory is short. Two bounds apply once writes are made, and their size is
- * known. The rule `evict`: everything but the garbage of the cache stays below 94 % of the limit. The rule `gap`: that
- * garbage gets what is left below the limit. The bounds are separate because the tombstone of a short value is larger
- * than the value, so that each eviction would otherwise cause further ones.
+ * Shrinks the cache when memory is short. Two bounds are enforced after writes, when their size is known:
+ *
+ * - The rule `evict`: everything except the cache's garbage stays below 94 % of the limit.
+ * - The rule `gap`: that garbage may use the rest of the limit.
+ *
+ * The bounds are separate because the tombstone of a short value is larger than the value, so each eviction would
+ * otherwise cause further ones.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -29,9 +32,12 @@ const FULL_SHARE = 0.99
 const TARGET_SHARE = 0.93
 /** The rule `recent`: garbage that linked members may not have received yet can take the node to this share. */
 const RECENT_SHARE = 17 / 16
-/** Nothing can be evicted while a pull is merged. Once clients have added this share, the node finishes the merge at once. */
+/**
+ * Nothing can be evicted while a pull is being merged. Once clients have added this share of the limit, the node
+ * finishes the merge immediately.
+ */
 const UNPAID_SHARE_MAX = 1 / 32
-/** To keep pace, a step may visit one row for so many bytes that it has added. Freeing 70 bytes takes up to five visits. */
+/** To keep pace, a step may visit one row per this many added bytes. Freeing 70 bytes takes up to five visits. */
 const BYTES_PER_VISIT = 7
 
 interface Parts {
@@ -55,7 +61,7 @@ export class Eviction {
   #isStuck = false
   /** `#usedBytes` after the previous `settle`. */
   #formerBytes = Number.POSITIVE_INFINITY
-  /** What clients have added while a pull was merged. */
+  /** The bytes that clients have added while a pull was being merged. */
   #unpaidBytes = 0
 
   constructor(context: ReplicaContext, parts: Parts) {
@@ -72,7 +78,7 @@ export class Eviction {
     return this.#order.livingBytes + this.#context.state.store.cacheGarbageBytes
   }
 
-  /** The memory that the cache can give up for a write. */
+  /** The memory that eviction can free for a write. */
   get reclaimableBytes(): number {
     return this.#isStuck ? 0 : this.cacheBytes
   }
@@ -82,7 +88,7 @@ export class Eviction {
     if (this.#context.options.evictPrefixes.length > 0 && this.#isAbove(FULL_SHARE)) this.settle('write', now)
   }
 
-  /** At the end of each step but those of writes. */
+  /** Evicts and collects as needed. Called at the end of every step except writes. */
   settle(input: Input['kind'], now: Now): void {
     const { options, state } = this.#context
     if (options.evictPrefixes.length === 0) return
@@ -102,7 +108,7 @@ export class Eviction {
     this.#formerBytes = this.#usedBytes
   }
 
-  /** Does one slice of work. While the node is full, it does as much more as the added bytes call for. */
+  /** Does one slice of work. While the node is full, it does more, in proportion to the added bytes. */
   #makeRoom(addedBytes: number, now: Now): void {
     const { options, effects } = this.#context
     const visitsMax = options.sliceEntriesMax + addedBytes / BYTES_PER_VISIT
@@ -126,14 +132,15 @@ export class Eviction {
     const isFull = this.#isAbove(FULL_SHARE)
     if (!isFull && !this.#isEvicting) return 0
     const changesBefore = store.changes
-    // Expired values must count as garbage before living ones are evicted, and watchers must hear of them before they go.
+    // Expired values must count as garbage before live ones are evicted, and watchers must be notified before they are
+    // collected.
     if (store.nextExpiry <= state.unixMs(now)) collector.lapse(now)
     else if (!isFull) return 0
     else if (store.isCollecting) collector.collect()
     else {
       const collection = this.#nextCollection()
       if (collection === undefined) return 0
-      // A replay must find all writes that the collection has seen before its record.
+      // All writes that the collection sees must precede its record in the log, so that a replay has the same result.
       writes.endTurn()
       collector.collectEarly(collection)
     }
@@ -145,12 +152,12 @@ export class Eviction {
     const { backlog, transfers } = this.#parts.memory
     const bytes = this.#bytesAfterEviction
     if (state.store.cacheGarbageBytes === 0 || bytes <= FULL_SHARE * this.#limitBytes) return undefined
-    // Above the limit, transfers come first: they need that room to stay atomic for the keys outside the cache.
+    // Above the limit, transfers have priority: they need that memory to stay atomic for the keys outside the cache.
     const hasRoomForRecent = bytes + transfers.usedBytes - transfers.chargedBytes <= RECENT_SHARE * this.#limitBytes
     return backlog.oldestOfCache(linked.size === 0 || !hasRoomForRecent)
   }
 
-  /** The memory that the pending evictions will leave. Garbage is not collected for what they are about to free. */
+  /** The memory use after the pending evictions. Garbage is not collected to free memory that they will free anyway. */
   get #bytesAfterEviction(): number {
     const willEvict = this.#isEvicting && this.#evictionWrites.hasMore
     const pendingBytes = willEvict ? Math.max(0, this.#excessBytes(TARGET_SHARE)) : 0
@@ -178,7 +185,7 @@ export class Eviction {
     return this.#parts.memory.limits.smallest.bytes
   }
 
-  /** All memory for which the cache makes room. */
+  /** The memory use that eviction keeps within the limit. */
   get #usedBytes(): number {
     return this.#context.state.store.memoryBytes + this.#parts.memory.transfers.chargedBytes
   }
@@ -193,7 +200,9 @@ export class Eviction {
     return this.#usedBytes - cacheGarbageBytes + this.#keptGarbageBytes - share * this.#limitBytes
   }
 
-  /** The garbage of the cache for which the node evicts, because it cannot collect it. At most the usual budget. */
+  /**
+   * The cache's garbage that cannot be collected, so that eviction must compensate for it. At most the default budget.
+   */
   get #keptGarbageBytes(): number {
     const { state } = this.#context
     if (this.#parts.memory.backlog.canCollectCache) return 0

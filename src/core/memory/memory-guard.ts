@@ -19,9 +19,9 @@ import { TransferRoom } from './transfer-room.ts'
 export const TRANSFER_SHARE: number = 1 / 4
 /** Smaller snapshots stay even at the ceiling, since an exchange may bring the deletes that end the shortage. */
 const SNAPSHOT_SHARE_MIN = 1 / 16
-/** The log tells of a change of the state at most this often, ms. */
+/** The minimum interval between log messages about a change of state. */
 const LOGGED_EVERY_MS = 10_000
-/** An abandoned transfer is retried well within this time, unless its peer is gone, ms. */
+/** An abandoned transfer is retried well within this time, unless its peer is gone. */
 const ABANDONED_FOR_MS = 60_000
 
 const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
@@ -34,7 +34,7 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
 interface Parts extends AdmissionParts {
   /** The memory of all entries of the cache. */
   cacheBytes(): number
-  /** The memory of the pull or reconciliation that this node receives, bytes. */
+  /** The memory of the pull or reconciliation that this node receives. */
   stagedBytes(): number
 }
 
@@ -43,11 +43,11 @@ export class MemoryGuard {
   readonly limits: MemoryLimits
   readonly backlog: Backlog
   readonly transfers: TransferRoom
-  /** The host sets this while the process has little room left in its container. It affects only compaction. */
+  /** The host sets this while the container has little free memory. It affects only compaction. */
   isCrowded = false
   readonly #context: ReplicaContext
   readonly #admission: Admission
-  /** Peer → when a transfer from it was last abandoned at the ceiling, monotonic ms. */
+  /** Peer → when a transfer from it was last abandoned at the ceiling, in monotonic ms. */
   readonly #abandonedMs = new Map<string, number>()
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
@@ -112,14 +112,17 @@ export class MemoryGuard {
     return this.#admission.hasRoomFor(bytes) ? undefined : this.#refusal()
   }
 
-  /** Whether the copies of a backup take more than transfers may. */
+  /** Whether the entries copied for a backup exceed the memory that transfers may use. */
   isOutgrownBy(copiedBytes: number): boolean {
     const limit = this.limits.smallest.bytes
     const freeBytes = Math.max(0, limit - this.#context.state.store.memoryBytes)
     return copiedBytes > freeBytes + TRANSFER_SHARE * limit
   }
 
-  /** The rule `ceiling`: whether the node drops a push or a piece with these entries. A later pull brings them. */
+  /**
+   * The rule `ceiling`: returns whether to drop a push or piece with these entries, and counts it. A later pull
+   * delivers them.
+   */
   sheds(entries: readonly { readonly kind: string }[]): boolean {
     if (!this.isExhausted) return false
     if (!entries.some(({ kind }) => kind === 'live')) return false
@@ -132,7 +135,10 @@ export class MemoryGuard {
     return this.#context.state.store.snapshotBytes > SNAPSHOT_SHARE_MIN * this.limits.smallest.bytes && this.isExhausted
   }
 
-  /** Before each record of the log: there are no ticks yet, and a replay overwrites as much as a running node. */
+  /**
+   * Updates the compaction threshold before each replayed record. A replay overwrites as much as a running node, but
+   * has no ticks.
+   */
   beforeReplay(): void {
     const { store } = this.#context.state
     const { ownBytes } = this.limits

@@ -1,6 +1,7 @@
 /**
- * The memory limits of all members. The rule `smallest`: every node holds all data, so the smallest limit applies to
- * all, also while its member is down. Each run announces its own limit, and nodes pass on what is new to them.
+ * The memory limits of all members. The rule `smallest`: every node stores all data, so the smallest limit applies to
+ * all, even while its member is down. Each run announces its own limit, and nodes forward announcements that are new to
+ * them.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -31,14 +32,14 @@ export class MemoryLimits {
   readonly #context: ReplicaContext
   /** The limit that this node announces. */
   #own: MemoryLimit
-  /** The limit of this node while it may not apply yet (`starting-limit.ts`), bytes. */
+  /** This node's limit while it is not allowed to apply yet (`starting-limit.ts`). */
   #heldBackBytes: number | undefined
   /** The limit is a default that was raised. */
   #isRaised = false
   #loggedOwn: OwnNote = { bytes: 0, isRaised: false }
-  /** The latest announcement of each other name. It applies while its run is that of the member. */
+  /** The latest announcement of each other node. It applies only while its run is the member's current one. */
   readonly #announced = new Map<string, MemoryLimit>()
-  /** The announcements that the log has. */
+  /** The announcements that have been logged. */
   readonly #logged = new WeakSet<MemoryLimit>()
   #smallest = NO_LIMIT
   /** The version of the member table for which `#smallest` was computed; −1 after a new announcement. */
@@ -49,7 +50,7 @@ export class MemoryLimits {
     this.#own = { run: '', sequence: 1, bytes: context.options.memoryBytesMax }
   }
 
-  /** The limit of this node, even if it is held back, bytes; 0: none. */
+  /** The limit of this node, even if it is held back; 0 if it has none. */
   get ownBytes(): number {
     return this.#heldBackBytes ?? this.#own.bytes
   }
@@ -79,7 +80,7 @@ export class MemoryLimits {
     return this.#smallest
   }
 
-  /** The limit that any run of this member has announced last, bytes; `Infinity` if none. */
+  /** The limit that any run of this member has announced last, in bytes; `Infinity` if none. */
   latestOf(member: string): number {
     return this.#announced.get(member)?.bytes || Number.POSITIVE_INFINITY
   }
@@ -102,7 +103,7 @@ export class MemoryLimits {
     this.#announce(this.ownBytes)
   }
 
-  /** An operator sets the limit of a running node, and it applies at once. */
+  /** An operator sets the limit of a running node, and it applies immediately. */
   setOwn(bytes: number): void {
     this.#isRaised = false
     this.#announce(bytes)
@@ -128,12 +129,11 @@ export class MemoryLimits {
     this.#membershipVersion = -1
   }
 
-  /** For a checkpoint. */
+  /** The records for a checkpoint. */
   records(): readonly MemberNotesRecord[] {
     return [...(this.#loggedOwn.bytes > 0 ? [this.#ownRecord] : []), ...recordsOf(this.#applying())]
   }
 
-  /** Tells a peer all limits. */
   tell(peer: string): void {
     this.#send([peer], [...this.#ownAnnouncements(), ...this.#applying()])
   }

@@ -1,6 +1,6 @@
 /**
- * The resets and markers in the cache, oldest first. A delete of a merged value leaves them behind as living entries, so
- * by their age alone they would outlast the values that readers still find.
+ * The resets and markers in the cache, oldest first. Deleting a merged value leaves them behind as live entries, so
+ * eviction by age alone would keep them longer than the values that are still visible.
  */
 
 import { SortedRows } from '../store/indexes/sorted-rows.ts'
@@ -9,7 +9,7 @@ import { RowSet } from '../store/table/row-set.ts'
 import type { Families } from '../values/rows/families.ts'
 
 export class Remains {
-  /** About the memory of the rows. Other classes only read it. */
+  /** The approximate memory of the rows. Other classes only read it. */
   bytes = 0
   readonly #store: Store
   readonly #families: Families
@@ -21,7 +21,7 @@ export class Remains {
     this.#families = families
   }
 
-  /** Adds a living row if it holds a reset or a marker. */
+  /** Adds a live row if it contains a reset or a marker. */
   note(row: number): void {
     if (!this.#families.isResetOrMarker(row)) return
     this.#rows.add(row)

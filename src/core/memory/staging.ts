@@ -32,7 +32,7 @@ export class Staging implements UnfinishedExchange {
     return this.#context.run.isJoining ? 'none' : this.#room.shortage
   }
 
-  /** Takes the entries of one message. Returns those that it has merged instead of staged. */
+  /** Stages the entries of one message. Returns those that had to be merged immediately instead. */
   take(entries: readonly Entry[], now: Now, shortage: Shortage = this.shortage): readonly Entry[] {
     const staged: Entry[] = []
     const ahead: Entry[] = []
@@ -63,15 +63,15 @@ export class Staging implements UnfinishedExchange {
   goesAhead({ key }: Entry, shortage: Shortage): boolean {
     // A marker waits for the commit in any case, as do some of the entries that it hides.
     if (this.#room.fitsTwice(key, shortage) || isMarker(key)) return false
-    // In the store a new key competes with the others by its age, so two caches that meet both keep the newest keys.
+    // Once merged, a new key competes for eviction by its age, so two caches that reconnect both keep the newest keys.
     // A new element waits, since eviction would delete a merged value of which only a part has arrived.
     const isEvictable = this.#room.isCached(key) && !isHiddenKey(key)
     return isEvictable || this.#context.state.store.held(key)?.kind === 'live'
   }
 
   /**
-   * Merges a slice of the entries that were staged before the shortage, as far as that frees most of a value. Typically
-   * these are the deletes that made room at the responder for the keys that arrive now. They remain staged too.
+   * Merges a slice of the entries that were staged before the shortage, if they free most of the value that they
+   * replace. Typically these are the responder's evictions for the keys that are arriving now. They also remain staged.
    */
   #mergeStagedDeletes(shortage: 'cache' | 'all', arrivedCount: number, now: Now): void {
     const { sliceEntriesMax, pieceBytesMax } = this.#context.options
@@ -93,7 +93,7 @@ export class Staging implements UnfinishedExchange {
     const { state, effects, run } = this.#context
     const entries = state.newOf(arrived, run.origin)
     if (entries.length === 0) return
-    // A commit that belongs to no exchange and claims nothing only merges its own entries.
+    // A commit without an exchange or vectors merges only its own entries.
     effects.append({ kind: 'commit', exchange: 0, entries, versionVector: [], latestWrites: [], floor: 0 })
     effects.notify(state.merge(entries, now))
   }

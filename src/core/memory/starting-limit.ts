@@ -22,7 +22,7 @@ type State = 'heldBack' | 'overdue' | 'decided'
 interface Progress {
   readonly isServing: boolean
   readonly isReady: boolean
-  /** The memory of the pull that the node receives, bytes. */
+  /** The memory of the pull that the node receives. */
   readonly stagedBytes: number
 }
 
@@ -32,9 +32,9 @@ export class StartingLimit {
   #state: State = 'decided'
   /** The node started without data, and is not yet part of the cluster that its seeds lead to. */
   #isNewcomer = false
-  /** The most data that a peer has reported, bytes. */
+  /** The largest data size that a peer has reported. */
   #reportedDataBytes = 0
-  /** The smallest limit that the log or a peer has reported, bytes. */
+  /** The smallest limit that the log or a peer has reported. */
   #reportedLimitBytes = Number.POSITIVE_INFINITY
 
   constructor(context: ReplicaContext, memory: MemoryGuard) {
@@ -46,7 +46,7 @@ export class StartingLimit {
     return this.#state !== 'decided' && this.#memory.limits.isHeldBack
   }
 
-  /** The log has been read, and the node has no links yet. */
+  /** Called once the log has been replayed, before the node has any links. */
   start(): void {
     const { options, state, membership, run } = this.#context
     const { limits } = this.#memory
@@ -59,13 +59,13 @@ export class StartingLimit {
     this.settle({ isServing: false, isReady: !options.hasSeeds && membership.members.size === 0, stagedBytes: 0 })
   }
 
-  /** Tells a new peer what its limit must hold. */
+  /** Reports the size of the data to a new peer, so that it can check its limit. */
   tell(peer: string): void {
     const { effects, featureSupport, run } = this.#context
     const dataBytes = this.#ownDataBytes
     if (run.isJoining || dataBytes <= 0 || !featureSupport.has(peer, 'catchUp')) return
     const { limits } = this.#memory
-    // The limit of the peer's former run has just ceased to apply, but the store may have been filled up to it.
+    // The limit of the peer's previous run has just ceased to apply, but the store may have been filled up to it.
     const leastBytes = Math.min(limits.smallest.bytes, limits.latestOf(peer))
     effects.send([peer], { kind: 'memoryUse', dataBytes, limitBytes: Number.isFinite(leastBytes) ? leastBytes : 0 })
   }
@@ -101,11 +101,11 @@ export class StartingLimit {
     return Math.min(this.#reportedLimitBytes, appliedBytes)
   }
 
-  /** The data of the cluster, as far as this node knows it. */
+  /** The size of the cluster's data, as far as this node knows it. */
   #dataBytes({ isReady, stagedBytes }: Progress): number {
     if (isReady) return this.#ownDataBytes
     if (!this.#context.run.isJoining) return Math.max(this.#ownDataBytes, this.#reportedDataBytes)
-    // Older versions report nothing. The copy includes garbage, so it is only the second choice.
+    // Older versions report nothing. The size of the copy includes garbage, so it is only a fallback.
     return this.#reportedDataBytes || stagedBytes + this.#ownDataBytes
   }
 
@@ -124,17 +124,17 @@ export class StartingLimit {
     const { limits } = this.#memory
     const neededBytes = Math.ceil(Math.max(dataBytes, state.store.memoryBytes) / UPGRADED_SHARE_MAX)
     if (neededBytes <= limits.ownBytes || !this.#isUpgrade) return
-    // Only a replay shows that the container holds more than the least raised limit.
+    // Only a node that has replayed its data knows that its container can take more than the minimum raised limit.
     if (this.#isNewcomer) {
       limits.raise(options.raisedLimitBytesMin)
       return
     }
-    // A full store must not gain room at each restart, or it would outgrow its container.
+    // A full store must not get a higher limit at each restart, or it would outgrow its container.
     const formerBytes = limits.loggedOwn.bytes || Number.POSITIVE_INFINITY
     limits.raise(Math.max(Math.min(neededBytes, formerBytes), options.raisedLimitBytesMin))
   }
 
-  /** Whether a default limit meets data that was written without one. */
+  /** Whether the node has a default limit, and the data was written without any. */
   get #isUpgrade(): boolean {
     const { options, featureSupport, linked } = this.#context
     const { memoryBytesMax, raisedLimitBytesMin, evictPrefixes } = options

@@ -1,6 +1,6 @@
 /**
  * Decides for which keys a transfer may keep two versions in memory: the one that is replaced, and its replacement.
- * Keeping both is what makes a transfer atomic. When memory runs short, the keys of a cache give that up first.
+ * Keeping both is what makes a transfer atomic. When memory runs short, the keys of a cache lose that guarantee first.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -9,16 +9,21 @@ import type { Entry } from '../model/entry.ts'
 import { isMarker } from '../model/hidden-key.ts'
 import type { MemoryLimits } from './memory-limits.ts'
 
-/** Eviction makes room for transfers beyond this share of the limit. */
+/** Eviction compensates for the memory that transfers use beyond this share of the limit. */
 const FREE_SHARE = 1 / 10
-/** Keys outside the cache are kept twice until store and transfers exceed the limit by this share. Above `FREE_SHARE`. */
+/**
+ * Keys outside the cache are kept twice until store and transfers exceed the limit by this share. It must be greater
+ * than `FREE_SHARE`.
+ */
 const ATOMIC_SHARE = 1 / 8
-/** Eviction runs at the end of a step. Until then, this share of the limit counts as free if the cache can give it up. */
+/**
+ * Eviction runs only at the end of a step. Until then, evictable memory counts as free, up to this share of the limit.
+ */
 const OWED_SHARE_MAX = 1 / 16
 
 interface Parts {
   stagedBytes(): number
-  /** The memory that the cache can give up. */
+  /** The memory that eviction can free. */
   reclaimableBytes(): number
 }
 
@@ -41,7 +46,7 @@ export class TransferRoom {
     return this.#context.state.store.snapshotBytes + this.#parts.stagedBytes()
   }
 
-  /** The rule `transfers`: the part of `usedBytes` for which eviction makes room. */
+  /** The rule `transfers`: the part of `usedBytes` for which eviction compensates. */
   get chargedBytes(): number {
     return Math.max(0, this.usedBytes - FREE_SHARE * this.#limits.smallest.bytes)
   }
@@ -64,8 +69,8 @@ export class TransferRoom {
 
   /**
    * The rule `successor`: whether a snapshot keeps this entry when it is replaced. It always keeps a marker, or the
-   * elements that the marker hides would show at the requester. It also keeps a tombstone, which may delete a value that
-   * the snapshot's vector does not cover.
+   * elements that the marker hides would become visible on the requester. It also keeps a tombstone, which may delete a
+   * value that the snapshot's vector does not cover.
    */
   readonly mayCopy = ({ kind, key }: Entry): boolean =>
     kind === 'tombstone' || isMarker(key) || this.fitsTwice(key, this.shortage)

@@ -3,7 +3,7 @@
 import type { Version } from '../model/entry.ts'
 import type { Seats } from './election-message.ts'
 
-/** The answer repeats these fields. */
+/** The reply echoes these fields. */
 interface OfAttempt {
   readonly key: string
   /** Counts up from a random number, so that answers to an earlier run do not match. */
@@ -44,7 +44,10 @@ export interface Confirm extends OfAttempt {
 
 export interface Confirmed extends OfAttempt {
   readonly kind: 'confirmed'
-  /** The incarnation of the voter's seat; `undefined`: the voter refuses, since a later range may not have seen the write. */
+  /**
+   * The incarnation of the voter's seat; `undefined` if the voter refuses, because a later range may not have seen the
+   * write.
+   */
   readonly incarnation: number | undefined
 }
 
@@ -78,5 +81,5 @@ export interface AgreementBody {
   readonly messages: readonly AgreementMessage[]
 }
 
-/** The most messages in one frame. */
+/** The maximum number of messages in one frame. */
 export const AGREEMENT_MESSAGES_MAX = 256

@@ -45,7 +45,7 @@ export interface Promises {
   readonly promised: readonly Promised[]
 }
 
-/** The answer repeats these fields. */
+/** The reply echoes these fields. */
 export interface Question {
   /** The name of a lease. */
   readonly name: string
@@ -79,8 +79,8 @@ export interface Held extends Question {
   readonly isVote: boolean
   readonly number: number
   /**
-   * How much longer another candidate holds the vote. A refused `hold` with 0 means that the voter has no room for the
-   * name.
+   * How much longer another candidate holds the vote. If a `hold` is refused with 0, the voter has no capacity for
+   * another lease name.
    */
   readonly freeInMs: number
   /** The node of that holder. */
@@ -121,7 +121,7 @@ interface Free {
   readonly seat: number
 }
 
-/** A node that takes a seat, or returns to it, asks the other voters for everything that the seat may have promised. */
+/** A node that takes a seat, or returns to it, asks the other voters foreverything that the seat may have promised. */
 export interface Recall {
   readonly kind: 'recall'
   readonly seat: number
@@ -145,9 +145,9 @@ export interface Recalled {
 
 /** What a voter passes on about agreed calls. */
 export interface AgreedFacts {
-  /** An upper bound on the ends of the timestamp ranges that it has granted, HLC. */
+  /** An upper bound on the ends of the timestamp ranges that it has granted (HLC). */
   readonly latestEnd: number
-  /** They cover all writes that it has confirmed. */
+  /** These cover all writes that the voter has confirmed. */
   readonly latestWrites: VectorEntries
 }
 
@@ -178,7 +178,7 @@ interface SeatsKnown {
 
 /** A vote that expires in at most `leftMs`. */
 export interface LiveVote {
-  /** `undefined`: it may be for any attempt. */
+  /** `undefined` if the attempt is unknown, so that it may be any. */
   readonly attempt: AttemptId | undefined
   readonly leftMs: number
 }
@@ -289,7 +289,7 @@ export interface IncomingChange extends Ballot, Promises {
   readonly kind: 'incoming'
   readonly seat: number
   readonly incarnation: number
-  /** An upper bound on the ends of the timestamp ranges that the previous voters granted, HLC. */
+  /** An upper bound on the ends of the timestamp ranges that the previous voters granted (HLC). */
   readonly latestEnd: number
 }
 

@@ -5,8 +5,9 @@ export const STRICT_FEATURES = ['touch', 'values'] as const
 export type StrictFeature = (typeof STRICT_FEATURES)[number]
 
 /**
- * Older versions store the markers of values with many `elements`, but ignore them. They take no part in calls that
- * `agree`, get no messages about `memory` or a `catchUp`, and cannot `reconfigure` the voters.
+ * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
+ * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
+ * change the voters. `memory` and `catchUp` enable additional messages.
  */
 export type Feature = StrictFeature | 'elements' | 'agree' | 'memory' | 'reconfigure' | 'catchUp'
 export const FEATURES: readonly Feature[] = [

@@ -1,7 +1,7 @@
 /**
- * The values of a log record, for a start that needs no object for each: `move` points to one of them at a time. All are
- * plain, so they do not expire, and no touch has renewed them. Keys and values stay in the slice of the log, and the store
- * copies them from there. Most keys need no string either.
+ * A cursor over the values of a log record, which lets recovery avoid allocating an object per value. `move` selects
+ * one value at a time. All are plain values without an expiry or a touch. Keys and values remain in the log's read
+ * buffer, from which the store copies them, and most keys are never decoded into strings.
  */
 
 import { type LiveEntry, liveEntry } from '../model/entry.ts'
@@ -24,18 +24,18 @@ export class LoggedValues {
   time = 0
   origin: OriginId = ''
   prior = 0
-  /** The places of key and value in `bytes`. */
+  /** The offsets of the key and the value in `bytes`. */
   keyFrom = 0
   keyTo = 0
   from = 0
   to = 0
 
-  /** Of each value: key and origin; time and prior; the four places. */
+  /** Flat arrays with, for each value: key and origin; time and prior; the four offsets. */
   readonly #texts: (string | undefined)[] = []
   readonly #times: number[] = []
   readonly #places: number[] = []
 
-  /** Begins with the values of another record. */
+  /** Resets the cursor for another record. */
   begin(author: OriginId | undefined, upTo: number, bytes: Uint8Array): void {
     if (bytes !== this.bytes) this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     this.author = author
@@ -52,7 +52,7 @@ export class LoggedValues {
     this.#times[at + 1] = prior
   }
 
-  /** Tells where the latest key and value lie in `bytes`. */
+  /** Records the offsets in `bytes` of the key and value that were added last. */
   locate(keyFrom: number, keyTo: number, from: number, to: number): void {
     const at = 4 * (this.length - 1)
     this.#places[at] = keyFrom
@@ -61,7 +61,7 @@ export class LoggedValues {
     this.#places[at + 3] = to
   }
 
-  /** From now on the fields are those of this value. */
+  /** Loads the value with this index into the public fields. */
   move(at: number): void {
     this.keyText = this.#texts[2 * at]
     this.origin = this.#texts[2 * at + 1] ?? ''
@@ -73,7 +73,7 @@ export class LoggedValues {
     this.to = this.#places[4 * at + 3] ?? 0
   }
 
-  /** The value as an entry, for all that needs an object. It is a view of `bytes`. */
+  /** The selected value as an entry, for callers that need an object. Its value is a view of `bytes`. */
   get entry(): LiveEntry {
     const key = this.keyText ?? shortText(this.bytes, this.keyFrom, this.keyTo - this.keyFrom) ?? ''
     return liveEntry(key, this.time, this.origin, this.bytes.subarray(this.from, this.to), this.prior)

@@ -12,76 +12,87 @@ export interface ReplicaOptions {
   readonly zone: string
   readonly rng: Rng
   /**
-   * Whether this node has seeds. With seeds it knows no stable time until it has met a member; without them its own
-   * counts.
+   * Whether this node has seeds. If so, it has no stable time until it has met a member. Otherwise it computes one from
+   * its own state.
    */
   readonly hasSeeds: boolean
   /** Whether this node lists its own address as a seed. `hasSeeds` does not count that one. */
   readonly isOwnSeed?: boolean
-  /** No earlier process had this address, as with a random port, so no former peer dials it. */
+  /** Whether no earlier process had this address, as with a random port, so that no previous peer will dial it. */
   readonly isAddressNew?: boolean
-  /** The option `voters`. With it, calls wait for voters without a limit. */
+  /** The option `voters`. If it is set, calls wait for the voters indefinitely. */
   readonly voters?: readonly string[] | undefined
   /** Whether this node keeps nothing on disk. */
   readonly isVolatile?: boolean
-  /** The clock follows no timestamp that is further ahead of the machine's clock, ms. */
+  /** The hybrid clock ignores timestamps that are more than this far ahead of the machine's clock. */
   readonly maxClockSkewMs: number
-  /** A member has this long to answer a probe, ms; longer while the local health is poor. */
+  /** How long a member has to answer a probe. It is extended while the local health is poor. */
   readonly probeTimeoutMs: number
-  /** From suspicion to death when several members agree, ms. */
+  /** How long a suspect has to refute a suspicion that several members share, before it is declared dead. */
   readonly suspicionMs: number
-  /** The same when the member's address refuses connections, ms. */
+  /** The same when the member's address refuses connections. */
   readonly refusedMs: number
-  /** A member silent for this long is forgotten for good, ms; 0: never. */
+  /** A member is forgotten permanently after this much silence; 0 means never. */
   readonly forgetAfterMs: number
-  /** The memory for entries at which clients can add no more data, bytes; 0: no limit. The smallest of all members counts. */
+  /**
+   * The memory use of entries at which clients can add no more data; 0 means no limit. The smallest limit of all
+   * members applies.
+   */
   readonly memoryBytesMax: number
-  /** The memory at which the node takes no more values from peers either, since the process would be killed; 0: none. */
+  /** The memory use at which the node also rejects values from peers, to avoid being killed; 0 means no ceiling. */
   readonly memoryCeilingBytes: number
-  /** The least value to which an upgraded node raises a default limit that is too small, bytes; 0: the limit is no default. */
+  /**
+   * The minimum to which an upgraded node raises a default limit that is too small; 0 if the limit was set explicitly.
+   */
   readonly raisedLimitBytesMin: number
-  /** The budget for garbage that waits for lagging members, bytes; 0: no limit; `undefined`: a quarter of the memory limit. */
+  /**
+   * The budget for garbage that waits for lagging members. 0 means no limit, and `undefined` a quarter of the memory
+   * limit.
+   */
   readonly backlogBytesMax: number | undefined
-  /** Above that budget, the node keeps garbage only for this long, ms. */
+  /** Above that budget, the node keeps garbage only for this long. */
   readonly backlogKeepMs: number
-  /** A member may have received writes for this long after this node last heard it, ms. */
+  /** A member may have received writes for this long after this node last heard it. */
   readonly backlogSlackMs: number
   /** Near the memory limit, the node deletes the oldest keys with these prefixes. */
   readonly evictPrefixes: readonly string[]
-  /** Automatic voters wait this long before a change that is not urgent, as when a voter with a disk is away, ms. */
+  /** Automatic voters wait this long before a change that is not urgent, as when a voter with a disk is away. */
   readonly voterPatienceMs: number
-  /** A voter assumes that its disk has never gone back in time. */
+  /** Whether a voter assumes that its disk has never been rolled back. */
   readonly trustDisk: boolean
-  /** A joining node that finds no source for this long begins alone, ms. */
+  /** A joining node starts alone if it finds no source for this long. */
   readonly joinTimeoutMs: number
-  /** A node that began alone counts as ready after this time, also without a member, ms. */
+  /** A node that started alone becomes ready after this time, even without a member. */
   readonly readyAloneAfterMs: number
   /** Whether the list of lost updates keeps small values. */
   readonly conflictValues: boolean
-  /** The most entries of a pull, tombstones or expiring entries that one step handles. */
+  /** The maximum number of pulled entries, tombstones or expiring entries that one step handles. */
   readonly sliceEntriesMax: number
-  /** The mean time between two visits of the merged values, which keep them small and correct their expiries, ms. */
+  /** The mean interval at which the upkeep visits a merged value, to compact it and correct its expiries. */
   readonly valueVisitMs: number
-  /** Shards of ended runs that a counter may have before a visit compacts them. */
+  /** The number of shards from past runs that a counter may have before the upkeep compacts them. */
   readonly endedShardsMax: number
-  /** A merged value with more elements and shards is large: markers delete it and tell its expiry. */
+  /** A merged value with more elements and shards than this is large: markers delete it and set its expiry. */
   readonly smallValueEntriesMax: number
   /** A voter remembers the latest timestamp range of at least this many keys, and of at most twice as many. */
   readonly grantedRangesKept: number
-  /** The shortest time between two pushes of this node's writes, ms; 0: only the rule `gather` delays a push. */
+  /** The minimum interval between two pushes of this node's writes. With 0, only the rule `gather` delays a push. */
   readonly pushDelayMs: number
-  /** A push ends with the call that passes this many bytes. */
+  /** A push ends with the call that takes it past this size. */
   readonly pushBytesMax: number
-  /** A piece of a pull, or an answer in a reconciliation, ends at the entry that passes this many bytes. */
+  /** A piece of a pull, or a reply in a reconciliation, ends with the entry that takes it past this size. */
   readonly pieceBytesMax: number
-  /** Pieces, or batches of key hashes, in flight at first. After half this many pieces the next request goes out. */
+  /**
+   * The initial number of pieces, or batches of key hashes, in flight. A requester confirms pieces in groups of half
+   * this many.
+   */
   readonly pieceWindow: number
   /** The size to which that window may grow on a link with a long round trip. */
   readonly pieceWindowMax: number
-  /** A responder drops a snapshot without a request for this long, ms. */
+  /** A responder drops a snapshot that has had no request for this long. */
   readonly snapshotTimeoutMs: number
-  /** Without an answer for this long a requester repeats its request, ms. */
+  /** How long a requester waits for a reply before it retries. */
   readonly exchangeTimeoutMs: number
-  /** After this many repetitions the exchange ends without an effect. */
+  /** After this many retries, the exchange is abandoned without a commit. */
   readonly exchangeRetriesMax: number
 }

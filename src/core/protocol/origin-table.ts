@@ -1,6 +1,6 @@
 /**
- * The origins of one outgoing message or log record, in order of first use. An origin takes some 40 bytes, so the bytes
- * name each one once, in a table, and refer to it by its index elsewhere.
+ * The origins of one outgoing message or log record, in order of first use. An origin takes about 40 bytes, so each is
+ * encoded once, in a table, and referenced by its index elsewhere.
  */
 
 import type { OriginId } from '../model/origin.ts'

@@ -1,6 +1,7 @@
 /**
- * Holds back the messages with which a reconciliation takes a snapshot, while the sketch of the store lacks many updates:
- * to make them all at once would block the node. To the reconciliation, such a message arrives later.
+ * Defers the messages that make a reconciliation take a snapshot, while the store's sketch has many pending updates.
+ * Applying them all in one step would block the node. To the reconciliation, such a message merely appears to arrive
+ * later.
  */
 
 import type { OriginId } from '../model/origin.ts'
@@ -9,7 +10,7 @@ import type { Store } from '../store/store.ts'
 
 interface Received {
   readonly from: string
-  /** The present run of `from`. */
+  /** The current run of `from`. */
   readonly run: OriginId
   readonly body: ReconcileBody
 }
@@ -28,7 +29,10 @@ export class EarlyMessages {
     return this.#held.size > 0
   }
 
-  /** Takes a message that needs a snapshot too early. Returns false if the caller can process it now. */
+  /**
+   * Defers a message if it needs a snapshot and the sketch is not ready. Returns false if the caller can process it
+   * now.
+   */
   hold(received: Received): boolean {
     const { from, body } = received
     const needsSnapshot = (body.kind === 'cellsRequest' || body.kind === 'cellsReply') && body.from === 0

@@ -1,10 +1,11 @@
 /**
  * The requester of one reconciliation. It finds the keys that differ from the responder's snapshot, fetches the
- * responder's entries of these keys, and passes them on as they arrive. It first compares sketches, whose size follows
- * the number of differences. If there are too many, or the sums do not come out, it splits ranges of keys.
+ * responder's entries for these keys, and passes them on as they arrive. It first compares sketches, whose size is
+ * proportional to the number of differences. If there are too many, or the final hash does not match, it falls back to
+ * a range search.
  *
  * The comparison is complete only if the responder's hash of its whole snapshot proves that no difference is missing.
- * The work is done in slices; a request without an answer is repeated.
+ * The work is done in slices, and unanswered requests are retried.
  */
 
 import { encodedSize } from '../model/entry.ts'
@@ -37,7 +38,7 @@ import { TransferWindow, type WindowLimits } from './transfer-window.ts'
 export type ExchangeTimes = WindowLimits & Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'exchangeRetriesMax'>
 
 export interface ReconcileOutcome {
-  /** `complete`: the answers so far are all differences. */
+  /** `on`: the exchange continues. `complete`: all differences have been delivered. */
   readonly kind: 'on' | 'complete' | 'failed'
   readonly send?: readonly ReconcileBody[]
   /** Whether the requester needs background work. */
@@ -48,46 +49,46 @@ export interface ReconcileOutcome {
   readonly answers?: Answers
 }
 
-/** Cells in the first request, if the last comparison gives no estimate. */
+/** Bounds on the number of cells in the first request, which is estimated from the previous comparison. */
 const CELLS_FIRST_MIN = 8
 const CELLS_FIRST_MAX = 96
 const EXTENSIONS_MAX = 3
-/** Key hashes in one message, at most. */
+/** The maximum number of key hashes in one request. */
 const BATCH_KEYS = 512
-/** Cells that one slice of work examines or peels. */
+/** The number of cells that one slice examines or peels. */
 const SLICE_WORK = 4_000
-/** Keys that one slice of a range search examines. */
+/** The number of keys that one slice of a range search examines. */
 const SLICE_KEYS = 4_000
 
 const IDLE: ReconcileOutcome = { kind: 'on' }
 const FAILED: ReconcileOutcome = { kind: 'failed' }
 
-/** The requesters of a node share these figures. */
+/** Statistics that all requesters of a node share. */
 export class ReconcileFigures {
-  /** Comparisons that failed. */
+  /** The number of comparisons that failed. */
   abandoned = 0
-  /** Comparisons that needed a range search. */
+  /** The number of comparisons that needed a range search. */
   searched = 0
-  /** Differences found by the latest comparison. */
+  /** The number of differences found by the latest comparison. */
   recent = 0
 }
 
-/** The snapshots of both sides, from the responder's first answer on. */
+/** The snapshots of both sides, available once the first reply has arrived. */
 export interface Snapshots {
   readonly remote: SketchSummary
   readonly own: ReconcileSnapshot
   /**
-   * The hash of the own snapshot, with the fetched entries in place of the own ones. At the end it must equal the
-   * responder's.
+   * The hash of the local snapshot, with the fetched entries substituted for the local ones. At the end it must equal
+   * the responder's hash.
    */
   readonly proof: SetHash
 }
 
-/** After the outcome `complete` or `failed`, and after `end`, the requester takes no further call. */
+/** The requester must not be used after the outcome `complete` or `failed`, or after `end`. */
 export class ReconcileRequester {
   readonly peer: string
   readonly exchange: number
-  /** Bytes of both directions, roughly. Other classes only read it. */
+  /** The approximate traffic in both directions. Other classes only read it. */
   bytes = 0
   readonly #times: ExchangeTimes
   readonly #store: Store
@@ -103,7 +104,7 @@ export class ReconcileRequester {
   readonly #asked = new Map<number, { readonly keyHashes: readonly number[]; readonly sentMs: number }>()
   readonly #window: TransferWindow
   #nextBatch = 0
-  /** An answer has room for few long values, and the other key hashes of its request must be sent again. */
+  /** Adapts to the replies: only a few long values fit into one, and the remaining key hashes must be sent again. */
   #batchKeys = BATCH_KEYS
   /** The key hashes that the sketch has revealed. A search that follows finds them again. */
   #decoded: ReadonlySet<number> = new Set()
@@ -130,7 +131,6 @@ export class ReconcileRequester {
     return this.#request
   }
 
-  /** Takes in an answer of the responder. */
   receive(body: ComparisonReply, nowMs: number): ReconcileOutcome {
     if (body.exchange !== this.exchange) return IDLE
     this.#responder ??= body.responder
@@ -147,19 +147,21 @@ export class ReconcileRequester {
   runBackgroundWork(nowMs: number): ReconcileOutcome {
     const snapshots = this.#snapshots
     if (snapshots === undefined) return IDLE
-    // While this side works, no answer is due.
+    // No reply is expected while this side is computing, so the timeout must not run.
     if (this.#isDecoding || (this.#request === undefined && this.#asked.size === 0)) this.#progressMs = nowMs
     if (this.#isDecoding && this.#decoder !== undefined) return this.#decode(snapshots, this.#decoder)
     if (this.#search !== undefined && this.#request === undefined) return this.#continueSearch(snapshots, this.#search)
     return IDLE
   }
 
-  /** Bytes of a long message are arriving from the responder; the answer may follow them. */
+  /**
+   * Postpones the timeout while a long message from the responder is arriving, since the reply may be queued after it.
+   */
   receiving(nowMs: number): void {
     this.#progressMs = nowMs
   }
 
-  /** Repeats a request without an answer, or fails. */
+  /** Retries unanswered requests, or fails after too many retries. */
   tick(nowMs: number): ReconcileOutcome {
     if (nowMs - this.#progressMs < this.#times.exchangeTimeoutMs) return IDLE
     if (this.#retries >= this.#times.exchangeRetriesMax) return this.#fail()
@@ -172,7 +174,7 @@ export class ReconcileRequester {
     )
   }
 
-  /** Ends the exchange. */
+  /** Releases the local snapshot. */
   end(): void {
     if (this.#snapshots !== undefined) this.#store.release(this.#snapshots.own.entries)
   }
@@ -305,7 +307,7 @@ export class ReconcileRequester {
     return { ...this.#sendRequests(snapshots), answers }
   }
 
-  /** Replaces the own entries under k by the responder's in the proof. At the end the sums must be equal. */
+  /** Substitutes the responder's entries with the key hash k for the local ones in `proof`. */
   #replaceInProof({ own, proof }: Snapshots, k: number, { entries, omitted }: SnapshotEntries): void {
     const { summary } = this.#store
     const former = own.entries.entriesOf(k)

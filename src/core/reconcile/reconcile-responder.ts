@@ -27,16 +27,20 @@ import type { Store } from '../store/store.ts'
 import type { SnapshotOptions } from '../store/store-snapshot.ts'
 import { PART_WORDS, RangeSums } from './range-sums.ts'
 
-/** Snapshots at a time, about 1 MB each plus the entries that change under them. */
+/**
+ * The maximum number of concurrent snapshots. Each takes about 1 MB, plus copies of the entries that change meanwhile.
+ */
 const SNAPSHOTS_MAX = 4
-/** A snapshot without a request for this long makes room for another, ms. Older requesters do not say when they are done. */
+/**
+ * A snapshot that is idle for this long may be dropped for another. Older requesters do not report when they are done.
+ */
 const SNAPSHOT_IDLE_MS = 1_000
-/** Keys that one slice of work examines. */
+/** The number of keys that one slice examines. */
 const SLICE_KEYS = 4_000
 
 export type ReconcileLimits = Pick<ReplicaOptions, 'pieceBytesMax' | 'snapshotTimeoutMs'>
 
-/** What a new exchange begins with. */
+/** The parameters for the snapshot of a new exchange. */
 export interface Opening extends Pick<SnapshotOptions, 'omitsValue' | 'mayCopy'> {
   /** The vectors and the floor of this instant. */
   readonly state: ResponderState
@@ -53,7 +57,7 @@ interface ServedExchange {
 }
 
 export class ReconcileResponder {
-  /** Snapshots taken. */
+  /** The number of snapshots taken. */
   count = 0
   readonly #limits: ReconcileLimits
   readonly #store: Store
@@ -113,7 +117,7 @@ export class ReconcileResponder {
     return []
   }
 
-  /** The requester needs the snapshot of this exchange no longer. */
+  /** Frees the snapshot of this exchange, which the requester no longer needs. */
   release(peer: string, exchange: number): void {
     if (this.#served.get(peer)?.exchange === exchange) this.forgetPeer(peer)
   }
@@ -133,7 +137,7 @@ export class ReconcileResponder {
 
   #begin(peer: string, exchange: number, nowMs: number, open: () => Opening | undefined): ServedExchange | undefined {
     const opening = this.#makeRoom(peer, nowMs) ? open() : undefined
-    // This is a late copy of an old request, so the present exchange continues.
+    // No slot is free, or this is a late duplicate of an old request. Any current exchange continues.
     if (opening === undefined) return undefined
     this.count++
     this.forgetPeer(peer)
@@ -143,7 +147,7 @@ export class ReconcileResponder {
     return served
   }
 
-  /** Whether this peer may have a snapshot. It replaces the peer's former one, or an idle one. */
+  /** Returns whether a snapshot slot is available for this peer, after dropping an idle snapshot if necessary. */
   #makeRoom(peer: string, nowMs: number): boolean {
     if (this.#served.has(peer) || this.#served.size < SNAPSHOTS_MAX) return true
     for (const [other, { requestedMs }] of this.#served) {

@@ -12,7 +12,9 @@ import type { Now } from '../protocol/step.ts'
 import { removalOf } from '../store/staged-removals.ts'
 
 export class Removals {
-  /** Up to this time the node lacks entries that it will cover: the responder has collected or omitted them. */
+  /**
+   * The collection floor that this node will adopt, because the responder has collected or omitted entries up to it.
+   */
   floor: number
   readonly #context: ReplicaContext
   readonly #staging: Staging
@@ -26,7 +28,8 @@ export class Removals {
   }
 
   take(values: readonly Entry[], shortage: Shortage, now: Now): void {
-    // Between healthy members only garbage differs. No reader sees it go, and older versions can still read the log.
+    // Between healthy members only garbage differs. Removing it immediately is invisible to readers, and avoids a
+    // record type that older versions cannot read.
     const isGarbage = (value: Entry): boolean =>
       collectableFrom(value) <= this.floor && this.#context.state.store.isLapsed(value)
     const removals = values.filter((value) => !isGarbage(value)).map(removalOf)
@@ -55,7 +58,9 @@ export class Removals {
     return slice
   }
 
-  /** The floor rises with these removals, and so tells peers that a pull from this node is not enough. */
+  /**
+   * Removes values before the commit. The floor rises with them, so that peers that missed the deletes must reconcile.
+   */
   #removeAhead(removals: readonly Entry[], now: Now): void {
     const { state, effects } = this.#context
     const removed = state.keysRemovedBy(removals)

@@ -1,6 +1,7 @@
 /**
- * Judges the answers of one reconciliation as they arrive, so that no step handles more than one message. It stages the
- * responder's entries that have won, and the removal of the own values that have lost. Both take effect with the commit.
+ * Resolves the replies of one reconciliation as they arrive, so that no step handles more than one message. It stages
+ * the responder's entries that have won, and the removal of the local values that have lost. Both take effect with the
+ * commit.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -35,7 +36,7 @@ export interface ResolutionOrder {
   readonly remote: ResponderState
   /** The part of the responder's version vector that its answer leaves out, since this node has the same. */
   readonly rest: VersionVector | undefined
-  /** Whether the node must not take more values at all. */
+  /** Whether the node is too short of memory to accept any more values. */
   isExhausted(): boolean
 }
 
@@ -62,7 +63,7 @@ export class Resolution {
   /** This node's version vector at the instant of its snapshot. */
   readonly #seenBefore: VersionVector
   readonly #remoteVector: Pick<VersionVector, 'get'>
-  /** The rows that have got an entry of the responder without the commit. */
+  /** The rows that have received an entry of the responder ahead of the commit. */
   readonly #overriddenRows = new RowSet()
   readonly #removals: Removals
   readonly #ownCovers = (version: Version): boolean => this.#context.state.coverage.versionVector.covers(version)
@@ -113,8 +114,9 @@ export class Resolution {
   }
 
   /**
-   * Ends the comparison, and returns what the commit claims. Pushes may have brought values since the snapshot that the
-   * responder has already seen deleted. Their keys were equal on both sides, so no answer has mentioned them.
+   * Ends the comparison, and returns the vectors and floor to commit. It also removes values that pushes have delivered
+   * since the snapshot, but that the responder has already seen deleted. No reply mentions them, because their keys
+   * were equal in both snapshots.
    */
   finish(now: Now): ResponderState {
     const { store, coverage } = this.#context.state
@@ -124,7 +126,7 @@ export class Resolution {
       const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
       for (const row of this.#rowsAboveSeen(origin)) {
         if (records.timeAt(row) > upTo) break
-        // An entry of the snapshot was compared, so silence means that the responder holds it too.
+        // An unchanged entry was part of the comparison. If no reply mentioned it, the responder has it too.
         if (!this.#order.own.hasChanged(row)) continue
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
@@ -155,7 +157,7 @@ export class Resolution {
     const own = this.#context.state.store.held(key)
     const resolved = resolveKey(own, remote, this.#ownCovers, this.#remoteCovers)
     const greatest = remote === undefined ? own : mergeEntry(own, remote)
-    // One side alone may have collected a tombstone or an expired value.
+    // It is normal for only one side to have collected a tombstone or an expired value.
     const isPermanent = greatest?.kind === 'live' && greatest.expiresAt === undefined
     if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
     const isTaken = resolved !== own && resolved !== undefined
@@ -164,15 +166,15 @@ export class Resolution {
       changes.repaired.push(resolved)
       return
     }
-    // `finish` needs the entries that a push has brought meanwhile too.
+    // Stage the entry even if a push has delivered it meanwhile, or `finish` would remove it.
     const isRemoteKept = remote !== undefined && isSameEntry(resolved, remote)
     if (isRemoteKept && !this.#seenBefore.covers(remote)) changes.staged.push(remote)
-    // The commit replaces a value by a greater entry, and by nothing else.
+    // The commit replaces a value only with a greater entry. Any other loser needs an explicit removal.
     const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
     if (!isReplaced) changes.removed.push(own)
   }
 
-  /** The rule `omit`: the entry counts as merged and collected at once. */
+  /** The rule `omit`: the entry is treated as if it had been merged and then immediately collected. */
   #resolveOmitted(expired: Entry, changes: Changes): void {
     const own = this.#context.state.store.held(expired.key)
     const isHeld = isSameWrite(own, expired)
@@ -204,7 +206,7 @@ export class Resolution {
   }
 }
 
-/** Earlier versions also send the entry that they show until the time of a later one. */
+/** The greatest entry of a key. Earlier versions may send two: the visible one, and one with a future timestamp. */
 export function greatestOf(entries: readonly Entry[], key: string): Entry | undefined {
   return entries.filter((entry) => entry.key === key).reduce<Entry | undefined>(mergeEntry, undefined)
 }

@@ -1,8 +1,8 @@
 /**
- * Peers whose digests differ although both sides have seen the same writes. A single difference may be chance, so only
- * two in a row start a reconciliation. Until the second one has come, the peer gets the next digest, so that it answers
- * soon. Writes that cross on their way can look like this for as long as they continue. So after a reconciliation that
- * finds no damage the next one waits, longer each time.
+ * Tracks the peers whose digests differ although both sides have seen the same writes. A single difference may be
+ * transient, so only two in a row start a reconciliation. After the first, the peer gets the next digest, so that the
+ * question is settled soon. Writes in flight can cause false alarms for as long as they continue, so reconciliations
+ * that find no corruption back off exponentially.
  */
 
 const PAUSE_MIN_MS = 10_000
@@ -21,8 +21,7 @@ export class Divergence {
   readonly #diverged = new Set<string>()
 
   /**
-   * Takes in the result of a digest; `differs` is `undefined` if the digest could not tell. Returns whether to
-   * reconcile now.
+   * Records the result of a digest; `differs` is `undefined` if it was inconclusive. Returns whether to reconcile now.
    */
   judge(peer: string, differs: boolean | undefined, nowMs: number): boolean {
     if (differs === undefined) return false

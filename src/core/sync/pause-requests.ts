@@ -8,7 +8,7 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { encodedSize } from '../model/entry.ts'
 import type { Push } from '../protocol/message.ts'
 
-/** A requester asks for a pause when it has been catching up for this long, and renews it at this interval, ms. */
+/** A requester asks for a pause when it has been catching up for this long, and renews it at this interval. */
 export const RENEW_MS = 1_000
 
 export class PauseRequests {
@@ -39,7 +39,7 @@ export class PauseRequests {
     if (this.#paused.has(peer)) this.forgetPeer(peer)
   }
 
-  /** `exchange`: the latest one that this node has begun; `undefined` if none is under way. */
+  /** `exchange`: the latest one that this node has begun; `undefined` if none is in progress. */
   tick(exchange: number | undefined, nowMs: number): void {
     const { effects, options, state } = this.#context
     // The paused pushes would have brought idempotency keys.
@@ -57,7 +57,7 @@ export class PauseRequests {
     effects.send([...this.#paused], { kind: 'pausePushes', exchange })
   }
 
-  /** The peer pushes again, or its link is closed. */
+  /** Called when the peer has resumed its pushes, or its link has closed. */
   forgetPeer(peer: string): void {
     this.#droppedBytes.delete(peer)
     this.#paused.delete(peer)

@@ -1,4 +1,6 @@
-/** The rule `pause`, at the node that pushes: the peers that are catching up, and have asked for no pushes. */
+/**
+ * The rule `pause`, on the sending side: tracks the peers that are catching up and have asked not to receive pushes.
+ */
 
 import type { PausePushes } from '../protocol/message.ts'
 import { RENEW_MS } from './pause-requests.ts'
@@ -18,7 +20,7 @@ export class PausedPeers {
     if (exchange !== this.#resumedBy.get(peer)) this.#untilMs.set(peer, nowMs + PAUSE_MS)
   }
 
-  /** The whole answer to this pull has gone out at once, so the next push follows it without a gap. */
+  /** Called when the whole response to a pull fits into one window, so that the next push follows it without a gap. */
   resume(peer: string, exchange: number): void {
     this.#untilMs.delete(peer)
     this.#resumedBy.set(peer, exchange)

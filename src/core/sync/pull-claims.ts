@@ -9,12 +9,12 @@ import type { PullClaim } from '../protocol/message.ts'
 
 /** Up to this many origins the vector is sent in full, since a shorter one would save little. */
 const FULL_VECTOR_MAX = 64
-/** The most origins in a version vector, former runs included. That still fits into a message. */
+/** The maximum number of origins in a version vector, including past runs. Such a vector still fits into a message. */
 const ORIGINS_KNOWN_MAX = 200_000
 
 export class PullClaims {
   readonly #context: ReplicaContext
-  /** Peers whose version vector differs outside the members' runs. */
+  /** The peers whose version vector differs from this node's for past runs. */
   readonly #needFullVector = new Set<string>()
 
   constructor(context: ReplicaContext) {
@@ -30,7 +30,6 @@ export class PullClaims {
     this.#needFullVector.delete(peer)
   }
 
-  /** The claim of a pull. */
   forPull(peer: string): PullClaim {
     const { membership, run, salvagedEntries } = this.#context
     const heartbeat = membership.members.get(peer)?.heartbeat
@@ -39,7 +38,6 @@ export class PullClaims {
     return isSalvage ? { versionVector: [], restHash: undefined, scope: 'salvaged' } : this.forReconciliation(peer)
   }
 
-  /** The claim of a reconciliation. */
   forReconciliation(peer: string): PullClaim {
     const { state, run, membership } = this.#context
     const { versionVector } = state.coverage
@@ -50,7 +48,7 @@ export class PullClaims {
     return { versionVector: versionVector.toEntriesOf(runs), restHash: versionVector.hashWithout(runs), scope }
   }
 
-  /** Whether the version vector stays within its limit. A longer one would not fit into any message. */
+  /** Returns whether merging this vector keeps the node's own small enough for a message, and logs a warning if not. */
   isWithinLimit(versionVector: VectorEntries): boolean {
     const known = this.#context.state.coverage.versionVector
     let size = known.size

@@ -1,6 +1,6 @@
 /**
  * The rule `slow`: detects a member that cannot catch up, because the cluster writes more than its link carries. Only
- * the responder of an exchange knows both rates, so it measures them and tells the requester.
+ * the responder of an exchange knows both rates, so it measures them and notifies the requester.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -9,11 +9,17 @@ import { nameOf } from '../model/origin.ts'
 import type { Push, SlowLink } from '../protocol/message.ts'
 import type { SlowLinkReport } from '../protocol/report.ts'
 
-/** The rates are averages over at least this much time in exchanges, ms. The rounds of a small store are shorter. */
+/**
+ * The rates are averaged over at least this much time spent in exchanges. With a small store, that spans several
+ * rounds.
+ */
 const MEASURED_MS = 8_000
-/** The start of an exchange is not measured: its first window goes out at once, and pushes still share the link, ms. */
+/**
+ * The start of an exchange is not measured, because its first window is sent in a burst and pushes still share the
+ * link.
+ */
 const UNMEASURED_MS = 1_000
-/** A report ends unless a measurement confirms it within this time, ms. */
+/** A report expires unless a measurement confirms it within this time. */
 const REPORTED_MS = 30_000
 
 const SLOW_TEXT =
@@ -51,13 +57,13 @@ export class SlowLinks {
     return Array.from(this.#slow.values(), ({ report }) => report)
   }
 
-  /** This node has made or received these writes. */
+  /** Counts writes that this node has made or received. */
   noteWritten({ origin, entries }: Pick<Push, 'origin' | 'entries'>): void {
     for (const [peer, measurement] of this.#measurements)
       if (peer !== nameOf(origin)) measurement.writtenSinceAnswerBytes += bytesOf(entries)
   }
 
-  /** This node sends these entries as the responder of an exchange. */
+  /** Counts entries that this node sends as the responder of an exchange. */
   noteSent(peer: string, exchange: number, entries: readonly WrittenEntry[], nowMs: number): void {
     const measurement = this.#measurements.get(peer)
     const sums = measurement?.sums ?? emptySums()
