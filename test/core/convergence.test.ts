@@ -1,6 +1,5 @@
 /**
- * Convergence: after any sequence of random actions, three linked nodes soon hold the same entries and know a stable
- * time.
+ * Convergence: after any sequence of random actions, three linked nodes soon have the same entries and a stable time.
  */
 
 import fc from 'fast-check'
@@ -11,7 +10,7 @@ import { anAction, KEYS, RandomTrio } from './random-trio.ts'
 import { runHeartbeats } from './replica-bench.ts'
 
 describe('three nodes', () => {
-  it('know a stable time although a node returned with a run below a lost one of its name', () => {
+  it('reach a stable time even if a node restarts with a lower run than one it has lost', () => {
     const trio = new RandomTrio()
     const acts = [
       ['forget', 0],
@@ -26,7 +25,7 @@ describe('three nodes', () => {
     for (const { replica } of trio.nodes) expect(replica.stableTime()).toBeDefined()
   })
 
-  it('hold, show and collect the same entries once links are restored, and take in the next write of each at once', () => {
+  it('converge and collect the same garbage once links are restored, and replicate new writes immediately', () => {
     fc.assert(
       fc.property(fc.array(anAction, { maxLength: 60 }), (acts) => {
         const trio = new RandomTrio()

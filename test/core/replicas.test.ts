@@ -65,7 +65,7 @@ describe('the stable time', () => {
     for (const { replica } of [a, b, c]) expect(replica.stableTime()).toBeGreaterThan(time)
   })
 
-  it('is unknown while a member lacks writes of a former run, and known again after they arrive', () => {
+  it('is unknown while a member lacks writes of a previous run, and known again after they arrive', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     // No other node receives the last write of this run.
     c.write('alone', 'v')

@@ -133,7 +133,7 @@ describe('a checkpoint', () => {
     )
   })
 
-  it('records since when a key is held directly before its entry, for tools that take the last entry of a key', () => {
+  it('writes the history of a key directly before its entry, for tools that use the last entry of a key', () => {
     const { node } = new Story([{ side: 0, key: 'k0007', text: 'x', ttlMs: undefined }])
     const records = checkpointOf(node).filter((record) => record.kind === 'held')
     const kinds = records.map(({ entries }) => entries.filter(({ key }) => key === 'k0007').map(({ kind }) => kind))
@@ -146,7 +146,7 @@ describe('a checkpoint', () => {
     expect(new Set(damaged.replica.salvagedEntries.toSend())).toEqual(new Set(entriesOf(node)))
   })
 
-  it('adds nothing to the entries while all members are heard', () => {
+  it('records no key history while all members are reachable', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     for (const text of ['first', 'second']) {
       runHeartbeats(2, a, b)
@@ -157,7 +157,7 @@ describe('a checkpoint', () => {
 })
 
 describe('a frozen checkpoint', () => {
-  it('restores the entries of the instant of its freeze, together with the records logged until then', () => {
+  it('restores the entries as of the freeze when replayed with the records logged until then', () => {
     fc.assert(
       fc.property(someActions, someReads, someReads, (before, reads, frozenReads) => {
         const story = new Story(before)

@@ -133,7 +133,7 @@ describe.each([
   })
 })
 
-it('a ready node that falls behind stays ready, and names the member until it has caught up', () => {
+it('a ready node that falls behind stays ready, and reports the member that it lags until it has caught up', () => {
   const [a, b] = cluster(['a', 'b'] as const)
   b.write('k', 'v')
   for (let beat = 0; beat < 6; beat++) {
@@ -166,7 +166,7 @@ describe('a node that cannot connect to the DNS name of a running member', () =>
     expect(isReady(joiner)).toBe(true)
   })
 
-  it('becomes ready in the end without the link', () => {
+  it('eventually becomes ready without the link', () => {
     const { a, hidden, joiner } = behindStaleDns()
     runHeartbeats(60, a, hidden, joiner)
     expect(isReady(joiner)).toBe(true)

@@ -15,7 +15,7 @@ function mayStop(bench: ReplicaBench): boolean {
   return bench.done.includes(OP)
 }
 
-describe('a node that stops', () => {
+describe('a node that shuts down', () => {
   it('trusts no comparison from before a reset of its clock', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     b.wallMs += 7_200_000
@@ -31,7 +31,7 @@ describe('a node that stops', () => {
     expect(mayStop(b)).toBe(true)
   })
 
-  it('waits until the disk of one peer holds its writes', () => {
+  it('waits until one peer has its writes on disk', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     c.write('k', 'v')
     beginToStop(c)
@@ -51,7 +51,7 @@ describe('a node that stops', () => {
     expect([mayStop(b), a.read('k')]).toEqual([true, 'v'])
   })
 
-  it('does not wait without writes of its own, without a living member, or after it has left', () => {
+  it('does not wait if it has written nothing, has no live member, or has left the cluster', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     a.write('k', 'v')
     runHeartbeats(1, a, b, c)
@@ -67,7 +67,7 @@ describe('a node that stops', () => {
     expect(mayStop(a)).toBe(true)
   })
 
-  it('is forgotten if it kept nothing on disk, unless it is soon back or has the seat of a voter', () => {
+  it('is forgotten if it has no disk, unless it restarts soon or is a voter', () => {
     const [a, b, c, d] = cluster(['a', 'b', 'c', 'd'] as const)
     for (const { name, replica } of [b, c, d])
       a.step({ kind: 'linkUp', peer: name, heartbeat: replica.heartbeat, isVolatile: true })
@@ -127,7 +127,7 @@ describe('a node that stops', () => {
     expect([mayStop(alone), alone.logTexts.at(-1)]).toEqual([true, expect.stringMatching(/may be on this node alone/)])
   })
 
-  it('gives up after a while, and logs that its latest writes may be on this node alone', () => {
+  it('times out, and logs that its latest writes may exist only on this node', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     b.write('k', 'v')
     unlinkAll(a, b)

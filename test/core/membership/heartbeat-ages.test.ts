@@ -1,4 +1,4 @@
-/** The age of a heartbeat holds whatever the clock of its member shows, and however late the heartbeat arrives. */
+/** The age of a heartbeat is correct regardless of its member's clock, and however late the heartbeat arrives. */
 
 import { describe, expect, it } from 'vitest'
 import { HeartbeatAges } from '../../../src/core/membership/heartbeat-ages.ts'
@@ -44,7 +44,7 @@ describe("the age of a member's heartbeat", () => {
     expect(calibrated().coveredAgeMs(0, 13_000)).toBeCloseTo(12_000, WITHIN_50_MS)
   })
 
-  it('includes the time that the heartbeat has waited on its way', () => {
+  it('includes the time that the heartbeat was delayed in transit', () => {
     const ages = calibrated()
     ages.receive(heartbeatAt(2_000), 'member', 0, 10_000)
     expect(ages.coveredAgeMs(0, 10_000)).toBeCloseTo(8_000, WITHIN_50_MS)
@@ -90,7 +90,7 @@ describe("the age of a member's heartbeat", () => {
     expect(ages.coveredAgeMs(0, dayMs)).toBeCloseTo(0, WITHIN_50_MS)
   })
 
-  it("is small again after a probe, when the member's clock has stood still", () => {
+  it("is corrected by a probe after the member's clock has stalled", () => {
     const ages = calibrated()
     ages.probeAnswered(30_000)
     ages.receive(heartbeatAt(2_000), 'member', 0, 30_400)

@@ -32,7 +32,7 @@ describe('the silence of a member', () => {
       expect(heartbeatsUntilForgotten(restarted(a, log, WEEK_MS))).toBeOneOf([10, 11, 12])
   })
 
-  it('adds up over runs that are too short to log it before they stop', () => {
+  it('accumulates over runs that are shorter than the logging interval', () => {
     let [node, b] = cluster(['a', 'b'] as const, { replica: { forgetAfterMs: 3_600_000 } })
     isolate(b, node)
     const log = []
@@ -53,7 +53,7 @@ describe('the silence of a member', () => {
     for (const log of [a.records, checkpointOf(a)]) expect(heartbeatsUntilForgotten(restarted(a, log))).toBe(30)
   })
 
-  it('passes to a new node that has never heard the member', () => {
+  it('is adopted by a new node that has never heard from the member', () => {
     const [a] = bereaved()
     const c = ReplicaBench.ready('c', { ...FORGETFUL, wallMs: a.wallMs })
     linkAll(a, c)
@@ -62,7 +62,7 @@ describe('the silence of a member', () => {
     expect(heartbeatsUntilForgotten(c)).toBeOneOf([10, 11])
   })
 
-  it('does not pass to a node that has heard the member itself', () => {
+  it('is not adopted by a node that has heard from the member itself', () => {
     const [a, b] = cluster(['a', 'b', 'c'] as const, FORGETFUL)
     a.receive(b, {
       kind: 'silences',

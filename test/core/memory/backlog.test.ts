@@ -76,7 +76,7 @@ describe('the rule `budget`', () => {
     expect(a.replica.memory.report.backlogBudgetBytes).toBeLessThan(10_000)
   })
 
-  it('leaves the absent node a member, which counts for `ack`, and the stable time where it was', () => {
+  it('keeps the absent node as a member that counts for `ack`, and leaves the stable time unchanged', () => {
     const [a, b] = absentMember()
     const stableTime = a.replica.stableTime()
     litter(a)
@@ -97,7 +97,7 @@ describe('the rule `budget`', () => {
     expect([outOfSyncAt(a), contentHash(c)]).toEqual([[], contentHash(a)])
   })
 
-  it('also collects beside a member that is heard, but whose disk takes nothing', () => {
+  it('also collects while a reachable member cannot write to its disk', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: TINY_BACKLOG })
     const runWithoutDiskOfB = (heartbeats: number): void => {
       for (let n = 0; n < heartbeats; n++) {
@@ -123,7 +123,7 @@ describe('the rule `budget`', () => {
 })
 
 describe('the rule `keep`', () => {
-  it('keeps garbage for its time, so that a short absence needs no reconciliation', () => {
+  it('keeps garbage for `backlogKeepMs`, so that a short absence needs no reconciliation', () => {
     const [a, b, c] = absentMember()
     litter(a)
     runHeartbeats(3, a, b)
@@ -183,7 +183,7 @@ describe('the rule `spare`', () => {
     expect([a, b, c].map((node) => node.read('known'))).toEqual([undefined, undefined, undefined])
   })
 
-  it('keeps a value that the absent member has prolonged', () => {
+  it('keeps a value whose expiry the absent member has extended', () => {
     const [a, b, c] = absentMember({}, [put('session', 1, 9_000)])
     c.write('session', undefined, 600_000)
     litter(a)
@@ -227,7 +227,7 @@ describe('a deleted value that reappears', () => {
 })
 
 describe('the rule `short`', () => {
-  it('gives up the spared keys rather than refuse writes', () => {
+  it('collects the spared keys rather than refuse writes', () => {
     const sessions = keysOf('session', 48).map((key) => put(key, 1_000, 1_200 * (2 + SLACK_HEARTBEATS)))
     const [a, b] = absentMember({ memoryBytesMax: 50_000 }, sessions)
     expect(refusalOf(a, put('new'))).toBe('ERR_MEMORY_FULL')

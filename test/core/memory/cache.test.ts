@@ -80,14 +80,14 @@ describe('a full cache', () => {
     })
   })
 
-  it('makes room for a huge value among tiny ones in the same turn', () => {
+  it('evicts enough tiny values for a huge one in the same turn', () => {
     const [a] = partition(...keysOf('cache/', 500).map((key) => put(key, 1)))
     a.writeAll([put('cache/huge', 0.8 * LIMIT)])
     expect(a.read('cache/huge')).toBeDefined()
     expect(a.replica.store.memoryBytes).toBeLessThan(LIMIT)
   })
 
-  it('gives up the elements of a deleted large value before any living value', () => {
+  it('evicts the elements of a deleted large value before any live value', () => {
     const [a] = partition(put('cache/oldest'), ...elements('cache/large', 'f', 30, 1_000))
     a.write('cache/large')
     for (const key of keysOf('cache/', 30)) a.writeAll([put(key)])
@@ -105,7 +105,7 @@ describe('a full cache', () => {
       (_, at) => [add('cache/ranking', `z${at}`)],
       (_, at) => [{ kind: 'removeElement', key: 'cache/ranking', element: `z${at}` }],
     ],
-  ])('gives up the remains of deleted %s before living values', (_, count, create, remove) => {
+  ])('evicts the remains of deleted %s before live values', (_, count, create, remove) => {
     const living = keysOf('cache/living', 25)
     const [a, b] = partition(...living.map((key) => put(key)), add('cache/ranking', 'zkept'), add('cache/again'))
     a.write('cache/again')

@@ -26,7 +26,7 @@ describe('the rule `smallest`', () => {
     expect(fill(a).length).toBeLessThan(LIMIT / 1_000)
   })
 
-  it('applies it while its member is down, also after a restart from the log or from a checkpoint', () => {
+  it('applies a limit while its member is down, even after a restart from the log or from a checkpoint', () => {
     const { a, b, c } = unequal()
     isolate(c, a, b)
     runHeartbeats(10, a, b)
@@ -34,7 +34,7 @@ describe('the rule `smallest`', () => {
     expect(nodes.map(limitOf)).toEqual(new Array(3).fill([LIMIT, 'c']))
   })
 
-  it('tells it to a node that has never met its member', () => {
+  it('forwards a limit to a node that has never met its member', () => {
     const { a, b, c } = unequal()
     isolate(c, a, b)
     const d = ReplicaBench.ready('d')
@@ -43,14 +43,14 @@ describe('the rule `smallest`', () => {
     expect(limitOf(d)).toEqual([LIMIT, 'c'])
   })
 
-  it('ends it when the member is forgotten', () => {
+  it('lifts a limit when its member is forgotten', () => {
     const { a, b, c } = unequal()
     isolate(c, a, b)
     a.command({ kind: 'forget', name: 'c' })
     expect([a, restarted(a, a.records)].map(limitOf)).toEqual(new Array(2).fill([2 * LIMIT, 'b']))
   })
 
-  it('ends it when the member restarts without a limit', () => {
+  it('lifts a limit when its member restarts without one', () => {
     const { a, c } = clusterWith({ a: {}, c: LIMITED.replica })
     unlinkAll(a, c)
     const again = ReplicaBench.ready('c', { log: c.records, wallMs: c.wallMs })
@@ -89,7 +89,7 @@ describe('the rule `refuse`', () => {
     return node
   }
 
-  it('stops a node within one write of its limit', () => {
+  it('lets a node exceed its limit by at most one write', () => {
     const { usedBytes, state } = fullNode().replica.memory.report
     expect([usedBytes >= LIMIT, usedBytes < LIMIT + 1_100, state]).toEqual([true, true, 'full'])
   })
@@ -103,7 +103,7 @@ describe('the rule `refuse`', () => {
     ['a delete', { kind: 'delete', key: 'k0000' }, undefined],
     ['an addition to a counter', ADD, undefined],
     ['a key of the cluster', put('hearsay/revoked/x', 10), undefined],
-  ])('decides on %s at the limit', (_, change, code) => {
+  ])('accepts or refuses %s at the limit', (_, change, code) => {
     expect(refusalOf(fullNode(), change)).toBe(code)
   })
 
@@ -153,7 +153,7 @@ describe('the rule `refuse`', () => {
     expect(node.refusals.filter(({ op }) => op === write || op === read)).toEqual([{ op: write, code: FULL }])
   })
 
-  it('bounds the keys of the cluster, although their reserve is renewed', () => {
+  it('bounds the internal keys of the cluster, although their reserve is renewed', () => {
     const [node] = cluster(['a'] as const, LIMITED)
     fill(node)
     expect(refusalOf(node, put('hearsay/large', 100_000))).toBe(FULL)
@@ -171,7 +171,7 @@ describe('the rule `refuse`', () => {
     expect(node.replica.store.memoryBytes).toBeLessThan(1.1 * LIMIT)
   })
 
-  it('accepts writes again as soon as deletes have made room', () => {
+  it('accepts writes again as soon as deletes have freed memory', () => {
     const node = fullNode()
     node.writeAll(keysOf('k', 3).map((key) => ({ kind: 'delete', key })))
     expect(refusalOf(node, put('new'))).toBeUndefined()
@@ -184,7 +184,7 @@ describe('the rule `refuse`', () => {
     expect([heldKeysOf(a), heldKeysOf(b)]).toEqual([keys, keys])
   })
 
-  it('finds the same memory after a restart', () => {
+  it('reports the same memory use after a restart', () => {
     const node = fullNode()
     for (const log of [node.records, checkpointOf(node)])
       expect(restarted(node, log).replica.store.memoryBytes).toBe(node.replica.store.memoryBytes)
@@ -258,7 +258,7 @@ describe('the rule `evict`', () => {
     expect(shownOf(node, keys)).toEqual(keys)
   })
 
-  it('makes room without a write when replication has filled the node', () => {
+  it('evicts without a client write when replication has filled the node', () => {
     const [a, b] = cluster(['a', 'b'] as const, CACHE)
     for (const node of [a, b]) for (const key of keysOf(`cache/${node.name}`, 40)) node.writeAll([put(key)])
     deliverAll(a, b)
@@ -287,7 +287,7 @@ describe('the rule `room`', () => {
     expect(peakBytes).toBeLessThan(1.3 * LIMIT)
   })
 
-  it('keeps the values of a pull that broke off, when their pushes arrive during a reconciliation', () => {
+  it('keeps the values of an interrupted pull when their pushes arrive during a reconciliation', () => {
     const [a, b, x] = cluster(['a', 'b', 'x'] as const, { replica: { memoryBytesMax: LIMIT, pieceBytesMax: 1_000 } })
     const keys = keysOf('k', 45)
     const newValuesOf = ({ replica }: ReplicaBench): number =>
@@ -313,7 +313,7 @@ describe('the rule `room`', () => {
     expect([a, b, x].map(newValuesOf)).toEqual([45, 45, 45])
   })
 
-  it('ends a pull that reaches the ceiling before it has outgrown its share', () => {
+  it('aborts a pull that reaches the ceiling, even within the share for transfers', () => {
     const replica = { memoryBytesMax: LIMIT, memoryCeilingBytes: LIMIT, pieceBytesMax: 1_000 }
     const [a, b] = cluster(['a', 'b'] as const, { replica })
     const keys = keysOf('k', 52)
@@ -328,7 +328,7 @@ describe('the rule `room`', () => {
 })
 
 describe('the rule `ceiling`', () => {
-  it('drops the values of peers until deletes have made room, and then catches up', () => {
+  it('drops values from peers until deletes have freed memory, and then catches up', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: LIMIT, memoryCeilingBytes: 1.5 * LIMIT } })
     const own = fill(a, 'a')
     fill(b, 'b')
@@ -344,7 +344,7 @@ describe('the rule `ceiling`', () => {
     expect(contentHash(a)).toBe(contentHash(b))
   })
 
-  it('still takes the deletes of a peer, although they come together with values', () => {
+  it('still applies the deletes of a peer, although they arrive together with values', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: LIMIT, memoryCeilingBytes: 1.5 * LIMIT } })
     const keys = [...fill(a, 'a'), ...fill(b, 'b')]
     runHeartbeats(3, a, b)

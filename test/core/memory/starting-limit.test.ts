@@ -55,7 +55,7 @@ describe('a joining node', () => {
     expect(a.replica.memory.report.limitedBy).toBe('c')
   })
 
-  it('joins a store that is far above the same limit', () => {
+  it('joins a cluster that has the same limit, even if the data is far above it', () => {
     const { a, b } = clusterWith({ a: { memoryBytesMax: LIMIT }, b: { memoryBytesMax: LIMIT } })
     const keys = [...fill(a, 'a'), ...fill(b, 'b')]
     runHeartbeats(2, a, b)

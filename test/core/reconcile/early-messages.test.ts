@@ -20,7 +20,7 @@ function requestOf(exchange: number): CellsRequest {
   return { kind: 'cellsRequest', exchange, from: 0, to: 8, versionVector: [], restHash: undefined }
 }
 
-it('holds a request that needs a snapshot until slices of work have nearly completed the sketch', () => {
+it('defers a request that needs a snapshot until background work has nearly completed the sketch', () => {
   const store = storeOf(20_000)
   const early = new EarlyMessages(store)
   const received = { from: 'b', run: RUN, body: requestOf(2) }

@@ -39,7 +39,7 @@ describe('a reconciliation that removes values', () => {
     expect(heldKeysOf(b)).toEqual(NEW)
   })
 
-  it('leaves either the old keys or the new ones in each prefix of the log, also behind a checkpoint', () => {
+  it('leaves either the old keys or the new ones in each prefix of the log, even after a checkpoint', () => {
     const { a, b } = halfway()
     const log = checkpointOf(b)
     const loggedCount = b.records.length

@@ -86,7 +86,7 @@ function resolvedAtOnce(responder: ReplicaBench, requester: ReplicaBench): Entry
 }
 
 describe('a reconciliation in slices', () => {
-  it('gives the result of resolving all keys at once, to readers, to watchers and in the log', () => {
+  it('has the same result for readers, watchers and the log as resolving all keys in one step', () => {
     fc.assert(
       fc.property(aHistory, (history) => {
         const [responder, requester] = driftedApart(history)
@@ -129,7 +129,7 @@ describe('a reconciliation in slices', () => {
     )
   })
 
-  it('finishes while every round trip brings pushes that the requester cannot take yet', () => {
+  it('finishes although every round trip brings pushes that the requester cannot apply yet', () => {
     const [a, b, c] = absentMember(SLICED)
     a.writeAll([put('expired', 10, 100), ...KEYS.map((key) => put(key, 10))])
     runHeartbeats(KEEP_HEARTBEATS, a, b)
