@@ -35,16 +35,16 @@ export class HandOver {
     this.query = Number.POSITIVE_INFINITY
   }
 
-  get isUnderWay(): boolean {
+  get isInProgress(): boolean {
     return this.query !== Number.POSITIVE_INFINITY
   }
 
   tick(now: Now): void {
-    if (this.isUnderWay && now.monoMs >= this.#retryMs) this.#ask(now)
+    if (this.isInProgress && now.monoMs >= this.#retryMs) this.#ask(now)
   }
 
   linked(peer: string): void {
-    if (this.isUnderWay) this.#durabilityQueries.ask([peer])
+    if (this.isInProgress) this.#durabilityQueries.ask([peer])
   }
 
   /** The linked peers that are alive. */
@@ -55,11 +55,11 @@ export class HandOver {
 
   /** The live peers that have not yet confirmed all of the writes. */
   lacking(): string[] {
-    return this.peers().filter((peer) => !this.isHeldBy(peer))
+    return this.peers().filter((peer) => !this.isConfirmedBy(peer))
   }
 
   /** Whether this member has confirmed that the writes are on its disk. */
-  isHeldBy(member: string): boolean {
+  isConfirmedBy(member: string): boolean {
     return this.#durabilityQueries.hasConfirmed(member, this.query)
   }
 

@@ -47,12 +47,12 @@ export class Shutdown {
   /** Called after each step. Completes the shutdown when there is nothing left to wait for, or at the timeout. */
   settle(now: Now): void {
     if (this.#op === undefined) return
-    const isHeld = !this.#handOver.isUnderWay || this.#isHeld
-    const awaitsWrites = !isHeld && this.#hasLivingMember(now)
+    const isConfirmed = !this.#handOver.isInProgress || this.#isConfirmed
+    const awaitsWrites = !isConfirmed && this.#hasLivingMember(now)
     // The rule `depart`.
     const awaitsVoters = this.#election.isHandingOver(now)
     if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) return
-    if (!isHeld) this.#logOwnWrites()
+    if (!isConfirmed) this.#logOwnWrites()
     if (awaitsVoters)
       this.#context.effects.log('warn', {}, 'This node stops before the voters have finished their change')
     this.#end()
@@ -65,9 +65,9 @@ export class Shutdown {
   }
 
   /** Whether a member has confirmed all writes of this node. */
-  get #isHeld(): boolean {
+  get #isConfirmed(): boolean {
     const members = [...this.#context.membership.members.values()]
-    return members.some(({ name, status }) => status !== 'dead' && this.#handOver.isHeldBy(name))
+    return members.some(({ name, status }) => status !== 'dead' && this.#handOver.isConfirmedBy(name))
   }
 
   /**

@@ -36,7 +36,7 @@ export const CLOCK_ADVICE: Readonly<Record<ClockState, string>> = {
  * The log message for entering each state. After a clock is corrected, the state is first `stopped`, and then `ahead`
  * once heartbeats of peers arrive.
  */
-export const CLOCK_WORDS: Readonly<Record<ClockState, string>> = {
+export const CLOCK_MESSAGES: Readonly<Record<ClockState, string>> = {
   ok: 'The clock agrees with most members again: the node accepts writes',
   ahead: `The timestamps of this node are far ahead of most members' clocks: it refuses writes${CLOCK_ADVICE.ahead}`,
   behind: `The clock is far behind most members: the node refuses writes${CLOCK_ADVICE.behind}`,
@@ -79,7 +79,7 @@ export class ClockSkewDetector {
   }
 
   /** Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, in Unix ms. */
-  judge(stampMs: number, now: Now): ClockState | undefined {
+  updateState(stampMs: number, now: Now): ClockState | undefined {
     let ahead = 0
     let behind = 0
     let heard = 1

@@ -83,7 +83,7 @@ export class HeartbeatSender {
   }
 
   /** Notifies all peers that this process is shutting down, so that none of them probes it. */
-  farewell(): void {
+  announceShutdown(): void {
     const { effects, linked } = this.#context
     effects.send([...linked], {
       kind: 'gossip',

@@ -35,7 +35,7 @@ export class Silences {
     for (const [name, silenceMs] of notes) {
       const member = this.#members.get(name)
       if (member === undefined) continue
-      member.formerSilenceMs = silenceMs
+      member.previousSilenceMs = silenceMs
       this.#logged.set(member, silenceMs)
     }
   }
@@ -61,7 +61,7 @@ export class Silences {
   }
 
   /** Sends a new peer the silences that are long enough to have been logged. */
-  tell(peer: string, nowMs: number): void {
+  sendTo(peer: string, nowMs: number): void {
     const silences = [...this.#members.values()]
       .filter((member) => (this.#logged.get(member) ?? 0) > 0)
       .map((member) => ({ run: member.heartbeat.origin, silenceMs: notableSilenceOf(member, nowMs) }))
@@ -72,8 +72,8 @@ export class Silences {
   receive(silences: readonly Silence[], nowMs: number): void {
     for (const { run, silenceMs } of silences) {
       const member = this.#members.get(nameOf(run))
-      if (member?.heartbeat.origin !== run || member.formerSilenceMs === undefined) continue
-      member.formerSilenceMs += Math.max(0, silenceMs - silenceOf(member, nowMs))
+      if (member?.heartbeat.origin !== run || member.previousSilenceMs === undefined) continue
+      member.previousSilenceMs += Math.max(0, silenceMs - silenceOf(member, nowMs))
     }
   }
 }

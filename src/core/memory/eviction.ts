@@ -60,7 +60,7 @@ export class Eviction {
   /** Whether the latest step found nothing to free, although the node is at its limit. */
   #isStuck = false
   /** `#usedBytes` after the previous `settle`. */
-  #formerBytes = Number.POSITIVE_INFINITY
+  #previousBytes = Number.POSITIVE_INFINITY
   /** The bytes that clients have added while a pull was being merged. */
   #unpaidBytes = 0
 
@@ -93,7 +93,7 @@ export class Eviction {
     const { options, state } = this.#context
     if (options.evictPrefixes.length === 0) return
     const isForClient = input === 'write' || input === 'turn'
-    const addedBytes = Math.max(0, this.#usedBytes - this.#formerBytes)
+    const addedBytes = Math.max(0, this.#usedBytes - this.#previousBytes)
     if (!state.store.isApplying) this.#unpaidBytes = 0
     else if (isForClient && this.#isAbove(WRITER_SHARE)) this.#unpaidBytes += addedBytes
     if (this.#unpaidBytes > UNPAID_SHARE_MAX * this.#limitBytes) this.#parts.endApplying(now)
@@ -102,14 +102,14 @@ export class Eviction {
       const backgroundShare = input === 'tick' ? IDLE_SHARE : FULL_SHARE
       this.#isEvicting ||= this.#excessBytes(isForClient ? WRITER_SHARE : backgroundShare) > 0
       const isBackground = input === 'tick' || input === 'backgroundWork'
-      if (addedBytes > 0 || isBackground) this.#makeRoom(Math.max(addedBytes, this.#unpaidBytes), now)
+      if (addedBytes > 0 || isBackground) this.#freeMemory(Math.max(addedBytes, this.#unpaidBytes), now)
     }
     this.#isEvicting &&= this.#excessBytes(TARGET_SHARE) > 0
-    this.#formerBytes = this.#usedBytes
+    this.#previousBytes = this.#usedBytes
   }
 
   /** Does one slice of work. While the node is full, it does more, in proportion to the added bytes. */
-  #makeRoom(addedBytes: number, now: Now): void {
+  #freeMemory(addedBytes: number, now: Now): void {
     const { options, effects } = this.#context
     const visitsMax = options.sliceEntriesMax + addedBytes / BYTES_PER_VISIT
     this.#isStuck = false

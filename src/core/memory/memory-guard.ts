@@ -123,7 +123,7 @@ export class MemoryGuard {
    * The rule `ceiling`: returns whether to drop a push or piece with these entries, and counts it. A later pull
    * delivers them.
    */
-  sheds(entries: readonly { readonly kind: string }[]): boolean {
+  shedIfExhausted(entries: readonly { readonly kind: string }[]): boolean {
     if (!this.isExhausted) return false
     if (!entries.some(({ kind }) => kind === 'live')) return false
     this.counters.contentsShedForMemory++

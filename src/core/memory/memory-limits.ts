@@ -85,10 +85,10 @@ export class MemoryLimits {
     return this.#announced.get(member)?.bytes || Number.POSITIVE_INFINITY
   }
 
-  /** Before the first link: announces `formerBytes` instead of this node's limit, until `release`. */
-  holdBack(formerBytes: number): void {
+  /** Before the first link: announces `previousBytes` instead of this node's limit, until `release`. */
+  holdBack(previousBytes: number): void {
     this.#heldBackBytes = this.#own.bytes
-    this.#own = { ...this.#own, bytes: formerBytes }
+    this.#own = { ...this.#own, bytes: previousBytes }
     this.#membershipVersion = -1
   }
 
@@ -134,7 +134,7 @@ export class MemoryLimits {
     return [...(this.#loggedOwn.bytes > 0 ? [this.#ownRecord] : []), ...recordsOf(this.#applying())]
   }
 
-  tell(peer: string): void {
+  sendTo(peer: string): void {
     this.#send([peer], [...this.#ownAnnouncements(), ...this.#applying()])
   }
 
@@ -159,7 +159,7 @@ export class MemoryLimits {
     this.#logOwn()
     const round = effects.heartbeat.sequence / (REPEAT_HEARTBEATS * membership.heartbeatsPerRelay)
     const peer = Number.isInteger(round) ? [...linked][round % linked.size] : undefined
-    if (peer !== undefined) this.tell(peer)
+    if (peer !== undefined) this.sendTo(peer)
   }
 
   get #ownRecord(): MemberNotesRecord {

@@ -52,15 +52,15 @@ export class StartingLimit {
     const { limits } = this.#memory
     if (limits.ownBytes === 0) return
     this.#isNewcomer = run.isJoining || (membership.isAlone && state.store.heldCount === 0)
-    const formerBytes = this.#isNewcomer ? 0 : limits.loggedOwn.bytes
-    if (formerBytes > 0) this.#reportedLimitBytes = formerBytes
+    const previousBytes = this.#isNewcomer ? 0 : limits.loggedOwn.bytes
+    if (previousBytes > 0) this.#reportedLimitBytes = previousBytes
     this.#state = 'heldBack'
-    limits.holdBack(formerBytes)
+    limits.holdBack(previousBytes)
     this.settle({ isServing: false, isReady: !options.hasSeeds && membership.members.size === 0, stagedBytes: 0 })
   }
 
   /** Reports the size of the data to a new peer, so that it can check its limit. */
-  tell(peer: string): void {
+  sendUsageTo(peer: string): void {
     const { effects, featureSupport, run } = this.#context
     const dataBytes = this.#ownDataBytes
     if (run.isJoining || dataBytes <= 0 || !featureSupport.has(peer, 'catchUp')) return
@@ -130,8 +130,8 @@ export class StartingLimit {
       return
     }
     // A full store must not get a higher limit at each restart, or it would outgrow its container.
-    const formerBytes = limits.loggedOwn.bytes || Number.POSITIVE_INFINITY
-    limits.raise(Math.max(Math.min(neededBytes, formerBytes), options.raisedLimitBytesMin))
+    const previousBytes = limits.loggedOwn.bytes || Number.POSITIVE_INFINITY
+    limits.raise(Math.max(Math.min(neededBytes, previousBytes), options.raisedLimitBytesMin))
   }
 
   /** Whether the node has a default limit, and the data was written without any. */

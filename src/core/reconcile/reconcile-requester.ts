@@ -64,7 +64,7 @@ const IDLE: ReconcileOutcome = { kind: 'on' }
 const FAILED: ReconcileOutcome = { kind: 'failed' }
 
 /** Statistics that all requesters of a node share. */
-export class ReconcileFigures {
+export class ReconcileStats {
   /** The number of comparisons that failed. */
   abandoned = 0
   /** The number of comparisons that needed a range search. */
@@ -92,7 +92,7 @@ export class ReconcileRequester {
   bytes = 0
   readonly #times: ExchangeTimes
   readonly #store: Store
-  readonly #figures: ReconcileFigures
+  readonly #stats: ReconcileStats
   #responder: OriginId | undefined
   #snapshots: Snapshots | undefined
   #decoder: Decoder | undefined
@@ -114,18 +114,18 @@ export class ReconcileRequester {
   #progressMs = 0
   #retries = 0
 
-  constructor(peer: string, exchange: number, times: ExchangeTimes, store: Store, figures: ReconcileFigures) {
+  constructor(peer: string, exchange: number, times: ExchangeTimes, store: Store, stats: ReconcileStats) {
     this.peer = peer
     this.exchange = exchange
     this.#times = times
     this.#window = new TransferWindow(times)
     this.#store = store
-    this.#figures = figures
+    this.#stats = stats
   }
 
   /** Returns the first request. */
   begin({ versionVector, restHash }: Omit<PullClaim, 'scope'>, nowMs: number): CellsRequest {
-    const to = Math.min(Math.max(2 * this.#figures.recent + 8, CELLS_FIRST_MIN), CELLS_FIRST_MAX)
+    const to = Math.min(Math.max(2 * this.#stats.recent + 8, CELLS_FIRST_MIN), CELLS_FIRST_MAX)
     this.#progressMs = nowMs
     this.#request = { kind: 'cellsRequest', exchange: this.exchange, from: 0, to, versionVector, restHash }
     return this.#request
@@ -180,7 +180,7 @@ export class ReconcileRequester {
   }
 
   #fail(): ReconcileOutcome {
-    this.#figures.abandoned++
+    this.#stats.abandoned++
     this.end()
     return FAILED
   }
@@ -241,7 +241,7 @@ export class ReconcileRequester {
   /** An exchange has one search at most. */
   #beginSearch(own: ReconcileSnapshot): ReconcileOutcome {
     if (this.#search !== undefined) return this.#fail()
-    this.#figures.searched++
+    this.#stats.searched++
     this.#decoder = undefined
     this.#search = new RangeSearch(own.entries)
     return this.#continue([])
@@ -320,7 +320,7 @@ export class ReconcileRequester {
   }
 
   #finish(): ReconcileOutcome {
-    this.#figures.recent = this.#answeredCount
+    this.#stats.recent = this.#answeredCount
     this.end()
     return { kind: 'complete' }
   }

@@ -136,7 +136,7 @@ export class ReconcileResponder {
   }
 
   #begin(peer: string, exchange: number, nowMs: number, open: () => Opening | undefined): ServedExchange | undefined {
-    const opening = this.#makeRoom(peer, nowMs) ? open() : undefined
+    const opening = this.#freeSlotFor(peer, nowMs) ? open() : undefined
     // No slot is free, or this is a late duplicate of an old request. Any current exchange continues.
     if (opening === undefined) return undefined
     this.count++
@@ -148,7 +148,7 @@ export class ReconcileResponder {
   }
 
   /** Returns whether a snapshot slot is available for this peer, after dropping an idle snapshot if necessary. */
-  #makeRoom(peer: string, nowMs: number): boolean {
+  #freeSlotFor(peer: string, nowMs: number): boolean {
     if (this.#served.has(peer) || this.#served.size < SNAPSHOTS_MAX) return true
     for (const [other, { requestedMs }] of this.#served) {
       if (nowMs - requestedMs < SNAPSHOT_IDLE_MS) continue

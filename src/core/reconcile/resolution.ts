@@ -29,7 +29,7 @@ import { resolveKey } from './resolve-key.ts'
 /** Key hash → the responder's entries. */
 export type Answers = ReadonlyMap<number, SnapshotEntries>
 
-export interface ResolutionOrder {
+export interface ResolutionOptions {
   readonly staging: Staging
   /** This node's snapshot. */
   readonly own: StoreSnapshot
@@ -59,7 +59,7 @@ export class Resolution {
   /** The rule `ceiling`: the node has left out values, so it must not commit. */
   isPartial = false
   readonly #context: ReplicaContext
-  readonly #order: ResolutionOrder
+  readonly #options: ResolutionOptions
   /** This node's version vector at the instant of its snapshot. */
   readonly #seenBefore: VersionVector
   readonly #remoteVector: Pick<VersionVector, 'get'>
@@ -70,19 +70,19 @@ export class Resolution {
   readonly #remoteCovers = ({ origin, time }: Version): boolean => this.#remoteVector.get(origin) >= time
 
   /** Call it in the step that takes this node's snapshot. */
-  constructor(context: ReplicaContext, order: ResolutionOrder) {
+  constructor(context: ReplicaContext, options: ResolutionOptions) {
     this.#context = context
-    this.#order = order
-    this.staging = order.staging
+    this.#options = options
+    this.staging = options.staging
     this.#seenBefore = new VersionVector(context.state.coverage.versionVector.toEntries())
-    this.#remoteVector = completedVector(order.remote.versionVector, order.rest)
-    this.#removals = new Removals(context, order.staging, order.remote.floor)
+    this.#remoteVector = completedVector(options.remote.versionVector, options.rest)
+    this.#removals = new Removals(context, options.staging, options.remote.floor)
   }
 
   take(answers: Answers, now: Now): void {
     const { store } = this.#context.state
     const changes: Changes = { removed: [], repaired: [], staged: [] }
-    this.isPartial ||= this.#order.isExhausted()
+    this.isPartial ||= this.#options.isExhausted()
     for (const [k, { entries, omitted }] of answers) {
       const keys = new Set([...store.summary.keysOf(k), ...[...entries, ...omitted].map(({ key }) => key)])
       for (const key of keys) {
@@ -122,12 +122,12 @@ export class Resolution {
     const { store, coverage } = this.#context.state
     const { records } = store
     const removed: Entry[] = []
-    for (const [origin, remoteTime] of this.#order.remote.versionVector) {
+    for (const [origin, remoteTime] of this.#options.remote.versionVector) {
       const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
       for (const row of this.#rowsAboveSeen(origin)) {
         if (records.timeAt(row) > upTo) break
         // An unchanged entry was part of the comparison. If no reply mentioned it, the responder has it too.
-        if (!this.#order.own.hasChanged(row)) continue
+        if (!this.#options.own.hasChanged(row)) continue
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
         const isStaged = isRemovedBy(this.staging.entries.removals.get(own.key), own)
@@ -136,7 +136,7 @@ export class Resolution {
     }
     this.counts.removed += removed.length
     this.#removals.take(removed, 'none', now)
-    const { versionVector, latestWrites } = this.#order.remote
+    const { versionVector, latestWrites } = this.#options.remote
     return { versionVector, latestWrites, floor: this.#removals.floor }
   }
 

@@ -23,7 +23,7 @@ export class Divergence {
   /**
    * Records the result of a digest; `differs` is `undefined` if it was inconclusive. Returns whether to reconcile now.
    */
-  judge(peer: string, differs: boolean | undefined, nowMs: number): boolean {
+  recordDigest(peer: string, differs: boolean | undefined, nowMs: number): boolean {
     if (differs === undefined) return false
     let divergence = this.#byPeer.get(peer)
     if (divergence === undefined) {

@@ -49,7 +49,7 @@ export class PullClaims {
   }
 
   /** Returns whether merging this vector keeps the node's own small enough for a message, and logs a warning if not. */
-  isWithinLimit(versionVector: VectorEntries): boolean {
+  checkOriginCount(versionVector: VectorEntries): boolean {
     const known = this.#context.state.coverage.versionVector
     let size = known.size
     for (const [origin] of versionVector) if (!known.has(origin)) size++

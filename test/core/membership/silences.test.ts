@@ -42,7 +42,7 @@ describe('the silence of a member', () => {
       log.push(...node.records)
       node = restarted(node, log)
     }
-    expect(node.replica.members.get('b')?.formerSilenceMs).toBeGreaterThanOrEqual(5 * 5 * 1_200)
+    expect(node.replica.members.get('b')?.previousSilenceMs).toBeGreaterThanOrEqual(5 * 5 * 1_200)
   })
 
   it('ends with a sign of life, in the log too', () => {
