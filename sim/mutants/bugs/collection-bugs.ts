@@ -39,7 +39,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     text: "After a reconciliation the requester does not take over the responder's collection floor, so it does not know which tombstones it may lack.",
     scenario: AWAY,
     file: 'src/core/reconcile/resolution.ts',
-    find: 'order.remote.floor',
+    find: 'options.remote.floor',
     replace: '0',
   },
   {
