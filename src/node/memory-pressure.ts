@@ -65,6 +65,12 @@ export class MemoryPressure {
     if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(socketBytes, freeBytes, nowMs)
   }
 
+  /** Frees released chunks if the next one would bring the process close to its limit. It does not touch the host. */
+  readonly makeRoomForChunk = (): void => {
+    const isShort = this.#unusedBytes - this.#unitBytes < PAUSING_UNITS * this.#unitBytes
+    if (isShort) this.#parts.garbage.limitTo(this.#unitBytes, true)
+  }
+
   /** Divides the memory between the store and the clients. */
   rebalance(nowMs: number): void {
     const { availableBytes, host, budget } = this.#parts

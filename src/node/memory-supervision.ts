@@ -2,6 +2,7 @@
 
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
+import { largeChunkListeners } from '../core/store/table/chunks.ts'
 import type { Host } from '../host/host.ts'
 import { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
@@ -54,9 +55,11 @@ function watchPressure(pressure: MemoryPressure, budget: ConnectionBudget): () =
   }
   // One turn of the event loop can move hundreds of megabytes, so a timer alone would come too late.
   budget.onTraffic = relieveIfDue
+  largeChunkListeners.add(pressure.makeRoomForChunk)
   check()
   return () => {
     budget.onTraffic = undefined
+    largeChunkListeners.delete(pressure.makeRoomForChunk)
     cancel()
   }
 }

@@ -81,6 +81,25 @@ it.runIf(process.platform === 'linux')('a chunk that follows a burst of requests
   expect(Number(outputOf(program))).toBeLessThan(16 * MIB)
 })
 
+it.runIf(process.platform === 'linux')('chunks that are replaced within one turn do not fill the container', () => {
+  const program = `
+    import { largeChunkListeners } from '${BUILD}core/store/table/chunks.js'
+    import { MemoryPressure } from '${BUILD}node/memory-pressure.js'
+    import { BufferGarbage } from '${BUILD}platform/buffer-garbage.js'
+    const residentBytes = process.memoryUsage.rss
+    const availableBytes = residentBytes() + 56 * 2 ** 20
+    const pressure = new MemoryPressure({ availableBytes, residentBytes, garbage: new BufferGarbage() })
+    largeChunkListeners.add(pressure.makeRoomForChunk)
+    let peakBytes = 0
+    for (let round = 0; round < 10; round++) {
+      const chunks = new Chunks()
+      chunks.bytes[chunks.withRoomFor(2 ** 21)].fill(1)
+      peakBytes = Math.max(peakBytes, residentBytes())
+    }
+    print(availableBytes - peakBytes)`
+  expect(Number(outputOf(program))).toBeGreaterThan(0)
+})
+
 it('a large store works without WebAssembly', () => {
   const program = 'const chunks = new Chunks(); print(chunks.bytes[chunks.withRoomFor(2 ** 21)].length)'
   expect(Number(outputOf(program, '--jitless'))).toBe(16 * MIB)

@@ -33,6 +33,12 @@ export function largeChunkBytes(liveBytes: number): number {
   return 4 * Math.min(CHUNK_WORDS_MAX, Math.max(LARGE_CHUNK_WORDS_MIN, shareWords))
 }
 
+/**
+ * Called before any table of the process allocates a large chunk. Compaction can replace many chunks within one step, and
+ * only a garbage collection frees the old ones. A listener must not touch a store.
+ */
+export const largeChunkListeners: Set<() => void> = new Set()
+
 export class Chunks {
   /** Two views of each chunk. */
   readonly words: Int32Array[] = []
@@ -130,6 +136,7 @@ export class Chunks {
       throw new HearsayError('ERR_OVERLOADED', 'a node holds at most 16 GiB of keys and values up to 4 KiB')
     const liveWords = this.usedWords - this.deadWords
     const isLarge = liveWords + recordWords >= LARGE_STORE_WORDS
+    if (isLarge) for (const listener of largeChunkListeners) listener()
     const wanted = isLarge ? largeChunkBytes(4 * liveWords) / 4 : Math.min(MIB_WORDS, this.usedWords)
     const length = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted))
     // `allocatePages` reserves a lot of address space. Full-size buffers do not need it, because `malloc` already
