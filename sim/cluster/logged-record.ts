@@ -1,4 +1,4 @@
-/** Shows checkers the plain values that a start reads as the log record that holds them. */
+/** Converts the plain values that recovery reads in bulk back into a log record, which checkers can inspect. */
 
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import type { LoggedValues } from '../../src/core/protocol/logged-values.ts'

@@ -1,7 +1,7 @@
 /**
- * The secrets of the simulated cluster, and the tokens of its clients. Without a fault there are none. From the first fault
- * on the cluster has a secret, and `none` beside it: nodes link as before, and clients without a token may still come. The
- * session of a client with a token ends with the token.
+ * The secrets of the simulated cluster and the tokens of its clients. There are none until a fault introduces a secret.
+ * The cluster then also accepts `none`, so nodes link as before and clients can still connect without a token. A
+ * session that uses a token ends when the token expires.
  */
 
 import { type Access, OPEN, Secret, type Secrets } from '../../src/access/secret.ts'
@@ -11,16 +11,16 @@ import { SIM_EPOCH_MS, type World } from '../time/world.ts'
 /** The name of the simulated cluster. */
 export const CLUSTER = 'sim'
 const LETTERS = 32
-/** A node accepts the former secret too. */
+/** Nodes accept the current secret and the previous one. */
 const SECRETS_MAX = 2
 
 export class SimAccess implements Access {
   readonly #world: World
   #secrets: Secrets = OPEN
   #count = 0
-  /** The lives of tokens in all present faults, ms. */
+  /** The token lifetimes of all active faults. */
   readonly #livesMs = new Set<{ readonly ms: number }>()
-  /** Token → its end and the id of its secret. */
+  /** Token → its expiry and the id of the secret that signed it. */
   readonly #issued = new Map<string, { readonly endMs: number; readonly secretId: string }>()
 
   constructor(world: World) {
@@ -37,14 +37,14 @@ export class SimAccess implements Access {
     this.#secrets = { all: [secret, ...this.#secrets.all].slice(0, SECRETS_MAX), acceptsNone: true }
   }
 
-  /** Gives clients tokens with this life until the returned function is called. */
+  /** Issues tokens with this lifetime until the returned function is called. */
   issue(lifeMs: number): () => void {
     const life = { ms: lifeMs }
     this.#livesMs.add(life)
     return () => this.#livesMs.delete(life)
   }
 
-  /** A new token for a connection; `undefined`: the client comes without. */
+  /** Returns a new token for a connection, or `undefined` if the client connects without one. */
   tokenFor(client: string): string | undefined {
     const [secret] = this.#secrets.all
     const [life] = this.#livesMs
@@ -58,7 +58,9 @@ export class SimAccess implements Access {
     return token
   }
 
-  /** The end of a token that arrives now, Unix ms. A token of a dropped secret has ended. */
+  /**
+   * The expiry of a token that is presented now, in Unix ms. A token signed by a retired secret has already expired.
+   */
   endOf(token: string): number | undefined {
     const { endMs, secretId } = this.#issued.get(token) ?? {}
     return this.#secrets.all.some(({ id }) => id === secretId) ? endMs : Number.NEGATIVE_INFINITY

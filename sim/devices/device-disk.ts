@@ -13,9 +13,9 @@ export class DeviceDisk {
   records: readonly EntriesRecord[] = []
   /** By author and key. */
   readonly journal: Map<string, readonly [string, Change]> = new Map()
-  /** Each write fails with this code of the system. */
+  /** While set, every write fails with this system error code. */
   fault: string | undefined
-  /** Ends with the latest transaction. */
+  /** Resolves when the most recently queued transaction may run. */
   last: Promise<void> = Promise.resolve()
   readonly #open = new Set<TabStorage>()
 
@@ -31,7 +31,7 @@ export class DeviceDisk {
     return storage
   }
 
-  /** The browser closes the database under its pages. */
+  /** Simulates the browser closing the database while pages still use it. */
   closeAll(isEmptied: boolean): void {
     if (isEmptied) Object.assign(this, { lines: new StoreLines(), records: [] })
     for (const storage of this.#open) storage.lose()
@@ -95,7 +95,7 @@ class TabStorage implements DeviceStorage {
     this.#lost()
   }
 
-  /** The page is gone: nothing that has not begun happens any more. */
+  /** Simulates closing the page: transactions that have not begun never run. */
   kill(): void {
     this.#state = 'killed'
   }
@@ -109,7 +109,7 @@ class TabStorage implements DeviceStorage {
     this.#disk.closeAll(true)
   }
 
-  /** Transactions run one after the other, those of other tabs too. */
+  /** Transactions run sequentially across all tabs. */
   async #run<T>(writes: boolean, transaction: (disk: DeviceDisk) => T): Promise<T> {
     this.#disk.last = this.#disk.last.then(this.#pause)
     await this.#disk.last

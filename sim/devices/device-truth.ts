@@ -1,13 +1,13 @@
 /**
- * The true history of the devices, and the rules that must hold. Each value is written once, so a value names its
- * write. A write knows all writes that its author had seen.
+ * The true history of the devices' writes, and the rules that it must satisfy. Every value is unique, so it identifies
+ * its write. Each write records the earlier writes that its author had seen.
  */
 
 import type { Conflict } from '../../src/offline/offline-options.ts'
 
-/** Two writes within this time count as made at the same time, ms. */
+/** Two writes within this interval count as concurrent. */
 const TOGETHER_MS = 1_500
-/** Tabs of one device know of each other's changes after this time, ms. */
+/** How long the tabs of one device may need to learn of each other's changes. */
 const TABS_MS = 100
 
 interface Write {
@@ -15,14 +15,14 @@ interface Write {
   readonly key: string
   readonly author: string
   readonly atMs: number
-  /** The value that the author saw under this one. */
+  /** The value that the author saw and overwrote. */
   readonly seen: string | undefined
-  /** This value, that one, and all before it. */
+  /** The causal history: this value, `seen`, and all their predecessors. */
   readonly past: ReadonlySet<string>
   readonly endsMs: number
-  /** When a node had it; `undefined`: no node has shown it. */
+  /** When a node accepted the write; `undefined` if no node has shown it. */
   arrivedMs: number | undefined
-  /** An application has learnt of it. */
+  /** Whether the write was reported to an application in a conflict. */
   isTold: boolean
   /** The device lost its disk or its page before the write was saved, or a copy of the disk made the same write. */
   isExcused: boolean
@@ -30,15 +30,18 @@ interface Write {
 
 export class DeviceTruth {
   readonly #writes = new Map<string, Write>()
-  /** The values that an author gave up. */
+  /** The values that a device or an online client has deliberately deleted. */
   readonly #givenUp = new Set<string>()
   /** The deletes of devices. */
   readonly #ownDeletes: Pick<Write, 'key' | 'author' | 'atMs'>[] = []
   /** The values that a node has deleted, with the time. */
   readonly #deleted = new Map<string, number>()
-  /** `device value`: another device had the same change to send, so this one may not know that the value has arrived. */
+  /**
+   * Pairs of the form `device value`. Another device had a copy of the same unsent change, so this one may not know
+   * that the value has arrived.
+   */
   readonly #copied = new Set<string>()
-  /** The deletes that a node has taken. */
+  /** The deletes that a node has accepted. */
   readonly #deletes: Pick<Write, 'key' | 'atMs'>[] = []
   /** The devices whose disk has failed, so that a page may not know what an earlier one has sent. */
   readonly #forgetful = new Set<string>()
@@ -64,7 +67,7 @@ export class DeviceTruth {
     this.#ownDeletes.push({ key, author, atMs })
   }
 
-  /** A node has taken the delete. */
+  /** Records a delete that a node has accepted. */
   deleted(key: string, seen: string | undefined, atMs: number): void {
     this.#deletes.push({ key, atMs })
     if (seen === undefined) return
@@ -128,7 +131,7 @@ export class DeviceTruth {
     }
     for (const { value, key, author, seen = '', arrivedMs = 0, isTold } of writes) {
       if (this.#copied.has(`${author} ${seen}`) || this.isForgetful(author)) continue
-      // A device cannot tell a deleted value from one that has ended meanwhile.
+      // A device cannot distinguish a deleted value from one that has expired in the meantime.
       const before = writes.filter((other) => other.key === key && Number(other.arrivedMs) < arrivedMs)
       const latest = before.sort((a, b) => Number(a.arrivedMs) - Number(b.arrivedMs)).at(-1)
       if ([this.#writes.get(seen), latest].some((other) => Number(other?.endsMs) < arrivedMs + TOGETHER_MS)) continue
@@ -144,7 +147,7 @@ export class DeviceTruth {
   }
 }
 
-/** Two tabs of a device changed the key within the time that they need to tell each other. */
+/** Whether one device made both changes so close together that its tabs could not have notified each other. */
 function isOfOtherTab(other: Pick<Write, 'key' | 'author' | 'atMs'>, { key, author, atMs }: Write): boolean {
   return other.key === key && other.author === author && Math.abs(other.atMs - atMs) < TABS_MS
 }

@@ -19,49 +19,49 @@ import { DeviceDisk } from './device-disk.ts'
 export const PREFIX = 'd/'
 /** The longest time that a transaction takes, ms. */
 const DISK_MS = 8
-/** A tab waits this long for the answer of the keeper, ms. */
+/** How long a tab waits for a reply from the keeper, the tab that syncs with the node. */
 const ANSWER_MS = 2_000
 
-/** A checker listens to a device. */
+/** The events of a device that checkers observe. */
 export interface DeviceEvents {
   /** The application has learnt of a conflict. */
   told(device: Device, conflict: Conflict<string>): void
   /** The application has learnt of an error. */
   heard(device: Device, error: HearsayError): void
-  /** A write has its answer. */
+  /** A write has received its reply. */
   answered?(device: Device, change: Change, error: HearsayError | undefined): void
   /** A write leaves the device. */
   sent(device: Device, tab: Tab, change: Change): void
-  /** A node has acknowledged the value, or shows it. `time`: the HLC at which it took it. */
+  /** A node has acknowledged the value or shows it. `time` is the timestamp that the node assigned. */
   arrived(value: string, time: number): void
 }
 
 export interface Tab {
   /** The mirror has read its store. */
   isReady: boolean
-  /** When its present connection began, Unix ms. */
+  /** When its current connection opened, in Unix ms. */
   connectedMs: number
   readonly node: string
   readonly rights: Rights
   readonly mirror: DeviceMirror<string>
   readonly client: Client<string>
   readonly events: TabEvents
-  /** The page is gone. */
+  /** Closes the page abruptly. */
   kill(): void
 }
 
 export class Device {
   readonly name: string
   disk: DeviceDisk = new DeviceDisk()
-  /** A browser has one, a folder has none. */
+  /** Browser storage has a journal, while a data folder does not. */
   hasJournal = false
   /** The error of the clock of the device, ms. */
   clockErrorMs = 0
   /** The prefixes that the tokens of new tabs allow. */
   allowed: readonly string[] = [PREFIX]
-  /** The keys that no token allows to write any more. */
+  /** The keys that tokens may no longer write. */
   readonly denied: Set<string> = new Set()
-  /** Nodes answer each write with this error of their own. */
+  /** While set, nodes reject every write with this server-side error. */
   nodeFault: ErrorCode | undefined
   tabs: Tab[] = []
   #keeper: Tab | undefined
@@ -74,7 +74,7 @@ export class Device {
     this.#events = events
   }
 
-  /** Opens a tab whose client finds this node. */
+  /** Opens a tab whose client connects to this node. */
   open(node: string): Tab {
     const cluster = this.#cluster
     const { disk } = this
@@ -137,7 +137,7 @@ export class Device {
     return [...saved, ...shown]
   }
 
-  /** The page is gone at once, with everything that was under way. */
+  /** Closes the page immediately, and abandons everything that it had in progress. */
   kill(tab: Tab): void {
     this.tabs = this.tabs.filter((other) => other !== tab)
     tab.kill()

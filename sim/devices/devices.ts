@@ -1,6 +1,7 @@
 /**
- * A program for the simulator: devices write offline, lose their connection, and reload at any moment, while other clients
- * write online. Their disks fail, their rights change, and they meet other servers. In the end everything works, and all must agree.
+ * A simulated program in which devices write offline, lose their connections and reload at any moment, while other
+ * clients write online. Their disks fail, their rights change, and they connect to the wrong servers. At the end all
+ * faults stop, and devices and nodes must converge.
  */
 
 import { mayRead } from '../../src/access/rights.ts'
@@ -20,22 +21,22 @@ import { Device, type DeviceEvents, PREFIX, type Tab } from './device.ts'
 import { DeviceTruth } from './device-truth.ts'
 import { WriteRules } from './write-rules.ts'
 
-/** Each of their values is written once. */
+/** Every value written to these keys is unique. */
 const KEYS: readonly string[] = ['a', 'b', 'c']
-/** The values of these keys repeat. Devices change them seldom, so that their changes grow old. */
+/** The values of these keys repeat. Devices change them rarely, so that their pending changes become old. */
 const SWITCHES: readonly string[] = ['s1', 's2', 's3', 's4']
 /** A device writes each key with this prefix once, and nobody changes it. */
 const NOTES = 'n/'
-/** Keys that fill the state of a lone server, and the sizes of their values. */
+/** The number of keys that fill a standalone server, and the sizes of their values. */
 const BULK_KEYS = 60
 const BULK_BYTES: readonly number[] = [100, 2_000, 2_000, 2_000, 2_000, 2_000, 2_000, 2_000, 9_000, 70_000]
 const PAUSE_MS = 60
 const AGREE_MS = 60_000
 const DAY_MS = 86_400_000
-/** A page has saved everything again this long after its storage was emptied, ms. */
+/** How long a page may need to save everything again after its storage was emptied. */
 const RESAVED_MS = 3_000
 
-/** `calm`: the nodes are connected all the time. `lone`: one server with much data, which is wiped and restored. */
+/** `calm`: the nodes are always connected. `lone`: a single server with a lot of data, which is wiped and restored. */
 export type Servers = 'calm' | 'faulty' | 'lone'
 
 export class Devices implements DeviceEvents {
@@ -49,9 +50,9 @@ export class Devices implements DeviceEvents {
   readonly #nodes: readonly string[]
   readonly #online: readonly Client<string>[]
   readonly #devices: readonly Device[]
-  /** Ends what disturbs the line of a tab. */
+  /** Tab → the function that ends the current fault of its connection. */
   readonly #lines = new Map<Tab, () => void>()
-  /** Until then nothing else strikes the storage of a device, or closes its pages. */
+  /** Device → the time until which no further fault may affect its storage or close its pages. */
   readonly #gracesMs = new Map<Device, number>()
   /** The notes that must be on the nodes in the end → their device. */
   readonly #notes = new Map<string, Device>()
@@ -60,7 +61,7 @@ export class Devices implements DeviceEvents {
   readonly #unsaved = new Map<string, Tab>()
   /** The devices that may send out of order. */
   readonly #disturbed = new Set<Device>()
-  /** The devices that have to decide before they send to the wiped server. */
+  /** The devices that must call `adopt` before they may send changes to the wiped server. */
   readonly #undecided = new Set<Device>()
   readonly #writes: Promise<void>[] = []
   #backup: DiskImage | undefined
@@ -89,10 +90,10 @@ export class Devices implements DeviceEvents {
       if (this.#chance(0.3)) device.clockErrorMs = Math.round((cluster.random() - 0.5) * 2 * DAY_MS)
       device.hasJournal = tabsOfEach > 1 || this.#chance(0.5)
       for (let i = 0; i < tabsOfEach; i++) device.open(this.#any(this.#nodes))
-      // So the first state takes long enough for links to break within it.
+      // Slow down the initial sync, so that links can break during it.
       for (const { client } of this.#lone ? device.tabs : []) cluster.slowDown(client, 30_000, 50)
     }
-    // Half of the seeds have no rare step of a kind, so that the others are not always excused.
+    // Each rare action is disabled in half of the seeds, so that its exemptions do not mask bugs in every run.
     const steps = this.#steps().filter(([weight]) => weight > 1 || this.#chance(0.5))
     const total = steps.reduce((sum, [weight]) => sum + weight, 0)
     for (const endMs = cluster.now() + forMs; cluster.now() < endMs; ) {
@@ -146,7 +147,7 @@ export class Devices implements DeviceEvents {
     this.#truth.arrived(value, unixMsFromHlc(time))
   }
 
-  /** Each with its weight. */
+  /** The possible random actions, each with its relative probability. */
   #steps(): readonly (readonly [number, (device: Device, tab: Tab) => void])[] {
     const cluster = this.#cluster
     const lone = this.#lone
@@ -262,7 +263,7 @@ export class Devices implements DeviceEvents {
     await (this.#chance(0.2) ? client.delete(key) : client.put(key, value)).catch(() => {})
   }
 
-  /** The line of the tab breaks, becomes slow, or is well again. */
+  /** Breaks, slows down or restores the tab's connection. */
   #changeLine(tab: Tab): void {
     const cluster = this.#cluster
     const back = this.#lines.get(tab)
@@ -317,7 +318,7 @@ export class Devices implements DeviceEvents {
 
   #setClock(device: Device): void {
     if (device.clockErrorMs === 0) return
-    // A `ttl` counts by this clock, so a value may end at once.
+    // A `ttl` is measured by this clock, so an unsent value may expire immediately.
     for (const value of device.unsent) this.#truth.excuse(value)
     this.#rules.unsure.add(device.name)
     this.#disturbed.add(device)
@@ -369,7 +370,7 @@ export class Devices implements DeviceEvents {
     device.disk.closeAll(isEmptied)
   }
 
-  /** The user enters the address of another cluster, or that of the own one again. */
+  /** The user switches to the address of another cluster, or back to the original one. */
   #visitForeign(device: Device): void {
     const isAway = device.tabs[0]?.node === this.#foreign.name
     if (!this.#isFree(device) || !(isAway || this.#knowsCluster(device))) return
@@ -406,7 +407,7 @@ export class Devices implements DeviceEvents {
     if (kept === 'theirs') this.#excuseNotes(device)
     this.#undecided.delete(device)
     this.#disturbed.add(device)
-    // The device goes on trying to save the decision.
+    // If saving the decision fails, the device retries by itself.
     tab.mirror.adopt(kept).catch(() => {})
   }
 
@@ -432,7 +433,7 @@ export class Devices implements DeviceEvents {
     else if (this.#servers !== 'lone') this.#truth.judge(difference, this.#servers === 'calm', cluster.now())
   }
 
-  /** A difference between the devices and the nodes, or else the values of the nodes. */
+  /** Describes a difference between the devices and the nodes. If there is none, returns the nodes' values. */
   async #difference(): Promise<string | ReadonlyMap<string, string>> {
     const entries = await this.#online[0]
       ?.scan({ prefix: PREFIX, timeout: 5_000 })

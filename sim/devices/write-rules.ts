@@ -1,6 +1,6 @@
 /**
- * Judges each write that leaves a device, whatever its value is. So this checker also holds for values that repeat, which
- * `device-truth.ts` cannot follow.
+ * Checks each write as it leaves a device. Unlike `device-truth.ts`, these rules do not need unique values, so they
+ * also cover keys whose values repeat.
  */
 
 import { string } from '../../src/client/codecs/codec.ts'
@@ -8,14 +8,14 @@ import type { Version } from '../../src/core/model/entry.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 
-/** A device takes a value for its own if a node took it this soon after the device may have sent it, ms. */
+/** A device may treat a value as its own if a node accepted it within this time of the device possibly sending it. */
 const OWN_MS = 4_000
 /** A device waits at least this long for a node that is behind, ms. */
 const PATIENCE_MS = 1_900
 
 export class WriteRules {
   readonly findings: string[] = []
-  /** The devices whose clock or disk was changed under them. */
+  /** The devices whose clock, disk or server was changed while they were running. */
   readonly unsure: Set<string> = new Set()
   /** Version → the value that an online client wrote. */
   readonly #online = new Map<string, string>()
@@ -24,7 +24,7 @@ export class WriteRules {
   readonly #changedMs = new Map<string, number>()
   /** `device key value`, or `device` for a page that closed → when the value may have been sent. */
   readonly #sentMs = new Map<string, number[]>()
-  /** The new keys that no device has sent yet → the one that their tab had made before. */
+  /** New key that has not been sent yet → the key that the same tab created before it. */
   readonly #unsent = new Map<string, string | undefined>()
 
   wroteOnline({ time, origin }: Version, value: string): void {
@@ -40,12 +40,12 @@ export class WriteRules {
     this.#unsent.set(key, after)
   }
 
-  /** The page may have noted a write as sent that never left. */
+  /** A page that closes may have recorded a write as sent, although it never left the device. */
   closed(device: string, atMs: number): void {
     this.#note(device, atMs)
   }
 
-  /** `isOrdered`: nothing has kept the device from sending its new keys in their order. */
+  /** `isOrdered`: no fault has prevented the device from sending its new keys in the order of their creation. */
   sent(device: string, change: Change, atMs: number, isOrdered: boolean): void {
     const { key, ifVersion } = change
     const text = change.kind === 'put' ? string.decode(change.value) : undefined
@@ -63,7 +63,10 @@ export class WriteRules {
     this.#note(`${device} ${key} ${text}`, atMs)
   }
 
-  /** An old change must wait for a node that lacks writes from before the connection. `lacks`: another node has the write. */
+  /**
+   * Checks that a change made offline is delayed while the node lacks writes from before the connection opened. `lacks`
+   * returns whether the node is missing a write that another node has.
+   */
   sentAfter(
     device: string,
     key: string,

@@ -3,7 +3,7 @@
 import type { HearsayError } from '../../src/core/errors.ts'
 import type { SyncReport } from '../../src/core/protocol/report.ts'
 
-/** `write` is no operator command: it is the write that every node must take at the end of a run. */
+/** `write` is not an operator command, but the final write that every node must accept at the end of a run. */
 type CommandKind = 'sync' | 'resetClock' | 'leave' | 'write'
 
 export interface CommandRecord {

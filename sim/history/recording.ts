@@ -57,7 +57,7 @@ export type RecordedEvent =
   | RecordedChange<'write'>
   /** `node` received this entry from another node, and readers of `node` now see it. */
   | RecordedChange<'shown'>
-  /** A client call that ended. A call that never ends has no `endedMs`. */
+  /** A client call. `endedMs` is undefined if it never completed. */
   | {
       readonly kind: 'call'
       readonly atMs: number
@@ -81,7 +81,7 @@ interface RecordedChange<Kind> {
   readonly node: string
   readonly key: string
   readonly version: string
-  /** A delete has none. */
+  /** Undefined for a delete. */
   readonly value: string | undefined
 }
 

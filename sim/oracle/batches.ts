@@ -1,4 +1,4 @@
-/** Remembers which writes were made by one call or transaction, and judges whether a reader has seen only some of them. */
+/** Records which writes belong to the same call or transaction, and detects a reader that saw only some of them. */
 
 import { collectableFrom, compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
 import { shownKeyOf } from '../../src/core/model/hidden-key.ts'
@@ -32,7 +32,7 @@ export class Batches {
     this.#truth = truth
   }
 
-  /** A node announces the entries of a call together, in the step that stamps them. */
+  /** Relies on a node emitting all entries of a call in one `notify` effect, in the step that timestamps them. */
   stepped(node: string, input: Input, effects: readonly Effect[]): void {
     if (input.kind !== 'write') return
     const keys = new Set(input.changes.map(({ key }) => key))

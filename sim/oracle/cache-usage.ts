@@ -1,10 +1,10 @@
-/** Tells the entries of a cache from all others, without the accounts that the product keeps of them. */
+/** Measures the memory used inside and outside the cache, independently of the product's own accounting. */
 
 import { type Entry, entrySize } from '../../src/core/model/entry.ts'
 import { shownKeyOf } from '../../src/core/model/hidden-key.ts'
 import type { Replica } from '../../src/core/replica.ts'
 
-/** The least memory of an entry beside its key and value, if it stays and if it ends, bytes. */
+/** The minimum overhead of an entry beyond its key and value: for a permanent value, and for any other entry. */
 const LASTING_BYTES = 70
 const ENDING_BYTES = 110
 
@@ -15,7 +15,7 @@ export function isCached(prefixes: readonly string[], { key, isAgreed }: Pick<En
   return isAgreed !== true && prefixes.some((prefix) => shownKeyOf(key).startsWith(prefix))
 }
 
-/** About the memory that a node would use without its cache. Reads all entries. */
+/** Estimates the memory that a node would use without its cache. Reads all entries. */
 export function bytesOutsideCache({ store, options }: Replica): number {
   if (options.evictPrefixes.length === 0) return store.memoryBytes
   let bytes = store.memoryBytes

@@ -1,6 +1,6 @@
 /**
- * The situations in which a checker accepts a broken rule or skips a check. Every such place asks here, so that runs
- * can report which exemptions they needed. An exemption that becomes frequent hides bugs.
+ * The situations in which a checker accepts a broken rule or skips a check. Checkers must request every exemption here,
+ * so that a run can report which ones it needed. An exemption that becomes frequent hides bugs.
  */
 
 const TEXTS = {
@@ -85,7 +85,7 @@ export const EXEMPTIONS: Readonly<Record<Exemption, string>> = TEXTS
 
 const COUNTER_PREFIX = 'exempt: '
 
-/** The counter of a run that is 1 if the run needed this exemption. */
+/** The name of the counter that is 1 in a run that needed this exemption. */
 export function counterOf(exemption: string): string {
   return COUNTER_PREFIX + exemption
 }
@@ -97,7 +97,7 @@ export function isExemptionCounter(name: string): boolean {
 export class Exemptions {
   readonly #used = new Set<Exemption>()
 
-  /** Records the exemption as used if it applies, and returns whether it does. Ask only when it decides a verdict. */
+  /** Records the exemption as used if it applies, and returns `applies`. Call it only if the verdict depends on it. */
   grant(exemption: Exemption, applies = true): boolean {
     if (applies) this.#used.add(exemption)
     return applies

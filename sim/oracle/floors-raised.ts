@@ -1,7 +1,8 @@
 /**
- * Remembers each rise of a collection floor, with the members that the node knew at that moment by its own log. A value
- * from an isolated run may outlive its delete only if no node that collected the tombstone knew that run, or if
- * a node collected it ahead of the stable time. The upkeep of merged values collects by writes, which are remembered too.
+ * Records every advance of a collection floor, together with the members that the node's log listed at that moment. A
+ * value from an isolated run may outlive its delete only if the node that collected the tombstone did not know that
+ * run, or collected it ahead of the stable time. Merged values are garbage-collected by writes, so those writes are
+ * recorded too.
  */
 
 import { type Entry, REMOVED, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
@@ -29,11 +30,11 @@ interface Raise extends Knowledge {
   readonly floor: number
   /** `early`: the node did not wait for the stable time. `short`: for lack of memory it spared no keys either. */
   readonly kind: 'stable' | 'early' | 'short'
-  /** Set if the node collected only its cache, which excuses nothing for other keys. */
+  /** Set if the node collected garbage only in its cache, which grants no exemption for other keys. */
   readonly cachePrefixes: readonly string[] | undefined
 }
 
-/** A write that ends the value of its key. */
+/** A tombstone, or a value that expires. */
 export type Death = Version & Pick<Entry, 'key' | 'isAgreed'>
 
 interface Omission {
@@ -43,12 +44,15 @@ interface Omission {
   readonly earlyFloor: number
 }
 
-/** A node gives up its spared keys above this share of its limit, of which its first slice has freed a little. */
+/**
+ * A node stops sparing keys above this fraction of its limit. The figure allows for the memory that the first slice of
+ * the collection has already freed.
+ */
 const SHORT_SHARE = 0.6
 const SPARED_WITHIN = REPLICA_DEFAULTS.backlogSlackMs * HLC_PER_MS
 
 export class FloorsRaised {
-  /** In the order of time. */
+  /** In chronological order. */
   readonly #raises: Raise[] = []
   /** The rule `omit`: version of an expired value → the moments at which a node sent it as collected. */
   readonly #omissions = new Map<string, Omission[]>()
@@ -98,9 +102,10 @@ export class FloorsRaised {
   }
 
   /**
-   * Whether `write` may outlive the delete `death`, whose tombstone may be collected from the floor `grave` on. True if
-   * the first node that collected the tombstone had not seen `write`, and knew neither its run nor a later one as a
-   * member. `isStray`: the author lost the write with its disk, so later runs of the author do not know of it.
+   * Whether `write` may outlive the delete `death`, whose tombstone becomes collectable when the floor reaches `grave`.
+   * This is the case if the first node that collected the tombstone had not seen `write`, and knew neither its run nor
+   * a later one as a member. `isStray` means that the author lost the write with its disk, so its later runs do not
+   * know of it.
    */
   mayOutlive(write: Version, death: Death, grave: number, isStray: boolean): boolean {
     const first = this.#raises.find((raise) => hasCollected(raise, death, grave))
@@ -108,8 +113,8 @@ export class FloorsRaised {
   }
 
   /**
-   * Whether a value may end by the expiry of `former`, from the floor `grave` on, although `touch` has renewed it. True
-   * if any node let the value expire and knew neither the touch nor its run.
+   * Whether the value `former`, which becomes collectable when the floor reaches `grave`, may expire although `touch`
+   * has renewed it. This is the case if any node collected it while it knew neither the touch nor its run.
    */
   mayEndBefore(touch: Version, former: Death, grave: number): boolean {
     return this.#raises.some((raise) => hasCollected(raise, former, grave) && isUnknownTo(raise, touch, false))
@@ -131,14 +136,18 @@ export class FloorsRaised {
     return knowledge !== undefined && isUnknownTo(knowledge, write, isStray)
   }
 
-  /** The rule `short`: whether a node spared nothing of what `deletion` had ended, although it had not seen `write`. */
+  /**
+   * Whether a node collected everything that `deletion` had deleted before it had seen `write`, sparing no keys under
+   * the rule `short`.
+   */
   isGivenUpBefore(deletion: Death, write: Version): boolean {
     return this.#earlyRaisesWithout(write, deletion, deletion.time).some(({ kind }) => kind === 'short')
   }
 
   /**
-   * Whether a node collected the value `former` early without having seen its `touch`, and did not have to spare it: the
-   * value is younger than the silence of the touch's author, that run has been replaced, or memory was short.
+   * Whether a node collected the value `former` early, before it had seen `touch`, and was not required to spare it.
+   * That is so if the value was written after the author of the touch fell silent, if the author's run has been
+   * replaced, or if memory was short.
    */
   isCollectedUntouched(touch: Version, former: Entry, grave: number): boolean {
     return this.#earlyRaisesWithout(touch, former, grave).some(({ kind, seen, members }) => {

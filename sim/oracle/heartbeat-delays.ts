@@ -9,7 +9,7 @@ import type { Heartbeat } from '../../src/core/protocol/message.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 
-/** Two offsets of a clock are equal if they differ by less than this, ms. */
+/** Two clock offsets count as equal if they differ by less than this. */
 const SAME_OFFSET_MS = 0.01
 
 interface Departure {
@@ -59,7 +59,7 @@ export class HeartbeatDelays {
     const arrivals = (host && this.#arrivals.get(host)?.get(run)) ?? []
     const earlier = arrivals.filter(({ departure }) => departure.atMs <= beforeMs)
     const last = earlier.at(-1)
-    // The only heartbeat that a peer has passed on may be of any age, so the node must not rely on it.
+    // A single relayed heartbeat may be of any age, so the node must not rely on it.
     const isOnlyHearsay = arrivals.length === 1 && last?.isDirect === false
     if (last === undefined || isOnlyHearsay) return 0
     const steady = earlier.slice(earlier.findLastIndex((arrival) => !haveSameClocks(arrival, last)) + 1)

@@ -1,17 +1,17 @@
 /**
- * Searches for an order of the calls on one register that respects their results, beginnings and ends (Wing and Gong,
- * 1993, with Lowe's memory of visited states).
+ * Checks the calls on one register for linearizability, by searching for a sequential order that is consistent with
+ * their results and their real-time order (Wing and Gong, 1993, with Lowe's memoization of visited states).
  */
 
-/** The value of a key that has none. */
+/** Represents a missing key. */
 export const NO_VALUE = ''
 
 export interface RegisterCall {
   readonly words: string
-  /** Numbers of events. A call without an end may take effect at any later time, or never. */
+  /** `begin` and `end` are event numbers. A call without an end may take effect at any later time, or never. */
   readonly begin: number
   readonly end: number | undefined
-  /** Whether the call can have met this value. */
+  /** Whether the call's result is possible if the register had this value. */
   fits(value: string): boolean
   /** `undefined`: the call leaves the value as it is. */
   readonly writes: string | undefined
@@ -25,7 +25,7 @@ export function isLinearizable(history: readonly RegisterCall[]): boolean {
     if (visited.has(`${done} ${value}`)) return false
     visited.add(`${done} ${value}`)
     const possible = open.filter((call) => call.begin < firstEnd && call.fits(value))
-    // A read that fits now loses nothing by coming first.
+    // A read that matches the current value can always be ordered first, so no alternative needs to be searched.
     const read = possible.find(({ writes }) => writes === undefined)
     const next =
       read === undefined ? possible.filter(({ end, writes }) => end !== undefined || writes !== value) : [read]
@@ -37,7 +37,7 @@ export function isLinearizable(history: readonly RegisterCall[]): boolean {
       ),
     )
   }
-  // Calls that have ended come first, since most of the others have had no effect.
+  // Try completed calls first, since most of the others had no effect.
   return search(
     history.toSorted((one, other) => Number(one.end === undefined) - Number(other.end === undefined)),
     0n,

@@ -1,4 +1,4 @@
-/** The base of checkers with several jobs. Each is a class with a method for each event of `Checker` that it judges. */
+/** The base class of checkers with several jobs. A subclass has a method for each `Checker` event that it handles. */
 
 import type { SimNode } from '../cluster/sim-node.ts'
 import { Violation } from '../history/violation.ts'

@@ -1,6 +1,7 @@
 /**
- * Finds the versions that may be visible ahead of a version vector, because a node had no memory to keep their key
- * twice: a requester has merged them before its commit, or a responder has sent them in place of older entries.
+ * Finds the versions that may be visible before a version vector covers them, because a node lacked the memory to keep
+ * two versions of their key. Either the requester of an exchange merged them before its commit, or the responder sent
+ * them in place of older entries.
  */
 
 import { isCacheKey } from '../../src/core/model/cache-keys.ts'
@@ -15,7 +16,7 @@ import { versionKey } from './wiped-writes.ts'
 
 /** Keys outside the cache are affected only above this multiple of the limit. */
 const OTHER_KEYS_FACTOR = 1.125
-/** The most memory that an entry takes beside its key and value, bytes. */
+/** The maximum overhead of an entry beyond its key and value. */
 const ENTRY_BYTES_MAX = 150
 
 /** The latest step with too little memory for the keys of the cache, and for other keys. */
@@ -29,7 +30,7 @@ class LatestShortage {
   }
 }
 
-/** The figures of one process. Times are numbers of its steps. */
+/** Tracks the memory shortages of one process. Time is measured in its steps. */
 class Process {
   /** The exchanges that it has answered, with the step and the version vector of their first request. */
   readonly served = new Map<number, { readonly beganAt: number; readonly seen: VersionVector }>()
@@ -39,7 +40,10 @@ class Process {
   readonly #withinStep = new LatestShortage()
   /** The memory in use after the previous step. */
   #before = { storeBytes: 0, transferBytes: 0 }
-  /** The node has reached its ceiling, and has begun no reconciliation since. It then applies all that needs no memory. */
+  /**
+   * Whether the node has reached its memory ceiling since its last `reconcileRequest`. It then applies every change
+   * that needs no additional memory.
+   */
   #wasExhausted = false
 
   constructor(replica: Replica) {
@@ -58,12 +62,15 @@ class Process {
     this.served.set(begun, { beganAt: this.#step, seen: new VersionVector(coverage.versionVector.toEntries()) })
   }
 
-  /** A requester decides once for each message, before it changes anything. */
+  /** For a requester, which checks its memory once per message, before it changes anything. */
   isShortFor(key: string, since: number = this.#step): boolean {
     return this.#wasExhausted || this.#betweenSteps[this.#kindOf(key)] >= since
   }
 
-  /** A responder decides for each entry that it replaces, and eviction may end that shortage within the same step. */
+  /**
+   * For a responder, which checks its memory for each entry that it replaces. Eviction may end the shortage within the
+   * same step.
+   */
   wasShortFor(key: string, since: number): boolean {
     return this.isShortFor(key, since) || this.#withinStep[this.#kindOf(key)] >= since
   }
@@ -90,7 +97,7 @@ class Process {
 export class Shortages {
   /** Key → the nodes that have removed its value ahead of a commit, or replaced it by garbage. */
   readonly removers: Map<string, Set<string>> = new Map()
-  /** Sketch key → a written key that has it. */
+  /** Key hash in the reconciliation sketch → a written key with that hash. */
   readonly #keyOfHash = new Map<number, string>()
   readonly #ahead = new Set<string>()
   readonly #processes = new WeakMap<Replica, Process>()

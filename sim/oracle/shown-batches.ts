@@ -1,6 +1,7 @@
 /**
- * Traces what a reader shows back to writes, and looks for a part of a batch among them. Each function describes such a
- * batch, or returns `undefined`. `isRead` tells whether the reader would have found a value of a key.
+ * Maps the values that a reader shows back to their writes, and looks for a batch that is only partly visible (torn).
+ * Each `tornIn…` function describes such a batch, or returns `undefined`. `isRead` returns whether the read included a
+ * key.
  */
 
 import { compareBytes, type Entry, type Version } from '../../src/core/model/entry.ts'
@@ -22,14 +23,14 @@ export function tornInEntries(scene: Scene, entries: Iterable<Entry>, isRead: Is
       if (torn !== undefined) return torn
       continue
     }
-    // The end of a value has the version of that value, and so does not tell which write has ended it.
+    // The tombstone of an expired or removed value has that value's version, so it identifies no later write.
     const isEndOfValue = entry.kind === 'tombstone' && ledger.writeAt(entry)?.kind === 'live'
     if (!isEndOfValue) shown.set(entry.key, entry)
   }
   return ledger.batches.tornIn(shown, (key) => isRead(key) && !isMerged(scene, key))
 }
 
-/** For a reader that shows only values. A value counts if exactly one write of its key has it. */
+/** For a reader that shows only values. A value is checked only if exactly one write of its key produced it. */
 export function tornInValues(
   scene: Scene,
   values: Iterable<readonly [string, string]>,
@@ -59,7 +60,7 @@ export function putsOf({ ledger }: Scene, key: string, text: string): readonly E
   return ledger.writesOf(key).filter((write) => write.renews === undefined && hasText(write))
 }
 
-/** Judges the elements that only one call has written, until a client deletes the whole value or gives it an expiry. */
+/** Checks the elements that only one call has written. Skips a value once a client has deleted it or set its expiry. */
 function tornInCollection({ ledger, valueLedger }: Scene, key: string, json: string): string | undefined {
   if (valueLedger.of(key, '').length > 0) return undefined
   const judged = new Map<string, Version>()

@@ -1,6 +1,7 @@
 /**
- * The truth about merged values: each operation that a node has made, and what the node had seen before. The number of an
- * element is the latest content that no removal has ended, plus all additions that no reset had seen.
+ * The reference model of merged values. It records each operation that a node applied, and which writes the node had
+ * seen at the time. The expected number in an element is its latest content, unless that was removed, plus all
+ * additions that no reset had seen.
  */
 
 import { compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
@@ -11,31 +12,38 @@ import type { ValueOperation } from '../history/operation.ts'
 import { versionKey } from './wiped-writes.ts'
 
 export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'element' | 'number'> {
-  /** The number of the call, which a repeated one keeps. */
+  /** Identifies the call. A retry has the same number. */
   readonly request: number
   readonly ttlMs: number | undefined
   /** The last write of the operation. */
   readonly version: Version
-  /** All writes of its call, by their keys. A call that exceeds a push travels in several, so a node may have only some. */
+  /**
+   * All writes of its call, by key. A large call is split over several pushes, so a node may have only some of them.
+   */
   readonly writes: ReadonlyMap<string, Version>
   /** The plain entry that it wrote. */
   readonly plain: Version | undefined
-  /** The version vector of the node before. */
+  /** The node's version vector before the operation. */
   readonly seen: ReadonlyMap<OriginId, number>
-  /** Key → version of the entries that the node showed ahead of that vector, by the rule `room`. A marker does not hide them. */
+  /**
+   * Key → version of the entries that were visible at the node although `seen` did not cover them (the rule `room`). A
+   * marker does not hide them.
+   */
   readonly seenAhead: ReadonlyMap<string, Version>
   /** The marker that it wrote: an expiry marker for `expire`, otherwise a delete marker. */
   readonly marker: Entry | undefined
-  /** Whether readers found no value before, and whether an expiry marker had ended a value of this key. */
+  /**
+   * Whether the operation created the value. `followsEnd`: whether a marker had expired an earlier value of this key.
+   */
   readonly begins: boolean
   readonly followsEnd: boolean
   /** The slowest clock of a running node at that moment, Unix ms. */
   readonly slowestClockMs: number
-  /** The same for the clocks of their machines, which do not follow the timestamps of peers. */
+  /** The slowest wall clock of those nodes. Unlike hybrid clocks, wall clocks do not follow the timestamps of peers. */
   readonly slowestWallMs: number
   /** The clock of its own node, Unix ms. The timestamp is later if it replaces an entry that is far ahead. */
   readonly clockMs: number
-  /** For `expire`, the entries of the elements that readers found before. */
+  /** For `expire`, the entries of the elements that were visible before the operation. */
   readonly found: readonly Entry[]
 }
 
@@ -47,7 +55,7 @@ type Covers = (version: Version) => boolean
 export class ValueLedger {
   /** Key → element → its operations. Those on the whole value have the empty element. */
   readonly #operations = new Map<string, Map<string, MadeOperation[]>>()
-  /** Number of a call → the last operation of each attempt that a node has made. */
+  /** Call number → the last operation of each attempt that a node has applied. */
   readonly #attempts = new Map<number, MadeOperation[]>()
   /** By `versionKey` of their last write. */
   readonly #byVersion = new Map<string, MadeOperation>()
@@ -56,13 +64,13 @@ export class ValueLedger {
   /** The keys of all merged values. */
   readonly keys: Set<string> = new Set()
 
-  /** Operations that a node has made again, although it had seen the first attempt. */
+  /** Operations that a node applied again, although it had seen an earlier attempt. */
   readonly repeated: MadeOperation[] = []
 
   /** The errors with which nodes have refused calls because one of their own invariants failed. */
   readonly internalErrors: string[] = []
 
-  /** A node has made the operations of one call. */
+  /** Records the operations that a node has applied for one call. */
   made(operations: readonly MadeOperation[]): void {
     const last = operations.at(-1)
     if (last === undefined) return
@@ -76,7 +84,7 @@ export class ValueLedger {
     for (const one of operations) getOrInsert(elements, one.element, () => []).push(one)
   }
 
-  /** An addition that is among these writes twice, because two nodes have each made an attempt of its call. */
+  /** Finds an addition that occurs twice among the covered writes, because two nodes each applied an attempt of it. */
   addedTwice(covers: Covers): MadeOperation | undefined {
     for (const attempts of this.#attempts.values()) {
       const [, second] = attempts.filter(({ how, version }) => how === 'add' && covers(version))
@@ -89,7 +97,7 @@ export class ValueLedger {
     return this.#operations.get(key)?.keys() ?? []
   }
 
-  /** The operation whose caller was told this version. */
+  /** The operation that returned this version to its caller. */
   operationAt(version: Version): MadeOperation | undefined {
     return this.#byVersion.get(versionKey(version))
   }
@@ -104,15 +112,15 @@ export class ValueLedger {
     return this.#operations.get(key)?.get(element) ?? []
   }
 
-  /** The operations that may end an element, or its counts. */
+  /** The operations that may remove an element or reset its counts. */
   resetsOf(key: string, element: string): readonly MadeOperation[] {
     const deletes = element === '' ? [] : this.of(key, '').filter(({ how }) => how === 'delete')
     return [...this.of(key, element).filter(({ how }) => how !== 'add'), ...deletes]
   }
 
   /**
-   * The number that a node must find if it covers these writes; `undefined` if it must find none. `outlived`: the version
-   * of a content that may have outlived a newer delete, because that delete had not seen it.
+   * The number that a node must report for the element if it covers these writes, or `undefined` if the element must be
+   * absent. `outlived` is the version of a content that may have survived a newer delete that had not seen it.
    */
   expected(key: string, element: string, covers: Covers, outlived?: Version): number | undefined {
     const added = this.countedAdditions(key, element, covers)
@@ -121,7 +129,7 @@ export class ValueLedger {
     return added.reduce((sum, { number }) => sum + number, content?.number ?? 0)
   }
 
-  /** The additions among these writes that no reset among them had seen. */
+  /** The covered additions that no covered reset had seen. */
   countedAdditions(key: string, element: string, covers: Covers): readonly MadeOperation[] {
     const resets = this.resetsOf(key, element).filter((one) => covers(countWriteOf(one, element)))
     return this.of(key, element).filter((one) => {
@@ -130,7 +138,7 @@ export class ValueLedger {
     })
   }
 
-  /** The operation whose content an element shows; `undefined` if a removal among these writes has ended it. */
+  /** The operation that wrote the element's visible content; `undefined` if a covered removal has removed it. */
   contentOf(key: string, element: string, covers: Covers, outlived?: Version): ContentOperation | undefined {
     const latest = this.latestContentOf(key, element, covers, outlived)
     if (latest === undefined) return undefined
@@ -139,7 +147,9 @@ export class ValueLedger {
     return isEnded ? undefined : latest
   }
 
-  /** The same without regard to removals; `undefined` if there is none, or if a plain delete has replaced it. */
+  /**
+   * Like `contentOf`, but ignores removals. Returns `undefined` if there is no content or a plain delete replaced it.
+   */
   latestContentOf(key: string, element: string, covers: Covers, outlived?: Version): ContentOperation | undefined {
     const contents = this.of(key, element)
       .filter((one): one is ContentOperation => one.plain !== undefined && covers(one.plain))
@@ -165,7 +175,7 @@ export function writesRemovalOf({ key, writes, marker, version }: MadeOperation,
   return marker !== undefined || hasReset || writes.has(elementKeyOf(key, element))
 }
 
-/** All sums of these additions in which each run contributes its last ones: none, some or all of them. */
+/** All totals that can result if each run contributes a suffix of its additions, which may be empty or complete. */
 export function suffixSumsByRun(additions: readonly MadeOperation[]): ReadonlySet<number> {
   const byRun = new Map<string, number[]>()
   for (const { version, number } of additions) getOrInsert(byRun, lettersOf(version.origin), () => []).push(number)
@@ -182,12 +192,12 @@ function countWriteOf({ key, writes, marker, version }: MadeOperation, element: 
   return writes.get(shardPrefixOf(key, element) + lettersOf(version.origin)) ?? marker ?? version
 }
 
-/** The write by which an operation ends the content of an element. */
+/** The write with which an operation removes the content of an element. */
 function contentWriteOf({ key, writes, marker, version }: MadeOperation, element: string): Version {
   return writes.get(elementKeyOf(key, element)) ?? marker ?? version
 }
 
-/** Whether the node of `reset` had the write by which `change` has added to an element, or has given it its content. */
+/** Whether the node that applied `reset` had seen `write`, with which `change` incremented or set an element. */
 export function hasSeen(reset: MadeOperation, change: MadeOperation, write: Version): boolean {
   if (isSeen(reset.seen, write)) return true
   const isMarked = reset.element === '' && reset.marker !== undefined

@@ -1,7 +1,7 @@
 /**
- * Writes that may be lost, because every disk that held them was replaced by an empty or an older one. At each
- * replacement this file compares the records of all logs: a write that another disk holds must not be lost. If the old
- * disk returns, its writes are no longer lost, but meanwhile the other nodes have continued without them.
+ * Tracks the writes that may be lost because every disk that stored them was replaced by an empty or an older one. The
+ * logs of all nodes are compared at each replacement, since a write that is still on another disk must not be lost. If
+ * the old disk returns, its writes are no longer lost, but the other nodes have continued without them in the meantime.
  */
 
 import type { Version } from '../../src/core/model/entry.ts'
@@ -21,15 +21,12 @@ export class WipedWrites {
   readonly #spans = new Map<OriginId, readonly Span[]>()
   /** The lost writes of all replacements, even if their disk came back. */
   readonly #ever = new Map<OriginId, readonly Span[]>()
-  /** Writes covered by the version vector of salvaged entries, when only forgotten nodes held them. */
+  /** Writes that the version vector of salvaged entries claims, although only forgotten nodes stored them. */
   readonly #disowned: { readonly spans: Map<OriginId, readonly Span[]>; readonly readable: ReadonlySet<string> }[] = []
   /** Writes that the disk of their author lost, even if other nodes hold them. */
   readonly #strayed = new Map<OriginId, readonly Span[]>()
 
-  /**
-   * `had` is the version vector of the replaced disk. `left` holds the vectors of all present disks, the new disk
-   * first.
-   */
+  /** `had` is the version vector of the replaced disk. `left` lists those of all current disks, the new one first. */
   replaced(name: string, had: Seen, left: readonly Seen[]): void {
     const [kept] = left
     for (const [origin, to] of had) {
@@ -52,8 +49,8 @@ export class WipedWrites {
   }
 
   /**
-   * A node that had forgotten all other members merged a version vector that covers all writes up to now. Entries that
-   * it could read behind the damage in its log are not missing.
+   * Records that a node that had forgotten all other members merged a version vector covering all writes so far.
+   * Entries that it could read after the damaged part of its log do not count as lost.
    */
   claimed(by: Seen, members: readonly Seen[], readable: ReadonlySet<string>): void {
     const spans = new Map<OriginId, readonly Span[]>()
@@ -109,7 +106,7 @@ export function seenIn(records: readonly LogRecord[]): Seen {
   return seen
 }
 
-/** Raises the version vector `seen` by one more record of its log. */
+/** Advances the version vector `seen` past one more log record. */
 export function addSeen(seen: Map<OriginId, number>, record: LogRecord): void {
   if (record.kind === 'write') raise(seen, record.origin, record.upTo)
   else if (record.kind === 'commit' || record.kind === 'reconciled' || record.kind === 'vector')

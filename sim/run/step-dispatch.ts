@@ -1,6 +1,6 @@
 /**
- * Passes each step of a node to the checkers that handle its input or one of its effects. Most steps concern few
- * checkers, and calls without a result would take a tenth of the time of a run.
+ * Passes each step of a node to the checkers that handle its input or one of its effects. Most steps concern only a few
+ * checkers, and calling the others needlessly would cost a tenth of the run time.
  */
 
 import type { Effect, Input, Now } from '../../src/core/protocol/step.ts'
@@ -9,7 +9,7 @@ import type { Checker } from '../oracle/checker.ts'
 
 type Stepped = NonNullable<Checker['stepped']>
 
-/** The bits of a mask. */
+/** Limited by the width of a bit mask. */
 const CHECKERS_MAX = 32
 
 export class StepDispatch {

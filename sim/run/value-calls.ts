@@ -1,6 +1,6 @@
 /**
- * Makes the planned operations on merged values, at the node of their client, and tells the ledger what each of them has
- * seen and written. A call without an answer is repeated with its idempotency key, at the same node or at the next one.
+ * Performs the planned operations on merged values at each client's node, and records in the ledger what each operation
+ * saw and wrote. A call without a reply is retried with its idempotency key, at the same node or the next one.
  */
 
 import { type Entry, type Version, valueVersionOf } from '../../src/core/model/entry.ts'
@@ -27,11 +27,11 @@ import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
 import type { Tally } from './tally.ts'
 
-/** One in so many calls gets no answer to its first attempt. */
+/** One in this many calls loses the reply to its first attempt. */
 const LOST_EVERY = 10
 const ANSWER_WITHIN_MS = 1_500
 const ATTEMPTS = 3
-/** A call that waits for a deferred call on its key checks this often whether that one is made, ms. */
+/** The polling interval of a call that waits for a deferred call on the same key. */
 const QUEUED_MS = 5
 
 interface Call {
@@ -50,13 +50,13 @@ interface Deferred {
   readonly key: string
 }
 
-/** What a node has just before it makes a call. */
+/** The state of a node just before it applies a call. */
 interface Before
   extends Pick<
     MadeOperation,
     'seen' | 'seenAhead' | 'begins' | 'followsEnd' | 'slowestClockMs' | 'slowestWallMs' | 'found'
   > {
-  /** Origin → the time of its latest write, also if that is ahead of the clock. */
+  /** Origin → the timestamp of its latest write, even if that is ahead of the clock. */
   readonly latest: ReadonlyMap<OriginId, number>
 }
 
@@ -93,7 +93,7 @@ export class ValueCalls {
     const triedRuns = new Set(call.triedRuns)
     let isAnswered = false
     if (node !== undefined && host !== undefined) {
-      // The node makes all deferred calls in one step, in which only their keys tell them apart.
+      // The node applies all deferred calls in one step, so their writes can be distinguished only by key.
       if ([...this.#deferred].some((one) => one.replica === host.replica && one.key === operation.key)) {
         this.#world.schedule(QUEUED_MS, () => this.#attempt(call, at))
         return
@@ -131,7 +131,7 @@ export class ValueCalls {
     else this.#recordWhenMade(call, node, replica)
   }
 
-  /** The node makes the call in the step in which its origin becomes durable. If it crashes before, it makes none. */
+  /** The node applies the call in the step in which its origin becomes durable, or never if it crashes first. */
   #recordWhenMade(call: Call, node: SimNode, replica: Replica): void {
     const deferred = { replica, key: call.operation.key }
     this.#deferred.add(deferred)
@@ -203,7 +203,7 @@ function entriesAhead({ coverage, store }: Replica, key: string): ReadonlyMap<st
   return ahead
 }
 
-/** The entries that the node's own run has written since it had these latest writes, in the order of their writing. */
+/** The entries that the node's current run has written after `latest`, in the order in which it wrote them. */
 function writesSince({ coverage, origin, store }: Replica, latest: ReadonlyMap<OriginId, number>): readonly Entry[] {
   const authors = coverage.latestWrites.toEntries().filter(([author]) => lettersOf(author) === lettersOf(origin))
   const parts = authors.flatMap(([author]) => store.originIndex.rowsAbove(author, latest.get(author) ?? 0))

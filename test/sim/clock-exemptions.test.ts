@@ -63,7 +63,7 @@ describe('an agreed value with a ttl', () => {
     ])
   }
 
-  it('ends early when a clock passes its expiry', () => {
+  it('expires early when a fast clock passes its expiry', () => {
     expect(expiresEarly(2_000)).toBe(true)
   })
 

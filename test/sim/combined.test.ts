@@ -45,7 +45,7 @@ describe('the seeds of the sweep', () => {
     expect(PLANS.map((plan) => programOf(undefined, plan) !== undefined)).toEqual(PLANS.map(needsProgram))
   })
 
-  it('draw plans that can be stored and replayed', () => {
+  it('generate plans that can be stored and replayed', () => {
     for (const plan of PLANS) expect(parsePlan(planText(plan)), `seed ${plan.seed}`).toEqual(plan)
   })
 })

@@ -26,7 +26,7 @@ describe('a lost disk', () => {
   const first = liveEntry('k', 10, ORIGIN, VALUE)
   const deletion = tombstone('k', 20, ORIGIN)
 
-  it('excuses a value whose delete it took along', () => {
+  it('excuses a value whose delete was lost with it', () => {
     expect(ledgerOf([first, deletion], []).isCornerCase('k', first)).toBe(true)
   })
 
@@ -35,7 +35,7 @@ describe('a lost disk', () => {
     expect(ledgerOf([first, deletion], [newer]).isCornerCase('k', newer)).toBe(false)
   })
 
-  it('does not excuse other writes of a key of which it took only a put', () => {
+  it('does not excuse other writes of a key if only a put was lost', () => {
     expect(ledgerOf([first, liveEntry('k', 20, ORIGIN, VALUE)], []).isCornerCase('k', first)).toBe(false)
   })
 })

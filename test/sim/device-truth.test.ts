@@ -1,4 +1,4 @@
-/** The checker of devices: what counts as a fault of a device, and what it could not know. */
+/** The device checker reports real mistakes of a device, and exempts what the device could not have known. */
 
 import { expect, it } from 'vitest'
 import { DeviceTruth } from '../../sim/devices/device-truth.ts'

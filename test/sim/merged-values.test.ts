@@ -1,4 +1,4 @@
-/** I30 judges merged values also where a node makes a call late, has a part of one, or still has a marker at the end. */
+/** I30 also checks merged values when a node defers a call, has only part of one, or still has a marker at the end. */
 
 import { describe, expect, it } from 'vitest'
 import { CHECKERS } from '../../sim/checkers/index.ts'
@@ -65,7 +65,7 @@ describe('the checker of merged values', () => {
     expect(counts.valueCallsDeferred).toBeGreaterThan(0)
   })
 
-  it('continues a run until the last marker has gone', () => {
+  it('continues a run until the last marker has been removed', () => {
     const steps = [change(3_000, 'fill', 'f', FIELDS), change(4_900, 'delete')]
     const plan = planWith({ seed: 1, nodes: 3, lengthMs: 5_000, steps })
     const marked = runPlan({ ...plan, smallValueEntriesMax: 1 })

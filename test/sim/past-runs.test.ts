@@ -1,6 +1,6 @@
 /**
- * Shrunk runs that once broke an invariant. Each holds its whole plan, so it stays the same when seeds draw other plans.
- * A name begins with the id of the invariant that the run broke.
+ * Shrunk runs that once broke an invariant, whose id begins each name. Each contains its whole plan, so it stays the
+ * same when seeds start to generate different plans.
  */
 
 import { expect, it } from 'vitest'
@@ -17,7 +17,7 @@ const USUAL = {
 const long = (value: string): string => value.padEnd(150, '.')
 
 const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Plan>>> = {
-  'I0: a sync that fails at a start leaves no damaged log': {
+  'I0: a failed fsync during startup does not damage the log': {
     seed: 2000122,
     nodes: 5,
     clients: 1,
@@ -37,7 +37,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'powerLoss', atMs: 54006.6, node: 'n4', forMs: 2000, atWrite: 8, afterMs: 5 },
     ],
   },
-  'I10: a map may end between the last tick of its node and the end of the run': {
+  'I10: a map may expire between the last tick of its node and the end of the run': {
     seed: 1,
     nodes: 1,
     clients: 1,
@@ -98,7 +98,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
     lengthMs: 3100,
     steps: [{ kind: 'leave', atMs: 3000, forMs: 100, node: 'n2' }],
   },
-  'I3: a core need not hold a write that its author has lost and only the third node has': {
+  'I3: connected nodes may lack a write that its author has lost and only a partitioned node has': {
     seed: 1,
     nodes: 3,
     clients: 1,
@@ -193,7 +193,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'batch', atMs: 15_523, client: 'c2', changes: [{ key: 'k1', ttlMs: 18_009 }] },
     ],
   },
-  'I8: the birth of a run exceeds former timestamps although the clock is wrong during the start': {
+  'I8: the birth of a run exceeds earlier timestamps although the clock is wrong during startup': {
     seed: 1,
     nodes: 2,
     clients: 1,
@@ -331,7 +331,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'get', atMs: 24745.1, client: 'c4', key: 'k1' },
     ],
   },
-  'I10: a watch delivers the end of a value that expired since the last tick': {
+  'I10: a watch reports a value that expired since the last tick': {
     seed: 150001937,
     nodes: 4,
     clients: 1,
@@ -459,7 +459,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'put', atMs: 3482.8, client: 'c2', key: 'k25', value: long('v360'), ttlMs: 17_883 },
     ],
   },
-  'I22: a condition is checked against a value that a pull is bringing': {
+  'I22: a condition is checked against a value from a pull that is still being merged': {
     seed: 1,
     nodes: 2,
     clients: 1,
@@ -491,7 +491,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'partition', atMs: 23361.5, parts: [['n4'], ['n1']], bridge: 'n3', forMs: 5000 },
     ],
   },
-  'I22: the late frame of a client that has moved on is not written again': {
+  'I22: a late request of a client that has switched nodes is not applied again': {
     seed: 91000041,
     nodes: 4,
     clients: 3,
@@ -502,7 +502,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'put', atMs: 5500, client: 'c3', key: 'k10', value: 'v936' },
     ],
   },
-  'I22: a retry that was held on its way is not written again': {
+  'I22: a retry that was delayed in the network is not applied again': {
     seed: 180003294,
     nodes: 3,
     clients: 3,

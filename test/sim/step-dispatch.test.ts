@@ -1,4 +1,4 @@
-/** The checkers hear of each step that has an input or an effect that they handle, and of no other. */
+/** A checker receives exactly the steps with an input or an effect that it handles. */
 
 import { expect, it } from 'vitest'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'
@@ -9,7 +9,7 @@ import type { Effect, Input } from '../../src/core/protocol/step.ts'
 const NODE = {} as SimNode
 const NOW = { wallMs: 0, monoMs: 0 }
 
-it('passes a step to the checkers that handle its input, an effect or a record, and to those without a choice', () => {
+it('passes a step to the checkers that handle its input, an effect or a record, and to those without a filter', () => {
   const heard: string[] = []
   const checker = (id: string, handles?: Checker['handles']): Checker => {
     return { id, rule: '', ...(handles && { handles }), stepped: () => heard.push(id) }

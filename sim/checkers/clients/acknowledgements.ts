@@ -1,6 +1,6 @@
 /**
- * I23: acknowledgements tell the truth about disks. A write that is acknowledged for n disks has been on n disks, so it
- * survives the loss of any n − 1 of them. I3 and I4 judge that.
+ * I23: acknowledgements count disks correctly. A write that is acknowledged for n disks has been on n disks, so it
+ * survives the loss of any n − 1 of them. I3 and I4 check that it does survive.
  */
 
 import type { OriginId } from '../../../src/core/model/origin.ts'
@@ -19,7 +19,7 @@ interface Disk {
 
 export function acknowledgements({ nodes, ledger, duplicatedNames }: Scene): Checker {
   const disks = new Map<string, Disk>()
-  /** Process → the requested `ack` of each open write, by its number. */
+  /** Process → operation number of a pending write → its requested `ack`. */
   const asked = new WeakMap<object, Map<number, Ack>>()
   const checker: Checker = {
     id: 'I23',
@@ -47,7 +47,7 @@ export function acknowledgements({ nodes, ledger, duplicatedNames }: Scene): Che
             checker,
             `${name} acknowledges version ${version.time} of ${version.origin}, which it does not hold`,
           )
-        // An `ack` of 1 depends on the fsync mode: I4 judges it.
+        // An `ack` of 1 depends on the fsync mode: I4 checks it.
         if (ack === 1) continue
         const holders = nodes.filter(({ name }) => (diskOf(name).seen.get(version.origin) ?? 0) >= version.time)
         const unread = nodes.filter((node) => duplicatedNames.has(node.name) && !holders.includes(node))

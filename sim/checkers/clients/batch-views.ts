@@ -1,6 +1,6 @@
 /**
- * I44: a mirror, a device, and a watch at a boundary show all of a batch or none of it. Mirrors and devices are judged whenever
- * they call their listeners. The watches of a plan are judged at `ready` and at each cursor, which are always boundaries.
+ * I44: a mirror, a device, and a watch at a boundary show all of a batch or none of it. Mirrors and devices are checked whenever
+ * they call their listeners. The watches of a plan are checked at `ready` and at each cursor, which are always boundaries.
  */
 
 import type { Mirror } from '../../../src/client/store/store.ts'

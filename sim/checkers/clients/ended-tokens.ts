@@ -1,4 +1,4 @@
-/** I27: a token that has ended opens nothing. The clock of the node decides. */
+/** I27: an expired token authorizes no write. Expiry is determined by the node's clock. */
 
 import { Violation } from '../../history/violation.ts'
 import type { Checker } from '../../oracle/checker.ts'

@@ -47,12 +47,12 @@ export function idempotency({ ledger }: Scene): Checker {
       }
       const found = getOrInsert(processes, host.replica, () => new Map())
       const notices = effects.filter((effect) => effect.kind === 'notify')
-      // The last notice is the write itself, but nobody announces a touch. Before it the node announces what a pull has
-      // brought for these keys, which readers find already.
+      // The last notification is for the write itself, except that a touch has none. Earlier ones are for pulled
+      // entries of these keys, which were already visible to readers.
       const latest = notices.at(-1)?.entries.at(-1)
       // A refused write may have found that a value of this node has expired.
       const isEnd = latest?.kind === 'tombstone' && Boolean(latest.expiresAt)
-      // A node that evicts keys before a write logs these deletes at once.
+      // A node that evicts keys before a write logs these deletes immediately.
       const isEviction = effects.findLast(({ kind }) => kind === 'notify' || kind === 'append')?.kind === 'append'
       const isOwn =
         input.kind === 'write' &&
@@ -72,7 +72,7 @@ export function idempotency({ ledger }: Scene): Checker {
         const broken = changes.find((change) => !isConditionMet(change, found.get(change.key), host.replica, ledger))
         if (broken !== undefined || effects.some((effect) => effect.kind === 'refuse' && effect.op === op))
           throw new Violation(checker, `${name} writes ${last.key}, although a condition does not hold`)
-        // A removal keeps the version that it ends, so a node may know the version and not the removal.
+        // A removal has the version of the value that it removes, so covering that version does not imply having it.
         if (key !== '' && last.expiresAt !== 0) written.set(key, [...versions, last])
       }
       for (const entry of own?.entries ?? []) found.set(entry.key, entry)
@@ -81,16 +81,16 @@ export function idempotency({ ledger }: Scene): Checker {
   return checker
 }
 
-/** Whether the condition of a change held at a node that has just made it. `shown`: its latest event of the key before. */
+/** Whether the condition of a change was true when the node applied it. `shown` is the key's previous event. */
 function isConditionMet({ ifVersion }: Change, shown: Entry | undefined, replica: Replica, ledger: Ledger): boolean {
   if (ifVersion === undefined) return true
   if (shown?.kind !== 'live') return ifVersion === null
-  // Nobody announces a touch, and an expired value disappears for readers before the node announces it.
+  // A touch causes no event, and an expired value disappears for readers before its event is sent.
   const touches = ledger.touchesOf(shown).filter((touch) => replica.coverage.versionVector.covers(touch))
   const current = touches.reduce((a, b) => (compareWrites(a, b) < 0 ? b : a), shown as Entry)
   const nowMs = unixMsFromHlc(replica.state.clock.last)
   if (ifVersion === null) return isExpired(current, nowMs)
-  // The stamp of the write may have carried the clock into the next millisecond.
+  // Timestamping the write may have advanced the clock into the next millisecond.
   return !isExpired(current, nowMs - 1) && compareVersions(valueVersionOf(shown), ifVersion) === 0
 }
 

@@ -13,7 +13,7 @@ import type { Subscriber } from '../../history/history.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
-/** A message waits this long for the writes before it, by a clock that may run a fifth too fast, ms. */
+/** The minimum true time that a message waits for the preceding writes: a minute on a clock that is 20 % fast. */
 const WAIT_MS = 60_000 / 1.2
 
 interface Message {
@@ -113,7 +113,10 @@ export class Messages extends SceneChecker implements Checker {
     return `${name} receives "${previous}" and "${text}" without a gap, but no node delivered them in a row`
   }
 
-  /** A gap also stands for late messages that were published before one which the subscriber had already received. */
+  /**
+   * Whether some node delivered the two messages consecutively. It may have delivered late messages in between that an
+   * earlier gap accounts for, because they were published before one that the subscriber had already received.
+   */
   #areAdjacent(prefix: string, first: string, second: string, { beforeGap }: Received): boolean {
     const earlier = beforeGap.flatMap((text) => this.#publications.get(text)?.serial ?? [])
     const isLate = ({ serial }: Message): boolean =>

@@ -12,9 +12,9 @@ import { type Checker, type Handles, isMerged } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { putsOf } from '../../oracle/shown-batches.ts'
 
-/** A change needs at most this time from a node to a mirror, and an expiry until the node's next tick, ms. */
+/** The longest delay from a node to a mirror. For an expiry it includes the wait for the node's next tick. */
 const ON_ITS_WAY_MS = 1_000
-/** A client gives up a silent connection after 8 s, and checks it every 2 s. */
+/** A client closes a connection after 8 s of silence, which it checks every 2 s. */
 const SILENCE_MS_MAX = 11_000
 /** After the nodes have converged, a mirror must be in sync within this time, ms. */
 const SYNC_WITHIN_MS = 30_000
@@ -146,7 +146,7 @@ export class Mirrors extends SceneChecker implements Checker {
     state.receivedBytes = client.traffic.receivedBytes
     const inSyncMs = this.scene.world.nowMs - mirror.ageMs
     const source = this.#connections.findLast(({ client, openedMs }) => client === state.name && openedMs < inSyncMs)
-    // Another node need not have the changes of the former one.
+    // The new node need not have the changes of the previous one.
     if (source?.host !== state.source?.host) state.missedSinceMs.clear()
     state.source = source
   }
@@ -158,7 +158,7 @@ export class Mirrors extends SceneChecker implements Checker {
     if (!source.node.isServing || source.node.isPaused) return
     for (const key of new Set([...ledger.keys, ...valueLedger.keys, ...mirror.keys()])) {
       if (!key.startsWith(prefix) || isHiddenKey(key)) continue
-      // A read of a merged value makes the node take a step, which must not influence the run while faults strike.
+      // Reading a merged value steps the replica, which would influence the run while faults are being injected.
       if (phase === 'chaos' && isMerged(this.scene, key)) continue
       const shown = source.host.reads.get(key)
       if (mirror.get(key) === textOf(shown)) missedSinceMs.delete(key)

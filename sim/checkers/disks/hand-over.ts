@@ -1,6 +1,6 @@
 /**
- * I21: a node that leaves for good loses nothing. When it may stop, the disks of the nodes that it could reach hold all
- * its entries.
+ * I21: no data is lost when a node leaves permanently. By the time it may stop, all its entries are on the disks of the
+ * nodes that it could reach.
  */
 
 import { lettersOf } from '../../../src/core/model/origin.ts'
@@ -19,8 +19,8 @@ export function handOver({ nodes, ledger }: Scene): Checker {
       for (const [origin, time] of nodes.find((node) => node.name === name)?.host?.replica.coverage.latestWrites ??
         []) {
         if (disks.some((seen) => (seen.get(origin) ?? 0) >= time)) continue
-        // The latest writes of running nodes may still be on their way to the authors' own disks. A run stamps some
-        // writes under further origins, which have its letters.
+        // The latest writes of a running node may not be on its own disk yet. A run may write under several origins,
+        // which all share the same `lettersOf`.
         const isAuthor = ({ name: other, host }: SimNode): boolean =>
           other !== name && host !== undefined && lettersOf(host.replica.origin) === lettersOf(origin)
         if (!ledger.exemptions.grant('writeOfRunningNode', nodes.some(isAuthor)))

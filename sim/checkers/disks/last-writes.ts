@@ -1,6 +1,6 @@
 /**
- * I26: the last writes of a node are not on its disk alone. A node that shuts down cleanly waits until another node has
- * all writes that it acknowledged. It may give up only without a live peer, or after its time limit.
+ * I26: a clean shutdown never leaves the only copy of a write on the node's own disk. The node waits until another node
+ * has all writes that it acknowledged. It may stop waiting only if it has no live peer, or after its timeout.
  */
 
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
@@ -8,13 +8,13 @@ import { Violation } from '../../history/violation.ts'
 import type { Checker, Scene } from '../../oracle/checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
 
-/** By then every node knows that another one has crashed, and asks a third one, ms. */
+/** Within this time a node notices that its peer has crashed, and hands its writes to another one. */
 const NEWS_MS = 10_000
 
 export function lastWrites({ world, nodes, ledger }: Scene): Checker {
   /** Node → the call that hands over its writes, and when it began by the node's own clock, ms. */
   const began = new Map<string, { readonly op: number; readonly atMs: number }>()
-  /** The writes that nodes had seen before they crashed lately. Such a node may have confirmed them. */
+  /** The version vectors of recently crashed nodes, which may have confirmed a handover before their crash. */
   let crashed: { readonly atMs: number; readonly seen: ReturnType<typeof seenIn> }[] = []
   const checker: Checker = {
     id: 'I26',

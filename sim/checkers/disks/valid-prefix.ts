@@ -32,11 +32,11 @@ export function validPrefix({ ledger }: Scene): Checker {
       replaced.delete(node.name)
       const { replica } = node.host ?? {}
       if (replica === undefined) return
-      // Records behind a damaged stretch may name later runs and more members.
+      // Records salvaged from after the damage may mention later runs and additional members.
       const hasSalvage = node.disk.names().some((name) => name.startsWith(QUARANTINE_PREFIX))
       const shadow = node.replayOf(records)
-      // Heartbeats raise the version vector, but a node logs such rises only once a second. A checkpoint may know more
-      // than the records before it; I7 judges the vector itself.
+      // Heartbeats advance the version vector, but a node logs that only once a second. A checkpoint may therefore
+      // cover more than the records before it. I7 checks the vector itself.
       for (const [origin, time] of shadow.coverage.versionVector.toEntries()) {
         if (hasSalvage || origin === shadow.origin || replica.coverage.versionVector.get(origin) >= time) continue
         throw new Violation(

@@ -20,7 +20,7 @@ const PEACE_MS = 12_000
 const LOSS_BORNE = 0.1
 /** A pause of this length does not disturb the cluster, ms. */
 const PAUSE_UNFELT_MS = 1_000
-/** No peer may declare a node dead within this time after its process was paused, ms. Then it may still refute. */
+/** A node paused for less than this must not be declared dead, since it can still refute the suspicion. */
 const PAUSE_BORNE_MS = 3_000
 
 /** These faults disturb neither processes nor the messages between them. */
@@ -98,8 +98,8 @@ export class FailureDetection extends SceneChecker implements Checker {
   }
 
   /**
-   * Ms for which both nodes have run without a disturbance that they need not tolerate. A pause of `name` that has
-   * lasted up to `pauseBorneMs` is no such disturbance.
+   * How long both nodes have run without a disturbance beyond what they must tolerate. A pause of `name` that has
+   * lasted at most `pauseBorneMs` is ignored.
    */
   #undisturbedMs(node: SimNode, name: string, pauseBorneMs = 0): number {
     const { world } = this.scene

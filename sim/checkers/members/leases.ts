@@ -1,7 +1,7 @@
 /**
- * I28: leases. No two holders get one token, and a holder that asked after another one had won gets a greater token.
- * Every later holder finds the state that one has saved. No two nodes believe at one time that they hold a lease,
- * unless the clocks of the earlier holder and of a voter have drifted too far apart during that very lease.
+ * I28: leases. Fencing tokens are unique, and a candidate that starts after another has won gets a greater token. Every
+ * holder sees the state that earlier holders saved. Two nodes never both believe that they hold a lease, unless the
+ * clocks of the earlier holder and of a voter drifted too far apart during that particular lease.
  */
 
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'

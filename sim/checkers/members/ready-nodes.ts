@@ -1,5 +1,5 @@
 /**
- * A part of I19: when a node becomes ready, it has the writes that its peers had at its start. If the faults of the plan
+ * Part of I19: when a node becomes ready, it has the writes that its peers had at its start. If the faults of the plan
  * delay no message for long, it also has all but the latest writes of its peers, and of their peers.
  */
 
@@ -40,14 +40,14 @@ export class ReadyNodes {
     if (this.#isPrompt) this.#recent = [...this.#recent, this.#sample()].slice(-RECENT_SAMPLES)
   }
 
-  /** Judges the first step in which the node is ready. Returns the finding, if any. */
+  /** Checks a node in the first step in which it is ready. Returns the finding, if any. */
   judgeReady(node: SimNode, replica: Replica): string | undefined {
     const atStart = this.#atStart.get(node)
     if (atStart === undefined) return undefined
     this.#atStart.delete(node)
     for (const { node: other, replica: peer } of serving(this.#scene.nodes)) {
       const known = replica.members.get(other.name)?.heartbeat
-      // A duplicate node may have the link.
+      // The link under this name may lead to a duplicate node.
       if (known?.origin !== peer.origin || this.#scene.duplicatedNames.has(other.name)) continue
       // The rule `exhausted`: nodes that lack the memory for each other's data would wait for ever.
       const haveBothRestarted = node.starts > 1 && other.starts > 1

@@ -1,7 +1,7 @@
 /**
  * I36: while nodes only join and are removed cleanly, no holder loses its lease, no agreed call fails, and neither
- * waits long. The checker judges runs whose plans have nothing else. A crash frees a lease within 1.4 × its time, and a key
- * within two seconds, however often the voters change meanwhile.
+ * waits long. The checker applies only to plans without other faults. After a crash, a lease becomes available within
+ * 1.4 times its duration, and a key within two seconds, however often the voters change meanwhile.
  */
 
 import type { Effect, Input, LeaseEvent, Now } from '../../../src/core/protocol/step.ts'
@@ -12,7 +12,7 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 const SMOOTH: ReadonlySet<string> = new Set(['join', 'remove', 'voterCommand', 'leases', 'agreedCall'])
 /** The longest agreed call, ms: less than a timestamp range. */
 const CALL_MS_MAX = 900
-/** A free lease finds a holder within this part of its time. Many rivals may split the votes for several rounds. */
+/** A free lease must be granted within this fraction of its duration. Candidates may split the vote several times. */
 const FREE_SHARE_MAX = 2 / 3
 const LEASE_SHARE_AFTER_CRASH = 1.4
 const CALL_MS_AFTER_CRASH = 2_000
@@ -32,7 +32,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
   readonly #isSmooth =
     this.scene.plan.steps.some(({ kind }) => kind === 'remove') &&
     this.scene.plan.steps.every(({ kind }) => SMOOTH.has(kind))
-  /** By node and number. */
+  /** Keyed by node and operation number. */
   readonly #calls = new Map<string, Waiting>()
   readonly #candidates = new Map<string, Waiting>()
   #holder: string | undefined
@@ -131,7 +131,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     return plan.steps.some((step) => step.kind === 'remove' && step.node === name && step.atMs <= world.nowMs)
   }
 
-  /** Whether a node has crashed until now, and at most `withinMs` before `atMs`. */
+  /** Whether a node has crashed between `atMs - withinMs` and now. */
   #followsCrash(atMs: number, withinMs: number): boolean {
     return this.#crashesMs.some((crashMs) => crashMs <= this.scene.world.nowMs && atMs <= crashMs + withinMs)
   }

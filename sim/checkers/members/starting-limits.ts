@@ -1,7 +1,7 @@
 /**
- * A part of I19: a node stops for its memory limit only before it serves, and only if the data has been above that limit.
- * Of the limits that an operator sets during a run, one that is far below the data never applies, and neither an
- * unchanged one nor the default of an upgraded node is refused.
+ * Part of I19: a node stops because of its memory limit only before it serves, and only if the data has exceeded that
+ * limit. If an operator starts a node with a limit far below the size of the data, that limit never applies. An
+ * unchanged limit, or the default limit of an upgraded node, is never refused.
  */
 
 import type { Effect } from '../../../src/core/protocol/step.ts'

@@ -11,7 +11,7 @@ import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
-/** What a command asks for. Each command has an object of its own. */
+/** The voters that a command requests. Demands are compared by identity, so each command has its own object. */
 type Demand = { readonly kind: 'automatic' } | { readonly kind: 'fixed'; readonly nodes: readonly string[] }
 
 interface OpenCommand {
@@ -27,11 +27,11 @@ export class VoterLists extends SceneChecker implements Checker {
     inputs: ['nameVoters', 'autoVoters', 'replaceVoter'],
     effects: ['election', 'done', 'refuse'],
   }
-  /** The nodes that `voters replace` was to give a seat, which changes a list within one epoch. */
+  /** The nodes that `voters replace` named as replacements. That command changes the list within an epoch. */
   readonly #replacements = new Set<string>()
   /** Epoch → its voters, by seat. */
   readonly #lists = new Map<number, readonly string[]>()
-  /** The commands without an answer, by process and number. */
+  /** The commands in progress, keyed by process and operation number. */
   readonly #open = new Map<string, OpenCommand>()
   /** The demand of the latest command that succeeded, and those of all commands that may have taken effect since. */
   #possible: readonly Demand[] = [

@@ -1,7 +1,8 @@
 /**
- * I34: above its budget, a node keeps garbage only for `backlogKeepMs`, except that of keys which an absent member may
- * know. It collects nothing early within the budget, or before that time. Keys outside the cache are judged as if there
- * were no cache. The garbage of the cache may go sooner, but only at the limit.
+ * I34: a node above its backlog budget keeps garbage only for `backlogKeepMs`, except for keys that an absent member
+ * may know. It collects nothing early while it is within the budget, or before that time has passed. Keys outside the
+ * cache are checked as if there were no cache. Garbage in the cache may be collected sooner, but only at the memory
+ * limit.
  */
 
 import { collectableFrom, type Entry, entrySize, isSameEntry } from '../../../src/core/model/entry.ts'
@@ -18,9 +19,11 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation, type Step } from '../../plan/plan.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 
-/** A node samples its time with each heartbeat, and the clock of a peer counts for three more, ms. */
+/**
+ * How late a collection may be: a node samples its clock once per heartbeat, and uses a peer's clock for three more.
+ */
 const LATE_MS = 8_000
-/** The store rounds the time since which it holds a key down to a second. */
+/** Includes one extra second, because the store rounds the time at which it first had a key down to a second. */
 const SPARED_WITHIN = (REPLICA_DEFAULTS.backlogSlackMs + 1_000) * HLC_PER_MS
 /** The accounts of the backlog and of all memory differ by some bytes for each entry. */
 const ROUNDING_BYTES = 200
@@ -30,15 +33,18 @@ const WRONG_CLOCKS: ReadonlySet<string> = new Set('skew clockJump drift frozenCl
 /** These faults can put a clock ahead. */
 const CLOCK_FAULTS: ReadonlySet<string> = new Set(['skew', 'clockJump', 'drift'])
 
-/** The rules `gap` and `recent`: the shares of the limit above which a cache collects any garbage, and that of this time, ms. */
+/**
+ * The rules `gap` and `recent`: a cache may collect its garbage above `FULL_SHARE` of the limit, and garbage younger
+ * than `RECENT_MS` only above `RECENT_SHARE`.
+ */
 const FULL_SHARE = 0.99
 const RECENT_SHARE = 17 / 16
 const RECENT_MS = 3_000
-/** The most memory that a write adds beside its key and value: usually, and if it gives a merged value an index, bytes. */
+/** The maximum overhead of a write beyond its key and value, and the extra cost if it indexes a merged value. */
 const ENTRY_BYTES_MAX = 160
 const INDEX_BYTES = 2_500
 
-/** The garbage of the cache is judged by the whole store, and other garbage by the rest. */
+/** Garbage in the cache is checked against the whole store, and other garbage against the store without the cache. */
 type Scope = 'cache' | 'other'
 
 /** The state of a node before the current step. */
@@ -48,12 +54,14 @@ interface Before extends Usage {
   readonly transferBytes: number
 }
 
-/** A time in which a process has been above its budget at every sample. */
+/** An interval in which a process was above its budget at every sample. */
 interface Excess {
   readonly sinceMs: number
   /** The garbage at its beginning. */
   readonly garbage: readonly Entry[]
-  /** For each member and sample, the times up to which the node had its writes, and the member those of all. */
+  /**
+   * Two timestamps per member and sample: up to where the node had the member's writes, and the member had all writes.
+   */
   readonly cuts: Set<number>
   wasShort: boolean
   wasSalvaging: boolean
@@ -106,7 +114,7 @@ export class BacklogBound extends SceneChecker implements Checker {
       }
   }
 
-  /** Whether the step may have left the node without room for the garbage of its cache up to this floor. */
+  /** Whether the node may have been full enough during this step to collect its cache's garbage up to this floor. */
   #isTooFullFor(floor: number, node: SimNode, replica: Replica, effects: readonly Effect[]): boolean {
     const { memoryBytes = 0, transferBytes = 0 } = this.#before.get(node) ?? {}
     const transferBytesMax = Math.max(transferBytes, replica.memory.report.transferBytes)
@@ -121,7 +129,7 @@ export class BacklogBound extends SceneChecker implements Checker {
     return this.#isShort(replica, usage) ? 0 : budget
   }
 
-  /** Whether these entries fill the node, and a backlog that is worth mentioning is one of the reasons. */
+  /** Whether these entries fill the node, and a significant part of them is backlog. */
   #isShort({ memory }: Replica, { memoryBytes, backlogBytes }: Usage): boolean {
     const limit = memory.limits.smallest.bytes
     return memoryBytes >= limit && backlogBytes > limit / 32
@@ -214,7 +222,9 @@ export class BacklogBound extends SceneChecker implements Checker {
     return plan.steps.some((step) => kinds.has(step.kind) && overlaps(step))
   }
 
-  /** Whether the key may have existed when a member fell silent that has not seen its end. */
+  /**
+   * Whether the key may already have existed when a member fell silent, and that member missed its delete or expiry.
+   */
   #mayBeSpared(entry: Entry, { cuts }: Excess): boolean {
     const firstTime = Math.min(...this.scene.ledger.writesOf(entry.key).map(({ time }) => time))
     return [...cuts].some((cut) => cut < collectableFrom(entry) && firstTime <= cut + SPARED_WITHIN)

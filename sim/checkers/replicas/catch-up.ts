@@ -22,12 +22,12 @@ const LAG_MS_MAX = 3_000
 const TRANSFER_SHARE = 1 / 4
 /** While there is a cache to evict, the store and the transfers stay below this multiple of the limit. */
 const WITH_CACHE_FACTOR = 9 / 8
-/** A node looks at its transfers once a tick, and has a window of pieces under way. */
+/** Tolerance: a node checks its transfers only once per tick, and has a window of pieces in flight. */
 const ONE_MORE_BYTES = 8_000
-/** The most memory that an entry takes beside its key and value. */
+/** The maximum overhead of an entry beyond its key and value. */
 const ENTRY_BYTES = 110
 
-/** The writes that the nodes had together at one time. */
+/** The union of the latest writes of all nodes at one moment. */
 interface Frontier {
   readonly atMs: number
   readonly latestWrites: VectorEntries
@@ -98,10 +98,14 @@ export class CatchUp extends SceneChecker implements Checker {
       throw this.broken(`${node.name} reports a link that is faster than the writes as slow: ${JSON.stringify(report)}`)
   }
 
-  /** The report adds up what a node sends and receives. It can have received only writes that it does not cover yet. */
+  /**
+   * A node reports the memory for sending and receiving as one sum. The receiving part is at most the size of the
+   * writes that it does not cover yet, so the rest is used for sending.
+   */
   #checkSenderMemory({ name }: SimNode, replica: Replica): void {
     const { transferBytes, limitBytes = Number.POSITIVE_INFINITY } = replica.memory.report
-    // A node joins by a pull, which sends its copies first. They pile up only if the link cannot keep up with the writes.
+    // A node joins with a pull, whose responder sends its copies of overwritten entries first. They accumulate only if
+    // the link is slower than the writes.
     const servesFastPull = this.#isSteady && this.scene.nodes.some(({ host }) => host?.replica.isJoining)
     const allowedBytes = (servesFastPull ? 0 : TRANSFER_SHARE * limitBytes) + ONE_MORE_BYTES
     if (transferBytes <= allowedBytes) return
@@ -111,7 +115,7 @@ export class CatchUp extends SceneChecker implements Checker {
       throw this.broken(`${name} keeps at least ${senderBytes} bytes for its peers, and its limit is ${limitBytes}`)
   }
 
-  /** Otherwise the keys outside the cache would no longer change together. */
+  /** The cache must shrink during a transfer, or else the keys outside it could no longer change atomically. */
   #checkCacheMakesRoom({ name }: SimNode, { memory, store }: Replica): void {
     const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY, evictPrefixes } = memory.report
     if (store.isApplying || usedBytes + transferBytes <= WITH_CACHE_FACTOR * limitBytes) return
@@ -142,7 +146,7 @@ function memoryText({ name, host }: SimNode): string {
   return `${name} uses ${usedBytes} + ${transferBytes} bytes`
 }
 
-/** The rule `transfers`: a cache makes room for one copy of the other keys for each peer, however long that peer needs. */
+/** The rule `transfers`: the cache shrinks to fit one copy of the other keys per peer, however slow that peer is. */
 function bytesPaidByCache({ options: { evictPrefixes }, store, linked }: Replica): number {
   if (evictPrefixes.length === 0) return 0
   const others = store.all().filter(({ key }) => !isCacheKey(evictPrefixes, key))

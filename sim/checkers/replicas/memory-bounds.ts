@@ -1,7 +1,7 @@
 /**
  * I33: a node stays within its memory limit. It accepts no new key above the smallest limit of the members, evicts only
- * keys of a cache, and its transfers and the writes of its peers stay within their own bounds. A cache makes room for
- * each write instead of refusing it, stays nearly full, and never gives up an agreed value.
+ * cached keys, and keeps its transfers and the writes of its peers within their own bounds. A cache evicts values
+ * instead of refusing a write, stays nearly full, and never evicts an agreed value.
  */
 
 import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
@@ -20,17 +20,17 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation } from '../../plan/plan.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 
-/** A node looks at its transfers once a tick, and a message may arrive just below a bound, bytes. */
+/** Tolerance for all bounds: a node checks its transfers only once per tick, and one more message may arrive. */
 const ONE_MORE_BYTES = 8_000
-/** Staged entries may take a node so far above its limit. */
+/** Staged entries may raise a node's memory use to this multiple of its limit. */
 const TRANSFER_FACTOR = 1.25
-/** The most memory that an entry takes beside its key and value, bytes. */
+/** The maximum overhead of an entry beyond its key and value. */
 const ENTRY_BYTES = 110
-/** No accepted write takes the entries outside the cache beyond this multiple of the limit. */
+/** An accepted write must not raise the memory used outside the cache above this multiple of the limit. */
 const OVERSHOOT_FACTOR = 9 / 8
-/** After a turn, a node with values to evict is below this multiple, or is getting there. */
+/** After a turn, a node that can evict values must be below this multiple of the limit, or must not have grown. */
 const CACHE_FACTOR = 17 / 16
-/** The marker of an evicted large value needs an index before its elements go, bytes. */
+/** Evicting a large value writes a marker, which needs memory for an index before the elements are removed. */
 const TURN_SLACK_BYTES = 3_000
 /** A node neither evicts nor refuses a small write below this share of its limit. */
 const NEARLY_FULL_SHARE = 0.9
@@ -38,7 +38,7 @@ const NEARLY_FULL_SHARE = 0.9
 const REMAINS_SHARE = 1 / 4
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
-/** Faults after which all nodes still hold the entries of one history. */
+/** Faults that cannot make the nodes' data diverge. */
 const SINGLE_HISTORY: ReadonlySet<string> = new Set(['crash', 'slow'])
 
 type Write = Extract<Input, { kind: 'write' | 'agree' }>
@@ -66,14 +66,14 @@ export class MemoryBounds extends SceneChecker implements Checker {
   /** The first fault after which nodes may accept writes without knowing of each other's. */
   readonly #split = this.scene.plan.steps.find((step) => !isOperation(step) && !SINGLE_HISTORY.has(step.kind))
   readonly #beforeWrites = new WeakMap<Input, BeforeWrite>()
-  /** The memory of each process before the first write of its present turn. */
+  /** The memory use of each process before the first write of its current turn. */
   readonly #bytesBeforeTurn = new WeakMap<Replica, number>()
   /** The latest process of each node, even if it has stopped. */
   readonly #replicas = new Map<SimNode, Replica>()
   readonly #deletedByClients = new Set<string>()
-  /** The most memory that the data of any node has taken. */
+  /** The peak size of the data on any node. */
   #dataBytesMax = 0
-  /** The most memory that the data of all nodes would have taken together. Measured only when a node needs it. */
+  /** The peak size of the union of all nodes' data. It is computed only when a node exceeds the simpler bound. */
   #mergedBytesMax = 0
 
   replayed(node: SimNode): void {
@@ -139,7 +139,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const { store } = replica
     const before = this.#beforeWrites.get(input)
     if (before === undefined) return
-    // An agreed call writes later. A plain write is not made if it repeats an earlier one.
+    // An agreed call writes in a later step. A plain write adds no key if it is a retry of an earlier one.
     const added = before.newKeys.find((key) => input.kind === 'agree' || store.held(key)?.kind === 'live')
     if (added === undefined || before.isExchange) return
     if (Math.max(before.bytes, store.memoryBytes) < before.limitBytes) return
@@ -148,7 +148,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
       throw this.broken(
         `${name} accepts a write that takes it to ${bytesAfter} bytes; its limit is ${before.limitBytes}`,
       )
-    // A cache makes room just before the write, which also frees indexes and other garbage.
+    // A cache evicts just before the write, which also frees indexes and other garbage.
     const admittedBytes = bytesAfter - writtenBytesOf(input)
     const bytes = replica.options.evictPrefixes.length > 0 ? Math.min(before.bytes, admittedBytes) : before.bytes
     if (bytes < before.limitBytes) return
@@ -171,7 +171,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     throw this.broken(`${name} refuses a write with ${bytes} bytes outside its cache; its limit is ${limitBytes}`)
   }
 
-  /** A cache accepts writes above its limit, so it must pay for them by the end of the turn. */
+  /** A cache accepts writes above its limit, so it must evict enough to compensate by the end of the turn. */
   #checkRoomMade({ name }: SimNode, replica: Replica): void {
     const { store, memory } = replica
     const limitBytes = memory.limits.smallest.bytes
@@ -244,7 +244,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
   }
 }
 
-/** A node that already served when it met its cluster holds back a limit below the data. */
+/** A node that was already serving when it joined its cluster does not apply a limit below the size of the data. */
 function mustApplyLimit(node: SimNode | undefined): boolean {
   if (node?.isServing !== true || node.host === undefined) return false
   const { memory, store } = node.host.replica

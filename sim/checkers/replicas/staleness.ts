@@ -47,7 +47,7 @@ export class Staleness extends SceneChecker implements Checker {
         if (write !== undefined) this.#acceptedMs.set(write, world.nowMs)
       }
     }
-    // A heartbeat lowers the bound, so a wrong bound may last only until the next message.
+    // Check after each message, since a heartbeat lowers the bound and the next message may already hide an error.
     const replica = node.host?.replica
     if (input.kind === 'message' && node.isServing && replica !== undefined) this.#checkBound(node, replica, now)
   }

@@ -16,7 +16,7 @@ export class WholeBatches extends SceneChecker implements Checker {
     if (input.kind === 'message' && node.isServing) this.#checkArrivals(node, effects)
   }
 
-  /** Reads each batch of which something has just arrived, as a `getMany` would right after this step. */
+  /** Reads every batch that has a write in this step, as a `getMany` immediately afterwards would. */
   #checkArrivals(node: SimNode, effects: readonly Effect[]): void {
     const arrived = effects.flatMap((effect) => (effect.kind === 'notify' ? effect.entries : []))
     const batches = new Set(arrived.map((entry) => this.scene.ledger.batches.of(entry)))

@@ -19,7 +19,7 @@ import { SIM_EPOCH_MS } from '../../time/world.ts'
 import { AgreedHistory, type Call, type CallEnd, textOf } from './agreed-history.ts'
 import { WriteBacks } from './write-backs.ts'
 
-/** An agreed call without an answer, and the clocks of its node at its beginning, Unix ms. */
+/** An agreed call in progress, and the clocks of its node when it began, in Unix ms. */
 interface OpenCall {
   readonly call: Call
   readonly wallMs: number
@@ -35,7 +35,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     effects: ['agreed', 'refuse', 'election', 'agreement'],
   }
   readonly #byKey = new Map<string, Call[]>()
-  /** By process and number. */
+  /** Keyed by process and operation number. */
   readonly #open = new Map<string, OpenCall>()
   readonly #writeBacks = new WriteBacks(this.scene)
   /** Epoch → its first voters. */
@@ -128,7 +128,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     return Math.min(this.#latestHybridMs, SIM_EPOCH_MS + world.nowMs + this.#aheadMostMs)
   }
 
-  /** A put expires its `ttl` after its timestamp. */
+  /** The expiry of a put must equal its timestamp plus its `ttl`. */
   #judgeLifetime(key: string, { node, change, end }: Call): void {
     if (change?.kind !== 'put' || change.keepsExpiry === true || end?.outcome !== 'done') return
     const text = textOf(change)

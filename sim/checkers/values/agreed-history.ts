@@ -1,5 +1,5 @@
 /**
- * Translates the agreed calls and plain writes of one key into calls on a register, which `linearizability.ts` can judge.
+ * Translates the agreed calls and plain writes of one key into calls on a register, which `linearizability.ts` can check.
  * The state of the register is the text of the value. An expiry is one more call, which cannot take effect before the
  * lifetime of the value has passed.
  */

@@ -1,8 +1,8 @@
 /**
- * The documented gap of the rule `recount`, for I30. A run goes on counting in a shard that a delete marker hides, and the deleting
- * node must reset the deleted count. The count may stay only if that node could not do so: it has lost its disk, it has
- * crashed between the record of the shard and that of the reset, it has not met the run yet, or a node that was short of
- * memory has removed the hidden shard before the new one arrived.
+ * Part of I30: the documented exception to the rule `recount`. If a run keeps adding to a shard that a delete marker
+ * hides, the deleting node must reset the deleted part of the count. That part may remain only if the node could not do
+ * so: it lost its disk, it crashed between logging the shard and logging the reset, it has not been in contact with the
+ * run yet, or a node that was short of memory removed the hidden shard before the new one arrived.
  */
 
 import { type Entry, isRemoval, valueVersionOf } from '../../../src/core/model/entry.ts'
@@ -42,7 +42,10 @@ export class DeletedCounts {
       for (const one of valueLedger.of(key, '')) if (nameOf(one.version.origin) === name) this.#orphaned.add(one)
   }
 
-  /** The sums that an element may have too much at these nodes. Other resets may have ended the beginning of each count. */
+  /**
+   * The amounts by which an element may be too high at these nodes. Other resets may have removed the earliest
+   * additions of each run.
+   */
   mayStay(key: string, element: string, among: readonly SimNode[]): ReadonlySet<number> {
     const { valueLedger } = this.#scene
     const deletes = valueLedger.of(key, '').filter(({ marker }) => marker !== undefined)

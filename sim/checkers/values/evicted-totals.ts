@@ -1,4 +1,4 @@
-/** A part of I30: the totals of a merged value in a cache. An eviction is a delete that no client has asked for. */
+/** Part of I30: the totals of a merged value in a cache. An eviction is a delete that no client has asked for. */
 
 import { shownKeyOf } from '../../../src/core/model/hidden-key.ts'
 import type { Scene } from '../../oracle/checker.ts'
@@ -21,7 +21,7 @@ export function totalsAfterEviction(scene: Scene, key: string, element: string):
   return new Set([...suffixSumsByRun(earlier)].flatMap((sum) => bases.map((base) => base + sum + laterSum)))
 }
 
-/** The timestamp of the last write to a cached value that belongs to no call of a client. */
+/** The timestamp of the last write to a cached value that no client requested. */
 function latestEvictionOf({ plan, ledger, valueLedger }: Scene, key: string): number | undefined {
   if (!plan.memory?.evictPrefixes.some((prefix) => key.startsWith(prefix))) return undefined
   const requested = new Set(valueLedger.allOf(key).flatMap(({ writes }) => Array.from(writes.values(), versionKey)))

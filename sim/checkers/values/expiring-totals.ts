@@ -1,10 +1,10 @@
 /**
- * A part of I30: the totals of a value that has an expiry, such as a rate limit. Nodes may disagree about which of several expiries
- * applies, so each addition falls into one of three classes:
+ * Part of I30: the possible totals of a value with an expiry, such as a rate limit. Nodes may disagree about which of
+ * several expiries applies, so each addition falls into one of three classes:
  *
- * - It must count if no requested expiry has passed since, and no reset has seen it.
- * - It must not count if its window is over, or if an expiry that no other call contests has ended it.
- * - Otherwise it may count. A run counts in one shard, so it then counts together with all later additions of its run.
+ * - It must be included if no requested expiry has passed since, and no reset has seen it.
+ * - It must be excluded if its window is over, or if it was ended by an expiry that no other call conflicts with.
+ * - Otherwise it is optional. A run sums its additions in one shard, so including one includes all its later ones.
  */
 
 import type { Version } from '../../../src/core/model/entry.ts'
@@ -39,7 +39,7 @@ export function possibleTotals(
   const counted = valueLedger.countedAdditions(key, element, view.covers)
   const certain = counted.filter((call) => !mayHaveExpired(call))
   const certainSum = certain.reduce((sum, { number }) => sum + number, 0)
-  // A reset does not name an addition that has expired at its node, and another node may extend that expiry.
+  // A reset does not cover an addition that has expired at its node, and another node may extend that expiry.
   const doubtful = valueLedger
     .of(key, element)
     .filter((call) => call.how === 'add' && view.covers(call.version) && mayHaveExpired(call))
@@ -60,7 +60,7 @@ function earliestMsOf({ plain, version, slowestClockMs, slowestWallMs }: MadeOpe
   return stampMs > slowestWallMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
 }
 
-/** Whether the `ttl` of an addition has passed, in a value whose window nothing can extend: all its additions have that `ttl`. */
+/** Whether the `ttl` of an addition has passed, and nothing can extend it because all calls add with the same `ttl`. */
 function isWindowOver(
   { ledger }: Scene,
   addition: MadeOperation,

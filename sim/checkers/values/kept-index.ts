@@ -1,4 +1,4 @@
-/** A part of I30: the index that a node has kept through all changes equals a fresh one, and its orders are right. */
+/** Part of I30: the index that a node maintains incrementally equals a rebuilt one, and is sorted correctly. */
 
 import { COLLECTION_TYPES } from '../../../src/core/model/hidden-key.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
@@ -7,7 +7,7 @@ import { collectionOf, type Value } from '../../../src/core/values/value.ts'
 
 const ALL = Number.POSITIVE_INFINITY
 
-/** The first difference in words; `undefined` without one. */
+/** Describes the first difference between the two indexes, if any. */
 export function indexFault(kept: Value, fresh: Value): string | undefined {
   const [found, right] = [factsOf(kept), { ...factsOf(fresh), ...ordersOf(fresh) }]
   for (const [name, fact] of Object.entries(found)) {
@@ -29,7 +29,7 @@ function factsOf(value: Value): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Sorted without the index, since a fresh one would repeat a mistake in an order. */
+/** Sorts independently of the index, since a rebuilt index would repeat any mistake in its sort order. */
 function ordersOf(value: Value): Readonly<Record<string, unknown>> {
   const collection = collectionOf(value)
   const elements = collection?.byName(0, ALL).sort(([a], [b]) => compareKeys(a, b))

@@ -1,6 +1,6 @@
 /**
- * A part of I30, the rule `ending`: a value with an expiry marker keeps its elements until the latest expiry that a client asked for.
- * From then on readers find none of them, unless a later call had not seen the end.
+ * Part of I30, the rule `ending`: a value with an expiry marker keeps its elements until the most recently requested
+ * expiry. After that readers find none of them, unless a later call had not seen the value expire.
  */
 
 import {
@@ -20,10 +20,10 @@ import type { Scene } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { endOf, isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
 
-/** The stamp of a call differs so much from the time from which its expiry counts, ms. */
+/** The maximum difference between a call's timestamp and the time from which its expiry is measured. */
 export const ROUNDING_MS = 5
 
-/** The first wrong element of a value in words; `undefined` without one. `nowMs`: the clock of the replica. */
+/** Describes the first element that expired too early or too late, if any. `nowMs` is the replica's clock. */
 export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: number): string | undefined {
   const { valueLedger } = scene
   const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
@@ -55,8 +55,8 @@ function isOverruled(scene: Scene, call: MadeOperation, ask: MadeOperation): boo
 }
 
 /**
- * Within one millisecond the last stamp of a call depends on the number of its writes, so the times in the markers decide.
- * Of two requests at the very same time, the longer expiry counts as the later one.
+ * Whether `call` precedes `ask`. Within one millisecond, a call's last timestamp depends on the number of its writes,
+ * so the request times in the markers decide. If those are equal, the longer expiry counts as the later one.
  */
 function isEarlier({ ledger }: Scene, call: MadeOperation, ask: MadeOperation): boolean {
   const [callAt, askAt] = [askedAtOf(call), askedAtOf(ask)]
@@ -68,7 +68,7 @@ function isEarlier({ ledger }: Scene, call: MadeOperation, ask: MadeOperation): 
   return isMarkerEarlier
 }
 
-/** HLC; `undefined` unless the call has written an expiry marker. */
+/** The request timestamp in the call's expiry marker; `undefined` if it wrote none. */
 function askedAtOf({ marker }: MadeOperation): number | undefined {
   return marker?.kind === 'live' ? readMarkers([marker], 0).expiry?.askedAt : undefined
 }
@@ -89,12 +89,15 @@ function isLost(
   const isReplaced = writes.some((one) => compareVersions(valueVersionOf(one), version) > 0)
   const isRemoved = valueLedger.resetsOf(value.key, element).some(({ seen }) => isSeen(seen, version))
   if (isReplaced || isRemoved || hasExpired) return false
-  // The upkeep has removed the element at its former expiry, and did not know the run that had prolonged the value.
+  // The upkeep removed the element at its previous expiry, without knowing the run that had extended it.
   const isSweptEarly = writes.some((one) => ledger.isSweptWithout(one, ask.version))
   return !ledger.exemptions.grant('touchOfUnknownRun', plan.forgetAfterMs !== undefined && isSweptEarly)
 }
 
-/** Whether an element was written before the end, and each other call has either lost to `ask` or has seen both. */
+/**
+ * Whether a visible element should be gone: it was written before the expiry, and every other call either lost to `ask`
+ * or had seen both the element and the expiry.
+ */
 function hasOutlived(scene: Scene, entry: Entry, ask: MadeOperation, others: readonly MadeOperation[]): boolean {
   const { ledger, plan } = scene
   const version = valueVersionOf(entry)
@@ -103,7 +106,7 @@ function hasOutlived(scene: Scene, entry: Entry, ask: MadeOperation, others: rea
     isSeen(seen, ask.version) && isSeen(seen, version) && unixMsFromHlc(time) > endOf(ask) + ROUNDING_MS
   const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && isEarlier(scene, one, ask)
   if (!others.every((one) => hasLost(one) || hasSeenEnd(one))) return false
-  // The marker goes without the word of forgotten members, at a node that does not know the author of the element.
+  // A node that has forgotten the element's author removes the marker without waiting for that author.
   const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)
   const markerWrites = ledger.writesOf(ask.marker?.key ?? '').filter(({ time }) => time > ask.version.time)
   const isSweptEarly = mayBeForgotten && markerWrites.some((one) => ledger.isSweptWithout(one, version))

@@ -1,8 +1,8 @@
 /**
- * I30: a merged value loses nothing but what a reset or a removal had seen, and counts nothing twice. In the documented
- * corner case of `Ledger.isCornerCase`, an older content may stay that no reset or removal had seen. The index that a node
- * keeps is right, a value ends as a whole and on time, and markers go in the end. The rules have their names from
- * `src/core/values/README.md`.
+ * I30: a merged value loses only what a reset or a removal had seen, and counts nothing twice. Under the documented
+ * exception of `Ledger.isCornerCase`, an older content that no reset or removal had seen may survive. In addition, each
+ * node's index is correct, a value expires as a whole and on time, and markers are eventually removed. The rules are
+ * named in `src/core/values/README.md`.
  */
 
 import { type Version, valueVersionOf } from '../../../src/core/model/entry.ts'
@@ -24,9 +24,9 @@ import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
 import { SweptMarkers } from './swept-markers.ts'
 
-/** By then each node has visited all values after the last operation, ms. */
+/** Within this time after the last operation, the upkeep on each node has visited all values. */
 const MENDED_MS = 18_000
-/** Entries of one value may end so far apart, ms. */
+/** The maximum difference between the expiry times of one value's entries. */
 const APART_MS_MAX = 2_001
 
 export class MergedValues extends SceneChecker implements Checker {
@@ -37,7 +37,7 @@ export class MergedValues extends SceneChecker implements Checker {
   readonly #deletedCounts = new DeletedCounts(this.scene)
   readonly #sweptMarkers = new SweptMarkers(this.scene)
 
-  /** The node has just used the index of each value in the call, so another look changes nothing in the run. */
+  /** The node has just used the index of each value in the call, so reading it again does not influence the run. */
   stepped(node: SimNode, _now: Now, input: Input, _effects: readonly Effect[]): void {
     const key = input.kind === 'write' ? input.changes[0]?.key : undefined
     const replica = node.host?.replica
@@ -88,7 +88,7 @@ export class MergedValues extends SceneChecker implements Checker {
     for (const { node, replica } of serving(nodes))
       for (const key of valueLedger.keys) {
         this.#checkIndex(node, replica, key)
-        // A node whose clock is ahead has already ended the value, and may have begun another.
+        // On a node whose clock is ahead, the value may already have expired and been created again.
         const value = freshIndex(replica, key, node.readMs())
         if (world.nowMs - plan.lengthMs >= MENDED_MS && valueLedger.ending.has(key)) this.#checkEnds(node, value)
       }
@@ -156,7 +156,7 @@ export class MergedValues extends SceneChecker implements Checker {
     if (fault !== undefined) throw this.broken(`the index of ${key} at ${node.name} ${fault}`)
   }
 
-  /** The rule `together`. An expiry marker stands for the entries that have no expiry. */
+  /** The rule `together`. An entry without an expiry of its own has that of the expiry marker. */
   #checkEnds(node: SimNode, value: Value): void {
     const entries = [...value.elements()].flatMap((element) => Object.values(value.element(element)).flat())
     const end = value.markers.pending.expiresAt ?? NEVER_MS

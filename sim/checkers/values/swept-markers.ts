@@ -1,6 +1,7 @@
 /**
- * A part of I30, the rule `sweep`: once the nodes agree, they remove each marker that has deleted or ended a value. A run
- * with such markers at its end continues until they are gone. Without markers no entry is hidden.
+ * Part of I30, the rule `sweep`: once the nodes have converged, they remove every marker that deleted or expired a
+ * value. If such markers remain at the end, the run continues until they are gone, and thus no entry is hidden any
+ * more.
  */
 
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
@@ -11,9 +12,9 @@ import { type Scene, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 
-/** So long after the nodes agree and a value has last changed, the upkeep has removed all that its markers hide, ms. */
+/** How long the upkeep may need to remove all that a value's markers hide, after convergence and its last change. */
 const SWEPT_MS = 13_000
-/** A marker waits for the stable time to collect these removals, and then for the next visit, ms. */
+/** How long a marker may remain after those removals are collected: until the upkeep next visits the value. */
 const VISITED_MS = 3_000
 /** A value may still expire while its delete marker waits, and then needs another sweep, ms. */
 const AWAITED_MS_MAX = 3 * SWEPT_MS
@@ -45,7 +46,7 @@ export class SweptMarkers {
     for (const key of valueLedger.keys) if (this.#markedAt(key).length > 0) this.#awaited.add(key)
   }
 
-  /** The first marker that is overdue, in words; `undefined` without one. */
+  /** Describes the first marker that should have been removed by now, if any. */
   sample(): string | undefined {
     const { valueLedger, nodes, world } = this.#scene
     for (const { replica } of serving(nodes))
@@ -80,7 +81,7 @@ export class SweptMarkers {
     return changedMsOf(value) <= node.readMs() - SWEPT_MS
   }
 
-  /** Whether a clock that was ahead has written the value, and the true time has not passed that write for long enough. */
+  /** Whether a clock that was ahead wrote the value, and true time is not yet `SWEPT_MS` past that write. */
   #isStampedAhead(value: Value): boolean {
     const { world, ledger } = this.#scene
     const isRecent = changedMsOf(value) > SIM_EPOCH_MS + world.nowMs - SWEPT_MS

@@ -1,9 +1,10 @@
 /**
- * I38: no observer sees a merged value go back. An addition or a member that it has seen stays until a removal that had seen it,
- * and then never returns. There are three kinds of observers: a session across all its nodes, which also knows its own changes and
- * its events; the watches of a session; and all readers of one process. A session starts afresh after `ERR_BEHIND`.
+ * I38: reads of a merged value are monotonic. An addition or member that an observer has seen stays visible until a
+ * removal that had seen it, and never reappears afterwards. There are three kinds of observers: a session across all
+ * its nodes, which also knows its own changes and its events; the watches of a session; and all readers of one process.
+ * A session starts afresh after `ERR_BEHIND`.
  *
- * The checker judges the traced values of `oracle/traced-values.ts`. I10 checks that a watch ends at the latest state.
+ * Only the values of `oracle/traced-values.ts` are checked. I10 checks that a watch reaches the latest state.
  */
 
 import type { Entry, Version } from '../../../src/core/model/entry.ts'
@@ -42,7 +43,7 @@ export class ValueOrder extends SceneChecker implements Checker {
   readonly #watches = new Map<string, Knowledge>()
   /** By the host of a process. */
   readonly #processes = new WeakMap<object, Knowledge>()
-  /** Open read → the host of the process that it went to. */
+  /** Read in progress → the host of the process that it was sent to. */
   readonly #hosts = new WeakMap<Call, object>()
 
   called(call: Call): void {
@@ -73,7 +74,7 @@ export class ValueOrder extends SceneChecker implements Checker {
       const view = { key: entry.key, parts: partsIn(entry), node, askedMs: nowMs }
       const watch = knowledgeOf(this.#watches, client)
       this.#judge(`the watch of ${client}`, watch, view)
-      // An event may be older than the answer to a read, so the session only learns from it.
+      // An event may be older than the reply to a read, so it updates the session but is not checked against it.
       for (const [part, { state }] of watch.get(entry.key) ?? []) this.#learn(client, entry.key, part, state)
     }
   }

@@ -42,7 +42,7 @@ export class WriteBacks {
     if (message.kind === 'release') this.#unfinished.delete(`${voter} ${message.attempt}`)
   }
 
-  /** A node restarts or takes a seat at this time of its clock, so it cannot tell which earlier ranges were finished. */
+  /** Called when a node restarts or receives a seat, and so no longer knows which earlier ranges were finished. */
   forgot(unixMs: number): void {
     const time = Math.max(hlcFromUnixMs(unixMs), this.#latestEnd)
     this.#interruptedUpTo = Math.max(this.#interruptedUpTo, time + RANGE_UNLOGGED_MAX)

@@ -18,7 +18,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
   {
     id: 'safe-not-tested',
     checker: 'I7',
-    text: 'A responder answers a pull with a list, although it may have collected tombstones that the requester never met.',
+    text: 'A responder serves a pull although it may have collected tombstones that the requester never received.',
     scenario: AWAY,
     file: 'src/core/sync/pull-responder.ts',
     find: "if (isFirst && pull.scope === 'missing' && !this.#isSafeFor(pull)) {",
@@ -83,7 +83,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
   {
     id: 'theirs-never-dead',
     checker: 'I2',
-    text: 'A reconciliation takes entries that the requester has seen deleted.',
+    text: 'A reconciliation restores entries that the requester has seen deleted.',
     scenario: AWAY,
     file: 'src/core/reconcile/resolve-key.ts',
     find: 'if (remote === undefined || ownCovers(valueVersionOf(remote)))',
@@ -92,7 +92,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
   {
     id: 'expired-dropped-at-once',
     checker: 'I7',
-    text: 'A node collects expired values at once, before all members have seen the expiry.',
+    text: 'A node collects expired values immediately, before all members have seen the expiry.',
     file: 'src/core/state/garbage-collector.ts',
     find: 'this.counters.entriesExpired += lapsed.length;',
     replace: `for (const { key } of lapsed) this.#state.store.clear(key);

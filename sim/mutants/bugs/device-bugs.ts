@@ -14,7 +14,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-base-moves',
     rule: 'condition',
-    text: 'A second change of a key forgets what the user had seen under the first one.',
+    text: 'A second change of a key forgets which value the first one replaced.',
     file: 'src/offline/device-mirror.ts',
     find: 'base: former.base, over',
     replace: 'over',
@@ -22,7 +22,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-trusts-older-node',
     rule: 'condition',
-    text: 'A device takes the older value of a node that is behind for a new one.',
+    text: 'A device mistakes the older value of a lagging node for a new one.',
     file: 'src/offline/change.ts',
     find: "isNewer(base, entry) ? 'older' : 'unchanged'",
     replace: "isNewer(base, entry) ? 'other' : 'unchanged'",
@@ -30,7 +30,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-own-for-ever',
     rule: 'ownWrite',
-    text: 'A device takes each value that it has had for its own, whenever somebody wrote it.',
+    text: 'A device mistakes any value that it once had for its own write, regardless of when it was written.',
     file: 'src/offline/device-mirror.ts',
     find: "this.#role === 'keeper' ? [] : [storeAttempt(former.value, guess)]",
     replace: '[storeAttempt(former.value, { untilMs: Infinity })]',
@@ -62,7 +62,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-answer-settles-all',
     rule: 'newest',
-    text: 'The answer to a change also settles what the user has changed since.',
+    text: 'The reply to a change also marks later changes of the key as sent.',
     file: 'src/offline/device-store.ts',
     find: 'if ((this.changes.get(key) ?? change).id === change.id)\n',
     replace: 'change = this.changes.get(key) ?? change;\n        if (change)\n',
@@ -70,7 +70,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-silent-conflict',
     rule: 'handBack',
-    text: 'A change that loses a conflict goes without a report.',
+    text: 'A change that loses a conflict is dropped without a report.',
     file: 'src/offline/change-sender.ts',
     find: 'store.addNote({ ...about, kept: value',
     replace: 'isMine && store.addNote({ ...about, kept: value',
@@ -86,7 +86,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-gives-up',
     rule: 'handBack',
-    text: 'A device gives up a change because the disk of a node has failed.',
+    text: 'A device discards a change because the disk of a node has failed.',
     file: 'src/offline/change-sender.ts',
     find: 'if (!REFUSALS.includes(code))',
     replace: 'if (error.retryable)',
@@ -102,7 +102,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-impatient',
     rule: 'freshNode',
-    text: 'A device sends old changes at once, to a node that is behind.',
+    text: 'A device sends old changes to a lagging node without waiting for it to catch up.',
     file: 'src/offline/change-sender.ts',
     find: 'const lacksWrites = !this.#isFresh &&',
     replace: 'const lacksWrites = false &&',
@@ -157,7 +157,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   },
   {
     id: 'mirror-skips-changes',
-    text: 'A state that goes on behind a broken link leaves out what has changed in the part before.',
+    text: 'A download that resumes after a broken link omits changes to the part that it had already sent.',
     file: 'src/server/watch-feed.ts',
     find: '...before.filter(isOwed), ',
     replace: '',

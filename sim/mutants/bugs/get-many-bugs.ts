@@ -16,7 +16,7 @@ export const GET_MANY_BUGS: readonly Mutant[] = [
   {
     ...COMMON,
     id: 'get-many-of-two-nodes',
-    text: 'After a failover, a getMany keeps the replies of the former node.',
+    text: 'After a failover, a getMany keeps the replies of the previous node.',
     file: 'src/client/connection/pending-calls.ts',
     find: 'call.entryReplies = undefined;',
     replace: '',

@@ -27,7 +27,7 @@ const BUGS: readonly Mutant[] = [
   {
     id: 'mirror-of-lagging-node',
     checker: 'I39',
-    text: 'A mirror takes the state of a node that lacks writes which the mirror has shown.',
+    text: 'A mirror adopts the state of a node that lacks writes which the mirror has shown.',
     file: 'src/client/connection/session-guarantees.ts',
     find: 'if (this.#seen.isEmpty)',
     replace: 'if (true)',
@@ -43,7 +43,7 @@ const BUGS: readonly Mutant[] = [
   {
     id: 'message-before-its-writes',
     checker: 'I40',
-    text: 'A message does not name the writes that were visible before it.',
+    text: 'A message does not list the writes that were visible before it.',
     file: 'src/host/messages/messages.ts',
     find: 'this.#api.recentWrites()',
     replace: '[]',

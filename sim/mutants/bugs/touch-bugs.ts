@@ -22,7 +22,7 @@ export const TOUCH_BUGS: readonly Mutant[] = [
   {
     id: 'touch-before-value',
     checker: 'I7',
-    text: 'A node takes in a push with a touch although the value has not arrived.',
+    text: 'A node accepts a push with a touch although the value has not arrived.',
     file: 'src/core/broadcast/push-receiver.ts',
     find: 'known < push.after || lacksValue',
     replace: 'known < push.after',
@@ -31,7 +31,7 @@ export const TOUCH_BUGS: readonly Mutant[] = [
     id: 'touch-revives',
     checker: 'I10',
     scenario: 'away',
-    text: 'A touch that a pull brings with its value brings a deleted value back.',
+    text: 'A touch that is pulled together with its value resurrects that value after a delete.',
     file: 'src/core/state/replica-state.ts',
     find: 'if (renews === undefined || !seen.covers(renews))',
     replace: 'if (true)',

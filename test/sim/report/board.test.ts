@@ -1,4 +1,4 @@
-/** The report of a run: its page holds the whole run as data and never as markup, and its board finds the right events. */
+/** The report embeds the whole run as data and never as markup, and its board selects the right events. */
 
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
@@ -26,7 +26,7 @@ function evilRecording(): Recording {
 }
 
 describe('a report', () => {
-  it('shows no former value at a node that receives the next one before it serves', () => {
+  it('shows no outdated value at a node that receives a newer one before it serves', () => {
     const events: RecordedEvent[] = [
       { kind: 'shown', atMs: 1, node: 'n1', key: 'k', version: '1', value: 'old' },
       { kind: 'shown', atMs: 9, node: 'n1', key: 'k', version: '2', value: 'new' },
@@ -39,7 +39,7 @@ describe('a report', () => {
     expect(label.mock.calls.map(([, text]) => text)).toEqual(['new'])
   })
 
-  it('holds the whole run, and turns no text of it into markup', () => {
+  it('embeds the whole run without interpreting any of its text as markup', () => {
     const html = renderReport(evilRecording())
     expect(recordingIn(html)).toEqual(JSON.parse(JSON.stringify(evilRecording())))
     expect(html).not.toContain('<img')
@@ -59,7 +59,7 @@ describe('a report', () => {
 })
 
 describe('the board', () => {
-  it('finds all events that reach into a window, however early they started', () => {
+  it('finds all events that overlap a time window, however early they started', () => {
     const board = new Board(recording)
     board.hiddenWhats.clear()
     board.withClientFrames = true

@@ -6,14 +6,14 @@ import { ThreadPool } from '../../../sim/soak/thread-pool.ts'
 const FILE = new URL('./answering-thread.js', import.meta.url)
 
 describe('a pool of threads', () => {
-  it('reuses a thread until it has served its most orders', async () => {
+  it('reuses a thread until it has served the maximum number of requests', async () => {
     const pool = new ThreadPool<string, number>(FILE, 2)
     const first = await pool.ask('answer')
     expect(await pool.ask('answer')).toBe(first)
     expect(await pool.ask('answer')).not.toBe(first)
   })
 
-  it('serves concurrent orders on different threads', async () => {
+  it('serves concurrent requests on different threads', async () => {
     const pool = new ThreadPool<string, number>(FILE)
     const [first, second] = await Promise.all([pool.ask('answer'), pool.ask('answer')])
     expect(second).not.toBe(first)
@@ -29,7 +29,7 @@ describe('a pool of threads', () => {
     expect(await pool.ask('answer')).not.toBe(failed)
   })
 
-  it('gives up on a thread when the signal aborts', async () => {
+  it('abandons a thread when the signal aborts', async () => {
     const patience = new AbortController()
     const answer = new ThreadPool<string, number>(FILE).ask('hang', patience.signal)
     patience.abort()
