@@ -10,7 +10,7 @@ import { SIM_EPOCH_MS, type World } from '../time/world.ts'
 
 /** The name of the simulated cluster. */
 export const CLUSTER = 'sim'
-const LETTERS = 32
+const SECRET_LENGTH = 32
 /** Nodes accept the current secret and the previous one. */
 const SECRETS_MAX = 2
 
@@ -19,7 +19,7 @@ export class SimAccess implements Access {
   #secrets: Secrets = OPEN
   #count = 0
   /** The token lifetimes of all active faults. */
-  readonly #livesMs = new Set<{ readonly ms: number }>()
+  readonly #lifetimes = new Set<{ readonly ms: number }>()
   /** Token → its expiry and the id of the secret that signed it. */
   readonly #issued = new Map<string, { readonly endMs: number; readonly secretId: string }>()
 
@@ -33,21 +33,21 @@ export class SimAccess implements Access {
 
   /** Replaces the secret. */
   renew(): void {
-    const secret = new Secret(`${++this.#count}`.padStart(LETTERS, 's'))
+    const secret = new Secret(`${++this.#count}`.padStart(SECRET_LENGTH, 's'))
     this.#secrets = { all: [secret, ...this.#secrets.all].slice(0, SECRETS_MAX), acceptsNone: true }
   }
 
   /** Issues tokens with this lifetime until the returned function is called. */
   issue(lifeMs: number): () => void {
     const life = { ms: lifeMs }
-    this.#livesMs.add(life)
-    return () => this.#livesMs.delete(life)
+    this.#lifetimes.add(life)
+    return () => this.#lifetimes.delete(life)
   }
 
   /** Returns a new token for a connection, or `undefined` if the client connects without one. */
   tokenFor(client: string): string | undefined {
     const [secret] = this.#secrets.all
-    const [life] = this.#livesMs
+    const [life] = this.#lifetimes
     if (secret === undefined || life === undefined) return undefined
     const nowMs = SIM_EPOCH_MS + this.#world.nowMs
     const [issuedAt, endMs] = [nowMs / 1_000, nowMs + life.ms]

@@ -6,7 +6,7 @@
 import type { Conflict } from '../../src/offline/offline-options.ts'
 
 /** Two writes within this interval count as concurrent. */
-const TOGETHER_MS = 1_500
+const CONCURRENT_MS = 1_500
 /** How long the tabs of one device may need to learn of each other's changes. */
 const TABS_MS = 100
 
@@ -23,7 +23,7 @@ interface Write {
   /** When a node accepted the write; `undefined` if no node has shown it. */
   arrivedMs: number | undefined
   /** Whether the write was reported to an application in a conflict. */
-  isTold: boolean
+  isReported: boolean
   /** The device lost its disk or its page before the write was saved, or a copy of the disk made the same write. */
   isExcused: boolean
 }
@@ -31,7 +31,7 @@ interface Write {
 export class DeviceTruth {
   readonly #writes = new Map<string, Write>()
   /** The values that a device or an online client has deliberately deleted. */
-  readonly #givenUp = new Set<string>()
+  readonly #deletedOnPurpose = new Set<string>()
   /** The deletes of devices. */
   readonly #ownDeletes: Pick<Write, 'key' | 'author' | 'atMs'>[] = []
   /** The values that a node has deleted, with the time. */
@@ -56,14 +56,14 @@ export class DeviceTruth {
   ): string {
     const value = `${key}${this.#writes.size + 1}`
     const past = new Set([value, ...(this.#writes.get(seen ?? '')?.past ?? [])])
-    const fate = { arrivedMs: undefined, isTold: false, isExcused: false }
+    const fate = { arrivedMs: undefined, isReported: false, isExcused: false }
     this.#writes.set(value, { value, key, author, atMs, seen, past, endsMs: atMs + ttl, ...fate })
     return value
   }
 
   /** A device has deleted the value that it saw. */
   gaveUp(key: string, author: string, seen: string, atMs: number): void {
-    this.#givenUp.add(seen)
+    this.#deletedOnPurpose.add(seen)
     this.#ownDeletes.push({ key, author, atMs })
   }
 
@@ -71,7 +71,7 @@ export class DeviceTruth {
   deleted(key: string, seen: string | undefined, atMs: number): void {
     this.#deletes.push({ key, atMs })
     if (seen === undefined) return
-    this.#givenUp.add(seen)
+    this.#deletedOnPurpose.add(seen)
     this.#deleted.set(seen, atMs)
   }
 
@@ -99,12 +99,12 @@ export class DeviceTruth {
 
   told(device: string, conflict: Conflict<string>, isCopied: boolean): void {
     const { key, mine, theirs, kept, maybeApplied, error } = conflict
-    if (mine !== undefined) this.#mark(mine, 'isTold')
-    if (theirs !== undefined) this.#mark(theirs, 'isTold')
+    if (mine !== undefined) this.#mark(mine, 'isReported')
+    if (theirs !== undefined) this.#mark(theirs, 'isReported')
     if (mine === undefined || theirs === undefined || error !== undefined || maybeApplied || isCopied) return
     if (this.isForgetful(device)) return
     const [own, other] = [this.#writes.get(mine), this.#writes.get(theirs)]
-    if (kept === 'mine' && Number(other?.atMs) > Number(own?.atMs) + TOGETHER_MS)
+    if (kept === 'mine' && Number(other?.atMs) > Number(own?.atMs) + CONCURRENT_MS)
       this.findings.push(`${mine} of ${device} won over ${theirs}, which was written later`)
     if (own?.past.has(theirs) === true || other?.past.has(mine) === true)
       this.findings.push(`${device} reports a conflict of ${mine} and ${theirs} at ${key}, but one had seen the other`)
@@ -115,7 +115,7 @@ export class DeviceTruth {
     const writes = [...this.#writes.values()]
     for (const write of writes) {
       const { value, key, author, arrivedMs: arrived } = write
-      if (write.isTold || write.isExcused || write.endsMs <= endMs || this.#givenUp.has(value)) continue
+      if (write.isReported || write.isExcused || write.endsMs <= endMs || this.#deletedOnPurpose.has(value)) continue
       if (writes.some((other) => other !== write && (other.past.has(value) || isOfOtherTab(other, write)))) continue
       if (this.#ownDeletes.some((gone) => isOfOtherTab(gone, write))) continue
       if (arrived === undefined) {
@@ -123,25 +123,25 @@ export class DeviceTruth {
         continue
       }
       if (!isCalm || final.get(key) === value) continue
-      const isTogether = (ms = Number.NEGATIVE_INFINITY): boolean => Math.abs(ms - arrived) < TOGETHER_MS
-      const isReplaced = writes.some((other) => other.key === key && other !== write && isTogether(other.arrivedMs))
-      const isDeleted = this.#deletes.some((gone) => gone.key === key && isTogether(gone.atMs))
+      const isConcurrent = (ms = Number.NEGATIVE_INFINITY): boolean => Math.abs(ms - arrived) < CONCURRENT_MS
+      const isReplaced = writes.some((other) => other.key === key && other !== write && isConcurrent(other.arrivedMs))
+      const isDeleted = this.#deletes.some((gone) => gone.key === key && isConcurrent(gone.atMs))
       if (!isReplaced && !isDeleted)
         this.findings.push(`a write that had not seen ${value} of ${author} replaced it, and nobody heard`)
     }
-    for (const { value, key, author, seen = '', arrivedMs = 0, isTold } of writes) {
+    for (const { value, key, author, seen = '', arrivedMs = 0, isReported } of writes) {
       if (this.#copied.has(`${author} ${seen}`) || this.isForgetful(author)) continue
       // A device cannot distinguish a deleted value from one that has expired in the meantime.
       const before = writes.filter((other) => other.key === key && Number(other.arrivedMs) < arrivedMs)
       const latest = before.sort((a, b) => Number(a.arrivedMs) - Number(b.arrivedMs)).at(-1)
-      if ([this.#writes.get(seen), latest].some((other) => Number(other?.endsMs) < arrivedMs + TOGETHER_MS)) continue
+      if ([this.#writes.get(seen), latest].some((other) => Number(other?.endsMs) < arrivedMs + CONCURRENT_MS)) continue
       const deletedMs = this.#deleted.get(seen) ?? Number.POSITIVE_INFINITY
-      if (isCalm && !isTold && arrivedMs > deletedMs + TOGETHER_MS)
+      if (isCalm && !isReported && arrivedMs > deletedMs + CONCURRENT_MS)
         this.findings.push(`${value} changes ${seen}, which was deleted at ${key}, and is back`)
     }
   }
 
-  #mark(value: string, fate: 'isTold' | 'isExcused'): void {
+  #mark(value: string, fate: 'isReported' | 'isExcused'): void {
     const write = this.#writes.get(value)
     if (write !== undefined) write[fate] = true
   }

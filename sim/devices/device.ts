@@ -122,7 +122,7 @@ export class Device {
     })
     cluster.tell((listener) => listener.deviceOpened?.({ name: this.name, prefixes: this.allowed, mirror }))
     this.tabs.push(tab)
-    if (this.#keeper === undefined) this.#keep(tab)
+    if (this.#keeper === undefined) this.#setKeeper(tab)
     return tab
   }
 
@@ -143,7 +143,7 @@ export class Device {
     tab.kill()
     void tab.mirror.close().catch(() => {})
     void tab.client.close()
-    if (this.#keeper === tab) this.#keep(this.tabs[0])
+    if (this.#keeper === tab) this.#setKeeper(this.tabs[0])
     for (const other of this.tabs) void this.#cluster.sleep(ANSWER_MS).then(() => other.events.heard({ kind: 'saved' }))
   }
 
@@ -159,17 +159,18 @@ export class Device {
         if (this.#keeper?.events.isOfUse() !== true)
           void cluster
             .sleep(ANSWER_MS)
-            .then(() => this.tabs.includes(getTab()) && this.#keeper !== getTab() && this.#keep(getTab()))
+            .then(() => this.tabs.includes(getTab()) && this.#keeper !== getTab() && this.#setKeeper(getTab()))
       },
       close: () => {},
     }
   }
 
-  #keep(tab: Tab | undefined): void {
-    const former = this.#keeper
+  #setKeeper(tab: Tab | undefined): void {
+    const previous = this.#keeper
     this.#keeper = tab
     void this.#cluster.sleep(1).then(() => {
-      if (former !== undefined && former !== this.#keeper && this.tabs.includes(former)) former.events.kept(false)
+      if (previous !== undefined && previous !== this.#keeper && this.tabs.includes(previous))
+        previous.events.kept(false)
       if (tab !== undefined && tab === this.#keeper) tab.events.kept(true)
     })
   }

@@ -51,7 +51,7 @@ export class Devices implements DeviceEvents {
   readonly #online: readonly Client<string>[]
   readonly #devices: readonly Device[]
   /** Tab → the function that ends the current fault of its connection. */
-  readonly #lines = new Map<Tab, () => void>()
+  readonly #connectionFaults = new Map<Tab, () => void>()
   /** Device → the time until which no further fault may affect its storage or close its pages. */
   readonly #gracesMs = new Map<Device, number>()
   /** The notes that must be on the nodes in the end → their device. */
@@ -157,13 +157,13 @@ export class Devices implements DeviceEvents {
       [4, (device, tab) => tab.isReady && this.#addNote(device, tab)],
       [26, () => this.#writes.push(this.#writeOnline(this.#any(KEYS)))],
       [4, () => this.#writes.push(this.#writeOnline(this.#any(SWITCHES)))],
-      [this.#chance(0.5) ? 10 : 2, (_, tab) => this.#changeLine(tab)],
-      [this.#chance(0.5) ? 4 : 1.1, (device, tab) => this.#isFree(device) && this.#reload(device, tab)],
+      [this.#chance(0.5) ? 10 : 2, (_, tab) => this.#changeConnection(tab)],
+      [this.#chance(0.5) ? 4 : 1.1, (device, tab) => this.#mayDisturb(device) && this.#reload(device, tab)],
       [1, (device) => (this.#chance(0.5) ? device.denied.add(PREFIX + this.#any(KEYS)) : device.denied.clear())],
       [0.5, (device) => this.#changeRights(device)],
       [0.5, (device) => this.#setClock(device)],
       [0.5, (device) => this.#copyDisk(device)],
-      [0.5, (device) => this.#strikeDisk(device)],
+      [0.5, (device) => this.#failDisk(device)],
       [0.5, (device) => this.#emptyDisk(device)],
       [0.5, (device) => this.#visitForeign(device)],
       [1, (device) => void Object.assign(device, { nodeFault: this.#chance(0.4) ? 'ERR_DISK_FAILED' : undefined })],
@@ -182,7 +182,7 @@ export class Devices implements DeviceEvents {
     return anyOf(this.#cluster.random, all)
   }
 
-  #isFree(device: Device): boolean {
+  #mayDisturb(device: Device): boolean {
     return (this.#gracesMs.get(device) ?? 0) <= this.#cluster.now()
   }
 
@@ -264,15 +264,15 @@ export class Devices implements DeviceEvents {
   }
 
   /** Breaks, slows down or restores the tab's connection. */
-  #changeLine(tab: Tab): void {
+  #changeConnection(tab: Tab): void {
     const cluster = this.#cluster
-    const back = this.#lines.get(tab)
-    this.#lines.delete(tab)
+    const back = this.#connectionFaults.get(tab)
+    this.#connectionFaults.delete(tab)
     const isSlow = this.#chance(this.#lone ? 0.6 : 0.2)
     if (back !== undefined) back()
     else if (isSlow)
-      this.#lines.set(tab, cluster.slowDown(tab.client, this.#lone ? 40_000 : 5_000, cluster.random() * 300))
-    else this.#lines.set(tab, cluster.disconnect(tab.client))
+      this.#connectionFaults.set(tab, cluster.slowDown(tab.client, this.#lone ? 40_000 : 5_000, cluster.random() * 300))
+    else this.#connectionFaults.set(tab, cluster.disconnect(tab.client))
     if (this.#chance(0.3)) cluster.breakLink(tab.client)
   }
 
@@ -285,11 +285,11 @@ export class Devices implements DeviceEvents {
     // Without a journal, a page that closes before a change is saved loses it.
     for (const [value, author] of this.#unsaved) if (author === tab && !device.hasJournal) this.#excuse(value)
     this.#rules.closed(device.name, this.#cluster.now())
-    this.#lines.delete(tab)
+    this.#connectionFaults.delete(tab)
     device.kill(tab)
     const next = device.open(node)
     if (this.#lone !== undefined && this.#chance(0.5))
-      this.#lines.set(next, this.#cluster.slowDown(next.client, 40_000, 50))
+      this.#connectionFaults.set(next, this.#cluster.slowDown(next.client, 40_000, 50))
   }
 
   #reloadAll(device: Device, node?: string): void {
@@ -308,7 +308,7 @@ export class Devices implements DeviceEvents {
   }
 
   #changeRights(device: Device): void {
-    if (!this.#isFree(device)) return
+    if (!this.#mayDisturb(device)) return
     device.allowed = this.#chance(0.4)
       ? [PREFIX]
       : [PREFIX + NOTES, ...['a', 'b', 's', 'bulk/1'].filter(() => this.#chance(0.5)).map((key) => PREFIX + key)]
@@ -330,7 +330,7 @@ export class Devices implements DeviceEvents {
     const other = this.#any(this.#devices)
     if (
       this.#lone !== undefined ||
-      [device, other].some((one) => !this.#isFree(one) || one.tabs[0]?.node === this.#foreign.name)
+      [device, other].some((one) => !this.#mayDisturb(one) || one.tabs[0]?.node === this.#foreign.name)
     )
       return
     this.#cluster.say(`${device.name} gets a copy of the disk of ${other.name}`)
@@ -343,9 +343,9 @@ export class Devices implements DeviceEvents {
   }
 
   /** The disk is full for a while, or hangs. */
-  #strikeDisk(device: Device): void {
+  #failDisk(device: Device): void {
     const { disk } = device
-    if (!this.#isFree(device) || disk.fault !== undefined) return
+    if (!this.#mayDisturb(device) || disk.fault !== undefined) return
     const over = this.#cluster.sleep(this.#cluster.random() * 12_000)
     const hangs = this.#chance(0.3)
     this.#cluster.say(`the disk of ${device.name} ${hangs ? 'hangs' : 'is full'}`)
@@ -362,8 +362,8 @@ export class Devices implements DeviceEvents {
   }
 
   #emptyDisk(device: Device): void {
-    const isWell = ({ isReady, mirror }: Tab): boolean => isReady && mirror.storageError === undefined
-    if (device.disk.fault !== undefined || !device.tabs.every(isWell)) return
+    const isHealthy = ({ isReady, mirror }: Tab): boolean => isReady && mirror.storageError === undefined
+    if (device.disk.fault !== undefined || !device.tabs.every(isHealthy)) return
     const isEmptied = this.#chance(0.7)
     this.#cluster.say(`the browser ${isEmptied ? 'empties' : 'closes'} the storage of ${device.name}`)
     this.#gracesMs.set(device, this.#cluster.now() + RESAVED_MS)
@@ -373,7 +373,7 @@ export class Devices implements DeviceEvents {
   /** The user switches to the address of another cluster, or back to the original one. */
   #visitForeign(device: Device): void {
     const isAway = device.tabs[0]?.node === this.#foreign.name
-    if (!this.#isFree(device) || !(isAway || this.#knowsCluster(device))) return
+    if (!this.#mayDisturb(device) || !(isAway || this.#knowsCluster(device))) return
     this.#reloadAll(device, isAway ? this.#any(this.#nodes) : this.#foreign.name)
   }
 
@@ -385,17 +385,17 @@ export class Devices implements DeviceEvents {
     const backup = this.#backup
     this.#cluster.say(backup === undefined ? 'the server makes a backup' : 'the server is put back to its backup')
     this.#backup = backup === undefined ? server.image() : undefined
-    if (backup !== undefined) this.#exchange(server, backup)
+    if (backup !== undefined) this.#replaceDisk(server, backup)
   }
 
   #wipe(server: SimNode): void {
     this.#cluster.say('the server is wiped')
     this.#backup = undefined
     for (const device of this.#devices) if (this.#knowsCluster(device)) this.#undecided.add(device)
-    this.#exchange(server, undefined)
+    this.#replaceDisk(server, undefined)
   }
 
-  #exchange(server: SimNode, image: DiskImage | undefined): void {
+  #replaceDisk(server: SimNode, image: DiskImage | undefined): void {
     for (const device of this.#devices) this.#rules.unsure.add(device.name)
     server.exchangeDisk(image)
     server.start()

@@ -42,16 +42,16 @@ export class WriteRules {
 
   /** A page that closes may have recorded a write as sent, although it never left the device. */
   closed(device: string, atMs: number): void {
-    this.#note(device, atMs)
+    this.#recordSendTime(device, atMs)
   }
 
   /** `isOrdered`: no fault has prevented the device from sending its new keys in the order of their creation. */
   sent(device: string, change: Change, atMs: number, isOrdered: boolean): void {
     const { key, ifVersion } = change
     const text = change.kind === 'put' ? string.decode(change.value) : undefined
-    const former = this.#unsent.get(key)
-    if (isOrdered && former !== undefined && this.#unsent.has(former))
-      this.findings.push(`${device} sends ${key} before ${former}, which it had made first`)
+    const previous = this.#unsent.get(key)
+    if (isOrdered && previous !== undefined && this.#unsent.has(previous))
+      this.findings.push(`${device} sends ${key} before ${previous}, which it had made first`)
     this.#unsent.delete(key)
     const theirs = ifVersion ? this.#online.get(`${ifVersion.time} ${ifVersion.origin}`) : undefined
     const theirsMs = unixMsFromHlc(ifVersion?.time ?? 0)
@@ -60,7 +60,7 @@ export class WriteRules {
     const isLater = theirsMs > Number(this.#changedMs.get(`${device} ${key}`)) + OWN_MS
     if (theirs !== undefined && theirs !== text && isLater && !mayBeOwn && !this.unsure.has(device))
       this.findings.push(`${device} replaces ${theirs} at ${key} by ${text ?? 'a delete'}, which is older`)
-    this.#note(`${device} ${key} ${text}`, atMs)
+    this.#recordSendTime(`${device} ${key} ${text}`, atMs)
   }
 
   /**
@@ -79,7 +79,7 @@ export class WriteRules {
       this.findings.push(`${device} sends its old change of ${key} at once, to a node that is behind`)
   }
 
-  #note(name: string, atMs: number): void {
+  #recordSendTime(name: string, atMs: number): void {
     this.#sentMs.set(name, [...(this.#sentMs.get(name) ?? []), atMs])
   }
 }

@@ -63,9 +63,9 @@ export class FloorsRaised {
 
   logged(node: string, record: LogRecord, replica: Replica | undefined): void {
     const members = this.#membersOf(node)
-    note(members, record)
+    updateMembers(members, record)
     if (replica === undefined) return
-    if (record.kind === 'write' && nameOf(record.origin) === node) this.#wrote(record.entries, members, replica)
+    if (record.kind === 'write' && nameOf(record.origin) === node) this.#recordSweeps(record.entries, members, replica)
     if (record.kind !== 'floor' && record.kind !== 'earlyFloor' && record.kind !== 'cacheFloor') return
     const cachePrefixes = record.kind === 'cacheFloor' ? record.cachePrefixes : undefined
     const usedBytes = record.kind === 'earlyFloor' ? bytesOutsideCache(replica) : replica.store.memoryBytes
@@ -75,7 +75,7 @@ export class FloorsRaised {
     this.#raises.push({ ...knowledgeOf(members, replica), floor: record.floor, kind, cachePrefixes })
   }
 
-  #wrote(entries: readonly WrittenEntry[], members: Knowledge['members'], replica: Replica): void {
+  #recordSweeps(entries: readonly WrittenEntry[], members: Knowledge['members'], replica: Replica): void {
     const sweeps = entries.filter(
       ({ key, expiresAt }) => isHiddenKey(key) && (expiresAt === REMOVED || isMarkerKey(key)),
     )
@@ -97,35 +97,35 @@ export class FloorsRaised {
   /** After recovery the log of a node holds only these records. */
   recovered(node: string, records: readonly LogRecord[]): void {
     const members = new Map<string, OriginId>()
-    for (const record of records) note(members, record)
+    for (const record of records) updateMembers(members, record)
     this.#members.set(node, members)
   }
 
   /**
-   * Whether `write` may outlive the delete `death`, whose tombstone becomes collectable when the floor reaches `grave`.
+   * Whether `write` may outlive the delete `death`, whose tombstone becomes collectable when the floor reaches `collectableAt`.
    * This is the case if the first node that collected the tombstone had not seen `write`, and knew neither its run nor
    * a later one as a member. `isStray` means that the author lost the write with its disk, so its later runs do not
    * know of it.
    */
-  mayOutlive(write: Version, death: Death, grave: number, isStray: boolean): boolean {
-    const first = this.#raises.find((raise) => hasCollected(raise, death, grave))
+  mayOutlive(write: Version, death: Death, collectableAt: number, isStray: boolean): boolean {
+    const first = this.#raises.find((raise) => hasCollected(raise, death, collectableAt))
     return first !== undefined && isUnknownTo(first, write, isStray)
   }
 
   /**
-   * Whether the value `former`, which becomes collectable when the floor reaches `grave`, may expire although `touch`
+   * Whether the value `former`, which becomes collectable when the floor reaches `collectableAt`, may expire although `touch`
    * has renewed it. This is the case if any node collected it while it knew neither the touch nor its run.
    */
-  mayEndBefore(touch: Version, former: Death, grave: number): boolean {
-    return this.#raises.some((raise) => hasCollected(raise, former, grave) && isUnknownTo(raise, touch, false))
+  mayEndBefore(touch: Version, former: Death, collectableAt: number): boolean {
+    return this.#raises.some((raise) => hasCollected(raise, former, collectableAt) && isUnknownTo(raise, touch, false))
   }
 
   /**
    * Whether a node collected `death` early, without having seen the older `write` of its key. A node that omits it in a
    * reconciliation makes its peer collect it, which is allowed if the author of the write lags.
    */
-  isCollectedAheadOf(write: Version, death: Death, grave: number): boolean {
-    if (this.#earlyRaisesWithout(write, death, grave).length > 0) return true
+  isCollectedAheadOf(write: Version, death: Death, collectableAt: number): boolean {
+    if (this.#earlyRaisesWithout(write, death, collectableAt).length > 0) return true
     const omissions = this.#omissions.get(versionKey(death)) ?? []
     return omissions.some(({ seen, earlyFloor }) => !seen.covers(write) && seen.get(write.origin) < earlyFloor)
   }
@@ -149,17 +149,17 @@ export class FloorsRaised {
    * That is so if the value was written after the author of the touch fell silent, if the author's run has been
    * replaced, or if memory was short.
    */
-  isCollectedUntouched(touch: Version, former: Entry, grave: number): boolean {
-    return this.#earlyRaisesWithout(touch, former, grave).some(({ kind, seen, members }) => {
-      const isPresentRun = members.get(nameOf(touch.origin)) === touch.origin
+  isCollectedUntouched(touch: Version, former: Entry, collectableAt: number): boolean {
+    return this.#earlyRaisesWithout(touch, former, collectableAt).some(({ kind, seen, members }) => {
+      const isCurrentRun = members.get(nameOf(touch.origin)) === touch.origin
       const isKnownToAuthor = valueVersionOf(former).time <= seen.get(touch.origin) + SPARED_WITHIN
-      return kind === 'short' || !isPresentRun || !isKnownToAuthor
+      return kind === 'short' || !isCurrentRun || !isKnownToAuthor
     })
   }
 
-  #earlyRaisesWithout(write: Version, death: Death, grave: number): readonly Raise[] {
+  #earlyRaisesWithout(write: Version, death: Death, collectableAt: number): readonly Raise[] {
     const early = this.#raises.filter(({ kind }) => kind !== 'stable')
-    return early.filter((raise) => hasCollected(raise, death, grave) && !raise.seen.covers(write))
+    return early.filter((raise) => hasCollected(raise, death, collectableAt) && !raise.seen.covers(write))
   }
 
   #membersOf(node: string): Map<string, OriginId> {
@@ -171,9 +171,9 @@ function knowledgeOf(members: Knowledge['members'], { coverage }: Replica): Know
   return { members: new Map(members), seen: new VersionVector(coverage.versionVector.toEntries()) }
 }
 
-function hasCollected({ floor, seen, cachePrefixes }: Raise, death: Death, grave: number): boolean {
+function hasCollected({ floor, seen, cachePrefixes }: Raise, death: Death, collectableAt: number): boolean {
   if (cachePrefixes !== undefined && !isCached(cachePrefixes, death)) return false
-  return floor >= grave && seen.covers(death)
+  return floor >= collectableAt && seen.covers(death)
 }
 
 function isUnknownTo({ seen, members }: Knowledge, write: Version, isStray: boolean): boolean {
@@ -185,7 +185,7 @@ function isUnknownTo({ seen, members }: Knowledge, write: Version, isStray: bool
   return run === undefined || knownRun === undefined || compareRuns(knownRun, run) < 0
 }
 
-function note(members: Map<string, OriginId>, record: LogRecord): void {
+function updateMembers(members: Map<string, OriginId>, record: LogRecord): void {
   if (record.kind === 'member' || record.kind === 'origin') members.set(nameOf(record.origin), record.origin)
   if (record.kind === 'forgottenRuns') for (const mark of record.runs) members.delete(nameOf(mark))
 }

@@ -47,7 +47,7 @@ export class HeartbeatDelays {
     if (host === undefined) return
     const receiverOffsetMs = clock.monoMs() - nowMs
     for (const { name, heartbeat } of host.replica.members.values())
-      this.#arrive(host, heartbeat, nowMs, { receiverOffsetMs, isDirect: name === from })
+      this.#recordArrival(host, heartbeat, nowMs, { receiverOffsetMs, isDirect: name === from })
   }
 
   /**
@@ -60,15 +60,15 @@ export class HeartbeatDelays {
     const earlier = arrivals.filter(({ departure }) => departure.atMs <= beforeMs)
     const last = earlier.at(-1)
     // A single relayed heartbeat may be of any age, so the node must not rely on it.
-    const isOnlyHearsay = arrivals.length === 1 && last?.isDirect === false
-    if (last === undefined || isOnlyHearsay) return 0
+    const isOnlyRelayed = arrivals.length === 1 && last?.isDirect === false
+    if (last === undefined || isOnlyRelayed) return 0
     const steady = earlier.slice(earlier.findLastIndex((arrival) => !haveSameClocks(arrival, last)) + 1)
     const lostMs = Math.max(0, last.receiverOffsetMs - (clock.monoMs() - nowMs))
     const delaysMs = steady.map(({ departure, delayMs }) => delayMs + CLOCK_DRIFT_MAX * (beforeMs - departure.atMs))
     return Math.min(...delaysMs) + lostMs
   }
 
-  #arrive(
+  #recordArrival(
     receiver: object,
     { origin, sequence }: Heartbeat,
     nowMs: number,

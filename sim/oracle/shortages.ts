@@ -122,9 +122,9 @@ export class Shortages {
 
   #logged(node: string, process: Process, record: LogRecord): void {
     if (record.kind === 'reconciled')
-      for (const key of record.removed) if (process.isShortFor(key)) this.#removed([node], key)
+      for (const key of record.removed) if (process.isShortFor(key)) this.#recordRemoval([node], key)
     if (record.kind !== 'commit' || record.exchange !== 0) return
-    for (const entry of record.entries) if (process.isShortFor(entry.key)) this.#wentAhead([node], entry)
+    for (const entry of record.entries) if (process.isShortFor(entry.key)) this.#recordAppliedAhead([node], entry)
   }
 
   #sent(peers: readonly string[], process: Process, body: Body, input: Input): void {
@@ -133,20 +133,20 @@ export class Shortages {
     if (served === undefined) return
     const wasShortFor = (key: string): boolean => process.wasShortFor(key, served.beganAt)
     for (const entry of body.entries)
-      if (!served.seen.covers(entry) && wasShortFor(entry.key)) this.#wentAhead(peers, entry)
+      if (!served.seen.covers(entry) && wasShortFor(entry.key)) this.#recordAppliedAhead(peers, entry)
     const request = input.kind === 'message' ? input.message.body : undefined
     if (body.kind === 'piece' || request?.kind !== 'entriesRequest') return
     const answered = request.keyHashes.slice(0, body.answered).flatMap((k) => this.#keyOfHash.get(k) ?? [])
     const absent = answered.filter((key) => !body.entries.some((entry) => entry.key === key))
-    for (const key of absent.filter(wasShortFor)) this.#removed(peers, key)
+    for (const key of absent.filter(wasShortFor)) this.#recordRemoval(peers, key)
   }
 
-  #wentAhead(nodes: readonly string[], entry: Entry): void {
+  #recordAppliedAhead(nodes: readonly string[], entry: Entry): void {
     this.#ahead.add(versionKey(entry)).add(versionKey(valueVersionOf(entry)))
-    if (Number.isFinite(collectableFrom(entry))) this.#removed(nodes, entry.key)
+    if (Number.isFinite(collectableFrom(entry))) this.#recordRemoval(nodes, entry.key)
   }
 
-  #removed(nodes: readonly string[], key: string): void {
+  #recordRemoval(nodes: readonly string[], key: string): void {
     for (const node of nodes) getOrInsert(this.removers, key, () => new Set()).add(node)
   }
 }

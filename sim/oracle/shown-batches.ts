@@ -63,16 +63,16 @@ export function putsOf({ ledger }: Scene, key: string, text: string): readonly E
 /** Checks the elements that only one call has written. Skips a value once a client has deleted it or set its expiry. */
 function tornInCollection({ ledger, valueLedger }: Scene, key: string, json: string): string | undefined {
   if (valueLedger.of(key, '').length > 0) return undefined
-  const judged = new Map<string, Version>()
+  const checked = new Map<string, Version>()
   for (const element of valueLedger.elementsOf(key)) {
     const [first, second] = valueLedger.of(key, element)
     const write = first?.how === 'fill' && second === undefined ? first.plain : undefined
-    if (write !== undefined) judged.set(elementKeyOf(key, element), write)
+    if (write !== undefined) checked.set(elementKeyOf(key, element), write)
   }
-  if (judged.size === 0) return undefined
+  if (checked.size === 0) return undefined
   const present = new Set(elementsIn(JSON.parse(json)).map((element) => elementKeyOf(key, element)))
-  const shown = new Map([...judged].filter(([place]) => present.has(place)))
-  return ledger.batches.tornIn(shown, (place) => judged.has(place))
+  const shown = new Map([...checked].filter(([place]) => present.has(place)))
+  return ledger.batches.tornIn(shown, (place) => checked.has(place))
 }
 
 function elementsIn(json: CollectionJson): readonly string[] {

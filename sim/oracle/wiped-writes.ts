@@ -34,14 +34,14 @@ export class WipedWrites {
       if (nameOf(origin) === name && from < to) addTo(this.#strayed, origin, { from, to })
     }
     for (const [origin, spans] of this.#spans) {
-      const from = most(left, origin)
+      const from = latestTimeIn(left, origin)
       this.#spans.set(
         origin,
         spans.flatMap((span) => (span.to <= from ? [] : [{ from: Math.max(from, span.from), to: span.to }])),
       )
     }
     for (const [origin, to] of had) {
-      const from = most(left, origin)
+      const from = latestTimeIn(left, origin)
       if (from >= to) continue
       addTo(this.#spans, origin, { from, to })
       addTo(this.#ever, origin, { from, to })
@@ -55,7 +55,7 @@ export class WipedWrites {
   claimed(by: Seen, members: readonly Seen[], readable: ReadonlySet<string>): void {
     const spans = new Map<OriginId, readonly Span[]>()
     for (const [origin, to] of by) {
-      const from = most(members, origin)
+      const from = latestTimeIn(members, origin)
       if (from < to) addTo(spans, origin, { from, to })
     }
     if (spans.size > 0) this.#disowned.push({ spans, readable })
@@ -93,7 +93,7 @@ function isIn(spans: ReadonlyMap<OriginId, readonly Span[]>, { origin, time }: V
   return spans.get(origin)?.some(({ from, to }) => from < time && time <= to) === true
 }
 
-function most(left: readonly Seen[], origin: OriginId): number {
+function latestTimeIn(left: readonly Seen[], origin: OriginId): number {
   let time = 0
   for (const seen of left) time = Math.max(time, seen.get(origin) ?? 0)
   return time

@@ -9,7 +9,7 @@ import { isClient } from '../network/place.ts'
 import { isOperation, type Plan, type Step } from '../plan/plan.ts'
 import { drawPlan } from '../plan/swarm.ts'
 import type { Program } from '../program/program.ts'
-import { DEVICES_KEEP } from '../run/simulation.ts'
+import { DEVICES_KEEP_CHANGES } from '../run/simulation.ts'
 import type { StoryFamily } from './scenario.ts'
 
 const NODES = 3
@@ -34,7 +34,7 @@ export const devices: StoryFamily = {
 /** Throws the first finding of I31. */
 export async function runDevices(program: Program, servers: Servers, forMs: number): Promise<void> {
   const [finding] = await new Devices(program, servers).run(forMs)
-  if (finding !== undefined) throw new Violation(DEVICES_KEEP, finding)
+  if (finding !== undefined) throw new Violation(DEVICES_KEEP_CHANGES, finding)
 }
 
 /** Devices tell the age of other writes by the clocks of nodes, so these are right in runs with devices. */

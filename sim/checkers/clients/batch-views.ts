@@ -45,23 +45,23 @@ export class BatchViews extends SceneChecker implements Checker {
 
   watched({ client, connection, watch: id, prefix, entries, ready, reset, isResumed }: WatchEvents): void {
     const name = `${connection} ${id}`
-    const former = this.#watches.get(client)
-    const isContinued = former !== undefined && (former.name === name || isResumed)
-    const watch: WatchState = { name, prefix, entries: isContinued && !reset ? former.entries : new Map() }
+    const previous = this.#watches.get(client)
+    const isContinued = previous !== undefined && (previous.name === name || isResumed)
+    const watch: WatchState = { name, prefix, entries: isContinued && !reset ? previous.entries : new Map() }
     this.#watches.set(client, watch)
     for (const entry of entries) watch.entries.set(entry.key, entry)
-    if (ready) this.#judgeWatch(client)
+    if (ready) this.#checkWatch(client)
   }
 
   cursorReceived(client: string): void {
-    this.#judgeWatch(client)
+    this.#checkWatch(client)
   }
 
   sample(): void {
     if (this.#finding !== undefined) throw this.broken(this.#finding)
   }
 
-  #judgeWatch(client: string): void {
+  #checkWatch(client: string): void {
     const watch = this.#watches.get(client)
     if (watch === undefined) return
     const torn = tornInEntries(this.scene, watch.entries.values(), (key) => key.startsWith(watch.prefix))
@@ -70,12 +70,12 @@ export class BatchViews extends SceneChecker implements Checker {
 
   /** A listener is called for each key of one change, and only the first of these calls needs a check. */
   #follow(reader: string, view: View, isRead: (key: string) => boolean): void {
-    let isJudged = false
+    let isChecked = false
     view.subscribe(() => {
-      if (isJudged) return
-      isJudged = true
+      if (isChecked) return
+      isChecked = true
       void Promise.resolve().then(() => {
-        isJudged = false
+        isChecked = false
       })
       const torn = tornInValues(this.scene, view.entries(), isRead)
       if (torn !== undefined) this.#finding ??= `${reader} shows ${torn}`

@@ -13,7 +13,7 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { putsOf } from '../../oracle/shown-batches.ts'
 
 /** The longest delay from a node to a mirror. For an expiry it includes the wait for the node's next tick. */
-const ON_ITS_WAY_MS = 1_000
+const IN_FLIGHT_MS = 1_000
 /** A client closes a connection after 8 s of silence, which it checks every 2 s. */
 const SILENCE_MS_MAX = 11_000
 /** After the nodes have converged, a mirror must be in sync within this time, ms. */
@@ -173,7 +173,7 @@ export class Mirrors extends SceneChecker implements Checker {
       throw this.broken(`the mirror of ${name} is still not in sync at the end of the run`)
     const completeUntilMs = ageMs > 0 ? nowMs - ageMs : Math.max(heardMs, nowMs - SILENCE_MS_MAX)
     for (const [key, sinceMs] of missedSinceMs) {
-      if (sinceMs + ON_ITS_WAY_MS >= completeUntilMs) continue
+      if (sinceMs + IN_FLIGHT_MS >= completeUntilMs) continue
       const missed = `has missed a change of ${key} at ${source?.node.name} for ${Math.round(nowMs - sinceMs)} ms`
       throw this.broken(
         `the mirror of ${name} ${missed}: it shows ${show(mirror.get(key))}, and its age is ${ageMs} ms`,

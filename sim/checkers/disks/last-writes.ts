@@ -9,7 +9,7 @@ import type { Checker, Scene } from '../../oracle/checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
 
 /** Within this time a node notices that its peer has crashed, and hands its writes to another one. */
-const NEWS_MS = 10_000
+const CRASH_NOTICED_MS = 10_000
 
 export function lastWrites({ world, nodes, ledger }: Scene): Checker {
   /** Node → the call that hands over its writes, and when it began by the node's own clock, ms. */
@@ -28,7 +28,7 @@ export function lastWrites({ world, nodes, ledger }: Scene): Checker {
       const isLinked = host?.members().some(({ linked, status }) => linked && status === 'alive')
       const isTimeUp = now.monoMs - sinceMs >= SHUTDOWN_MS_MAX
       const others = nodes.filter((node) => node.name !== name).map((node) => seenIn(ledger.recordsOf(node.name)))
-      const justCrashed = crashed.filter(({ atMs }) => world.nowMs < atMs + NEWS_MS).map(({ seen }) => seen)
+      const justCrashed = crashed.filter(({ atMs }) => world.nowMs < atMs + CRASH_NOTICED_MS).map(({ seen }) => seen)
       for (const { key, origin, time } of ledger.promisedWrites(new Set([name]))) {
         const hasWrite = (seen: ReturnType<typeof seenIn>): boolean => (seen.get(origin) ?? 0) >= time
         if (others.some(hasWrite)) continue
@@ -39,7 +39,7 @@ export function lastWrites({ world, nodes, ledger }: Scene): Checker {
     },
     crashed({ name }) {
       began.delete(name)
-      crashed = crashed.filter(({ atMs }) => world.nowMs < atMs + NEWS_MS)
+      crashed = crashed.filter(({ atMs }) => world.nowMs < atMs + CRASH_NOTICED_MS)
       crashed.push({ atMs: world.nowMs, seen: seenIn(ledger.recordsOf(name)) })
     },
   }

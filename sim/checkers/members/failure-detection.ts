@@ -15,13 +15,13 @@ const GONE_WITHIN_MS = 40_000
 /** All reachable peers must notice within this time that a process runs, ms. */
 const BACK_WITHIN_MS = 25_000
 /** A peer may still be declared dead this long after a disturbance, ms. */
-const PEACE_MS = 12_000
+const AFTER_DISTURBANCE_MS = 12_000
 /** A node must tolerate the loss of this share of frames. */
-const LOSS_BORNE = 0.1
+const LOSS_TOLERATED = 0.1
 /** A pause of this length does not disturb the cluster, ms. */
-const PAUSE_UNFELT_MS = 1_000
+const PAUSE_HARMLESS_MS = 1_000
 /** A node paused for less than this must not be declared dead, since it can still refute the suspicion. */
-const PAUSE_BORNE_MS = 3_000
+const PAUSE_TOLERATED_MS = 3_000
 
 /** These faults disturb neither processes nor the messages between them. */
 const HARMLESS: ReadonlySet<string> = new Set([
@@ -33,7 +33,9 @@ export class FailureDetection extends SceneChecker implements Checker {
   readonly id = 'I11'
   readonly rule = 'peers soon notice every crash, and never declare a node dead that runs and can be reached'
   readonly handles: Handles = { effects: ['log'] }
-  readonly #troubles = this.scene.plan.steps.filter((step): step is Fault => !isOperation(step) && !isBorne(step))
+  readonly #disturbances = this.scene.plan.steps.filter(
+    (step): step is Fault => !isOperation(step) && !isTolerated(step),
+  )
   /** Node → its current state (down, joining, serving or paused) and when that state began. */
   readonly #since = new Map<SimNode, { readonly state: string; readonly ms: number }>()
   /** A node and a member → when that node first knew of the member. */
@@ -45,8 +47,8 @@ export class FailureDetection extends SceneChecker implements Checker {
       if (effect.kind !== 'log' || effect.text !== 'A member is dead') continue
       const { member: name } = effect.fields as { readonly member: string }
       if (this.nodeOf(name)?.host === undefined) continue
-      const ms = this.#undisturbedMs(node, name, PAUSE_BORNE_MS)
-      if (this.isExempt('deathAfterDisturbance', ms <= PEACE_MS)) continue
+      const ms = this.#undisturbedMs(node, name, PAUSE_TOLERATED_MS)
+      if (this.isExempt('deathAfterDisturbance', ms <= AFTER_DISTURBANCE_MS)) continue
       const pausedMs = Math.round(this.nodeOf(name)?.pausedMs ?? 0)
       const pause = pausedMs > 0 ? `, apart from the last ${pausedMs} ms, in which ${name} was paused` : ''
       throw this.broken(`${node.name} declares ${name} dead, but both ran undisturbed for ${ms} ms${pause}`)
@@ -69,7 +71,7 @@ export class FailureDetection extends SceneChecker implements Checker {
           throw this.broken(
             `${name} and ${node.name} ran undisturbed for ${ms} ms, but ${name} is ${status} to ${node.name}`,
           )
-        const downMs = this.#isDown(name) ? Math.min(this.#sameMs(name), this.#sameMs(node.name)) : 0
+        const downMs = this.#isDown(name) ? Math.min(this.#msInState(name), this.#msInState(node.name)) : 0
         const unnoticedMs = Math.min(downMs, this.#noteMember(node, name))
         if (unnoticedMs > GONE_WITHIN_MS && (status === 'alive' || status === 'suspect'))
           throw this.broken(`${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
@@ -91,7 +93,7 @@ export class FailureDetection extends SceneChecker implements Checker {
   }
 
   /** Ms since the node entered its current state. */
-  #sameMs(name: string): number {
+  #msInState(name: string): number {
     const node = this.nodeOf(name)
     const known = node === undefined ? undefined : this.#since.get(node)
     return node === undefined || known?.state !== stateOf(node) ? 0 : this.scene.world.nowMs - known.ms
@@ -99,20 +101,20 @@ export class FailureDetection extends SceneChecker implements Checker {
 
   /**
    * How long both nodes have run without a disturbance beyond what they must tolerate. A pause of `name` that has
-   * lasted at most `pauseBorneMs` is ignored.
+   * lasted at most `pauseToleratedMs` is ignored.
    */
-  #undisturbedMs(node: SimNode, name: string, pauseBorneMs = 0): number {
+  #undisturbedMs(node: SimNode, name: string, pauseToleratedMs = 0): number {
     const { world } = this.scene
     const other = this.nodeOf(name)
-    if (other === undefined || !other.isServing || other.pausedMs > pauseBorneMs) return 0
+    if (other === undefined || !other.isServing || other.pausedMs > pauseToleratedMs) return 0
     const pausedAtMs = world.nowMs - other.pausedMs
     let lastMs = this.#cutMs
-    for (const { kind, atMs, forMs } of this.#troubles) {
+    for (const { kind, atMs, forMs } of this.#disturbances) {
       const isThisPause = other.isPaused && kind === 'pause' && atMs >= pausedAtMs
       if (atMs <= world.nowMs && !isThisPause) lastMs = Math.max(lastMs, Math.min(world.nowMs, atMs + forMs))
     }
-    const ranMs = other.isPaused ? world.nowMs - other.startedMs : this.#sameMs(name)
-    return Math.round(Math.min(this.#sameMs(node.name), ranMs, world.nowMs - lastMs))
+    const ranMs = other.isPaused ? world.nowMs - other.startedMs : this.#msInState(name)
+    return Math.round(Math.min(this.#msInState(node.name), ranMs, world.nowMs - lastMs))
   }
 }
 
@@ -120,8 +122,8 @@ function stateOf({ host, starts, isServing, isPaused }: SimNode): string {
   return `${host !== undefined} ${starts} ${isServing} ${isPaused}`
 }
 
-function isBorne(fault: Fault): boolean {
-  if (fault.kind === 'loss') return fault.share <= LOSS_BORNE
-  if (fault.kind === 'pause') return fault.forMs <= PAUSE_UNFELT_MS
+function isTolerated(fault: Fault): boolean {
+  if (fault.kind === 'loss') return fault.share <= LOSS_TOLERATED
+  if (fault.kind === 'pause') return fault.forMs <= PAUSE_HARMLESS_MS
   return HARMLESS.has(fault.kind)
 }

@@ -78,7 +78,8 @@ export class Leases extends SceneChecker implements Checker {
     }
     for (const effect of effects) {
       const candidate = effect.kind === 'lease' ? this.#candidates.get(keyOf(effect.op)) : undefined
-      if (effect.kind === 'lease' && candidate !== undefined) this.#heard(node, candidate, effect.op, effect.event)
+      if (effect.kind === 'lease' && candidate !== undefined)
+        this.#handleLeaseEvent(node, candidate, effect.op, effect.event)
     }
   }
 
@@ -86,7 +87,7 @@ export class Leases extends SceneChecker implements Checker {
     return this.#grants.findLast((one) => one.node === node && one.host === node.host && one.op === op)
   }
 
-  #heard(node: SimNode, candidate: Candidate, op: number, event: LeaseEvent): void {
+  #handleLeaseEvent(node: SimNode, candidate: Candidate, op: number, event: LeaseEvent): void {
     const grant = this.#grantOf(node, op)
     if (event.kind === 'held') this.#won(node, candidate, op, event)
     else if (grant === undefined) return
@@ -113,7 +114,7 @@ export class Leases extends SceneChecker implements Checker {
       overlaps: new Set(),
     }
     for (const other of this.#grants) if (other.name === name) this.#compare(grant, other)
-    this.#judgeState(grant, countIn(event.state))
+    this.#checkState(grant, countIn(event.state))
     this.#grants.push(grant)
   }
 
@@ -124,7 +125,7 @@ export class Leases extends SceneChecker implements Checker {
     const isLower = grant.token < other.token
     if (isLower && (other.wonMs < grant.begunMs || !this.#mayOverlap(grant, other)))
       throw this.broken(`${who} after ${other.node.name} got ${other.token}`)
-    if (!isLower && believes(other) && !this.#mayOverlap(other, grant))
+    if (!isLower && isBelievedHeld(other) && !this.#mayOverlap(other, grant))
       throw this.broken(`${who} while ${other.node.name} holds it with ${other.token}`)
   }
 
@@ -138,13 +139,14 @@ export class Leases extends SceneChecker implements Checker {
       const isVoter = earlier.voters.includes(name) || later.voters.includes(name)
       return isVoter && clock.monoMs() - clock.monoMsAt(askedMs) > RATIO_MAX * earlier.leaseMs
     }
-    if (!this.isExempt('leaseWithDriftingClock', believes(earlier) && this.scene.nodes.some(hasOutrun))) return false
+    if (!this.isExempt('leaseWithDriftingClock', isBelievedHeld(earlier) && this.scene.nodes.some(hasOutrun)))
+      return false
     earlier.overlaps.add(later)
     later.overlaps.add(earlier)
     return true
   }
 
-  #judgeState(grant: Grant, count: number): void {
+  #checkState(grant: Grant, count: number): void {
     const { name, node, begunMs, token, overlaps } = grant
     const isBefore = (save: Save): boolean =>
       save.atMs < begunMs || (save.grant.token < token && !overlaps.has(save.grant))
@@ -181,7 +183,7 @@ function votersOf({ host }: SimNode): readonly string[] {
   return host?.replica.election.seats.holders.map(({ node }) => node) ?? []
 }
 
-function believes({ node, host, isOver, deadlineMs }: Grant): boolean {
+function isBelievedHeld({ node, host, isOver, deadlineMs }: Grant): boolean {
   return !isOver && node.host === host && host !== undefined && node.clock.monoMs() < deadlineMs
 }
 

@@ -41,7 +41,7 @@ export class ReadyNodes {
   }
 
   /** Checks a node in the first step in which it is ready. Returns the finding, if any. */
-  judgeReady(node: SimNode, replica: Replica): string | undefined {
+  checkReady(node: SimNode, replica: Replica): string | undefined {
     const atStart = this.#atStart.get(node)
     if (atStart === undefined) return undefined
     this.#atStart.delete(node)

@@ -50,13 +50,13 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     const waiting = { node, sinceMs: this.scene.world.nowMs }
     if (node.host?.replica.election.hasVoters === true) this.#namedMs = Math.min(this.#namedMs, waiting.sinceMs)
     if (input.kind === 'agree') this.#calls.set(idOf(input.op), waiting)
-    else if (input.kind === 'resign') this.#gone(idOf(input.op))
+    else if (input.kind === 'resign') this.#removeCandidate(idOf(input.op))
     else if (input.kind === 'compete') {
       this.#candidates.set(idOf(input.op), waiting)
       this.#leaseMs = input.leaseMs
     }
     for (const effect of effects) {
-      if (effect.kind === 'lease') this.#heard(idOf(effect.op), effect.event)
+      if (effect.kind === 'lease') this.#handleLeaseEvent(idOf(effect.op), effect.event)
       else if (effect.kind === 'agreed') this.#answered(idOf(effect.op))
       else if (effect.kind === 'refuse') this.#refused(idOf(effect.op), effect)
     }
@@ -64,33 +64,33 @@ export class SmoothDeploys extends SceneChecker implements Checker {
 
   crashed(node: SimNode): void {
     for (const [id, call] of this.#calls) if (call.node === node) this.#calls.delete(id)
-    for (const [id, candidate] of this.#candidates) if (candidate.node === node) this.#gone(id)
+    for (const [id, candidate] of this.#candidates) if (candidate.node === node) this.#removeCandidate(id)
   }
 
   sample(): void {
     if (this.scene.phase !== 'chaos') return
-    for (const call of this.#calls.values()) this.#judgeCall(call)
-    this.#judgeFreeLease()
+    for (const call of this.#calls.values()) this.#checkCall(call)
+    this.#checkFreeLease()
   }
 
-  #gone(candidate: string): void {
+  #removeCandidate(candidate: string): void {
     this.#candidates.delete(candidate)
     if (this.#holder !== candidate) return
     this.#holder = undefined
     this.#freeSinceMs = this.scene.world.nowMs
   }
 
-  #heard(candidate: string, { kind }: LeaseEvent): void {
+  #handleLeaseEvent(candidate: string, { kind }: LeaseEvent): void {
     if (kind === 'lost') throw this.broken(`the holder ${candidate} has lost its lease`)
     if (kind !== 'held') return
-    this.#judgeFreeLease()
+    this.#checkFreeLease()
     this.#holder = candidate
   }
 
   #answered(id: string): void {
     const call = this.#calls.get(id)
     this.#calls.delete(id)
-    if (call !== undefined) this.#judgeCall(call)
+    if (call !== undefined) this.#checkCall(call)
   }
 
   /** A node that stops or leaves sends its callers to another one. */
@@ -106,7 +106,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     throw this.broken(`an agreed call at ${call.node.name} has failed: ${reason}`)
   }
 
-  #judgeCall({ node, sinceMs }: Waiting): void {
+  #checkCall({ node, sinceMs }: Waiting): void {
     const { nowMs } = this.scene.world
     const waitedMs = Math.round(nowMs - sinceMs)
     if (waitedMs <= CALL_MS_MAX) return
@@ -115,7 +115,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     throw this.broken(`an agreed call at ${node.name} has waited for ${waitedMs} ms`)
   }
 
-  #judgeFreeLease(): void {
+  #checkFreeLease(): void {
     if (this.#holder !== undefined) return
     const { nowMs } = this.scene.world
     const wantedSinceMs = Math.min(...Array.from(this.#candidates.values(), ({ sinceMs }) => sinceMs))

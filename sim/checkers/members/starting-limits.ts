@@ -47,7 +47,7 @@ export class StartingLimits {
   }
 
   /** Returns the finding about this step, if any. */
-  judge({ name, isServing }: SimNode, replica: Replica, effects: readonly Effect[]): string | undefined {
+  check({ name, isServing }: SimNode, replica: Replica, effects: readonly Effect[]): string | undefined {
     if (this.#scene.plan.memory === undefined && !this.#changesLimits) return undefined
     this.#noteUse(replica)
     const { bytes, member = '' } = replica.memory.limits.smallest

@@ -47,18 +47,18 @@ export class VoterLists extends SceneChecker implements Checker {
       if (effect.kind === 'done') this.#end(idOf(effect.op), 'done')
       else if (effect.kind === 'refuse') this.#end(idOf(effect.op), effect.maybeApplied ? 'maybe' : 'refused')
       else if (effect.kind === 'append' && effect.record.kind === 'election' && effect.record.change.kind === 'seats')
-        this.#learned(node, effect.record.change.seats)
+        this.#checkList(node, effect.record.change.seats)
     }
   }
 
   isWaiting(): boolean {
     // While all nodes restart, none of them shows whether the voters still have to move.
     const isUnknown = this.#lists.size > 0 && !this.scene.nodes.some(({ isServing }) => isServing)
-    return isUnknown || this.#trouble() !== undefined
+    return isUnknown || this.#findMismatch() !== undefined
   }
 
   finish(): void {
-    const trouble = this.#trouble()
+    const trouble = this.#findMismatch()
     if (trouble !== undefined) throw this.broken(trouble)
   }
 
@@ -78,7 +78,7 @@ export class VoterLists extends SceneChecker implements Checker {
     else if (outcome === 'refused') this.#possible = this.#possible.filter((other) => other !== demand)
   }
 
-  #learned({ name }: SimNode, { epoch, holders }: Seats): void {
+  #checkList({ name }: SimNode, { epoch, holders }: Seats): void {
     const voters = holders.map(({ node }) => node)
     const known = getOrInsert(this.#lists, epoch, () => voters)
     if (`${known}` === `${voters}`) return
@@ -90,11 +90,11 @@ export class VoterLists extends SceneChecker implements Checker {
   }
 
   /** Why the current voters satisfy none of the possible demands. */
-  #trouble(): string | undefined {
+  #findMismatch(): string | undefined {
     if (this.#lists.size === 0) return undefined
     for (const { node, replica } of serving(this.scene.nodes)) {
       const voters = replica.election.seats.holders.map((holder) => holder.node)
-      const troubles = this.#possible.map((demand) => this.#misfit(voters, demand))
+      const troubles = this.#possible.map((demand) => this.#mismatchOf(voters, demand))
       if (troubles.includes(undefined)) continue
       const hasReplacement = voters.some((voter) => this.#replacements.has(voter))
       if (this.isExempt('votersReplacedByOperator', hasReplacement)) continue
@@ -103,8 +103,8 @@ export class VoterLists extends SceneChecker implements Checker {
     return undefined
   }
 
-  #misfit(voters: readonly string[], demand: Demand): string | undefined {
-    if (demand.kind === 'automatic') return this.#misfitOfAutomatic(voters)
+  #mismatchOf(voters: readonly string[], demand: Demand): string | undefined {
+    if (demand.kind === 'automatic') return this.#mismatchOfAutomatic(voters)
     const isSame = `${voters.toSorted()}` === `${demand.nodes.toSorted()}`
     return isSame ? undefined : `but an operator has named ${demand.nodes.join(', ')}`
   }
@@ -114,7 +114,7 @@ export class VoterLists extends SceneChecker implements Checker {
     return this.isExempt('votersWithLostDisks', nodesThatLosePromises(this.scene.plan).has(voter))
   }
 
-  #misfitOfAutomatic(names: readonly string[]): string | undefined {
+  #mismatchOfAutomatic(names: readonly string[]): string | undefined {
     const { nodes } = this.scene
     const voters = nodes.filter(({ name }) => names.includes(name))
     if (voters.length < names.length) return 'and one of them is gone'

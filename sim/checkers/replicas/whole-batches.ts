@@ -23,7 +23,7 @@ export class WholeBatches extends SceneChecker implements Checker {
     const keys = new Set([...batches].flat().map(({ key }) => key))
     if (keys.size === 0) return
     const held = [...keys].flatMap((key) => node.host?.replica.store.held(key) ?? [])
-    this.#judge(node, held, (key) => keys.has(key))
+    this.#checkEntries(node, held, (key) => keys.has(key))
   }
 
   #checkRecords({ name }: SimNode, effects: readonly Effect[]): void {
@@ -56,10 +56,10 @@ export class WholeBatches extends SceneChecker implements Checker {
   }
 
   #check(node: SimNode): void {
-    this.#judge(node, node.host?.replica.store.all() ?? [], () => true)
+    this.#checkEntries(node, node.host?.replica.store.all() ?? [], () => true)
   }
 
-  #judge({ name, host }: SimNode, held: readonly Entry[], isRead: (key: string) => boolean): void {
+  #checkEntries({ name, host }: SimNode, held: readonly Entry[], isRead: (key: string) => boolean): void {
     const floor = host?.replica.floor ?? 0
     // A value that only awaits its collection is absent to readers.
     const current = held.filter((entry) => entry.kind === 'tombstone' || collectableFrom(entry) > floor)

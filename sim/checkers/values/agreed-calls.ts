@@ -63,7 +63,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
 
   finish(): void {
     for (const [key, calls] of this.#byKey) {
-      for (const call of calls) this.#judgeLifetime(key, call)
+      for (const call of calls) this.#checkLifetime(key, call)
       const history = new AgreedHistory(key, calls, this.scene.ledger)
       if (isLinearizable(history.registerCalls('trueTime'))) continue
       const byFastestClock = history.registerCalls('fastestClock')
@@ -81,9 +81,9 @@ export class AgreedCalls extends SceneChecker implements Checker {
         for (const to of effect.to) this.#writeBacks.sent(node.name, to, message)
     } else if (effect.kind === 'append' && effect.record.kind === 'election') {
       if (this.#byKey.size > 0 && takesSeat(effect.record.change)) this.#writeBacks.forgot(unixMsOf(node))
-      this.#named(node, effect.record.change)
+      this.#checkFirstVoters(node, effect.record.change)
     } else if (effect.kind === 'append' && effect.record.kind === 'write')
-      for (const entry of effect.record.entries) this.#judgeWrite(node, entry)
+      for (const entry of effect.record.entries) this.#checkWriteBack(node, entry)
   }
 
   #beginAgreed(node: SimNode, { op, key, changes }: AgreeInput, { wallMs }: Now): void {
@@ -129,7 +129,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
   }
 
   /** The expiry of a put must equal its timestamp plus its `ttl`. */
-  #judgeLifetime(key: string, { node, change, end }: Call): void {
+  #checkLifetime(key: string, { node, change, end }: Call): void {
     if (change?.kind !== 'put' || change.keepsExpiry === true || end?.outcome !== 'done') return
     const text = textOf(change)
     const hasLifetime = ({ time, expiresAt }: Entry): boolean =>
@@ -140,7 +140,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
   }
 
   /** Each call writes its value once, so every further version of it is a write-back. */
-  #judgeWrite(node: SimNode, entry: WrittenEntry): void {
+  #checkWriteBack(node: SimNode, entry: WrittenEntry): void {
     if (entry.kind !== 'live' || entry.renews !== undefined || !entry.key.startsWith(AGREED_PREFIX)) return
     const text = textOf(entry)
     const isFormer = (other: Entry): boolean => textOf(other) === text && !isSameWrite(other, entry)
@@ -152,7 +152,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     if (finding !== undefined) throw this.broken(finding)
   }
 
-  #named({ name, host }: SimNode, change: ElectionChange): void {
+  #checkFirstVoters({ name, host }: SimNode, change: ElectionChange): void {
     if (change.kind === 'incoming') this.#successors.add(change.epoch)
     const { epoch = 0, holders = [] } = host?.replica.election.seats ?? {}
     if (epoch === 0 || this.#voters.has(epoch) || this.#successors.has(epoch)) return

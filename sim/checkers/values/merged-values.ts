@@ -25,7 +25,7 @@ import { expiryFault } from './marked-expiry.ts'
 import { SweptMarkers } from './swept-markers.ts'
 
 /** Within this time after the last operation, the upkeep on each node has visited all values. */
-const MENDED_MS = 18_000
+const UPKEEP_DONE_MS = 18_000
 /** The maximum difference between the expiry times of one value's entries. */
 const APART_MS_MAX = 2_001
 
@@ -90,7 +90,7 @@ export class MergedValues extends SceneChecker implements Checker {
         this.#checkIndex(node, replica, key)
         // On a node whose clock is ahead, the value may already have expired and been created again.
         const value = freshIndex(replica, key, node.readMs())
-        if (world.nowMs - plan.lengthMs >= MENDED_MS && valueLedger.ending.has(key)) this.#checkEnds(node, value)
+        if (world.nowMs - plan.lengthMs >= UPKEEP_DONE_MS && valueLedger.ending.has(key)) this.#checkEnds(node, value)
       }
     this.#sweptMarkers.finish()
   }

@@ -58,12 +58,12 @@ export class ValueOrder extends SceneChecker implements Checker {
     const { client, node, calledMs } = call
     for (const [key, entry] of this.#tracedEntriesOf(call)) {
       const view = { key, parts: partsIn(entry), node, askedMs: calledMs }
-      this.#judge(
+      this.#checkView(
         `a reader of ${node}`,
         getOrInsert(this.#processes, host, () => new Map()),
         view,
       )
-      this.#judge(client, knowledgeOf(this.#sessions, client), view)
+      this.#checkView(client, knowledgeOf(this.#sessions, client), view)
     }
   }
 
@@ -73,7 +73,7 @@ export class ValueOrder extends SceneChecker implements Checker {
       if (!isTraced(entry.key)) continue
       const view = { key: entry.key, parts: partsIn(entry), node, askedMs: nowMs }
       const watch = knowledgeOf(this.#watches, client)
-      this.#judge(`the watch of ${client}`, watch, view)
+      this.#checkView(`the watch of ${client}`, watch, view)
       // An event may be older than the reply to a read, so it updates the session but is not checked against it.
       for (const [part, { state }] of watch.get(entry.key) ?? []) this.#learn(client, entry.key, part, state)
     }
@@ -124,7 +124,7 @@ export class ValueOrder extends SceneChecker implements Checker {
     if (former !== 'removed' && former !== state) sightings.set(part, { state, atMs: this.scene.world.nowMs })
   }
 
-  #judge(observer: string, knowledge: Knowledge, view: View): void {
+  #checkView(observer: string, knowledge: Knowledge, view: View): void {
     const { key, parts, node, askedMs } = view
     const atMs = this.scene.world.nowMs
     const sightings = getOrInsert(knowledge, key, () => new Map())
