@@ -1,3 +1,3 @@
-/** Flags and their variables, under the path that programs of the release import. */
+/** Re-exports the flag helpers under the path that programs written for earlier releases import. */
 
 export * from './command/flags.ts'

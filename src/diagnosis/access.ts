@@ -1,10 +1,10 @@
-/** Checks that all nodes have the same secrets, and that no certificate ends soon. */
+/** Checks that all nodes have the same secrets, and that no certificate expires soon. */
 
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { duration, listWords, moment } from './words.ts'
 
-/** A renewal should have happened by then. */
+/** A certificate or token should be renewed at least this long before it expires. */
 export const RENEWAL_MS_LEAST: number = 14 * 86_400_000
 
 export function checkSecrets(inspections: readonly NodeInspection[]): readonly Finding[] {

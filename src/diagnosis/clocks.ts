@@ -1,6 +1,6 @@
 /**
- * Finds wrong clocks. It compares the clocks of this machine and all known nodes, and takes the median as right. So a
- * single wrong clock cannot set the standard. Of two clocks it cannot tell which one is wrong.
+ * Finds wrong clocks. It compares the clocks of this machine and all known nodes with their median, so that a single
+ * wrong clock cannot become the reference. With only two clocks, it cannot determine which one is wrong.
  */
 
 import { isBeforeEpoch } from '../core/model/hybrid-clock.ts'
@@ -66,7 +66,10 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
   return found(verdict, `the clock of ${name} is ${words} ${others}`, advice)
 }
 
-/** Correcting a clock does not undo the timestamps that the node gave while the clock was ahead. */
+/**
+ * Reports the clock problems that nodes have detected themselves. These can outlast a correction, which does not undo
+ * future timestamps.
+ */
 function refusals(inspections: readonly NodeInspection[]): readonly Finding[] {
   return inspections.flatMap(({ url, status }) => {
     const trouble = clockTrouble(status, `hearsay clock reset --url ${withoutPasswords(url)}`)
@@ -74,7 +77,10 @@ function refusals(inspections: readonly NodeInspection[]): readonly Finding[] {
   })
 }
 
-/** How the clock of a node hinders it. `reset`: the command that takes back its timestamps. */
+/**
+ * Describes how a node is impaired by its clock, if it is. `reset` is the command to recommend for resetting its
+ * timestamps.
+ */
 export function clockTrouble(
   { clock, clockBehindOwnMs: behindMs, nowMs, offsetsMs = {} }: StatusReport,
   reset: string,

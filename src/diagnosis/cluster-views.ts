@@ -1,6 +1,6 @@
 /**
- * Asks all nodes of a cluster for their own view of it. Two sides of a partition see different clusters, and only both
- * views together show where the cut is. Connections stay open while somebody looks.
+ * Asks every node for its own view of the cluster. The two sides of a partition see different clusters, so locating the
+ * partition requires both views. Connections stay open as long as requests keep coming.
  */
 
 import type { Client, Connect } from '../client/client.ts'
@@ -11,7 +11,7 @@ import type { Timers } from '../core/ports.ts'
 import type { ConflictReport, HistoryReport } from '../core/protocol/report.ts'
 import { inspectNode, type NodeInspection } from './node-inspection.ts'
 
-/** Nodes that are asked at one time. */
+/** The maximum number of nodes that are queried. */
 const VIEWS_MAX = 64
 const TIMEOUT_MS = 2_000
 const IDLE_MS = 15_000
@@ -26,7 +26,7 @@ type NodeLook = NodeAddress &
   (
     | {
         readonly inspection: NodeInspection
-        /** The answer of this node for the key in question. */
+        /** This node's entry for the requested key. */
         readonly entry?: StoreEntry<Uint8Array> | undefined
       }
     | { readonly error: Pick<HearsayError, 'code' | 'message'> }
@@ -53,7 +53,7 @@ export class ClusterViews {
     this.#options = options
   }
 
-  /** `key`: also tells what each node answers for this key. */
+  /** Inspects all nodes. If `key` is given, it is also read on each of them. */
   look(key?: string): Promise<readonly NodeLook[]> {
     return this.#askAll<NodeLook>(
       async (client, { name, url }) => {
@@ -69,12 +69,12 @@ export class ClusterViews {
     )
   }
 
-  /** The events and figures of all nodes that answer, and of this version. */
+  /** The events and metric samples of all nodes that are reachable, and recent enough to keep a history. */
   histories(withinMs: number): Promise<readonly NodeHistoryView[]> {
     return this.#askAll(async ({ admin }, { name }) => ({ name, ...(await admin.history({ withinMs })) }))
   }
 
-  /** The latest lost updates that any node has found. Often only one notices one. */
+  /** The latest lost updates that any node has detected. Often only a single node detects a given conflict. */
   async conflicts(options: { readonly prefix: string; readonly limit: number }): Promise<readonly ConflictReport[]> {
     const found = (await this.#askAll(({ admin }) => admin.conflicts(options))).flat()
     const byLost = new Map(
@@ -83,14 +83,17 @@ export class ClusterViews {
     return [...byLost.values()].sort((a, b) => b.kept.time - a.kept.time).slice(0, options.limit)
   }
 
-  /** Later looks find no node. */
+  /** Closes all connections. Later queries return empty results. */
   close(): void {
     this.#isClosed = true
     this.#cancelIdle()
     this.#closeExcept(new Set())
   }
 
-  /** `failed`: stands for a node without an answer. Connections stay open for a while, since the page asks again soon. */
+  /**
+   * `failed` supplies the result for a node whose request fails. Connections stay open for a while, because the
+   * dashboard polls.
+   */
   async #askAll<T>(
     ask: (client: Client<Uint8Array>, node: NodeAddress) => Promise<T>,
     failed: (node: NodeAddress, error: HearsayError) => T[] = () => [],
@@ -103,7 +106,7 @@ export class ClusterViews {
         return [await ask(this.#clientOf(node.url), node)]
       } catch (error) {
         if (!(error instanceof HearsayError)) throw error
-        // The next look begins with a new connection, whose errors are up to date.
+        // The next query opens a new connection, so that it reports a current error.
         void this.#clients.get(node.url)?.close()
         this.#clients.delete(node.url)
         return failed(node, error)
@@ -134,10 +137,13 @@ export class ClusterViews {
   }
 }
 
-/** A server writes these settings into the page of the dashboard, and the script of the page reads them there. */
+/** The settings that the server embeds in the dashboard page for its script. */
 export interface DashboardSettings {
-  /** The nodes that the page may speak to; empty: the node that served it. */
+  /** The nodes to which the page may connect. If empty, it uses the node that served it. */
   readonly nodes: readonly NodeAddress[]
-  /** The URL of a server that the page asks instead of its own. It can cut links, and stop and start nodes. */
+  /**
+   * The URL of a control server that the page queries instead of its own node. It can cut links, and stop and start
+   * nodes.
+   */
   readonly controls?: string
 }

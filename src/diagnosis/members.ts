@@ -9,7 +9,7 @@ import { duration, listWords, namesOrCount, statusWord } from './words.ts'
 /** Members exchange heartbeats about once a second, so a healthy node is much less stale. */
 const STALE_MS = 10_000
 
-/** A member that was stopped more recently may be about to start again. */
+/** A member that stopped less than this long ago may just be restarting. */
 const RESTART_MS = 10_000
 
 function isMissing({ status, statusForMs }: MemberReport): boolean {
@@ -23,7 +23,7 @@ const ADVICE: Readonly<Record<Exclude<MemberStatus, 'alive'>, (name: string) => 
     `start it, because the other members wait for it; if it is permanently gone, run: hearsay forget ${name}`,
 }
 
-/** Finds nodes that their seeds lead to no member. */
+/** Finds nodes that could not join a cluster through their seeds. */
 export function checkSeeds(inspections: readonly NodeInspection[]): readonly Finding[] {
   const found = findingsOf('seeds')
   return inspections.flatMap(({ status: { name, refusal, unmetSeeds } }) => {
@@ -46,7 +46,7 @@ export function checkReadiness(inspections: readonly NodeInspection[]): readonly
   })
 }
 
-/** Finds members that are missing. A cut between running nodes is one finding, however many of them miss each other. */
+/** Finds missing members. A partition between running nodes is a single finding, however many nodes it affects. */
 export function checkMembers(inspections: readonly NodeInspection[]): readonly Finding[] {
   const up = inspections.filter(({ members }) => members.length > 0)
   if (up.length === 0) return []
@@ -87,7 +87,7 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
   return [cut, ...lost]
 }
 
-/** Finds nodes that are stale for another reason than a missing member, which is a finding of its own. */
+/** Finds stale nodes, unless the cause is a missing member, which has its own finding. */
 export function checkStaleness(inspections: readonly NodeInspection[]): readonly Finding[] {
   const up = inspections.filter(({ members }) => members.length > 0)
   if (up.length === 0) return []

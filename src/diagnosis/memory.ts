@@ -12,7 +12,7 @@ const EVICTING_SHARE_HIGH = 0.98
 
 const found = findingsOf('memory')
 
-/** Nodes of older versions, and nodes that read their log, report no memory. */
+/** Older nodes, and nodes that are still reading their log, do not report their memory. */
 type Reporting = StatusReport & { readonly memory: MemoryReport }
 
 export function checkMemory(views: readonly NodeView[]): readonly Finding[] {
@@ -58,7 +58,7 @@ export function isNearBudget({ backlogBytes, backlogBudgetBytes = Number.POSITIV
   return backlogBytes > MEMORY_SHARE_HIGH * backlogBudgetBytes
 }
 
-/** All nodes hold the same data under the same limit, so one finding stands for all that are in one state. */
+/** All nodes store the same data under the same limit, so nodes in the same state share one finding. */
 function checkLimits(all: readonly Reporting[], down: readonly string[]): readonly Finding[] {
   const inState = (state: MemoryReport['state']): readonly Reporting[] =>
     all.filter(({ memory }) => memory.state === state)
@@ -100,7 +100,10 @@ function limitWords(memory: MemoryReport): string {
   return `entries take ${usageWords(memory)}${owner}${transferWords(memory)}`
 }
 
-/** A node that was already serving when it met its cluster holds back a limit that is too small. */
+/**
+ * Warns about a limit that is suspended because it is smaller than the data. This happens if a node was already serving
+ * when it met its cluster.
+ */
 function checkOwnLimit({ name, memory }: Reporting): readonly Finding[] {
   const { ownLimitBytes, usedBytes, limitBytes = Number.POSITIVE_INFINITY } = memory
   if (ownLimitBytes === undefined || ownLimitBytes >= Math.min(usedBytes, limitBytes)) return []
@@ -123,7 +126,7 @@ function limitAdvice(memory: MemoryReport, down: readonly string[]): string {
   return remedies.join('; ')
 }
 
-/** Without a member that holds it back, a backlog is collected within seconds. */
+/** Warns only if a member delays garbage collection, because otherwise a backlog disappears within seconds. */
 function checkBacklogs(all: readonly Reporting[]): readonly Finding[] {
   const waiting = all.filter(
     ({ memory, tombstonesAwait, outOfSync = [] }) =>

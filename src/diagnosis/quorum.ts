@@ -1,4 +1,4 @@
-/** Tells whether each node finds a quorum of the voters, and how many more failures that quorum tolerates. */
+/** Checks whether each node can reach a quorum of the voters, and how many more failures that quorum tolerates. */
 
 import type { QuorumReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
@@ -20,7 +20,10 @@ export function modeWords(isAutomatic: boolean): string {
   return isAutomatic ? 'the voters follow the members' : 'the voters are fixed'
 }
 
-/** A node may lack a quorum although most voters run, for example behind a partition. Earlier versions report none. */
+/**
+ * A node may lack a quorum although most voters are running, for example in a partition. Older nodes do not report
+ * this.
+ */
 export function checkQuorum(statuses: readonly StatusReport[]): readonly Finding[] {
   const reports = statuses.flatMap(({ name, state, quorum }) => (state === 'running' && quorum ? { name, quorum } : []))
   const without = reports.filter(({ quorum }) => !quorum.exists).map(({ name }) => name)

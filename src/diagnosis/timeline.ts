@@ -1,25 +1,28 @@
-/** The events of all nodes as one story. Several nodes tell of one event, such as the death of a member. */
+/**
+ * Merges the events of all nodes into one timeline. An event that several nodes report, such as a member's failure,
+ * appears once.
+ */
 
 import type { EventReport } from '../core/protocol/report.ts'
 import { count } from './words.ts'
 
 export interface TimelineEvent extends Omit<EventReport, 'about'> {
-  /** The nodes that tell of it. */
+  /** The nodes that reported the event. */
   readonly nodes: readonly string[]
-  /** The names and figures of the event. */
+  /** The details of the event, as text. */
   readonly about: string
-  /** Whether it tells of lost updates. */
+  /** Whether the event reports lost updates. */
   readonly isLoss: boolean
 }
 
 type Joined = TimelineEvent & { nodes: string[]; latestMs: number }
 
-/** Nodes notice one event within this time, ms. */
+/** Equal reports of different nodes within this time are treated as one event. */
 const TOGETHER_MS = 10_000
-/** Facts that say nothing to a reader of the story. */
+/** Fields that are too technical for the timeline. */
 const DETAILS: ReadonlySet<string> = new Set(['origin', 'mine', 'address', 'url', 'code'])
 
-/** The events in the order in which they last happened. */
+/** Returns the merged events, ordered by their most recent occurrence. */
 export function timelineOf(
   histories: readonly { readonly name: string; readonly events: readonly EventReport[] }[],
 ): readonly TimelineEvent[] {

@@ -134,11 +134,11 @@ interface HeldLease {
   /** The node of the holder. */
   readonly holder: string
   readonly token: number
-  /** The host of the client that holds it, as its node sees it; `undefined`: the node itself. */
+  /** The address of the client that holds the lease, or `undefined` if the node itself holds it. */
   readonly client: string | undefined
 }
 
-/** Finds the holder of each lease. `statuses`: of the voters that answer, and of the nodes of the holders. */
+/** Finds the holder of each lease. `statuses` are those of the reachable voters, and of the holders' nodes. */
 export function heldLeases(voters: readonly string[], statuses: readonly StatusReport[]): readonly HeldLease[] {
   const majority = Math.floor(voters.length / 2) + 1
   const votes = statuses.filter(({ name }) => voters.includes(name)).flatMap(({ leases = [] }) => leases)

@@ -1,4 +1,4 @@
-/** How people read counts, times and addresses, in a terminal, a page and a log. */
+/** Formats counts, times and addresses for people, in terminals, the dashboard and logs. */
 
 import type { MemberStatus } from '../core/protocol/message.ts'
 
@@ -21,7 +21,7 @@ export function listWords(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-/** More names would fill a page. */
+/** Longer lists of names are replaced by a count. */
 export const NAMES_MAX = 8
 
 /** `n1, n2 and n3`, or `39 nodes` */
@@ -49,7 +49,7 @@ export function moment(unixMs: number): string {
   return Number.isNaN(date.getTime()) ? String(unixMs) : date.toISOString().replace('T', ' ').replace('Z', ' UTC')
 }
 
-/** The same in the zone of the reader, without it: `14:03:07.385`, or `2026-12-21 14:03:07.385` on another day. */
+/** Like `moment`, but in local time: `14:03:07.385`, or `2026-12-21 14:03:07.385` on another day. */
 export function localMoment(unixMs: number, nowMs: number): string {
   const [day, time] = localDayAndTime(unixMs)
   return day === localDayAndTime(nowMs)[0] ? `${time}` : `${day} ${time}`
@@ -59,7 +59,7 @@ function localDayAndTime(unixMs: number): readonly string[] {
   return moment(unixMs - new Date(unixMs).getTimezoneOffset() * 60_000).split(' ')
 }
 
-/** A member with the status `left` has shut down cleanly and may return: `hearsay leave` removes a member. */
+/** The status `left` is shown as `stopped`, because it means a clean shutdown, and not a removal by `hearsay leave`. */
 export function statusWord(status: MemberStatus): string {
   return status === 'left' ? 'stopped' : status
 }

@@ -1,9 +1,11 @@
 /**
- * Decides who may use a node over HTTP: by the token in the header `Authorization: Bearer …`, or because the node lets
- * everybody in. No page of another site may do so. A page whose owner has pointed a name of theirs to this node sends no
- * `Origin` with its reads, and over plain HTTP no `Sec-Fetch-Site` either. So it looks like any program, and the name of
- * the host must be one that no stranger can own. Only requests for metrics may come by any name: Prometheus uses the name
- * of a service, and such a page would learn the names of nodes and some counts, but no key and no value.
+ * Authorizes HTTP requests, either by the token in `Authorization: Bearer …` or because the node is open to everybody.
+ * Pages of other sites are refused.
+ *
+ * In a DNS rebinding attack, a page's own host name resolves to this node. Its reads then have no `Origin`, and over
+ * plain HTTP no `Sec-Fetch-Site` either, so they look like those of any program. The `Host` must therefore be a name
+ * that an attacker cannot own. Only metrics are served under any name, because Prometheus uses service names. They
+ * reveal node names and counts, but no keys or values.
  */
 
 import { type PageRule, pageOfHost } from '../access/pages.ts'
@@ -23,21 +25,21 @@ export interface HttpAccessOptions {
   readonly pageRule: PageRule
 }
 
-/** The present rights of the client of one request. */
+/** The current rights of the client that sent a request. */
 export interface Admitted {
   readonly rights: Rights
-  /** For an answer that goes on: calls `ended` when the client may no longer use the node. */
+  /** For a streaming response: calls `ended` when the client loses its access. */
   follow(ended: () => void): void
   close(): void
 }
 
 /**
- * Returns the refusal if the client may not use the node. Otherwise the caller must call `close` once. `byAnyName`: the
- * answer holds nothing of the users' data.
+ * Returns an error response if the client may not use the node. Otherwise the caller must call `close` once.
+ * `byAnyName` skips the host name check, for responses that contain no user data.
  */
 type Admit = (request: HttpRequest, byAnyName: boolean) => Admitted | HttpAnswer
 
-/** Returns the check of the requests to one node. */
+/** Returns the function that authorizes requests to one node. */
 export function httpAccess(options: HttpAccessOptions): Admit {
   return ({ headers, link }, byAnyName) => {
     const { host, authorization = '' } = headers
@@ -70,10 +72,10 @@ export function httpAccess(options: HttpAccessOptions): Admit {
       },
       follow: (ended) => {
         end = ended
-        // A timer may fire a moment before the clock has reached the end of the token. The answer would never end then.
+        // A timer may fire just before the token expires. It must then be set again, or the response would never end.
         const wait = (): void => {
           const { leftMs } = access
-          // A token that ends later ends with the next request.
+          // An expiry beyond the range of a timer is noticed only when the token is next checked.
           if (leftMs >= TIMER_MS_MAX) return
           cancel = options.timers.after(Math.max(1, leftMs), () => (access.leftMs > 0 ? wait() : changed()))
         }

@@ -1,4 +1,4 @@
-/** Errors as HTTP answers: a status for programs that know no hearsay, and the stable code as JSON. */
+/** Converts errors to HTTP responses: a status for generic clients, and the stable error code as JSON. */
 
 import { type ErrorCode, HearsayError } from '../core/errors.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
@@ -29,7 +29,7 @@ const STATUSES: { readonly [K in ErrorCode]?: number } = {
   ERR_MEMORY_FULL: 507,
 }
 
-/** Browsers neither guess a type for these answers nor show them within another page. */
+/** These headers keep browsers from sniffing the content type, and from embedding the response in another page. */
 export const SAFE_HEADERS = {
   'cache-control': 'no-store',
   'x-content-type-options': 'nosniff',
@@ -37,10 +37,12 @@ export const SAFE_HEADERS = {
   'content-security-policy': "default-src 'none'; sandbox",
 } as const
 
-/** The methods of a path that only shows something. */
+/** The methods of a read-only path. */
 export const READ_METHODS = 'GET, HEAD, OPTIONS'
 
-/** `allow`: the methods that this path takes. `OPTIONS` asks for nothing but them. `hint`: ends the sentence. */
+/**
+ * Responds with the allowed methods: as 204 to `OPTIONS`, and otherwise as 405, with `hint` appended to the message.
+ */
 export function wrongMethod({ method, path }: HttpRequest, allow: string, hint = ''): HttpAnswer {
   if (method === 'OPTIONS') return { ...NO_BODY, headers: { ...SAFE_HEADERS, allow } }
   const answer = errorAnswer(new HearsayError('ERR_USAGE', `${path} takes ${allow}, not ${method}${hint}`), 405)
@@ -53,7 +55,7 @@ export function errorLine({ code, message, retryable, maybeApplied, acks }: Hear
   return `${JSON.stringify({ error: { code, message, retryable, maybeApplied, acks } })}\n`
 }
 
-/** `status`: instead of that of the code. Other errors than `HearsayError` are thrown again. */
+/** `status` overrides the default for the error code. Anything other than a `HearsayError` is rethrown. */
 export function errorAnswer(error: unknown, status?: number): HttpAnswer {
   if (!(error instanceof HearsayError)) throw error
   return {

@@ -1,8 +1,7 @@
 /**
- * `/kv/KEY`: the value of a key as raw bytes, for curl, shell scripts and languages without a client.
- * `?field=` and `?member=` change one element of a map,
- * set or ranking. No request replaces such a value by a plain one. With `?agree`, the voters decide on a request and its
- * conditions.
+ * `/kv/KEY`: the value of a key as raw bytes, for curl, shell scripts and languages without a client. `?field=` and
+ * `?member=` change one element of a map, set or ranking, and no request replaces such a value with a plain one. With
+ * `?agree`, a request and its conditions are linearizable.
  */
 
 import { AGREED_READ, mayRead, mayWrite, notAllowed } from '../access/rights.ts'
@@ -25,7 +24,7 @@ import { errorAnswer, NO_BODY, SAFE_HEADERS, wrongMethod } from './http-error.ts
 
 export const KEY_PATH = '/kv/'
 const BYTES = 'application/octet-stream'
-/** Attempts of an agreed write whose conditions still hold after other writes. Then it fails with `ERR_OVERLOADED`. */
+/** How often an agreed write is attempted when it loses to concurrent writes, before it fails with `ERR_OVERLOADED`. */
 const ATTEMPTS_MAX = 32
 
 type KeyStore = Pick<Store<Uint8Array>, 'getEntry' | 'put' | 'delete' | 'map' | 'set' | 'ranking'>
@@ -70,7 +69,7 @@ export async function answerKey(
       const typed = query.get('ttl')
       const ttl = typed === null ? undefined : toMs('ttl', typed, TTL_MS_MAX)
       const value = await request.body(valueBytesMax)
-      // The token may have ended while the body came.
+      // The token may have expired while the body was arriving.
       if (!mayWrite(client.rights, key)) throw notAllowed('writing this key')
       if (part !== undefined) return changeElement(request, store, key, typeAt(key), value)
       return putValue(request, store, timers, typeAt, { key, value, ttl })
@@ -86,7 +85,9 @@ export async function answerKey(
   }
 }
 
-/** Takes `put.value` away once the store has it, so that a write that waits for an absent member holds no memory. */
+/**
+ * Clears `put.value` once the store has it, so that a write that waits for an absent member does not retain the body.
+ */
 function putValue(
   request: HttpRequest,
   store: KeyStore,
@@ -108,7 +109,10 @@ function putValue(
   })
 }
 
-/** `held`: the present type of the key. Without a `body`, removes the element. A member with a score belongs to a ranking. */
+/**
+ * Sets an element, or removes it if `body` is `undefined`. `held` is the current type of the key. A member with a score
+ * implies a ranking.
+ */
 async function changeElement(
   { query, headers }: HttpRequest,
   store: KeyStore,
@@ -134,7 +138,7 @@ function conflict(why: string): HttpAnswer {
   return errorAnswer(invalidArgument(why), 409)
 }
 
-/** A misspelled parameter must not be ignored: a value without its `ttl` stays for ever. */
+/** Rejects unknown parameters. If a misspelled `ttl` were ignored, the value would never expire. */
 export function checkQuery(query: URLSearchParams, known: readonly string[]): void {
   const other = [...query.keys()].find((name) => !known.includes(name))
   if (other === undefined) return
@@ -157,7 +161,7 @@ function valueAnswer(entry: StoreEntry<Uint8Array> | undefined, conditions: Cond
   if (failed === 'if-match') throw versionChanged()
   const expiry = expiresAt === undefined ? undefined : { 'hearsay-expires': new Date(expiresAt).toISOString() }
   const headers = { ...SAFE_HEADERS, etag: etagOf(version), ...expiry }
-  // Programs that ask for a text would otherwise guess its encoding.
+  // Without a charset, clients that read the body as text would guess its encoding.
   const contentType = textOf(value) === undefined ? BYTES : `${BYTES}; charset=utf-8`
   const [status, body] = failed === undefined ? ([200, value] as const) : ([304, ''] as const)
   return { status, contentType, headers, body }
@@ -168,8 +172,8 @@ function written({ acks, ...version }: Written, status: 201 | 204): HttpAnswer {
 }
 
 /**
- * Calls `write` with whether the key exists. Throws `ERR_VERSION_CHANGED` if a condition of the request does not hold.
- * The value of this node may be outdated, so with `?agree` only an agreed read can refute a condition.
+ * Checks the preconditions of the request, and calls `write`. Throws `ERR_VERSION_CHANGED` if one is not met. The local
+ * value may be stale, so with `?agree` a failed precondition is checked again with an agreed read.
  */
 async function writeIfHolds(
   { query, headers }: HttpRequest,
@@ -184,7 +188,7 @@ async function writeIfHolds(
   if (!conditions.every((list) => LIST.test(list)))
     throw new HearsayError('ERR_USAGE', 'If-Match and If-None-Match take ETags with their quotes, or *')
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    // A variable with the entry would keep a copy of the old value while the write waits.
+    // Keep only the version. The whole entry would retain a copy of the previous value while the write waits.
     const version = await store.getEntry(key, { agree: attempt > 0 }).then((entry) => entry?.version)
     if (failedCondition(headers, version) !== undefined) {
       if (agree && attempt === 0) continue
@@ -212,8 +216,8 @@ function versionChanged(): HearsayError {
 }
 
 /**
- * hearsay has no dates for values, so it ignores conditions with a date: a write may arrive here long after its time, and a
- * reader with a later date would never see it.
+ * Date conditions such as `If-Modified-Since` are ignored. A write may reach this node long after its timestamp, and a
+ * reader that sends a later date would never see it.
  */
 type Conditions = Pick<HttpRequest['headers'], 'if-match' | 'if-none-match'>
 
@@ -223,14 +227,17 @@ function etagOf({ time, origin }: Version): string {
   return `"${time}/${origin}"`
 }
 
-/** Returns the first condition that does not hold. `version`: that of the value, if there is one. */
+/** Returns the first precondition that is not met. `version` is `undefined` if the key has no value. */
 function failedCondition(conditions: Conditions, version: Version | undefined): keyof Conditions | undefined {
   const { 'if-match': match, 'if-none-match': noneMatch } = conditions
   if (match !== undefined && !names(match, version, false)) return 'if-match'
   return noneMatch !== undefined && names(noneMatch, version, true) ? 'if-none-match' : undefined
 }
 
-/** `takesWeak`: a tag with `W/`, which a proxy has made when it compressed the value, counts too. */
+/**
+ * Whether a list of ETags matches the version. `acceptsWeak` also allows the `W/` form, which compressing proxies
+ * produce.
+ */
 function names(list: string, version: Version | undefined, takesWeak: boolean): boolean {
   if (version === undefined) return false
   if (list.trim() === '*') return true

@@ -1,6 +1,6 @@
 /**
- * `/kv/`: lists entries as lines of JSON, in the format of `hearsay ls --values --json`. The answer reads a page only when
- * the connection budget has room for it, and keeps nothing of it once it is written.
+ * `/kv/`: lists entries as lines of JSON, in the format of `hearsay ls --values --json`. Each page is read only when
+ * the connection budget has capacity for it, and is released as soon as it is written.
  */
 
 import { mayReadRange, notAllowed } from '../access/rights.ts'
@@ -50,7 +50,7 @@ export function answerList(
       return entries.map((entry) => lineOf(entry, reads)).join('')
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
-      // The status is sent already, so the last line tells the error.
+      // The status has already been sent, so the error is reported in the last line.
       left = 0
       return errorLine(error)
     }

@@ -1,6 +1,6 @@
 /**
- * The page of the dashboard. It holds no data: its script asks for them with the token of the reader. Its policy allows
- * its own script and style, and connections to the nodes that it shows.
+ * Serves the dashboard page. It contains no data, which its script requests with the user's token. Its content security
+ * policy allows only its own script and style, and connections to the nodes that it shows.
  */
 
 import { siteOf } from '../access/pages.ts'
@@ -17,15 +17,15 @@ export interface DashboardPage {
 const PLACE = '<meta name="hearsay" content="">'
 
 /**
- * Whether a browser asks for a page. Programs get the answers that they have always got at this path. A proxy may pass a
- * path of its own on, such as `/tools/hearsay/`.
+ * Whether this is a browser's request for the page. Other clients keep getting the usual response for the path. A proxy
+ * may forward its own path, such as `/tools/hearsay/`.
  */
 export function wantsPage({ method, path, headers }: HttpRequest): boolean {
   const isPage = path.endsWith('/') && !path.startsWith(KEY_PATH)
   return isPage && (method === 'GET' || method === 'HEAD') && (headers.accept ?? '').includes('text/html')
 }
 
-/** `sites`: the option `pages` of the node. Only pages of these sites may show the dashboard in a frame. */
+/** `sites` is the node's option `pages`. Only these sites may embed the dashboard in a frame. */
 export function pageAnswer(
   { html, policy }: DashboardPage,
   host: string,
@@ -35,7 +35,7 @@ export function pageAnswer(
   // Some browsers do not count a WebSocket to the same host as `self`.
   const own = /^[\w.:[\]-]+$/.test(host) ? [`ws://${host}`, `wss://${host}`] : []
   const others = settings === undefined ? [] : [...settings.nodes.map(({ url }) => url), settings.controls ?? '']
-  // Behind a semicolon, another rule would begin.
+  // A separator in a site name would inject another directive.
   const frames = sites.map((site) => siteOf(site) ?? site).filter((site) => !/[;,\s]/.test(site))
   const rules = {
     'default-src': "'none'",

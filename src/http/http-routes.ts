@@ -1,6 +1,6 @@
 /**
- * The plain HTTP of a node, on the port of its WebSockets: keys, changes, the state of the cluster, metrics, and the
- * dashboard. Everything but the page itself obeys the rights of the client.
+ * Routes the plain HTTP requests on a node's WebSocket port: keys, watches, cluster state, metrics and the dashboard.
+ * Everything except the static dashboard page is subject to the client's rights.
  */
 
 import type { StreamReader } from '../budget/stream-reader.ts'
@@ -20,10 +20,10 @@ import { answerWatch, brokenWatch, WATCH_PATH } from './http-watch.ts'
 
 interface HttpRoutesOptions extends HttpAccessOptions {
   readonly store: Store<Uint8Array>
-  /** The same store, whose watches go at the pace of this reader. */
+  /** Returns the same store, with watches that respect this reader's backpressure. */
   storeFor(reader: StreamReader): Store<Uint8Array>
   readonly views: Views
-  /** The page of the dashboard; `undefined`: the node has none. */
+  /** The dashboard page, if the node has one. */
   page(): DashboardPage | undefined
   readonly pageSettings: DashboardSettings | undefined
   readonly metered: MeteredNode
@@ -74,7 +74,7 @@ function routeOf(path: string): Route | undefined {
   if (path === WATCH_PATH) return 'watch'
   if (path === MEMORY_PATH) return 'memory'
   if (path === METRICS_PATH) return 'metrics'
-  // The dashboard asks below its own path, which a proxy may pass on.
+  // The dashboard uses relative URLs, and a proxy may forward them with its own path prefix.
   return VIEW_PATHS.find((view) => path.endsWith(view))
 }
 
@@ -86,7 +86,7 @@ async function serve(
 ): Promise<HttpAnswer> {
   const { api, store, views, metered } = options
   try {
-    // An operator needs the metrics most when the node is full.
+    // Metrics are exempt from the connection limit, because operators need them most when the node is overloaded.
     if (route !== 'metrics' && !request.admit())
       throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady

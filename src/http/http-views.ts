@@ -1,4 +1,6 @@
-/** The paths that ask all nodes of the cluster, and answer with JSON. The control server of the demo has them too. */
+/**
+ * The routes that query all nodes of the cluster and respond with JSON. The control server of the demo serves them too.
+ */
 
 import { mayRead, mayReadRange, notAllowed, type Rights } from '../access/rights.ts'
 import { toConflicts, toWithinMs } from '../client/admin.ts'
@@ -51,7 +53,7 @@ async function nodesJson(query: URLSearchParams, rights: Rights, views: Views): 
   return `{"nodes":[${nodes.join(',')}],"findings":${JSON.stringify(findings)}}`
 }
 
-/** The events of all nodes, and their figures of the last minutes. */
+/** The events of all nodes, and their recent metric samples. */
 async function historyJson(query: URLSearchParams, rights: Rights, views: Views): Promise<string> {
   checkQuery(query, ['withinMs'])
   checkStatusRight(rights)
@@ -61,7 +63,7 @@ async function historyJson(query: URLSearchParams, rights: Rights, views: Views)
   return JSON.stringify({ nodes, events: timelineOf(histories) })
 }
 
-/** The lost updates that any node has found. Often only one node notices one. */
+/** The lost updates that any node has detected. Often only a single node detects a given conflict. */
 async function conflictsJson(query: URLSearchParams, rights: Rights, views: Views): Promise<string> {
   checkQuery(query, ['prefix', 'limit'])
   const limit = query.get('limit')

@@ -1,10 +1,10 @@
 /**
- * `/watch`: changes as server-sent events, in the format of `hearsay watch --json`. The id of an event is a cursor, so a
- * client that loses its node goes on at any other node: it sends the last id in the header `Last-Event-ID`.
+ * `/watch`: changes as server-sent events, in the format of `hearsay watch --json`. The id of an event is a cursor, so
+ * a client can resume on any node by sending its last id in the header `Last-Event-ID`.
  *
- * An `EventSource` gives up for good at any status but 200, and some libraries do so at the end of a complete answer. So
- * an obstacle that may pass, such as a node that starts, is an event `error` behind the status 200, and then the
- * connection breaks.
+ * An `EventSource` stops reconnecting after any status but 200, and some libraries also stop when a response ends
+ * normally. A transient failure, such as a node that is still starting, is therefore sent as status 200 with an `error`
+ * event, after which the connection is aborted.
  */
 
 import { mayReadRange, notAllowed } from '../access/rights.ts'
@@ -19,10 +19,10 @@ import type { Admitted } from './http-access.ts'
 import { errorLine, SAFE_HEADERS } from './http-error.ts'
 import { checkQuery } from './http-keys.ts'
 
-/** Proxies that compress answers would hold events back, and so would nginx. */
+/** These headers keep nginx and compressing proxies from buffering the events. */
 const HEADERS = { ...SAFE_HEADERS, 'cache-control': 'no-store, no-transform', 'x-accel-buffering': 'no' }
 export const WATCH_PATH = '/watch'
-/** Proxies close connections that are silent for longer. */
+/** The keep-alive interval, because proxies close idle connections. */
 const SILENCE_MS = 15_000
 const ANSWER = {
   status: 200,
@@ -30,11 +30,11 @@ const ANSWER = {
   headers: HEADERS,
   isEndless: true,
 } as const
-/** The id of events before the first cursor. A watch that goes on from here begins again, with a `reset`. */
+/** The id of events before the first cursor. Resuming from it restarts the watch with a `reset`. */
 const BEGINNING = '-'
-/** Libraries for older browsers cannot send the header. */
+/** The query parameter used by `EventSource` polyfills, which cannot send the header. */
 const LAST_ID = /^last[-_]?event[-_]?id$/i
-/** The same libraries ask for a first comment of this length in some browsers, which hold the first bytes back. */
+/** With this parameter, polyfills request an initial comment for browsers that buffer the first bytes of a response. */
 const PADDING = 'padding'
 const PADDING_CHARS = 2_048
 
@@ -57,12 +57,12 @@ export function answerWatch(
   return { ...ANSWER, body: events(watch, timers, padding), closed }
 }
 
-/** The answer to a client that should try again. */
+/** The response to a transient failure, after which the client reconnects. */
 export function brokenWatch(error: unknown): HttpAnswer {
   return { ...ANSWER, body: brokenBy(error) }
 }
 
-/** An id of another server, or of another version of hearsay, must not end the client: the whole state follows. */
+/** An id from another server or version must not make the client fail, so it restarts the watch with the full state. */
 function readableId(id: string): string {
   try {
     parseResumePoint(id)
@@ -80,7 +80,8 @@ async function* events(
   try {
     if (padding !== '') yield padding
     const arrived: string[] = []
-    // A suspended generator keeps its variables. An event passes through none, or an idle watch would hold its last value.
+    // A suspended generator retains its variables. Events are never assigned to one, or an idle watch would retain its
+    // last value.
     const arrive = ({ done, value }: IteratorResult<WatchEvent<Uint8Array>>): void => {
       if (done !== true) arrived.push(eventText(value, watch))
     }
@@ -88,7 +89,7 @@ async function* events(
     while (true) {
       const next = awaitEvent()
       const isSilent = silenceBefore(next, timers)
-      // Some libraries ignore an id without data, and others hand out the empty event.
+      // The keep-alive has data, because some libraries ignore an id without data, and others emit an empty event.
       while (await isSilent()) yield `id: ${idOf(watch.cursor)}\nevent: cursor\ndata: {"type":"cursor"}\n\n`
       await next
       if (arrived.length === 0) return
@@ -115,8 +116,8 @@ function idOf(cursor: string): string {
 }
 
 /**
- * Returns a function that waits for `next`, and resolves with true if nothing has happened for a while. An idle watch waits
- * for the same promise for days, so it gets one reaction, and not one more at each silence.
+ * Returns a function that waits for `next`, but resolves with true if `SILENCE_MS` passes first. An idle watch may wait
+ * for the same promise for days, so only one callback is attached to it. Adding one per keep-alive would leak memory.
  */
 function silenceBefore(next: Promise<unknown>, timers: Pick<Timers, 'after'>): () => Promise<boolean> {
   let hasSettled = false

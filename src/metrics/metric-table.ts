@@ -33,7 +33,7 @@ export type NodeMetric = Described &
 /** Returns one value without labels, or all samples. */
 type Value = (reading: NodeReading) => number | undefined | readonly Sample[]
 
-/** Counters of `status` with a metric of their own, and one that is no count. */
+/** The counters omitted from `hearsay_events_total`, because they have their own metric or are not counts. */
 const OTHER_COUNTERS: ReadonlySet<string> = new Set([
   'peerBytesSent',
   'peerBytesReceived',
@@ -52,7 +52,8 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     'hearsay_node_state',
     'State of the node: 1 for the current state, 0 for all others.',
     ['recovering', 'joining', 'running', 'read-only', 'stopped'],
-    // A node that has met no member, or is catching up, must not take the place of another one yet.
+    // A node that has met no member, or is catching up, is reported as joining, because it cannot replace another node
+    // yet.
     ({ state, unmetSeeds, awaitedMembers = [] }) => {
       const isCatchingUp = state === 'running' && awaitedMembers.length > 0
       return unmetSeeds !== undefined || isCatchingUp ? 'joining' : state
@@ -276,7 +277,7 @@ function counter(name: NodeMetric['name'], help: string, value: Value): NodeMetr
   return { type: 'counter', name, help, samples: (reading) => samplesOf(value(reading)) }
 }
 
-/** One series for each state, so that queries need not know the states that come and go. */
+/** Emits one series for every state, so that series do not appear and disappear as the state changes. */
 function states<S extends string>(
   name: NodeMetric['name'],
   help: string,

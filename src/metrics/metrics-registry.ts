@@ -1,6 +1,7 @@
 /**
- * Gives the metrics of nodes to Prometheus: as text, or through registries of prom-client. Nodes in one registry share its
- * metrics, and the label `node` tells them apart. The registry asks at each scrape, so a node does no work in between.
+ * Exposes the metrics of nodes to Prometheus, as text or through a prom-client registry. Nodes in one registry share
+ * its metrics, and are distinguished by the label `node`. Values are computed at each scrape, so a node does no work in
+ * between.
  */
 
 import { invalidArgument } from '../core/errors.ts'
@@ -15,7 +16,7 @@ export interface MetricsRegistry {
   removeSingleMetric(name: string): void
 }
 
-/** A node as its metrics see it. */
+/** The part of a node from which metrics are read. */
 export interface MeteredNode {
   readonly name: string
   status(): NodeReading['status']
@@ -27,12 +28,12 @@ interface RegisteredValue extends Sample {
   readonly metricName?: string
 }
 
-/** For each metric of a node, by its name, a function that returns the present values. */
+/** Maps the name of each metric to a function that returns one node's current values. */
 type ValuesByMetric = ReadonlyMap<string, () => readonly RegisteredValue[]>
 
 /**
- * A registry holds its nodes by name under this key, where every copy of hearsay in the process finds them. Copies may
- * differ in their version, so each computes the values of its own nodes.
+ * The property of a registry in which its nodes are stored by name, so that every copy of hearsay in the process finds
+ * them. The copies may have different versions, so each computes the values of its own nodes.
  */
 const NODES = Symbol.for('hearsay.metrics.nodes')
 
@@ -55,7 +56,7 @@ export function registerNode(registry: MetricsRegistry, node: MeteredNode): () =
   }
 }
 
-/** A scrape asks for all metrics in one go, so they share one reading of the node. */
+/** A scrape requests all metrics synchronously, so they share one reading, which is cached until the next microtask. */
 function readerOf(node: MeteredNode): () => NodeReading {
   let reading: NodeReading | undefined
   return () => {
@@ -68,10 +69,13 @@ function readerOf(node: MeteredNode): () => NodeReading {
   }
 }
 
-/** Has the members that a registry uses of its metrics. The classes of prom-client can take no finished histogram. */
+/**
+ * Implements the interface that a registry expects of a metric. The classes of prom-client cannot accept a precomputed
+ * histogram.
+ */
 function registered(metric: NodeMetric, nodes: ReadonlyMap<string, ValuesByMetric>): object {
   const own = {
-    // A registry in the format OpenMetrics removes `_total` here, and adds it again behind each name.
+    // An OpenMetrics registry strips `_total` from this property, and appends it again to each sample.
     name: metric.name,
     help: metric.help,
     type: metric.type,
@@ -110,15 +114,15 @@ const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8'
 const OPEN_METRICS = 'application/openmetrics-text; version=1.0.0; charset=utf-8'
 
 /**
- * The metrics of one node as text. `accept`: the header of the request, which may ask for the format OpenMetrics. This needs
- * no prom-client, which takes long to load: a first scrape would miss its deadline on a busy machine.
+ * Formats the metrics of one node as text. `accept` is the request header, which may select OpenMetrics. This avoids
+ * prom-client, which loads so slowly that the first scrape could time out on a busy machine.
  */
 export function exposeMetrics(node: MeteredNode, accept = ''): { readonly contentType: string; readonly text: string } {
   const isOpenMetrics = accept.includes('application/openmetrics-text')
   const reading = { status: node.status(), activity: node.activity() }
   const families = NODE_METRICS.map((metric) => {
     const { name, help, type } = metric
-    // Only the samples of a counter end with `_total` there.
+    // In OpenMetrics, `_total` is appended to the samples of a counter, but not to its family name.
     const family = isOpenMetrics ? name.replace(/_total$/, '') : name
     const lines = valuesOf(metric, node.name, reading).map(
       ({ metricName = name, labels = {}, value }) => `${metricName}{${labelText(labels)}} ${value}\n`,

@@ -1,7 +1,7 @@
 /**
- * Runs a command that reads one key and then may write it, as one step of the whole cluster: `SET NX`, the scripts of
- * locks, and drafts. The write is an agreed write, on the condition that the key still has the version that the command has read.
- * A reply without a write rests on an agreed read, unless it only turns a client away from a key that is taken.
+ * Runs a read-modify-write of one key atomically across the cluster, for `SET NX`, lock scripts and drafts. The write
+ * is an agreed compare-and-set on the version that the command read. A command that writes nothing confirms its result
+ * with an agreed read, unless it merely rejects the client because another one came first.
  */
 
 import type { HearsayError } from '../core/errors.ts'
@@ -13,16 +13,19 @@ import { errorText, RespError } from './resp-error.ts'
 import type { RespSession } from './resp-session.ts'
 import type { RespShared } from './resp-shared.ts'
 
-/** A command waits so long for the voters, ms. A voter that has just started grants nothing for up to 3 s. */
+/** How long a command waits for a quorum. A voter that has just started grants nothing for up to 3 s. */
 const WAIT_MS = 4_000
-/** The same while the cluster has no voters. It names them when its youngest member has run for about 5 s. */
+/** How long it waits if the cluster has no voters yet. They are chosen once the newest member has run for about 5 s. */
 const NAMING_WAIT_MS = 8_000
-/** No command gives up before the node has run so long, ms. A new cluster may need 6 s to name its voters. */
+/** No command times out until the node has run for this long. A new cluster may need 6 s to choose its voters. */
 const START_MS = 10_000
 
 export interface Decision {
   readonly change?: Put | Delete | undefined
-  /** The reply says that another client came first. That harms nobody, so the value that this node shows is enough. */
+  /**
+   * The command is rejected because another client came first. A rejection writes and grants nothing, so it needs no
+   * quorum.
+   */
   readonly isTaken?: boolean | undefined
 }
 
@@ -31,21 +34,25 @@ export interface Step extends Decision {
 }
 
 interface Settling<D extends Decision> {
-  /** Gets the value of the key, and may run several times. */
+  /** Receives the value of the key, and may run several times. */
   decide(held: LiveEntry | undefined): D
   write(changes: readonly Change[], done: WriteDone, options: WriteRequestOptions): void
   confirmed(decision: D): void
   failed(reply: Reply): void
 }
 
-/** `decide` gets the value of the key, and may run several times. Later commands of the client wait. */
+/**
+ * Runs one atomic step, and blocks the client until it ends. `decide` receives the value of the key, and may run
+ * several times.
+ */
 export function agreeOn(session: RespSession, key: string, decide: (held: LiveEntry | undefined) => Step): void {
   const { keys, shared } = session
   keys.mustWrite(key)
   const held = keys.readKey(key)
-  // A wrong argument throws here, before the command blocks.
+  // An invalid argument throws here, before the command blocks.
   const first = decide(held)
-  // With `allowsLocal` the operator says that all users of the keys talk to this node. A draft is agreed on as a whole.
+  // With `allowsLocal`, the operator promises that all clients of these keys use this node. A draft is agreed on later,
+  // as a whole.
   const decidesAlone = shared.options.allowsLocal || session.draft !== undefined
   if (decidesAlone || (first.isTaken === true && !session.isExecuting)) {
     if (first.change === undefined) first.reply(session.writer)
@@ -63,7 +70,10 @@ export function agreeOn(session: RespSession, key: string, decide: (held: LiveEn
   })
 }
 
-/** Decides, beginning with the entry that this node shows, until the voters confirm a decision. */
+/**
+ * Retries `decide`, starting from the local entry `shown`, until the voters confirm a decision or the command times
+ * out.
+ */
 export function settle<D extends Decision>(
   shared: RespShared,
   key: string,
@@ -73,7 +83,10 @@ export function settle<D extends Decision>(
   const { api } = shared
   const leftMs = beginWait(shared)
 
-  /** Goes on with an entry. `source`: an agreed read has found it, or this node shows it, perhaps after a failed call. */
+  /**
+   * Makes one attempt based on `entry`. `source` is `agreed` if the entry comes from an agreed read. For a local entry
+   * it is `shown`, or the error of the previous attempt.
+   */
   const attempt = (entry: Entry | undefined, source: 'agreed' | 'shown' | HearsayError): void => {
     const live = entry?.kind === 'live' ? entry : undefined
     const ifVersion = versionOf(live)
@@ -81,7 +94,8 @@ export function settle<D extends Decision>(
       const arrived = api.reads.get(key)
       const isOvertaken = error.code === 'ERR_VERSION_CHANGED' && !isSameWrite(versionOf(arrived), ifVersion)
       if (isOvertaken) attempt(arrived, 'shown')
-      // If a merged value has arrived, on which nodes do not agree, the key is taken all the same.
+      // An agreed call is invalid if a merged value has arrived meanwhile, but the command may still report that the
+      // key exists.
       else if (error.code === 'ERR_VERSION_CHANGED' || error.code === 'ERR_INVALID_ARGUMENT') attempt(arrived, error)
       else failed(refusal(error))
     }
@@ -97,7 +111,7 @@ export function settle<D extends Decision>(
         write(
           [{ ...change, ifVersion }],
           (error) => (error === undefined ? confirmed(decision) : retry(error)),
-          // Many holders free their lock by a plain `DEL`, which their rivals must not undo.
+          // Many holders release their lock with a plain `DEL`, which a competing attempt must not undo.
           { agree: true, failsEarly: true, withinMs: leftMs() },
         )
     } catch (error) {
@@ -121,7 +135,7 @@ export function readAgreed(session: RespSession, key: string, found: (held: Live
   })
 }
 
-/** Returns a function that tells how long the command may still wait for the voters, ms. */
+/** Starts the command's timeout, and returns a function that gives the remaining time in ms. */
 function beginWait({ api, clock, startedMs }: RespShared): () => number {
   const waitMs = api.hasVoters ? WAIT_MS : NAMING_WAIT_MS
   const untilMs = Math.max(clock.monoMs() + waitMs, startedMs + START_MS)

@@ -1,7 +1,7 @@
 /**
- * Makes commands on one string atomic in the whole cluster: `GETDEL` and its kind, and transactions with `WATCH` or with
- * such a command. They run on a draft of the key, perhaps several times, and the client gets the replies of the run that
- * the voters have confirmed.
+ * Makes read-modify-write commands on one string atomic across the cluster: `GETDEL` and similar commands, and
+ * transactions that contain one or use `WATCH`. They run on a draft of the key, possibly several times, and the client
+ * receives the replies of the attempt that the voters confirmed.
  */
 
 import { AGREED_READ, mayWrite, notAllowed } from '../access/rights.ts'
@@ -31,7 +31,7 @@ const DRAFTABLE: ReadonlySet<string> = new Set([
 ])
 const ONE_KEY_ONLY = 'nodes agree on each key by itself'
 
-/** Whether the command is atomic only with the voters. */
+/** Whether the command needs the voters in order to be atomic. */
 function isConditional(command: Queued): boolean {
   return CONDITIONAL.includes(command.name) || hasConditionalOption(command) || isCreation(command.args)
 }
@@ -47,18 +47,18 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
     return
   }
   invariant(!session.isExecuting, 'a transaction that needs the voters runs on a draft')
-  // The arguments are views of what the socket has read.
+  // Copy the arguments, which are views of the socket's read buffer.
   const args = given.map((arg) => Buffer.from(arg))
   const key = session.keys.keyOf(args[1] as Buffer)
   agreeInTurn(session, key, (held) => {
     const step = onDraft(session, key, held, () => run(session, args))
-    // After the command, since a hash, a set or a sorted set gets `WRONGTYPE` from it.
+    // Checked after the command, so that a hash, set or sorted set gets the command's own `WRONGTYPE` error.
     mustBePlain(session, key, `ERR ${String(args[0]).toUpperCase()}`)
     return step
   })
 }
 
-/** `WATCH`. It makes an agreed read, so the commands behind it find all that the cluster has agreed on. */
+/** `WATCH`. It performs an agreed read, so that later commands see every agreed write of the key. */
 export function watch(session: RespSession, args: Args): void {
   const { transaction, keys, shared } = session
   if (transaction.isOpen) throw new RespError('ERR WATCH inside MULTI is not allowed')
@@ -70,7 +70,8 @@ export function watch(session: RespSession, args: Args): void {
     session.writer.simple('OK')
     return
   }
-  // A pipeline sends its transaction before it hears of an error here.
+  // Assume failure until the read succeeds: a pipelining client sends its transaction before it sees an error from
+  // here.
   const hadFailed = transaction.hasFailedWatch
   transaction.hasFailedWatch = true
   if (transaction.watched.size + added.length > 1)
@@ -126,7 +127,7 @@ function onDraft(session: RespSession, key: string, held: LiveEntry | undefined,
   return { change: draft.change, reply: (writer) => writer.append(replies) }
 }
 
-/** Throws unless all commands can run on a draft of one key. */
+/** Returns the only key of a transaction. Throws unless all its commands can run on a draft of that key. */
 function onlyKeyOf({ keys }: RespSession, commands: readonly Queued[], watched: Watched): string {
   const cause = watched.size > 0 ? 'WATCH' : commands.find(isConditional)?.name.toUpperCase()
   const refusal = (reason: string): RespError =>
@@ -148,10 +149,10 @@ function keyArgsOf({ definition, args }: Queued): Args {
   return args.slice(first, last < 0 ? undefined : last + 1).filter((_, index) => index % step === 0)
 }
 
-/** `subject`: the beginning of the error. */
+/** Throws if the key contains a merged value. The error message begins with `subject`. */
 function mustBePlain({ shared }: RespSession, key: string, subject: string): void {
   const { reads } = shared.api
-  // The element without a name is the counter itself.
+  // A counter is stored as the element with the empty name.
   if (reads.type(key) === 'plain' && typeof reads.element(key, '') !== 'number') return
   const reason = 'the key holds a counter, a hash, a set or a sorted set, which nodes merge without agreeing'
   throw new RespError(`${subject} is refused: ${reason}. ${ALLOWED_LOCALLY}`)

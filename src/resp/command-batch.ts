@@ -1,6 +1,6 @@
 /**
- * Commands of one Redis client that become one write of the node. A write costs several times as much as its changes,
- * so a pipeline is much faster in batches. Each command still gets a reply of its own.
+ * Combines consecutive commands of one Redis client into a single write. The fixed cost of a write is several times
+ * that of a change, so batching makes pipelines much faster. Each command still gets its own reply.
  */
 
 import type { Addition, Change, ChangeResult, Written } from '../core/model/write-request.ts'
@@ -9,14 +9,14 @@ import type { CommandCounts } from './port-counts.ts'
 import type { ReplyWriter } from './reply-writer.ts'
 
 export const BATCH_COMMANDS_MAX = 256
-/** Keys and values of one batch, bytes. */
+/** The maximum total size of the keys and values in a batch. */
 const BATCH_BYTES_MAX = 64 * 1024
 
 export type WriteReply = (writer: ReplyWriter, written: Written) => void
 /** The reply to a command with one change. */
 export type ChangeReply = (writer: ReplyWriter, result: ChangeResult | undefined) => void
 
-/** The place of the replies to one write, with all that its answer needs. */
+/** Reserves the position of a write's replies in the output, and stores what is needed to encode them. */
 export class WriteSlot implements ReplySlot {
   bytes: readonly Buffer[] | undefined = undefined
   readonly isMuted: boolean
@@ -24,9 +24,9 @@ export class WriteSlot implements ReplySlot {
   /** Writes the reply to one command, or those to all commands of a batch. */
   readonly reply: WriteReply
   commands = 1
-  /** The statistics of the command, which count a refusal. */
+  /** The statistics in which a failure of the write is counted. */
   counts: CommandCounts | undefined = undefined
-  /** Of the keys and values, bytes. */
+  /** The total size of the keys and values, in bytes. */
   size = 0
 
   constructor({ isMuted, version }: ReplyWriter, reply: WriteReply) {
@@ -40,18 +40,21 @@ export class WriteSlot implements ReplySlot {
 interface SeparateChanges {
   readonly kind: 'separate'
   readonly changes: Change[]
-  /** The keys of plain values and counters. A watch gets each value of such a key, so a batch changes it only once. */
+  /**
+   * The plain values and counters that the batch changes. Watchers must see every value of such a key, so a batch
+   * changes it only once.
+   */
   readonly wholeKeys: Set<string>
 }
 
 /** All commands add to one counter, and share one change. */
 interface OneCounter {
   readonly kind: 'counter'
-  /** What all commands add together. */
+  /** The sum of all increments. */
   total: Addition
-  /** For each command, what it and the commands before it add. */
+  /** The running total of the increments after each command. */
   readonly steps: number[]
-  /** The value of the counter after all additions, as this client finds it. */
+  /** The value of the counter after all increments, as this client sees it. */
   sum: number
 }
 
@@ -87,7 +90,7 @@ export class CommandBatch {
     return this.#content?.kind === 'counter' && this.#content.total.key === key ? this.#content.sum : undefined
   }
 
-  /** Whether `push` can take this change. */
+  /** Whether this change may be added with `push`. */
   accepts(change: Change): boolean {
     if (this.#content?.kind === 'counter' && this.#content.steps.length > 1) return false
     return !(isOfWholeKey(change) && this.changesWhole(change.key))
@@ -99,7 +102,7 @@ export class CommandBatch {
     if (isOfWholeKey(change)) separate.wholeKeys.add(change.key)
   }
 
-  /** Takes an addition that leaves its counter at `sum`. */
+  /** Adds an increment, after which its counter has the value `sum`. */
   add(addition: Addition, sum: number): void {
     const content = this.#content
     if (content === undefined) {
@@ -131,7 +134,7 @@ export class CommandBatch {
   }
 }
 
-/** A counter is the element without a name. */
+/** Whether the change affects a plain value or a counter, which is stored as the element with the empty name. */
 function isOfWholeKey(change: Change): boolean {
   return !('element' in change && change.element)
 }

@@ -1,6 +1,7 @@
 /**
- * The memory of the running command of a Redis client. A reply cannot be paged, and its size shows only while it is written.
- * If the budget has no room for it, a read is undone and repeated later. If it outgrows the budget, the command fails.
+ * Accounts for the memory of a Redis client's running command. A reply cannot be paged, and its size becomes known only
+ * as it is written. If the budget currently lacks the capacity, a read is abandoned and retried later. If the reply is
+ * too large for the budget, the command fails.
  */
 
 import { SMALL_BYTES } from '../budget/budget-size.ts'
@@ -9,17 +10,20 @@ import { BUFFER_BYTES, ReplyWriter } from './reply-writer.ts'
 import { RespError } from './resp-error.ts'
 import type { RespShared } from './resp-shared.ts'
 
-/** A command that computes with all elements of a value needs about this much heap for each, bytes. */
+/** The approximate heap usage per element when a command loads a whole value. */
 const ELEMENT_HEAP_BYTES = 200
-/** What a command leaves free of the budget, for the socket's own objects and for small requests of other clients. */
+/**
+ * The part of the budget that a command leaves free, for the socket's own objects and for small requests of other
+ * clients.
+ */
 const MARGIN_BYTES = 512 * 1024
 const READ_IN_PARTS = '. Read in parts, as with SCAN, HSCAN, SSCAN or ZSCAN'
 
-/** Thrown through a command that must be repeated when the session is resumed. */
+/** Thrown to abandon a command, which is retried when the session resumes. */
 export const NO_ROOM: Error = new Error('the connection budget has no room for the reply yet')
 
 export class CommandMemory {
-  /** The running command has no effect beside its reply. */
+  /** Whether the running command has no side effects, and is therefore safe to retry. */
   isRepeatable = false
   readonly #account: ConnectionAccount
   readonly #shared: Pick<RespShared, 'api' | 'budget'>
@@ -46,7 +50,7 @@ export class CommandMemory {
     return items
   }
 
-  /** Throws unless the running command has the memory to compute with this many further elements at once. */
+  /** Reserves memory for loading `count` more elements, or throws. */
   reserveElements(count: number): void {
     this.checkReply(this.#heapBytes, count * ELEMENT_HEAP_BYTES)
     this.#heapBytes += count * ELEMENT_HEAP_BYTES
@@ -58,30 +62,30 @@ export class CommandMemory {
     const replyBytes = writtenBytes + bytes
     if (this.isRepeatable && replyBytes > this.#allowedBytes) {
       if (!account.hasRoomFor(replyBytes)) throw NO_ROOM
-      // The next question comes when the reply has grown by half, and not for each buffer.
+      // Check again when the reply has grown by half, instead of for every buffer.
       this.#allowedBytes = 1.5 * replyBytes
     }
     if (replyBytes <= this.#shared.api.valueBytesMax + MARGIN_BYTES) return
     const mayWait = this.isRepeatable && replyBytes < this.#shared.budget.ledger.size.bytes / 4
     if (mayWait) return
-    // From here on the reply is charged while it grows, so it would wait for its own memory.
+    // From here on the reply is charged as it grows, so a retry would wait for memory that the reply itself occupies.
     this.isRepeatable = false
     this.mustFit(bytes + BUFFER_BYTES, 'the reply needs', READ_IN_PARTS)
   }
 
-  /** Whether the connection may hold this much more. */
+  /** Whether the connection may use this much more memory. */
   fits(bytes: number): boolean {
     return this.#account.mayHold(bytes + MARGIN_BYTES)
   }
 
-  /** `subject` begins the error, and `advice` ends it. */
+  /** Throws unless `bytes` fit. The error message begins with `subject` and ends with `advice`. */
   mustFit(bytes: number, subject: string, advice = ''): void {
     if (bytes <= SMALL_BYTES || this.fits(bytes)) return
     const budget = `${Math.round(this.#shared.budget.ledger.size.bytes / 2 ** 20)} MiB`
     throw new RespError(`ERR ${subject} too much memory: all connections together may use ${budget}${advice}`)
   }
 
-  /** The command has returned. If it `isBlocked`, it still builds its reply. */
+  /** Called when the command returns. A blocked command keeps its items, because it is still building its reply. */
   end(isBlocked: boolean): void {
     this.isRepeatable = false
     this.#heapBytes = 0

@@ -1,7 +1,8 @@
 /**
- * `SET key 0 NX` either takes a lock or starts a counter, as rate limiters do. The value does not tell which: 0 is also
- * the number of a worker. So the command starts a counter only if an increment of its key arrives with it, in the same
- * transaction or next in the pipeline. Several nodes may start one counter without the voters, since their counts add up.
+ * `SET key 0 NX` either acquires a lock or, in rate limiters, initializes a counter. The value alone is ambiguous,
+ * since 0 may be the id of a worker. The command therefore initializes a counter only if an increment of its key
+ * arrives with it, in the same transaction or next in the pipeline. That needs no voters: if several nodes initialize
+ * one counter, their counts add up.
  */
 
 import type { Args } from './request-parser.ts'

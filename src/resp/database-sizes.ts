@@ -1,4 +1,4 @@
-/** The number of keys in each database of a port, for `DBSIZE`, `RANDOMKEY` and `INFO`. No call walks the keys. */
+/** Provides the number of keys in each database, for `DBSIZE`, `RANDOMKEY` and `INFO`, without scanning the keys. */
 
 import { RESERVED_PREFIX } from '../core/model/key.ts'
 import type { GroupCount, KeyCensus } from '../core/values/key-census.ts'
@@ -14,19 +14,19 @@ export interface DatabaseSize extends GroupCount {
 }
 
 export class DatabaseSizes {
-  /** Its groups are the databases. */
+  /** Counts keys, with one group per database. */
   readonly census: KeyCensus
   readonly #reads: Reads
   #latest: readonly DatabaseSize[] = []
   #isCatchingUp = false
 
-  /** `prefix`: that of the port. */
+  /** `prefix` is the key prefix of the port. */
   constructor(reads: Reads, prefix: string) {
     this.census = reads.census({ count: DATABASES, groupOf: (key) => databaseOf(key, prefix) })
     this.#reads = reads
   }
 
-  /** The databases with keys. The census must have caught up. */
+  /** Returns the sizes of the non-empty databases. The census must have caught up. */
   present(): readonly DatabaseSize[] {
     const { census } = this
     const all = Array.from({ length: DATABASES }, (_, database) => ({
@@ -38,7 +38,7 @@ export class DatabaseSizes {
     return this.#latest
   }
 
-  /** The same without waiting. While the census catches up in the background, this is the previous result. */
+  /** Returns the sizes without waiting. While the census catches up in the background, this is the previous result. */
   latest(): readonly DatabaseSize[] {
     if (!this.#isCatchingUp) this.#advance(this.census.catchUp())
     return this.#latest
@@ -51,7 +51,7 @@ export class DatabaseSizes {
   }
 }
 
-/** The database that shows this key of the store; `undefined` if none does. */
+/** The database to which a key of the store belongs, if any. */
 function databaseOf(key: string, prefix: string): number | undefined {
   if (!key.startsWith(prefix) || key.startsWith(RESERVED_PREFIX)) return undefined
   return key.startsWith(OTHER_DATABASES, prefix.length) ? locate(key.slice(prefix.length))?.database : 0

@@ -1,6 +1,6 @@
 /**
- * The databases of a Redis port. Database 0 has the keys as they are. The keys of the others stand below `@db/`, as
- * `@db/1/page`, behind the prefix of the port. So database 0 shows and takes no key below `@db/`.
+ * Maps Redis databases to key prefixes. Database 0 stores its keys unchanged. The others store theirs under `@db/`, as
+ * in `@db/1/page`, which follows the prefix of the port. Database 0 therefore hides and rejects keys under `@db/`.
  */
 
 export const DATABASES = 16
@@ -8,12 +8,12 @@ export const OTHER_DATABASES = '@db/'
 
 const LOCATED: RegExp = /^@db\/([1-9]\d?)\/(.+)$/s
 
-/** The beginning of all keys of a database, behind the prefix of the port. */
+/** The key prefix of a database, relative to the prefix of the port. */
 export function databasePrefix(database: number): string {
   return database === 0 ? '' : `${OTHER_DATABASES}${database}/`
 }
 
-/** The database of a key, and the key as its clients know it; `undefined`: no database shows it. */
+/** Splits a key into its database and the name that clients see. Returns `undefined` if it belongs to no database. */
 export function locate(key: string): { readonly database: number; readonly short: string } | undefined {
   if (!key.startsWith(OTHER_DATABASES)) return { database: 0, short: key }
   const [, digits = '', short = ''] = LOCATED.exec(key) ?? []

@@ -1,6 +1,6 @@
 /**
- * The string at one key, as some commands would leave it. They read and write the draft in place of the store, and reply
- * to its writer. All their writes add up to one change, which an agreed write can make or drop as a whole.
+ * A tentative copy of the string at one key. Commands read and write the draft instead of the store, and reply to its
+ * writer. Their writes collapse into a single change, which an agreed write then applies entirely or not at all.
  */
 
 import { invariant } from '../core/errors.ts'
@@ -30,7 +30,7 @@ export class Draft {
     return this.#entry
   }
 
-  /** `undefined`: no command has written. */
+  /** The net change, or `undefined` if no command has written. */
   get change(): Put | Delete | undefined {
     if (!this.#isChanged) return undefined
     if (this.#entry === undefined) return { kind: 'delete', key: this.#key }
@@ -42,7 +42,7 @@ export class Draft {
     return this.#entry
   }
 
-  /** Replies at once, by default `OK`. */
+  /** Applies the changes and replies immediately. The default reply is `OK`. */
   write(changes: readonly Change[], reply: WriteReply = (writer) => writer.simple('OK')): void {
     for (const change of changes) this.apply(change)
     reply(this.writer, { version: { time: this.#wallMs, origin: '' }, acks: 1, isEnough: true })

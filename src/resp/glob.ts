@@ -1,23 +1,23 @@
 /**
- * The patterns of `SCAN MATCH`, `KEYS` and `PSUBSCRIBE`: `*`, `?`, `[a-c]`, `[^a]`, and a backslash before a character
- * to take as it is. After a mismatch only the last star takes one more character, so no pattern can take long.
+ * The patterns of `SCAN MATCH`, `KEYS` and `PSUBSCRIBE`: `*`, `?`, `[a-c]`, `[^a]`, and backslash escapes. After a
+ * mismatch, the matcher backtracks only to the last star, so no pattern takes exponential time.
  */
 
 import { RespError } from './resp-error.ts'
 
-/** The time of a comparison grows with the length of both sides. */
+/** Bounds the matching time, which is proportional to the pattern length times the text length. */
 const PATTERN_CHARS_MAX = 2_048
 
 export interface Glob {
-  /** All matching texts begin with it. */
+  /** The literal prefix with which every match begins. */
   readonly prefix: string
   matches(text: string): boolean
 }
 
-/** Whether a character fits; `undefined` stands for a star. */
+/** A test for one character, or `undefined` for a star. */
 type Part = ((char: string) => boolean) | undefined
 
-/** Throws for a pattern that is longer than any key needs. */
+/** Throws if the pattern is too long. */
 export function parseGlob(pattern: string): Glob {
   if (pattern.length > PATTERN_CHARS_MAX)
     throw new RespError(`ERR a pattern has at most ${PATTERN_CHARS_MAX} characters`)
@@ -47,7 +47,7 @@ export function parseGlob(pattern: string): Glob {
 
 function fits(chars: readonly string[], parts: readonly Part[]): boolean {
   let [at, part] = [0, 0]
-  /** The part behind the last star, and where the text behind it begins. */
+  /** The backtracking point: the positions after the last star, in the pattern and in the text. */
   let [afterStar, from] = [-1, 0]
   while (at < chars.length) {
     const test = parts[part]

@@ -1,7 +1,7 @@
 /**
- * Atomic commands of one key at this node take turns, since all but one would fail in each round if they competed. The
- * commands that have waited for a turn run in order on one draft, and share its agreed write. Each client has at most one
- * waiting command.
+ * Serializes this node's atomic commands on each key, because if they competed, all but one would fail and retry.
+ * Commands that arrive during a round of agreement are queued. In the next round they run in order on one draft, and
+ * share its agreed write. Each client has at most one queued command.
  */
 
 import type { LiveEntry } from '../core/model/entry.ts'
@@ -18,14 +18,17 @@ interface Waiting {
   end(reply: Reply): void
 }
 
-/** For each port and each key with a running turn, the commands of the next turn. */
+/** For each port and each key with a round in progress, the commands queued for the next round. */
 const nextTurns = new WeakMap<RespShared, Map<string, Waiting[]>>()
 
-/** `decide` gets the value of the key, and may run several times. Later commands of the client wait. */
+/**
+ * Queues a command for the key's next round, and blocks the client until it ends. `decide` receives the value of the
+ * key, and may run several times.
+ */
 export function agreeInTurn(session: RespSession, key: string, decide: Decide): void {
   const { keys, shared } = session
   keys.mustWrite(key)
-  // A wrong argument throws here, before the command blocks.
+  // An invalid argument throws here, before the command blocks.
   const first = decide(keys.readKey(key))
   if (first.isTaken === true) {
     first.reply(session.writer)
@@ -47,7 +50,7 @@ function runTurn(shared: RespShared, byKey: Map<string, Waiting[]>, key: string,
     if (next.length === 0) byKey.delete(key)
     else runTurn(shared, byKey, key, next)
   }
-  // `end` runs further commands of the clients, which must not happen within the command that began this turn.
+  // Deferred, because `end` runs further commands, which must not be nested in the command that started this round.
   shared.timers.afterTurn(() =>
     settle(shared, key, shared.api.reads.get(key), {
       decide: (held) => decideAll(commands, new Draft(key, held, shared.clock.wallMs())),

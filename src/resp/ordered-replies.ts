@@ -1,12 +1,12 @@
 /**
- * Sends replies in the order of their requests. A write is answered when the log holds it, so the replies behind it
- * wait, also those of reads. Writes that the log takes together are answered together.
+ * Sends replies in the order of their requests. A write is acknowledged once it is in the log, so all later replies
+ * wait for it, including those of reads. The replies to the writes of one group commit are sent together.
  */
 
 import type { Timers } from '../core/ports.ts'
 import { BUFFER_BYTES, ReplyWriter } from './reply-writer.ts'
 
-/** Replies that are ready, or the place of one that is not. */
+/** Replies that are ready to send, or a placeholder for a pending reply. */
 export interface ReplySlot {
   bytes: readonly Buffer[] | undefined
   /** The client wants no reply to this command. */
@@ -18,14 +18,14 @@ export class OrderedReplies {
   readonly #send: (bytes: Buffer) => void
   readonly #flushed: () => void
   readonly #timers: Pick<Timers, 'afterTurn'>
-  /** Before the replies in the writer. */
+  /** The slots precede the replies in `writer`. */
   #slots: ReplySlot[] = []
   #slotBytes = 0
-  /** Slots without a reply. */
+  /** The number of slots that are not filled yet. */
   #missing = 0
   #isFlushDue = false
 
-  /** `checkGrowth`: as for a `ReplyWriter`. */
+  /** `checkGrowth` is passed to the `ReplyWriter`. */
   constructor(
     timers: Pick<Timers, 'afterTurn'>,
     send: (bytes: Buffer) => void,
@@ -38,7 +38,7 @@ export class OrderedReplies {
     this.#send = send
   }
 
-  /** Replies that wait for a write, and those between them. */
+  /** The number of unsent slots, whether filled or not. */
   get waiting(): number {
     return this.#slots.length
   }
@@ -48,7 +48,7 @@ export class OrderedReplies {
     return this.#slotBytes + this.writer.length
   }
 
-  /** Keeps the next place for a reply, which `fill` puts there. */
+  /** Reserves the next position for a reply that `fill` will supply. */
   place(slot: ReplySlot): void {
     this.#slotBytes += this.writer.length
     if (this.writer.length > 0) this.#slots.push({ bytes: this.writer.take(), isMuted: false })
@@ -60,7 +60,7 @@ export class OrderedReplies {
     slot.bytes = slot.isMuted ? [] : reply
     for (const { length } of slot.bytes) this.#slotBytes += length
     this.#missing--
-    // One commit of the log answers many writes, one after the other. The last of them sends all replies.
+    // A group commit fills many slots in succession, and the last one sends all the replies.
     if (this.#missing === 0) this.flush()
     else this.flushSoon()
   }
@@ -90,7 +90,9 @@ export class OrderedReplies {
     this.#flushed()
   }
 
-  /** Short buffers share one write to the socket. To join long ones would need their memory twice. */
+  /**
+   * Short buffers are concatenated into one socket write. Long ones are not, because that would double their memory.
+   */
   #sendAll(buffers: readonly Buffer[]): void {
     let short: Buffer[] = []
     for (const buffer of buffers) {

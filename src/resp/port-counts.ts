@@ -7,7 +7,7 @@ export interface CommandCounts {
   /** Refused before they ran. */
   rejected: number
   failed: number
-  /** Of the processor, ms. The wait for the log does not count. */
+  /** The total execution time, excluding waits for the log. */
   ms: number
 }
 
@@ -46,8 +46,8 @@ export class PortCounts {
   }
 
   /**
-   * The time from now on belongs to this command, and to those of the same name that follow: a look at the clock takes
-   * as long as a part of a command.
+   * Attributes the time from now on to this command. Consecutive commands of the same name are timed together, because
+   * reading the clock is a noticeable part of a command's cost.
    */
   measure(command: CommandCounts | undefined): void {
     if (command === this.#running) return
@@ -57,7 +57,7 @@ export class PortCounts {
     this.#sinceMs = nowMs
   }
 
-  /** `text`: an error reply, which begins with its kind. */
+  /** Counts an error reply under its first word. */
   addError(text: string): void {
     const [kind = ''] = text.split(' ', 1)
     this.#errors.set(kind, (this.#errors.get(kind) ?? 0) + 1)
@@ -71,7 +71,7 @@ export class PortCounts {
     this.misses = 0
   }
 
-  /** Some tools read the figures by their place, so all stand in the order of Redis. */
+  /** Some tools parse the fields by position, so they are in the same order as in Redis. */
   commandLines(): string[] {
     return Array.from(this.#commands, ([name, { calls, rejected, failed, ms }]) => {
       const usec = Math.round(ms * 1_000)

@@ -1,36 +1,35 @@
 /**
- * Splits the bytes of a Redis client into commands, in the form of Redis clients and as lines that people type. Bytes
- * of a value above the limit are dropped as they arrive, and the command is then marked.
+ * Splits the byte stream of a Redis client into commands, either RESP arrays or inline commands that a person types. An
+ * argument above the size limit is discarded as it arrives, and its command is marked as too long.
  *
- * Pipelined commands often have the name and the key of the one before. The parser returns the same object for an equal
- * argument, so its users need not decode it again.
+ * Pipelined commands often repeat the name and key of the previous command. The parser returns the same object for an
+ * equal argument, so that callers need not decode it again.
  */
 
 export type Args = readonly Buffer[]
 
 interface Command {
   readonly args: Args
-  /** An argument was longer than the limit, or all of them together. The bytes are not here. */
+  /** One argument, or all of them together, exceeded the size limit. The excess arguments were discarded. */
   readonly isTooLong: boolean
   /** The length of the argument that exceeded the limit by itself, if there was one. */
   readonly oversizedBytes?: number | undefined
 }
 
-/** `close`: the connection speaks HTTP, so it gets no answer. */
+/** `close` means that the client speaks HTTP, and is disconnected without a reply. */
 export type Parsed = Command | { readonly fatal: string } | 'close'
 
-/** Bytes of a line: of a typed command, or of a count. */
+/** The maximum length of an inline command, or of a line with a count. */
 const LINE_BYTES_MAX = 64 * 1024
 const WORDS_MAX = 1024 * 1024
-/** Bytes of a whole command. */
 const COMMAND_BYTES_MAX = 64 * 1024 * 1024
 /** Limits for a client that has not logged in, as in Redis. */
 const STRANGER_WORDS_MAX = 10
 const STRANGER_WORD_BYTES_MAX = 16 * 1024
-/** Redis takes no longer argument, whatever its settings. */
+/** The protocol's own limit for an argument. A greater length is a protocol error. */
 const WORD_BYTES_MAX = 512 * 1024 * 1024
 
-/** The object of an argument, or of a chunk that waits. */
+/** The approximate memory overhead of the `Buffer` of an argument or queued chunk. */
 const BUFFER_OBJECT_BYTES = 100
 
 const LF = 10
@@ -38,36 +37,39 @@ const CR = 13
 const STAR = 0x2a
 const DOLLAR = 0x24
 const ZERO = 0x30
-/** Digits of a count that needs no further check. */
+/** Counts with up to this many digits are parsed by the fast path. */
 const USUAL_DIGITS_MAX = 7
 const EMPTY = Buffer.alloc(0)
-/** The name of a command, its key, and the name of a field. */
+/** How many leading arguments are cached for reuse: the command name, the key and a field name. */
 const REPEATED_WORDS = 3
 const REPEATED_WORD_BYTES_MAX = 64
-/** Of the bytes that arrived together with a repeated word, how many may stay in memory with it. */
+/** A cached argument is copied if it would otherwise keep a buffer larger than this alive. */
 const KEPT_BYTES_MAX = 4_096
 
 export class RequestParser {
   readonly #argBytesMax: number
-  /** The client has logged in, or needs not. */
+  /** Whether the client has logged in, or does not need to. */
   isTrusted = false
   #bytes: Buffer = EMPTY
   #at = 0
-  /** Chunks behind `#bytes`. They are joined only when they complete an argument, so a long one is copied once. */
+  /**
+   * The chunks that follow `#bytes`. They are joined only when they complete an argument, so a long argument is copied
+   * once.
+   */
   #chunks: Buffer[] = []
   #chunkBytes = 0
-  /** Bytes that the present argument lacks in `#bytes`. */
+  /** How many more bytes the current argument needs, beyond those in `#bytes`. */
   #lackingBytes = 0
-  /** Arguments that the present command still lacks. */
+  /** How many arguments of the current command are still to be read. */
   #missing = 0
   #args: Buffer[] = []
   #isTooLong = false
   #oversizedBytes: number | undefined
-  /** Bytes of the arguments so far. */
+  /** The total size of the current command's arguments so far. */
   #argBytes = 0
-  /** The first short arguments of earlier commands, by their place. */
+  /** The most recent short argument at each of the leading positions. */
   readonly #latest: Buffer[] = new Array(REPEATED_WORDS).fill(EMPTY)
-  /** Bytes to drop: the rest of an argument that is too long. */
+  /** How many bytes of an oversized argument are still to be discarded. */
   #skipped = 0
   #peeked: Parsed | undefined
 
@@ -170,7 +172,7 @@ export class RequestParser {
     return command
   }
 
-  /** Reads one argument. Returns the fault, or `more` if it is not whole yet. */
+  /** Reads one argument. Returns `undefined` on success, `more` if it is incomplete, and otherwise a protocol error. */
   #arg(): string | undefined {
     const start = this.#at
     if (start === this.#bytes.length) return 'more'
@@ -211,7 +213,7 @@ export class RequestParser {
     const latest = isShort ? this.#latest[place] : undefined
     if (latest !== undefined && isAt(this.#bytes, start, length, latest)) return latest
     const slice = this.#bytes.subarray(start, start + length)
-    // A slice would keep all that has arrived with it, for as long as the client is silent.
+    // A view would keep the whole received buffer alive for as long as the client is idle.
     const word = isShort && this.#bytes.length > KEPT_BYTES_MAX ? Buffer.from(slice) : slice
     if (isShort) this.#latest[place] = word
     return word
@@ -223,7 +225,7 @@ export class RequestParser {
     this.#missing--
   }
 
-  /** Returns whether all bytes to drop have arrived. */
+  /** Discards bytes of an oversized argument, and returns whether it has reached the end of that argument. */
   #skip(): boolean {
     const count = Math.min(this.#skipped, this.#bytes.length - this.#at)
     this.#at += count
@@ -232,8 +234,8 @@ export class RequestParser {
   }
 
   /**
-   * Reads a count behind its mark, as all clients write it, and goes behind its line. Returns `undefined` for any other
-   * line, and for one that is not whole.
+   * The fast path for a line such as `*3` or `$12`: consumes the line and returns its number. Returns `undefined`, and
+   * consumes nothing, if the line is incomplete or has any other form.
    */
   #usualCount(): number | undefined {
     const bytes = this.#bytes
@@ -251,7 +253,7 @@ export class RequestParser {
     return undefined
   }
 
-  /** The next line without its end, and goes behind it; `undefined` if it is not whole yet. */
+  /** Consumes the next line and returns it without its terminator, or returns `undefined` if it is incomplete. */
   #line(): Buffer | undefined {
     const end = this.#bytes.indexOf(LF, this.#at)
     if (end < 0 || end - this.#at > LINE_BYTES_MAX) return undefined
@@ -261,7 +263,7 @@ export class RequestParser {
   }
 }
 
-/** Whether these bytes are the word. Similar keys differ at their ends. */
+/** Whether this range of `bytes` equals `word`. Compares backwards, because similar keys differ at their ends. */
 function isAt(bytes: Buffer, start: number, length: number, word: Buffer): boolean {
   if (word.length !== length) return false
   for (let at = length - 1; at >= 0; at--) if (bytes[start + at] !== word[at]) return false
@@ -273,13 +275,13 @@ function toInteger(line: Buffer, from: number): number | undefined {
   return /^-?\d{1,10}$/.test(text) ? Number(text) : undefined
 }
 
-/** A command as people type it. Returns `undefined` for an empty line. */
+/** Parses an inline command. Returns `undefined` for an empty line. */
 function typedCommand(line: Buffer): Parsed | undefined {
   const args = typedArgs(line.toString('latin1'))
   if (args === undefined) return { fatal: 'unbalanced quotes in request' }
   const [first] = args
   if (first === undefined) return undefined
-  // A web page can reach a port of its own machine, but it cannot choose how its request begins.
+  // A web page could smuggle commands in the body of a request to localhost, but it cannot omit the HTTP header.
   if (/^(post|host:)$/i.test(first)) return 'close'
   return { args: args.map((arg) => Buffer.from(arg, 'latin1')), isTooLong: false }
 }

@@ -1,4 +1,7 @@
-/** Whether a Redis client may use the node, and for how long. It logs in with a token; the secret never travels. */
+/**
+ * Decides whether a Redis client may use the node, and for how long. Clients log in with a token, so the secret is
+ * never sent.
+ */
 
 import { LOCAL_PAGES } from '../access/pages.ts'
 import type { Rights } from '../access/rights.ts'
@@ -12,17 +15,17 @@ export class RespAccess {
   #cancelTimer: () => void = () => {}
   isAdmitted = false
 
-  /** `ended`: the client may no longer use the node. */
+  /** `ended` is called when the client loses its access. */
   constructor(shared: RespShared, remote: string, ended: () => void) {
     this.#shared = shared
     this.#ended = ended
-    // Web pages cannot speak this protocol: their first lines end the connection.
+    // The client cannot be a web page, because the parser closes connections that begin like HTTP.
     const link = { remote, secretId: undefined, page: undefined }
     this.#access = new SessionAccess({ ...shared, link, pageRule: LOCAL_PAGES, changed: () => this.#checkAgain() })
     this.logIn(undefined)
   }
 
-  /** Without any secret everybody may do everything. */
+  /** Whether the node has no secret, so that every client has all rights. */
   get isOpen(): boolean {
     return this.#shared.api.access.secrets().all.length === 0
   }
@@ -50,7 +53,9 @@ export class RespAccess {
     this.#access.close()
   }
 
-  /** A subscriber sends no commands, at which the node would look at its token again. */
+  /**
+   * Checks the token again when it expires. This needs a timer, because a subscriber may never send another command.
+   */
   #setTimer(): void {
     this.#cancelTimer()
     const { leftMs } = this.#access

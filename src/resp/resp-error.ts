@@ -1,4 +1,4 @@
-/** The errors of the store in the words that Redis clients match. */
+/** Translates errors of the store into the error prefixes that Redis clients recognize. */
 
 import { type ErrorCode, HearsayError } from '../core/errors.ts'
 
@@ -6,7 +6,7 @@ const WORDS: Partial<Record<ErrorCode, string>> = {
   ERR_NOT_READY: 'LOADING',
   ERR_CLOSED: 'LOADING',
   ERR_DISK_FULL: 'MISCONF',
-  // Some libraries compare the whole sentence of Redis.
+  // Some libraries compare the whole Redis message.
   ERR_MEMORY_FULL: "OOM command not allowed when used memory > 'maxmemory'. Reason:",
   ERR_CLOCK_SKEW: 'MISCONF',
   ERR_DISK_FAILED: 'READONLY',
@@ -17,10 +17,10 @@ const WORDS: Partial<Record<ErrorCode, string>> = {
   ERR_INVALID_KEY: 'ERR invalid key:',
 }
 
-/** A refusal whose text is the whole reply. It begins with the word that clients match, such as `ERR`. */
+/** An error whose message is the whole reply. It begins with the prefix that clients match, such as `ERR`. */
 export class RespError extends Error {}
 
-/** The text of an error reply. Throws any other error again: it must stop the node. */
+/** Returns the reply for an expected error. Rethrows any other error, which is a bug and must stop the node. */
 export function errorText(error: unknown): string {
   if (error instanceof RespError) return error.message
   if (!(error instanceof HearsayError) || error.code === 'ERR_INTERNAL') throw error
@@ -31,6 +31,6 @@ export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
 export const NOT_A_FLOAT = 'ERR value is not a valid float'
 export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'
 export const SYNTAX = 'ERR syntax error'
-/** Whoever is advised to set this option must hear of its price. */
+/** Every recommendation of this option must include its risk. */
 export const ALLOWED_LOCALLY =
   'Allowed for one node with respAllow: local. Warning: that makes SET NX locks unsafe, since each node then grants them by itself'

@@ -1,4 +1,7 @@
-/** The side of a node that Redis clients use. Every node has it, since subscribers at other nodes may ask it. */
+/**
+ * The entry point for Redis clients. Even a node without a Redis port needs a part of it, because other nodes request
+ * its subscriber counts.
+ */
 
 import { RepeatedWarnings } from '../access/repeated-warnings.ts'
 import type { ConnectionAccount } from '../budget/connection-account.ts'
@@ -17,12 +20,12 @@ type RespPortOptions = Pick<RespShared, 'api' | 'clock' | 'timers' | 'logger' | 
   readonly signals: Signals
 }
 
-/** Serves the client behind a connection. */
+/** Starts a session for a new connection. */
 type OnConnection = (link: RespLink, account: ConnectionAccount) => LinkEvents
 
 /**
- * Begins to answer other nodes about subscribers. A node that has a port also calls the returned function, once: from then
- * on it counts the keys of the databases, which costs each write a little.
+ * Starts responding to other nodes' requests for subscriber counts. A node with a Redis port also calls the returned
+ * function, once. From then on it counts the keys of each database, which adds a small cost to every write.
  */
 export function prepareRespPort(port: RespPortOptions): () => OnConnection {
   const channels = new Channels(port.api.messages, port.signals, port.timers, port.options.prefix)

@@ -1,7 +1,7 @@
 /**
- * A connection of a Redis client. Commands run in the order in which they arrive, and the replies leave in that order.
- * While a client does not read, or while many of its writes wait for the disk, the node reads no further commands of
- * it.
+ * The connection of one Redis client. Commands run in the order in which they arrive, and replies are sent in the same
+ * order. The session applies backpressure: it stops reading commands while the client is not reading its replies, or
+ * while many of its writes are waiting for the disk.
  */
 
 import type { Rights } from '../access/rights.ts'
@@ -28,40 +28,41 @@ import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
 
-/** Replies that may wait for writes. Above it, the session reads no more commands. */
+/** The session stops reading commands when more replies than this are waiting for writes. */
 const WAITING_MAX = 16_384
-/** The same for the bytes of those writes. */
+/** It also stops when the pending writes exceed this size. */
 const WRITING_BYTES_MAX = 4 * 1024 * 1024
-/** The objects of a command that waits for the log. */
+/** The memory overhead of a command that is waiting for the log. */
 const WAITING_COMMAND_BYTES = 128
-/** Bytes of the replies of one transaction, or behind one write. */
+/** The maximum size of the replies of one transaction, or of those queued after a pending write. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024
-/** Of an unknown command and of its arguments, in the error. */
+/** How much of an unknown command, and of its arguments, is quoted in the error. */
 const SHOWN_CHARS_MAX = 128
 
 export interface CommandDefinition {
-  /** Number of arguments with the name; negative: at least so many. */
+  /** The number of arguments, including the command name. A negative arity −n means at least n. */
   readonly arity: number
   /**
-   * Commands that only work among the clients of one node, or that delete everything, need the permission.
-   * `flushOfShared`: only in database 0, whose keys other programs may share.
+   * The `respAllow` permission that the command requires: `local` if it is atomic only among the clients of one node,
+   * and `flush` if it deletes everything. `flushOfShared` requires `flush` only in database 0, whose keys other
+   * programs may share.
    */
   readonly needs?: 'local' | 'flush' | 'flushOfShared'
-  /** The error for a command that is never taken: why, and what to do instead. */
+  /** For an unsupported command, the error that explains why and what to use instead. */
   readonly refusal?: string
-  /** Runs at once, also between `MULTI` and `EXEC`. */
+  /** Runs immediately instead of being queued between `MULTI` and `EXEC`. */
   readonly isImmediate?: boolean
-  /** Without options it may become one write with those of its name before and behind it. */
+  /** Without options, it may be batched with adjacent commands of the same name. */
   readonly joins?: boolean
-  /** Runs before the client has logged in. */
+  /** Allowed before the client has logged in. */
   readonly isOpen?: boolean
-  /** A client of version 2 may send it while it has subscriptions. */
+  /** Allowed while a RESP2 client has subscriptions. */
   readonly isForSubscribers?: boolean
   /** Flags as Redis names them, for `COMMAND INFO`. */
   readonly flags?: readonly string[]
-  /** The places of its keys: the first, the last (−1: to the end) and the step. */
+  /** The positions of its key arguments, as in `COMMAND INFO`. A `last` of −1 means the last argument. */
   readonly keys?: readonly [first: number, last: number, step: number]
-  /** Throws an error for the client. */
+  /** Runs the command. An error that it throws becomes the reply. */
   run(session: RespSession, args: Args): void
 }
 
@@ -74,7 +75,7 @@ export interface Queued {
   readonly args: Args
 }
 
-/** About the memory that an argument of a write needs beside its own bytes. */
+/** The approximate memory overhead in the store for each argument of a write. */
 const ARGUMENT_BYTES = 40
 
 /** Estimates the memory that these commands add to the store. */
@@ -86,14 +87,17 @@ function growthBytesOf(commands: readonly Queued[]): number {
 
 export class RespSession implements Subscriber, Holder {
   readonly protocol = 'redis'
-  /** The end of the stream would close the connection before the waiting commands have run. */
+  /**
+   * Reading ahead could reach the end of the stream, which would close the connection before the waiting commands have
+   * run.
+   */
   readonly readsAhead = false
   readonly memory: CommandMemory
   readonly id: number
   readonly shared: RespShared
   readonly link: RespLink
   readonly access: RespAccess
-  /** Those of the selected database. */
+  /** The keys of the selected database. */
   keys: Keyspace
   readonly subscriptions: Subscriptions
   readonly transaction: Transaction = new Transaction()
@@ -102,12 +106,12 @@ export class RespSession implements Subscriber, Holder {
   readonly all: ReadonlySet<RespSession>
   name = ''
   library = { name: '', version: '' }
-  /** A client that asked at its start for a database that there is not must not use this one by mistake. */
+  /** False if the client's initial `SELECT` failed. It must not then use database 0 by mistake. */
   hasDatabase = true
   hasUsedKeys = false
-  /** `CLIENT REPLY`. `next`: the next command gets no reply. */
+  /** Which replies `CLIENT REPLY` has suppressed. */
   silence: 'none' | 'next' | 'all' = 'none'
-  /** While it is set, commands read and write it in place of the store, and reply to its writer. */
+  /** While this is set, commands use the draft instead of the store, and reply to its writer. */
   draft: Draft | undefined = undefined
   readonly #account: ConnectionAccount
   readonly #replies: OrderedReplies
@@ -115,16 +119,16 @@ export class RespSession implements Subscriber, Holder {
   readonly #commands: ReadonlyMap<string, CommandDefinition>
   #isClosing = false
   #isPaused = false
-  /** Commands that block and have no reply yet. */
+  /** The number of blocking commands that have not replied yet. */
   #blocks = 0
   #isRunning = false
-  /** The replies that were unsent when the running command began, bytes. */
+  /** The size of the replies that were still unsent when the running command began. */
   #earlierBytes = 0
-  /** A read whose reply waits for room in the budget, with the size of its arguments. */
+  /** A read that will be retried when the budget has capacity for its reply, and the size of its arguments. */
   #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
-  /** The name of the latest command. The parser repeats the object of an equal one. */
+  /** Caches the decoded name of the previous command. The parser returns the same object if the name is repeated. */
   #latestWord: Buffer | undefined
   #latestName = ''
   readonly #messages: MessageQueue
@@ -171,7 +175,7 @@ export class RespSession implements Subscriber, Holder {
     return this.draft === undefined ? this.#replies.writer : this.draft.writer
   }
 
-  /** The commands of a transaction run. Each must see what those before it have written, and nothing behind it. */
+  /** Whether `EXEC` is running. Each command must then see the writes of earlier commands, and none of later ones. */
   get isExecuting(): boolean {
     return this.#incremented !== undefined
   }
@@ -250,7 +254,10 @@ export class RespSession implements Subscriber, Holder {
     return postponed ?? this.#parser.next()
   }
 
-  /** Whether the next command reads a large value that the node still merges or indexes. Then it runs in a later turn. */
+  /**
+   * If the next command reads a large value that is still being merged or indexed, blocks the session until the value
+   * is readable, and returns true.
+   */
   #mustWait(): boolean {
     const { reads } = this.shared.api
     const next = reads.isReadable('values') ? undefined : (this.#postponed?.parsed ?? this.#parser.peek())
@@ -270,7 +277,10 @@ export class RespSession implements Subscriber, Holder {
     if (this.#isClosing && this.#replies.waiting === 0) this.link.end()
   }
 
-  /** Whether the client has more than this part of the allowed replies to wait for or to read. */
+  /**
+   * Whether the session must pause, because of unsent output or because its pending writes exceed `part` (0 to 1) of
+   * their limits.
+   */
   #isBusy(part: number): boolean {
     const { waitingBytes, joinedCommands } = this.writes
     const hasTooMany = this.#replies.waiting + joinedCommands > part * WAITING_MAX
@@ -319,7 +329,7 @@ export class RespSession implements Subscriber, Holder {
     try {
       if (oversizedBytes !== undefined) throw valueTooLarge(oversizedBytes, this.shared.api.valueBytesMax)
       if (isTooLong) throw commandTooLarge()
-      // The replies of a transaction leave together.
+      // The replies of a transaction are buffered until it ends.
       if (this.#replies.bytes > REPLY_BYTES_MAX) throw new RespError('ERR the replies are larger than 64 MiB')
       const definition = this.#find(name, known, args)
       if (!this.transaction.isOpen || definition.isImmediate === true) {
@@ -397,7 +407,10 @@ export class RespSession implements Subscriber, Holder {
     return definition
   }
 
-  /** At the memory limit a transaction is refused as a whole, since it might otherwise delete a value that it cannot replace. */
+  /**
+   * Throws at the memory limit. The whole transaction is then refused, since it might otherwise delete a value and fail
+   * to replace it.
+   */
   #mustHaveRoom(): void {
     const refusal = this.shared.api.refusalOfGrowth()
     if (refusal !== undefined) throw refusal
@@ -409,7 +422,7 @@ export class RespSession implements Subscriber, Holder {
     throw refused(what, `another node may take the same key at the same time. ${ALLOWED_LOCALLY}`)
   }
 
-  /** Whether the running `SET NX` starts a counter, and so takes no lock. */
+  /** Whether the running `SET NX` initializes a counter instead of acquiring a lock. */
   startsCounter(args: Args): boolean {
     if (!writesZero(args) || this.draft !== undefined) return false
     if (this.#incremented !== undefined) return this.#incremented.has(String(args[1]))
@@ -424,7 +437,7 @@ export class RespSession implements Subscriber, Holder {
     return { name, definition, args }
   }
 
-  /** Runs the commands of a transaction in one turn of this node. */
+  /** Runs the commands of a transaction on this node, in one turn and without the voters. */
   executeHere(commands: readonly Queued[], incremented: ReadonlySet<string | undefined>): void {
     const { api } = this.shared
     const growing = commands.filter(({ definition }) => definition.flags?.includes('denyoom'))
@@ -435,7 +448,7 @@ export class RespSession implements Subscriber, Holder {
       this.writer.array(commands.length)
       api.reads.asOneBatch(() => {
         for (const { args } of commands) this.#command(args, false)
-        // The last commands may still wait for others to join them, and belong to the transaction too.
+        // The last commands may still be in an open batch, which belongs to the transaction too.
         this.writes.end()
       })
     } finally {
@@ -457,7 +470,7 @@ export class RespSession implements Subscriber, Holder {
     }
   }
 
-  /** Begins anew, as after a connect. */
+  /** Restores the state of a new connection. */
   reset(): void {
     this.transaction.clear()
     this.subscriptions.keep(() => false)
@@ -472,7 +485,7 @@ export class RespSession implements Subscriber, Holder {
     this.writer.simple('RESET')
   }
 
-  /** Closes the connection after all replies so far. The node runs nothing behind. */
+  /** Closes the connection once the pending replies are sent. Later commands are ignored. */
   quit(): void {
     this.writer.simple('OK')
     this.#isClosing = true
@@ -501,7 +514,7 @@ export class RespSession implements Subscriber, Holder {
     else this.#replies.flushSoon()
   }
 
-  /** Writes something that the client gets even if it wants no replies. */
+  /** Writes a message that the client receives even if it has turned replies off. */
   announce(write: Reply): void {
     const { isMuted } = this.writer
     this.writer.isMuted = false
@@ -509,7 +522,10 @@ export class RespSession implements Subscriber, Holder {
     this.writer.isMuted = isMuted
   }
 
-  /** Keeps a place for one reply, which the returned function fills. An error that it throws becomes the reply. */
+  /**
+   * Reserves a slot for one reply, and returns the function that fills it. If the reply throws, the error is sent
+   * instead.
+   */
   later(): (reply: Reply) => void {
     const { version, isMuted } = this.writer
     const slot: ReplySlot = { bytes: undefined, isMuted }
@@ -517,7 +533,7 @@ export class RespSession implements Subscriber, Holder {
     return (reply) => this.#fill(slot, version, reply)
   }
 
-  /** Fills the place with a reply, or for each command with the error that it throws. */
+  /** Fills a slot with a reply. If the reply throws, each of the slot's commands gets the error. */
   #fill(slot: ReplySlot, version: 2 | 3, reply: Reply, commands = 1): void {
     scratch.version = version
     try {
@@ -528,14 +544,14 @@ export class RespSession implements Subscriber, Holder {
     }
     this.#replies.fill(slot, scratch.take())
     if (!this.#isPaused && !this.#isClosing) return
-    // The flush comes first.
+    // Deferred, so that the replies are flushed first.
     this.shared.timers.afterTurn(() => {
       this.resume()
       this.#endIfAnswered()
     })
   }
 
-  /** The same for a command that blocks: the node runs no further commands of this client before the reply. */
+  /** Like `later`, but also suspends the client's further commands until the slot is filled. */
   block(): (reply: Reply) => void {
     const fill = this.later()
     this.#blocks++
@@ -547,14 +563,14 @@ export class RespSession implements Subscriber, Holder {
     }
   }
 
-  /** Writes, and replies when the log holds the writes, by default `OK`. */
+  /** Writes the changes, and replies once they are in the log. The default reply is `OK`. */
   write(changes: readonly Change[], reply?: WriteReply): void {
     if (this.draft === undefined) this.writes.write(changes, reply)
     else this.draft.write(changes, reply)
   }
 }
 
-/** As Redis tells it, for libraries that compare the text. */
+/** Uses the exact wording of Redis, because libraries compare the text. */
 function unknownCommand(args: Args): RespError {
   const [name = '', ...others] = args.map((arg) => `'${arg.toString('latin1', 0, SHOWN_CHARS_MAX)}'`)
   const shown = others.map((arg) => `${arg} `).join('')
@@ -565,5 +581,5 @@ function refused(what: string, reason: string): RespError {
   return new RespError(`ERR ${what.toUpperCase()} is refused: ${reason}`)
 }
 
-/** Writes single replies, one at a time. */
+/** A shared writer in which deferred replies are encoded, one at a time. */
 const scratch = new ReplyWriter()

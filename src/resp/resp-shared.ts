@@ -11,7 +11,7 @@ import type { KeyNotices } from './pubsub/key-notices.ts'
 import type { ScanCursors } from './scan-cursors.ts'
 
 export interface RespOptions {
-  /** Clients see only the keys that begin with it, and without it. */
+  /** Clients see only the keys under this prefix, with the prefix removed. */
   readonly prefix: string
   /** All users of the keys talk to this node, so its commands need to be atomic among its own clients only. */
   readonly allowsLocal: boolean
@@ -39,7 +39,7 @@ export interface RespShared {
   readonly warnings: RepeatedWarnings
   readonly cursors: ScanCursors
   readonly channels: Channels
-  /** For the SHA-1 of a script as a client has spelled it, the one by which the port knows the script. */
+  /** Maps the SHA-1 of a script as a client sent it to the SHA-1 of its normalized text. */
   readonly spellings: Map<string, string>
   readonly notices: KeyNotices
   readonly counts: PortCounts
@@ -55,6 +55,6 @@ export interface RespLink {
   send(bytes: Uint8Array): void
   /** Closes the connection after the bytes that are queued. */
   end(): void
-  /** Closes the connection at once. */
+  /** Closes the connection immediately. */
   cut(): void
 }

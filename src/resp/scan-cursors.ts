@@ -1,18 +1,19 @@
 /**
- * The cursors of `SCAN`. Clients keep them as numbers, some as JavaScript numbers, so a cursor is a hash of the key
- * behind which the scan goes on. Each node finds the key by its hash, also after a restart and after a delete, as long
- * as it holds the tombstone. This node remembers its latest cursors, because a client may delete what it has scanned.
+ * The cursors of `SCAN`. Clients store them as numbers, some as JavaScript numbers, so a cursor is a hash of the last
+ * key scanned. Any node can look up that key by its hash, even after a restart, or after a delete as long as the
+ * tombstone exists. This node also remembers its most recent cursors, because clients often delete the keys that they
+ * have scanned.
  */
 
 import { hashKey } from '../core/sketch/key-hash.ts'
 import type { HostReads } from '../host/host-api.ts'
 
 const CURSORS_MAX = 10_000
-/** The index of the store knows keys by so many bits of their hash. */
+/** The width of the key hashes in the store's index. */
 const INDEX_BITS = 31
-/** Further bits tell keys apart that the index does not. Together they fit into a JavaScript number. */
+/** Additional bits that distinguish keys whose index hashes collide. The total of 53 fits into a JavaScript number. */
 const MORE_BITS = 22
-/** Any fixed one that all nodes have. */
+/** An arbitrary seed, which must be the same on all nodes. */
 const SEED = { k0: 1, k1: 2 }
 
 export class ScanCursors {
@@ -24,7 +25,7 @@ export class ScanCursors {
     this.#reads = reads
   }
 
-  /** The number under which a scan continues behind this key. */
+  /** Returns and remembers the cursor that continues a scan after this key. */
   add(key: string): number {
     const cursor = this.#cursorOf(key)
     this.#keys.delete(cursor)
@@ -33,7 +34,7 @@ export class ScanCursors {
     return cursor
   }
 
-  /** `undefined`: the node does not know the key, or no longer. */
+  /** Returns the key of a cursor, or `undefined` if this node does not know it. */
   find(cursor: number): string | undefined {
     const found = this.#keys.get(cursor)
     if (found !== undefined) return found

@@ -1,6 +1,6 @@
 /**
- * The writes of one Redis client. Each is answered when the log holds it. Consecutive commands of one name wait in a
- * batch if each makes one change. The node takes the batch before it runs anything else for this client or another one.
+ * The writes of one Redis client. Each is acknowledged once it is in the log. Consecutive commands of the same name are
+ * batched if each makes a single change. The batch is submitted before any other command of any client runs.
  */
 
 import { checkElement } from '../core/model/hidden-key.ts'
@@ -19,7 +19,9 @@ const HUGE_ADDITION: number = 2 ** 40
 const replyOk = (writer: ReplyWriter): void => writer.simple('OK')
 const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 
-/** The node may refuse such an addition, since its own count would be no exact number. */
+/**
+ * Whether an increment is so large that the node may refuse it, because its share of the counter would lose precision.
+ */
 export function isHuge(change: Change): boolean {
   return change.kind === 'add' && Math.abs(change.by) >= HUGE_ADDITION
 }
@@ -28,18 +30,21 @@ interface SessionWritesOptions {
   readonly notices: Pick<KeyNotices, 'areOn'>
   readonly timers: Pick<Timers, 'afterTurn'>
   readonly replies: OrderedReplies
-  /** Those of the selected database. */
+  /** Returns the keys of the selected database. */
   readonly keys: () => Keyspace
-  /** A write to a key that a clock far ahead has written takes such a time too, and with it all changes of the write. */
+  /**
+   * Whether some entries have timestamps far in the future. Overwriting one gives the whole write such a timestamp, so
+   * commands are not batched then.
+   */
   readonly hasTimesAhead: () => boolean
-  /** Fills the place with a reply, or for each command with the error that it throws. */
+  /** Fills a slot with a reply. If the reply throws, each of the slot's commands gets the error. */
   readonly fill: (slot: ReplySlot, version: 2 | 3, reply: Reply, commands: number) => void
 }
 
 export class SessionWrites {
-  /** Of the writes that wait for the log. */
+  /** The size of the writes that are waiting for the log. */
   waitingBytes = 0
-  /** Commands that wait for the log, without the first of each batch. */
+  /** The number of commands that are waiting for the log, not counting the first of each batch. */
   joinedCommands = 0
   /** The statistics of the running command. */
   runningCounts: CommandCounts | undefined
@@ -50,21 +55,22 @@ export class SessionWrites {
     this.#options = options
   }
 
-  /** Writes at once. The reply is `OK` by default. */
+  /** Writes immediately, without batching. The default reply is `OK`. */
   write(changes: readonly Change[], reply: WriteReply = replyOk): void {
     const { keys, replies } = this.#options
     const slot = new WriteSlot(replies.writer, reply)
     slot.counts = this.runningCounts
     for (const change of changes) slot.size += changeSize(change)
-    // The node calls back after this turn, so the slot has its place by then. A refusal is thrown before.
+    // The callback runs after this turn, when the slot has been placed. A synchronous refusal throws before it is
+    // placed.
     keys().write(changes, this.#written, undefined, slot)
     this.waitingBytes += slot.size
     replies.place(slot)
   }
 
-  /** Makes the only change of a command, which may wait for the next command. */
+  /** Writes the only change of a command, which may be batched with the following commands. */
   change(change: Change, reply: ChangeReply = replyOk): void {
-    // A refusal of the node would hit all commands of the batch.
+    // Validate now, because a later refusal would fail every command of the batch.
     if ('element' in change && change.element !== undefined) checkElement(change.key, change.element)
     const isAlone = this.#mustBeAlone(change)
     if (isAlone || this.#batch?.accepts(change) === false) this.end()
@@ -72,14 +78,17 @@ export class SessionWrites {
     if (isAlone) this.end()
   }
 
-  /** The counter as the waiting additions leave it; `undefined`: the node has all additions to this one. */
+  /**
+   * Returns the value of a counter including the batched increments. If it returns `undefined`, the store is up to date
+   * for this key, for which the batch may have been submitted.
+   */
   sumOf(key: string): number | undefined {
     const sum = this.#batch?.sumOf(key)
     if (sum === undefined && this.#batch?.changesWhole(key)) this.end()
     return sum
   }
 
-  /** Adds to a counter, which is `sum` then. The write may wait for the next command. */
+  /** Increments a counter, whose new value is `sum`. The write may be batched with the following commands. */
   add(addition: Addition, sum: number): void {
     checkElement(addition.key, addition.element)
     const isAlone = this.#mustBeAlone(addition)
@@ -90,7 +99,7 @@ export class SessionWrites {
     if (isAlone) this.end()
   }
 
-  /** Gives the waiting commands to the node. */
+  /** Submits the open batch. */
   end(): void {
     const batch = this.#batch
     if (batch === undefined) return
@@ -99,7 +108,7 @@ export class SessionWrites {
     try {
       keys().write(batch.changes, this.#written, undefined, batch.slot)
     } catch (error) {
-      // The rights of the client have ended since. As from the node, the answer comes after this turn.
+      // The client has lost its rights meanwhile. Like any result of a write, the error is delivered after this turn.
       timers.afterTurn(() => this.#answer(batch.slot, failure(error)))
     }
   }
@@ -108,7 +117,7 @@ export class SessionWrites {
     return this.#options.notices.areOn || isHuge(change)
   }
 
-  /** The batch that takes the change, with the place of its reply. */
+  /** Accounts for a command in the open batch, or in a new one, and returns that batch. */
   #join(change: Change, reply: ChangeReply): CommandBatch {
     this.#options.keys().mustWrite(change.key)
     const size = changeSize(change)
@@ -125,7 +134,10 @@ export class SessionWrites {
     return batch
   }
 
-  /** An error in the writer, for example, belongs between this reply and the next one. */
+  /**
+   * Whether the next reply would directly follow this slot. An error in the writer, for example, must come between
+   * them.
+   */
   #isLastReply(slot: WriteSlot): boolean {
     const { writer } = this.#options.replies
     return writer.length === 0 && slot.isMuted === writer.isMuted

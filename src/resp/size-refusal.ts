@@ -1,12 +1,12 @@
 /**
- * Refusals of values and commands for their size. Redis accepts 512 MiB, and cache libraries hide errors, so such a
+ * Errors for values and commands that are too large. Redis accepts 512 MiB, and cache libraries hide errors, so such a
  * refusal would look like a cache that never hits. The node therefore logs it too.
  */
 
 import { HearsayError } from '../core/errors.ts'
 import { RespError } from './resp-error.ts'
 
-/** Clients know these words from Redis. */
+/** The wording of Redis, which clients recognize. */
 const TOO_LONG = 'ERR string exceeds maximum allowed size'
 const RAISE_LIMIT = 'raise valueBytesMax (--value-bytes-max) on all nodes, up to 16 MiB, or store smaller values'
 const SPLIT_COMMAND = 'send the data in several smaller commands'
@@ -28,7 +28,7 @@ export function commandTooLarge(): SizeRefusal {
   return new SizeRefusal(`${TOO_LONG}: ${SPLIT_COMMAND}`)
 }
 
-/** What to do about an error; `undefined` if its cause is not a size. */
+/** Returns advice for the operator if the error was caused by a size limit. */
 export function sizeAdviceFor(error: unknown): string | undefined {
   if (error instanceof SizeRefusal) return error.advice
   if (error instanceof RespError) return sizeAdviceFor(error.cause)

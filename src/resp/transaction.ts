@@ -5,9 +5,9 @@ import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
 import { SizeRefusal } from './size-refusal.ts'
 
-/** Bytes of the commands between `MULTI` and `EXEC`. */
+/** The maximum size of the commands between `MULTI` and `EXEC`. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
-/** A queued argument takes about so much memory beside its bytes. */
+/** The approximate memory overhead of a queued argument. */
 const WORD_BYTES = 100
 
 interface Queue {
@@ -16,16 +16,16 @@ interface Queue {
   isBroken: boolean
 }
 
-/** Each key of the store with what the client has seen; `undefined`: no value. */
+/** Maps each watched key of the store to its version at the time of `WATCH`, or to `undefined` if it had no value. */
 export type Watched = ReadonlyMap<string, EntryHead | undefined>
 
 export class Transaction {
   watched: Map<string, EntryHead | undefined> = new Map()
-  /** The client counts on a `WATCH` that is not in force, so its next transaction must not run. */
+  /** The client relies on a `WATCH` that failed, so its next transaction must not run. */
   hasFailedWatch = false
   /** The memory of `watched`. */
   watchedBytes = 0
-  /** During `EXEC`: whether an earlier command has made a write, which later writes continue. */
+  /** Whether an earlier command of the running `EXEC` has written. Later writes continue its batch. */
   hasWritten = false
   #queue: Queue | undefined
 
@@ -46,14 +46,14 @@ export class Transaction {
     this.#queue = { commands: [], bytes: 0, isBroken: false }
   }
 
-  /** `EXEC` will run nothing, since a command was refused. */
+  /** Makes `EXEC` fail, because a command was refused. */
   breakOff(): void {
     if (this.#queue !== undefined) this.#queue = { commands: [], bytes: 0, isBroken: true }
   }
 
   add(args: Args): void {
     if (this.#queue === undefined || this.#queue.isBroken) return
-    // The arguments are views of what the socket has read.
+    // Copy the arguments, which are views of the socket's read buffer.
     const copies = args.map((arg) => Buffer.from(arg))
     this.#queue.bytes += copies.reduce((sum, { length }) => sum + length + WORD_BYTES, 0)
     if (this.#queue.bytes > QUEUED_BYTES_MAX) {

@@ -1,18 +1,20 @@
 /**
- * Splits a command that is too large for one write of the node. The node undoes no part when it refuses another one, so
- * all checks come first: otherwise `RENAME` could delete a value of which it has copied only some parts.
+ * Splits a command that is too large for a single write. Earlier parts are not rolled back if a later one is refused,
+ * so everything is validated first. Otherwise `RENAME` could delete a value that it had copied only partly.
  */
 
 import { checkElement } from '../core/model/hidden-key.ts'
 import { type Change, changeSize } from '../core/model/write-request.ts'
 import { SizeRefusal } from './size-refusal.ts'
 
-/** Changes and bytes of one part. A write of the node takes 10,000 and 4 MiB. */
+/** The limits of one part, which are well within those of a write. */
 export const PART_CHANGES = 1_000
 const PART_BYTES = 2 * 1024 * 1024
 const WRITE_CHANGES_MAX = 10_000
 const WRITE_BYTES_MAX = 4 * 1024 * 1024
-/** A command holds the node for all its parts, and the log takes 64 MiB in one turn. */
+/**
+ * The limits of one command. All its parts are written in one turn, which blocks the node and can log at most 64 MiB.
+ */
 export const COMMAND_CHANGES_MAX = 250_000
 const COMMAND_MIB_MAX = 48
 const TOO_LARGE = `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`
@@ -24,7 +26,7 @@ export function checkChangeCount(elements: number): void {
   if (elements > COMMAND_CHANGES_MAX) throw new SizeRefusal(TOO_LARGE)
 }
 
-/** `undefined`: the changes make one write. Throws if the node would refuse a part. */
+/** Returns the parts, or `undefined` if the changes are not to be split. Throws if the node would refuse a part. */
 export function partsOf(changes: readonly Change[]): readonly (readonly Change[])[] | undefined {
   if (changes.length === 1) return undefined
   const bytes = changes.reduce((sum, change) => sum + sizeOf(change), 0)
@@ -38,7 +40,8 @@ export function partsOf(changes: readonly Change[]): readonly (readonly Change[]
   for (const change of changes) {
     if ('element' in change) checkElement(change.key, change.element)
     const isFull = (parts.at(-1)?.length ?? 0) >= PART_CHANGES || partBytes > PART_BYTES
-    // A full disk takes a delete that comes alone, so the delete of a source, which comes last, stays with a part of its copy.
+    // The last change may delete the source of a copy. It must not form its own part, which even a full disk would
+    // accept.
     if (isFull && change !== changes.at(-1)) {
       parts.push([])
       partBytes = 0

@@ -1,7 +1,7 @@
 /**
- * Splits the words of a command line into flags and operands with the parser of yargs. Values and operands stay exactly
- * as typed: `007` is no number, and `help` no command. Nothing is refused here, so the result also serves lines that are
- * wrong or unfinished: for completion, and to learn the form in which to report an error.
+ * Splits the words of a command line into flags and operands, using the parser of yargs. Values and operands stay
+ * exactly as typed: `007` is not converted to a number, and `help` is not treated as a command. Nothing is rejected
+ * here, because invalid and unfinished lines must be parsed too, for completion and to choose the format of an error.
  */
 
 import { Parser } from 'yargs/helpers'
@@ -74,8 +74,8 @@ export function switchNames(flags: Flags): readonly string[] {
 }
 
 /**
- * Turns `--json` into `--json=true`. As a boolean of yargs, it would consume the key in `del --json true`, and
- * `--json=yes` would be false. Of several letters only the first counts, so `-json` is not `--json`.
+ * Turns `--json` into `--json=true`. If yargs treated it as a boolean, it would consume the key in `del --json true`,
+ * and `--json=yes` would be false. After a single dash only the first letter is kept, so `-json` is not `--json`.
  */
 function spellOutSwitch(word: string, switches: readonly string[]): string {
   const flag = /^-[^-\d.]/.test(word) ? word.slice(0, 2) : word

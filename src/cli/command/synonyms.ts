@@ -1,11 +1,11 @@
 /**
- * The words of Redis, etcd and the shell for the verbs and flags of `hearsay`. A word that means the same as a verb
- * runs it. Other words only get a suggestion, because their arguments differ; so do words with a typing error.
+ * Maps the command names of Redis, etcd and the shell to the verbs and flags of `hearsay`. An exact synonym runs the
+ * verb. A related command, whose arguments differ, only produces a suggestion, as does a typo.
  */
 
 type Words = Readonly<Record<string, readonly string[]>>
 
-/** Each verb with the words that run it. */
+/** The synonyms of each verb. */
 export const SYNONYMS: Words = {
   put: ['set'],
   get: ['cat'],
@@ -15,7 +15,7 @@ export const SYNONYMS: Words = {
   help: ['?'],
 }
 
-/** Each suggestion with its words. */
+/** Each suggestion, with the words that trigger it. */
 const RELATED: Words = {
   get: ['mget', 'exists'],
   'get --json': ['ttl'],
@@ -59,7 +59,7 @@ function meantBy(typed: string, all: Words): string | undefined {
   return Object.keys(all).find((meant) => all[meant]?.includes(typed.toLowerCase()))
 }
 
-/** Each word with the flags that do the same, for nodes and for clients. */
+/** Flags of other tools, with their equivalents for nodes and for clients. */
 const RELATED_FLAGS: ReadonlyMap<string, readonly string[]> = new Map([
   ['port', ['listen', 'url']],
   ['host', ['listen', 'url']],
@@ -80,17 +80,19 @@ export function toVerbName(typed: string): string {
   return meantBy(typed, SYNONYMS) ?? typed.toLowerCase()
 }
 
-/** Returns the beginning of a command line that does what the word does elsewhere. */
+/** Returns the equivalent of another tool's command, such as `put --ttl` for `setex`. */
 export function relatedTo(typed: string): string | undefined {
   return meantBy(typed, RELATED)
 }
 
-/** Returns the flag among `known` that does what this word does elsewhere. */
+/** Returns the flag among `known` that is equivalent to another tool's flag. */
 export function relatedFlag(typed: string, known: readonly string[]): string | undefined {
   return RELATED_FLAGS.get(typed)?.find((flag) => known.includes(flag))
 }
 
-/** Returns the only word that begins with the typed one, or the closest word. A far word would only mislead. */
+/**
+ * Returns the only word that begins with `typed`, or else the most similar word, provided that it is similar enough.
+ */
 export function nearest(typed: string, words: readonly string[]): string | undefined {
   const begun = words.filter((word) => typed.length >= 3 && word.startsWith(typed))
   if (begun.length === 1) return begun[0]

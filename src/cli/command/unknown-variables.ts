@@ -1,7 +1,7 @@
 /**
- * Finds variables that a user may have set by mistake. Some look like a setting of hearsay but are none, such as
- * HEARSAY_DATADIR. Without a warning, a node with a mistyped variable would keep its data in memory. They are no error:
- * other programs may set such variables.
+ * Finds environment variables that look like mistakes, such as HEARSAY_DATADIR for HEARSAY_DATA_DIR. Without a warning,
+ * a node with that typo would silently keep its data only in memory. They are not errors, because other programs may
+ * set such variables.
  */
 
 import { envName, flagName } from '../../node/setting-names.ts'
@@ -25,9 +25,9 @@ export function knowsVariables(flags: Flags, env: Env): boolean {
 }
 
 /**
- * One sentence for each variable that no verb knows. A node depends on its variables, so `serve` names all of them, and
- * those of other verbs that resemble its own, such as HEARSAY_PORT. Other verbs name only those that resemble a known
- * one.
+ * Returns warnings about unknown variables. A node depends on its variables, so `serve` reports all of them, and also
+ * variables of other verbs that could be mistaken for its own, such as HEARSAY_PORT. Other verbs report only likely
+ * typos.
  */
 export function unknownVariables(verbs: readonly Verb[], verb: Verb, env: Env): readonly string[] {
   const known = [...new Set(verbs.flatMap(({ flags }) => Object.keys(flags)).map(envName))]
@@ -51,8 +51,8 @@ export function unknownVariables(verbs: readonly Verb[], verb: Verb, env: Env): 
 }
 
 /**
- * One sentence for each variable of the verb whose value has a part that only a shell understands: a comment behind it,
- * or a home folder in front. Docker and systemd pass both on, and a value may contain `#`.
+ * Returns warnings about variables whose values contain shell syntax: a trailing comment, or a leading `~` or `$HOME`.
+ * Docker and systemd pass both through literally. The values are not corrected, since `#` may be intended.
  */
 export function shellValues({ flags }: Verb, env: Env): readonly string[] {
   return Object.keys(flags)

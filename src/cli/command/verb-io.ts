@@ -1,6 +1,6 @@
 /**
- * The outside as a running verb sees it. Results appear as text or as JSON, and never within a line of progress.
- * Everything that the verb has begun ends with it, also after a failure.
+ * The input and output of a running verb. Results are printed as text or JSON, and are never mixed with the progress
+ * line. Resources that the verb registers are released when it ends, even if it fails.
  */
 
 import { count } from '../../diagnosis/words.ts'
@@ -20,17 +20,17 @@ export interface VerbIo extends Io {
   print(...lines: readonly (string | object)[]): Promise<void>
   /** Prints `json` with --json, and otherwise the lines. */
   result(json: object, ...lines: readonly string[]): Promise<void>
-  /** Says a line on standard error. */
+  /** Prints a line to standard error. */
   tell(line: string): void
-  /** Says on standard error what the user may want to know although the command goes on. */
+  /** Prints a warning to standard error. The command continues. */
   warn(message: string): void
   /** `hint` replaces the hint of the error code. Resolves with the exit code. */
   fail(error: unknown, hint?: string): Promise<number>
-  /** Reports that the verb needs a value where there is none. Returns the exit code. */
+  /** Reports that a key does not exist, and returns the exit code. */
   missing(key: string): number
   /** Shows one line on a terminal, which the next one overwrites. `text` is called only if an update is due. */
   progress(text: () => string): void
-  /** Calls `end` when the verb ends. Later ones come first. */
+  /** Calls `end` when the verb ends. Callbacks run in reverse order of registration. */
   defer(end: () => unknown): void
 }
 

@@ -1,4 +1,6 @@
-/** Opens the clients of the command line. Clients here carry bytes, so that one odd value cannot end a listing. */
+/**
+ * Opens the clients of the command line. They return raw bytes, so that one undecodable value cannot abort a listing.
+ */
 
 import type { Client, ConnectOptions } from '../../client/client.ts'
 import { bytes } from '../../client/codecs/codec.ts'
@@ -12,7 +14,7 @@ export function openClient(
   args: RemoteArgs,
   onStatus?: ConnectOptions<Uint8Array>['onStatus'],
 ): Client<Uint8Array> {
-  // A command line names the node that the user means: the client looks for no other.
+  // Discovery is off, because the user means exactly the nodes on the command line.
   const { cluster, timeout, token, isPatient = false } = args
   const secret = givenSecrets(args)
   return connect(urls, {

@@ -1,7 +1,7 @@
 /**
- * Breaks the cluster of the demo for the dashboards of its nodes: they show buttons and send their orders here. The
- * process of the demo runs this server, so an open dashboard goes on when its own node is killed. Only pages of this
- * machine may use it. It also serves the page on which several people write one text.
+ * The server that injects faults when a user clicks a button in a dashboard of the demo. It runs in the demo's own
+ * process, so an open dashboard keeps working when its node is killed. Only pages from this machine may use it. It also
+ * serves the collaborative editor.
  */
 
 import { readFileSync } from 'node:fs'
@@ -27,9 +27,9 @@ import { formatSides } from './status-table.ts'
 const CONTROL_PATH = '/control'
 export const TEXT_PATH = '/text'
 const ORDER_BYTES_MAX = 4_096
-/** Each write has this key, so writes on both sides of a cut meet after the heal. */
+/** All writes use this key, so that writes on both sides of a partition conflict after the heal. */
 const WRITE_KEY = 'hello'
-/** A suspended node does not answer. */
+/** The timeout of a write, since a suspended node does not respond. */
 const WRITE_WAIT_MS = 3_000
 const CONNECTIONS_MAX = 100
 const LIMITS = { frameBytesMax: 1_024, highWaterBytes: 1_024, lowWaterBytes: 512 }
@@ -65,7 +65,7 @@ async function answer(request: HttpRequest, cluster: LocalCluster, views: Cluste
   const refusal = refusalOfPage(link.page ?? { origin, host }, LOCAL_PAGES)
   if (refusal !== undefined) return errorAnswer(new HearsayError('ERR_NOT_ALLOWED', refusal))
   request.admit()
-  // The page comes from a node. Its browser first asks this server whether the page may send it orders.
+  // The page is served by a node, so its requests to this server are cross-origin and need CORS headers.
   const toPage = {
     'access-control-allow-origin': origin,
     'access-control-allow-headers': 'authorization, content-type',
@@ -92,7 +92,7 @@ function textPage({ places }: LocalCluster): HttpAnswer {
 }
 
 async function obey(request: HttpRequest, cluster: LocalCluster): Promise<HttpAnswer> {
-  // A page of another site cannot send this type without asking first.
+  // Another site cannot send this content type without a CORS preflight.
   if (request.headers['content-type'] !== 'application/json')
     throw usage('an order is JSON, with the content type application/json')
   const order = orderOf(Buffer.from(await request.body(ORDER_BYTES_MAX)).toString())
@@ -112,7 +112,7 @@ function orderOf(text: string): Order {
   throw usage('an order is a JSON object')
 }
 
-/** An order other than `write` runs a verb of the prompt. The answer does not wait until the nodes agree. */
+/** Every action except `write` runs a verb of the prompt. The response does not wait for the nodes to converge. */
 async function carryOut(order: Order, cluster: LocalCluster): Promise<string> {
   const name = typeof order.node === 'string' ? order.node : ''
   if (order.do === 'write') return write(name, cluster)
@@ -122,7 +122,7 @@ async function carryOut(order: Order, cluster: LocalCluster): Promise<string> {
   throw usage('an order is one of cut, heal, write, kill, restart and pause')
 }
 
-/** The sides after a cut, as the verb `partition` takes them. Earlier cuts stay. */
+/** The argument of `partition` that isolates these nodes, in addition to any existing partition. */
 function sidesAfter({ nodes }: Order, { sides, names }: LocalCluster): string {
   const isApart = (name: string): boolean => Array.isArray(nodes) && nodes.includes(name)
   const former = sides.length === 0 ? [names] : sides

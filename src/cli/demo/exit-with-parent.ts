@@ -1,8 +1,8 @@
 /**
- * Preloaded into each node that the demo starts. It ends the node when the demo has ended, even if the demo was killed:
- * the channel between the two processes closes. So no node outlives its terminal, and the product needs no flag for
- * this. It never keeps a node alive that wants to end. A number from the parent suspends the node for that many ms, or
- * until the parent ends; `stop` asks it to end.
+ * Preloaded into each node that the demo starts. It stops the node when the IPC channel to the demo closes, which
+ * happens even if the demo is killed. No node therefore outlives its terminal, and `serve` needs no flag for this. The
+ * channel never keeps a node alive. A number sent by the parent suspends the node for that many ms, or until the parent
+ * ends, and `stop` requests a clean shutdown.
  */
 
 import { hasParentEnded } from '../../platform/parent.ts'
@@ -12,7 +12,7 @@ const STOP_WAIT_MS = 5_000
 /** Interval at which a suspended node checks for its parent. */
 const POLL_MS = 100
 
-/** Calls the listeners for SIGTERM directly, because on Windows the signal itself kills a process at once. */
+/** Calls the listeners for SIGTERM directly, because on Windows the signal itself kills a process immediately. */
 function stop(): void {
   const isHeard = process.emit('SIGTERM', 'SIGTERM')
   if (!isHeard) process.kill(process.pid, 'SIGTERM')

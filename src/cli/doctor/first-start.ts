@@ -1,4 +1,4 @@
-/** Tells a cluster that has not been started yet from one that is down. Only the latter is a failure. */
+/** Distinguishes a cluster that has not been started yet from one that is down. Only the latter is a failure. */
 
 import { isEveryInterface, parseListen } from '../../node/node-options.ts'
 import { linkUrl } from '../../transport/link-url.ts'

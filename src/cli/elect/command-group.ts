@@ -1,6 +1,7 @@
 /**
- * A command with all processes that it starts. They form a group, so signals reach each of them once, also behind a shell
- * or `npm start`. The command has ended when the whole group has. Windows has `command-tree.ts` instead.
+ * Runs a command in its own process group, so that a signal reaches each of its processes exactly once, even if they
+ * were started by a shell or `npm start`. The command has ended when the whole group has. Windows uses
+ * `command-tree.ts` instead.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -10,11 +11,14 @@ import { until } from '../io/poll.ts'
 import { isInForeground } from '../terminal/foreground.ts'
 import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
 
-/** Time that further processes have to end after the first one, ms. Then they are killed. */
+/** How long the remaining processes may take to exit after the main one, before they are killed. */
 const LEFTOVER_MS = 10_000
-/** In a container, nobody may collect the killed processes. Then the group seems to last. */
+/** How long to wait for killed processes to be reaped. In a container they may remain zombies forever. */
 const COLLECTED_MS = 1_000
-/** To many programs they mean: read the settings again. To Node.js they mean to end, or to open a debugger. */
+/**
+ * The signals that are forwarded. Many programs reload their settings on some of them, whereas Node.js would exit or
+ * open a debugger.
+ */
 const RELOADS: readonly NodeJS.Signals[] = [
   'SIGUSR1',
   'SIGUSR2',
@@ -24,7 +28,9 @@ const RELOADS: readonly NodeJS.Signals[] = [
   ...([0, 1, 2].some((fd) => isatty(fd)) ? [] : (['SIGHUP'] as const)),
 ]
 
-/** Passes signals that do not stop a program to the present command, if there is one. Returns a function that ends this. */
+/**
+ * Forwards non-terminating signals to the current command, if there is one. Returns a function that stops forwarding.
+ */
 export function passSignals(present: () => CommandGroup | undefined): () => void {
   const passOn = (signal: NodeJS.Signals): void => void present()?.signal(signal)
   const pause = (): void => {
@@ -45,15 +51,15 @@ export class CommandGroup implements RunningCommand {
   readonly #onLeftovers: () => void
   /** The id of the group; `undefined` until the command exists. */
   #id: number | undefined
-  /** A signal from before that time. */
+  /** A signal that arrived before the id was known. */
   #early: NodeJS.Signals | undefined
   #hasEnded = false
-  /** The latest signal that has told all of them to end. */
+  /** The last terminating signal that was sent to the group. */
   #told: NodeJS.Signals | undefined
 
   /**
-   * `hasTerminal`: the standard input is a terminal. `onLeftovers`: the command has ended by itself, and further
-   * processes must stop.
+   * `hasTerminal` is whether standard input is a terminal. `onLeftovers` is called if the command exits by itself, but
+   * leaves processes that must be stopped.
    */
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, hasTerminal: boolean, onLeftovers: () => void) {
     const [program = '', ...words] = command
@@ -73,9 +79,9 @@ export class CommandGroup implements RunningCommand {
   async ended(): Promise<number> {
     const quit = (): void => this.kill('SIGQUIT')
     const killAtExit = (): void => this.kill('SIGKILL')
-    // A second signal to stop ends this process at once.
+    // Repeated stop signals make this process exit without waiting for the command.
     process.once('exit', killAtExit)
-    // Node.js would end at once, and the command would go on without its lease.
+    // By default Node.js would exit immediately, and the command would keep running without its lease.
     process.on('SIGQUIT', quit)
     try {
       const code = await this.#exit()
@@ -93,7 +99,7 @@ export class CommandGroup implements RunningCommand {
     this.signal(signal)
   }
 
-  /** Signal 0 does nothing. Returns whether a process of the group was there. */
+  /** Signals the group, and returns whether it has any process. Signal 0 only checks that. */
   signal(signal: NodeJS.Signals | 0): boolean {
     if (this.#hasEnded) return false
     if (this.#id === undefined) {
@@ -119,7 +125,7 @@ export class CommandGroup implements RunningCommand {
   }
 
   async #endLeftovers(): Promise<void> {
-    // To many programs a second signal means to end at once.
+    // Do not repeat a signal, because many programs skip their clean shutdown on the second one.
     if (!this.signal(this.#told === undefined ? 'SIGTERM' : 0)) return
     if (this.#told === undefined) this.#onLeftovers()
     await until(LEFTOVER_MS, () => !this.signal(0) || this.#told === 'SIGKILL')
@@ -131,8 +137,8 @@ export class CommandGroup implements RunningCommand {
 const NO_COMMAND = 127
 
 /**
- * The leader of the group tells its pid, outlives signals for the command, and ends as the command does. Ctrl-Z has no
- * effect, since the lease would run out.
+ * The script of the group leader. It reports its pid, survives the signals meant for the command, and exits with the
+ * command's code. Ctrl-Z is ignored, because the lease would expire.
  */
 const LEADER = `trap "" TSTP; trap : HUP INT QUIT TERM USR1 USR2
 command -v "$1" >/dev/null || exit ${NO_COMMAND}
@@ -140,9 +146,9 @@ echo $$ >&3; (exec "$@" 3>&-); exit $?`
 const SHELL = `set -m; sh -c '${LEADER}' sh "$@"; exit $?`
 
 /**
- * Starts a command as a process group that the terminal listens to. So the command can ask for passwords. Node.js can make
- * a group only without a terminal, and a shell with job control makes this one. `onGroup` gets its id as soon as the
- * command exists.
+ * Starts a command as the foreground process group of the terminal, so that it can prompt for passwords. Node.js can
+ * only create a group that is detached from the terminal, so a shell with job control creates this one. `onGroup`
+ * receives the group id as soon as it is known.
  */
 function startInForeground(
   command: readonly string[],

@@ -1,7 +1,7 @@
 /**
- * A command on Windows, with all processes that it starts. Windows has no process groups and no signal that asks a
- * program to stop, and `child.kill` ends only one process. So `taskkill` ends the whole tree by force. It finds the tree
- * only while the first process lives: processes that outlive that one are out of reach.
+ * Runs a command on Windows, and stops it together with its descendants. Windows has no process groups and no signal
+ * that asks a program to stop, and `child.kill` ends only one process, so `taskkill` kills the whole tree. It can find
+ * the tree only while the root process is alive, so descendants that outlive the root cannot be stopped.
  */
 
 import { type ChildProcess, spawnSync } from 'node:child_process'
@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
 import { spawnOnWindows } from './windows-spawn.ts'
 
-/** The console itself sends Ctrl-C, and the news that it closes, to all its processes. */
+/** The console itself delivers Ctrl-C and its close event to all attached processes. */
 const CONSOLE_SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGHUP']
-/** Time that the command has to end after such a signal. */
+/** How long the command may take to exit after such a signal. */
 const CONSOLE_GRACE_MS = 5_000
 const TASKKILL_TIMEOUT_MS = 10_000
 /** The exit code of `taskkill` for a process that has ended already. */
@@ -25,7 +25,9 @@ export class CommandTree implements RunningCommand {
   /** The signal for which the tree was killed. */
   #killedBy: NodeJS.Signals | undefined
 
-  /** `onKillFailed`: only the first process could be killed. Throws `ERR_USAGE` if the command cannot run. */
+  /**
+   * `onKillFailed` is called if only the root process could be killed. Throws `ERR_USAGE` if the command cannot run.
+   */
   constructor(command: readonly string[], env: NodeJS.ProcessEnv, onKillFailed: (reason: string) => void) {
     const [program = '', ...words] = command
     this.#program = program
@@ -74,7 +76,7 @@ export class CommandTree implements RunningCommand {
   }
 }
 
-/** The PATH of a service may lack the folder of the system. */
+/** The PATH of a service may not include the system folder. */
 function taskkillPath(): string {
   const { SystemRoot } = process.env
   return SystemRoot === undefined ? 'taskkill' : join(SystemRoot, 'System32', 'taskkill.exe')

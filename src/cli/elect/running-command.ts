@@ -1,12 +1,12 @@
-/** A command with all processes that it starts, as `hearsay elect` sees it on every system. */
+/** The platform-independent interface through which `hearsay elect` controls a command and its descendants. */
 
 import { constants } from 'node:os'
 import { HearsayError } from '../../core/errors.ts'
 
 export interface RunningCommand {
-  /** Resolves with the exit code of the command. `ERR_USAGE`: it cannot run. */
+  /** Resolves with the exit code of the command. Rejects with `ERR_USAGE` if it cannot be started. */
   ended(): Promise<number>
-  /** Tells all processes of the command to end. */
+  /** Sends a terminating signal to all processes of the command. */
   kill(signal: NodeJS.Signals): void
 }
 

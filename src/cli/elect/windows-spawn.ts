@@ -15,7 +15,7 @@ const PLAIN_WORD = /^[\w@+:./\\-]+$/
 /** `cmd.exe` expands `%NAME%` within quotes too, and has no escape for it. It does not expand the value of a variable. */
 const PERCENT_VARIABLE = 'LITERAL_PERCENT_SIGN'
 
-/** Throws if Windows refuses the file, or if a batch file cannot get an argument. */
+/** Throws if Windows cannot run the file, or if an argument cannot be passed to a batch file. */
 export function spawnOnWindows(program: string, words: readonly string[], options: SpawnOptions): ChildProcess {
   const file = findProgram(program)
   if (file === undefined || !BATCH_FILE.test(file)) return spawn(program, words, options)
@@ -35,8 +35,8 @@ export function batchCommandLine(words: readonly string[]): string {
 }
 
 /**
- * A doubled quote keeps `cmd.exe` within the quoted text, where `&`, `|`, `<`, `>` and `^` are plain characters. The
- * program behind the batch file reads it as one quote, and needs the backslashes before any quote doubled.
+ * A doubled quote keeps `cmd.exe` within the quoted text, where `&`, `|`, `<`, `>` and `^` are literal. The program
+ * that the batch file starts reads it as one quote, and needs the backslashes before any quote doubled.
  */
 function quoteForBatch(word: string): string {
   if (PLAIN_WORD.test(word)) return word
@@ -61,7 +61,7 @@ function isFile(path: string): boolean {
   try {
     return statSync(path).isFile()
   } catch {
-    // PATH may name folders that are missing or closed to this user.
+    // PATH may contain folders that are missing or inaccessible.
     return false
   }
 }

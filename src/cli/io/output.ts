@@ -1,6 +1,6 @@
 /**
- * An output stream of a verb, with backpressure. It distinguishes two cases. A reader that closes the output, as in
- * `hearsay ls | head -1`, is no failure. An output that rejects data, such as a file on a full disk, is one.
+ * An output stream of a verb, with backpressure. A reader that closes the output, as in `hearsay ls | head -1`, is
+ * normal. An output that rejects data, such as a file on a full disk, is a failure.
  */
 
 import type { Writable } from 'node:stream'
@@ -25,12 +25,12 @@ export class OutputGone extends OutputFailed {
 }
 
 /**
- * An output with backpressure. A terminal gets escapes in place of control characters, also within JSON. Only ESC and
- * line ends pass, because the program writes them itself: text from elsewhere must not contain them (`plain`).
+ * On a terminal, control characters are escaped, even within JSON. Only `OWN_CONTROLS` pass through, so callers must
+ * escape untrusted text with `plain` first.
  */
 export class Output {
   readonly isTerminal: boolean
-  /** The stream below. Code that writes to it directly must respect its backpressure. */
+  /** The underlying stream. Code that writes to it directly must respect its backpressure. */
   readonly stream: Writable
   #error: OutputFailed | undefined
 
@@ -67,7 +67,7 @@ export class Output {
     })
   }
 
-  /** Like `flush`, but rejects with `OutputFailed` if the output rejected data. A closed output is no failure. */
+  /** Like `flush`, but rejects with `OutputFailed` if the output rejected data. A closed output is not a failure. */
   async finish(): Promise<void> {
     await this.flush()
     if (this.#error !== undefined && !(this.#error instanceof OutputGone)) throw this.#error

@@ -1,10 +1,10 @@
-/** Polls a condition until it holds or a time limit has passed. */
+/** Polls a condition until it is true or a timeout expires. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const POLL_MS = 20
 
-/** Resolves with the ms until `holds` returned true, or with `undefined` after `limitMs`. */
+/** Waits until `condition` returns true. Resolves with the elapsed time in ms, or with `undefined` after `limitMs`. */
 export async function until(limitMs: number, holds: () => boolean | Promise<boolean>): Promise<number | undefined> {
   const begin = performance.now()
   while (true) {

@@ -8,7 +8,7 @@ import { compareEntries, type Entry, isExpired } from '../../core/model/entry.ts
 import { compareKeys } from '../../core/model/key.ts'
 import type { NodeClock } from './node-clock.ts'
 
-/** `undefined`: the node has nothing under the key, not even a tombstone. */
+/** The entry on one node, or `undefined` if it has not even a tombstone for the key. */
 export type Side = Entry | undefined
 
 export interface Difference {
@@ -40,7 +40,7 @@ async function* entriesOf(pages: AsyncIterable<readonly Entry[]>): AsyncGenerato
   for await (const page of pages) for (const entry of page) yield entry
 }
 
-/** `nowMs`: by the clock of the nodes, Unix ms. */
+/** `nowMs` is the Unix time according to the nodes. */
 export function compareSides(a: Side, b: Side, nowMs: number): Difference | undefined {
   if (isGone(a, nowMs) && isGone(b, nowMs)) return undefined
   if (a === undefined) return { kind: 'only-b', a, b }

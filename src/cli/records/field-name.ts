@@ -1,4 +1,4 @@
-/** Finds the field or column that a user means, who may type `id` for `ID`. */
+/** Matches the name of a field or column leniently, so that a user may type `id` for `ID`. */
 
 const LISTED_NAMES_MAX = 20
 const NAME_CHARS_MAX = 40

@@ -7,23 +7,24 @@ import { fromBase64 } from '../terminal/value-form.ts'
 export type Fields = Readonly<Record<string, unknown>>
 
 /**
- * etcd and Consul export values as base64. A program may have decoded them and kept their other fields. The first record that
- * tells decides for the whole import, because short words such as `test` are valid base64 too.
+ * etcd and Consul export values as base64, but a script may have decoded them and kept the other fields. The first
+ * unambiguous record determines the encoding of the whole import, because short words such as `test` are valid base64
+ * too.
  */
 export type Encoding = 'base64' | 'plain'
 
 interface ForeignRecord {
-  /** `undefined`: the record holds its key as plain text. */
+  /** The decoded key, or `undefined` if the record's `key` needs no decoding. */
   readonly key: string | undefined
-  /** `undefined`: the record holds its value as plain JSON. */
+  /** The decoded value, or `undefined` if the record's `value` is plain JSON. */
   readonly value: Uint8Array | undefined
   /** Names of the fields that only the other store needs. */
   readonly fields: readonly string[]
-  /** `undefined`: the record is the same in both encodings. */
+  /** `undefined` if the record is the same in both encodings. */
   readonly encoding: Encoding | undefined
 }
 
-/** A base64 text of this length, or with padding, is no word. */
+/** Valid base64 that is padded, or this long, is unlikely to be an ordinary word. */
 const ENCODED = /=$|^.{24}/
 
 /** Returns `undefined` for a record of neither store. Throws `ERR_INVALID_VALUE`. */

@@ -1,7 +1,7 @@
 /**
- * Finds the records in JSON documents. An array holds a record in each item, and an object is a record. The answer of
- * `etcdctl get -w json` holds a list of records. An object without the fields of a record holds a value under each name.
- * The documents are in memory as a whole.
+ * Reads records from JSON documents, which are loaded into memory whole. A document is an array of records, a single
+ * record, or the output of `etcdctl get -w json`. An object without the fields of a record is read as a map from keys
+ * to values.
  */
 
 import { jsonFault } from '../terminal/value-form.ts'
@@ -11,7 +11,7 @@ import type { RecordLine } from './line-reader.ts'
 const RECORD_FIELDS: readonly (string | undefined)[] = ['"key"', '"value"', '"base64"']
 const MAP_NOTE = 'the input is one object: each of its names becomes a key'
 
-/** `keyField`: the field that holds the key, or `undefined` for records with a `key`. */
+/** `keyField` is the field that contains the key, or `undefined` for records with a `key`. */
 export function* readJsonDocuments(text: string, keyField: string | undefined): Generator<RecordLine> {
   const toLine = lineFinder(text)
   for (let at = skipSpace(text, 0); at < text.length; ) {
@@ -23,7 +23,7 @@ export function* readJsonDocuments(text: string, keyField: string | undefined): 
 
 type ToLine = (start: number, end: number, json: string) => RecordLine
 
-/** Returns a function that gives an item its line. Its calls must go forward in the text. */
+/** Returns a function that adds line numbers to an item. It must be called with increasing offsets. */
 function lineFinder(text: string): ToLine {
   let [number, newline] = [1, text.indexOf('\n')]
   const numberAt = (offset: number): number => {
@@ -34,13 +34,13 @@ function lineFinder(text: string): ToLine {
     const [first, last] = [numberAt(start), numberAt(end)]
     const rest = /[ \t\r,\]}]*(?=\n|$)/y
     rest.lastIndex = end
-    // A record is stored as it is if it stands on one line, as `export` writes it.
+    // A record on a single line, as `export` writes it, keeps its whitespace.
     const record = json.includes('\n') ? compactJson(json) : json
     return { number: first, text: record, next: rest.test(text) ? last + 1 : undefined }
   }
 }
 
-/** Yields the items of the array at `at`, and returns the offset behind it. */
+/** Yields the items of the array at `at`, and returns the offset after it. */
 function* arrayItems(text: string, at: number, toLine: ToLine): Generator<RecordLine, number> {
   const items = splitJson(text, at)
   let next = items.next()
@@ -53,7 +53,7 @@ function* arrayItems(text: string, at: number, toLine: ToLine): Generator<Record
   return text.length
 }
 
-/** Yields the records of the object at `at`, and returns the offset behind it. */
+/** Yields the records of the object at `at`, and returns the offset after it. */
 function* objectItems(
   text: string,
   at: number,

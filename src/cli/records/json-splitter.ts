@@ -15,8 +15,8 @@ export interface JsonItem {
 }
 
 /**
- * Yields the items of the array or object that begins at `from`. Returns the offset behind its closing bracket. If the
- * text ends before that bracket, the last item is incomplete and the result is `undefined`.
+ * Yields the items of the array or object that begins at `from`, and returns the offset after its closing bracket. If
+ * the text ends before that bracket, the last item is incomplete and the result is `undefined`.
  */
 export function* splitJson(text: string, from: number): Generator<JsonItem, number | undefined> {
   let depth = 0
@@ -62,7 +62,7 @@ export function isOpenJson(text: string): boolean {
   return depth > 0
 }
 
-/** Returns the offset of the next character that is no whitespace. */
+/** Returns the offset of the next non-whitespace character. */
 export function skipSpace(text: string, from: number): number {
   const next = /[^ \t\r\n]/g
   next.lastIndex = from
@@ -102,7 +102,7 @@ function* numbersOf(text: string): Generator<string> {
   }
 }
 
-/** Returns the offset behind the string that begins at `from`; `undefined` if the string does not end. */
+/** Returns the offset after the string that begins at `from`, or `undefined` if the string is unterminated. */
 function endOfString(text: string, from: number): number | undefined {
   // A regular expression for whole strings runs out of stack on long ones.
   const next = /["\\]/g
@@ -114,20 +114,20 @@ function endOfString(text: string, from: number): number | undefined {
   return undefined
 }
 
-/** A number in JSON that programs read as another one than was typed. */
+/** A JSON number that changes when it is parsed. */
 export interface MisreadNumber {
   readonly typed: string
-  /** The number that programs get, as they print it. */
+  /** The parsed number, converted back to text. */
   readonly read: string
 }
 
-/** Longer numbers have more digits than any program reads. */
+/** Longer numbers are assumed to lose precision, without a comparison. */
 const DIGITS_MAX = 1_000
 
 /**
- * Returns the first such number of a valid JSON text without spaces at its ends. A value that is only a number may be meant
- * as text, such as a version or the hash of a commit. It must therefore read exactly as typed. Within an array or an object
- * only the amount must be the same.
+ * Finds the first number that changes when this valid, trimmed JSON text is parsed. A value that is only a number may
+ * be meant as text, such as a version or a commit hash, so it must keep its exact spelling. Within an array or object,
+ * only the numeric value must be preserved.
  */
 export function misreadNumber(json: string): MisreadNumber | undefined {
   for (const typed of numbersOf(json)) {
@@ -141,7 +141,7 @@ function isSameAmount(typed: string, read: string): boolean {
   return typed === read || (typed.length <= DIGITS_MAX && amountOf(typed) === amountOf(read))
 }
 
-/** Returns the digits without zeros at their ends, and the power of ten behind them. */
+/** Normalizes a number to its significant digits and an exponent: `1.50` becomes `15e-1`. */
 function amountOf(number: string): string {
   const [, sign = '', whole = '', fraction = '', exponent = '0'] =
     /^(-?)(\d+)(?:\.(\d+))?(?:e([-+]?\d+))?$/i.exec(number) ?? []

@@ -1,8 +1,11 @@
 /**
- * Merged values in the records of `export` and `import`: `{"key":…,"type":"map","value":{…}}`. A map is an object of its
- * fields, a set an array of its members, a ranking an array of `[member, score]`. Every field comes back byte for byte:
- * `text` names those that stand as text, since they are no JSON or have spaces around it, and `base64` holds those that are
- * no text. With MessagePack, `counted` names the numbers to which somebody has added, so that all can go on adding.
+ * The format of merged values in `export` and `import`: `{"key":…,"type":"map","value":{…}}`. A map is an object of its
+ * fields, a set is an array of members, and a ranking is an array of `[member, score]`. Three more properties restore
+ * every field of a map byte for byte:
+ * - `text` lists the fields that are written as strings, because they are not JSON or have surrounding whitespace.
+ * - `base64` contains the binary fields.
+ * - `counted` lists, for MessagePack, the fields that have been incremented, so that they can still be incremented
+ *   after an import.
  */
 
 import type { Client } from '../../client/client.ts'
@@ -20,12 +23,15 @@ const TYPES: readonly MergedType[] = ['counter', 'map', 'set', 'ranking']
 
 const NO_BYTES = new Uint8Array(0)
 
-/** The type that the field `type` of a record names, in any case. */
+/** Parses the `type` field of a record, ignoring case. */
 export function toMergedType(field: unknown): MergedType | undefined {
   return typeof field === 'string' ? TYPES.find((type) => type === field.trim().toLowerCase()) : undefined
 }
 
-/** Part of a JSON object, such as `"value":{"milk":2}`. `undefined`: the key holds no value of this type any more. */
+/**
+ * Reads a merged value as JSON properties, such as `"value":{"milk":2}`. Resolves with `undefined` if the key no longer
+ * has a value of this type.
+ */
 export async function mergedMember(
   client: Client<Uint8Array>,
   read: ValueRead,
@@ -36,7 +42,10 @@ export async function mergedMember(
   return read.type === 'map' ? mapMember(elements, codec) : `"value":${shownJson(read.type, elements)}`
 }
 
-/** The JSON of a long merged value; `undefined`: the key holds no merged value. */
+/**
+ * Reads the JSON of a merged value that is too long for `get`. Resolves with `undefined` if the key has no merged
+ * value.
+ */
 export async function longValue(client: Client<Uint8Array>, key: string): Promise<Uint8Array | undefined> {
   const type = await mergedTypeAt(client.admin, key)
   const elements = type && (await elementsAt(client, { key, type }))
@@ -79,7 +88,7 @@ function mapMember(fields: Elements, codec: CodecName): string {
   const [value, texts, counted, base64]: [string[], string[], string[], string[]] = [[], [], [], []]
   for (const [element, content] of fields) {
     const [name, stored] = [JSON.stringify(element.slice(1)), bytesOf(content)]
-    // Nobody can add to a number that MessagePack has encoded.
+    // A number cannot be incremented once it is encoded as MessagePack.
     const isCounted = codec === 'msgpack' && typeof content === 'number'
     const text = textOf(stored)
     const json = isCounted ? text : toJsonText(codec, stored)
@@ -100,8 +109,8 @@ function mapMember(fields: Elements, codec: CodecName): string {
 }
 
 /**
- * The elements of a record of this type. `json`: the text of its `value`. `toBytes`: returns the bytes to store for a field.
- * Throws `ERR_INVALID_VALUE`.
+ * Parses the elements of a record. `json` is the source text of its `value`, and `toBytes` encodes one field. Throws
+ * `ERR_INVALID_VALUE`.
  */
 export function parseElements(
   type: MergedType,
@@ -159,7 +168,7 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The error for a record that no import takes. */
+/** The error for an invalid record. */
 export function wrong(why: string): HearsayError {
   return new HearsayError('ERR_INVALID_VALUE', why)
 }

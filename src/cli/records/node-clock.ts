@@ -1,12 +1,12 @@
 /**
- * The time of a node, for commands that judge expiries. Nodes expire values by their own clocks, and the machine of an
- * operator may be hours ahead or behind.
+ * The time of a node, for commands that evaluate expiries. Nodes expire values by their own clocks, and the operator's
+ * machine may be hours ahead or behind.
  */
 
 import type { Admin } from '../../client/admin.ts'
 import { HearsayError } from '../../core/errors.ts'
 
-/** Returns the present time, Unix ms. */
+/** Returns the current time in Unix ms. */
 export type NodeClock = () => number
 
 /**

@@ -3,7 +3,7 @@
 import { count } from '../../diagnosis/words.ts'
 
 const BYTES_MAX: number = 64 * 1024 * 1024
-/** The memory of a key in a set, besides its letters. */
+/** The memory overhead of a key in a `Set`. */
 const KEY_OVERHEAD_BYTES = 64
 
 export class RepeatedKeys {

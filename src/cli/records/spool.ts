@@ -1,6 +1,6 @@
 /**
- * Keeps lines for a second pass over an input, which may be a pipe. Lines beyond `MEMORY_CHARS_MAX` wait in a temporary
- * file. That file loses its name at once, so no end of the process leaves it behind.
+ * Stores lines for a second pass over an input, which may be a pipe. Beyond `MEMORY_CHARS_MAX` they spill to a
+ * temporary file. The file is unlinked immediately, so it disappears however the process ends.
  */
 
 import { randomUUID } from 'node:crypto'

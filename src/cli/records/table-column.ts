@@ -1,6 +1,6 @@
 /**
- * The type of a column of a table, which all its cells decide together. A column holds numbers, booleans or JSON only if
- * every cell is one and loses nothing. Otherwise all its cells are text. A note tells of each surprising result.
+ * Infers the type of a table column from all its cells. A column is imported as numbers, booleans or JSON only if every
+ * cell converts to that type without loss, and otherwise as text. Surprising results are explained in a note.
  */
 
 import { parseJson } from '../../core/model/json-text.ts'
@@ -16,10 +16,10 @@ export type ColumnRole = 'key' | 'value' | 'field' | 'text'
 
 /** Spreadsheets write long numbers in this way, without their last digits. */
 export const SHORTENED: RegExp = /^\d(?:[.,]\d+)?E\+\d+$/
-/** Decimals in one country, and thousands or text in another. */
+/** Numbers whose separator marks decimals in some locales, and thousands in others. */
 const AMBIGUOUS = /^[-+]?\d+,\d+$/
 const THOUSANDS = /^[-+]?[1-9]\d{0,2}(?:\.\d{3})+$/
-/** The last word of the name of a column whose digits are no amount. */
+/** Matches column names that suggest identifiers instead of quantities. */
 const CODE_NAME = /(?:^|[^a-z])(?:id|zip|plz|(?:zip|post|postal)?code|(?:tele)?phone|sku|account|number|no|nr)$/i
 /** Longer cells are cut in notes. */
 const SHOWN_COLUMNS_MAX = 40
@@ -27,7 +27,9 @@ const SHOWN_COLUMNS_MAX = 40
 export class TableColumn {
   readonly name: string
   readonly #role: ColumnRole
-  /** Spreadsheets use another separator than the comma in countries where a point marks thousands. */
+  /**
+   * Whether the table is comma-separated. Spreadsheets use another separator in locales where a point marks thousands.
+   */
   readonly #hasCommas: boolean
   /** The first cell of each kind, with its line. */
   readonly #examples = new Map<CellKind, string>()
@@ -44,7 +46,7 @@ export class TableColumn {
     this.#hasCommas = separator === ','
   }
 
-  /** Must get every cell before the first call of `toJson`. */
+  /** Records the kind of a cell. Must be called for every cell before the first call of `toJson`. */
   survey(cell: string, line: number, isQuoted: boolean): void {
     const kind = this.#kindOf(cell)
     if (kind === 'empty') return
@@ -58,7 +60,7 @@ export class TableColumn {
     if (isNumber) this.#decimalsMin = Math.min(this.#decimalsMin, decimals)
   }
 
-  /** For a table that leaves some number without quotes: its writer tells texts from numbers. */
+  /** Called if the table has unquoted numbers, which shows that its producer uses quotes to mark text. */
   takeQuotesAsText(): void {
     this.#quotesMeanText = true
     if (this.#quoted !== undefined && !this.#examples.has('text'))
@@ -75,7 +77,7 @@ export class TableColumn {
     return kind === 'empty' ? 'null' : cell.trim()
   }
 
-  /** `undefined`: the type of the column is the obvious one. */
+  /** Explains the inferred type, or returns `undefined` if it is obvious. */
   note(): string | undefined {
     const [type, examples, column] = [this.#type(), this.#examples, `the column ${JSON.stringify(this.name)}`]
     const padded = examples.get('padded')
@@ -95,7 +97,10 @@ export class TableColumn {
     return examples.size < 2 && padded === undefined ? undefined : `${column} is stored as text, because of ${odd}`
   }
 
-  /** The cells of a key column stay text in the keys, so only their lost quotes are a surprise. */
+  /**
+   * Whether the numbers may really be identifiers. Keys stay text anyway, so for a key column this matters only if it
+   * had quotes.
+   */
   #mayHoldCodes(): boolean {
     if (!this.#examples.has('number')) return false
     if (this.#role === 'key') return this.#quoted !== undefined
@@ -106,7 +111,7 @@ export class TableColumn {
     const has = (kind: CellKind): boolean => this.#examples.has(kind)
     const types = [has('number') || has('padded'), has('boolean'), has('json')].filter(Boolean).length
     if (this.#role === 'value' && types > 1) return 'mixed'
-    // 1.10 beside 1.9 is a version. Prices have the same number of decimals.
+    // 1.10 and 1.9 in one column are version numbers. Prices would all have the same number of decimals.
     const hasText = has('text') || has('ambiguous') || this.#paddedDecimalsMax > this.#decimalsMin
     const changesKeys = this.#role === 'key' && (has('padded') || has('boolean') || has('json'))
     return this.#role === 'text' || types !== 1 || hasText || changesKeys ? 'text' : 'uniform'
@@ -119,7 +124,8 @@ export class TableColumn {
     if (/^(true|false)$/i.test(text)) return 'boolean'
     if (SHORTENED.test(text) || AMBIGUOUS.test(text) || (!this.#hasCommas && THOUSANDS.test(text))) return 'ambiguous'
     if (/^["[{]/.test(text)) return parseJson(text) === undefined ? 'text' : 'json'
-    // Beyond 2^53 most whole numbers change, and so would the ids of the next table.
+    // Most integers above 2^53 would be rounded. Treat even the exact ones as text, so that such ids always get the
+    // same type.
     if (!(Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER)) return 'text'
     if (String(Number(text)) === text) return 'number'
     if (!/^-?(0|[1-9]\d*)\.\d+$/.test(text) || misreadNumber(`[${text}]`) !== undefined) return 'text'

@@ -1,10 +1,10 @@
 /**
- * Finds the records in a table with separators, as spreadsheets and databases save them. Each row is a record, and the
- * first line names the fields. The last row may change the type of a column, so a first pass reads the whole table
- * into a spool, and a second pass yields the records.
+ * Reads records from CSV and similar tables, as spreadsheets and databases export them. Each row is a record, and the
+ * header names the fields. Even the last row may change the type of a column, so a first pass copies the table into a
+ * spool, and a second pass yields the records.
  *
- * Spaces are a part of a text (RFC 4180), except around its quotes. A person who types spaces between the names of the
- * header, as in `key, value`, means none of them.
+ * Spaces are part of a cell (RFC 4180), except around its quotes. If the header has spaces after its separators, as in
+ * `key, value`, the table was probably typed by hand, and all cells are trimmed.
  */
 
 import { pipeline } from 'node:stream/promises'
@@ -20,7 +20,7 @@ import { Spool } from './spool.ts'
 import { type ColumnRole, SHORTENED, TableColumn } from './table-column.ts'
 
 const SEPARATORS = [',', ';', '\t', '|']
-/** Fields of a record, however a header spells them. */
+/** The fields of a record by their lower-case names, since a header may use any case. */
 const FIELDS = new Map(['key', 'value', 'base64', 'ttl', 'expiresAt'].map((name) => [name.toLowerCase(), name]))
 const OBJECT_NOTE = 'the table has no column "value": each value is an object of the other columns'
 
@@ -31,13 +31,13 @@ const PARSER = {
   relax_column_count: true,
   relax_quotes: true,
   raw: true,
-  // A quote that does not close would take the rest of the input into one cell. No node stores a value of this size.
+  // An unclosed quote would pull the rest of the input into one cell. No node stores a value of this size.
   max_record_size: 32 * 1024 * 1024,
 }
 /** Spaces around the quotes of a cell. */
 const SPACED_QUOTES = /^\s+"[^"]*"\s*$/
 
-/** A row, or the reason why it is no record. */
+/** A parsed row, or the reason why it is invalid. */
 interface Row extends Omit<RecordLine, 'text'> {
   readonly cells: readonly string[]
   /** The indexes of the cells in quotes. */
@@ -52,7 +52,7 @@ export function separatorOf(line: string, { keyField }: RecordForm, named?: stri
   })
 }
 
-/** The columns of a header without the key field, by the separator that yields the most. */
+/** Guesses the columns of a header that lacks the key field, using the separator that yields the most. */
 export function likelyColumns(line: string): readonly string[] {
   const candidates = SEPARATORS.map((separator) => namesIn(line, separator))
   return candidates.reduce((most, names) => (names.length > most.length ? names : most))
@@ -66,7 +66,7 @@ function fieldOf(name: string, keyField: string | undefined): string {
   return keyField === undefined ? (FIELDS.get(name.toLowerCase()) ?? name) : name
 }
 
-/** `header`: the first of `lines` that is not blank. */
+/** `header` is the first of `lines` that is not blank. */
 export async function* readTable(
   lines: AsyncIterable<Line>,
   header: string,
@@ -117,7 +117,10 @@ function checkOneLine(header: string): void {
     throw invalidArgument('the table has other line ends than the lines before it; remove those lines')
 }
 
-/** Calls `take` with each row that is not blank, and returns the last line. A row at which the parser stops has a fault. */
+/**
+ * Calls `take` with each non-blank row, and returns the number of the last line. A parse error is passed as a row with
+ * a `fault`.
+ */
 async function parseRows(
   lines: AsyncIterable<Line>,
   delimiter: string,
@@ -127,7 +130,8 @@ async function parseRows(
   let number = 1
   const onRecord = (parsed: unknown): null => {
     const { record, raw } = parsed as { readonly record: readonly string[]; readonly raw: string }
-    // The raw text of a quoted cell has doubled quotes. The option `cast` tells that too, but at several times the cost.
+    // If the parser has already unquoted the cell, its quotes are doubled in `raw`. The option `cast` reports that too,
+    // but is several times slower.
     const cells = record.map((cell) =>
       SPACED_QUOTES.test(cell) && raw.includes(cell) ? cell.trim().slice(1, -1) : cell,
     )
@@ -195,7 +199,10 @@ function faultOfKey(key: string, { keyField = 'key' }: RecordForm): string | und
   return `the key ${key} has lost digits in a spreadsheet; format its column as text, and save the table again`
 }
 
-/** The index of the value in a row with the `type` of a merged value, else -1. That value is JSON in any column. */
+/**
+ * The index of the `value` cell if the row has a merged `type`, and otherwise -1. That cell is JSON regardless of its
+ * column's type.
+ */
 function mergedCellOf(cells: readonly string[], columns: readonly TableColumn[], { keyField }: RecordForm): number {
   if (keyField !== undefined) return -1
   const names = columns.map(({ name }) => name)
@@ -203,7 +210,10 @@ function mergedCellOf(cells: readonly string[], columns: readonly TableColumn[],
   return type === undefined ? -1 : names.indexOf('value')
 }
 
-/** `isObject`: the columns that are no fields of a record make up its value. */
+/**
+ * Converts a row to a record. With `isObject`, the value is an object of all columns other than the record's own
+ * fields.
+ */
 function toJson({ cells, quoted }: Row, columns: readonly TableColumn[], form: RecordForm, isObject: boolean): string {
   const mergedAt = mergedCellOf(cells, columns, form)
   const [record, value]: [string[], string[]] = [[], []]
@@ -211,7 +221,7 @@ function toJson({ cells, quoted }: Row, columns: readonly TableColumn[], form: R
     const [{ name }, cell] = [column, cells[at] ?? '']
     const isOwn = form.keyField === undefined && (!isObject || FIELDS.has(name.toLowerCase()))
     if (name === '' || (isOwn && name !== 'value' && cell.trim() === '')) continue
-    // 30s beside 5000 are both durations.
+    // These cells are typed individually, so that a `ttl` column may mix 30s and 5000.
     const isUntyped = at === mergedAt || (isOwn && (name === 'ttl' || name === 'expiresAt'))
     const json = isUntyped
       ? untypedJson(cell.trim())

@@ -1,12 +1,15 @@
 /**
- * Tells whether this process runs in the foreground of its terminal. A shell stops a process in the background as soon as
+ * Determines whether this process runs in the foreground of its terminal. A background process is suspended as soon as
  * it reads from the terminal or changes its mode.
  */
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
-/** `undefined`: the system does not tell, or there is no such terminal. Windows has no job control. */
+/**
+ * Returns `undefined` if this is unknown, if there is no controlling terminal, and on Windows, which has no job
+ * control.
+ */
 export function isInForeground(): boolean | undefined {
   if (process.platform === 'win32') return undefined
   try {

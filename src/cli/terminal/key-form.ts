@@ -1,36 +1,37 @@
 /**
- * The written form of keys: one key is one line. A key that would break its line, act on a terminal or read as another
- * key is written as a JSON string. Every verb reads this form, so a printed key always names the same key.
+ * Prints and parses keys, one per line. A key that would break the line, control the terminal or be mistaken for
+ * another key is printed as a JSON string. Every verb accepts this form, so a printed key can always be used as an
+ * argument.
  */
 
 import type { PlaceNames } from '../../core/model/hidden-key.ts'
 import { parseJson } from '../../core/model/json-text.ts'
 import { plain } from './style.ts'
 
-/** Characters that end a line for some program. */
+/** Characters that some programs treat as line breaks. */
 const BREAKS = /[\p{Cc}\u2028\u2029]/u
 
-/** Returns the key as a word of one line. On a terminal, more characters need quotes. */
+/** Formats a key on one line. On a terminal, more characters require quotes. */
 export function keyText(key: string, isTerminal: boolean): string {
   const isPlain = isTerminal ? plain(key) === key : !BREAKS.test(key)
   return isPlain && readKey(key) === key ? key : plain(JSON.stringify(key))
 }
 
-/** Returns a key, with the field or member of its value behind it. */
+/** Formats a key, followed by the field or member if there is one. */
 export function placeText({ key, field }: PlaceNames, isTerminal: boolean): string {
   const word = keyText(key, isTerminal)
   return field === undefined ? word : `${word} field ${keyText(field, isTerminal)}`
 }
 
-/** Returns the key as a word that ends with a NUL byte. A key that holds one, or reads as another key, needs quotes. */
+/** Formats a key for NUL-terminated output. It is quoted if it contains a NUL, or would be parsed as another key. */
 export function keyBeforeNull(key: string): string {
   return readKey(key) === key && !key.includes('\0') ? key : JSON.stringify(key)
 }
 
-/** Returns the key that a typed word names. The word is the key itself, or its written form. */
+/** Parses a key argument, which is either the literal key or its quoted form. */
 export function readKey(typed: string): string {
   if (!typed.startsWith('"') || !typed.endsWith('"')) return typed
   const key = parseJson(typed)
-  // A key such as `"a"` may contain its quotes. Only a key that needs quotes loses them.
+  // Quotes can be part of a key, as in `"a"`. They are removed only if the key inside them needs quoting.
   return typeof key === 'string' && keyText(key, true) !== key ? key : typed
 }

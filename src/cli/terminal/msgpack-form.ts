@@ -1,8 +1,8 @@
 /**
- * Shows values of the codec `msgpack`, and makes such values from JSON. Text output is JSON if JSON holds the value.
- * Otherwise it is the notation of Node.js, as in `Map(1) { 'a' => 1 }`.
+ * Displays values of the codec `msgpack`, and encodes them from JSON. A value is shown as JSON if JSON can represent
+ * it, and otherwise in Node.js notation, as in `Map(1) { 'a' => 1 }`.
  *
- * Loading msgpackr would slow down every command, so it loads only for command lines with this codec.
+ * Loading msgpackr would slow down every command, so it is loaded only if this codec is selected.
  */
 
 import { inspect, isDeepStrictEqual } from 'node:util'
@@ -27,7 +27,10 @@ export function toMsgpack(value: unknown): Uint8Array {
   return codec().encode(value)
 }
 
-/** Returns JSON that gives the same bytes again, or `undefined`. Long integers may have been floats. */
+/**
+ * Returns JSON that encodes to the same bytes, or `undefined`. The comparison allows for large integers that were
+ * stored as floats.
+ */
 export function exactJson(stored: Uint8Array): string | undefined {
   try {
     const text = JSON.stringify(codec().decode(stored))
@@ -35,12 +38,12 @@ export function exactJson(stored: Uint8Array): string | undefined {
     toStandardIntegers(standard)
     return Buffer.compare(toMsgpack(JSON.parse(text)), standard) === 0 ? text : undefined
   } catch {
-    // The bytes are no MessagePack, or the value has no JSON form.
+    // The bytes are not MessagePack, or the value has no JSON form.
     return undefined
   }
 }
 
-/** Formats a value in one line, or in several lines for a terminal. `undefined`: the bytes are no MessagePack. */
+/** Formats a value on one line, or on several for a terminal. Returns `undefined` if the bytes are not MessagePack. */
 export function showMsgpack(stored: Uint8Array, isTerminal = false): string | undefined {
   let value: unknown
   try {

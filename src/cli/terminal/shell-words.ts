@@ -1,13 +1,13 @@
 /**
- * Splits a typed line like a shell. Spaces separate words, quotes group them, and a backslash escapes the next letter.
- * `#` at the start of a word begins a comment. There are no variables and no pipes. The result also describes the last
- * word, for completion.
+ * Splits a typed line like a shell. Spaces separate words, quotes group them, and a backslash escapes the next
+ * character. `#` at the start of a word begins a comment. There are no variables and no pipes. The result also
+ * describes the last word, for completion.
  */
 
 interface ShellLine {
   /** All words. The last one may be unfinished. */
   readonly words: readonly string[]
-  /** Index of the first letter of the last word, or the length of the line if a new word would begin there. */
+  /** The index at which the last word starts, or the length of the line if a new word would begin there. */
   readonly begins: number
   /** The quote that is still open. */
   readonly open: '"' | "'" | undefined
@@ -20,7 +20,10 @@ export interface BegunLine extends Pick<ShellLine, 'begins' | 'open'> {
   readonly begun: string
 }
 
-/** The letters that a backslash escapes, outside of quotes and within double quotes. Before others it is a plain letter. */
+/**
+ * The characters that a backslash escapes, outside quotes and within double quotes. Before any other character it is
+ * literal.
+ */
 export interface Escapes {
   readonly unquoted: RegExp
   readonly quoted: RegExp
@@ -68,7 +71,7 @@ export function splitBegun(line: string, escapes: Escapes = SHELL_ESCAPES): Begu
   return { before: isBegun ? words.slice(0, -1) : words, begun: isBegun ? (words.at(-1) ?? '') : '', begins, open }
 }
 
-/** Quotes a word for the prompt and for a shell, where more letters are special. */
+/** Quotes a word so that it is safe both at the prompt and in a shell, which has more special characters. */
 export function quoteWord(word: string): string {
   if (word !== '' && !/[\s"'\\$`!&|;<>()*?[\]{}~#^]/.test(word)) return word
   return `'${word.replaceAll("'", "'\\''")}'`

@@ -1,4 +1,4 @@
-/** `hearsay add`: adds to a counter, whose additions no partition loses. */
+/** `hearsay add`: increments a counter. Increments are merged, so none is lost in a partition. */
 
 import { TTL_MS_MAX } from '../../wire/encoding/limits.ts'
 import { spanUpTo } from '../command/flags.ts'

@@ -21,7 +21,7 @@ import type { RunningCommand } from '../elect/running-command.ts'
 import { EXIT, EXIT_BY_SIGNAL, type StopSignal } from '../io/exit-codes.ts'
 import { plain } from '../terminal/style.ts'
 
-/** The command is told to stop when less than this part of the lease is left, and then killed. */
+/** The command gets SIGTERM, and then SIGKILL, when the remaining fraction of the lease falls below these values. */
 const STOP_SHARE = 1 / 4
 const KILL_SHARE = 1 / 10
 const CHECK_MS = 50
@@ -53,7 +53,7 @@ export const elect: Verb = defineVerb({
       least: 1,
       most: TIMEOUT_MS_MAX,
       isSpan: true,
-      // The variable is for the commands that wait for an answer.
+      // HEARSAY_TIMEOUT is meant for requests, and must not limit the wait for a lease.
       isTypedOnly: true,
       describe: 'maximum wait for the lease, as in 5m (default: the time of --once-in, or no limit)',
     },
@@ -134,8 +134,8 @@ function hasRun(lease: Lease<Uint8Array>, askedMs: number, onceInMs: number, io:
 }
 
 /**
- * When the latest successful run of the command began, by the clock of its machine, Unix ms. The voters keep it as the
- * state of the lease. Throws `ERR_NOT_ALLOWED` if another program has saved its state under this name.
+ * The start time of the command's last successful run, in Unix ms by the clock of its machine. The voters store it as
+ * the state of the lease. Throws `ERR_NOT_ALLOWED` if another program has saved its state under this name.
  */
 function latestRun({ name, state }: Lease<Uint8Array>): number {
   if (state === undefined) return Number.NEGATIVE_INFINITY
@@ -151,7 +151,7 @@ async function saveRun(lease: Lease<Uint8Array>, beganMs: number, io: VerbIo): P
   })
 }
 
-/** Stops the command before the lease ends, if nobody renews it. */
+/** Waits for the command to exit. If the lease is not renewed, stops the command before the lease expires. */
 async function watchOver(
   group: RunningCommand,
   lease: Lease,
@@ -189,7 +189,7 @@ function noticeWaiting(client: Client<Uint8Array>, name: string, io: VerbIo): ()
   let seen = ''
   const look = setInterval(() => {
     const reason = reasonOf(client, leader)
-    // A lease may be on its way from one holder to the next.
+    // Report a reason only when it is seen twice, because the lease may just be passing to the next holder.
     const isSteady = reason === seen
     seen = reason
     if (!isSteady || reason === told) return

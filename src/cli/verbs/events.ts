@@ -1,4 +1,4 @@
-/** `hearsay events`: what the cluster went through, as all its nodes remember it. */
+/** `hearsay events`: merges the recent events of all nodes into one timeline. */
 
 import { type TimelineEvent, timelineOf } from '../../diagnosis/timeline.ts'
 import { moment } from '../../diagnosis/words.ts'
@@ -36,7 +36,7 @@ export const events: Verb = defineVerb({
     const asked = members.filter(({ self, status, address }) => !self && status === 'alive' && address !== '')
     const options = { withinMs: args.since }
     const own = { name: members.find(({ self }) => self)?.name ?? '', ...(await client.admin.history(options)) }
-    // A node that does not answer, or has an older version, tells nothing.
+    // Nodes that are unreachable, or too old to keep a history, are skipped.
     const others = asked.map(({ name, address }) =>
       tryClient({ ...args, url: [address] }, io, async ({ admin }) => ({ name, ...(await admin.history(options)) })),
     )

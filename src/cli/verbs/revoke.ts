@@ -1,6 +1,6 @@
 /**
- * `hearsay revoke`: ends the tokens of a name before their time. The revocation is an ordinary key, which gossip carries
- * to all nodes. It expires when no token of that time can be valid any more.
+ * `hearsay revoke`: invalidates the tokens of a name before they expire. The revocation is an ordinary key, which is
+ * replicated to all nodes. It expires once every token that it covers has expired.
  */
 
 import { REVOKED_PREFIX, revocationOf } from '../../access/revocation.ts'
@@ -28,8 +28,8 @@ export const revoke: Verb = defineVerb({
     const { ack } = args
     if (!(await confirm(`end all present tokens of ${name} and of the names below it`, args.yes, io))) return EXIT.no
     const client = await clientOf(args, io)
-    // Any node may have made a token just now, also one whose clock is ahead. The clock of this machine does not count:
-    // if it were hours ahead, the name could get no valid token for as long.
+    // Any node may have just issued a token, so use the fastest clock among the nodes. This machine's clock is ignored:
+    // if it were hours ahead, new tokens of the name would be refused for hours.
     const { nowMs, offsetsMs } = await client.admin.status()
     const latestMs = nowMs + Math.max(0, ...Object.values(offsetsMs))
     const aheadMs = Date.now() - latestMs
@@ -46,7 +46,10 @@ export const revoke: Verb = defineVerb({
   },
 })
 
-/** A token's time does not tell whether a fast clock issued it earlier or a correct one later, so the operator has to choose. */
+/**
+ * A token issued earlier by a fast clock is indistinguishable from one issued later by a correct clock, so the operator
+ * has to decide.
+ */
 function fastClockWarning(key: string, aheadMs: number): string {
   const seconds = Math.ceil(Date.now() / 1_000)
   return `the clock of this machine is ${duration(aheadMs)} ahead of the nodes, so tokens that were issued here and are not valid yet are not revoked. To revoke them too, and to refuse new tokens of this name for as long, set the key ${plain(key)} to ${seconds} with \`hearsay put\``

@@ -1,6 +1,6 @@
 /**
- * `hearsay token`: makes a token that opens a part of a cluster. With the secret this needs no node. The holder of a token
- * gets narrower ones from a node.
+ * `hearsay token`: creates a token with limited rights. With the secret, it signs the token locally. With only a token,
+ * it asks a node to derive a narrower one.
  */
 
 import { issueToken } from '../../access/delegation.ts'

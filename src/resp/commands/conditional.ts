@@ -1,4 +1,4 @@
-/** Commands that read the string at one key, and write one that depends on it. They are atomic in the whole cluster. */
+/** Read-modify-write commands on the string at one key. They are atomic across the cluster. */
 
 import type { LiveEntry } from '../../core/model/entry.ts'
 import type { Put } from '../../core/model/write-request.ts'
@@ -97,7 +97,7 @@ function setRange(session: RespSession, args: Args): void {
   replace(session, at(args, 1), present, next)
 }
 
-/** Writes a value that expires with the present one, and replies with its length. */
+/** Replaces the value but keeps its expiry, and replies with the new length. */
 function replace(session: RespSession, arg: Buffer, present: LiveEntry | undefined, value: Uint8Array): void {
   const key = session.keys.keyOf(arg)
   const put: Put = { kind: 'put', key, value: new Uint8Array(value), ...sameExpiry(session, present) }

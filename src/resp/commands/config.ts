@@ -14,7 +14,7 @@ import { evictionPolicy, reportedPolicy, toMemoryBytes } from './memory-settings
 const NOTICES = 'notify-keyspace-events'
 const MEMORY = 'maxmemory'
 const POLICY = 'maxmemory-policy'
-/** The option of the node that decides a setting which cannot change while it runs. */
+/** For settings that cannot change at run time, the node option that controls them. */
 const NODE_OPTIONS: ReadonlyMap<string, string> = new Map([
   [POLICY, 'evictPrefixes'],
   ['appendonly', 'dataDir'],
@@ -76,11 +76,11 @@ function set(session: RespSession, pairs: Args): void {
   session.writer.simple('OK')
 }
 
-/** Checks a value, and returns the function that applies it. A setting that cannot change accepts its present value. */
+/** Validates a value, and returns the function that applies it. A read-only setting accepts its current value. */
 function prepareChange({ access, shared }: RespSession, name: string, value: string): () => void {
   const { api, budget, notices } = shared
   if (name === NOTICES) {
-    // All clients of the node share the notifications, so only an administrator takes some away.
+    // The setting is shared by all clients of the node, so only an administrator may disable event classes.
     const classes = parseEventClasses(access.rights.admin ? value : notices.setting + value)
     return () => notices.enable(classes)
   }

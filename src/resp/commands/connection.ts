@@ -11,7 +11,7 @@ const NO_PASSWORD =
 const WRONG_USER = 'WRONGPASS invalid username-password pair or user is disabled.'
 const WRONG_PASSWORD = `${WRONG_USER} The password is a token, as \`hearsay token\` makes it`
 
-/** The version whose commands this port follows. Clients choose features by it. */
+/** The Redis version that this port emulates. Clients use it to detect features. */
 export const REDIS_VERSION = '7.0.15'
 
 export const CONNECTION: CommandTable = {
@@ -35,7 +35,7 @@ export const CONNECTION: CommandTable = {
     flags: ['noscript', 'fast'],
     run: ok((session, args) => {
       if (args.length > 3) throw new RespError(SYNTAX)
-      // Without a secret the user `default` needs no password and so takes any, as in Redis.
+      // Without a secret, any password is accepted for the user `default`, as in Redis.
       const isDefault = args.length === 3 && at(args, 1).toString() === 'default'
       if (!session.access.isOpen) logIn(session, at(args, args.length - 1))
       else if (!isDefault) throw new RespError(args.length === 2 ? NO_PASSWORD : WRONG_USER)
@@ -45,7 +45,7 @@ export const CONNECTION: CommandTable = {
     arity: 2,
     flags: ['fast'],
     run: ok((session, args) => {
-      // If there is none, a client that goes on all the same must not reach the keys of another program.
+      // If the database does not exist, a client that ignores the error must not reach the keys of another program.
       session.hasDatabase = session.hasUsedKeys
       session.keys = session.keys.in(databaseAt(args, 1))
       session.hasDatabase = true
@@ -111,7 +111,7 @@ function hello(session: RespSession, args: Args): void {
   for (let index = 2; index < args.length; ) {
     const option = optionAt(args, index)
     if (option === 'auth' && index + 2 < args.length) {
-      // Clients with a password for another Redis send it here, and go on with what they may do.
+      // A client may still be configured with the password of a Redis server. A node without a secret ignores it.
       if (!access.isOpen) logIn(session, at(args, index + 2))
       index += 3
     } else if (option === 'setname' && index + 1 < args.length) {
@@ -181,7 +181,7 @@ const VERBS: Readonly<Record<string, (session: RespSession, args: Args) => void>
   }),
   info: (session) => session.writer.verbatim(`${describe(session)}\n`),
   list(client) {
-    // The addresses of others are for those who may see the members.
+    // Seeing the addresses of other clients requires the same right as seeing the members.
     const shown = client.access.seesStatus ? [...client.all] : [client]
     client.writer.verbatim(shown.map((each) => `${describe(each)}\n`).join(''))
   },

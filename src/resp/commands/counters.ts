@@ -10,7 +10,7 @@ import { at, copyOf, floatAt, integerAt, joining, toFloat, toInteger, writing } 
 import { keyFor } from './elements.ts'
 import { sameExpiry } from './expiry.ts'
 
-/** The element of a merged value that is the counter itself. */
+/** A counter is stored as the element with the empty name. */
 export const COUNTER = ''
 
 export const COUNTERS: CommandTable = {
@@ -30,7 +30,7 @@ export const COUNTERS: CommandTable = {
   }),
 }
 
-/** On a draft a sum stays a string, because nodes cannot agree on a counter. */
+/** On a draft, the sum is stored as a string, because agreed writes support only plain values. */
 function putSum(session: RespSession, arg: Buffer, sum: string, reply: Reply): void {
   const expiry = sameExpiry(session, session.keys.read(arg))
   session.write([{ kind: 'put', key: session.keys.keyOf(arg), value: copyOf(Buffer.from(sum)), ...expiry }], reply)
@@ -49,12 +49,12 @@ export function add(session: RespSession, arg: Buffer, by: number): void {
   }
   const key = session.keys.keyOf(arg, true)
   const present = session.writes.sumOf(key) ?? session.shared.api.reads.element(key, COUNTER)
-  // A number is a counter. Anything else may have another type.
+  // A number can only be a counter, so it needs no type check.
   if (typeof present !== 'number') keyFor(session, arg, 'plain')
   session.writes.add({ kind: 'add', key, element: COUNTER, by }, checkSum(present, by, NOT_AN_INTEGER))
 }
 
-/** The sum after an addition. Throws `reason` if the present content is no whole number. */
+/** Returns the sum after an increment. Throws `reason` if the current content is not an integer. */
 export function checkSum(present: Content | undefined, by: number, reason: string): number {
   const held = typeof present === 'object' ? toInteger(Buffer.from(present)) : (present ?? 0)
   if (held === undefined || !Number.isInteger(held)) throw new RespError(reason)
@@ -63,7 +63,7 @@ export function checkSum(present: Content | undefined, by: number, reason: strin
   return held + by
 }
 
-/** The number before an addition. Throws `reason` if the present content is no number. */
+/** Returns the value before an increment. Throws `reason` if the current content is not a number. */
 function checkFloat(present: Content | undefined, by: number, reason: string): number {
   const held = typeof present === 'object' ? toFloat(Buffer.from(present)) : Number(present ?? 0)
   if (held === undefined) throw new RespError(reason)
@@ -71,7 +71,7 @@ function checkFloat(present: Content | undefined, by: number, reason: string): n
   return held
 }
 
-/** Adds to a counter or a field, and replies with the sum. Throws `reason` if the present content is no number. */
+/** Increments a counter or field, and replies with the sum. Throws `reason` if the current content is not a number. */
 export function addFloat(
   session: RespSession,
   place: { readonly key: string; readonly element: string },
@@ -81,7 +81,7 @@ export function addFloat(
   const present = session.shared.api.reads.element(place.key, place.element)
   const held = checkFloat(present, by, reason)
   const changes: Change[] = [{ kind: 'add', ...place, by }]
-  // Redis also adds to numbers such as +5, .5 and 1.0E7. Nodes do so only once these have their usual form.
+  // Redis also increments strings such as +5, .5 and 1.0E7. The store needs them rewritten in canonical form first.
   const isUsual = typeof present !== 'object' || Buffer.from(present).toString() === String(held)
   if (!isUsual) changes.unshift({ kind: 'putElement', ...place, value: Buffer.from(String(held)) })
   session.write(changes, (writer, { results = [] }) => writer.text(floatText(Number(results.at(-1)))))

@@ -1,4 +1,4 @@
-/** How commands use their keys and read their arguments. */
+/** Helpers for defining commands, parsing their arguments, and running them in slices. */
 
 import type { Change } from '../../core/model/write-request.ts'
 import type { ReadScope } from '../../core/protocol/step.ts'
@@ -10,7 +10,7 @@ import type { Args } from '../request-parser.ts'
 import { NOT_A_FLOAT, NOT_AN_INTEGER, RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, RespSession } from '../resp-session.ts'
 
-/** A known script. `args`: those behind all keys. Most scripts take one key. */
+/** A known script. `key` is the first of `keys`, and usually the only one. `args` are the arguments after the keys. */
 export type Script = (session: RespSession, key: Buffer, args: Args, keys: Args) => void
 
 export const ONE_KEY = [1, 1, 1] as const
@@ -32,7 +32,7 @@ export function writing(arity: number, run: CommandDefinition['run']): CommandDe
   return { arity, flags: ['write', 'denyoom', 'fast'], keys: ONE_KEY, run }
 }
 
-/** The same for a command that may become one write with those of its name before and behind it. */
+/** Like `writing`, for a command that may be batched with adjacent commands of the same name. */
 export function joining(arity: number, run: CommandDefinition['run']): CommandDefinition {
   return { ...writing(arity, run), joins: true }
 }
@@ -42,17 +42,17 @@ export function local(arity: number, run: CommandDefinition['run']): CommandDefi
   return { ...writing(arity, run), needs: 'local' }
 }
 
-/** A command that takes something away, for which there is always enough memory. */
+/** A command that removes data or changes an expiry, and is therefore allowed at the memory limit. */
 export function removing(arity: number, run: CommandDefinition['run']): CommandDefinition {
   return { arity, flags: ['write', 'fast'], keys: ONE_KEY, run }
 }
 
-/** The argument at this place. The arity of the command has made sure that there is one. */
+/** The argument at `index`, or an empty buffer if there is none. */
 export function at(args: Args, index: number): Buffer {
   return args[index] ?? EMPTY
 }
 
-/** The keys of a command whose first argument is their number. */
+/** Returns the keys of a command whose first argument is the key count. */
 export function numberedKeys(args: Args): Args {
   const count = toInteger(at(args, 1)) ?? 0
   if (count < 1) throw new RespError('ERR numkeys should be greater than 0')
@@ -69,7 +69,7 @@ export function isDigit(byte = 0): boolean {
   return byte >= ZERO && byte <= ZERO + 9
 }
 
-/** Most numbers are a few digits, which need no text and no pattern. */
+/** The fast path for short non-negative integers, which avoids a string and a regular expression. */
 function smallInteger(arg: Buffer): number | undefined {
   if (arg.length === 0 || arg.length > SMALL_DIGITS_MAX || (arg[0] === ZERO && arg.length > 1)) return undefined
   let value = 0
@@ -80,7 +80,7 @@ function smallInteger(arg: Buffer): number | undefined {
   return value
 }
 
-/** A whole number as Redis reads it; `undefined` for anything else. */
+/** Parses an integer as Redis does, or returns `undefined`. */
 export function toInteger(arg: Buffer): number | undefined {
   const small = smallInteger(arg)
   if (small !== undefined) return small
@@ -95,14 +95,14 @@ export function integerAt(args: Args, index: number): number {
   return value
 }
 
-/** How many elements a command takes: 1 if the client names no number. */
+/** Parses an optional element count, which defaults to 1. */
 export function countAt(args: Args, index: number): number {
   const count = args.length > index ? toInteger(at(args, index)) : 1
   if (count === undefined || count < 0) throw new RespError('ERR value is out of range, must be positive')
   return count
 }
 
-/** A number as Redis reads it, also an infinite one; `undefined` for anything else. */
+/** Parses a floating-point number as Redis does, including infinities, or returns `undefined`. */
 export function toFloat(arg: Buffer): number | undefined {
   const small = smallInteger(arg)
   if (small !== undefined) return small
@@ -117,14 +117,17 @@ export function floatAt(args: Args, index: number): number {
   return value
 }
 
-/** The number of a database. Throws if there is none. */
+/** Parses a database index. Throws if it is out of range. */
 export function databaseAt(args: Args, index: number): number {
   const database = integerAt(args, index)
   if (database < 0 || database >= DATABASES) throw new RespError('ERR DB index is out of range')
   return database
 }
 
-/** The cursor of a scan at this place, and the options behind it. `others`: those beside `MATCH` and `COUNT`. */
+/**
+ * Parses the scan cursor at `from` and the options after it. `others` lists the options allowed besides `MATCH` and
+ * `COUNT`.
+ */
 export function scanAt(
   args: Args,
   from: number,
@@ -151,7 +154,7 @@ export function copyOf(arg: Uint8Array): Uint8Array {
   return slab.copy(arg)
 }
 
-/** Replies when `visitSlice` returns that no slice follows. `scope`: what the slices read. */
+/** Calls `visitSlice` until it returns false, and then replies. `scope` describes what the slices read. */
 export function inSlices(session: RespSession, scope: ReadScope, visitSlice: () => boolean, reply: Reply): void {
   const { reads } = session.shared.api
   if (session.isExecuting) {
@@ -172,7 +175,7 @@ export function inSlices(session: RespSession, scope: ReadScope, visitSlice: () 
   reads.whenReadable(scope, slice)
 }
 
-/** Replies as soon as the counts of the keys are exact. That is at once, unless many merged values have changed. */
+/** Replies as soon as the key counts are exact, which is immediately unless many merged values have changed. */
 export function whenCounted(session: RespSession, reply: Reply): void {
   const slices = session.shared.sizes.census.catchUp()
   const isBehind = (): boolean => slices.next().done !== true
@@ -181,8 +184,8 @@ export function whenCounted(session: RespSession, reply: Reply): void {
 }
 
 /**
- * Writes what `next` returns, each time after the log has the former write, and replies when it returns `undefined`. Other
- * clients go on in between, and later commands of this one wait.
+ * Repeatedly writes the changes that `next` returns, waiting for the log each time, and replies when it returns
+ * `undefined`. Other clients are served in between, while this client is blocked.
  */
 export function inWrites(
   session: RespSession,

@@ -37,18 +37,18 @@ function timeOf(toCount: ToCount): CommandDefinition {
   )
 }
 
-/** The expiry of a value as a number for a client; by default as `PTTL` replies it. */
+/** Converts the expiry of a value into a reply, by default that of `PTTL`. */
 export function expiryOf({ shared }: RespSession, entry: LiveEntry | undefined, toCount: ToCount = msLeft): number {
   if (entry === undefined) return NO_KEY
   return entry.expiresAt === undefined ? NO_EXPIRY : toCount(entry.expiresAt, shared.clock.wallMs())
 }
 
-/** The time until the value expires, ms; `undefined`: it never does. */
+/** The remaining time to live in ms, or `undefined` if the value does not expire. */
 export function ttlLeft({ shared }: RespSession, { expiresAt }: LiveEntry): number | undefined {
   return expiresAt === undefined ? undefined : Math.max(1, msLeft(expiresAt, shared.clock.wallMs()))
 }
 
-/** For a put that expires with the present value. Only an agreed write can keep the exact moment. */
+/** The options with which a put keeps the expiry of the current value. Only an agreed write can keep it exactly. */
 export function sameExpiry(session: RespSession, present: LiveEntry | undefined): Pick<Put, 'ttlMs' | 'keepsExpiry'> {
   return session.draft === undefined ? { ttlMs: present && ttlLeft(session, present) } : { keepsExpiry: true }
 }
@@ -64,7 +64,10 @@ function expiring(unit: string, name: string): CommandDefinition {
   })
 }
 
-/** The options `NX`, `XX`, `GT` and `LT`. A value without an expiry counts as one that never ends. */
+/**
+ * Parses the options `NX`, `XX`, `GT` and `LT`. A value without an expiry is treated as having an infinite time to
+ * live.
+ */
 function readCondition(args: Args): (entry: LiveEntry, next: number) => boolean {
   const given = args.slice(3).map((arg) => arg.toString())
   const options = new Set(given.map((option) => option.toLowerCase()))
@@ -83,13 +86,13 @@ function readCondition(args: Args): (entry: LiveEntry, next: number) => boolean 
   }
 }
 
-/** A time that is past deletes the value. */
+/** The change that sets a time to live. An expiry in the past deletes the value. */
 function renewal(key: string, ttlMs: number | undefined): Change {
   return ttlMs !== undefined && ttlMs <= 0 ? { kind: 'delete', key } : { kind: 'touch', key, ttlMs }
 }
 
 function touch(session: RespSession, change: Change): void {
-  // At time 0 the node has found no value to touch.
+  // The version has time 0 if there was no value to touch.
   session.write([change], (writer, { version }) => writer.integer(version.time > 0 ? 1 : 0))
 }
 
@@ -105,7 +108,7 @@ function getWithExpiry(session: RespSession, args: Args): void {
   else session.write([renewal(entry.key, ttlMs)], (writer) => writer.bulk(entry.value))
 }
 
-/** Option → ms of one unit, and whether the number is a moment. */
+/** For each option, its unit in ms, and whether its number is an absolute time. */
 const UNITS: Readonly<Record<string, readonly [unitMs: number, isMoment: boolean]>> = {
   ex: [1_000, false],
   px: [1, false],
@@ -113,7 +116,7 @@ const UNITS: Readonly<Record<string, readonly [unitMs: number, isMoment: boolean
   pxat: [1, true],
 }
 
-/** Redis counts its milliseconds with 64 bits. */
+/** Redis stores times in ms as signed 64-bit integers. */
 const TIME_END = 2 ** 63
 
 export function isExpiryOption(option: string): boolean {
@@ -121,8 +124,8 @@ export function isExpiryOption(option: string): boolean {
 }
 
 /**
- * The time until the expiry, whole ms; 0 or less for a moment that is past. A moment too far ahead is cut. Throws for a
- * number that no clock can hold.
+ * Converts an expiry argument into a time to live in whole ms, capped at `TTL_MS_MAX`. The result is 0 or less for a
+ * time in the past. Throws if the time would overflow in Redis.
  */
 export function ttlOf(unit: string, count: number, name: string, nowMs: number): number {
   const [unitMs, isMoment] = UNITS[unit] ?? [1, false]
@@ -131,7 +134,7 @@ export function ttlOf(unit: string, count: number, name: string, nowMs: number):
   return Math.min(ttlMs, TTL_MS_MAX)
 }
 
-/** Reads the number at this place, which must be above 0. */
+/** Like `ttlOf` for the argument at `index`, which must be positive. */
 export function ttlAt(args: Args, index: number, unit: string, name: string, nowMs: number): number {
   const count = integerAt(args, index)
   if (count <= 0) throw invalidExpiry(name)

@@ -1,6 +1,6 @@
 /**
- * Commands over many keys. They read in slices, so that the node can do other work in between. Within a transaction they
- * read at once.
+ * Commands that cover many keys. They read in slices, so that the node can do other work in between, except within a
+ * transaction.
  */
 
 import type { LiveEntry } from '../../core/model/entry.ts'
@@ -64,7 +64,7 @@ export const KEYS: CommandTable = {
   },
 }
 
-/** A command that the counts of the keys answer. */
+/** Defines a command that is answered from the key census. */
 function counting(
   flags: readonly string[],
   reply: (session: RespSession, writer: ReplyWriter) => void,
@@ -86,7 +86,7 @@ function scan(session: RespSession, args: Args): void {
   const range = keys.range(glob.prefix)
   const reply: Reply = (writer) => {
     const last = cursor === 0 ? undefined : positionOf(session, cursor)
-    // The range of another pattern may begin behind the cursor.
+    // If the client has changed its pattern, the range may begin after the cursor.
     const isBefore = last !== undefined && range.gte !== undefined && compareKeys(last, range.gte) < 0
     const page = keys.page(range, isBefore ? undefined : last, Math.min(count, SLICE_ENTRIES))
     const ofType = page.entries.filter(({ key }) => type === undefined || typeNameOf(session, key) === type)
@@ -99,7 +99,7 @@ function scan(session: RespSession, args: Args): void {
   else inSlices(session, 'range', () => false, reply)
 }
 
-/** The key behind which a scan of this database goes on. */
+/** Returns the key after which the scan continues. Throws unless the cursor is known and belongs to this database. */
 function positionOf({ keys, shared }: RespSession, cursor: number): string {
   const last = shared.cursors.find(cursor)
   if (last !== undefined && keys.has(last)) return last
@@ -118,7 +118,7 @@ function visitAll(session: RespSession, range: KeyRange, visit: (entry: LiveEntr
   inSlices(session, 'range', visitSlice, reply)
 }
 
-/** Deletes what this node shows in these databases, page by page. */
+/** Deletes the keys of these databases that are visible on this node, page by page. */
 function flush(session: RespSession, databases: Keyspace[]): void {
   for (const keys of databases) keys.range()
   let last: string | undefined

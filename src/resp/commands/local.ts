@@ -1,6 +1,6 @@
 /**
- * Commands that move or copy a value to another key. They are atomic only among the clients of one node, since nodes
- * agree on each key by itself. So an operator must allow them.
+ * Commands that move or copy a value to another key. An agreed write covers only one key, so these commands are atomic
+ * only among the clients of one node, and an operator must enable them.
  */
 
 import type { LiveEntry } from '../../core/model/entry.ts'
@@ -35,7 +35,7 @@ function renaming(replaces: boolean, reply: Reply): CommandDefinition {
   return { ...definition, keys: TWO_KEYS }
 }
 
-/** Puts a value of any type at another key, in place of what is there. */
+/** Returns the changes that replace the value at `key` with a copy of `entry`, which may have any type. */
 function copyTo(session: RespSession, entry: LiveEntry, key: string): readonly Change[] {
   const ttlMs = ttlLeft(session, entry)
   const found = session.shared.api.reads.collection(entry.key)
@@ -43,7 +43,7 @@ function copyTo(session: RespSession, entry: LiveEntry, key: string): readonly C
   checkChangeCount(found.size)
   const puts = found.byName(0, found.size).map(([name, content]): Change => {
     const element = toElement(found.type, name)
-    // The text of a score may have fewer digits than the score.
+    // A number is copied as an increment, because converting it to text may lose digits.
     return typeof content === 'number'
       ? { kind: 'add', key, element, by: content }
       : { kind: 'putElement', key, element, value: content }

@@ -1,6 +1,7 @@
 /**
- * The scripts of locks. Each compares the value of one plain key with the token of its caller, and then writes the token
- * with an expiry, deletes the key, or only replies. So a short rule stands for each script, and runs as an agreed step.
+ * The scripts of lock libraries. Each compares the value of one plain key with the caller's token, and then writes the
+ * token with an expiry, deletes the key, or only replies. Each script is therefore expressed as a short rule, which
+ * runs as an agreed step.
  */
 
 import { TTL_MS_MAX } from '../../wire/encoding/limits.ts'
@@ -12,11 +13,11 @@ import { at, copyOf, integerAt, optionAt, type Script } from './definition.ts'
 import { expiryOf, NO_EXPIRY, ttlAt } from './expiry.ts'
 
 interface Lock {
-  /** `undefined`: the lock is free. */
+  /** `undefined` if the lock is free. */
   readonly value: Uint8Array | undefined
   /** The value is the token of the caller. */
   readonly isOwn: boolean
-  /** As `PTTL` replies it. */
+  /** The remaining time to live, as `PTTL` reports it. */
   readonly leftMs: number
 }
 
@@ -40,13 +41,13 @@ const taken = (answer: Answer): Outcome => ({ answer, isTaken: true })
 
 const release = scriptOf(({ isOwn }) => (isOwn ? free(1) : { answer: 0 }))
 const extend = scriptOf(({ isOwn }, args) => (isOwn ? hold(1, args) : { answer: 0 }))
-/** The value is a token, whose length is the second argument, and any text behind it. */
+/** The value is a token followed by arbitrary metadata. The second argument is the length of the token. */
 const obtain = scriptOf(({ value }, args) => {
   const token = at(args, 0).subarray(0, integerAt(args, 1))
   return value === undefined || token.equals(value.subarray(0, token.length)) ? hold('OK', args, 2) : taken(null)
 })
 
-/** By the SHA-1 of `plainSpelling` of the text. */
+/** The scripts by the SHA-1 of their `plainSpelling`. */
 export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   // The documentation of Redis, Laravel, redsync and redislock: if `GET` finds the token, then `DEL`, `PEXPIRE` or `EXPIRE`.
   b5187cefcc6107c55b2148c96ad9f7bcc50d83f8: release,
@@ -86,7 +87,7 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   '29f5771ec804f17bf1e93c7c23f92fb7cc077a7e': scriptOf(({ isOwn, value }, args) =>
     isOwn || value === undefined ? hold(1, args) : { answer: 0 },
   ),
-  // redislock 0.9: obtains, and tells the time that is left.
+  // redislock 0.9: obtains a lock, and reads its remaining time to live.
   '4286666ae3a6edf232d1238cd8650fa581b85125': obtain,
   '883720fd581cd5a0f1a6e42358c52381fe6c78dd': scriptOf(({ isOwn, leftMs }) => ({ answer: isOwn ? leftMs : -3 })),
   // redislock 0.10.
@@ -116,7 +117,10 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   },
 }
 
-/** Makes the spellings of one script equal. They differ in comments, spaces, quotes, case and some needless words. */
+/**
+ * Normalizes a script, so that variants become equal if they differ only in comments, whitespace, quotes, case or
+ * redundant syntax.
+ */
 export function plainSpelling(text: string): string {
   const words = text.toLowerCase().match(/--\[(=*)\[.*?(?:\]\1\]|$)|--[^\n]*|"[^"]*"|'[^']*'|\w+|\S/gs) ?? []
   return words
@@ -133,7 +137,7 @@ export function plainSpelling(text: string): string {
 function scriptOf(rule: Rule, tokenAt = 0): Script {
   return (session, arg, all) => {
     const key = session.keys.keyOf(arg)
-    // The arguments are views of what the socket has read.
+    // Copy the arguments, which are views of the socket's read buffer.
     const args = all.slice(tokenAt).map((one) => Buffer.from(one))
     const token = at(args, 0)
     agreeOn(session, key, (held) => {

@@ -31,7 +31,10 @@ export function evictionPolicy({ api, options }: RespShared): 'noeviction' | 'al
   return evictPrefixes.some((prefix) => prefix.startsWith(options.prefix)) ? 'prefixes-lrm' : 'noeviction'
 }
 
-/** The policy in `INFO`. Symfony requires `volatile-*` there, as a promise that its tags are never evicted, which nodes keep. */
+/**
+ * The policy shown in `INFO`. Symfony requires `volatile-*` as a guarantee that its tags are never evicted, and nodes
+ * honour that guarantee.
+ */
 export function reportedPolicy(shared: RespShared): 'noeviction' | 'volatile-lrm' {
   return evictionPolicy(shared) === 'noeviction' ? 'noeviction' : 'volatile-lrm'
 }

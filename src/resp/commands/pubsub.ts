@@ -1,4 +1,4 @@
-/** Publishing and subscribing. Messages reach the subscribers at all nodes, once at most, and nobody stores them. */
+/** Publish/subscribe. Messages are delivered at most once to the subscribers on all nodes, and are not stored. */
 
 import { notAllowed } from '../../access/rights.ts'
 import { CHANNELS_MAX } from '../../wire/peer/signal-content.ts'
@@ -40,7 +40,7 @@ function subscribing(verb: string, kind: ChannelKind): CommandDefinition {
   }
 }
 
-/** Throws unless the client may read the channel, or all channels that the pattern may fit. */
+/** Throws unless the client may read the channel, or every channel that the pattern could match. */
 function nameOf({ keys }: RespSession, kind: ChannelKind, arg: Buffer): string {
   if (kind !== 'pattern') return keys.channelOf(arg, 'subscribe')
   const pattern = arg.toString()
@@ -79,7 +79,7 @@ function publishing(isShard: boolean): CommandDefinition {
     flags: ['pubsub', 'loading', 'stale', 'fast'],
     run({ keys, shared, writer }, args) {
       const channel = keys.channelOf(at(args, 1), 'publish')
-      // Subscribers may get the bytes after this turn, and the argument is a view of what the socket has read.
+      // Copy the payload: it is a view of the socket's read buffer, and may be delivered after this turn.
       writer.integer(shared.channels.publish(channel, Buffer.from(at(args, 2)), isShard))
     },
   }

@@ -1,7 +1,7 @@
 /**
- * `EVAL` for the scripts of some libraries, which the port knows by the SHA-1 of their text and runs as functions of its
- * own. So their counters merge like others, and their locks hold in the whole cluster. Any other script could read a value
- * and write one that depends on it.
+ * `EVAL` for the scripts of known libraries. The port recognizes a script by its SHA-1 and runs a built-in equivalent,
+ * so that its counters merge and its locks are exclusive across the cluster. Other scripts are refused, because they
+ * might read and write values in a way that would not be atomic.
  */
 
 import type { Change } from '../../core/model/write-request.ts'
@@ -18,17 +18,17 @@ import { LOCK_SCRIPTS, plainSpelling } from './lock-scripts.ts'
 import { deleteTagged, flushTagged, invalidateTag } from './tag-scripts.ts'
 
 const REASON = 'this port runs only scripts that it knows, of some locks, rate limits and caches'
-/** The port remembers so many texts of known scripts. A client sends a forgotten one again after `NOSCRIPT`. */
+/** How many variants of known scripts the port remembers. A client resends a forgotten one after `NOSCRIPT`. */
 const SPELLINGS_MAX = 1_000
-/** No known script is longer, bytes. */
+/** No known script is longer than this. */
 const TEXT_BYTES_MAX = 16 * 1024
 
 /**
- * By the SHA-1 of the text. A test compares them with the installed libraries. The text of a PHP library is indented as its
- * source is, so there the SHA-1 is that of its words with one space between them.
+ * The scripts by SHA-1. A test compares the hashes with the installed libraries. Scripts of PHP libraries inherit the
+ * indentation of their source, so they are hashed with whitespace collapsed to single spaces.
  */
 export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
-  // rate-limit-redis: counts one call, and reads.
+  // rate-limit-redis: increment and get.
   '895b92e1712734e1b464999be23953485475357b'(session, key, args) {
     const ttlMs = integerAt(args, 0) || undefined
     const isEndless = expiryOf(session, session.keys.readText(key)) === NO_EXPIRY
@@ -41,13 +41,13 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
     session.writer.bulk(entry?.value)
     session.writer.integer(expiryOf(session, entry))
   },
-  // rate-limiter-flexible: counts some points.
+  // rate-limiter-flexible: consumes points.
   a1de965f42e177aa339706bd580f049065eca79a(session, key, args) {
     const windowMs = 1_000 * integerAt(args, 1)
     const isEndless = expiryOf(session, session.keys.readText(key)) === NO_EXPIRY
     count(session, key, integerAt(args, 0), windowMs, isEndless ? windowMs : undefined)
   },
-  // @fastify/rate-limit: counts one call, reads, and takes one call back.
+  // @fastify/rate-limit: increment, get and decrement.
   b8a19d47785922bb04e7a9fdb49e90d89be1b8af(session, key, args) {
     const [windowMs, max] = [integerAt(args, 0), integerAt(args, 1)]
     const [continuesExceeding, backsOff] = [optionAt(args, 2) === 'true', optionAt(args, 3) === 'true']
@@ -77,13 +77,13 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
   },
   // @nest-lab/throttler-storage-redis, for the throttler of NestJS.
   f1e0da9c495676ab6904eb80db1f2811d5347f58: throttle,
-  // django-redis: adds to a number, the first only if it is there.
+  // django-redis: increments. The first script requires the key to exist.
   f4a7da3e5d8ea3b46642af08427151cae0190400(session, key, args) {
     if (session.keys.read(key) === undefined) session.writer.null()
     else add(session, key, integerAt(args, 0))
   },
   '4d15273b16b10c15e1d9202cbe93c959ab7d250b': (session, key, args) => add(session, key, integerAt(args, 0)),
-  // Symfony: deletes an entry and replies its tags; deletes the entries of a tag.
+  // Symfony: one script deletes an entry and returns its tags, the other deletes the entries of a tag.
   d3be9c40ae630314866a179ee35033b1bcb26f6c: deleteTagged,
   '8d501ee1932d8b9efcf364cab02077d7d2aa8cd2': invalidateTag,
   // Laravel: deletes entries, and removes them from their tags.
@@ -96,9 +96,10 @@ const SCRIPTS_WITH_SEVERAL_KEYS: readonly Script[] = [flushTagged, throttle]
 const ONE = new Uint8Array(Buffer.from('1'))
 
 export const SCRIPTS: CommandTable = {
-  // After `ERR` or `NOSCRIPT` some libraries would count with `GET` and `SET`, and lose counts.
+  // The prefix is `LOADING`, because after `ERR` or `NOSCRIPT` some libraries fall back to `GET` and `SET`, which loses
+  // increments.
   eval: running(findText, `LOADING EVAL is refused: ${REASON}`),
-  // Symfony compares these words with those of Redis. The client then sends the text, and hears the reason.
+  // Symfony compares this message with that of Redis. The client then sends `EVAL`, whose error gives the reason.
   evalsha: running(findHash, 'NOSCRIPT No matching script. Please use EVAL.'),
   script: { arity: -2, flags: ['noscript'], run: manage },
 }
@@ -177,7 +178,7 @@ function throttle(session: RespSession, hitsKey: Buffer, args: Args, keys: Args)
     )
     return
   }
-  // A window of 0 ends at once here, whereas `additionTo` would keep it for ever.
+  // This script expires a window of 0 immediately, whereas `additionTo` would keep it forever.
   const ttlMs = Math.max(1, windowMs)
   const changes = additionTo(session, hitsKey, 1, ttlMs, windowLeftMs === NO_EXPIRY ? ttlMs : undefined)
   const beginsBlock = blockLeftMs <= 0 && numberAt(session, hitsKey) + 1 > limit
@@ -190,14 +191,14 @@ function throttle(session: RespSession, hitsKey: Buffer, args: Args, keys: Args)
   )
 }
 
-/** Adds to a counter as `additionTo` describes, and replies the sum and the time that is left. */
+/** Increments a counter as `additionTo` describes, and replies with the sum and the remaining time to live. */
 function count(session: RespSession, arg: Buffer, by: number, windowMs?: number, renewedMs?: number): void {
   replyCount(session, arg, additionTo(session, arg, by, windowMs, renewedMs))
 }
 
 /**
- * The changes that add to a counter. `windowMs`: the time to live if this begins the counter; `renewedMs`: that of any
- * counter. A window of 0 never ends.
+ * Returns the changes that increment a counter. `windowMs` sets the time to live only if the counter is new, and
+ * `renewedMs` sets it in any case. 0 means no expiry.
  */
 function additionTo(session: RespSession, arg: Buffer, by: number, windowMs?: number, renewedMs?: number): Change[] {
   const key = keyFor(session, arg, 'plain')
@@ -211,7 +212,7 @@ function additionTo(session: RespSession, arg: Buffer, by: number, windowMs?: nu
 function replyCount(session: RespSession, arg: Buffer, changes: readonly Change[], known?: number): void {
   let leftMs = NO_KEY
   session.write(changes, (writer, { results: [sum] = [] }) => replyIntegers(writer, known ?? Number(sum), leftMs))
-  // The write shows at once, and its reply comes later.
+  // The write is visible immediately, so its expiry can be read here, before the reply is encoded.
   leftMs = expiryOf(session, session.keys.read(arg))
 }
 

@@ -9,7 +9,7 @@ import { REDIS_VERSION } from './connection.ts'
 import { whenCounted } from './definition.ts'
 import { reportedPolicy } from './memory-settings.ts'
 
-/** The reports that take some work. Only the sections that need them ask. */
+/** The expensive reports, which are computed only if a requested section needs them. */
 interface Reports {
   status(): StatusReport
   sizes(): readonly DatabaseSize[]

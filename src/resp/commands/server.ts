@@ -1,4 +1,4 @@
-/** Commands about the server. Clients ask them at the connect, and tools for people. */
+/** Commands about the server, which clients send when they connect, and which administration tools use. */
 
 import { WAIT_MS_MAX } from '../../core/model/write-request.ts'
 import type { WriteDone } from '../../host/host-api.ts'
@@ -12,11 +12,11 @@ import { at, integerAt, optionAt } from './definition.ts'
 import { bytesOf } from './elements.ts'
 import { info } from './server-report.ts'
 
-/** An entry takes about so much memory beside its key and value, bytes. */
+/** The approximate memory overhead of an entry, excluding its key and value. */
 const ENTRY_BYTES = 100
 const MEMORY_SAMPLES = 32
 
-/** `commands`: the whole table, which contains these commands too. */
+/** `commands` returns the complete command table, which includes these commands. */
 export function serverCommands(commands: () => ReadonlyMap<string, CommandDefinition>): CommandTable {
   return {
     info: { arity: -1, run: info },
@@ -37,7 +37,7 @@ export function serverCommands(commands: () => ReadonlyMap<string, CommandDefini
   }
 }
 
-/** Waits until so many other nodes have the writes of this node on their disks, and so show them. */
+/** `WAIT`: waits until this node's writes are durable, and therefore visible, on the given number of other nodes. */
 function waitForNodes(session: RespSession, args: Args): void {
   const [count, timeoutMs] = [integerAt(args, 1), integerAt(args, 2)]
   if (timeoutMs < 0) throw new RespError('ERR timeout is negative')
@@ -48,7 +48,7 @@ function waitForNodes(session: RespSession, args: Args): void {
       writer.integer(Math.max(0, (written?.acks ?? 1) - 1))
     })
   const withinMs = count <= 0 ? 0 : timeoutMs || WAIT_MS_MAX
-  // The disk of this node counts among those that acknowledge.
+  // `ack` includes this node, whereas `WAIT` counts only the others.
   session.shared.api.write([], reply, { ack: Math.max(1, count) + 1, withinMs })
 }
 
@@ -111,7 +111,7 @@ function object({ keys, writer }: RespSession, args: Args): void {
   else writer.integer(verb === 'refcount' ? 1 : 0)
 }
 
-/** As in Redis, some elements stand for all. */
+/** `MEMORY USAGE`. As in Redis, the size of a collection is estimated from a sample of its elements. */
 function memory({ keys, shared, writer }: RespSession, args: Args): void {
   if (optionAt(args, 1) !== 'usage') throw unknownSubcommand('MEMORY', at(args, 1))
   const entry = keys.read(at(args, 2))

@@ -12,15 +12,15 @@ import { at, copyOf, optionAt } from './definition.ts'
 import { isExpiryOption, sameExpiry, ttlAt } from './expiry.ts'
 
 interface Options {
-  /** `undefined`: the value never expires, unless `keepsTtl`. */
+  /** If `undefined`, the value never expires, unless `keepsTtl` is set. */
   readonly ttlMs: number | undefined
   readonly keepsTtl: boolean
-  /** Write only if the key has no value. */
+  /** `NX`: write only if the key has no value. */
   readonly isNew: boolean
-  /** Write only if the node shows a value. */
+  /** `XX`: write only if the key has a value on this node. */
   readonly isOld: boolean
   readonly comparison: Comparison | undefined
-  /** Reply with the former value. */
+  /** `GET`: reply with the previous value. */
   readonly returnsOld: boolean
 }
 
@@ -54,7 +54,7 @@ function setWith(session: RespSession, args: Args, options: Options): void {
     writer.bulk(returnsOld ? old : undefined)
     return
   }
-  // A moment that is past: nobody finds the value.
+  // An expiry in the past is equivalent to a delete.
   const isOver = ttlMs !== undefined && ttlMs <= 0
   let change: Put | Delete = isOver ? { kind: 'delete', key } : { kind: 'put', key, value: copyOf(at(args, 2)), ttlMs }
   if (keepsTtl) change = { ...change, ...sameExpiry(session, held) }
@@ -64,7 +64,7 @@ function setWith(session: RespSession, args: Args, options: Options): void {
   else session.write([change], (reply) => reply.bulk(old))
 }
 
-/** Reads `IFEQ` or `IFNE` and the value behind it; `undefined`: there is another option at this place. */
+/** Parses `IFEQ` or `IFNE` and its value. Returns `undefined` if another option is at this position. */
 export function comparisonAt(args: Args, index: number): Comparison | undefined {
   const option = optionAt(args, index)
   if (option === 'ifdeq' || option === 'ifdne')
@@ -73,7 +73,7 @@ export function comparisonAt(args: Args, index: number): Comparison | undefined 
   return { isEqual: option === 'ifeq', value: at(args, index + 1) }
 }
 
-/** A missing value differs from every text. */
+/** Whether the comparison is true. A missing value differs from every string. */
 export function holds({ isEqual, value }: Comparison, present: Uint8Array | undefined): boolean {
   return isEqual === (present !== undefined && value.equals(present))
 }
@@ -103,7 +103,10 @@ function readOptions({ shared }: RespSession, args: Args): Options {
   return { ttlMs, keepsTtl, isNew, isOld, comparison, returnsOld: given.has('get') }
 }
 
-/** The caller has looked whether this node shows a value. Later commands of the client wait. */
+/**
+ * Creates a key for `SET NX`, after the caller has checked that it has no local value. Blocks the client if the voters
+ * are needed.
+ */
 export function create(
   session: RespSession,
   args: Args,

@@ -1,4 +1,4 @@
-/** Commands that read and write values. */
+/** The basic commands for strings and keys, such as `GET`, `SET` and `DEL`. */
 
 import type { Change, Put } from '../../core/model/write-request.ts'
 import type { Args } from '../request-parser.ts'
@@ -9,7 +9,7 @@ import { typeNameOf } from './elements.ts'
 import { ttlAt } from './expiry.ts'
 import { create, set } from './set.ts'
 
-/** Bytes of the values in one reply. */
+/** The maximum total size of the values in one `MGET` reply. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024
 const EMPTY = new Uint8Array(0)
 
@@ -65,7 +65,7 @@ export const STRINGS: CommandTable = {
   unlink: { arity: -2, flags: ['write', 'fast'], keys: ALL_KEYS, run: remove },
 }
 
-/** The changes of an `MSET`. Of several values for one key the last one counts. */
+/** Returns the changes of an `MSET`. If a key is repeated, its last value wins. */
 export function pairsOf({ keys }: RespSession, [, ...args]: Args, name: string): readonly Put[] {
   if (args.length % 2 !== 0) throw new RespError(`ERR wrong number of arguments for '${name}' command`)
   const changes = new Map<string, Put>()
@@ -76,7 +76,7 @@ export function pairsOf({ keys }: RespSession, [, ...args]: Args, name: string):
   return [...changes.values()]
 }
 
-/** Counts a key as often as the client names it. */
+/** Replies with the number of keys that exist. A repeated key is counted each time. */
 function countShown({ keys, writer }: RespSession, [, ...args]: Args): void {
   writer.integer(args.filter((arg) => keys.read(arg) !== undefined).length)
 }
@@ -101,7 +101,10 @@ function settingFor(unit: string, name: string): CommandDefinition {
   }
 }
 
-/** Deletes also what this node does not show: a value may be on its way. Replies how many keys it showed. */
+/**
+ * Deletes even keys that have no value here, because one may be in flight from another node. Replies with the number
+ * that had a value.
+ */
 export function remove(session: RespSession, [, ...args]: Args): void {
   const shown = new Set<string>()
   const named = new Set<string>()

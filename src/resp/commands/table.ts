@@ -1,6 +1,6 @@
 /**
- * All commands by name, in lower case, also those that the port never takes. An answer like that of Redis would mislead a
- * library, so each of these names the reason.
+ * All commands by lower-case name, including the unsupported ones. Imitating a Redis reply to those would mislead
+ * libraries, so each fails with an error that gives the reason.
  */
 
 import type { CommandDefinition, CommandTable } from '../resp-session.ts'
@@ -45,7 +45,8 @@ const REASONS: Readonly<Record<string, readonly string[]>> = {
 
 const REFUSED: CommandTable = Object.fromEntries(
   Object.entries(REASONS).flatMap(([reason, names]) => {
-    // A function may count. After `ERR` some libraries count with `GET` and `SET` instead, which loses counts.
+    // A function may implement a counter. After `ERR`, some libraries fall back to `GET` and `SET`, which loses
+    // increments.
     const word = reason === FUNCTIONS ? 'LOADING' : 'ERR'
     const refusalOf = (name: string): string => `${word} ${name.toUpperCase()} is refused: ${reason}`
     return names.map((name) => [name, { arity: -1, refusal: refusalOf(name), run: () => {} }])

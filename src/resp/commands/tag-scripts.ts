@@ -1,6 +1,7 @@
 /**
- * The scripts of caches that keep the keys of each tag in a set. An entry leaves its tag in the write that deletes it. So an
- * entry that another node tags meanwhile keeps its tag, and the next invalidation finds it.
+ * The scripts of caches that store the keys of each tag in a set. An entry is removed from that set by the same write
+ * that deletes it. An entry that another node tags concurrently therefore stays in the set, and the next invalidation
+ * finds it.
  */
 
 import type { Change } from '../../core/model/write-request.ts'
@@ -11,7 +12,7 @@ import { COMMAND_CHANGES_MAX, PART_CHANGES } from '../write-parts.ts'
 import { at, inWrites } from './definition.ts'
 import { collectionAt, keyFor, removalsOf } from './elements.ts'
 
-/** An entry of Symfony with tags has a head of 13 bytes. Its last three bytes tell the length of the tags behind it. */
+/** A tagged Symfony entry starts with a header, whose last three bytes give the length of the tags that follow. */
 const HEAD_BYTES = 13
 
 export function deleteTagged(session: RespSession, arg: Buffer): void {
@@ -21,7 +22,9 @@ export function deleteTagged(session: RespSession, arg: Buffer): void {
   session.write([{ kind: 'delete', key: session.keys.keyOf(arg) }], (writer) => writer.bulk(tags))
 }
 
-/** Replies the last page of an empty scan: no entries are left for the client to delete. */
+/**
+ * Deletes all entries of a tag. The reply is an empty final scan page, since nothing is left for the client to delete.
+ */
 export function invalidateTag(session: RespSession, arg: Buffer, args: Args): void {
   const [tag, prefix] = [Buffer.from(arg), at(args, 0).toString()]
   const nextPart = (): readonly Change[] | undefined => {
@@ -36,7 +39,7 @@ export function invalidateTag(session: RespSession, arg: Buffer, args: Args): vo
   })
 }
 
-/** The members of the tags lack the prefix of the keys, which comes as a pattern of Lua. */
+/** Tags list their entries without the key prefix, which the first argument gives as a Lua pattern. */
 export function flushTagged(session: RespSession, _: Buffer, args: Args, entries: Args): void {
   if (entries.length * args.length > COMMAND_CHANGES_MAX)
     throw new RespError(`ERR one script removes at most ${COMMAND_CHANGES_MAX} entries from their tags`)

@@ -1,4 +1,7 @@
-/** The subscriptions of all Redis clients of this node, by channel and by pattern, and their numbers at other nodes. */
+/**
+ * Indexes the subscriptions of this node's Redis clients by channel and pattern, and counts subscribers across the
+ * cluster.
+ */
 
 import type { Timers } from '../../core/ports.ts'
 import type { Messages } from '../../host/messages/messages.ts'
@@ -6,18 +9,18 @@ import type { Signals } from '../../host/messages/signals.ts'
 import type { Answer, Question } from '../../wire/peer/signal-content.ts'
 import { type Glob, parseGlob } from '../glob.ts'
 
-/** Nodes answer a question within this time, or do not count, ms. */
+/** How long `count` waits for other nodes. Later responses are ignored. */
 const ANSWER_MS_MAX = 1_000
 
 export type ChannelKind = 'channel' | 'pattern' | 'shard'
 
 export interface Subscriber {
-  /** `pattern`: the pattern of the client that fits; `undefined`: it has named the channel. */
+  /** `pattern` is the subscriber's pattern that matched, or `undefined` if it subscribed to the channel by name. */
   message(channel: string, payload: Uint8Array, pattern: string | undefined, isShard: boolean): void
 }
 
 interface Subscribed {
-  /** Only a pattern has one. */
+  /** Set only for pattern subscriptions. */
   readonly glob: Glob | undefined
   readonly subscribers: Set<Subscriber>
 }
@@ -39,10 +42,13 @@ export class Channels {
     shard: new Map(),
   }
   readonly #questions = new Map<number, OpenQuestion>()
-  /** Begins anywhere: an answer to another node, or to an earlier process, must fit no question of this one. */
+  /**
+   * The last request id. It starts at random, so that a response meant for another node or an earlier process matches
+   * no request.
+   */
   #asked: number = Math.floor(Math.random() * 2 ** 48)
 
-  /** `prefix`: that of the port. Other nodes know the channels with it. */
+  /** `prefix` is the key prefix of the port. Channel names include it when they are sent to other nodes. */
   constructor(
     messages: Pick<Messages, 'publish' | 'listen'>,
     signals: Pick<Signals, 'members' | 'send' | 'listen'>,

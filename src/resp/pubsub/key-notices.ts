@@ -1,8 +1,8 @@
 /**
- * Keyspace notifications: messages about the changes of keys, in the names and the order of Redis. The subscription to
- * the store brings the changes of all nodes. Of several quick changes of a key by another node, only the last may show.
- * The subscription does not bring the former state of a key, nor a touch. So the notices compare the state before and
- * after each write of this port.
+ * Keyspace notifications, with the event names and order of Redis. They are derived from a subscription to the store,
+ * which reports the changes of all nodes. If another node changes a key several times in quick succession, only the
+ * last change may be reported. The subscription reports neither the previous state of a key nor touches, so for writes
+ * through this port we also compare the state before and after.
  */
 
 import type { Entry, LiveEntry } from '../../core/model/entry.ts'
@@ -17,8 +17,8 @@ import { RespError } from '../resp-error.ts'
 import type { Channels } from './channels.ts'
 
 /**
- * In the order in which Redis shows them. This port knows K and E, and these kinds: g (del, expire, persist), $ (set), h
- * (hset), s (sadd), z (zadd), x (expired) and n (new).
+ * The event classes, in the order in which Redis lists them. This port implements K, E, g (del, expire, persist), $
+ * (set), h (hset), s (sadd), z (zadd), x (expired) and n (new).
  */
 const LETTERS = 'g$lshzxetdnKEm'
 /** `A` stands for these. */
@@ -28,7 +28,7 @@ type Event = readonly [name: string, letter: string]
 
 const EXPIRE: Event = ['expire', 'g']
 const PERSIST: Event = ['persist', 'g']
-/** A change of a value, by its type. */
+/** The event that a write causes, for each type of value. */
 const WRITES: Readonly<Record<ValueType, Event>> = {
   plain: ['set', '$'],
   map: ['hset', 'h'],
@@ -42,9 +42,9 @@ export class KeyNotices {
   readonly #prefix: string
   #letters: ReadonlySet<string> = new Set()
   #stop: (() => void) | undefined
-  /** During a write of this port: its keys, each with the value that the node showed before. */
+  /** While a write of this port is being applied, the previous value of each of its keys. */
   #before: ReadonlyMap<string, LiveEntry | undefined> | undefined
-  /** The keys that agreed writes of this port are about to create. The node makes these in a later step. */
+  /** The keys that pending agreed writes of this port will create. Such writes are applied in a later step. */
   readonly #creating = new Set<string>()
 
   constructor(api: Pick<HostApi, 'reads' | 'write'>, channels: Channels, prefix: string) {
@@ -53,7 +53,7 @@ export class KeyNotices {
     this.#prefix = prefix
   }
 
-  /** Whether clients want to hear of changes. */
+  /** Whether notifications are enabled. */
   get areOn(): boolean {
     return this.#stop !== undefined
   }
@@ -78,7 +78,7 @@ export class KeyNotices {
     }
   }
 
-  /** Makes a write for a client of this port. */
+  /** Performs a client's write, and records the previous state that its notifications need. */
   write<T>(changes: readonly Change[], done: WriteDone<T>, options?: WriteRequestOptions, ticket?: T): void {
     if (!this.areOn) {
       this.#api.write(changes, done, options, ticket as T)
@@ -131,7 +131,7 @@ export class KeyNotices {
   }
 }
 
-/** `wasMissing`: a client of this port has written the key, and the node showed no value. */
+/** `wasMissing` is true if the write came through this port, and the key had no value before. */
 function eventsOf({ kind, expiresAt }: Entry, wasMissing: boolean, type: ValueType): readonly Event[] {
   if (kind === 'tombstone') {
     if (expiresAt !== undefined) return [['expired', 'x']]

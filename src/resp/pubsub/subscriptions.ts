@@ -2,13 +2,13 @@
 
 import type { ChannelKind, Channels, Subscriber } from './channels.ts'
 
-/** The objects of a subscription beside its name. */
+/** The memory overhead of a subscription, excluding its name. */
 const SUBSCRIPTION_BYTES = 300
-/** For each character of a name. A parsed pattern needs more than its text. */
+/** The memory per character of a name. A parsed pattern needs more than its text. */
 const CHAR_BYTES: Readonly<Record<ChannelKind, number>> = { channel: 2, shard: 2, pattern: 32 }
 
 export class Subscriptions {
-  /** Their approximate memory. */
+  /** The approximate memory used by these subscriptions. */
   bytes = 0
   readonly #channels: Channels
   readonly #subscriber: Subscriber
@@ -27,7 +27,7 @@ export class Subscriptions {
     return this.#names.channel.size + this.#names.pattern.size + this.#names.shard.size
   }
 
-  /** The number that Redis replies after a change of this kind. */
+  /** The subscription count that Redis reports when a client subscribes or unsubscribes with this kind. */
   countOf(kind: ChannelKind): number {
     return kind === 'shard' ? this.#names.shard.size : this.#names.channel.size + this.#names.pattern.size
   }
