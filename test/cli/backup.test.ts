@@ -46,7 +46,7 @@ async function restored(file: string, ...flags: readonly string[]): Promise<stri
 }
 
 describe('hearsay backup', () => {
-  it('contains what a running node holds, and a node starts from it', async () => {
+  it('contains the data of a running node, and a node can start from it', async () => {
     const node = await filled()
     const file = join(newFolder(), 'a.backup')
     const { code, stdout } = await run(['backup', node.url, file])
@@ -135,7 +135,7 @@ describe('hearsay backup', () => {
     expect(again.status()).toMatchObject({ keys: node.status().keys })
   })
 
-  it('keeps a cluster whose name has the quotes of a settings file', async () => {
+  it('preserves a cluster name that contains quotes from a settings file', async () => {
     const { url } = await startNode({ cluster: '"prod"' })
     const file = await backupFile(url)
     const restore = await run(['restore', file, newFolder()], { env: { HEARSAY_CLUSTER: '"prod"' } })
@@ -297,7 +297,7 @@ describe('hearsay restore', () => {
     }
   })
 
-  it('refuses a damaged file, a truncated file, and a file that is no backup', async () => {
+  it('refuses a damaged file, a truncated file, and a file that is not a backup', async () => {
     const file = await backupFile()
     const bytes = readFileSync(file)
     const copy = join(newFolder(), 'x.backup')

@@ -1,4 +1,7 @@
-/** `hearsay elect` runs a command on one machine at a time, and `hearsay voters` names who decides that. */
+/**
+ * `hearsay elect` runs a command on one machine at a time, and `hearsay voters` configures the nodes that grant its
+ * lease.
+ */
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -38,7 +41,7 @@ it('exits with the code of the command or reports that it cannot run, and releas
   }
 })
 
-it('gives up after --timeout, and takes no lease with the state of another program', async () => {
+it('fails after --timeout, and refuses a lease whose state belongs to another program', async () => {
   const node = await startVoter()
   const lease = await node.acquire('job', { leaseMs: 60_000 })
   const line = (...flags: string[]) => run(['elect', 'job', ...flags, '--url', node.url, '--', ...script('0')])
@@ -52,7 +55,7 @@ it('gives up after --timeout, and takes no lease with the state of another progr
 })
 
 // This test sets the clock of the process, so it runs alone.
-it('runs a job of cron on one of the machines, and on the next one if it fails', async () => {
+it('runs a cron job on one machine, and on the next one if it fails', async () => {
   const { url } = await startVoter()
   const folder = scratchFolder()
   const runs = (): readonly string[] => readFileSync(join(folder, 'runs'), 'utf8').trim().split('\n')
@@ -119,7 +122,7 @@ describeTogether('elect', () => {
   })
 
   it.runIf(RUNS_SLOW_TESTS)(
-    'forgets in a backup what a voter has promised, and goes on above all former tokens',
+    'omits the promises of a voter from a backup, and continues above all previous fencing tokens',
     async () => {
       const folder = scratchFolder()
       const [dataDir, backup, restored] = [join(folder, 'data'), join(folder, 'backup'), join(folder, 'restored')]
@@ -155,7 +158,7 @@ describeTogether('elect', () => {
   })
 
   itNeeds('signals', 'shell')(
-    'ends by its signal, and a second one kills the command and frees the lease',
+    'terminates by the signal it received; a second signal kills the command and releases the lease',
     async () => {
       const node = await startVoter()
       const stubborn = "trap 'echo told' TERM; echo began; while :; do sleep 0.05; done"

@@ -1,4 +1,4 @@
-/** People change maps, sets and rankings by hand, and programs keep finding them as what they are. */
+/** Maps, sets and rankings keep their type when they are edited from the command line. */
 
 import { describe, expect, it } from 'vitest'
 import { run, startNode } from './command.ts'
@@ -18,7 +18,7 @@ describe('the verbs for fields and members', () => {
     expect(await node.ranking('board').top()).toEqual([['ada', 12.5]])
   })
 
-  it('say, as put does, when JSON replaces plain text or an expiry ends', async () => {
+  it('warn, as put does, when JSON replaces plain text or an expiry is removed', async () => {
     const { url } = await startNode()
     const warning = async (line: string): Promise<string> => (await run([...line.split(' '), '--url', url])).stderr
     for (const verb of ['field map id', 'put plain']) {
@@ -51,7 +51,7 @@ describe('the verbs for fields and members', () => {
 })
 
 describe('put', () => {
-  it('changes the type of no merged value, and names the verb for it', async () => {
+  it('refuses to change the type of a merged value, and suggests the right verb', async () => {
     const node = await startNode()
     await node.set('insert').add('ada')
     await node.map('field').set('milk', 1)

@@ -1,4 +1,4 @@
-/** A node for each test of a file, and the variable that leads a command to it. */
+/** Starts a node for each test of a file, and provides the variable that points commands to it. */
 
 import { beforeEach } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'

@@ -136,7 +136,7 @@ describe('hearsay log verify', () => {
     expect((await run(['log', 'inspect', folder])).stdout).toMatch(/^set-aside-\S+ +1,234 +quarantined; .*$/m)
   })
 
-  it('names each damaged range, and ends with 1', async () => {
+  it('lists each damaged range, and exits with 1', async () => {
     const folder = await writtenFolder(200, LONG_VALUE_BYTES)
     expect(segmentsIn(folder).length).toBeGreaterThan(2)
     flipBit(join(folder, '00000001.log'), 500)
@@ -189,7 +189,7 @@ describe('hearsay log repair', () => {
     await expect.poll(() => node.status().keys).toBe(20)
   })
 
-  it('refuses files that are no log of hearsay', async () => {
+  it('refuses files that are not a hearsay log', async () => {
     const folder = newFolder()
     writeFileSync(join(folder, '00000001.log'), 'GET / HTTP/1.1\n'.repeat(100))
     expect(await run(['log', 'repair', folder])).toEqual(ends(1, 'ERR_LOG_FOREIGN'))

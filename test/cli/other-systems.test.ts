@@ -124,7 +124,7 @@ describe('the demo on Windows', () => {
     return { demo, hasNodeStopped: () => !isAlive(pid) && !existsSync(join(folder, 'demo/n1/LOCK')) }
   }
 
-  itLike('win32').runIf(RUNS_SLOW_TESTS)('stops its nodes in order', async () => {
+  itLike('win32').runIf(RUNS_SLOW_TESTS)('shuts its nodes down cleanly', async () => {
     const { demo, hasNodeStopped } = await startDemo()
     demo.write('quit\n')
     await demo.ended

@@ -55,7 +55,7 @@ describeTogether('the program', () => {
     expect(ls.stderr.text).toBe('')
   })
 
-  itNeeds('signals')('ends at once after a signal that no verb handles', async () => {
+  itNeeds('signals')('exits immediately after a signal that no verb handles', async () => {
     const silent = createServer()
     const get = spawnHearsay(['get', 'k', '--url', await listen(silent)])
     await once(silent, 'connection')

@@ -1,4 +1,7 @@
-/** The secret of a cluster on the command line: how a user makes it, gives it to commands, and sees that all fits. */
+/**
+ * The secret of a cluster on the command line: generating it, passing it to commands, and checking that all nodes share
+ * it.
+ */
 
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -120,7 +123,7 @@ describe('doctor', () => {
     expect(verdicts(closed(s), {})).toEqual(['warn'])
   })
 
-  it('warns two weeks before a certificate ends', () => {
+  it('warns two weeks before a certificate expires', () => {
     const [ended, late, good] = [-1, 13, 15].map((days) => ({ certificateEndMs: Date.now() + days * DAY_MS }))
     expect(verdicts(ended ?? {}, late ?? {}, good ?? {})).toEqual(['fail', 'warn'])
     expect(verdicts(good ?? {}, good ?? {}, {})).toEqual(['ok'])

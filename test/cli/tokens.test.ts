@@ -1,4 +1,4 @@
-/** Tokens on the command line: how a user makes one, works with it, and takes it back. */
+/** Tokens on the command line: creating, using and revoking them. */
 
 import { beforeEach, describe, expect, it } from 'vitest'
 import { issueToken } from '../../src/access/delegation.ts'
@@ -47,7 +47,7 @@ describe('`hearsay token`', () => {
     expect(await cli('get carts/1', { HEARSAY_TOKEN: await made("--name other --read ''") })).toMatchObject(refused)
   })
 
-  it('needs no further right to watch its part', async () => {
+  it('needs no additional right to watch its prefix', async () => {
     const env = { HEARSAY_TOKEN: await made('--cluster prod --name shop --read config/') }
     const watch = start(['watch', '--prefix', 'config/', '--url', node.url], { env })
     await watch.stdout.until(/ready\n/)
@@ -56,7 +56,7 @@ describe('`hearsay token`', () => {
     expect(await run(['watch', '--url', node.url], { env })).toMatchObject(refused)
   })
 
-  it('opens the same part at the prompt', async () => {
+  it('grants the same access at the prompt', async () => {
     const env = { HEARSAY_TOKEN: await made('--cluster prod --name shop --write carts/') }
     const { stdout, stderr } = await run(['repl', '--url', node.url], {
       env,
@@ -74,14 +74,14 @@ describe('`hearsay token`', () => {
     expect(await cli('token --name ada --write rooms/1/', shop)).toMatchObject(refused)
   })
 
-  it('needs a name and a right on the command line, and takes none from the variables of a node', async () => {
+  it('requires a name and a right as flags, and ignores the variables of a node', async () => {
     const env = { ...OPERATOR, HEARSAY_NAME: 'n1', HEARSAY_ADMIN: 'true' }
     expect(await run(['token', '--admin'], { env })).toEqual(ends(2, '--name'))
     expect(await run(['token', '--name', 'x'], { env })).toEqual(ends(2, '--read'))
     expect(await run(['token', '--name', 'x', '--admin'], { env: { HEARSAY_SECRET: 'none' } })).toMatchObject(refused)
   })
 
-  it('tells programs when the token ends', async () => {
+  it('reports the expiry of the token as JSON', async () => {
     const { stdout } = await run(['token', '--name', 'x', '--status', '--ttl', '2h', '--json'], { env: OPERATOR })
     const { expiresAt, ...facts } = JSON.parse(stdout)
     expect(facts).toEqual({ token: expect.stringMatching(/^eyJ/), name: 'x', cluster: 'hearsay' })
@@ -89,7 +89,7 @@ describe('`hearsay token`', () => {
   })
 })
 
-it('doctor warns two weeks before a long token ends, and no output shows a token', async () => {
+it('doctor warns two weeks before a long-lived token expires, and never prints a token', async () => {
   const check = async (ttl: string): Promise<unknown> => {
     const token = await made(`--cluster prod --name x --status --ttl ${ttl}`)
     const { stdout, stderr } = await cli('doctor --json --listen 127.0.0.1:0', { HEARSAY_TOKEN: token })
@@ -105,7 +105,7 @@ it('doctor warns two weeks before a long token ends, and no output shows a token
 })
 
 describe('`hearsay revoke`', () => {
-  it('ends the tokens of a name and of those below it, also from clocks that are ahead, and spares later ones', async () => {
+  it('revokes the tokens of a name and the names under it, even from fast clocks, but not later ones', async () => {
     const tokens = await Promise.all(
       ['shop', 'shop/ada', 'shopping'].map((name) => made(`--cluster prod --name ${name} --read a`)),
     )

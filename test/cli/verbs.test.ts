@@ -115,7 +115,7 @@ describe('get, put, del', () => {
     expect(await run(['get', 'k'], { env })).toMatchObject({ code: 1 })
   })
 
-  it('store JSON with the codec msgpack, and print what JSON cannot hold as Node.js does', async () => {
+  it('store JSON with the codec msgpack, and print values that JSON cannot represent in Node.js notation', async () => {
     const values = node.sub('', msgpack)
     const call = (...words: string[]) => run([...words, '--codec', 'msgpack', '--url', node.url])
     expect(await call('put', 'a', '{"on":[1]}')).toMatchObject({ code: 0, stderr: '' })

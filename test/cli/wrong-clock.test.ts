@@ -1,4 +1,4 @@
-/** Commands go by the clock of the nodes, also on a machine whose own clock is hours off. */
+/** Commands use the clock of the nodes, even on a machine whose own clock is hours off. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../src/platform/clock.ts'
@@ -20,7 +20,7 @@ function shiftClockOfCommands(offsetMs: number): void {
 }
 
 describe.each([5, -5])('on a machine whose clock is off by %d hours', (hours) => {
-  it('`revoke` reaches a minute ahead of the nodes', async () => {
+  it('`revoke` covers tokens issued up to a minute ahead of the time of the nodes', async () => {
     const node = await startNode({ secret: SECRET })
     shiftClockOfCommands(hours * HOUR_MS)
     const env = { HEARSAY_SECRET: SECRET }
@@ -50,7 +50,7 @@ describe.each([5, -5])('on a machine whose clock is off by %d hours', (hours) =>
   })
 })
 
-it('the warning of `revoke` tells how to revoke the tokens of a fast clock', async () => {
+it('the warning of `revoke` explains how to revoke tokens issued by a fast clock', async () => {
   const node = await startNode({ secret: SECRET })
   shiftClockOfCommands(5 * HOUR_MS)
   const env = { HEARSAY_SECRET: SECRET, HEARSAY_URL: node.url }

@@ -1,4 +1,4 @@
-/** The views of a cluster: which node answers at an address, and what is left when their node closes. */
+/** `ClusterViews` verifies which node responds at an address, and releases its resources when it is closed. */
 
 import { expect, it } from 'vitest'
 import { connect } from '../../src/client/index.ts'
@@ -6,7 +6,7 @@ import { ClusterViews } from '../../src/diagnosis/cluster-views.ts'
 import { A, virtual } from '../suites/virtual-client.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
-it('that are closed while somebody looks leave no timer behind, which would keep the process alive', async () => {
+it('closing during a query leaves no timer that would keep the process alive', async () => {
   const time = new VirtualTime()
   const views = new ClusterViews({ connect, timers: time, cluster: '', nodes: () => [] })
   await views.look()
@@ -17,7 +17,7 @@ it('that are closed while somebody looks leave no timer behind, which would keep
   expect(time.armed).toBe(0)
 })
 
-it('do not take another node for the member that had its address before', async () => {
+it('a node is not mistaken for the member that previously had its address', async () => {
   const { time, connect: connectVirtually, serve } = virtual()
   const { name } = serve(A).host
   const nodes = ['gone', name].map((one) => ({ name: one, url: A }))

@@ -54,7 +54,7 @@ it('names the transfers that fill a node below its limit', () => {
   expect(finding).toContain('80 MiB more for transfers')
 })
 
-it('warns of a backlog near its budget only if a member holds it back', () => {
+it('warns of a backlog near its budget only if a member delays garbage collection', () => {
   const backlog = { backlogBytes: 24 * MIB }
   expect(findings(node('a', backlog))).toHaveLength(1)
   expect(findings(node('a', backlog, { tombstonesAwait: ['c'] }))[1]).toMatch(

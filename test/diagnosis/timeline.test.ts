@@ -1,4 +1,4 @@
-/** The events of several nodes become one story. */
+/** The events of several nodes are merged into one timeline. */
 
 import { expect, it } from 'vitest'
 import type { EventReport } from '../../src/core/protocol/report.ts'
@@ -8,7 +8,7 @@ function event(atMs: number, text: string, about: EventReport['about'] = {}): Ev
   return { atMs, level: 'warn', text, about, times: 1, latestMs: atMs }
 }
 
-it('joins what several nodes tell of one event, in the order of time', () => {
+it('merges the reports of one event from several nodes, and orders events by time', () => {
   const dead = 'A member is dead'
   const story = timelineOf([
     { name: 'n1', events: [event(5_000, dead, { member: 'n3', origin: 'x' }), event(90_000, dead, { member: 'n3' })] },

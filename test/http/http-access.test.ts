@@ -1,4 +1,4 @@
-/** An answer that goes on ends with the token of its client. */
+/** A streaming response ends when its client's token expires. */
 
 import { expect, it } from 'vitest'
 import { LOCAL_PAGES } from '../../src/access/pages.ts'
@@ -9,7 +9,7 @@ import { MemoryNet } from '../suites/memory-net.ts'
 import { startServer } from '../suites/session-server.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
-it('ends also if the timer fires a moment before the clock has reached the end of the token', async () => {
+it('a streaming response ends even if its timer fires just before the token expires', async () => {
   const time = new VirtualTime()
   const secrets = readSecrets('S'.repeat(40), 'secret')
   const { host } = startServer(new MemoryNet(time), time, 'node', { access: { secrets: () => secrets } })

@@ -1,4 +1,4 @@
-/** Keys, changes and the state of a cluster over plain HTTP, at real nodes, as curl and a browser use them. */
+/** Keys, watches and cluster state over plain HTTP on real nodes, as curl and browsers use them. */
 
 import { beforeEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../scripts/free-ports.ts'
@@ -62,7 +62,7 @@ describe('/kv/KEY', () => {
     ])
   })
 
-  it('changes the type of no merged value, and lists it with its type', async () => {
+  it('refuses to change the type of a merged value, and lists it with its type', async () => {
     await node.set('banned').add('mallory')
     await node.counter('visits').add()
     for (const key of ['banned', 'visits'])
@@ -91,7 +91,7 @@ describe('/kv/KEY', () => {
     expect((await put('if-none-match')).status).toBe(201)
   })
 
-  it('answers each condition as HTTP defines it', async () => {
+  it('evaluates preconditions as HTTP defines them', async () => {
     for (const [method, name, condition, status] of [
       ['GET', 'if-none-match', '*', 304],
       ['GET', 'if-none-match', '"other", W/ETAG', 304],
@@ -121,7 +121,7 @@ describe('/kv/KEY', () => {
     }
   })
 
-  it('names the encoding of text, and of nothing else', async () => {
+  it('declares a charset only for text values', async () => {
     const typeOf = async (body: Uint8Array): Promise<string | null> => {
       await ask('kv/k', { method: 'PUT', body })
       return (await ask('kv/k')).headers.get('content-type')
@@ -130,7 +130,7 @@ describe('/kv/KEY', () => {
     expect(await typeOf(Buffer.from('5 €', 'latin1').fill(0xff))).toBe('application/octet-stream')
   })
 
-  it('refuses a part of a value, and a compressed one', async () => {
+  it('refuses partial and compressed uploads', async () => {
     const put = async (headers: Record<string, string>): Promise<number> =>
       (await ask('kv/k', { method: 'PUT', body: 'v', headers })).status
     expect(await put({ 'content-range': 'bytes 0-0/9' })).toBe(400)
@@ -138,7 +138,7 @@ describe('/kv/KEY', () => {
     expect((await ask('kv/k')).status).toBe(404)
   })
 
-  it('takes a ttl with its unit, and refuses what it does not know', async () => {
+  it('accepts a ttl with a unit, and refuses unknown parameters', async () => {
     const put = (query: string): Promise<Response> => ask(`kv/k?${query}`, { method: 'PUT', body: 'v' })
     expect((await put('ttl=30m')).status).toBe(201)
     const expires = (await ask('kv/k')).headers.get('hearsay-expires') ?? ''
@@ -175,7 +175,7 @@ describe('/kv/', () => {
 })
 
 describe('/watch', () => {
-  it('goes on at another node behind the last event, without a gap', async () => {
+  it('resumes on another node after the last event, without a gap', async () => {
     const a = await aNode()
     const b = await aNode({ name: 'b', seeds: [a.url] })
     await a.put('k/0', Buffer.from('0'))
@@ -194,7 +194,7 @@ describe('/watch', () => {
   })
 })
 
-describe('a client that watches again', () => {
+describe('a client that resumes a watch', () => {
   const events = async (response: Response, last: string): Promise<readonly string[]> => {
     const heard: string[] = []
     for await (const { event } of eventsOf(response)) {
@@ -204,7 +204,7 @@ describe('a client that watches again', () => {
     return heard
   }
 
-  it('may name the last event in the query, and goes on after an id that no node knows', async () => {
+  it('may pass the last event id in the query, and recovers from an unknown id', async () => {
     await node.put('k', Buffer.from('1'))
     const id = await idOfPut(node, 'watch', 'l')
     for (const name of ['lastEventId', 'Last-Event-ID'])
@@ -214,7 +214,7 @@ describe('a client that watches again', () => {
     expect(await events(await ask('watch', { headers: { 'last-event-id': '17' } }), 'ready')).toContain('reset')
   })
 
-  it('is not turned away by a node that starts', async () => {
+  it('can retry if the node is still starting', async () => {
     const [port = 0, dead = 0] = await freePorts(2)
     const options = { listen: `127.0.0.1:${port}`, seeds: [`127.0.0.1:${dead}`], joinTimeoutMs: 600_000 }
     startWaitingNode(options)
@@ -232,8 +232,8 @@ describe('a client that watches again', () => {
   })
 })
 
-describe('an answer that goes on', () => {
-  it('ends with its client, and is not begun for HEAD', async () => {
+describe('a streaming response', () => {
+  it('ends when its client disconnects, and is not started for HEAD', async () => {
     const untilWatches = (count: number): Promise<boolean> =>
       eventually(async () => (await (await ask('metrics')).text()).includes(`\nhearsay_watches{node="a"} ${count}\n`))
     const stop = new AbortController()
@@ -244,7 +244,7 @@ describe('an answer that goes on', () => {
     await untilWatches(0)
   })
 
-  it('ends with the token', async () => {
+  it('ends when its token is no longer valid', async () => {
     const node = await aNode({ secret: SECRET })
     for (let at = 0; at < 40; at++) await node.put(`k/${at}`, new Uint8Array(500_000))
     const begin = async (ttl: number): Promise<Response[]> => {
@@ -263,7 +263,7 @@ describe('an answer that goes on', () => {
 })
 
 describe('access', () => {
-  it('refuses pages of strangers, also under a name that leads to the node', async () => {
+  it('is refused to pages of other sites, even with DNS rebinding', async () => {
     const origin = 'http://evil.example'
     expect(await codeOf(await ask('kv/k', { headers: { origin } }))).toBe('403 ERR_NOT_ALLOWED')
     expect(await codeOf(await ask('kv/k', { method: 'PUT', body: 'v', headers: { origin } }))).toBe(
@@ -325,7 +325,7 @@ describe('a path', () => {
     ['POST', 'watch', 405, 'GET, HEAD, OPTIONS'],
     ['POST', 'healthz', 405, 'GET, HEAD, OPTIONS'],
   ] as const
-  it('has its own methods, and names them', async () => {
+  it('accepts only its own methods, and lists them', async () => {
     const answers = ROUTES.map(async ([method, path]) => {
       const { status, headers } = await ask(path, { method })
       return [method, path, status, headers.get('allow')]
@@ -335,7 +335,7 @@ describe('a path', () => {
 })
 
 describe('/nodes', () => {
-  it('tells how each node sees the others, and what it answers for a key', async () => {
+  it('reports how each node sees the others, and its value for a key', async () => {
     const a = await aNode()
     const b = await aNode({ name: 'b', seeds: [a.url] })
     await b.put('k', Buffer.from('1'), { ack: 2 })
@@ -352,7 +352,7 @@ describe('/nodes', () => {
 })
 
 describe('/', () => {
-  it('has a page for browsers, which loads nothing from elsewhere, and the old answer for programs', async () => {
+  it('serves browsers a self-contained page, and other clients the usual response', async () => {
     expect((await ask('')).status).toBe(426)
     const page = await ask('', { headers: { accept: 'text/html,*/*' } })
     expect(page.headers.get('content-security-policy')).toMatch(/^default-src 'none'; script-src 'sha256-/)
@@ -361,7 +361,7 @@ describe('/', () => {
     expect(html).not.toMatch(/(?:src|href)="(?!data:)/)
   })
 
-  it('may stand in a frame of the sites in the option pages, and of no other', async () => {
+  it('may be framed only by the sites in the option pages', async () => {
     const framesOf = async (...pages: string[]): Promise<string | undefined> => {
       const { headers } = await askOf(await aNode({ pages }))('', { headers: { accept: 'text/html' } })
       return /frame-ancestors ([^;]*)/.exec(headers.get('content-security-policy') ?? '')?.[1]
@@ -374,7 +374,7 @@ describe('/', () => {
     expect(await framesOf('http://a;script-src')).toBe("'none'")
   })
 
-  it('serves the dashboard below a path that a proxy passes on', async () => {
+  it('serves the dashboard under a path that a proxy forwards', async () => {
     const headers = { accept: 'text/html' }
     for (const path of ['tools/hearsay/', '/']) expect((await ask(path, { headers })).status, path).toBe(200)
     for (const path of ['tools/hearsay/nodes', '/nodes']) expect(await (await ask(path)).json()).toHaveProperty('nodes')
@@ -385,7 +385,7 @@ describe('/', () => {
 })
 
 describe('/history', () => {
-  it('tells the events and figures of the nodes to those who may see the status', async () => {
+  it('returns the events and samples of the nodes to clients with the status right', async () => {
     const { nodes, events } = (await (await ask('history?withinMs=60000')).json()) as {
       nodes: object[]
       events: object[]
@@ -399,7 +399,7 @@ describe('/history', () => {
 })
 
 describe('/conflicts', () => {
-  it('tells the lost updates of all nodes to those who may read the keys', async () => {
+  it('returns the lost updates of all nodes to clients that may read the keys', async () => {
     expect(await (await ask('conflicts')).json()).toEqual([])
     expect(await codeOf(await ask('conflicts?limit=0'))).toBe('400 ERR_INVALID_ARGUMENT')
     expect((await askOf(await aNode({ secret: SECRET }))('conflicts')).status).toBe(401)

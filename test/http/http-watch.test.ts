@@ -6,7 +6,7 @@ import type { Store, Watch, WatchEvent } from '../../src/client/store/store.ts'
 import { answerWatch } from '../../src/http/http-watch.ts'
 import type { HttpRequest } from '../../src/transport/http-requests.ts'
 
-it('adds nothing to the promise of the next event at each silence, and loses no event', async () => {
+it('keep-alives add no callbacks to the pending promise, and lose no event', async () => {
   let arrive = (_: IteratorResult<WatchEvent<Uint8Array>>): void => {}
   const event = new Promise<IteratorResult<WatchEvent<Uint8Array>>>((resolve) => {
     arrive = resolve

@@ -131,7 +131,7 @@ describe('GET /metrics', () => {
   })
 })
 
-describe('the files to copy', () => {
+describe('the example monitoring files', () => {
   const read = (file: string): string => readFileSync(join(ROOT, 'docs/monitoring', file), 'utf8')
 
   it.each(['alerts.yml', 'grafana.json'])('%s asks only for metrics that exist', (file) => {
@@ -197,7 +197,7 @@ it.skipIf(!hasPromtool)('the alerts name the node, also where Prometheus has a l
 })
 
 describe('a registry of prom-client', () => {
-  it('holds the metrics of two nodes until they close', async () => {
+  it('contains the metrics of two nodes until they close', async () => {
     const registry = new Registry()
     const [a, b] = [
       await startNode({ name: 'a', metrics: registry }),
@@ -217,7 +217,7 @@ describe('a registry of prom-client', () => {
     expect(registry.getMetricsAsArray()).toEqual([])
   })
 
-  it('holds the nodes of two copies of hearsay, also after the first copy has closed its node', async () => {
+  it('serves the nodes of two copies of hearsay, even after the first copy has closed its node', async () => {
     const copy: { createNode: typeof createNode } = createRequire(import.meta.url)(
       '../../dist/src/commonjs/hearsay.cjs',
     )
@@ -235,7 +235,7 @@ describe('a registry of prom-client', () => {
     expect(metrics.getMetricsAsArray()).toEqual([])
   })
 
-  it('shows no figures of the store while the node reads its log', async () => {
+  it('omits the store metrics while the node reads its log', async () => {
     const known = await startNode({ name: 'a' })
     const registry = new Registry()
     const activity: MeteredNode['activity'] = () => ({
@@ -254,7 +254,7 @@ describe('a registry of prom-client', () => {
       expect(text).not.toContain(`\nhearsay_${name}{`)
   })
 
-  it('names counters, and nothing else, with _total', () => {
+  it('only counters have the suffix _total, and all of them do', () => {
     const wrong = NODE_METRICS.filter(({ name, type }) => (type === 'counter') !== name.endsWith('_total'))
     expect(wrong).toEqual([])
   })

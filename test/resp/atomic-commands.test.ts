@@ -1,4 +1,4 @@
-/** `GETDEL` and its kind, and transactions on one key, at real nodes. */
+/** Read-modify-write commands such as `GETDEL`, and transactions on one key, on real nodes. */
 
 import type { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
@@ -68,7 +68,7 @@ describe('a command on one string', () => {
     expect(script.map(([line], at) => [line, replies[at]])).toEqual(script)
   })
 
-  it('keeps the exact moment of the expiry where Redis does', async () => {
+  it('keeps the exact expiry where Redis does', async () => {
     const client = await single()
     const moment = await last(client, 'SET k 1 EX 100', 'PEXPIRETIME k')
     await ask(client, 'APPEND k 2', 'SETRANGE k 0 3', 'SET k 5 KEEPTTL GET', 'WATCH k', 'MULTI', 'INCR k', 'EXEC')
@@ -96,7 +96,7 @@ describe('a command on one string', () => {
     }
   })
 
-  it('takes effect once, whatever nodes get it at the same time', async () => {
+  it('takes effect once if several nodes receive it concurrently', async () => {
     const { clients } = await three()
     const atAll = (line: (at: number) => string) => Promise.all(clients.map((client, at) => last(client, line(at))))
     for (const line of ['GETDEL code', 'DELEX code IFEQ new', 'DELIFEQ code new', 'SET code used IFEQ new']) {
@@ -147,7 +147,7 @@ describe('a transaction on one key', () => {
     }
   })
 
-  it('takes a lock with SETNX and EXPIRE at one node only', async () => {
+  it('grants a lock with SETNX and EXPIRE on only one node', async () => {
     const { clients } = await three()
     const locking = clients.map((client) => last(client, 'MULTI', 'SETNX lock me', 'EXPIRE lock 60', 'EXEC'))
     expect((await Promise.all(locking)).map(String).sort()).toEqual(['0,1', '0,1', '1,1'])
@@ -160,7 +160,7 @@ describe('a transaction on one key', () => {
     expect(await last(await single(), 'MULTI', line, 'INCR k', 'EXEC')).toEqual([reply, 1])
   })
 
-  it('is refused as a whole if nodes cannot agree on it, with a warning of the way out', async () => {
+  it('is refused as a whole if it cannot be atomic, with a warning about the workaround', async () => {
     const client = await single()
     await ask(client, 'INCR counter', 'HSET hash f 1')
     const refused = [

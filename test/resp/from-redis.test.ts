@@ -1,4 +1,7 @@
-/** The program that moves values from a Redis to a node. A second node plays the Redis, unless a test needs a real one. */
+/**
+ * The program that migrates values from Redis to a node. A second node stands in for Redis, unless a test needs a real
+ * one.
+ */
 
 import { fileURLToPath } from 'node:url'
 import type { Redis } from 'ioredis'
@@ -70,7 +73,7 @@ describeTogether('the move from a Redis', () => {
     expect(await Promise.all(kept)).toEqual(['old', 'old', ['old'], expect.closeTo(1_000, -2)])
   })
 
-  it.runIf(HAS_REDIS)('names all that a node cannot hold', async () => {
+  it.runIf(HAS_REDIS)('reports every value that a node cannot store', async () => {
     const [[source, from], [target, to]] = [await realRedis(), await node()]
     const [one, other] = [Buffer.from([0xfe]), Buffer.from([0xff])]
     await target.multi().sadd('grown', 'old').hset('fields', 'f', 'old').exec()
@@ -94,7 +97,7 @@ describeTogether('the move from a Redis', () => {
     expect(await Promise.all(kept)).toEqual([['board', 'fields', 'grown'], 2_500, { f: 'old' }, '2'])
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('ends with the code 2 if it cannot use the node', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('exits with 2 if it cannot use the node', async () => {
     const [[source, from], [, to]] = [await node(), await node({ secret: 'a-secret-of-at-least-thirty-two-letters' })]
     await source.set('a', '1')
     expect(await move(from, to)).toEqual({ code: 2, stdout: '', lines: [expect.stringMatching(/NOAUTH/)] })

@@ -21,11 +21,11 @@ describe('a pattern', () => {
     ['[\\]]', ']', true],
     ['socket.io#/#*', 'socket.io#/#room#', true],
     ['a\nb*', 'a\nbc', true],
-  ])('%j fits %j: %s', (pattern, text, isFitting) => {
+  ])('%j matches %j: %s', (pattern, text, isFitting) => {
     expect(parseGlob(pattern).matches(text)).toBe(isFitting)
   })
 
-  it('names the beginning that all its texts share', () => {
+  it('has the literal prefix that all its matches share', () => {
     expect(['a\\*b?c', 'users/*', '*', 'abc'].map((pattern) => parseGlob(pattern).prefix)).toEqual([
       'a*b',
       'users/',
@@ -34,7 +34,7 @@ describe('a pattern', () => {
     ])
   })
 
-  it('ends for a pattern that takes exponential time with backtracking', () => {
+  it('is matched without exponential backtracking', () => {
     expect(parseGlob(`${'a*'.repeat(300)}b`).matches('a'.repeat(1_000))).toBe(false)
   })
 })

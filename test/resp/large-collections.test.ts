@@ -145,7 +145,7 @@ describe('a command that needs several writes', () => {
   })
 
   it.runIf(RUNS_SLOW_TESTS)(
-    'removes a long range of scores, and tells listeners when the last member goes',
+    'removes a long range of scores, and notifies subscribers when the last member is removed',
     async () => {
       const { redisUrl } = await startRedisNode()
       const [client, listener] = [redis(redisUrl), redis(redisUrl)]

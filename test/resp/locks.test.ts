@@ -58,7 +58,7 @@ describeTogether('a lock of a Redis client', () => {
     }
   })
 
-  it('has one holder at a time, and any node extends and releases it', async () => {
+  it('a lock has one holder at a time, and can be extended and released on any node', async () => {
     const first = await startRedisNode()
     const others = await Promise.all(['n2', 'n3'].map((name) => startRedisNode({ name, seeds: [first.url] })))
     const clients = [first, ...others].map(({ redisUrl }) => redis(redisUrl))
@@ -81,7 +81,7 @@ describeTogether('a lock of a Redis client', () => {
     await Promise.all(clients.map(work))
   })
 
-  it('may use the hash of its own spelling once the node has seen the text', async () => {
+  it('EVALSHA accepts a variant of a known script once the node has seen its text', async () => {
     const client = redis((await startRedisNode()).redisUrl)
     const hash = String(await client.script('LOAD', `-- Mine.\n${RELEASE}`))
     const replies = await client.pipeline().set('k', 'me', 'NX').evalsha(hash, 1, 'k', 'me').get('k').exec()
@@ -89,7 +89,7 @@ describeTogether('a lock of a Redis client', () => {
     expect(await client.script('EXISTS', hash, '0')).toEqual([1, 0])
   })
 
-  it('is refused with the reason for several keys, inside MULTI, and for a counter', async () => {
+  it('a lock is refused with a reason for several keys, inside MULTI, and on a counter', async () => {
     const client = redis((await startRedisNode()).redisUrl)
     await expect(client.eval(RELEASE, 2, 'a', 'b', 'me')).rejects.toThrow('takes one key')
     expect(String(await client.multi().eval(RELEASE, 1, 'a', 'me').exec())).toContain('inside MULTI is refused')
@@ -99,7 +99,7 @@ describeTogether('a lock of a Redis client', () => {
     expect([await client.eval(RELEASE, 1, 'n', 'me'), await client.get('n')]).toEqual([1, null])
   })
 
-  it('tells subscribers of the new key', async () => {
+  it('acquiring a lock notifies subscribers of the new key', async () => {
     const { redisUrl } = await startRedisNode()
     const [client, subscriber] = [redis(redisUrl), redis(redisUrl)]
     const heard: string[] = []
@@ -113,17 +113,17 @@ describeTogether('a lock of a Redis client', () => {
   })
 })
 
-describe('the spelling of a script', () => {
+describe('normalizing a script', () => {
   it.each([
     `if redis.call('GET', KEYS[1]) == ARGV[1] then\n  return redis.call('UNLINK', KEYS[1]);\nend\nreturn 0;`,
     `--[[ Only\nmine. ]] if (ARGV[1] == redis.call('get', KEYS[1])) then return redis.call('del', KEYS[1]) else return 0 end`,
-  ])('does not count: %j', (text) => expect(plainSpelling(text)).toBe(plainSpelling(RELEASE)))
+  ])('ignores a cosmetic difference: %j', (text) => expect(plainSpelling(text)).toBe(plainSpelling(RELEASE)))
 
   it.each([
     RELEASE.replace('==', '~='),
     RELEASE.replace('0', '1'),
     `--[[ First: ]] redis.call('incr', 'n')\n${RELEASE}`,
-  ])('hides no other meaning: %j', (text) => expect(plainSpelling(text)).not.toBe(plainSpelling(RELEASE)))
+  ])('preserves a difference in meaning: %j', (text) => expect(plainSpelling(text)).not.toBe(plainSpelling(RELEASE)))
 })
 
 describe('a creation whose agreed write fails', () => {
@@ -163,14 +163,14 @@ describe('a creation whose agreed write fails', () => {
       expect(replyAfter(new HearsayError(code, 'why'), value)).toBe(':0')
   })
 
-  it('gives the reason, and tells whether the key may have been written', () => {
+  it('gives the reason, and reports whether the key may have been written', () => {
     expect(replyAfter(new HearsayError('ERR_NO_VOTERS', 'why'))).toBe('-NOREPLICAS why; nothing was written')
     expect(replyAfter(new HearsayError('ERR_NO_MAJORITY', 'why', { maybeApplied: true }), value)).toBe(
       '-NOREPLICAS why; the key may have been written',
     )
   })
 
-  it('gives up when its time is over', () => {
+  it('fails after its timeout', () => {
     expect(replyAfter(new HearsayError('ERR_VERSION_CHANGED', 'why'))).toMatch(/^-NOREPLICAS the key changes too often/)
   })
 })

@@ -128,7 +128,7 @@ describe('maxmemory', () => {
     [['other/'], 'noeviction'],
     [['app/cache:'], 'prefixes-lrm'],
     [['app/'], 'allkeys-lrm'],
-  ])('has with the evictPrefixes %j the policy %s, and no other', async (evictPrefixes, policy) => {
+  ])('with the evictPrefixes %j has the policy %s, and refuses any other', async (evictPrefixes, policy) => {
     const { client } = await start({ respPrefix: 'app/', evictPrefixes })
     expect(await client.config('GET', 'maxmemory-policy')).toEqual(['maxmemory-policy', policy])
     expect((await info(client, 'memory')).maxmemory_policy).toBe(policy === 'noeviction' ? policy : 'volatile-lrm')
@@ -217,7 +217,7 @@ describe('INFO', () => {
 })
 
 describe('DBSIZE and RANDOMKEY', () => {
-  it('know the keys of their own database and prefix, also after a restart', async () => {
+  it('cover only the keys of their database and prefix, even after a restart', async () => {
     const options = { respPrefix: 'app/', dataDir: scratchFolder() }
     const { node } = await start(options)
     await node.batch(Array.from({ length: 3_000 }, (_, at) => ({ type: 'put', key: `app/${at}`, value: 1 })))

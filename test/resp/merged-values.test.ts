@@ -54,7 +54,7 @@ async function ask(client: Redis, ...lines: readonly string[]): Promise<unknown[
 }
 
 describe('two nodes', () => {
-  it('take increments, fields, members and scores on both sides of a partition', async () => {
+  it('accept increments, fields, members and scores on both sides of a partition', async () => {
     const [one, two, cut] = await pair()
     const reads = ['GET stock', 'HGETALL cart', 'SMEMBERS online', 'ZRANGE board 0 -1 WITHSCORES']
     const agree = async (expected: readonly unknown[]): Promise<void> => {
@@ -79,7 +79,7 @@ describe('two nodes', () => {
     await agree(['106', ['milk', '6'], ['ada', 'bob', 'eve'], scores])
   })
 
-  it('begin one counter with a window, and count in it together', async () => {
+  it('can both initialize one expiring counter, and their counts add up', async () => {
     const [one, two, cut] = await pair()
     // The first merged value needs every member.
     await ask(one.client, 'INCR other')
@@ -136,7 +136,7 @@ describe('a Redis client', () => {
     expect(replies?.map(([error, reply]) => error ?? reply)).toEqual([1, 2, 1, 1, '1', { n: '2' }])
   })
 
-  it('finds within a transaction what the commands so far have written, also when it reads all keys', async () => {
+  it('sees the earlier writes of its transaction, even in commands that read all keys', async () => {
     const { client } = await node()
     await client.set('a', '1')
     const lines = ['dbsize', 'set b 1', 'dbsize', 'keys *', 'scan 0', 'del a b', 'randomkey', 'keys *', 'set c 1']
@@ -146,7 +146,7 @@ describe('a Redis client', () => {
     expect(await ask(client, 'DBSIZE', 'SET d 1', 'KEYS *')).toEqual([1, 'OK', ['c', 'd']])
   })
 
-  it('is told why a command that another node could break is refused, and may use it if the node allows it', async () => {
+  it('gets a reason if a command is atomic on one node only, and may use it if the node allows it', async () => {
     const lines = ['HSETNX h f 1', 'SPOP s', 'SMOVE s t m', 'ZPOPMIN z', 'ZADD z NX 1 m', 'SUNIONSTORE s t']
     const { client } = await node()
     for (const line of lines) expect((await ask(client, line))[0], line).toMatch(/is refused: .* respAllow: local/)
@@ -198,7 +198,7 @@ describe('a Redis client', () => {
     expect(['x', 'y']).toContain(await client.call('ZRANDMEMBER', 'a'))
   })
 
-  it('gets maps, sets and numbers as such in version 3 of the protocol', async () => {
+  it('gets native maps, sets and doubles in RESP3', async () => {
     const { made } = await node()
     const client = createClient({ url: made.redisUrl ?? '', RESP: 3 })
     cleanups.push(() => client.destroy())
@@ -212,7 +212,7 @@ describe('a Redis client', () => {
     expect(await client.zRangeWithScores('z', 0, -1)).toEqual([{ value: 'm', score: 1.5 }])
   })
 
-  it('gets exact sums of fractions, whatever a number was before', async () => {
+  it('gets exact sums of fractions, regardless of the previous value', async () => {
     const { client } = await node()
     await ask(client, 'INCRBYFLOAT n 1000000.7', 'SET n 10', 'HINCRBYFLOAT h f 1000000.7', 'HSET h f 1')
     await ask(client, 'ZINCRBY z 1000000.7 m', 'ZADD z 2 m')
@@ -223,7 +223,7 @@ describe('a Redis client', () => {
     ])
   })
 
-  it('reads each sum as its increment has returned it, also after a rename, and adds to any form of a number', async () => {
+  it('reads the sum that an increment returned, even after a rename, and can increment any number format', async () => {
     const { client } = await node({ respAllow: ['local'] })
     await ask(client, 'SET tiny 0', 'SET huge 0', 'SET text 1e-7', 'HSET h sign +5 java 1.0E7', 'SET half .5 EX 100')
     await ask(client, 'ZINCRBY z 1e-20 m', 'RENAME z scores')
@@ -246,7 +246,7 @@ describe('a Redis client', () => {
     expect(await ask(client, ...Object.keys(replies))).toEqual(Object.values(replies))
   })
 
-  it('is told of wrong options in the words of Redis', async () => {
+  it('gets the error messages of Redis for invalid options', async () => {
     const { client } = await node({ respAllow: ['local'] })
     await ask(client, 'ZADD z 1 m 2 n', 'SADD s m')
     const replies: Readonly<Record<string, string>> = {
@@ -262,7 +262,7 @@ describe('a Redis client', () => {
     expect(await ask(client, ...Object.keys(replies))).toEqual(Object.values(replies))
   })
 
-  it('may count up to 2^53, and only in numbers', async () => {
+  it('can count up to 2^53, and can increment only numbers', async () => {
     const { client } = await node()
     await ask(client, 'SET text abc', `SET n ${Number.MAX_SAFE_INTEGER}`, 'HSET h f x')
     expect(await ask(client, 'INCR text', 'INCR n', 'DECR n', 'HINCRBY h f 1', 'INCRBYFLOAT text 1')).toEqual([

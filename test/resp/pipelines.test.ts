@@ -1,4 +1,4 @@
-/** Many commands that a Redis client sends at once: they must do and answer the same as one after the other. */
+/** Pipelined commands must have the same effects and replies as commands that are sent one at a time. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -52,7 +52,7 @@ describe('pipelined commands', () => {
     expect(count).toBe(2)
   })
 
-  it('reach an embedded mirror at once if a transaction changes a large hash and another key', async () => {
+  it('reach an embedded mirror immediately if a transaction changes a large hash and another key', async () => {
     const node = await startRedisNode()
     const send = await client(node.redisUrl)
     await send([`HSET hash ${Array.from({ length: 300 }, (_, i) => `f${i} 0`).join(' ')}`])
@@ -62,7 +62,7 @@ describe('pipelined commands', () => {
     expect(mirror.get('hash')).toMatchObject({ f0: 1 })
   })
 
-  it('have the effects and replies that they have one after the other', async () => {
+  it('have the same effects and replies as sequential ones', async () => {
     const made = await startRedisNode()
     const [together, alone] = [await client(made.redisUrl), await client(made.redisUrl)]
     await alone(['SELECT 1'])
@@ -114,7 +114,7 @@ describe('pipelined commands', () => {
     expect(sent()).toBe('+OK\r\n+OK\r\n+OK\r\n:112\r\n:115\r\n:1\r\n:7\r\n')
   })
 
-  it('stay apart if a clock far ahead has written to the store, or if their sum is no exact number', () => {
+  it('are not batched if the store has timestamps far in the future, or if their sum would lose precision', () => {
     const ahead = session(true)
     ahead.run((writes) => {
       for (const key of ['a', 'b']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
@@ -128,7 +128,7 @@ describe('pipelined commands', () => {
     expect(taken.map(({ changes: [change] }) => byOf(change))).toEqual([by, by])
   })
 
-  it('answer in order around errors and muted replies, and tell watches and listeners of each value', async () => {
+  it('reply in order around errors and muted replies, and notify watches and subscribers of each value', async () => {
     const made = await startRedisNode()
     const send = await client(made.redisUrl)
     const wrong = '-ERR value is not an integer or out of range\r\n'

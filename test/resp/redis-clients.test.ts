@@ -1,4 +1,4 @@
-/** Redis clients at real nodes: the libraries themselves, and lines as a person types them. */
+/** Redis clients on real nodes: client libraries, and inline commands as a person types them. */
 
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -71,14 +71,14 @@ describeTogether('a Redis client', () => {
     expect(info).toContain('errorstat_OOM:count=1\r\n')
   })
 
-  it('must not use the keys of database 0 after it asked for a missing one at its start', async () => {
+  it('a client cannot use database 0 after its initial SELECT has failed', async () => {
     const { redisUrl } = await startRedisNode()
     const [early, late] = [await redisSocket(redisUrl), await redisSocket(redisUrl)]
     expect(await early.ask('SELECT 16\nSET k v\n', 'range\r\n')).toMatch(/(-ERR DB index is out of range\r\n){2}/)
     expect(await late.ask('SET k v\nSELECT 16\nGET k\n', 'v\r\n')).toContain('$1\r\nv')
   })
 
-  it('has the keys of each database apart, below a name that other clients see', async () => {
+  it('each database has its own keys, under a prefix that other clients can see', async () => {
     const made = await startRedisNode({ respPrefix: 'app/' })
     const [zero, one] = [redis(made.redisUrl), redis(`${made.redisUrl}/1`)]
     const heard = await notices(made.redisUrl, 'AK')
@@ -151,7 +151,7 @@ describeTogether('a Redis client', () => {
     expect([await client.del(longest, longer), await client.dbsize()]).toEqual([2, 0])
   })
 
-  it('scans with a pool: each key comes once, whatever node answers', async () => {
+  it('a scan through a connection pool returns each key once, whichever node responds', async () => {
     const clients = (await pair()).map((url) => redis(url))
     const keys = Array.from({ length: 250 }, (_, i) => `k${String(i).padStart(3, '0')}`)
     await clients[0]?.mset(...keys.flatMap((key) => [key, 'x']), 'other', 'x')
@@ -167,7 +167,7 @@ describeTogether('a Redis client', () => {
     await expect(clients[0]?.scan('77777')).rejects.toThrow('invalid cursor')
   })
 
-  it('goes on with a scan after a restart of the node, and after it has deleted what it scanned', async () => {
+  it('a scan continues after a restart of the node, and after its keys are deleted', async () => {
     const dataDir = scratchFolder()
     const former = await startRedisNode({ dataDir })
     const client = redis(former.redisUrl)
@@ -180,7 +180,7 @@ describeTogether('a Redis client', () => {
     expect(await next.scan(second)).toEqual(['0', ['c', 'd']])
   })
 
-  it('is told why a command that needs one truth is refused, and may use it if the node allows it', async () => {
+  it('a command that is atomic on one node only is refused with a reason, unless the node allows it', async () => {
     const { redisUrl } = await startRedisNode()
     const client = redis(redisUrl)
     await expect(client.rename('a', 'b')).rejects.toThrow(/^ERR RENAME is refused: .*respAllow: local/)
@@ -220,7 +220,7 @@ describeTogether('a Redis client', () => {
     expect((await counting.exec())?.map(([error, reply]) => error ?? reply)).toEqual([1, 1, 'OK', 2, -1])
   })
 
-  it('creates a key only once, whatever nodes take the requests and whatever the value', async () => {
+  it('a key is created only once, whichever nodes receive the requests and whatever the value', async () => {
     const clients = (await pair()).map((url) => redis(url))
     for (const value of ['x', '0', '1', '']) {
       const creating = clients.map((client) => client.set(`session${value}`, value, 'PX', 60_000, 'NX'))
@@ -241,7 +241,7 @@ describeTogether('a Redis client', () => {
     }
   })
 
-  it('has the channels of stores, below the prefix of its port', async () => {
+  it('channels are shared with stores, under the prefix of the port', async () => {
     const one = await startRedisNode()
     const two = await startRedisNode({ name: 'n2', seeds: [one.url], respPrefix: 'app/' })
     const [publisher, subscriber] = [redis(two.redisUrl), redis(two.redisUrl)]
@@ -259,7 +259,7 @@ describeTogether('a Redis client', () => {
     ])
   })
 
-  it('hears messages that clients of other nodes publish, and sees how many subscribers there are', async () => {
+  it('messages and subscriber counts include the clients of other nodes', async () => {
     const [first, second] = await pair()
     const [publisher, subscriber] = [createClient({ url: first }), createClient({ url: second, RESP: 3 })]
     for (const client of [publisher, subscriber]) {
@@ -277,7 +277,7 @@ describeTogether('a Redis client', () => {
     expect(await subscriber.get('a')).toBeNull()
   })
 
-  it('waits until other nodes have its writes', async () => {
+  it('WAIT blocks until other nodes have the writes', async () => {
     const [first, second] = await pair({ pushDelayMs: 200 })
     const [writer, reader] = [redis(first), redis(second)]
     expect(await Promise.all([writer.set('a', '1'), writer.wait(1, 10_000)])).toEqual(['OK', 1])
@@ -285,7 +285,7 @@ describeTogether('a Redis client', () => {
     expect(await redis((await startRedisNode()).redisUrl).wait(1, 10_000)).toBe(0)
   })
 
-  it('hears of changes, new keys and new expiries in the order of Redis', async () => {
+  it('changes, new keys and new expiries are notified in the same order as in Redis', async () => {
     const { redisUrl } = await startRedisNode()
     const client = redis(redisUrl)
     const heard = await notices(redisUrl, 'AEn')
@@ -316,7 +316,7 @@ describeTogether('a Redis client', () => {
     expect(await eventsOf(['set', 'a', '1'])).toBe('new a, set a')
   })
 
-  it('hears once that a counter, a hash or a set has expired or was deleted', async () => {
+  it('the expiry or deletion of a counter, hash or set is notified once', async () => {
     const { redisUrl } = await startRedisNode()
     const client = redis(redisUrl)
     const heard = await notices(redisUrl, 'Exg')
@@ -330,7 +330,7 @@ describeTogether('a Redis client', () => {
     expect(ends).toEqual(['del deleted', 'del s', 'del n', 'expired n', 'expired h', 'expired calls'])
   })
 
-  it('hears of the writes of other nodes, and only of the kinds that it asked for', async () => {
+  it('writes on other nodes are notified, but only for the enabled event classes', async () => {
     const [first, second] = await pair({ respPrefix: 'app/' })
     const [changes, news] = [await notices(first, 'Kg$'), await notices(second, 'En')]
     const client = redis(second)
@@ -342,7 +342,7 @@ describeTogether('a Redis client', () => {
     expect(news).toEqual(['new a'])
   })
 
-  it('may send anything, and still gets one reply for each command', async () => {
+  it('arbitrary commands each get exactly one reply', async () => {
     const { redisUrl } = await startRedisNode({ respAllow: ['local', 'flush'], memoryBytesMax: 0 })
     const { ask } = await redisSocket(redisUrl)
     const lines = [
@@ -369,7 +369,7 @@ describeTogether('a Redis client', () => {
     expect(await ask(lines.map(([line]) => `${line}\r\n`).join(''), ':1\r\n')).toBe(replies)
   })
 
-  it('that quits behind a write gets the reply to it', async () => {
+  it('a client that quits after a write still gets its reply', async () => {
     const dataDir = scratchFolder()
     const { socket, ask } = await redisSocket((await startRedisNode({ dataDir })).redisUrl)
     const closed = once(socket, 'close')
@@ -377,7 +377,7 @@ describeTogether('a Redis client', () => {
     await closed
   })
 
-  it('finds the writes before a message when it hears it, however late they arrive', ALONE, async () => {
+  it('a subscriber sees the writes that preceded a message, even if they are delayed', ALONE, async () => {
     const [first, second] = await pair({ pushDelayMs: 200 })
     const [writer, reader, subscriber] = [redis(first), redis(second), redis(second)]
     const found: Promise<string | null>[] = []
@@ -392,7 +392,7 @@ describeTogether('a Redis client', () => {
     expect(await Promise.all(found)).toEqual([null, '1', '2'])
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('reads and deletes many keys before its next command runs', ALONE, async () => {
+  it.runIf(RUNS_SLOW_TESTS)('a command on many keys completes before the next one runs', ALONE, async () => {
     const client = redis((await startRedisNode({ respAllow: ['flush'] })).redisUrl)
     const keys = Array.from({ length: 10_001 }, (_, i) => `k${i}`)
     await client.mset(...keys.slice(0, 5_000).flatMap((key) => [key, '']))
@@ -402,7 +402,7 @@ describeTogether('a Redis client', () => {
     expect(await Promise.all([client.flushdb(), client.set('y', ''), client.keys('*')])).toEqual(['OK', 'OK', ['y']])
   })
 
-  it('that does not read costs the node a bounded amount of memory', ALONE, async () => {
+  it('a client that does not read uses a bounded amount of memory', ALONE, async () => {
     const made = await startRedisNode()
     const { socket } = await redisSocket(made.redisUrl)
     await made.put('big', 'x'.repeat(1_000_000))

@@ -1,4 +1,4 @@
-/** The bytes of Redis clients: whole commands from any pieces, and the errors that clients match. */
+/** The parser assembles commands from arbitrary chunks, and reports the protocol errors that clients expect. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -27,7 +27,7 @@ const encode = (words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
 
 describe('a request parser', () => {
-  it('finds the same commands wherever the bytes are cut', () => {
+  it('finds the same commands however the bytes are split', () => {
     // Commands often repeat words of the one before.
     const word = fc.oneof(fc.constantFrom('', 'SET', 'SEX', 'key:1', 'key:2'), fc.string({ unit: 'binary-ascii' }))
     const words = fc.array(word, { minLength: 1, maxLength: 4 })
@@ -61,12 +61,12 @@ describe('a request parser', () => {
     expect(parse([text])).toEqual(found)
   })
 
-  it('runs nothing of a web page, which can only send HTTP', () => {
+  it('runs no commands from an HTTP request', () => {
     expect(parse(['POST / HTTP/1.1\r\nHost: localhost\r\n\r\nSET a 1\r\n'])).toEqual(['close'])
     expect(parse(['PUT / HTTP/1.1\r\nHost: localhost\r\n\r\nSET a 1\r\n'])).toEqual([['PUT', '/', 'HTTP/1.1'], 'close'])
   })
 
-  it('takes only short commands before the login', () => {
+  it('accepts only short commands before login', () => {
     const isTrusted = false
     expect(parse(['*11\r\n'], { isTrusted })).toEqual([{ fatal: 'unauthenticated multibulk length' }])
     expect(parse(['*1\r\n$16385\r\n'], { isTrusted, wordBytesMax: 1e6 })).toEqual([

@@ -29,7 +29,7 @@ const anyWord = fc.array(fc.constantFrom(...PIECES), { maxLength: 4 }).map((piec
 const undashedWord = anyWord.filter((word) => !word.startsWith('-'))
 const operand = fc.oneof(undashedWord, fc.constantFrom('-', '-5', '-.5', '---', '--=x'))
 
-it('keeps operands, also behind a switch', () => {
+it('preserves operands, even after a boolean flag', () => {
   fc.assert(
     fc.property(fc.array(operand), (words) => {
       expect(parseWords(['--json', ...words], FLAGS).operands).toEqual(words)
@@ -37,7 +37,7 @@ it('keeps operands, also behind a switch', () => {
   )
 })
 
-it('keeps all words behind --', () => {
+it('preserves all words after --', () => {
   fc.assert(
     fc.property(fc.array(fc.oneof(anyWord, fc.constantFrom('--', '--json', '-h'))), (words) => {
       expect(parseWords(['--', ...words], FLAGS)).toEqual({ flags: {}, operands: words, lackingValue: undefined })

@@ -46,6 +46,6 @@ it.each([
   expect(await recordsOf(text)).toEqual([[line, { key: 'a', value }]])
 })
 
-it('refuses a Macintosh table behind a title with another line end', async () => {
+it('refuses a Macintosh table after a title with a different line end', async () => {
   await expect(recordsOf('Flags\nkey,value,note\ra,b,c\r', 1_000, 2)).rejects.toThrow('other line ends')
 })

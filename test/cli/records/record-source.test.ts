@@ -54,7 +54,7 @@ describe('records', () => {
     expect(() => textOfLine(first.value)).toThrow(message)
   })
 
-  it('know the line on which they begin, and the line behind them', async () => {
+  it('have the number of their first line, and of the line after them', async () => {
     const places = async (input: string): Promise<unknown[]> =>
       (await read(input)).map(({ number, next }) => [number, next])
     const [a, b] = ['{"key":"a","value":1}', '{"key":"b",\n"value":1}']
@@ -69,7 +69,7 @@ describe('records', () => {
     ])
   })
 
-  it('are the values of one object under their names', async () => {
+  it('are read from an object that maps keys to values', async () => {
     expect(await texts('{\n  "flags/dark": {"on": true},\n  "id": 9007199254740993\n}')).toEqual([
       '{"key":"flags/dark","value":{"on": true}}',
       '{"key":"id","value":9007199254740993}',
@@ -79,7 +79,7 @@ describe('records', () => {
     expect((await read('{"id":1}', 'id')).map(textOfLine)).toEqual(['{"id":1}'])
   })
 
-  it('are the list in an answer of etcdctl', async () => {
+  it('are read from the output of etcdctl', async () => {
     const header = '"header":{"cluster_id":14841639068965178418,"revision":3}'
     expect(await texts(`{${header},"kvs":[{"key":"Zm9v"},{"key":"YQ=="}],"count":2}`)).toEqual([
       '{"key":"Zm9v"}',
@@ -133,7 +133,7 @@ describe('rows of a table', () => {
     expect(lines.map(({ next }) => next)).toEqual([3, 5, 6, 7, 8, 9, 11, 12])
   })
 
-  it('keep the spaces of a text, but not those of a number, around quotes, or of a person who also types them in the header', async () => {
+  it('keep spaces in text, but trim them around numbers and quotes, or if the header has spaces too', async () => {
     const values = async (table: string): Promise<unknown[]> =>
       (await read(table)).map(({ text }) => JSON.parse(text).value)
     expect(await values('key,value\na,    four \nb,\tx\nc, 42\nd, TRUE \ne," 1 x"\nf, "x" \n   \ng,')).toEqual([
@@ -155,7 +155,7 @@ describe('rows of a table', () => {
     ])
   })
 
-  it('are objects of their other columns without a column value', async () => {
+  it('become objects of their other columns if there is no "value" column', async () => {
     const [{ text, notes } = { text: '', notes: [] }] = await read('Key,colour,size,ttl\nshirt,red,42,30s')
     expect(text).toBe('{"key":"shirt","ttl":"30s","value":{"colour":"red","size":42}}')
     expect(notes).toEqual([expect.stringContaining('each value is an object')])
@@ -195,7 +195,7 @@ describe('rows of a table', () => {
     }
   })
 
-  it('hold merged values beside text, and have no field for an empty cell', async () => {
+  it('may mix merged values with text, and omit the field of an empty cell', async () => {
     expect(await texts('key,type,value\na, set,"[""x""]"\nb,counter,5\nc,,hello')).toEqual([
       '{"key":"a","type":"set","value":["x"]}',
       '{"key":"b","type":"counter","value":5}',
@@ -224,7 +224,7 @@ describe('rows of a table', () => {
     expect((await read('v,name\n1.10,a\n1.11,b', 'v')).map(({ text }) => JSON.parse(text).v)).toEqual(['1.10', '1.11'])
   })
 
-  it('take their type from the last row of a table that outgrows the memory', async () => {
+  it('get a type that reflects the last row, even if the table spills to disk', async () => {
     const rows = Array.from({ length: 140 }, (_, at) => `${at},80331,${'\u00fc'.padEnd(8_000, 'x')}\n`)
     const lines = await read(`id,zip,note\n${rows.join('')}140,01067,`, 'id')
     expect(lines.map(({ text }) => JSON.parse(text).zip)).toEqual([...rows.map(() => '80331'), '01067'])

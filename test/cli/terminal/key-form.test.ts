@@ -1,4 +1,4 @@
-/** The written form of keys takes one line and names the same key again. */
+/** A printed key fits on one line, and parses back to the same key. */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -11,7 +11,7 @@ const key = fc.string({
 /** Keys that look like the written form of another key, or of that form. */
 const written = fc.oneof(key, key.map(JSON.stringify), key.map(JSON.stringify).map(JSON.stringify))
 
-it('reads each written key as that key, and writes it in one line', () => {
+it('prints each key on one line, and parses it back unchanged', () => {
   fc.assert(
     fc.property(written, fc.boolean(), (text, isTerminal) => {
       const word = keyText(text, isTerminal)
