@@ -27,7 +27,7 @@ export function timelineOf(
   histories: readonly { readonly name: string; readonly events: readonly EventReport[] }[],
 ): readonly TimelineEvent[] {
   const all = histories.flatMap(({ name, events }) => events.map((event) => ({ name, event })))
-  const story: Joined[] = []
+  const timeline: Joined[] = []
   const latest = new Map<string, Joined>()
   for (const { name, event } of all.sort((a, b) => a.event.atMs - b.event.atMs)) {
     const about = factsOf(event)
@@ -38,11 +38,11 @@ export function timelineOf(
       same.latestMs = Math.max(same.latestMs, event.latestMs)
       continue
     }
-    const told = { ...event, about, isLoss: event.about.lost !== undefined, nodes: [name] }
-    latest.set(subject, told)
-    story.push(told)
+    const merged = { ...event, about, isLoss: event.about.lost !== undefined, nodes: [name] }
+    latest.set(subject, merged)
+    timeline.push(merged)
   }
-  return story.sort((a, b) => a.latestMs - b.latestMs)
+  return timeline.sort((a, b) => a.latestMs - b.latestMs)
 }
 
 function factsOf({ about }: EventReport): string {

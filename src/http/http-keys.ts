@@ -78,7 +78,7 @@ export async function answerKey(
       checkQuery(query, part === undefined ? ['ack', 'agree', 'field', 'member'] : [part])
       if (!mayWrite(client.rights, key)) throw notAllowed('deleting this key')
       if (part !== undefined) return changeElement(request, store, key, typeAt(key), undefined)
-      return writeIfHolds(request, store, key, async (options) => written(await store.delete(key, options), 204))
+      return writeConditionally(request, store, key, async (options) => written(await store.delete(key, options), 204))
     }
     default:
       return wrongMethod(request, 'GET, HEAD, PUT, DELETE, OPTIONS')
@@ -96,7 +96,7 @@ function putValue(
   put: { readonly key: string; value: Uint8Array | undefined; readonly ttl: number | undefined },
 ): Promise<HttpAnswer> {
   const { key, ttl } = put
-  return writeIfHolds(request, store, key, (options, exists) => {
+  return writeConditionally(request, store, key, (options, exists) => {
     invariant(put.value !== undefined, 'only an agreed write is repeated')
     const type = typeAt(key)
     if (changesType(type, put.value)) return Promise.resolve(conflict(typeChangeWords(key, type, CURES[type])))
@@ -109,24 +109,21 @@ function putValue(
   })
 }
 
-/**
- * Sets an element, or removes it if `body` is `undefined`. `held` is the current type of the key. A member with a score
- * implies a ranking.
- */
+/** Sets an element, or removes it if `body` is `undefined`. A member with a score implies a ranking. */
 async function changeElement(
   { query, headers }: HttpRequest,
   store: KeyStore,
   key: string,
-  held: MergedType | undefined,
+  currentType: MergedType | undefined,
   body: Uint8Array | undefined,
 ): Promise<HttpAnswer> {
   if (query.size > 1 || (headers['if-match'] ?? headers['if-none-match']) !== undefined)
     throw new HearsayError('ERR_USAGE', 'a request changes one field or member, and takes no condition')
   const [name = ''] = query.values()
-  const hasScore = body === undefined ? held === 'ranking' : body.length > 0
+  const hasScore = body === undefined ? currentType === 'ranking' : body.length > 0
   const type = query.has('field') ? 'map' : hasScore ? 'ranking' : 'set'
-  if (held !== type && (await store.getEntry(key)) !== undefined)
-    return conflict(`${key} holds a ${held ?? 'plain value'}, not a ${type}`)
+  if (currentType !== type && (await store.getEntry(key)) !== undefined)
+    return conflict(`${key} holds a ${currentType ?? 'plain value'}, not a ${type}`)
   if (body === undefined) await store[type](key).delete(name)
   else if (type === 'map') await store.map(key).set(name, body)
   else if (type === 'set') await store.set(key).add(name)
@@ -175,7 +172,7 @@ function written({ acks, ...version }: Written, status: 201 | 204): HttpAnswer {
  * Checks the preconditions of the request, and calls `write`. Throws `ERR_VERSION_CHANGED` if one is not met. The local
  * value may be stale, so with `?agree` a failed precondition is checked again with an agreed read.
  */
-async function writeIfHolds(
+async function writeConditionally(
   { query, headers }: HttpRequest,
   store: KeyStore,
   key: string,
@@ -230,17 +227,17 @@ function etagOf({ time, origin }: Version): string {
 /** Returns the first precondition that is not met. `version` is `undefined` if the key has no value. */
 function failedCondition(conditions: Conditions, version: Version | undefined): keyof Conditions | undefined {
   const { 'if-match': match, 'if-none-match': noneMatch } = conditions
-  if (match !== undefined && !names(match, version, false)) return 'if-match'
-  return noneMatch !== undefined && names(noneMatch, version, true) ? 'if-none-match' : undefined
+  if (match !== undefined && !matchesEtag(match, version, false)) return 'if-match'
+  return noneMatch !== undefined && matchesEtag(noneMatch, version, true) ? 'if-none-match' : undefined
 }
 
 /**
  * Whether a list of ETags matches the version. `acceptsWeak` also allows the `W/` form, which compressing proxies
  * produce.
  */
-function names(list: string, version: Version | undefined, takesWeak: boolean): boolean {
+function matchesEtag(list: string, version: Version | undefined, acceptsWeak: boolean): boolean {
   if (version === undefined) return false
   if (list.trim() === '*') return true
   const own = etagOf(version)
-  return (list.match(/(W\/)?"[^"]*"/g) ?? []).some((tag) => tag === own || (takesWeak && tag === `W/${own}`))
+  return (list.match(/(W\/)?"[^"]*"/g) ?? []).some((tag) => tag === own || (acceptsWeak && tag === `W/${own}`))
 }

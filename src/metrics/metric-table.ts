@@ -282,10 +282,10 @@ function states<S extends string>(
   name: NodeMetric['name'],
   help: string,
   all: readonly S[],
-  present: (status: StatusReport) => S | undefined,
+  stateOf: (status: StatusReport) => S | undefined,
 ): NodeMetric {
   return gauge(name, help, ({ status }) => {
-    const now = present(status)
+    const now = stateOf(status)
     return now && all.map((state) => ({ labels: { state }, value: state === now ? 1 : 0 }))
   })
 }

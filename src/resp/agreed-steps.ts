@@ -26,7 +26,7 @@ export interface Decision {
    * The command is rejected because another client came first. A rejection writes and grants nothing, so it needs no
    * quorum.
    */
-  readonly isTaken?: boolean | undefined
+  readonly isRejected?: boolean | undefined
 }
 
 export interface Step extends Decision {
@@ -54,7 +54,7 @@ export function agreeOn(session: RespSession, key: string, decide: (held: LiveEn
   // With `allowsLocal`, the operator promises that all clients of these keys use this node. A draft is agreed on later,
   // as a whole.
   const decidesAlone = shared.options.allowsLocal || session.draft !== undefined
-  if (decidesAlone || (first.isTaken === true && !session.isExecuting)) {
+  if (decidesAlone || (first.isRejected === true && !session.isExecuting)) {
     if (first.change === undefined) first.reply(session.writer)
     else session.write([first.change], first.reply)
     return
@@ -101,8 +101,8 @@ export function settle<D extends Decision>(
     }
     try {
       const decision = decide(live)
-      const { change, isTaken } = decision
-      if (isTaken === true || (change === undefined && source === 'agreed')) confirmed(decision)
+      const { change, isRejected } = decision
+      if (isRejected === true || (change === undefined && source === 'agreed')) confirmed(decision)
       else if (typeof source === 'object' && source.code !== 'ERR_VERSION_CHANGED') failed(refusal(source))
       else if (leftMs() <= 0) throw new RespError('NOREPLICAS the key changes too often; nothing was written')
       else if (change === undefined || typeof source === 'object')

@@ -10,7 +10,7 @@ import type { LiveEntry } from '../core/model/entry.ts'
 import { readAgreed, type Step } from './agreed-steps.ts'
 import { incrementedKey, isCreation, writesZero } from './counter-start.ts'
 import { Draft } from './draft.ts'
-import { agreeInTurn } from './key-turns.ts'
+import { agreeInNextRound } from './key-rounds.ts'
 import type { Reply } from './reply-writer.ts'
 import type { Args } from './request-parser.ts'
 import { ALLOWED_LOCALLY, RespError } from './resp-error.ts'
@@ -50,7 +50,7 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
   // Copy the arguments, which are views of the socket's read buffer.
   const args = given.map((arg) => Buffer.from(arg))
   const key = session.keys.keyOf(args[1] as Buffer)
-  agreeInTurn(session, key, (held) => {
+  agreeInNextRound(session, key, (held) => {
     const step = onDraft(session, key, held, () => run(session, args))
     // Checked after the command, so that a hash, set or sorted set gets the command's own `WRONGTYPE` error.
     mustBePlain(session, key, `ERR ${String(args[0]).toUpperCase()}`)
@@ -102,8 +102,8 @@ export function execute(session: RespSession): void {
 function executeAtomically(session: RespSession, commands: readonly Queued[], watched: Watched): void {
   const key = onlyKeyOf(session, commands, watched)
   for (const { name } of commands) session.shared.counts.of(name).calls++
-  agreeInTurn(session, key, (held) => {
-    if (watched.has(key) && !isSameValue(held, watched.get(key))) return { isTaken: true, reply: replyAborted }
+  agreeInNextRound(session, key, (held) => {
+    if (watched.has(key) && !isSameValue(held, watched.get(key))) return { isRejected: true, reply: replyAborted }
     mustBePlain(session, key, 'EXECABORT this transaction')
     return onDraft(session, key, held, () => {
       session.writer.array(commands.length)

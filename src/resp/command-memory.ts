@@ -20,7 +20,7 @@ const MARGIN_BYTES = 512 * 1024
 const READ_IN_PARTS = '. Read in parts, as with SCAN, HSCAN, SSCAN or ZSCAN'
 
 /** Thrown to abandon a command, which is retried when the session resumes. */
-export const NO_ROOM: Error = new Error('the connection budget has no room for the reply yet')
+export const RETRY_LATER: Error = new Error('the connection budget has no room for the reply yet')
 
 export class CommandMemory {
   /** Whether the running command has no side effects, and is therefore safe to retry. */
@@ -61,7 +61,7 @@ export class CommandMemory {
     const account = this.#account
     const replyBytes = writtenBytes + bytes
     if (this.isRepeatable && replyBytes > this.#allowedBytes) {
-      if (!account.hasRoomFor(replyBytes)) throw NO_ROOM
+      if (!account.hasRoomFor(replyBytes)) throw RETRY_LATER
       // Check again when the reply has grown by half, instead of for every buffer.
       this.#allowedBytes = 1.5 * replyBytes
     }

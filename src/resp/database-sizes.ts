@@ -27,7 +27,7 @@ export class DatabaseSizes {
   }
 
   /** Returns the sizes of the non-empty databases. The census must have caught up. */
-  present(): readonly DatabaseSize[] {
+  current(): readonly DatabaseSize[] {
     const { census } = this
     const all = Array.from({ length: DATABASES }, (_, database) => ({
       database,
@@ -47,7 +47,7 @@ export class DatabaseSizes {
   #advance(slices: Iterator<void, void>): void {
     this.#isCatchingUp = !this.#reads.isReadable('values') || slices.next().done !== true
     if (this.#isCatchingUp) this.#reads.whenReadable('values', () => this.#advance(slices))
-    else this.present()
+    else this.current()
   }
 }
 

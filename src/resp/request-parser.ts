@@ -24,8 +24,8 @@ const LINE_BYTES_MAX = 64 * 1024
 const WORDS_MAX = 1024 * 1024
 const COMMAND_BYTES_MAX = 64 * 1024 * 1024
 /** Limits for a client that has not logged in, as in Redis. */
-const STRANGER_WORDS_MAX = 10
-const STRANGER_WORD_BYTES_MAX = 16 * 1024
+const UNTRUSTED_WORDS_MAX = 10
+const UNTRUSTED_WORD_BYTES_MAX = 16 * 1024
 /** The protocol's own limit for an argument. A greater length is a protocol error. */
 const WORD_BYTES_MAX = 512 * 1024 * 1024
 
@@ -138,32 +138,32 @@ export class RequestParser {
     while (true) {
       if (this.#skipped > 0 && !this.#skip()) return undefined
       if (this.#missing > 0) {
-        const fault = this.#arg()
+        const fault = this.#readArg()
         if (fault !== undefined) return fault === 'more' ? undefined : { fatal: fault }
-        if (this.#missing === 0) return this.#take()
+        if (this.#missing === 0) return this.#finishCommand()
         continue
       }
       if (this.#at === this.#bytes.length) return undefined
-      const isTyped = this.#bytes[this.#at] !== STAR
-      const usual = isTyped ? undefined : this.#usualCount()
-      const line = usual === undefined ? this.#line() : EMPTY
+      const isInline = this.#bytes[this.#at] !== STAR
+      const usual = isInline ? undefined : this.#readUsualCount()
+      const line = usual === undefined ? this.#readLine() : EMPTY
       if (line === undefined) {
         const isLong = this.#bytes.length - this.#at > LINE_BYTES_MAX
-        return isLong ? { fatal: isTyped ? 'too big inline request' : 'too big mbulk count string' } : undefined
+        return isLong ? { fatal: isInline ? 'too big inline request' : 'too big mbulk count string' } : undefined
       }
-      if (isTyped) {
-        const typed = typedCommand(line)
-        if (typed !== undefined) return typed
+      if (isInline) {
+        const inline = parseInline(line)
+        if (inline !== undefined) return inline
         continue
       }
       const count = usual ?? toInteger(line, 1)
       if (count === undefined || count > WORDS_MAX) return { fatal: 'invalid multibulk length' }
-      if (count > STRANGER_WORDS_MAX && !this.isTrusted) return { fatal: 'unauthenticated multibulk length' }
+      if (count > UNTRUSTED_WORDS_MAX && !this.isTrusted) return { fatal: 'unauthenticated multibulk length' }
       if (count > 0) this.#missing = count
     }
   }
 
-  #take(): Command {
+  #finishCommand(): Command {
     const command = { args: this.#args, isTooLong: this.#isTooLong, oversizedBytes: this.#oversizedBytes }
     this.#args = []
     this.#oversizedBytes = undefined
@@ -173,17 +173,17 @@ export class RequestParser {
   }
 
   /** Reads one argument. Returns `undefined` on success, `more` if it is incomplete, and otherwise a protocol error. */
-  #arg(): string | undefined {
+  #readArg(): string | undefined {
     const start = this.#at
     if (start === this.#bytes.length) return 'more'
     const mark = this.#bytes[start] ?? 0
     if (mark !== DOLLAR) return `expected '$', got '${String.fromCharCode(mark)}'`
-    const usual = this.#usualCount()
-    const line = usual === undefined ? this.#line() : EMPTY
+    const usual = this.#readUsualCount()
+    const line = usual === undefined ? this.#readLine() : EMPTY
     if (line === undefined) return this.#bytes.length - start > LINE_BYTES_MAX ? 'too big bulk count string' : 'more'
     const length = usual ?? toInteger(line, 1)
     if (length === undefined || length < 0 || length > WORD_BYTES_MAX) return 'invalid bulk length'
-    if (length > STRANGER_WORD_BYTES_MAX && !this.isTrusted) return 'unauthenticated bulk length'
+    if (length > UNTRUSTED_WORD_BYTES_MAX && !this.isTrusted) return 'unauthenticated bulk length'
     if (this.#isTooLong) {
       this.#skipped = length + 2
       this.#missing--
@@ -212,9 +212,9 @@ export class RequestParser {
     const isShort = place < REPEATED_WORDS && length <= REPEATED_WORD_BYTES_MAX
     const latest = isShort ? this.#latest[place] : undefined
     if (latest !== undefined && isAt(this.#bytes, start, length, latest)) return latest
-    const slice = this.#bytes.subarray(start, start + length)
+    const view = this.#bytes.subarray(start, start + length)
     // A view would keep the whole received buffer alive for as long as the client is idle.
-    const word = isShort && this.#bytes.length > KEPT_BYTES_MAX ? Buffer.from(slice) : slice
+    const word = isShort && this.#bytes.length > KEPT_BYTES_MAX ? Buffer.from(view) : view
     if (isShort) this.#latest[place] = word
     return word
   }
@@ -237,7 +237,7 @@ export class RequestParser {
    * The fast path for a line such as `*3` or `$12`: consumes the line and returns its number. Returns `undefined`, and
    * consumes nothing, if the line is incomplete or has any other form.
    */
-  #usualCount(): number | undefined {
+  #readUsualCount(): number | undefined {
     const bytes = this.#bytes
     const first = this.#at + 1
     let count = 0
@@ -254,7 +254,7 @@ export class RequestParser {
   }
 
   /** Consumes the next line and returns it without its terminator, or returns `undefined` if it is incomplete. */
-  #line(): Buffer | undefined {
+  #readLine(): Buffer | undefined {
     const end = this.#bytes.indexOf(LF, this.#at)
     if (end < 0 || end - this.#at > LINE_BYTES_MAX) return undefined
     const line = this.#bytes.subarray(this.#at, this.#bytes[end - 1] === CR && end > this.#at ? end - 1 : end)
@@ -276,8 +276,8 @@ function toInteger(line: Buffer, from: number): number | undefined {
 }
 
 /** Parses an inline command. Returns `undefined` for an empty line. */
-function typedCommand(line: Buffer): Parsed | undefined {
-  const args = typedArgs(line.toString('latin1'))
+function parseInline(line: Buffer): Parsed | undefined {
+  const args = splitInline(line.toString('latin1'))
   if (args === undefined) return { fatal: 'unbalanced quotes in request' }
   const [first] = args
   if (first === undefined) return undefined
@@ -289,7 +289,7 @@ function typedCommand(line: Buffer): Parsed | undefined {
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' }
 const WORD = /"((?:[^"\\]|\\.)*)"(?=\s|$)|'((?:[^'\\]|\\.)*)'(?=\s|$)|([^\s"']\S*)/sy
 
-function typedArgs(text: string): string[] | undefined {
+function splitInline(text: string): string[] | undefined {
   const args: string[] = []
   for (let at = 0; at < text.length; ) {
     if (/\s/.test(text[at] ?? '')) {

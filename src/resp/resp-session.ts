@@ -11,7 +11,7 @@ import { MessageQueue } from '../budget/message-queue.ts'
 import { invariant } from '../core/errors.ts'
 import type { Change } from '../core/model/write-request.ts'
 import type { WriteReply } from './command-batch.ts'
-import { CommandMemory, NO_ROOM } from './command-memory.ts'
+import { CommandMemory, RETRY_LATER } from './command-memory.ts'
 import { scopeOf } from './command-scope.ts'
 import { incrementedKey, writesZero } from './counter-start.ts'
 import type { Draft } from './draft.ts'
@@ -248,7 +248,7 @@ export class RespSession implements Subscriber, Holder {
   }
 
   #nextCommand(): Parsed | undefined {
-    if (this.#mustWait()) return undefined
+    if (this.#blockIfUnreadable()) return undefined
     const postponed = this.#postponed?.parsed
     this.#postponed = undefined
     return postponed ?? this.#parser.next()
@@ -258,7 +258,7 @@ export class RespSession implements Subscriber, Holder {
    * If the next command reads a large value that is still being merged or indexed, blocks the session until the value
    * is readable, and returns true.
    */
-  #mustWait(): boolean {
+  #blockIfUnreadable(): boolean {
     const { reads } = this.shared.api
     const next = reads.isReadable('values') ? undefined : (this.#postponed?.parsed ?? this.#parser.peek())
     if (typeof next !== 'object' || !('args' in next)) return false
@@ -307,13 +307,13 @@ export class RespSession implements Subscriber, Holder {
       if (this.silence === 'next') this.silence = 'none'
       this.#isRunning = true
       this.#earlierBytes = this.#replies.bytes
-      this.#command(parsed.args, parsed.isTooLong, parsed.oversizedBytes)
+      this.#runCommand(parsed.args, parsed.isTooLong, parsed.oversizedBytes)
       this.#isRunning = false
       this.#messages.resume()
     }
   }
 
-  #command(args: Args, isTooLong: boolean, oversizedBytes?: number): void {
+  #runCommand(args: Args, isTooLong: boolean, oversizedBytes?: number): void {
     const [word] = args
     const isRepeated = word !== undefined && word === this.#latestWord
     if (!isRepeated) {
@@ -331,7 +331,7 @@ export class RespSession implements Subscriber, Holder {
       if (isTooLong) throw commandTooLarge()
       // The replies of a transaction are buffered until it ends.
       if (this.#replies.bytes > REPLY_BYTES_MAX) throw new RespError('ERR the replies are larger than 64 MiB')
-      const definition = this.#find(name, known, args)
+      const definition = this.#checkCommand(name, known, args)
       if (!this.transaction.isOpen || definition.isImmediate === true) {
         isAccepted = true
         this.shared.counts.measure(counts)
@@ -347,11 +347,11 @@ export class RespSession implements Subscriber, Holder {
       }
     } catch (error) {
       this.writer.cut(length)
-      if (error === NO_ROOM) {
+      if (error === RETRY_LATER) {
         if (counts !== undefined) counts.calls--
         this.#postpone(args)
       } else {
-        if (!isAccepted) this.transaction.breakOff()
+        if (!isAccepted) this.transaction.markFailed()
         if (counts !== undefined) counts[isAccepted ? 'failed' : 'rejected']++
         this.#writeError(this.writer, error)
       }
@@ -380,7 +380,7 @@ export class RespSession implements Subscriber, Holder {
   }
 
   /** Throws the reason if the client may not run the command now. */
-  #find(name: string, definition: CommandDefinition | undefined, args: Args): CommandDefinition {
+  #checkCommand(name: string, definition: CommandDefinition | undefined, args: Args): CommandDefinition {
     if (!this.access.isAdmitted && definition?.isOpen !== true) throw new RespError('NOAUTH Authentication required.')
     if (definition === undefined) throw unknownCommand(args)
     const { arity, refusal, needs, flags, isForSubscribers } = definition
@@ -396,7 +396,7 @@ export class RespSession implements Subscriber, Holder {
       if (notReady !== undefined) throw notReady
       if (!this.hasDatabase) throw new RespError('ERR DB index is out of range')
       this.hasUsedKeys = true
-      if (this.transaction.isOpen && flags.includes('denyoom')) this.#mustHaveRoom()
+      if (this.transaction.isOpen && flags.includes('denyoom')) this.#checkMemoryLimit()
     }
     if ((needs === 'flush' || needs === 'flushOfShared') && this.transaction.isOpen)
       throw new RespError(`ERR ${name.toUpperCase()} inside MULTI is not allowed`)
@@ -411,7 +411,7 @@ export class RespSession implements Subscriber, Holder {
    * Throws at the memory limit. The whole transaction is then refused, since it might otherwise delete a value and fail
    * to replace it.
    */
-  #mustHaveRoom(): void {
+  #checkMemoryLimit(): void {
     const refusal = this.shared.api.refusalOfGrowth()
     if (refusal !== undefined) throw refusal
   }
@@ -447,7 +447,7 @@ export class RespSession implements Subscriber, Holder {
     try {
       this.writer.array(commands.length)
       api.reads.asOneBatch(() => {
-        for (const { args } of commands) this.#command(args, false)
+        for (const { args } of commands) this.#runCommand(args, false)
         // The last commands may still be in an open batch, which belongs to the transaction too.
         this.writes.end()
       })

@@ -47,7 +47,7 @@ export class Transaction {
   }
 
   /** Makes `EXEC` fail, because a command was refused. */
-  breakOff(): void {
+  markFailed(): void {
     if (this.#queue !== undefined) this.#queue = { commands: [], bytes: 0, isBroken: true }
   }
 

@@ -153,7 +153,7 @@ describe('a creation whose agreed write fails', () => {
     agreeOn(session as unknown as RespSession, 'k', (held) =>
       held === undefined
         ? { change: { kind: 'put', key: 'k', value: value.value }, reply: (to) => to.integer(1) }
-        : { isTaken: true, reply: (to) => to.integer(0) },
+        : { isRejected: true, reply: (to) => to.integer(0) },
     )
     return writer.take().toString().trim()
   }

@@ -26,7 +26,7 @@ import { formatSides } from './status-table.ts'
 
 const CONTROL_PATH = '/control'
 export const TEXT_PATH = '/text'
-const ORDER_BYTES_MAX = 4_096
+const ACTION_BYTES_MAX = 4_096
 /** All writes use this key, so that writes on both sides of a partition conflict after the heal. */
 const WRITE_KEY = 'hello'
 /** The timeout of a write, since a suspended node does not respond. */
@@ -81,7 +81,7 @@ async function answerPage(request: HttpRequest, cluster: LocalCluster, views: Cl
   if (view !== undefined) return answerView(view, request, ALL_RIGHTS, views)
   if (path === TEXT_PATH) return method === 'GET' ? textPage(cluster) : wrongMethod(request, 'GET')
   if (path !== CONTROL_PATH) return errorAnswer(usage(`nothing is at ${path}`), 404)
-  return method === 'POST' ? obey(request, cluster) : wrongMethod(request, 'POST')
+  return method === 'POST' ? answerAction(request, cluster) : wrongMethod(request, 'POST')
 }
 
 function textPage({ places }: LocalCluster): HttpAnswer {
@@ -91,42 +91,42 @@ function textPage({ places }: LocalCluster): HttpAnswer {
   return { status: 200, contentType: 'text/html; charset=utf-8', headers, body: page.replace('>[]<', `>${nodes}<`) }
 }
 
-async function obey(request: HttpRequest, cluster: LocalCluster): Promise<HttpAnswer> {
+async function answerAction(request: HttpRequest, cluster: LocalCluster): Promise<HttpAnswer> {
   // Another site cannot send this content type without a CORS preflight.
   if (request.headers['content-type'] !== 'application/json')
     throw usage('an order is JSON, with the content type application/json')
-  const order = orderOf(Buffer.from(await request.body(ORDER_BYTES_MAX)).toString())
-  const words = await carryOut(order, cluster)
+  const action = parseAction(Buffer.from(await request.body(ACTION_BYTES_MAX)).toString())
+  const words = await carryOut(action, cluster)
   return { status: 200, contentType: 'application/json', headers: SAFE_HEADERS, body: JSON.stringify({ words }) }
 }
 
-interface Order {
+interface Action {
   readonly do?: unknown
   readonly node?: unknown
   readonly nodes?: unknown
 }
 
-function orderOf(text: string): Order {
-  const order = parseJson(text)
-  if (typeof order === 'object' && order !== null) return order
+function parseAction(text: string): Action {
+  const action = parseJson(text)
+  if (typeof action === 'object' && action !== null) return action
   throw usage('an order is a JSON object')
 }
 
 /** Every action except `write` runs a verb of the prompt. The response does not wait for the nodes to converge. */
-async function carryOut(order: Order, cluster: LocalCluster): Promise<string> {
-  const name = typeof order.node === 'string' ? order.node : ''
-  if (order.do === 'write') return write(name, cluster)
-  const [verb, operand] = order.do === 'cut' ? ['partition', sidesAfter(order, cluster)] : [order.do, name]
+async function carryOut(action: Action, cluster: LocalCluster): Promise<string> {
+  const name = typeof action.node === 'string' ? action.node : ''
+  if (action.do === 'write') return write(name, cluster)
+  const [verb, operand] = action.do === 'cut' ? ['partition', sidesAfter(action, cluster)] : [action.do, name]
   const fault = FAULTS.find((each) => each.name === verb)
   for await (const line of fault?.carryOut([operand], cluster) ?? []) return line
   throw usage('an order is one of cut, heal, write, kill, restart and pause')
 }
 
 /** The argument of `partition` that isolates these nodes, in addition to any existing partition. */
-function sidesAfter({ nodes }: Order, { sides, names }: LocalCluster): string {
+function sidesAfter({ nodes }: Action, { sides, names }: LocalCluster): string {
   const isApart = (name: string): boolean => Array.isArray(nodes) && nodes.includes(name)
-  const former = sides.length === 0 ? [names] : sides
-  return formatSides(former.flatMap((side) => [side.filter((name) => !isApart(name)), side.filter(isApart)]))
+  const previous = sides.length === 0 ? [names] : sides
+  return formatSides(previous.flatMap((side) => [side.filter((name) => !isApart(name)), side.filter(isApart)]))
 }
 
 async function write(name: string, cluster: LocalCluster): Promise<string> {

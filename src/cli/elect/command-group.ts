@@ -14,12 +14,12 @@ import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts
 /** How long the remaining processes may take to exit after the main one, before they are killed. */
 const LEFTOVER_MS = 10_000
 /** How long to wait for killed processes to be reaped. In a container they may remain zombies forever. */
-const COLLECTED_MS = 1_000
+const REAP_WAIT_MS = 1_000
 /**
  * The signals that are forwarded. Many programs reload their settings on some of them, whereas Node.js would exit or
  * open a debugger.
  */
-const RELOADS: readonly NodeJS.Signals[] = [
+const FORWARDED_SIGNALS: readonly NodeJS.Signals[] = [
   'SIGUSR1',
   'SIGUSR2',
   'SIGWINCH',
@@ -31,16 +31,16 @@ const RELOADS: readonly NodeJS.Signals[] = [
 /**
  * Forwards non-terminating signals to the current command, if there is one. Returns a function that stops forwarding.
  */
-export function passSignals(present: () => CommandGroup | undefined): () => void {
-  const passOn = (signal: NodeJS.Signals): void => void present()?.signal(signal)
+export function passSignals(current: () => CommandGroup | undefined): () => void {
+  const passOn = (signal: NodeJS.Signals): void => void current()?.signal(signal)
   const pause = (): void => {
-    present()?.signal('SIGSTOP')
+    current()?.signal('SIGSTOP')
     process.kill(process.pid, 'SIGSTOP')
   }
-  for (const signal of RELOADS) process.on(signal, passOn)
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, passOn)
   process.on('SIGTSTP', pause)
   return () => {
-    for (const signal of RELOADS) process.off(signal, passOn)
+    for (const signal of FORWARDED_SIGNALS) process.off(signal, passOn)
     process.off('SIGTSTP', pause)
   }
 }
@@ -52,10 +52,10 @@ export class CommandGroup implements RunningCommand {
   /** The id of the group; `undefined` until the command exists. */
   #id: number | undefined
   /** A signal that arrived before the id was known. */
-  #early: NodeJS.Signals | undefined
+  #pendingSignal: NodeJS.Signals | undefined
   #hasEnded = false
   /** The last terminating signal that was sent to the group. */
-  #told: NodeJS.Signals | undefined
+  #stopSignal: NodeJS.Signals | undefined
 
   /**
    * `hasTerminal` is whether standard input is a terminal. `onLeftovers` is called if the command exits by itself, but
@@ -68,7 +68,7 @@ export class CommandGroup implements RunningCommand {
     if (hasTerminal && isInForeground() === true)
       this.#child = startInForeground(command, env, (id) => {
         this.#id = id
-        if (this.#early !== undefined) this.signal(this.#early)
+        if (this.#pendingSignal !== undefined) this.signal(this.#pendingSignal)
       })
     else {
       this.#child = spawn(program, words, { stdio: 'inherit', env, detached: true })
@@ -95,7 +95,7 @@ export class CommandGroup implements RunningCommand {
   }
 
   kill(signal: NodeJS.Signals): void {
-    this.#told = signal
+    this.#stopSignal = signal
     this.signal(signal)
   }
 
@@ -103,7 +103,7 @@ export class CommandGroup implements RunningCommand {
   signal(signal: NodeJS.Signals | 0): boolean {
     if (this.#hasEnded) return false
     if (this.#id === undefined) {
-      this.#early = signal || this.#early
+      this.#pendingSignal = signal || this.#pendingSignal
       return false
     }
     try {
@@ -126,10 +126,10 @@ export class CommandGroup implements RunningCommand {
 
   async #endLeftovers(): Promise<void> {
     // Do not repeat a signal, because many programs skip their clean shutdown on the second one.
-    if (!this.signal(this.#told === undefined ? 'SIGTERM' : 0)) return
-    if (this.#told === undefined) this.#onLeftovers()
-    await until(LEFTOVER_MS, () => !this.signal(0) || this.#told === 'SIGKILL')
-    if (this.signal('SIGKILL')) await until(COLLECTED_MS, () => !this.signal(0))
+    if (!this.signal(this.#stopSignal === undefined ? 'SIGTERM' : 0)) return
+    if (this.#stopSignal === undefined) this.#onLeftovers()
+    await until(LEFTOVER_MS, () => !this.signal(0) || this.#stopSignal === 'SIGKILL')
+    if (this.signal('SIGKILL')) await until(REAP_WAIT_MS, () => !this.signal(0))
   }
 }
 
@@ -156,7 +156,7 @@ function startInForeground(
   onGroup: (id: number) => void,
 ): ChildProcess {
   const shell = spawn('sh', ['-c', SHELL, 'sh', ...command], { stdio: ['inherit', 'inherit', 'inherit', 'pipe'], env })
-  const told = shell.stdio[3] as Readable | null
-  told?.once('data', (id) => onGroup(Number(id)))
+  const pidPipe = shell.stdio[3] as Readable | null
+  pidPipe?.once('data', (id) => onGroup(Number(id)))
   return shell
 }

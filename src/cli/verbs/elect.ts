@@ -96,7 +96,7 @@ export const elect: Verb = defineVerb({
           const beganMs = Date.now()
           const env = { ...process.env, HEARSAY_FENCE: String(lease.token) }
           group = startCommand(command, env, io)
-          const { code, hadToStop } = await watchOver(group, lease, leaseMs, io)
+          const { code, hadToStop } = await supervise(group, lease, leaseMs, io)
           // After a signal to this process, its command must not begin again.
           if (signals.length > 0) return signals.length === 1 ? code : codeAfter(signals)
           if (hadToStop) continue
@@ -152,7 +152,7 @@ async function saveRun(lease: Lease<Uint8Array>, beganMs: number, io: VerbIo): P
 }
 
 /** Waits for the command to exit. If the lease is not renewed, stops the command before the lease expires. */
-async function watchOver(
+async function supervise(
   group: RunningCommand,
   lease: Lease,
   leaseMs: number,
@@ -180,24 +180,24 @@ const NOTICE_MS = 3_000
 function noticeWaiting(client: Client<Uint8Array>, name: string, io: VerbIo): () => void {
   const over = new AbortController()
   let leader: LeaseHolder | undefined
-  let told = ''
+  let reported = ''
   const follow = async (): Promise<void> => {
     for await (const next of client.watchLease(name, { signal: over.signal })) leader = next
   }
   // The call for the lease itself reports errors.
   follow().catch(() => {})
   let seen = ''
-  const look = setInterval(() => {
+  const timer = setInterval(() => {
     const reason = reasonOf(client, leader)
     // Report a reason only when it is seen twice, because the lease may just be passing to the next holder.
     const isSteady = reason === seen
     seen = reason
-    if (!isSteady || reason === told) return
-    told = reason
+    if (!isSteady || reason === reported) return
+    reported = reason
     io.tell(`hearsay: waiting for the lease ${plain(name)}: ${reason}`)
   }, NOTICE_MS / 2)
   return () => {
-    clearInterval(look)
+    clearInterval(timer)
     over.abort()
   }
 }

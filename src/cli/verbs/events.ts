@@ -40,15 +40,15 @@ export const events: Verb = defineVerb({
     const others = asked.map(({ name, address }) =>
       tryClient({ ...args, url: [address] }, io, async ({ admin }) => ({ name, ...(await admin.history(options)) })),
     )
-    const story = timelineOf([own, ...(await Promise.all(others)).filter((other) => other !== undefined)])
-    if (story.length === 0 && !args.json) return io.print('nothing happened')
-    const rows = story.map(({ atMs, latestMs, nodes, text, about, times }) => [
+    const timeline = timelineOf([own, ...(await Promise.all(others)).filter((other) => other !== undefined)])
+    if (timeline.length === 0 && !args.json) return io.print('nothing happened')
+    const rows = timeline.map(({ atMs, latestMs, nodes, text, about, times }) => [
       moment(latestMs),
       plain(nodes.join(', ')),
       plain(`${text}${about === '' ? '' : `: ${about}`}${times > 1 ? ` (${times} times since ${moment(atMs)})` : ''}`),
     ])
-    const colourOf = (row: number): Colour => (row === 0 ? 'bold' : COLOURS[story[row - 1]?.level ?? 'info'])
-    const lines = args.json ? story : table([HEAD, ...rows], (cell, row) => io.paint(cell, colourOf(row)))
+    const colourOf = (row: number): Colour => (row === 0 ? 'bold' : COLOURS[timeline[row - 1]?.level ?? 'info'])
+    const lines = args.json ? timeline : table([HEAD, ...rows], (cell, row) => io.paint(cell, colourOf(row)))
     for (const line of lines) await io.print(line)
   },
 })

@@ -10,7 +10,7 @@ import type { CommandDefinition, CommandTable, RespSession } from '../resp-sessi
 import { valueTooLarge } from '../size-refusal.ts'
 import { at, integerAt, PAIRS, removing, writing } from './definition.ts'
 import { sameExpiry } from './expiry.ts'
-import { type Comparison, comparisonAt, holds, set } from './set.ts'
+import { type Comparison, comparisonAt, matchesComparison, set } from './set.ts'
 import { pairsOf, remove } from './strings.ts'
 
 const EMPTY = Buffer.alloc(0)
@@ -43,13 +43,13 @@ function createAll(session: RespSession, args: Args): void {
     agreeOn(session, change.key, (held) =>
       held === undefined
         ? { change, reply: (writer) => writer.integer(1) }
-        : { isTaken: true, reply: (writer) => writer.integer(0) },
+        : { isRejected: true, reply: (writer) => writer.integer(0) },
     )
     return
   }
   session.mustAllowLocal('MSETNX of several keys')
-  const isTaken = changes.some(({ key }) => session.keys.readKey(key) !== undefined)
-  if (isTaken) session.writer.integer(0)
+  const isRejected = changes.some(({ key }) => session.keys.readKey(key) !== undefined)
+  if (isRejected) session.writer.integer(0)
   else session.write(changes, (writer) => writer.integer(1))
 }
 
@@ -67,23 +67,23 @@ function deleteCompared(session: RespSession, args: Args): void {
 
 function deleteIf(session: RespSession, arg: Buffer, comparison: Comparison): void {
   const entry = session.keys.readText(arg)
-  if (entry === undefined || !holds(comparison, entry.value)) session.writer.integer(0)
+  if (entry === undefined || !matchesComparison(comparison, entry.value)) session.writer.integer(0)
   else session.write([{ kind: 'delete', key: entry.key }], (writer) => writer.integer(1))
 }
 
 function append(session: RespSession, args: Args): void {
-  const present = session.keys.readText(at(args, 1))
-  const value = Buffer.concat([present?.value ?? EMPTY, at(args, 2)])
+  const current = session.keys.readText(at(args, 1))
+  const value = Buffer.concat([current?.value ?? EMPTY, at(args, 2)])
   const { valueBytesMax } = session.shared.api
   if (value.length > valueBytesMax) throw valueTooLarge(value.length, valueBytesMax)
-  replace(session, at(args, 1), present, value)
+  replace(session, at(args, 1), current, value)
 }
 
 function setRange(session: RespSession, args: Args): void {
   const from = integerAt(args, 2)
   const part = at(args, 3)
-  const present = session.keys.readText(at(args, 1))
-  const value = present?.value ?? EMPTY
+  const current = session.keys.readText(at(args, 1))
+  const value = current?.value ?? EMPTY
   if (from < 0) throw new RespError('ERR offset is out of range')
   if (part.length === 0) {
     session.writer.integer(value.length)
@@ -94,12 +94,12 @@ function setRange(session: RespSession, args: Args): void {
   const next = Buffer.alloc(Math.max(value.length, from + part.length))
   next.set(value)
   next.set(part, from)
-  replace(session, at(args, 1), present, next)
+  replace(session, at(args, 1), current, next)
 }
 
 /** Replaces the value but keeps its expiry, and replies with the new length. */
-function replace(session: RespSession, arg: Buffer, present: LiveEntry | undefined, value: Uint8Array): void {
+function replace(session: RespSession, arg: Buffer, current: LiveEntry | undefined, value: Uint8Array): void {
   const key = session.keys.keyOf(arg)
-  const put: Put = { kind: 'put', key, value: new Uint8Array(value), ...sameExpiry(session, present) }
+  const put: Put = { kind: 'put', key, value: new Uint8Array(value), ...sameExpiry(session, current) }
   session.write([put], (writer) => writer.integer(value.length))
 }

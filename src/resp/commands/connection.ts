@@ -98,7 +98,7 @@ function ok(act: CommandDefinition['run']): CommandDefinition['run'] {
 
 function logIn({ access, keys, subscriptions }: RespSession, password: Buffer): void {
   const isAdmitted = access.logIn(password.toString())
-  subscriptions.keep((kind, name) => isAdmitted && keys.mayHear(kind, name))
+  subscriptions.keep((kind, name) => isAdmitted && keys.maySubscribe(kind, name))
   if (!isAdmitted) throw new RespError(WRONG_PASSWORD)
 }
 

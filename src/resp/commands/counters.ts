@@ -48,15 +48,15 @@ export function add(session: RespSession, arg: Buffer, by: number): void {
     return
   }
   const key = session.keys.keyOf(arg, true)
-  const present = session.writes.sumOf(key) ?? session.shared.api.reads.element(key, COUNTER)
+  const current = session.writes.sumOf(key) ?? session.shared.api.reads.element(key, COUNTER)
   // A number can only be a counter, so it needs no type check.
-  if (typeof present !== 'number') keyFor(session, arg, 'plain')
-  session.writes.add({ kind: 'add', key, element: COUNTER, by }, checkSum(present, by, NOT_AN_INTEGER))
+  if (typeof current !== 'number') keyFor(session, arg, 'plain')
+  session.writes.add({ kind: 'add', key, element: COUNTER, by }, checkSum(current, by, NOT_AN_INTEGER))
 }
 
 /** Returns the sum after an increment. Throws `reason` if the current content is not an integer. */
-export function checkSum(present: Content | undefined, by: number, reason: string): number {
-  const held = typeof present === 'object' ? toInteger(Buffer.from(present)) : (present ?? 0)
+export function checkSum(current: Content | undefined, by: number, reason: string): number {
+  const held = typeof current === 'object' ? toInteger(Buffer.from(current)) : (current ?? 0)
   if (held === undefined || !Number.isInteger(held)) throw new RespError(reason)
   if (!Number.isSafeInteger(by) || !Number.isSafeInteger(held + by))
     throw new RespError('ERR increment or decrement would overflow: a counter holds numbers up to 2^53')
@@ -64,8 +64,8 @@ export function checkSum(present: Content | undefined, by: number, reason: strin
 }
 
 /** Returns the value before an increment. Throws `reason` if the current content is not a number. */
-function checkFloat(present: Content | undefined, by: number, reason: string): number {
-  const held = typeof present === 'object' ? toFloat(Buffer.from(present)) : Number(present ?? 0)
+function checkFloat(current: Content | undefined, by: number, reason: string): number {
+  const held = typeof current === 'object' ? toFloat(Buffer.from(current)) : Number(current ?? 0)
   if (held === undefined) throw new RespError(reason)
   if (!Number.isFinite(held + by)) throw new RespError('ERR increment would produce NaN or Infinity')
   return held
@@ -78,11 +78,11 @@ export function addFloat(
   by: number,
   reason: string,
 ): void {
-  const present = session.shared.api.reads.element(place.key, place.element)
-  const held = checkFloat(present, by, reason)
+  const current = session.shared.api.reads.element(place.key, place.element)
+  const held = checkFloat(current, by, reason)
   const changes: Change[] = [{ kind: 'add', ...place, by }]
   // Redis also increments strings such as +5, .5 and 1.0E7. The store needs them rewritten in canonical form first.
-  const isUsual = typeof present !== 'object' || Buffer.from(present).toString() === String(held)
+  const isUsual = typeof current !== 'object' || Buffer.from(current).toString() === String(held)
   if (!isUsual) changes.unshift({ kind: 'putElement', ...place, value: Buffer.from(String(held)) })
   session.write(changes, (writer, { results = [] }) => writer.text(floatText(Number(results.at(-1)))))
 }

@@ -49,8 +49,8 @@ export function ttlLeft({ shared }: RespSession, { expiresAt }: LiveEntry): numb
 }
 
 /** The options with which a put keeps the expiry of the current value. Only an agreed write can keep it exactly. */
-export function sameExpiry(session: RespSession, present: LiveEntry | undefined): Pick<Put, 'ttlMs' | 'keepsExpiry'> {
-  return session.draft === undefined ? { ttlMs: present && ttlLeft(session, present) } : { keepsExpiry: true }
+export function sameExpiry(session: RespSession, current: LiveEntry | undefined): Pick<Put, 'ttlMs' | 'keepsExpiry'> {
+  return session.draft === undefined ? { ttlMs: current && ttlLeft(session, current) } : { keepsExpiry: true }
 }
 
 function expiring(unit: string, name: string): CommandDefinition {
@@ -78,11 +78,11 @@ function readCondition(args: Args): (entry: LiveEntry, next: number) => boolean 
   if (options.has('gt') && options.has('lt'))
     throw new RespError('ERR GT and LT options at the same time are not compatible')
   return ({ expiresAt }, next) => {
-    const present = expiresAt ?? Number.POSITIVE_INFINITY
+    const current = expiresAt ?? Number.POSITIVE_INFINITY
     if (options.has('nx')) return expiresAt === undefined
     if (options.has('xx') && expiresAt === undefined) return false
-    if (options.has('gt')) return next > present
-    return !options.has('lt') || next < present
+    if (options.has('gt')) return next > current
+    return !options.has('lt') || next < current
   }
 }
 

@@ -23,7 +23,7 @@ interface Lock {
 
 type Answer = number | 'OK' | null
 
-interface Outcome extends Pick<Step, 'isTaken'> {
+interface Outcome extends Pick<Step, 'isRejected'> {
   readonly answer: Answer
   /** Writes the token with this time to live, or without an expiry. 0 or less deletes the key. */
   readonly ttlMs?: number | 'endless'
@@ -37,14 +37,14 @@ const hold = (answer: Answer, args: Args, index = 1, unit = 'px'): Outcome => ({
   ttlMs: ttlAt(args, index, unit, 'eval', 0),
 })
 const free = (answer: Answer): Outcome => ({ answer, ttlMs: 0 })
-const taken = (answer: Answer): Outcome => ({ answer, isTaken: true })
+const rejected = (answer: Answer): Outcome => ({ answer, isRejected: true })
 
 const release = scriptOf(({ isOwn }) => (isOwn ? free(1) : { answer: 0 }))
 const extend = scriptOf(({ isOwn }, args) => (isOwn ? hold(1, args) : { answer: 0 }))
 /** The value is a token followed by arbitrary metadata. The second argument is the length of the token. */
 const obtain = scriptOf(({ value }, args) => {
   const token = at(args, 0).subarray(0, integerAt(args, 1))
-  return value === undefined || token.equals(value.subarray(0, token.length)) ? hold('OK', args, 2) : taken(null)
+  return value === undefined || token.equals(value.subarray(0, token.length)) ? hold('OK', args, 2) : rejected(null)
 })
 
 /** The scripts by the SHA-1 of their `plainSpelling`. */
@@ -64,7 +64,7 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   }),
   // Laravel: `Cache::add`.
   ae24019ddc1ec58d72932113f8d0eede45872d42: scriptOf(({ value }, args) =>
-    value === undefined ? hold('OK', args, 1, 'ex') : taken(null),
+    value === undefined ? hold('OK', args, 1, 'ex') : rejected(null),
   ),
   // Laravel: `Lock::refresh`. Without a time above 0, the lock no longer expires.
   '5416972be4109addb2a72724ee2af25c1985d505': scriptOf(({ isOwn }, args) => {
@@ -73,7 +73,7 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   }),
   // redlock.
   a3ec568e89e9dbffbc631742d069477ca775776a: scriptOf(({ value }, args) =>
-    value === undefined ? hold(1, args) : taken(0),
+    value === undefined ? hold(1, args) : rejected(0),
   ),
   '9ec8ecba0f0366def8d3622ceb6170120a2cdbd7': release,
   b92052995d57c696f19568188430bae94fc3d20c: extend,
@@ -103,7 +103,7 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   // The first script asks whether scripts can read the clock. Most others get the client's time before the token.
   '9cda42487f960f050871b8a9736e6e6ebda936cb': ({ writer }) => writer.integer(1),
   '4b920210b2d30122ebef3e949a45603902712f96': scriptOf(
-    ({ isOwn, value }, args) => (isOwn || value === undefined ? hold(1, args) : taken(null)),
+    ({ isOwn, value }, args) => (isOwn || value === undefined ? hold(1, args) : rejected(null)),
     1,
   ),
   ddf9911d406c6c6a0374d3ab466a899475c316a8: scriptOf(
@@ -142,9 +142,9 @@ function scriptOf(rule: Rule, tokenAt = 0): Script {
     const token = at(args, 0)
     agreeOn(session, key, (held) => {
       const isOwn = held !== undefined && token.equals(held.value)
-      const { answer, ttlMs, isTaken } = rule({ value: held?.value, isOwn, leftMs: expiryOf(session, held) }, args)
+      const { answer, ttlMs, isRejected } = rule({ value: held?.value, isOwn, leftMs: expiryOf(session, held) }, args)
       const reply = (writer: ReplyWriter): void => writeAnswer(writer, answer)
-      if (ttlMs === undefined) return { reply, isTaken }
+      if (ttlMs === undefined) return { reply, isRejected }
       if (ttlMs === 'endless') return { reply, change: { kind: 'put', key, value: copyOf(token) } }
       return { reply, change: ttlMs > 0 ? { kind: 'put', key, value: copyOf(token), ttlMs } : { kind: 'delete', key } }
     })

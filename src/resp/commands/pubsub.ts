@@ -44,7 +44,7 @@ function subscribing(verb: string, kind: ChannelKind): CommandDefinition {
 function nameOf({ keys }: RespSession, kind: ChannelKind, arg: Buffer): string {
   if (kind !== 'pattern') return keys.channelOf(arg, 'subscribe')
   const pattern = arg.toString()
-  if (!keys.mayHear(kind, pattern)) throw notAllowed('all channels of this pattern')
+  if (!keys.maySubscribe(kind, pattern)) throw notAllowed('all channels of this pattern')
   return pattern
 }
 
@@ -92,7 +92,9 @@ function report(session: RespSession, args: Args): void {
   if (verb === 'channels' || verb === 'shardchannels') {
     const glob = parseGlob(args.length > 2 ? at(args, 2).toString() : '*')
     writer.texts(
-      channels.names(verb === 'shardchannels').filter((name) => glob.matches(name) && keys.mayHear('channel', name)),
+      channels
+        .names(verb === 'shardchannels')
+        .filter((name) => glob.matches(name) && keys.maySubscribe('channel', name)),
     )
   } else if (verb === 'numpat') writer.integer(channels.patternCount)
   else if (verb === 'numsub' || verb === 'shardnumsub') {

@@ -61,8 +61,8 @@ export const KNOWN_SCRIPTS: Readonly<Record<string, Script>> = {
   },
   c43d1245d5500bac51b51a1703d337401846a9fc(session, key, args) {
     const ttlMs = expiryOf(session, session.keys.readText(key))
-    const present = numberAt(session, key)
-    if (present <= 0) replyIntegers(session.writer, present, Math.max(0, ttlMs))
+    const current = numberAt(session, key)
+    if (current <= 0) replyIntegers(session.writer, current, Math.max(0, ttlMs))
     else count(session, key, -1, undefined, ttlMs === NO_EXPIRY ? integerAt(args, 0) : undefined)
   },
   // limits, the library behind Flask-Limiter and SlowAPI: counts some hits in a fixed window.

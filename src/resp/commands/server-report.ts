@@ -39,7 +39,7 @@ export function info(session: RespSession, args: Args): void {
     },
     sizes() {
       if (!showsKeys) return []
-      return waitsForCounts ? sizes.present() : sizes.latest()
+      return waitsForCounts ? sizes.current() : sizes.latest()
     },
   }
   const reply = (writer: ReplyWriter): void => {

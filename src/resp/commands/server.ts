@@ -66,16 +66,16 @@ function time({ shared, writer }: RespSession): void {
 }
 
 function describeCommands({ writer }: RespSession, args: Args, all: ReadonlyMap<string, CommandDefinition>): void {
-  const taken = [...all].filter(([, { refusal }]) => refusal === undefined).map(([name]) => name)
+  const supported = [...all].filter(([, { refusal }]) => refusal === undefined).map(([name]) => name)
   const verb = optionAt(args, 1)
-  if (verb === 'count') writer.integer(taken.length)
-  else if (verb === 'list') writer.texts(taken)
+  if (verb === 'count') writer.integer(supported.length)
+  else if (verb === 'list') writer.texts(supported)
   // After an error redis-cli shows its own help texts and hints. After an empty reply it shows none.
   else if (verb === 'docs') throw new RespError('ERR COMMAND DOCS is refused: this port has no help texts')
   else if (verb === 'getkeys') writer.texts(keysOf(args.slice(2), all))
   else if (verb === '' || verb === 'info') {
     const named = args.slice(2).map((arg) => arg.toString('latin1').toLowerCase())
-    const wanted = named.length === 0 ? taken : named
+    const wanted = named.length === 0 ? supported : named
     writer.array(wanted.length)
     for (const name of wanted) describeCommand(writer, name, all.get(name))
   } else throw unknownSubcommand('COMMAND', at(args, 1))

@@ -49,7 +49,7 @@ function setWith(session: RespSession, args: Args, options: Options): void {
   const key = keys.keyOf(at(args, 1))
   const held = isNew || isOld || keepsTtl ? keys.read(at(args, 1)) : undefined
   const old = returnsOld || comparison !== undefined ? keys.readText(at(args, 1))?.value : undefined
-  const isRuledOut = comparison !== undefined && !holds(comparison, old)
+  const isRuledOut = comparison !== undefined && !matchesComparison(comparison, old)
   if (isRuledOut || (isNew && held !== undefined) || (isOld && held === undefined)) {
     writer.bulk(returnsOld ? old : undefined)
     return
@@ -74,8 +74,8 @@ export function comparisonAt(args: Args, index: number): Comparison | undefined 
 }
 
 /** Whether the comparison is true. A missing value differs from every string. */
-export function holds({ isEqual, value }: Comparison, present: Uint8Array | undefined): boolean {
-  return isEqual === (present !== undefined && value.equals(present))
+export function matchesComparison({ isEqual, value }: Comparison, current: Uint8Array | undefined): boolean {
+  return isEqual === (current !== undefined && value.equals(current))
 }
 
 function readOptions({ shared }: RespSession, args: Args): Options {
@@ -122,6 +122,6 @@ export function create(
     agreeOn(session, change.key, (held) =>
       held === undefined
         ? { change, reply: (writer) => reply(writer, true) }
-        : { isTaken: true, reply: (writer) => reply(writer, false) },
+        : { isRejected: true, reply: (writer) => reply(writer, false) },
     )
 }

@@ -31,8 +31,8 @@ export const STRINGS: CommandTable = {
       }
     },
   },
-  exists: { arity: -2, flags: ['readonly', 'fast'], keys: ALL_KEYS, run: countShown },
-  touch: { arity: -2, flags: ['readonly', 'fast'], keys: ALL_KEYS, run: countShown },
+  exists: { arity: -2, flags: ['readonly', 'fast'], keys: ALL_KEYS, run: countExisting },
+  touch: { arity: -2, flags: ['readonly', 'fast'], keys: ALL_KEYS, run: countExisting },
   strlen: reading(2, ({ keys, writer }, args) => writer.integer(keys.readText(at(args, 1))?.value.length ?? 0)),
   getrange: { arity: 4, flags: ['readonly'], keys: ONE_KEY, run: range },
   substr: { arity: 4, flags: ['readonly'], keys: ONE_KEY, run: range },
@@ -77,7 +77,7 @@ export function pairsOf({ keys }: RespSession, [, ...args]: Args, name: string):
 }
 
 /** Replies with the number of keys that exist. A repeated key is counted each time. */
-function countShown({ keys, writer }: RespSession, [, ...args]: Args): void {
+function countExisting({ keys, writer }: RespSession, [, ...args]: Args): void {
   writer.integer(args.filter((arg) => keys.read(arg) !== undefined).length)
 }
 

@@ -46,7 +46,7 @@ export class Channels {
    * The last request id. It starts at random, so that a response meant for another node or an earlier process matches
    * no request.
    */
-  #asked: number = Math.floor(Math.random() * 2 ** 48)
+  #lastRequestId: number = Math.floor(Math.random() * 2 ** 48)
 
   /** `prefix` is the key prefix of the port. Channel names include it when they are sent to other nodes. */
   constructor(
@@ -78,16 +78,16 @@ export class Channels {
   }
 
   add(kind: ChannelKind, name: string, subscriber: Subscriber): void {
-    const present = this.#named[kind].get(name)
+    const current = this.#named[kind].get(name)
     const glob = kind === 'pattern' ? parseGlob(name) : undefined
-    if (present === undefined) this.#named[kind].set(name, { glob, subscribers: new Set([subscriber]) })
-    else present.subscribers.add(subscriber)
+    if (current === undefined) this.#named[kind].set(name, { glob, subscribers: new Set([subscriber]) })
+    else current.subscribers.add(subscriber)
   }
 
   remove(kind: ChannelKind, name: string, subscriber: Subscriber): void {
-    const present = this.#named[kind].get(name)
-    present?.subscribers.delete(subscriber)
-    if (present?.subscribers.size === 0) this.#named[kind].delete(name)
+    const current = this.#named[kind].get(name)
+    current?.subscribers.delete(subscriber)
+    if (current?.subscribers.size === 0) this.#named[kind].delete(name)
   }
 
   /** Sends to the subscribers of all nodes, and returns how many of them are at this one. */
@@ -98,16 +98,16 @@ export class Channels {
   /** Sends to the subscribers of this node, and returns their number. */
   deliver(channel: string, payload: Uint8Array, isShard = false): number {
     let count = 0
-    const tell = (subscribers: Iterable<Subscriber>, pattern?: string): void => {
+    const sendTo = (subscribers: Iterable<Subscriber>, pattern?: string): void => {
       for (const subscriber of [...subscribers]) {
         subscriber.message(channel, payload, pattern, isShard)
         count++
       }
     }
-    tell(this.#of(isShard).get(channel)?.subscribers ?? [])
+    sendTo(this.#of(isShard).get(channel)?.subscribers ?? [])
     if (isShard) return count
     for (const [pattern, { glob, subscribers }] of this.#named.pattern)
-      if (glob?.matches(channel)) tell(subscribers, pattern)
+      if (glob?.matches(channel)) sendTo(subscribers, pattern)
     return count
   }
 
@@ -119,7 +119,7 @@ export class Channels {
       done(counts)
       return
     }
-    const number = ++this.#asked
+    const number = ++this.#lastRequestId
     const end = (): void => {
       cancel()
       this.#questions.delete(number)

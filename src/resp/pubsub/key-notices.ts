@@ -70,7 +70,7 @@ export class KeyNotices {
     const isWanted = this.#letters.has('K') || this.#letters.has('E')
     if (isWanted)
       this.#stop ??= this.#api.reads.subscribe(prefixRange(this.#prefix), (events) =>
-        this.#tell(events.filter(isEntryEvent)),
+        this.#notify(events.filter(isEntryEvent)),
       )
     else {
       this.#stop?.()
@@ -97,22 +97,22 @@ export class KeyNotices {
       )
       return
     }
-    const before = new Map(changes.map(({ key }) => [key, this.#shown(key)]))
+    const before = new Map(changes.map(({ key }) => [key, this.#liveEntry(key)]))
     this.#before = before
     this.#api.write(changes, done, options, ticket as T)
     this.#before = undefined
     for (const { key } of changes.filter(({ kind }) => kind === 'touch')) {
-      const expiresAt = this.#shown(key)?.expiresAt
+      const expiresAt = this.#liveEntry(key)?.expiresAt
       if (expiresAt !== before.get(key)?.expiresAt) this.#send(key, expiresAt === undefined ? PERSIST : EXPIRE)
     }
   }
 
-  #shown(key: string): LiveEntry | undefined {
+  #liveEntry(key: string): LiveEntry | undefined {
     const entry = this.#api.reads.get(key)
     return entry?.kind === 'live' ? entry : undefined
   }
 
-  #tell(entries: readonly Entry[]): void {
+  #notify(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const { key } = entry
       const wasMissing =

@@ -19,36 +19,36 @@ interface Waiting {
 }
 
 /** For each port and each key with a round in progress, the commands queued for the next round. */
-const nextTurns = new WeakMap<RespShared, Map<string, Waiting[]>>()
+const nextRounds = new WeakMap<RespShared, Map<string, Waiting[]>>()
 
 /**
  * Queues a command for the key's next round, and blocks the client until it ends. `decide` receives the value of the
  * key, and may run several times.
  */
-export function agreeInTurn(session: RespSession, key: string, decide: Decide): void {
+export function agreeInNextRound(session: RespSession, key: string, decide: Decide): void {
   const { keys, shared } = session
   keys.mustWrite(key)
   // An invalid argument throws here, before the command blocks.
   const first = decide(keys.readKey(key))
-  if (first.isTaken === true) {
+  if (first.isRejected === true) {
     first.reply(session.writer)
     return
   }
-  const byKey = nextTurns.get(shared) ?? new Map<string, Waiting[]>()
-  nextTurns.set(shared, byKey)
+  const byKey = nextRounds.get(shared) ?? new Map<string, Waiting[]>()
+  nextRounds.set(shared, byKey)
   const command = { decide, end: session.block() }
   const next = byKey.get(key)
-  if (next === undefined) runTurn(shared, byKey, key, [command])
+  if (next === undefined) runRound(shared, byKey, key, [command])
   else next.push(command)
 }
 
-function runTurn(shared: RespShared, byKey: Map<string, Waiting[]>, key: string, commands: readonly Waiting[]): void {
+function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string, commands: readonly Waiting[]): void {
   const next: Waiting[] = []
   byKey.set(key, next)
   const end = (replies: readonly Reply[]): void => {
     for (const [index, reply] of replies.entries()) commands[index]?.end(reply)
     if (next.length === 0) byKey.delete(key)
-    else runTurn(shared, byKey, key, next)
+    else runRound(shared, byKey, key, next)
   }
   // Deferred, because `end` runs further commands, which must not be nested in the command that started this round.
   shared.timers.afterTurn(() =>
@@ -71,6 +71,6 @@ function decideAll(commands: readonly Waiting[], draft: Draft): Decision & { rea
       return { reply: failure(error) }
     }
   })
-  const isTaken = steps.every((step) => step.isTaken === true)
-  return { change: draft.change, isTaken, replies: steps.map(({ reply }) => reply) }
+  const isRejected = steps.every((step) => step.isRejected === true)
+  return { change: draft.change, isRejected, replies: steps.map(({ reply }) => reply) }
 }
