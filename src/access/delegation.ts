@@ -1,6 +1,6 @@
 /**
- * Makes tokens on request. With the secret a caller gets any token. The holder of a token gets only narrower ones: a name
- * below its own, no more rights, and no longer life.
+ * Issues tokens on request. A caller with the secret can obtain any token. A caller with a token can obtain only a
+ * narrower one, which has a name under the caller's own, no additional rights, and no later expiry.
  */
 
 import { HearsayError, invalidArgument } from '../core/errors.ts'
@@ -8,7 +8,7 @@ import { isWithin, notAllowed } from './rights.ts'
 import type { Secrets } from './secret.ts'
 import { AHEAD_SECONDS_MAX, checkToken, signToken, type Token } from './token.ts'
 
-/** The life of a token unless the caller says otherwise, ms: an hour. */
+/** The default lifetime of a token is one hour. */
 const TTL_MS_DEFAULT = 3_600_000
 
 interface Issuer {
@@ -16,16 +16,19 @@ interface Issuer {
   readonly secrets: Secrets
   /** Unix ms. */
   readonly nowMs: number
-  /** Unix s: tokens of this name that were issued up to then are revoked. Only nodes know it. */
+  /**
+   * Tokens of this name that were issued up to the returned time, in Unix seconds, are revoked. Only nodes supply this.
+   */
   readonly revokedUntil?: (name: string) => number
 }
 
-/** The step between the times of two tokens, s. */
+/** The smallest difference between two issue times. */
 const STEP_SECONDS = 0.001
 
 /**
- * `wish`: JSON with `name`, and any of `read`, `write`, `status`, `admin`, and `ttl` in ms. `holder`: the caller's own
- * token; `undefined` if it has proved the secret. Throws `ERR_INVALID_ARGUMENT` or `ERR_NOT_ALLOWED`.
+ * `requestedClaims` is JSON with `name`, and any of `read`, `write`, `status`, `admin`, and `ttl` in ms. `holder` is
+ * the caller's own token, or `undefined` if it authenticated with the secret. Throws `ERR_INVALID_ARGUMENT` or
+ * `ERR_NOT_ALLOWED`.
  */
 export function issueToken(
   wish: string,
@@ -40,7 +43,7 @@ export function issueToken(
   if (ttl !== undefined && !(typeof ttl === 'number' && ttl > 0))
     throw invalidArgument('ttl must be a number of ms above 0')
   const endMs = nowMs + (ttl ?? TTL_MS_DEFAULT)
-  // A revocation reaches into the future, and this token is newer.
+  // A revocation extends slightly into the future, so the new token must be dated after it.
   const issuedAt = Math.max(nowMs / 1_000, (revokedUntil?.(`${name}`) ?? 0) + STEP_SECONDS)
   if (issuedAt > nowMs / 1_000 + AHEAD_SECONDS_MAX) throw new HearsayError('ERR_NOT_ALLOWED', 'this name is revoked')
   const wanted = {
@@ -55,7 +58,7 @@ export function issueToken(
     firstIssuedAt: holder?.firstIssuedAt ?? issuedAt,
   }
   const text = signToken(wanted as Token, cluster, secret)
-  // The check of every node also finds options of a wrong type.
+  // Verifying the token as a node would also detects options of the wrong type.
   const checked = checkToken(text, cluster, secrets, nowMs)
   if ('refused' in checked) throw invalidArgument(`no node would accept this token: ${checked.refused}`)
   const { token } = checked

@@ -1,15 +1,15 @@
 /**
- * The web pages that may use a node without a secret. A browser lets every page connect to every address, also to a node
- * on the machine of its user. It names the site of the page in the header `Origin`.
+ * Decides which web pages may use a node that has no secret. A browser lets any page connect to any address, including
+ * a node on the user's own machine, and identifies the page's site in the `Origin` header.
  *
- * The owner of a domain can point it to the address of a node (DNS rebinding). A page of that domain and the node then
- * have the same host. So an equal host is a reason to trust a page only if no stranger can own its name.
+ * The owner of a domain can point it to the address of a node (DNS rebinding), so that a page of that domain has the
+ * same host as the node. A matching host therefore makes a page trustworthy only if an attacker cannot own that name.
  */
 
 import type { WebPage } from '../core/ports.ts'
 import { hostNameOf, isLocalName, isLoopback } from './host-name.ts'
 
-/** Stands for all pages in the option `pages`. */
+/** The wildcard of the option `pages`. */
 const ALL_PAGES = '*'
 const SITE = /^[a-z][a-z0-9+.-]{0,31}:\/\/[^/?#@*\s]{1,259}\/?$/i
 
@@ -20,10 +20,10 @@ export interface PageRule {
   readonly address: string
 }
 
-/** Allows pages of the machine alone. */
+/** Allows only pages that are served from the same machine. */
 export const LOCAL_PAGES: PageRule = { pages: [], address: '' }
 
-/** The site in the form of the header `Origin`. `undefined`: the text names no site. */
+/** Normalizes a site to the form of the `Origin` header. Returns `undefined` if the text is not a site. */
 export function siteOf(text: string): string | undefined {
   if (!SITE.test(text) || !URL.canParse(text)) return undefined
   const { protocol, host } = new URL(text)
@@ -36,8 +36,8 @@ export function isPagesEntry(text: string): boolean {
 }
 
 /**
- * The page of a request without the header `Origin`: one of the host to which it connects. Its scheme and its port are
- * unknown behind a proxy, so a host of the option `pages` stands for its site.
+ * A request without an `Origin` header is attributed to a page of the host that it connects to. Behind a proxy the
+ * scheme and port are unknown, so a site in the option `pages` matches by its host name alone.
  */
 export function pageOfHost(host: string, { pages }: PageRule): WebPage {
   const own = `http://${host}`

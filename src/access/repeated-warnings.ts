@@ -1,14 +1,15 @@
 /**
- * Warnings that strangers can cause. Each subject, such as an address, gets one line a minute, so nobody can fill the log.
- * While the same warning keeps coming, the pause doubles. A line tells how many warnings came since the previous one.
- * The rest appear at level `debug`.
+ * Rate-limits the warnings that untrusted clients can trigger, so that they cannot flood the log. Each subject, such as
+ * an address, gets at most one line per minute, and the interval doubles while the same warning keeps recurring. Each
+ * line reports how many warnings were suppressed since the previous one. Suppressed warnings are logged at level
+ * `debug`.
  */
 
 import type { Clock, Logger } from '../core/ports.ts'
 
 const INTERVAL_MS = 60_000
 const INTERVAL_MS_MAX = 86_400_000
-/** Subjects with a line in one minute. Further ones get none. */
+/** The maximum number of subjects that are logged per minute. Warnings about further subjects are suppressed. */
 export const SUBJECTS_MAX = 100
 
 export class RepeatedWarnings {

@@ -1,4 +1,4 @@
-/** The rights of a client. Those on data go by key prefix. */
+/** The rights of a client. Access to data is granted by key prefix. */
 
 import { HearsayError } from '../core/errors.ts'
 import { collectionKeyOf } from '../core/model/hidden-key.ts'
@@ -6,13 +6,13 @@ import { compareKeys, RESERVED_PREFIX } from '../core/model/key.ts'
 import { type KeyRange, prefixRange } from '../core/model/key-range.ts'
 
 export interface Rights {
-  /** Prefixes of the keys that the client may read. The empty prefix stands for all keys. */
+  /** Prefixes of the keys that the client may read. The empty prefix matches all keys. */
   readonly read: readonly string[]
-  /** The same for writing, which includes reading. */
+  /** Prefixes of the keys that the client may both read and write. */
   readonly write: readonly string[]
-  /** Status, members and metrics. */
+  /** Allows reading the status, members and metrics. */
   readonly status: boolean
-  /** Everything. */
+  /** Allows everything. */
   readonly admin: boolean
 }
 
@@ -25,7 +25,9 @@ export function mayRead({ read, write, admin }: Rights, key: string): boolean {
   return admin || [...read, ...write].some((prefix) => key.startsWith(prefix))
 }
 
-/** Whether one prefix of the rights contains the whole range, or the value whose elements it has. */
+/**
+ * Whether a single readable prefix contains the whole range. A range of elements needs access to their merged value.
+ */
 export function mayReadRange(rights: Rights, range: KeyRange): boolean {
   const { read, write, admin } = rights
   const collection = collectionKeyOf(range)
@@ -49,7 +51,7 @@ export function isWithin(inner: Rights, outer: Rights): boolean {
   )
 }
 
-/** For `notAllowed`. */
+/** Describes an agreed read in the error of `notAllowed`. */
 export const AGREED_READ =
   'an agreed read of this key: that needs the right to write, since it may write the value again'
 

@@ -1,17 +1,17 @@
 /**
- * The secrets of a cluster. A holder of one may do everything. No secret travels: each use has a key of its own, derived
- * from the secret. The id of a secret is public.
+ * The secrets of a cluster. Anyone who knows one has all rights. A secret is never sent over the network: a separate
+ * key is derived from it for each purpose. The id of a secret is public.
  */
 
 import { createHmac, randomBytes } from 'node:crypto'
 import { invalidArgument } from '../core/errors.ts'
 
 const SECRET = /^[A-Za-z0-9_-]{32,1024}$/
-/** Stands for everybody, as without secrets, while a cluster gets its first one. */
+/** This word in the list admits connections without a secret, while a cluster is migrating to its first one. */
 const NONE = 'none'
 const SECRET_BYTES = 32
 const ID_BYTES = 4
-/** The ids of all secrets fit into the hint of a TLS handshake, which has at most 128 bytes. */
+/** The ids of all secrets must fit into the hint of a TLS handshake, which has at most 128 bytes. */
 const SECRETS_MAX = 8
 
 export class Secret {
@@ -33,7 +33,7 @@ export class Secret {
     return this.#keyFor('hearsay token')
   }
 
-  /** Logs and errors may print an object that holds a secret. */
+  /** Hides the secret in case a log line or an error prints an object that contains it. */
   toString(): string {
     return '[secret]'
   }
@@ -48,7 +48,7 @@ export class Secret {
 }
 
 export interface Secrets {
-  /** The first one is in use. Links and tokens of the others are accepted. Empty: no secret is set. */
+  /** The node uses the first secret, and also accepts links and tokens of the others. Empty if no secret is set. */
   readonly all: readonly Secret[]
   /** Links and clients without a secret are accepted too. */
   readonly acceptsNone: boolean
@@ -67,19 +67,19 @@ export interface Access {
 
 export const OPEN_ACCESS: Access = { secrets: () => OPEN }
 
-/** Draws a new secret. */
+/** Generates a random secret. */
 export function drawSecret(): string {
   return randomBytes(SECRET_BYTES).toString('base64url')
 }
 
-/** Whether a link may open that has proved the secret with this id; `undefined`: none. */
+/** Whether to accept a link that authenticated with the given secret, or with none if `secretId` is `undefined`. */
 export function accepts({ all, acceptsNone }: Secrets, secretId: string | undefined): boolean {
   return secretId === undefined ? acceptsNone : all.some(({ id }) => id === secretId)
 }
 
 /**
- * Reads secrets that stand one a line, or between commas or spaces. `option` names where they come from in the
- * `ERR_INVALID_ARGUMENT` for a text that is no secret. The error never quotes the text.
+ * Parses secrets separated by whitespace or commas. Invalid text causes an `ERR_INVALID_ARGUMENT` that mentions
+ * `option` as its source. The error never quotes the text.
  */
 export function readSecrets(text: string, option: string): Secrets {
   const words = text.split(/[\s,]+/).filter((word) => word !== '')

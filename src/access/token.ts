@@ -1,6 +1,6 @@
 /**
- * Tokens: JSON Web Tokens (RFC 7519), signed by HS256 with a key of the cluster's secret. Every node checks them alone,
- * by its own clock. Any JWT library can make one.
+ * Tokens are JSON Web Tokens (RFC 7519), signed with HS256 using a key derived from the cluster's secret. Each node
+ * verifies them independently, against its own clock. Any JWT library can create one.
  */
 
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
@@ -10,9 +10,9 @@ import { utf8Length } from '../core/model/key.ts'
 import type { Rights } from './rights.ts'
 import type { Secret, Secrets } from './secret.ts'
 
-/** The longest life of a token, s: 400 days. */
+/** The maximum lifetime of a token. */
 export const TOKEN_SECONDS_MAX: number = 400 * 86_400
-/** A token may come from a clock that is so far ahead, s. */
+/** How far the clock of a token's issuer may be ahead. */
 export const AHEAD_SECONDS_MAX = 60
 const TOKEN_LETTERS_MAX = 4_096
 const NAME_LETTERS_MAX = 256
@@ -21,15 +21,18 @@ const PREFIXES_MAX = 64
 const SHORT_NAME_LETTERS = 14
 
 export interface Token extends Rights {
-  /** Names the holder. A slash begins a level: revoking `shop` revokes `shop/ada` too. */
+  /** Identifies the holder. Slashes form a hierarchy: revoking `shop` also revokes `shop/ada`. */
   readonly name: string
-  /** Opens `/peer`, and nothing else. */
+  /** Grants access to `/peer` only. */
   readonly peer: boolean
-  /** Unix s; 0 if the token does not tell, so every revocation of its name ends it. */
+  /** In Unix seconds. It is 0 if the token has no such claim, so that any revocation of its name applies to it. */
   readonly issuedAt: number
-  /** Unix s. From then on the token is not valid. */
+  /** The time from which the token is invalid, in Unix seconds. */
   readonly expiresAt: number
-  /** When the first of the tokens was issued from which this one descends, Unix s; without any, `issuedAt`. */
+  /**
+   * When the first token in the chain of delegation was issued, in Unix seconds. Without delegation it equals
+   * `issuedAt`.
+   */
   readonly firstIssuedAt: number
 }
 
@@ -53,24 +56,24 @@ export function signToken(token: Token, cluster: string, secret: Secret): string
   return `${signed}.${signatureOf(signed, secret)}`
 }
 
-/** Checks everything but revocation. `nowMs`: Unix ms. */
+/** Checks everything except revocation. `nowMs` is a Unix time. */
 export function checkToken(text: string, cluster: string, { all }: Secrets, nowMs: number): TokenCheck {
   if (text.length > TOKEN_LETTERS_MAX) return { refused: 'it is too long' }
   const [head = '', body = '', signature = '', ...more] = text.split('.')
   if (more.length > 0 || signature === '') return { refused: 'it does not consist of three parts' }
   const header = decoded(head)
   if (header?.alg !== 'HS256') return { refused: 'its algorithm is not HS256' }
-  // An extension that its maker calls critical may restrict the token.
+  // An extension that is marked as critical may restrict the token in ways that we do not understand.
   if (header.crit !== undefined) return { refused: 'its header has critical extensions' }
   const given = Buffer.from(signature)
-  // Other programs need not name the secret in `kid`.
+  // Try all secrets, because other issuers may omit `kid`.
   const secret = all.find((one) => isSame(given, Buffer.from(signatureOf(`${head}.${body}`, one))))
   if (secret === undefined) return { refused: 'it was not signed with a secret of this node' }
   const token = tokenOf(decoded(body), cluster, nowMs / 1_000)
   return typeof token === 'string' ? { refused: token } : { token, secretId: secret.id }
 }
 
-/** The cluster and the times of a token, unchecked; `undefined`: this is no token. */
+/** Reads the cluster and validity period of a token without verifying it. Returns `undefined` if it is malformed. */
 export function claimsOf(
   text: string,
 ): { readonly cluster: string; readonly beginMs: number; readonly endMs: number } | undefined {
@@ -79,12 +82,11 @@ export function claimsOf(
   return { cluster: String(aud), beginMs: iat * 1_000, endMs: exp * 1_000 }
 }
 
-/** Whether `name` may name the holder of a token. */
 export function isTokenName(name: unknown): name is string {
   return typeof name === 'string' && name.length >= 1 && name.length <= NAME_LETTERS_MAX && utf8Length(name) >= 0
 }
 
-/** Returns what is wrong with the claims, if anything. `now`: Unix s. */
+/** Returns the token, or the reason why the claims are invalid. `now` is in Unix seconds. */
 function tokenOf(claims: Readonly<Record<string, unknown>> | undefined, cluster: string, now: number): Token | string {
   if (claims === undefined) return 'its claims are not a JSON object'
   const {
@@ -107,7 +109,7 @@ function tokenOf(claims: Readonly<Record<string, unknown>> | undefined, cluster:
   if (!isSeconds(iat) || !isSeconds(nbf) || !isSeconds(first)) return 'its times must be in Unix seconds'
   if (exp <= now) return 'it has expired, according to the clock of this node'
   if (Math.max(iat, nbf) > now + AHEAD_SECONDS_MAX) return 'it is not valid yet, according to the clock of this node'
-  // Times with a fraction are inexact.
+  // Allow for rounding errors in fractional times.
   if (exp - (iat || now) > TOKEN_SECONDS_MAX + 0.001) return 'it is valid for more than 400 days'
   if (!isPrefixes(read) || !isPrefixes(write)) return 'its claims read and write must be arrays of at most 64 prefixes'
   if (typeof status !== 'boolean' || typeof admin !== 'boolean' || typeof peer !== 'boolean')
@@ -127,7 +129,7 @@ function isPrefixes(value: unknown): value is readonly string[] {
   )
 }
 
-/** Stands for the holder in names that must be short. Two names never share it. */
+/** A collision-resistant hash of the holder's name, for use in identifiers of limited length. */
 export function shortNameOf({ name }: Token): string {
   return createHash('sha256').update(name).digest('base64url').slice(0, SHORT_NAME_LETTERS)
 }

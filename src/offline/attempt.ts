@@ -1,24 +1,24 @@
 /**
- * A value that a device has sent without getting an answer. The device remembers it, so that it recognises its own
- * write when a node shows that value later.
+ * An attempt is a write that a device has sent without receiving a response. The device remembers it in order to
+ * recognize its own write if a node later returns that value.
  */
 
 import { hashString, lanesToHex } from '../core/model/set-hash.ts'
 import { toUnits } from './storage/byte-text.ts'
 
-/** Attempts that a change remembers, and as many guesses. */
+/** The maximum number of attempts that a change remembers. The same limit applies separately to guesses. */
 const ATTEMPTS_MAX = 8
 
 export interface Attempt {
-  /** Of the value, or of a delete. */
+  /** The hash of the value, or a constant for a delete. */
   readonly hash: string
-  /** If a node has taken the value at all, it did so by this time. By the clock of the nodes, Unix ms. */
+  /** The latest cluster time at which a node can have accepted the write. */
   readonly untilMs: number
-  /** Another tab does the sending, and this one cannot know whether it has begun. */
+  /** Set if another tab is the sender, so that this tab cannot know whether the value was sent. */
   readonly isGuess: boolean
 }
 
-/** An attempt as device stores hold it: the hash, the time and `?` for a guess. Format 1 has the hash alone. */
+/** The stored form of an attempt: the hash, the time, and `?` for a guess. Format 1 stores only the hash. */
 export type StoredAttempt = string & { readonly storedAttempt: unique symbol }
 
 export function storeAttempt(
@@ -45,7 +45,7 @@ export function joinAttempts(earlier: readonly StoredAttempt[], later: readonly 
 const WINDOWS = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
 const lanes = { a: 0, b: 0 }
 
-/** Of a value, or of a delete. Each byte counts as one character. */
+/** Hashes a value as a string with one character per byte. */
 function hashOf(value: Uint8Array | undefined, isWindows = false): string {
   if (value === undefined) return 'deleted'
   const text = toUnits(value)
@@ -56,7 +56,7 @@ function hashOf(value: Uint8Array | undefined, isWindows = false): string {
   return lanesToHex(lanes.a, lanes.b)
 }
 
-/** Format 1 has either hash: browsers and versions of Node.js disagree on what `latin1` is. */
+/** Format 1 may have stored either hash, because browsers and versions of Node.js decode `latin1` differently. */
 export function hashesOf(value: Uint8Array | undefined): readonly [string, string] {
   return [hashOf(value), hashOf(value, true)]
 }

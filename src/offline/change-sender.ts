@@ -1,6 +1,7 @@
 /**
- * Sends the changes of the device over one connection, in rounds. Each goes out as a conditional write, so it never replaces a
- * value that the user had not seen. The sender asks the node for a key when it must, and so needs no whole state.
+ * Sends the device's changes over one connection, in rounds. Each change is a conditional write, so it never overwrites
+ * a value that the user had not seen. The sender reads single keys from the node as needed, so it does not have to wait
+ * for the watch to catch up.
  */
 
 import { toPromise } from '../client/calls/call-promise.ts'
@@ -16,12 +17,15 @@ import type { NodeWatch } from './node-watch.ts'
 import { conflictOf } from './storage/store-lines.ts'
 
 const ROUND_CHANGES_MAX = 500
-/** Pause after a round in which no change has moved on, ms. */
+/** The delay after a round in which no change made progress. */
 const RETRY_MS = 1_000
-/** A write reaches its node within this time, plus round trips, plus its bytes at the following speed. */
+/** A write is assumed to reach its node within this time, plus two round trips and its transfer at the rate below. */
 export const FLIGHT_MS = 2_000
 const FLIGHT_BYTES_PER_MS = 20
-/** The rule `handBack`: only these errors are about the change. All others are about a node or the line, and pass. */
+/**
+ * The rule `handBack`: only these errors reject the change itself. All others are temporary faults of a node or the
+ * network.
+ */
 const REFUSALS: readonly ErrorCode[] = [
   'ERR_NOT_ALLOWED',
   'ERR_VALUE_TOO_LARGE',
@@ -38,27 +42,31 @@ interface Write {
   readonly ifVersion: Version | null
 }
 
-/** Of one change in a round. `moved`: it is settled, or the next round has something new to work with. */
+/**
+ * The result for one change in a round. `moved` means that it is settled, or that the next round has new information.
+ */
 type Progress = 'moved' | 'stuck'
 type Plan = Write | { readonly kind: Progress }
 
-/** Of a round. `waiting`: for the node to catch up. `stuck`: no change has moved on. */
+/** The result of a round. It is `waiting` while the node catches up, and `stuck` if no change made progress. */
 type Outcome = 'done' | 'waiting' | Progress
 
 export class ChangeSender {
-  /** Sends what is due. */
+  /** Starts a round if the sender is idle. */
   wake = (): void => {}
   readonly #node: ConnectedNode
-  /** The watch tells the time of the node, and the deletes that the device has missed. A node without a disk serves none. */
+  /**
+   * Supplies the node's time and the deletes that the device has missed. A node whose disk has failed serves no watch.
+   */
   readonly #watch: NodeWatch
-  /** The time for which changes wait for a node that is behind, ms. */
+  /** How long changes wait for a lagging node to catch up. */
   readonly #patienceMs: number
-  /** The keys whose condition the node has refused. */
+  /** The keys whose conditional write failed. They must be read again before the next attempt. */
   readonly #outdated = new Set<string>()
-  /** The node has all writes that members had made before the connection. */
+  /** Whether the node has all writes that members accepted before this connection began. */
   #isFresh = false
   #fresh: Promise<void> | undefined
-  /** The node has failed a write, and may show it all the same. */
+  /** Whether a write failed but may have been applied, so that the node may return a value that is not durable. */
   #hasFailed = false
 
   constructor(node: ConnectedNode, watch: NodeWatch, patienceMs: number) {
@@ -68,7 +76,7 @@ export class ChangeSender {
     void Promise.resolve().then(() => this.#sendAll())
   }
 
-  /** A round begins after the turn that has woken the sender, so the changes of that turn share it. */
+  /** A round starts asynchronously after `wake`, so that changes made together are sent together. */
   async #sendAll(): Promise<void> {
     while (!this.#node.isOver) {
       const woken = new Promise<void>((resolve) => {
@@ -85,7 +93,7 @@ export class ChangeSender {
     return this.#node.ageMs < this.#patienceMs
   }
 
-  /** The change may be older than writes that the node lacks. */
+  /** Whether the change may be older than writes that the node has not received. */
   #isLate({ sent, author, monoMs = 0 }: Change): boolean {
     return sent.length > 0 || author !== this.#node.device.store.author || monoMs < this.#node.sinceMs
   }
@@ -94,7 +102,7 @@ export class ChangeSender {
     const { store, isKeeper, link, time } = this.#node.device
     const due = [...store.changes].filter(([key]) => store.isDue(key, isKeeper()))
     if (due.length === 0) return 'done'
-    // The rule `freshNode`: a node that has just returned would take an old change over a newer write.
+    // The rule `freshNode`: a node that has just returned would let an old change overwrite a newer write.
     const lacksWrites = !this.#isFresh && due.some(([, change]) => this.#isLate(change))
     if (lacksWrites)
       this.#fresh ??= this.#node.freshAt(this.#node.sinceMs).then(() => {
@@ -121,7 +129,7 @@ export class ChangeSender {
       store.edit(write.key, (now) => withSent(now, [sent]))
       return () => this.#write(write, sent)
     })
-    // After a reload, the device must know what may have arrived. If it cannot save, it sends all the same.
+    // Save the attempts first, so that the device recognizes its own writes after a reload. Send even if saving fails.
     await store.save()
     const moves = await Promise.all(attempts.map((attempt) => attempt()))
     void store.save()
@@ -139,12 +147,13 @@ export class ChangeSender {
       return this.#writeOver(key, change, entries.get(key))
     const { entry, hasBase } = await this.#node.look(key, base)
     this.#outdated.delete(key)
-    // The user has gone on meanwhile.
+    // The user has changed the key again in the meantime.
     if (store.changes.get(key) !== change) return { kind: 'moved' }
     const newest = isNewer(entries.get(key), base) ? entries.get(key) : entry
     const isStable = this.#isFresh && !this.#hasFailed && this.#watch.error === undefined && !isNewer(newest, entry)
     const verdict = verdictOn(newest, hasBase, isStable)
-    // A write from before the connection that a fresh node lacks is lost.
+    // If the base predates the connection and a node that has caught up still lacks it, it is lost and will never
+    // arrive.
     const connectedMs = time.nowMs - this.#node.ageMs
     const mayCome = !this.#isFresh || unixMsFromHlc(base?.time ?? 0) > connectedMs
     if (verdict === 'wait' && this.#isPatient && mayCome) return { kind: 'stuck' }
@@ -162,12 +171,12 @@ export class ChangeSender {
     return this.#writeOver(key, next, entry)
   }
 
-  /** The nodes show a value, or a delete, that the user had not seen. Returns the change that stays, if any. */
+  /** Resolves a conflict with a value or delete that the user had not seen. Returns the change to send, if any. */
   #decide(key: string, change: Change, theirs: Entry | undefined): Change | undefined {
     const { store, time, conflicts, clock } = this.#node.device
     const about = conflictOf(key, change, theirs?.value, 'theirs')
     const value = conflicts.merge(about)
-    // The rule `laterWins`: the time of the change decides, not that of its arrival. A delete of others always wins.
+    // The rule `laterWins`: compare when the change was made, not when it arrives. Another client's delete always wins.
     const isMine = theirs?.kind === 'live' && time.whenMade(change) > unixMsFromHlc(theirs.time)
     store.addNote({ ...about, kept: value !== undefined ? 'merged' : isMine ? 'mine' : 'theirs' })
     const made = { madeMs: clock.wallMs(), monoMs: undefined, behindMs: time.behindMs }
@@ -175,7 +184,10 @@ export class ChangeSender {
     return isMine ? rebased(change, theirs) : undefined
   }
 
-  /** If the value is over before any node has it, so is the value that it had replaced. */
+  /**
+   * Plans a write conditional on `entry`. A change that has already expired becomes a delete of the value that it
+   * replaced.
+   */
   #writeOver(key: string, change: Change, entry: Entry | undefined): Plan {
     const ifVersion = entry?.kind === 'live' ? { time: entry.time, origin: entry.origin } : null
     if (this.#leftMs(change) !== 0) return { kind: 'write', key, change, ifVersion }
@@ -185,7 +197,7 @@ export class ChangeSender {
     return { kind: 'moved' }
   }
 
-  /** A `ttl` counts from the change of the user. Somebody may have set the clock back since. */
+  /** The remaining `ttl`, which starts when the user makes the change. It is capped in case the clock was set back. */
   #leftMs({ expiresAt }: Change): number | undefined {
     return expiresAt && Math.max(0, Math.min(Math.round(expiresAt - this.#node.device.clock.wallMs()), TTL_MS_MAX))
   }

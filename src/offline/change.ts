@@ -1,40 +1,40 @@
 /**
- * A change that this device has made and no node has acknowledged. A key has at most one. `VERDICTS` says what becomes of it
- * once the device sees what the nodes hold.
+ * A change is a write on this device that no node has acknowledged yet. A key has at most one. `VERDICTS` determines
+ * what happens to it once the device learns the key's state on the nodes.
  */
 
 import { compareVersions, type Entry, type Version } from '../core/model/entry.ts'
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import { hashesOf, joinAttempts, readAttempt, type StoredAttempt } from './attempt.ts'
 
-/** A device may know the time of the nodes late by so much, ms. */
+/** How far the device's estimate of cluster time may lag. */
 const LATENCY_MS = 1_000
-/** A larger value lets smaller ones go first, bytes. */
+/** Values above this size are sent after all others. */
 export const SMALL_BYTES_MAX: number = 128 * 1024
 
 export interface Change {
   readonly id: string
-  /** The mirror that made the change. Each start of a program or a tab is another one. */
+  /** The mirror that made the change. Each start of a program or tab has a new id. */
   readonly author?: string
-  /** The id of the latest change of another author that the user had seen under this one. */
+  /** The id of the latest change by another author that the user had seen before making this one. */
   readonly over?: string | undefined
-  /** `undefined`: a delete. */
+  /** `undefined` for a delete. */
   readonly value: Uint8Array | undefined
-  /** By the clock of the device, Unix ms. */
+  /** In Unix ms, by the device's clock. */
   readonly expiresAt: number | undefined
-  /** The write that the user had seen under this change and the ones before it; `undefined`: none. */
+  /** The write that the user had seen before the first unsent edit of this key, if any. */
   readonly base: Base | undefined
-  /** Its page had not read the entries yet, so the base is unknown. */
+  /** Set if the entries had not been loaded when the change was made, so that its base is unknown. */
   readonly isDraft?: boolean
-  /** The change has taken the place of an earlier one. */
+  /** Set if the change has replaced an earlier unsent one. */
   readonly isRepeated?: boolean
   /** The values that were sent and may have arrived. */
   readonly sent: readonly StoredAttempt[]
-  /** By the clock of the device, Unix ms. */
+  /** The Unix time of the change, by the device's clock. */
   readonly madeMs: number
-  /** The same by the monotonic clock of the author. */
+  /** The time of the change, by its author's monotonic clock. */
   readonly monoMs?: number | undefined
-  /** How far the clock of the device was behind the nodes, ms; `undefined`: the device had never met a node. */
+  /** How far the device's clock was behind cluster time, or `undefined` if the device had never connected. */
   readonly behindMs: number | undefined
   /** Later changes have greater numbers. */
   readonly order: number
@@ -43,27 +43,27 @@ export interface Change {
 /** The newest write of a key that the device had seen. */
 export interface Base extends Version {
   readonly isGone: boolean
-  /** By the clock of the nodes, Unix ms. */
+  /** In Unix ms of cluster time. */
   readonly expiresAt?: number | undefined
 }
 
 /**
- * `arrived`: the nodes need no write. `repeat`: write the value again, with the expiry that it has at the nodes. `wait`: the
- * node may still get what the user had seen.
+ * `arrived` means that no write is needed. `repeat` writes the value again, with the expiry that it has on the nodes.
+ * `wait` gives the node time to receive the base of the change.
  */
 type Verdict = 'send' | 'arrived' | 'repeat' | 'wait' | 'conflict'
 
-/** The state of a key at the nodes → the verdicts on a new value, and on a delete. */
+/** For each state of a key on the nodes, the verdict for a put and the verdict for a delete. */
 const VERDICTS = {
   /** The value that the user had seen. */
   unchanged: ['send', 'send'],
-  /** A value from before that one: the node is behind. */
+  /** An older value than the user had seen, because the node is lagging. */
   older: ['send', 'send'],
-  /** An earlier value of this device, whose answer was lost. */
+  /** An earlier write of this device, whose acknowledgement was lost. */
   own: ['send', 'send'],
   /** The value of the change. */
   same: ['arrived', 'arrived'],
-  /** The same, but perhaps on no disk. Only an acknowledged write is safe. */
+  /** The value of the change, but possibly not durable. Only an acknowledged write is safe. */
   unstable: ['repeat', 'repeat'],
   /** The value of the change, with the expiry of an earlier write. */
   earlierExpiry: ['send', 'send'],
@@ -71,26 +71,26 @@ const VERDICTS = {
   other: ['conflict', 'conflict'],
   /** No value: the key never had one, or it has expired. */
   empty: ['send', 'arrived'],
-  /** No value, but one of this device may be at another node. */
+  /** No value, but a write of this device may have reached another node. */
   emptyInDoubt: ['send', 'send'],
   /** No value, and the node lacks the write that the user had seen. */
   unknown: ['wait', 'wait'],
-  /** Somebody has deleted the value that the user had seen, or one of this device. */
+  /** Somebody has deleted the value that the user had seen, or a value that this device wrote. */
   deleted: ['conflict', 'arrived'],
 } as const satisfies Record<string, readonly [Verdict, Verdict]>
 
-/** The state of a key, as the device has learnt it. */
+/** What the device has observed about a key on the nodes. */
 export interface Sight {
   readonly entry: Entry | undefined
-  /** The node has the base of the change, or a later write. */
+  /** Whether the node has received the base of the change, or a later write. */
   readonly hasBase: boolean
-  /** The entry has the value of the change, perhaps in other bytes. */
+  /** Whether the entry has the value of the change, possibly in a different encoding. */
   readonly isSame: boolean
-  /** When the user made the change, by the clock of the nodes, Unix ms. */
+  /** When the user made the change, in cluster time. */
   readonly madeMs: number
-  /** The disks of the members have what the node shows. */
+  /** Whether the entry that the node returned can be assumed to be durable. */
   readonly isStable: boolean
-  /** By the clock of the nodes, Unix ms. */
+  /** The current cluster time. */
   readonly nowMs: number
 }
 
@@ -101,15 +101,15 @@ export function judge(change: Change, sight: Sight): Verdict {
 function stateOf(change: Change, { entry, hasBase, isSame, madeMs, isStable, nowMs }: Sight): keyof typeof VERDICTS {
   const { base, sent } = change
   const isLater = isNewer(entry, base)
-  // The rule `ownWrite`: others write the same values, so only the time tells.
+  // The rule `ownWrite`: another client may write an equal value, so the timestamp must match the attempt too.
   const writtenMs = isLater ? unixMsFromHlc(entry?.time ?? 0) : -Infinity
   const isOwn = (value: Uint8Array | undefined): boolean =>
     sent.map(readAttempt).some(({ hash, untilMs }) => writtenMs <= untilMs && hashesOf(value).includes(hash))
   if (entry?.kind === 'live') {
     if (!isLater) return isNewer(base, entry) ? 'older' : 'unchanged'
     if (!isSame) return isOwn(entry.value) ? 'own' : 'other'
-    // Equal values are no conflict, but the later write decides the expiry. The nodes stamp a write when it arrives, so an
-    // earlier write of this device may seem to be the later one.
+    // Equal values do not conflict, but the later write determines the expiry. A node timestamps a write on arrival, so
+    // an earlier write of this device may appear to be the later one.
     const hasExpiry = change.expiresAt !== undefined || entry.expiresAt !== undefined
     const isEarlierWrite = writtenMs < madeMs || (change.isRepeated === true && isOwn(entry.value))
     if (hasExpiry && isEarlierWrite) return 'earlierExpiry'
@@ -131,19 +131,19 @@ export function baseOf(held: Entry | undefined): Base | undefined {
   return held && { time: held.time, origin: held.origin, isGone: held.kind === 'tombstone', expiresAt: held.expiresAt }
 }
 
-/** The same change after further values may have arrived. */
+/** Returns the change with additional attempts that may have reached a node. */
 export function withSent(change: Change, sent: readonly StoredAttempt[]): Change {
   return { ...change, sent: joinAttempts(change.sent, sent) }
 }
 
-/** The same change after the device has dealt with this write. */
+/** Returns the change with `entry` as its new base, and without its earlier attempts. */
 export function rebased(change: Change, entry: Entry | undefined): Change {
   return { ...change, base: baseOf(entry), sent: [] }
 }
 
 /**
- * The rule `inOrder`. A repeated change has no single place in the order. Then new keys go first and deletes last, so that no
- * value names a missing key.
+ * The rule `inOrder`. A key that was changed several times has no single position in the order. If there is one, new
+ * keys are sent first and deletes last, so that no value refers to a missing key.
  */
 export function inSendOrder(changes: readonly (readonly [string, Change])[]): readonly (readonly [string, Change])[] {
   const hasRepeats = changes.some(([, { isRepeated }]) => isRepeated)

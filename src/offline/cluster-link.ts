@@ -1,6 +1,7 @@
 /**
- * Ties a mirror to its cluster. It examines the node of each connection, and starts the watch and the sender if that is of the
- * store's own cluster. It also holds what waits for the application: another cluster, or entries that the cluster has lost.
+ * Connects a mirror to its cluster. For each new connection, it verifies that the node belongs to the same cluster as
+ * the store, and then starts the watch and the sender. It also tracks the two situations that the application must
+ * resolve with `adopt`: a different cluster, and entries that the cluster has lost.
  */
 
 import { HearsayError } from '../core/errors.ts'
@@ -17,10 +18,10 @@ import { LateArrivals } from './late-arrivals.ts'
 import { NodeWatch } from './node-watch.ts'
 import type { EntriesRecord } from './storage/device-storage.ts'
 
-/** Old changes wait this long for a node that has all writes, ms. Short connections add up. */
+/** How long old changes wait for a node to catch up. The wait accumulates across short-lived connections. */
 const PATIENCE_MS = 7_000
 const PATIENCE_MS_MIN = 2_000
-/** The limit of a value before the device has met a node, bytes. */
+/** The size limit for values until a node has reported its own. */
 const VALUE_BYTES_MAX: number = 1024 * 1024
 const ADOPT = "adopt('mine') sends what the device has, adopt('theirs') drops it"
 
@@ -29,22 +30,22 @@ export class ClusterLink {
   readonly #device: DeviceParts
   #isAdopting = false
   #node: ConnectedNode | undefined
-  /** The work at a node of the store's own cluster. */
+  /** Exists while the mirror is connected to a node of the store's own cluster. */
   #session: { watch: NodeWatch; sender: ChangeSender; lateArrivals: LateArrivals } | undefined
-  /** The cluster of the entries in memory. */
+  /** Identifies the cluster from which the entries in memory came. */
   #founders: readonly OriginId[] = []
-  /** The latest node was of another cluster, with these founders. */
+  /** Set if the most recent node belonged to a different cluster. */
   #other: { readonly error: HearsayError; readonly founders: readonly OriginId[] } | undefined
   #lostError: HearsayError | undefined
   #patienceMs = PATIENCE_MS
-  /** When the entries were last current, Unix ms. */
+  /** The Unix time at which the entries were last up to date. */
   #savedMs: number | undefined
 
   constructor(device: DeviceParts) {
     this.#device = device
   }
 
-  /** To a node of the store's own cluster. */
+  /** Whether the mirror is connected to a node of the store's own cluster. */
   get isConnected(): boolean {
     return this.#session !== undefined
   }
@@ -62,7 +63,7 @@ export class ClusterLink {
     return this.#other?.error ?? (this.#lostEntries().length > 0 ? this.#lostError : undefined)
   }
 
-  /** Why the mirror may not get in sync. */
+  /** The likely reason why the mirror cannot sync. */
   get obstacle(): HearsayError | undefined {
     return this.#device.link.refusal ?? this.#device.faults.send ?? this.#session?.watch.error
   }
@@ -104,19 +105,19 @@ export class ClusterLink {
     return this.error && (conflicts.hasHeardOf(this.#atStake()) ? undefined : this.error)
   }
 
-  /** The values that no node gets before the application has decided. */
+  /** The values that are withheld from the cluster until the application calls `adopt`. */
   #atStake(): readonly WaitingValue[] {
     if (this.#other !== undefined)
       return [...this.#device.store.changes].map(([key, { id, value }]) => ({ id, key, value }))
     return this.#lostEntries().map(({ key, time, value }) => ({ id: `${time} ${key}`, key, value }))
   }
 
-  /** Asks the node for a key, if there is one. */
+  /** Reads a key from the node, if the mirror is connected. */
   async look(key: string): Promise<void> {
     if (this.isConnected) await this.#node?.look(key)
   }
 
-  /** Takes the entries that another tab has met. */
+  /** Merges entries that another tab has received. */
   meet(entries: readonly Entry[]): void {
     if (this.#other === undefined) for (const entry of entries) this.#device.entries.meet(entry)
   }
@@ -157,7 +158,9 @@ export class ClusterLink {
     this.#device.entries.releaseRevived()
   }
 
-  /** `isKnown`: the cluster has had the key, so the change builds on the entry. */
+  /**
+   * Converts an entry into a change. `isKnown` means that it came from this cluster, so it serves as the change's base.
+   */
   #sendAgain(entry: Entry, isKnown: boolean): void {
     const { key, value, time, expiresAt } = entry
     const { store } = this.#device
@@ -167,12 +170,14 @@ export class ClusterLink {
     if (isKnown || value !== undefined) store.put(key, { ...store.stamp(), ...times, value, base, sent: [] })
   }
 
-  /** The storage may open late, and another tab may have adopted another cluster. */
+  /**
+   * Called after the storage was read. It may have opened late, or another tab may have adopted a different cluster.
+   */
   loaded(records: readonly EntriesRecord[] | undefined): void {
     const { store, entries } = this.#device
     const founders = store.founders ?? []
     const isOther = founders.length > 0 && this.#founders.length > 0 && !hasCommon(founders, this.#founders)
-    // A store of format 1 does not name its cluster.
+    // A store of format 1 does not identify its cluster.
     const met = isOther || (founders.length === 0 && records?.length) ? [] : records && entries.all()
     if (met !== undefined) this.#begin(records ?? [])
     else if (this.#founders.length === 0) this.#founders = founders
@@ -181,12 +186,12 @@ export class ClusterLink {
       if (isDraft) store.edit(key, (draft) => ({ ...rebased(draft, entries.get(key)), isDraft: false }))
   }
 
-  /** The mirror begins again with these entries, at the cluster that the store names. */
+  /** Restarts the mirror from these records, for the cluster that is recorded in the store. */
   #begin(records: readonly EntriesRecord[]): void {
     const { store, entries, time } = this.#device
     const contact = records.at(-1)?.contact
     this.#disconnect()
-    // A new store belongs to the cluster of what the mirror has met meanwhile.
+    // A new store belongs to the cluster that the mirror has connected to in the meantime.
     this.#founders = store.founders ?? (contact ? [] : this.#founders)
     this.#other = undefined
     this.#savedMs = contact?.savedMs
@@ -196,7 +201,7 @@ export class ClusterLink {
     this.changed()
   }
 
-  /** The connection has changed, or the founders of its node. */
+  /** Called when the connection changes, or its node reports different founders. */
   changed(): void {
     const { node: hello, status, observers } = this.#device.link
     this.#device.store.retries = status !== 'closed'
@@ -204,18 +209,18 @@ export class ClusterLink {
     this.#disconnect()
     if (hello === undefined) return
     this.#node = new ConnectedNode(hello, this.#device)
-    // The client leaves a node that cannot answer.
+    // If the node cannot respond, the client fails over, and the next node is verified.
     this.#examine(this.#node).catch(() => {})
   }
 
   async #examine(node: ConnectedNode): Promise<void> {
     const { store, entries } = this.#device
-    // Another tab may have met a cluster since this one has read the store.
+    // Another tab may have recorded a cluster since this tab read the store.
     if (this.#founders.length === 0 && store.error === undefined) await store.read()
     const runs = entries.position.cursor?.latestWrites.map(([origin]) => origin) ?? []
     const isOwn = await node.isOf(this.#founders, runs)
     if (node.isOver) return
-    // The rule `oneCluster`: at another one, the device sends nothing and follows nothing.
+    // The rule `oneCluster`: the device neither sends to nor watches a different cluster.
     if (isOwn) this.#join(node)
     else this.#avoid(node)
     this.#device.moved()

@@ -1,4 +1,6 @@
-/** The application hears of each conflict and of each fault here, or else the console does. It may merge two values. */
+/**
+ * Reports conflicts and errors to the application, and calls its `merge`. Without `onError`, errors go to the console.
+ */
 
 import { inCallerContext } from '../client/calls/caller-context.ts'
 import type { KeyPrefix } from '../client/calls/key-prefix.ts'
@@ -15,16 +17,19 @@ export interface WaitingValue {
 }
 
 export class Conflicts {
-  /** Conflicts that the application has not dealt with. */
+  /** The number of conflicts that the application is still handling. */
   waiting = 0
   readonly #options: OfflineOptions
   readonly #codec: Codec<unknown>
   readonly #prefix: KeyPrefix
   readonly #done: (id: NoteId | undefined) => void
-  /** The notes and changes of which this start has told, unless they are gone → whether `onConflict` has ended well. */
+  /**
+   * The notes and changes reported since this mirror opened, and whether `onConflict` succeeded. Handled notes are
+   * removed.
+   */
   readonly #told = new Map<NoteId, boolean>()
 
-  /** `done`: the application has dealt with the conflict that was saved under this id, or has failed. */
+  /** `done` is called after each report, with the id of the note if that can now be removed. */
   constructor(
     options: OfflineOptions,
     codec: Codec<unknown>,
@@ -44,14 +49,14 @@ export class Conflicts {
     this.#done = done
   }
 
-  /** Errors of `onError` reach the program. */
+  /** An exception in `onError` becomes an unhandled rejection. */
   report(error: HearsayError, about = ''): void {
     // biome-ignore lint/suspicious/noConsole: a page has no other place where its developer looks.
     const { name, onError = () => console.error(`hearsay/offline "${name}": ${about}${error.message}`) } = this.#options
     void Promise.resolve().then(() => onError(error))
   }
 
-  /** A conflict that `onConflict` has not dealt with stays saved, and the next start tells of it again. */
+  /** Calls `onConflict`. If that fails, the conflict stays saved and is reported again at the next start. */
   tell(conflict: SavedConflict, id: NoteId, isSaved = true): void {
     if (this.#told.has(id)) return
     this.#told.set(id, false)
@@ -73,7 +78,7 @@ export class Conflicts {
       })
   }
 
-  /** These values stay on the device, and no node gets them because of this error. */
+  /** Reports values that remain on the device because this error prevents sending them. */
   tellWaiting(values: readonly WaitingValue[], { code, message }: HearsayError): void {
     for (const { id, key, value } of values)
       this.tell({ ...conflictOf(key, { value }, undefined, 'mine'), error: { code, message } }, id, false)
@@ -83,27 +88,27 @@ export class Conflicts {
     return this.#options.onConflict !== undefined && values.every(({ id }) => this.#told.get(id))
   }
 
-  /** Programs in other languages write the same value with other spaces, or another order of fields. */
+  /** Also compares the decoded values, because other programs may encode them with different spacing or field order. */
   isSame(mine: Uint8Array | undefined, theirs: Uint8Array | undefined): boolean {
     if (mine === undefined || theirs === undefined) return false
     const again = (bytes: Uint8Array): Uint8Array => this.#codec.encode(sorted(this.#codec.decode(bytes)))
     try {
       return compareBytes(mine, theirs) === 0 || compareBytes(again(mine), again(theirs)) === 0
     } catch {
-      // The conflict names the value that cannot be decoded.
+      // The resulting conflict reports the decoding error.
       return false
     }
   }
 
-  /** The value that the application makes of both; `undefined`: it leaves the decision to the device. */
+  /** Returns the result of the application's `merge`, or `undefined` if the default resolution applies. */
   merge(conflict: SavedConflict): Uint8Array | undefined {
     try {
       const both = this.#toConflict(conflict)
-      // Without one of the values, the result would replace a value that nobody has read.
+      // Do not merge if a value cannot be decoded: the result would overwrite a value that nobody has read.
       const merged = both.error === undefined ? this.#options.merge?.(both) : undefined
       return merged === undefined ? undefined : this.#codec.encode(merged)
     } catch {
-      // The application hears of both values by `onConflict`.
+      // The application still receives both values through `onConflict`.
       return undefined
     }
   }

@@ -1,6 +1,6 @@
 /**
- * One connection, as a mirror sees it. All calls end with it, so the client never repeats one at a node that the mirror has
- * not examined.
+ * A mirror's view of one connection. All calls are cancelled when it ends, so that the client never retries one on a
+ * node whose cluster the mirror has not verified.
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
@@ -12,21 +12,21 @@ import type { NodeHello } from '../wire/client/messages.ts'
 import { type Base, isNewer } from './change.ts'
 import type { DeviceParts } from './device-parts.ts'
 
-/** A key below a prefix. Nobody needs to have written it. */
+/** Appended to a prefix to form a key for probing. The key does not have to exist. */
 export const PROBE = '?'
-/** Pause between two questions for the staleness, ms. It grows while a member is away. */
+/** The interval at which the node's staleness is polled. It grows while a member is absent. */
 const PAUSE_MS = 250
 const PAUSE_MS_MAX = 5_000
-/** A node of the same cluster knows one of this many runs. */
+/** The number of runs to ask about. A node that knows none of them is assumed to belong to another cluster. */
 const RUNS_ASKED_MAX = 8
 
 export class ConnectedNode {
   readonly hello: NodeHello
   readonly device: DeviceParts
-  /** Monotonic ms. */
+  /** When the connection was established, by the monotonic clock. */
   readonly sinceMs: number
   readonly options: CallOptions
-  /** The prefixes of the mirror that the token allows to read. */
+  /** The parts of the mirror's prefix that the token may read. */
   prefixes: readonly string[]
   readonly #ended = new AbortController()
 
@@ -51,7 +51,10 @@ export class ConnectedNode {
     return this.hello.founders ?? []
   }
 
-  /** Whether the node is of the cluster with these founders. Without founders on both sides, runs that the device has seen tell. */
+  /**
+   * Whether the node belongs to the cluster with these founders. If either side does not know its founders, the node
+   * must instead know one of the runs that the device has seen.
+   */
   async isOf(founders: readonly OriginId[], runs: readonly OriginId[]): Promise<boolean> {
     if (founders.length > 0 && this.founders.length > 0) return hasCommon(founders, this.founders)
     const asked = runs.slice(0, RUNS_ASKED_MAX).map((origin) => this.has({ origin, time: birthOf(origin) + 1 }))
@@ -69,12 +72,15 @@ export class ConnectedNode {
     }
   }
 
-  /** Asks the node for a key, and takes its answer into the entries. Also tells whether the node has `base`. */
+  /**
+   * Reads a key from the node and merges the result into the entries. Also reports whether the node has received
+   * `base`.
+   */
   async look(key: string, base?: Base): Promise<{ readonly entry: Entry | undefined; readonly hasBase: boolean }> {
     const { entries, bytes } = this.device
     const held = entries.live(key)
     const known = isNewer(held, base) ? held : base
-    // In this order, a missing value is one that was deleted.
+    // Check before reading: if the node has received the write and then has no value, the value was deleted.
     const hasKnown = known === undefined || (await this.has(known))
     const { entry } = await bytes.read(key, true, this.options)
     if (entry !== undefined) entries.meet(entry)
@@ -82,7 +88,9 @@ export class ConnectedNode {
     return { entry, hasBase: hasKnown || isNewer(entries.get(key), base) }
   }
 
-  /** Resolves when the node has all writes up to this moment, monotonic ms. Never resolves if the connection ends before. */
+  /**
+   * Resolves once the node has all writes made up to this monotonic time. Never resolves if the connection ends first.
+   */
   async freshAt(momentMs: number): Promise<void> {
     const { bytes, clock } = this.device
     const read = async () => bytes.read(`${this.prefixes[0] ?? ''}${PROBE}`, false, this.options)

@@ -1,6 +1,6 @@
 /**
- * The mirror of `hearsay/offline`. It takes the calls of the application, shows changes above the entries of the nodes, and
- * shares the work with other tabs. `README.md` in this folder has the rules.
+ * The mirror of `hearsay/offline`. It implements the public methods, overlays unsent changes on the entries received
+ * from nodes, and coordinates with other tabs. The rules are in this folder's `README.md`.
  */
 
 import {
@@ -37,16 +37,19 @@ import type { DeviceStorage, Journal } from './storage/device-storage.ts'
 import type { TabEvents, TabMessage, Tabs } from './tabs.ts'
 import { YJS_PARTS, type YjsParts } from './yjs-parts.ts'
 
-/** A tab with work for the keeper checks so often whether there is one, ms. */
+/** How often a tab that depends on the keeper checks that there still is one. */
 const KEEPER_CHECK_MS = 2_500
-/** The event of the end of a value takes less time to arrive, ms. */
+/** How long to wait for the watch to report an expiry before reading the key from the node. */
 const END_MS = 1_000
 
 /** The platform: a browser or Node.js. */
 export interface DevicePorts {
   openStorage(lost: () => void): Promise<DeviceStorage>
   readonly journal?: Journal | undefined
-  /** Connects a tab with the others, and makes no callback before it returns. Without tabs, the mirror is the keeper. */
+  /**
+   * Connects this tab to the others. It must not call back synchronously. Without tabs, the mirror is always the
+   * keeper.
+   */
   joinTabs?(events: TabEvents): Tabs
 }
 
@@ -103,7 +106,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
       saved: (keys) => this.#saved(keys),
       failed: (error) => conflicts.report(error),
     })
-    // The number of streams is a getter, so a copy of the parts would not follow it.
+    // Inherit from the client's parts instead of copying them, because `streams` is a getter.
     this.#device = Object.assign(Object.create(given) as ClientParts<unknown>, {
       timers,
       prefix,
@@ -124,7 +127,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
       isKeeper: () => this.#role === 'keeper',
       isAwaited: () => this.#syncs.size + client.pending > 0,
       moved: () => this.#goOn(),
-      // Touches may have prolonged values that have ended here.
+      // Touches may have extended values that have already expired on the device.
       caughtUp: () => this.#showEnding(),
       write: (key, value, ttl) => void this.#make(prefix.shorten(key), () => value, { ttl }),
     } satisfies Partial<DeviceParts>)
@@ -231,7 +234,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   #make(key: string, encode: () => Uint8Array | undefined, options: ChangeOptions): Promise<void> {
     const made = this.#makeChange(key, encode, options)
     const { store, conflicts } = this.#device
-    // A program may ignore the promise. The store reports its own errors.
+    // The application may ignore the promise, so report the error too, unless the store has already done so.
     made.catch((error) => error === store.changesError || conflicts.report(error, `"${key}" is not changed: `))
     return made
   }
@@ -244,7 +247,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     const ttlMs = value && toTtl(options?.ttl)
     const madeMs = clock.wallMs()
     const made = { value, expiresAt: ttlMs && madeMs + ttlMs, madeMs, monoMs: clock.monoMs(), sent: [] }
-    // The change needs what the device had seen before. Once that is known, the change counts at once.
+    // The base of the change is unknown until the store is loaded. Journal a draft in case the page closes before then.
     if (this.#state === 'opening') {
       const draft = { ...made, ...store.stamp(), base: undefined, behindMs: undefined, isDraft: true }
       this.#journal?.add(full, draft)
@@ -262,22 +265,23 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     const change = { ...made, ...store.stamp(), base: baseOf(entries.get(full)), behindMs: time.behindMs }
     const former = store.changes.get(full)
     store.put(full, former === undefined ? change : this.#over(former, change))
-    // React moves the caret of a text field whose component hears of a letter later than its event.
+    // Notify synchronously. React moves the caret of a text field whose state is updated after the input event has
+    // ended.
     this.tell()
     const error = await store.save()
     if (error !== undefined) throw error
   }
 
-  /** The rule `condition`: a second change of a key keeps what the user had seen under the first one. */
+  /** The rule `condition`: a change that replaces an unsent one inherits its base. */
   #over(former: Change, change: Change): Change {
     const over = former.author === change.author ? former.over : former.id
-    // The keeper may be sending the former value at this moment.
+    // The keeper may be sending the previous value at this moment.
     const guess = { untilMs: this.#device.time.nowMs + FLIGHT_MS, isGuess: true }
     const sending = this.#role === 'keeper' ? [] : [storeAttempt(former.value, guess)]
     return withSent({ ...change, base: former.base, over, isRepeated: true }, [...former.sent, ...sending])
   }
 
-  /** Shows what counts for the key now: the change of this device, or else the value of the nodes. */
+  /** Updates the visible value of a key: the unsent change if there is one, and otherwise the entry from the nodes. */
   #changed(full: string): void {
     const { store, entries, time, clock, prefix } = this.#device
     if (this.#state === 'closed' && !entries.live(full)) return
@@ -287,21 +291,21 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     if (change === undefined) this.unsent.delete(key)
     else this.unsent.add(key)
     const shown = change ?? entries.live(full)
-    // The end of a change counts by the clock of the device, that of a value by the clock of the nodes.
+    // A change expires by the device's clock, and an entry by cluster time.
     const nowMs = change === undefined ? time.nowMs : clock.wallMs()
     const isOther = this.show(key, shown?.value, shown?.expiresAt && clock.monoMs() + shown.expiresAt - nowMs)
     if (isOther || wasUnsent !== this.unsent.has(key)) this.notify(key)
     this.#checkKeeper()
   }
 
-  /** Watches report no touches. So the value shows until the node has told its end, or has given it more time. */
+  /** Watches do not report touches, so a value stays visible until the node confirms or extends its expiry. */
   protected override outlasts(key: string): boolean {
     const { entries, timers, prefix } = this.#device
     const full = prefix.full(key)
     const entry = entries.live(full)
     if (this.#store.changes.has(full) || !this.#link.isCurrent) return false
     const show = (): void => this.#changed(full)
-    // Without an answer, the value ends by its time.
+    // If the read fails, the known expiry applies.
     timers.after(END_MS, () => entries.live(full) === entry && void this.#link.look(full).then(show, show))
     return true
   }
@@ -316,7 +320,10 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     for (const check of [...this.#syncs]) check()
   }
 
-  /** Other tabs may have no connection of their own, so they also hear what the nodes show. */
+  /**
+   * Notifies the other tabs. They may be disconnected, so the message includes the entries that replace settled
+   * changes.
+   */
   #saved(keys: readonly string[]): void {
     const ended = keys.filter((key) => !this.#store.changes.has(key))
     if (keys.length > 0)
@@ -335,7 +342,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     })
   }
 
-  /** The former keeper may have sent some of the changes, so a new one reads them first. */
+  /** A new keeper first reloads the changes, because the previous keeper may have sent some of them. */
   async #keep(isKeeper: boolean): Promise<void> {
     this.#role = isKeeper ? 'takingOver' : 'other'
     if (isKeeper) await this.#store.read()
@@ -364,9 +371,9 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     }
   }
 
-  /** `forgets`: another tab wipes the store. */
+  /** With `forgets`, the mirror only discards its own state, because another tab is wiping the store. */
   async #end(how: 'saves' | 'wipes' | 'forgets'): Promise<void> {
-    // The changes that wait for the store come first.
+    // Changes that are waiting for the store to load must be applied first.
     await this.ready
     this.#state = 'closed'
     this.#link.stop()

@@ -1,4 +1,6 @@
-/** The parts of a mirror that outlive a connection, and the calls by which the work of a connection reaches the mirror. */
+/**
+ * The parts of a mirror that outlive a connection, and the callbacks through which a connection notifies the mirror.
+ */
 
 import type { Admin } from '../client/admin.ts'
 import { onAbort } from '../client/calls/call-options.ts'
@@ -12,7 +14,7 @@ import type { NodeEntries } from './node-entries.ts'
 import type { NodeTime } from './node-time.ts'
 
 export interface DeviceParts extends Omit<ClientParts<unknown>, 'timers'> {
-  /** They end with the mirror. */
+  /** These timers are cancelled when the mirror closes. */
   readonly timers: Pick<Timers, 'after'>
   readonly admin: Pick<Admin, 'conflicts'>
   readonly prefix: KeyPrefix
@@ -20,20 +22,20 @@ export interface DeviceParts extends Omit<ClientParts<unknown>, 'timers'> {
   readonly entries: NodeEntries
   readonly time: NodeTime
   readonly conflicts: Conflicts
-  /** Why the latest write did not arrive, and why the mirror has last followed less than its prefix. Both are reported once. */
+  /** The latest errors of sending and of watching. They are remembered so that each is reported only once. */
   readonly faults: { send?: HearsayError | undefined; watch?: HearsayError | undefined }
   isKeeper(): boolean
-  /** The application waits for a node. */
+  /** Whether the application is waiting for a node. */
   isAwaited(): boolean
-  /** Something has happened that the sender or `sync` may act on. */
+  /** Signals a change of state that may unblock the sender or `sync`. */
   moved(): void
-  /** The watch was behind until now. */
+  /** Called when the watch has caught up with the node. */
   caughtUp(): void
   /** Changes a key as the user would. */
   write(key: string, value: Uint8Array | undefined, ttl: number | undefined): void
 }
 
-/** Timers that end with the signal. A timer that stays would keep the process alive. */
+/** Returns timers that are cancelled when the signal aborts. A leftover timer would keep the process alive. */
 export function timersUntil(signal: AbortSignal, timers: Pick<Timers, 'after'>): Pick<Timers, 'after'> {
   const after = (ms: number, call: () => void): (() => void) => {
     if (signal.aborted) return () => {}

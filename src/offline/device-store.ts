@@ -1,8 +1,9 @@
 /**
- * The changes and notes of a device. They count at once, in memory, and the storage follows. If it fails, hangs or is emptied,
- * the store reports that, and goes on trying until the storage holds everything again.
+ * The changes and notes of a device. They take effect immediately in memory, and are saved asynchronously. If the
+ * storage fails, hangs or is cleared, the store reports that and retries until everything is saved again.
  *
- * Tabs share one storage. Each saves its edits in a transaction that sees those of the others, and reads the keys that they name.
+ * Tabs share one storage. Each tab saves its edits in a transaction that sees those of the others, and reloads the keys
+ * that other tabs announce.
  */
 
 import { HearsayError } from '../core/errors.ts'
@@ -20,17 +21,19 @@ import {
   type StoreLines,
 } from './storage/store-lines.ts'
 
-/** Keys with a change that no node has. */
+/** The maximum number of keys with an unsent change. */
 const UNSENT_MAX = 10_000
 const UNSENT_BYTES_MAX: number = 16 * 1024 * 1024
-/** Memory that a change takes beside its value, bytes. */
+/** The memory overhead of a change, in addition to its value. */
 const CHANGE_BYTES = 200
-/** Beyond so many notes, the device asks for no further late arrivals. */
+/** Once there are this many notes, further late arrivals are not recorded or checked. */
 const LATE_NOTES_MAX = 1_000
-/** A storage that does not answer within this time counts as failed, ms. */
+/** The timeout after which an unresponsive storage is considered to have failed. */
 const STALL_MS = 8_000
 const RETRY_MS = 1_000
-/** After entries could not be saved, the next attempt waits a second for so many bytes, and twice as long each time. */
+/**
+ * After a failure to save entries, the retry waits an extra second per this many bytes. The delay doubles each time.
+ */
 const RETRY_BYTES = 1_000_000
 const RETRY_MS_MAX = 600_000
 const CLUSTER = 'cluster'
@@ -40,28 +43,28 @@ interface DeviceStoreOptions {
   readonly timers: Pick<Timers, 'after'>
   readonly clock: Clock
   readonly journal?: Journal | undefined
-  /** `lost`: the storage has closed by itself. */
+  /** `lost` is called if the storage closes unexpectedly. */
   openStorage(lost: () => void): Promise<DeviceStorage>
-  /** No node can send the entries again. */
+  /** Whether the device has entries that it could not download again. */
   hasOnlyCopy(): boolean
-  /** The entries to save, if this tab saves any. `isWhole`: the storage takes only all of them. */
+  /** Returns the entries to save, if this tab saves any. `isWhole` demands a snapshot. */
   takeRecord(isWhole: boolean): EntriesRecord | undefined
-  /** The storage was read. `records`: for the first time. */
+  /** Called after the storage was read. `records` is passed only the first time. */
   loaded(records: readonly EntriesRecord[] | undefined): void
   changed(key: string): void
   noted(id: NoteId, note: Note): void
-  /** An attempt to save has ended. `keys`: it has saved edits of these. */
+  /** Called after each attempt to save, with the keys whose edits were saved. */
   saved(keys: readonly string[]): void
   failed(error: HearsayError): void
 }
 
-/** A step that the storage lacks. */
+/** A modification that has not been saved yet. */
 interface Edit {
-  /** The change that stays, or the one that has ended. */
+  /** The change to save, or for `end`, the change to remove. */
   readonly change: Change
-  /** `copy`: the storage may have a later state of the same change. */
+  /** Unlike `put`, `copy` does not overwrite the same change in the storage, which may be in a later state. */
   readonly kind: 'put' | 'copy' | 'end'
-  /** The write with which the change has ended. */
+  /** The write that settled the change. */
   readonly entry?: Entry | undefined
 }
 
@@ -69,14 +72,14 @@ export class DeviceStore {
   readonly author: string
   readonly changes: Map<string, Change> = new Map()
   readonly notes: Map<NoteId, Note> = new Map()
-  /** Why changes are not saved at present. */
+  /** The reason why changes currently cannot be saved. */
   changesError: HearsayError | undefined
-  /** False once the client is closed: a timer would keep the process alive. */
+  /** False once the client is closed, because a retry timer would keep the process alive. */
   retries = true
   readonly #options: DeviceStoreOptions
   readonly #edits = new Map<string, Edit>()
   readonly #noteEdits = new Map<NoteId, Note | undefined>()
-  /** The keys that other tabs have saved. */
+  /** The keys that must be reloaded because other tabs have saved them. */
   readonly #unread = new Set<string>()
   #storage: DeviceStorage | undefined
   #mustLoad: 'all' | 'changes' | undefined = 'all'
@@ -100,7 +103,7 @@ export class DeviceStore {
     return this.changesError ?? this.#entriesFailure?.error
   }
 
-  /** The founders of the cluster to which the store belongs; `undefined`: the device has never met one. */
+  /** The founders of the cluster to which the store belongs, or `undefined` if the device has never connected. */
   get founders(): readonly OriginId[] | undefined {
     return clusterIn(this.notes)?.founders
   }
@@ -113,18 +116,22 @@ export class DeviceStore {
     return this.#mustLoad !== 'all'
   }
 
-  /** Edits wait for the storage, and it works. */
+  /** Whether there are unsaved edits and the storage is working. */
   get isSaving(): boolean {
     return this.#edits.size > 0 && this.changesError === undefined
   }
 
-  /** A tab sends what no keeper can know of. Changes of earlier pages wait until the storage has named their cluster. */
+  /**
+   * Whether this tab should send the key's change. Tabs other than the keeper send only changes that they cannot save,
+   * since the keeper cannot see those. Changes of earlier pages wait until their cluster has been read from the
+   * storage.
+   */
   isDue(key: string, isKeeper: boolean): boolean {
     if (!this.isLoaded) return this.changes.get(key)?.author === this.author
     return isKeeper || (this.changesError !== undefined && this.#edits.has(key))
   }
 
-  /** Throws `ERR_OVERLOADED` if the device cannot keep this value too. */
+  /** Throws `ERR_OVERLOADED` if this value would exceed the limits on unsent changes. */
   checkRoom(key: string, value: Uint8Array | undefined): void {
     const { size } = this.changes
     const moreBytes = sizeOf({ value }) - sizeOf(this.changes.get(key))
@@ -135,14 +142,14 @@ export class DeviceStore {
       )
   }
 
-  /** The fields by which a change of this moment differs from all others. */
+  /** Allocates the identity and the order of a new change. */
   stamp(): Pick<Change, 'id' | 'author' | 'order'> {
     this.#latestOrder = Math.max(this.#latestOrder + 1, this.#options.clock.wallMs())
     return { id: this.#nextId(), author: this.author, order: this.#latestOrder }
   }
 
   put(key: string, change: Change): void {
-    // The rule `savedSoon`: a page may be gone before any transaction has begun.
+    // The rule `savedSoon`: journal the change first, because the page may close before a transaction starts.
     const former = this.#edits.get(key)?.change
     if (former !== undefined) this.#options.journal?.remove(key, former)
     this.#options.journal?.add(key, change)
@@ -155,7 +162,7 @@ export class DeviceStore {
     if (change !== undefined) this.#edit(key, { kind: 'put', change: rewrite(change) })
   }
 
-  /** The rule `newest`: only this change is over. A later one of the key stays, and knows of `entry` from now on. */
+  /** The rule `newest`: removes only this change. A later change of the key remains, with `entry` as its new base. */
   settle(key: string, change: Change, entry: Entry | undefined): void {
     this.#options.journal?.remove(key, change)
     if ((this.changes.get(key) ?? change).id === change.id) this.#edit(key, { kind: 'end', change, entry })
@@ -176,7 +183,9 @@ export class DeviceStore {
     void this.save()
   }
 
-  /** Reads what other tabs have saved under these keys. Without keys: everything, also what closed pages have left. */
+  /**
+   * Reloads keys that other tabs have saved. Without `keys`, reloads all changes, including those left in the journal.
+   */
   read(keys?: readonly string[]): Promise<HearsayError | undefined> {
     for (const key of keys ?? []) this.#unread.add(key)
     if (keys === undefined) {
@@ -206,7 +215,10 @@ export class DeviceStore {
     return this.#next
   }
 
-  /** Saves nothing any more, since a late write could bring back a wiped store. Rejects if `wipes` has removed nothing. */
+  /**
+   * Stops all saving, since a late write could recreate a wiped store. With `wipes`, rejects if nothing could be
+   * removed.
+   */
   async close(wipes: boolean): Promise<void> {
     const waitMs = this.#state === 'stalled' ? 0 : STALL_MS
     this.#state = 'closed'
@@ -247,7 +259,7 @@ export class DeviceStore {
     this.#options.changed(key)
   }
 
-  /** Browsers close a database at any time, so the second attempt opens it again. The third one makes room. */
+  /** A browser may close the database at any time, so the second attempt reopens it. The third frees space first. */
   async #flush(): Promise<void> {
     let error: HearsayError | undefined
     for (const attempt of ['first', 'again', 'without entries']) {
@@ -255,14 +267,14 @@ export class DeviceStore {
         if (attempt === 'again' && error?.code !== 'ERR_DISK_FULL') await this.#drop()
         const storage = await this.#open()
         if (error !== undefined && attempt === 'without entries') {
-          // A node can send entries again, and changes it cannot.
+          // Sacrifice the entries, which unlike changes can be downloaded again.
           if (this.#options.hasOnlyCopy() || this.#edits.size === 0) break
           await storage.dropEntries()
           this.#entriesFailed(error, 0)
         }
         const edits = new Map(this.#edits)
         const notes = new Map(this.#noteEdits)
-        // First, so that after a crash the device shows a change, or what the nodes have in its place.
+        // Save entries first, so that after a crash the device has either the change or the entry that replaced it.
         await this.#saveEntries(storage, attempt === 'first')
         await this.#saveEdits(storage, edits, notes)
         this.#ended(undefined, [...edits.keys()])
@@ -289,14 +301,14 @@ export class DeviceStore {
     const storage = this.#storage
     this.#storage = undefined
     this.#mustLoad ??= 'changes'
-    // The storage has failed already.
+    // The storage has already failed, so another error adds nothing.
     await storage?.close().catch(() => {})
   }
 
   async #open(): Promise<DeviceStorage> {
     const { openStorage, timers, loaded, failed } = this.#options
     if (this.#storage === undefined) {
-      // Another tab may be wiping the store, and its message has to arrive first.
+      // Delay reopening: another tab may be wiping the store, and its message must arrive first.
       this.#storage = await openStorage(() => timers.after(RETRY_MS, () => void this.read()))
       const { damage } = this.#storage
       if (damage) failed(new HearsayError('ERR_LOG_DAMAGED', `${damage} is damaged: unsynced changes may be lost`))
@@ -313,7 +325,10 @@ export class DeviceStore {
     return storage
   }
 
-  /** Other tabs have ended what the storage lacks, unless it was emptied. Then it gets everything again. */
+  /**
+   * Merges the saved state into memory. Changes and notes that are missing from the storage were settled by other tabs,
+   * unless the storage was cleared, in which case they are all saved again.
+   */
   #takeIn({ changes, notes }: StoreLines, isFirst: boolean): void {
     const [known, saved] = [clusterIn(this.notes), clusterIn(notes)]
     const isEmptied = saved === undefined || saved.storageId !== known?.storageId
@@ -371,7 +386,7 @@ export class DeviceStore {
     this.#unread.clear()
     const results = new Map<string, Merged>()
     const linesOver = ({ changes }: StoreLines): readonly StoreLine[] => {
-      // A power loss may cut the lines anywhere, so the note of a conflict comes before the end of its change.
+      // A power loss may truncate the lines anywhere, so a conflict's note must precede the removal of its change.
       const lines: StoreLine[] = [...notes].map(([number, note]) => ({ kind: 'note', number, note }))
       for (const key of keys) {
         const result = merge(key, changes.get(key), edits.get(key))
@@ -392,7 +407,7 @@ export class DeviceStore {
         this.addNote(lost)
         void this.save()
       }
-      // The user may have gone on meanwhile.
+      // The user may have changed the key again in the meantime.
       if (this.#edits.get(key) !== edit) continue
       this.#edits.delete(key)
       this.#show(key, kept)
@@ -406,7 +421,7 @@ interface Merged {
   readonly lost?: Note | undefined
 }
 
-/** Another tab, or an earlier process, may have saved a change of the same key. The later one stays. */
+/** Another tab or an earlier process may have saved a change of the same key. The later change wins. */
 function merge(key: string, saved: Change | undefined, edit: Edit | undefined): Merged {
   if (edit === undefined) return { kept: saved }
   const { kind, change, entry } = edit

@@ -1,12 +1,15 @@
-/** The entries of a device as it saves them: in frames of `events`, as nodes send them. Staged entries lack the flag `ready`. */
+/**
+ * Encodes a device's entries for storage, as `events` frames of the wire protocol. Staged entries lack the flag
+ * `ready`.
+ */
 
 import { type Entry, entrySize } from '../core/model/entry.ts'
 import { packEvents } from '../wire/client/reply-codec.ts'
 import { packFrame } from '../wire/encoding/frame-writer.ts'
 
-/** Entries of one frame take about this many bytes. */
+/** The approximate size of a frame. */
 const FRAME_BYTES = 1024 * 1024
-/** Memory that a key takes beside its text and its value, bytes. */
+/** The memory overhead of an entry, in addition to its key and value. */
 const KEY_BYTES = 200
 
 /** What an entry counts towards `bytesMax`. */

@@ -1,6 +1,6 @@
 /**
- * The package entry `hearsay/offline`: a part of the keys on a device, which the application reads and changes without a
- * connection. Browsers load `browser/index.ts`.
+ * The package entry `hearsay/offline`. It stores a subset of the keys on a device, where the application can read and
+ * change them without a connection. Browsers load `browser/index.ts` instead.
  *
  * @module hearsay/offline
  */
@@ -17,7 +17,7 @@ import { FolderStorage } from './storage/folder-storage.ts'
 
 export type { Conflict, OfflineMirror, OfflineOptions } from './offline-options.ts'
 
-/** A folder of the device gets the name of the store. These would lead out of it, or cannot be written. */
+/** The store's name becomes a folder name. These names would escape the parent folder, or cannot be encoded. */
 const NO_FOLDER = /^\.{1,2}$|\p{Surrogate}/u
 
 /**
@@ -37,13 +37,13 @@ export function offline<V>(client: Client<V>, options: OfflineOptions<V>): Offli
   return new DeviceMirror(client, options, { openStorage })
 }
 
-/** A store that is removed takes along its folders, as far as they are empty. */
+/** Opens the store of a prefix. Wiping it also removes its folder and `parent`, if they are empty. */
 async function openStore(parent: string, prefix: string): Promise<DeviceStorage> {
   const names = await new Promise<readonly string[]>((resolve) =>
     readFolder(parent).list((_error, names) => resolve(names)),
   )
   const [plain, windows] = hashesOf(new TextEncoder().encode(prefix))
-  // If both exist, format 1 has used the one that this version of Node.js calls `latin1`.
+  // If both folders exist, use the one that format 1 would choose, which depends on how Node.js decodes `latin1`.
   const isPlain = names.includes(plain) && new TextDecoder('latin1').decode(Uint8Array.of(0x80)) === '\x80'
   const path = `${parent}/${names.includes(windows) && !isPlain ? windows : plain}`
   const removeFolder = () => removeEmptyFolder(path).then(() => removeEmptyFolder(parent))

@@ -1,7 +1,8 @@
 /**
- * A node takes an old change with a fresh timestamp. Another node may hold a later write, for example behind a partition, and
- * then the old change replaces it. So once the node has all writes of that moment, the device asks it for lost updates, tells the
- * application of both values, and puts a later one back.
+ * Repairs lost updates caused by changes that arrive late. A node gives an old change a new timestamp, so the change
+ * can overwrite a more recent write that this node had not received, for example during a partition. Once the node has
+ * caught up, the device asks it for lost updates, reports both values to the application, and restores the other value
+ * if it is the more recent one.
  */
 
 import { fromBase64 } from '../client/connection/remote-leases.ts'
@@ -10,7 +11,7 @@ import type { ConflictReport } from '../core/protocol/report.ts'
 import type { ConnectedNode } from './connected-node.ts'
 import { conflictOf, type LateArrival } from './storage/store-lines.ts'
 
-/** Lost updates that the device asks for at one time; a node keeps no more. */
+/** The number of lost updates to request. A node does not keep more than this. */
 const LOST_UPDATES_MAX = 1_000
 
 export class LateArrivals {
@@ -21,7 +22,7 @@ export class LateArrivals {
     this.#node = node
   }
 
-  /** Asks about all arrivals, as soon as the node has all writes of their time. */
+  /** Checks all late arrivals, as soon as the node has received every write made up to now. */
   async ask(): Promise<void> {
     const node = this.#node
     const { admin, store, clock } = node.device
@@ -31,7 +32,7 @@ export class LateArrivals {
     this.#isAsking = true
     await node.freshAt(clock.monoMs())
     const asked = node.prefixes.map((prefix) => admin.conflicts({ ...node.options, prefix, limit: LOST_UPDATES_MAX }))
-    // After an error, a later call asks again.
+    // If a request fails, a later call retries it.
     const reports = (await Promise.all(asked).catch(() => undefined))?.flat()
     this.#isAsking = false
     if (reports === undefined) return
@@ -46,18 +47,18 @@ export class LateArrivals {
   #compare(arrival: LateArrival, { key, lost, kept }: ConflictReport): void {
     const isOurs = (side: Version): boolean => compareVersions(side, arrival.version) === 0
     if (key !== arrival.key || (!isOurs(lost) && !isOurs(kept))) return
-    // The node did not know what the user had seen, and replaced.
+    // This is no conflict: the user had seen the overwritten value, although the node had not.
     if (arrival.base !== undefined && compareVersions(lost, arrival.base) === 0) return
     const other = isOurs(kept) ? lost : kept
     const theirs = other.value === undefined ? undefined : fromBase64(other.value)
-    // Without its expiry, which earlier versions do not report, a value could stay for ever.
+    // Nodes of earlier releases do not report the expiry. A value that is restored without it might never expire.
     const { writtenMs, expiresAt } = lost
     const isLater = writtenMs > arrival.madeMs && theirs !== undefined && expiresAt !== undefined
     const isMine = isOurs(kept) && !(isLater && this.#putBack(arrival, theirs, expiresAt))
     this.#node.device.store.addNote(conflictOf(key, arrival, theirs, isMine ? 'mine' : 'theirs'))
   }
 
-  /** Returns false if the key has changed since. `expiresAt`: by the clock of the nodes. */
+  /** Restores an overwritten value, or returns false if the key has changed since. `expiresAt` is in cluster time. */
   #putBack({ key, version }: LateArrival, value: Uint8Array, expiresAt: number | null): boolean {
     const { entries, store, time, write } = this.#node.device
     const held = entries.get(key)

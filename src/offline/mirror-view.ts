@@ -1,15 +1,15 @@
 /**
- * The values that the application reads: that of each key, or that of a change above it. A value is decoded when somebody first
- * asks for it, and stays the same object until it changes. Values end by themselves, without a connection too.
+ * The map that the application reads, in which unsent changes hide the entries of their keys. A value is decoded on
+ * first access, and remains the same object until it changes. Values expire even without a connection.
  */
 
 import { inCallerContext } from '../client/calls/caller-context.ts'
 import type { Clock, Timers } from '../core/ports.ts'
 
-/** The longest time that a timer waits for the end of a value, ms. */
+/** The longest interval between checks for expired values. */
 const LOOK_MS_MAX = 60_000
 
-/** Returns `undefined` for a value that it has reported. */
+/** If a value cannot be decoded, reports the error and returns `undefined`. */
 type Decode<V> = (stored: Uint8Array, key: string) => V | undefined
 
 export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
@@ -20,13 +20,13 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   readonly #decoded = new WeakMap<Uint8Array, V | undefined>()
   /** Each listener, and the function that calls it in the context of its `subscribe`. */
   readonly #listeners = new Map<(key: string) => void, (key: string) => void>()
-  /** The keys of which listeners have not heard yet. */
+  /** The changed keys of which listeners have not been notified yet. */
   #news: string[] = []
-  /** Key → when its value ends, monotonic ms. */
+  /** The expiry of each key that has one, in monotonic ms. */
   readonly #ending = new Map<string, number>()
   #snapshot: ReadonlyMap<string, V> | undefined
   #cancelLook: (() => void) | undefined
-  /** When the next look is due, monotonic ms. */
+  /** When the next check for expired values is due, by the monotonic clock. */
   #lookMs = Number.POSITIVE_INFINITY
 
   constructor(decode: Decode<V>, clock: Pick<Clock, 'monoMs'>, timers: Pick<Timers, 'after'>) {
@@ -70,7 +70,7 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     return this.#snapshot
   }
 
-  /** Vue leaves objects with a tag of their own as they are. Its proxies would not reach private fields. */
+  /** A custom tag prevents Vue from wrapping the object in a proxy, which could not access private fields. */
   get [Symbol.toStringTag](): string {
     return 'OfflineMirror'
   }
@@ -80,7 +80,7 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Shows other bytes under the key, or no value. Returns whether that is a change. */
+  /** Sets or removes the visible value of a key. Returns whether it has changed. */
   protected show(key: string, bytes: Uint8Array | undefined, endsMs: number | undefined): boolean {
     const former = this.#shown.get(key)
     if (bytes === undefined) this.#shown.delete(key)
@@ -93,13 +93,13 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     return former !== bytes
   }
 
-  /** Tells the listeners after the present step, or when `tell` is called. */
+  /** Queues a notification, which is delivered in a microtask unless `flushNotifications` is called first. */
   protected notify(key: string): void {
     this.#snapshot = undefined
     if (this.#news.push(key) === 1) void Promise.resolve().then(() => this.tell())
   }
 
-  /** Errors of listeners reach the program. */
+  /** An exception in a listener becomes an unhandled rejection. */
   protected tell(): void {
     const news = this.#news
     this.#news = []
@@ -116,7 +116,7 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     return undefined
   }
 
-  /** The time of the value is over. Returns whether it shows until the next `show` all the same. */
+  /** Called when a value is due to expire. Returns true to keep it visible until the next `show`. */
   protected abstract outlasts(key: string): boolean
 
   #find(key: string): Uint8Array | undefined {

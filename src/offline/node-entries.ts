@@ -1,8 +1,8 @@
 /**
- * The entries that the nodes have shown. An entry stays until a node that has received it shows another one, or none. So a
- * node that is behind, or has lost writes, removes nothing from the device.
+ * The entries that the device has received from nodes. An entry is replaced or removed only on the word of a node that
+ * has itself received that entry. A node that lags or has lost writes therefore removes nothing from the device.
  *
- * Entries are saved in the form in which nodes send them, in records that also say how far the watch has come.
+ * Entries are saved in the wire format, in records that also contain the position of the watch.
  */
 
 import { type HearsayError, invalidArgument, invariant } from '../core/errors.ts'
@@ -21,46 +21,48 @@ import { sizeOf, toFrames } from './entry-frames.ts'
 import { StagedEvents } from './staged-events.ts'
 import type { Contact, EntriesRecord, Position } from './storage/device-storage.ts'
 
-/** A record names so many unconfirmed keys. With more, the next start asks for the whole state. */
+/** The maximum number of unconfirmed keys in a record. If there are more, the next start downloads the whole state. */
 const UNCONFIRMED_MAX = 1_000
 
 interface NodeEntriesOptions {
   readonly bytesMax: number
-  /** The application may see another value of this key. */
+  /** Called when the visible value of this key may have changed. */
   changed(key: string): void
-  /** Whether a change of this device waits for the key. */
+  /** Whether the device has an unsent change of this key. */
   hasChange(key: string): boolean
-  /** `isFull` is set. */
+  /** Called when `isFull` becomes true. */
   full(error: HearsayError): void
 }
 
 export class NodeEntries {
-  /** The next watch goes on from here. */
+  /** The position from which the next watch resumes. */
   position: Position = {}
-  /** The entries have taken more than `bytesMax`, and follow the nodes no more. */
+  /** Whether the entries have exceeded `bytesMax`, and are no longer kept up to date. */
   isFull = false
-  /** The entries that no member has. One below a change counts again if that change ends without arriving. */
+  /** The entries that no member has. Those hidden by a change remain here, because the change may still be rejected. */
   readonly lost: Set<Entry> = new Set()
-  /** The next record must hold all entries. */
+  /** Whether the next record must contain all entries. */
   mustSaveAll = true
   #bytes = 0
   readonly #entries = new Map<string, Entry>()
-  /** The keys of tombstones. They stay until the watch has passed them, and no change needs them. */
+  /** The keys of tombstones. A tombstone is kept until the watch has passed it and no change needs it. */
   readonly #deleted = new Set<string>()
-  /** The keys whose entry the watch has not shown → the older entry that it has shown, if any. */
+  /** Maps each key whose entry the watch has not confirmed to the older entry that it delivered instead, if any. */
   readonly #unconfirmed = new Map<string, Entry | undefined>()
-  /** The keys that the watch has shown behind its position. */
+  /** The keys that the watch has delivered after `position`. */
   readonly #recent = new Set<string>()
-  /** The same of earlier watches, until the present one has shown them. */
+  /** The keys that earlier watches delivered after `position`, and that the current watch has yet to deliver again. */
   readonly #expected = new Set<string>()
   readonly #staged = new StagedEvents()
-  /** The cursor before a `reset`, until the node has caught up with the values that the device had then. */
+  /**
+   * The cursor from before a `reset`. It is kept until the node has caught up with the values that the device had then.
+   */
   #formerCursor: WatchCursor | undefined
-  /** Values that such a node still shows, although they had been deleted by that cursor. */
+  /** Values that such a lagging node still reports, although they had been deleted as of that cursor. */
   readonly #revived = new Map<string, Entry>()
-  /** The changes since the latest record. */
+  /** The entries that have changed since the latest record. */
   readonly #unsaved = new Map<string, Entry>()
-  /** The latest record has unconfirmed keys, and the watch has gone on since. */
+  /** If the latest record has a provisional position (`later`), it is saved again once the watch advances (`now`). */
   #owesPosition: 'no' | 'later' | 'now' = 'no'
   readonly #options: NodeEntriesOptions
 
@@ -97,7 +99,7 @@ export class NodeEntries {
     return true
   }
 
-  /** A watch begins at the position, and shows again what lies behind it. */
+  /** Prepares for a watch that resumes from `position`, and therefore repeats the events after it. */
   resume(): void {
     for (const key of this.#recent) {
       this.#expected.add(key)
@@ -106,12 +108,14 @@ export class NodeEntries {
     this.#recent.clear()
   }
 
-  /** The watch has not shown again what lay behind its position. Only the whole state tells what the node has instead. */
+  /**
+   * Whether the watch failed to repeat some of those events. Only the whole state reveals what the node has instead.
+   */
   get needsReset(): boolean {
     return this.#expected.size > 0
   }
 
-  /** The whole state of the keys with this prefix follows. */
+  /** Prepares to receive the whole state of the keys under this prefix. */
   reset(prefix: string): void {
     this.#formerCursor = joinCursors(this.#formerCursor, this.position.cursor)
     for (const key of this.#revived.keys()) if (key.startsWith(prefix)) this.#revived.delete(key)
@@ -124,14 +128,14 @@ export class NodeEntries {
     }
   }
 
-  /** Takes an event of the watch. The rule `wholeBatch`: it takes effect at the next boundary. */
+  /** The rule `wholeBatch`: an event of the watch is staged, and applied at the next boundary. */
   watched(entry: Entry): void {
     this.#expected.delete(entry.key)
     this.#recent.add(entry.key)
     this.#stage(entry)
   }
 
-  /** The watch has reached a boundary. */
+  /** Called when the watch reaches a boundary. */
   applyStaged(): void {
     for (const entry of this.#staged.drain()) {
       const { key } = entry
@@ -144,7 +148,7 @@ export class NodeEntries {
         this.#revived.set(key, entry)
         continue
       }
-      // The rule `noStepBack`: only a cursor tells whether the node has received the newer entry.
+      // The rule `noStepBack`: keep the newer entry until a cursor proves that the node has received it.
       if (this.#unconfirmed.has(key) && held !== undefined && isOlder(entry, held)) {
         this.#unconfirmed.set(key, entry)
         this.#recent.delete(key)
@@ -155,7 +159,10 @@ export class NodeEntries {
     }
   }
 
-  /** The rule `wholeBatch`: deleted values return only once the device keeps no value that may share a batch with their delete. */
+  /**
+   * The rule `wholeBatch`: deleted values that a node still reports stay hidden while the device keeps any unconfirmed
+   * value that may have been written in the same batch as their delete.
+   */
   releaseRevived(): void {
     if (this.#formerCursor === undefined || this.position.cursor === undefined) return
     if (this.unconfirmed().some((entry) => this.isUnconfirmed(entry) && covers(this.#formerCursor, entry))) return
@@ -163,12 +170,12 @@ export class NodeEntries {
     for (const entry of this.#revived.values()) this.#set(entry)
   }
 
-  /** Takes an entry that did not come by the watch: the answer to a call, or the entry of another tab. */
+  /** Merges an entry that came from a response or from another tab, rather than from the watch. */
   meet(entry: Entry): void {
     const { key } = entry
     const held = this.#entries.get(key)
     if (held === undefined ? covers(this.position.cursor, entry) : isOlder(entry, held)) return
-    // A touch changes the end of a value, and not its version.
+    // A touch changes the expiry of a value, but not its version.
     const isKnown = held?.kind === entry.kind && compareVersions(entry, held) === 0
     if (!isKnown && !this.#unconfirmed.has(key)) this.#unconfirmed.set(key, held)
     if (!isKnown || entry.expiresAt !== held.expiresAt) this.#set(entry)
@@ -178,7 +185,7 @@ export class NodeEntries {
     this.#goTo({ scope, cursor: this.position.cursor, progress })
   }
 
-  /** The watch has shown everything up to this cursor. */
+  /** Called when the watch has delivered everything up to this cursor. */
   reached(scope: string, cursor: WatchCursor): void {
     this.applyStaged()
     for (const held of this.unconfirmed()) {
@@ -196,18 +203,18 @@ export class NodeEntries {
     }
   }
 
-  /** Whether the cursor is silent on this entry: its hash stands for runs that have written nothing for an hour. */
+  /** Whether the cursor may omit this entry's run. Runs that have not written for an hour appear only in its hash. */
   isOld({ time }: Entry, cursor: WatchCursor | undefined = this.position.cursor): boolean {
     return cursor?.restHash !== undefined && time <= cursor.at - OLD_RUNS
   }
 
-  /** Whether the application sees this entry, and the watch has not shown it. */
+  /** Whether the application sees this entry although the watch has not confirmed it. */
   isUnconfirmed(entry: Entry): boolean {
     const { key } = entry
     return this.#entries.get(key) === entry && this.#unconfirmed.has(key) && !this.#options.hasChange(key)
   }
 
-  /** Replaces an unconfirmed entry by what the watch has shown. */
+  /** Replaces an unconfirmed entry with the one that the watch delivered, or with a tombstone if there was none. */
   giveUp(entry: Entry): void {
     const { key, time, origin } = entry
     if (this.#entries.get(key) !== entry || !this.#unconfirmed.has(key)) return
@@ -216,7 +223,9 @@ export class NodeEntries {
     this.#set(shown ?? tombstone(key, time, origin))
   }
 
-  /** `undefined` if there is nothing to save. `isLast`: the cursor alone is worth a record. */
+  /**
+   * Returns the next record, or `undefined` if there is nothing to save. With `isLast`, even a cursor alone is saved.
+   */
   takeRecord(contact: Contact, isLast: boolean): EntriesRecord | undefined {
     const isWhole = this.mustSaveAll
     const hasNews = this.#unsaved.size > 0 || this.#staged.hasUnsaved || this.#owesPosition === 'now'
@@ -235,7 +244,7 @@ export class NodeEntries {
     return { record: { frames, isWhole }, contact: { ...contact, position, keepsStaged, formerCursor } }
   }
 
-  /** The keys that the watch must show again after the next start; `undefined` if they are too many for a record. */
+  /** The keys that the watch must confirm after the next start, or `undefined` if there are too many for a record. */
   #doubtedKeys(): readonly string[] | undefined {
     if (Math.max(this.#recent.size, this.#unconfirmed.size - this.#staged.size) > UNCONFIRMED_MAX) return undefined
     const unstaged = [...this.#unconfirmed.keys()].filter((key) => !this.#staged.has(key))
@@ -290,7 +299,7 @@ export class NodeEntries {
   #set(entry: Entry): void {
     this.#revived.delete(entry.key)
     this.#put(entry)
-    // A tab that saves nothing would collect every deleted key.
+    // Bound `#unsaved`: in a tab that never saves, it would accumulate every deleted key.
     this.mustSaveAll ||= this.#unsaved.size > this.#entries.size + UNCONFIRMED_MAX
     if (!this.mustSaveAll) this.#unsaved.set(entry.key, entry)
     this.#options.changed(entry.key)
@@ -306,26 +315,28 @@ export class NodeEntries {
   }
 }
 
-/** Decoded values belong to their bytes, so an application keeps its object when a value comes again. */
+/**
+ * Reuses the existing bytes if they are equal. They identify the cached decoded value, which thus keeps its identity.
+ */
 function withBytesOf(held: Entry, entry: Entry): Entry {
   if (held.kind !== 'live' || entry.kind !== 'live' || compareBytes(held.value, entry.value) !== 0) return entry
   const { key, time, origin, prior, expiresAt } = entry
   return liveEntry(key, time, origin, held.value, prior, expiresAt)
 }
 
-/** Whether the cursor says that it includes this write. */
+/** Whether the cursor explicitly includes this write. */
 function covers(cursor: WatchCursor | undefined, { time, origin }: Version): boolean {
   return cursor?.latestWrites.some(([run, latest]) => run === origin && time <= latest) === true
 }
 
-/** A cursor that names the writes of both. */
+/** Returns a cursor that covers the writes of both. */
 function joinCursors(earlier: WatchCursor | undefined, later: WatchCursor | undefined): WatchCursor | undefined {
   if (earlier === undefined || later === undefined) return earlier ?? later
   const missing = earlier.latestWrites.filter(([origin, time]) => !covers(later, { origin, time }))
   return { ...later, latestWrites: [...new Map([...later.latestWrites, ...missing])] }
 }
 
-/** The removal of a value that has expired has the version of the value. */
+/** A tombstone wins over a value of the same version, because an expiry keeps the version of the value. */
 function isOlder(entry: Entry, held: Entry): boolean {
   const order = compareVersions(entry, held)
   return order < 0 || (order === 0 && held.kind === 'tombstone' && entry.kind === 'live')

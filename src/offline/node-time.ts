@@ -1,39 +1,39 @@
 /**
- * The time of the nodes, as a device knows it. The clock of a device may be wrong by days, and people may set it while a
- * change waits. Each timestamp that arrives is a lower bound of the time of the nodes; from then on the monotonic clock
- * carries it on.
+ * Estimates cluster time: the Unix time according to the nodes. A device's clock may be wrong by days, and the user may
+ * adjust it while a change is unsent. Each timestamp received from a node is a lower bound on cluster time, from which
+ * the device extrapolates with its monotonic clock.
  */
 
 import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import type { Clock } from '../core/ports.ts'
 import type { Change } from './change.ts'
 
-/** Unix ms. */
+/** A Unix time before all writes. */
 const LONG_AGO_MS = 0
-/** Machines correct their clocks by so much without anybody's doing, ms. */
+/** The largest clock adjustment that is attributed to automatic time synchronization. */
 const CORRECTION_MS_MAX = 60_000
 
 export class NodeTime {
   readonly #clock: Clock
   readonly #author: string
-  /** The time of the nodes minus the monotonic clock, ms; `undefined` before this process has met a node. */
+  /** Cluster time minus the monotonic clock, or `undefined` until this process has received a timestamp. */
   #aheadOfMonoMs: number | undefined
-  /** How far the clock of the device was behind the nodes when they last met, ms. */
+  /** How far the device's clock was behind cluster time when the latest timestamp arrived. */
   #metBehindMs: number | undefined
 
-  /** `author`: the changes of this author have the same monotonic clock. */
+  /** Only the changes of `author` have monotonic times that are comparable with `clock`. */
   constructor(clock: Clock, author: string) {
     this.#author = author
     this.#clock = clock
   }
 
-  /** Takes over what an earlier process of this device knew. */
+  /** Restores the clock offset that an earlier process saved. */
   restore(behindMs: number | undefined): void {
     this.#aheadOfMonoMs = undefined
     this.#metBehindMs = behindMs
   }
 
-  /** A timestamp of a node has just arrived. */
+  /** Updates the estimate with a timestamp that has just arrived from a node. */
   met(time: number): void {
     const ahead = unixMsFromHlc(time) - this.#clock.monoMs()
     this.#aheadOfMonoMs = Math.max(ahead, this.#aheadOfMonoMs ?? ahead)
@@ -41,8 +41,9 @@ export class NodeTime {
   }
 
   /**
-   * How far the clock of this device is behind the nodes, ms; `undefined` if it has never met one. While a machine sleeps, its
-   * monotonic clock may stand still. That makes the carried time too early, so the greater of both counts.
+   * How far the device's clock is behind cluster time, or `undefined` if it has never connected. The monotonic clock
+   * may pause while a machine sleeps, which makes the extrapolation too early. The result is therefore the greater of
+   * the measured and the extrapolated offset.
    */
   get behindMs(): number | undefined {
     if (this.#aheadOfMonoMs === undefined || this.#metBehindMs === undefined) return this.#metBehindMs
@@ -58,9 +59,9 @@ export class NodeTime {
   }
 
   /**
-   * When the change was made, by the clock of the nodes. A steady error of the device has no effect. If its clock was
-   * changed meanwhile, the earlier of two estimates counts. If even that one is still to come, nobody can tell, and the
-   * change counts as older than all others.
+   * Returns when the change was made, in cluster time. A constant error of the device's clock has no effect. If the
+   * clock has been adjusted since, the earlier of two estimates is used. If even that is in the future, the time is
+   * unknown, and the change is treated as older than all other writes.
    */
   whenMade({ madeMs, behindMs, author, monoMs }: Change): number {
     const clock = this.#clock

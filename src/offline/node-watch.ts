@@ -1,6 +1,6 @@
 /**
- * Follows the keys of a mirror over one connection, as far as the token allows. It also finds the entries of the device that
- * the cluster has lost, as after a restored backup.
+ * Watches the keys of a mirror over one connection, as far as the token allows. It also detects entries that the device
+ * has but the cluster has lost, for example because a backup was restored.
  */
 
 import type { WatchHandle, WatchItem, WatchSink } from '../client/store/byte-store.ts'
@@ -11,29 +11,29 @@ import type { WatchCursor } from '../core/state/watch-cursors.ts'
 import { type ConnectedNode, PROBE } from './connected-node.ts'
 import { fromUnits } from './storage/byte-text.ts'
 
-/** Pause before a watch that a node has ended begins again, ms. */
+/** The delay before restarting a watch that the node has ended. */
 const AGAIN_MS = 1_000
-/** While a member is away, no entry counts as lost. `sync` waits this long for that member, ms. */
+/** An entry cannot be declared lost while a member is absent. This is how long `sync` waits for that member. */
 const SEARCH_MS = 5_000
-/** Questions for entries that are under way at one time. */
+/** The maximum number of concurrent queries about entries. */
 const ASKED_MAX = 256
 
 export class NodeWatch {
-  /** `behind`: a part of the missing entries has arrived. */
+  /** In the state `behind`, the watch has started but has not caught up yet. */
   state: 'waiting' | 'behind' | 'current' = 'waiting'
-  /** Searches for lost entries that `sync` waits for. */
+  /** The number of searches for lost entries in progress. `sync` waits for them. */
   searches = 0
-  /** Why the mirror follows nothing at present. */
+  /** The reason why no watch is currently running. */
   error: HearsayError | undefined
   readonly #node: ConnectedNode
   #handles: WatchHandle[] = []
   #asked = new WeakSet<Entry>()
-  /** Whether the mirror has applied a cursor of the present watches, and no `reset` has come since. */
+  /** Whether the mirror has applied a cursor of the current watches, and no `reset` has arrived since. */
   #isLive = false
-  /** Old entries that the watch has not shown → whether the node has received them. */
+  /** For each old entry that the watch has not delivered, whether the node has ever received it. */
   readonly #oldEntries = new WeakMap<Entry, boolean>()
   #isAskingForOld = false
-  /** The latest item of the watch, if it is a cursor that waits for those answers. */
+  /** The latest item of the watch, if it is a cursor that is waiting for the queries about old entries. */
   #waitingCursor: WatchCursor | undefined
 
   constructor(node: ConnectedNode) {
@@ -47,7 +47,7 @@ export class NodeWatch {
     for (const handle of this.#handles.splice(0)) handle.stop()
   }
 
-  /** Beyond `bytesMax`, the mirror watches one key: that tells the time of the node. */
+  /** Starts or restarts the watches. A mirror above `bytesMax` watches a single key, only to learn the node's time. */
   #follow(): void {
     const { bytes, prefix, entries } = this.#node.device
     const { prefixes, isOver } = this.#node
@@ -58,7 +58,7 @@ export class NodeWatch {
     const { cursor, progress } = !isProbe && scope === (entries.position.scope ?? '') ? entries.position : {}
     let owesReset = (cursor ?? progress) === undefined
     const behind = new Set(prefixes)
-    // Only the first answer makes certain that the node allows this watch.
+    // Defer the reset until the first response, which proves that the node allows this watch.
     const begin = (): void => {
       if (owesReset) entries.reset('')
       owesReset = false
@@ -101,7 +101,7 @@ export class NodeWatch {
         this.#advanced('behind', next.cursor)
       },
       push: (item) => receive(full, item),
-      // A batch may span several watches, and only the cursor of the session is a boundary of them all.
+      // A batch may span several watches, and only the session's cursor is a boundary for all of them.
       boundary: () => {
         if (prefixes.length === 1 && this.#isLive && !entries.isFull) entries.applyStaged()
       },
@@ -121,8 +121,9 @@ export class NodeWatch {
   }
 
   /**
-   * A catch-up ends at a cursor and not at `ready`, because only a cursor tells which of the missing entries were deleted. The
-   * node is asked first about entries that are too old for the cursor, so that their removal shows with the rest of its batch.
+   * A catch-up ends at a cursor rather than at `ready`, because only a cursor reveals which of the missing entries were
+   * deleted. Entries that are too old for the cursor are first looked up on the node, so that their removal becomes
+   * visible together with the rest of its batch.
    */
   #reach(scope: string, cursor: WatchCursor): void {
     const { entries } = this.#node.device
@@ -143,14 +144,14 @@ export class NodeWatch {
   async #askForOld(scope: string, old: readonly Entry[]): Promise<void> {
     this.#isAskingForOld = true
     await askEach(old, async (entry) => {
-      // Without an answer the entry stays, and `findLost` asks again.
+      // If the query fails, the entry is kept, and `findLost` checks it again.
       this.#oldEntries.set(entry, await this.#node.has(entry).catch(() => false))
     })
     this.#isAskingForOld = false
     if (this.#waitingCursor !== undefined) this.#reach(scope, this.#waitingCursor)
   }
 
-  /** The watch has come further, at this moment of the node. */
+  /** Records the progress of the watch. The cursor also carries the node's current time. */
   #advanced(state: 'behind' | 'current', cursor: WatchCursor): void {
     const { time, prefix, faults, store, caughtUp, moved } = this.#node.device
     const hasCaughtUp = state === 'current' && this.state !== 'current'
@@ -188,7 +189,10 @@ export class NodeWatch {
     moved()
   }
 
-  /** Asks once about each unconfirmed entry. The node may only be behind, so it must have the writes of all members first. */
+  /**
+   * Checks once for each unconfirmed entry whether the cluster has lost it. The node may merely be lagging, so an entry
+   * is declared lost only after the node has received the writes of all members.
+   */
   async findLost(): Promise<void> {
     const { entries, time, clock, timers, moved } = this.#node.device
     if (this.state !== 'current' || entries.checkFull()) return
@@ -217,7 +221,7 @@ export class NodeWatch {
       if (await Promise.race([fresh, new Promise<void>((done) => timers.after(SEARCH_MS, done))])) await found
     }
     this.searches++
-    // After an error, the next connection asks again.
+    // If the search fails, the next connection repeats it.
     await search().catch(() => {})
     this.searches--
     moved()
@@ -228,7 +232,7 @@ async function askEach(entries: readonly Entry[], ask: (entry: Entry) => Promise
   for (let at = 0; at < entries.length; at += ASKED_MAX) await Promise.all(entries.slice(at, at + ASKED_MAX).map(ask))
 }
 
-/** The longer prefixes that a token allows to read. The node has checked its signature. */
+/** Returns the prefixes under `prefix` that the token may read. The node has already verified its signature. */
 function readableBelow(prefix: string, token: string | undefined): readonly string[] {
   try {
     const text = atob(token?.split('.')[1]?.replaceAll('-', '+').replaceAll('_', '/') ?? '')
@@ -236,7 +240,7 @@ function readableBelow(prefix: string, token: string | undefined): readonly stri
     const all = [...new Set<string>([...read, ...write])].filter((one) => one.startsWith(prefix) && one !== prefix)
     return all.filter((one) => !all.some((other) => other !== one && one.startsWith(other))).sort()
   } catch {
-    // The application hears that it may read no key.
+    // The caller then reports that the token may not read any key.
     return []
   }
 }

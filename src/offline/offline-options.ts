@@ -7,29 +7,30 @@ import { type HearsayError, invalidArgument } from '../core/errors.ts'
 /** Options of `offline`. */
 export interface OfflineOptions<V = unknown> {
   /**
-   * The name of the store on this device. Use one for each user: a store sends its changes with the present token of the
-   * client. Mirrors of other prefixes may have the same name, and have stores of their own.
+   * The name of the store on this device. Use a different name for each user, because a store sends its changes with
+   * the client's current token. Mirrors of different prefixes have separate stores, even if they share a name.
    */
   readonly name: string
-  /** The keys to keep begin with this prefix. The mirror shows them without it. Default: all keys. */
+  /** The prefix of the keys to store. The mirror's keys omit it. Default: all keys. */
   readonly prefix?: string | undefined
   /** The folder for the store. Needed in Node.js, and ignored in browsers. */
   readonly folder?: string | undefined
-  /** Greatest size of the mirror, bytes, as in `mirror`. Default 64 MiB. */
+  /** The maximum size of the mirror, in bytes, as in `mirror`. Default 64 MiB. */
   readonly bytesMax?: number | undefined
   /**
-   * Makes one value of both, or returns `undefined`: then the later one stays, as after an error. It must be a pure
-   * function. The result is sent like a change of the user.
+   * Combines two conflicting values into one, which is sent like any other change. If it returns `undefined` or throws,
+   * the later value wins. It must be a pure function.
    */
   readonly merge?: ((conflict: Conflict<V>) => V | undefined) | undefined
   /**
-   * Called for each conflict, with both values, in one of the tabs. If it fails, or the page closes before it has ended, it
-   * is called again at the next start.
+   * Called in one of the tabs for each conflict, with both values. If it fails, or the page closes before it has
+   * finished, it is called again at the next start.
    */
   readonly onConflict?: ((conflict: Conflict<V>) => void | Promise<void>) | undefined
   /**
-   * Called when `storageError` or `clusterError` is set, when the mirror cannot follow or send, when a read meets a value
-   * that the codec cannot decode, and when `set` or `delete` changes nothing. Default: a line on the console.
+   * Called when `storageError` or `clusterError` is set, when the mirror cannot watch or send, when a read finds a
+   * value that the codec cannot decode, and when `set` or `delete` is rejected. By default, errors are logged to the
+   * console.
    */
   readonly onError?: ((error: HearsayError) => void) | undefined
 }
@@ -44,78 +45,83 @@ export function checkOptions<V>(options: OfflineOptions<V>): void {
     if (call !== undefined && typeof call !== 'function') throw invalidArgument(`${name} must be a function`)
 }
 
-/** The device and somebody else have changed one key, and neither had seen the change of the other. */
+/** This device and another client have changed the same key, and neither had seen the other's change. */
 export interface Conflict<V = unknown> {
   readonly key: string
-  /** The value of this device; missing: it had deleted the key. */
+  /** The value of this device. It is absent if the device deleted the key. */
   readonly mine?: V
-  /** The value of the nodes; missing: somebody had deleted the key, or no node keeps the value that was replaced. */
+  /** The value in the cluster. It is absent if the key was deleted, or if no node still has the overwritten value. */
   readonly theirs?: V
-  /** The value that stays. While `merge` decides, it is `theirs`. */
+  /** Which value was kept. In the argument of `merge`, it is always `theirs`. */
   readonly kept: 'mine' | 'theirs' | 'merged'
-  /** An answer was lost, so the nodes may have had the value of this device for a while. */
+  /** True if a response was lost, so that the cluster may have had this device's value for a while. */
   readonly maybeApplied: boolean
   /**
-   * Why no node takes the change, for example because the token allows less than before. Also why a value is missing that
-   * the codec cannot decode. `merge` is not asked about such values.
+   * The reason why the cluster does not accept the change, for example because the token has lost a right. It is also
+   * set if a value is absent because the codec cannot decode it. `merge` is not called for such conflicts.
    */
   readonly error?: HearsayError
 }
 
 /**
- * The values of a prefix on this device, in a `Map` that needs no `await` and no connection. The application may change
- * them at any time. The changes are saved, and arrive when a node can be reached. All methods may be passed on alone.
+ * The values under a prefix, stored on this device as a `Map` that needs neither `await` nor a connection. The
+ * application may change them at any time. Changes are saved locally, and sent when a node is reachable. All methods
+ * are bound, so they can be passed as callbacks.
  */
 export interface OfflineMirror<V = unknown> extends Mirror<V> {
   /**
-   * Resolves with the mirror itself as soon as the device has read its store. That needs no connection. On a new device
-   * the mirror is still empty then.
+   * Resolves with the mirror itself as soon as the local store is loaded, which needs no connection. On a new device,
+   * the mirror is still empty at that point.
    */
   readonly ready: Promise<OfflineMirror<V>>
   /**
-   * Changes a value. `get` returns it at once, and the listeners of `subscribe` hear of it before the call returns; before
-   * `ready`, as soon as the store is read. Resolves when the device has saved the value; there is no need to wait. `ttl`: the
-   * value ends after this time, an integer of ms.
+   * Changes a value. `get` returns it immediately, and the listeners of `subscribe` are notified before the call
+   * returns. Before `ready`, both happen as soon as the store is loaded. Resolves when the device has saved the value,
+   * but there is no need to wait for that. With `ttl`, an integer in ms, the value expires after that time.
    *
-   * `ERR_OVERLOADED`, `ERR_VALUE_TOO_LARGE`, `ERR_INVALID_ARGUMENT`, `ERR_INVALID_KEY`, `ERR_INVALID_VALUE`: nothing has
-   * changed.
-   * `ERR_DISK_FULL`, `ERR_DISK_FAILED`, `ERR_FOLDER_IN_USE` (another program has the store), `ERR_FOLDER_UNUSABLE`: the
-   * change counts, and the device goes on trying to save it.
+   * After `ERR_OVERLOADED`, `ERR_VALUE_TOO_LARGE`, `ERR_INVALID_ARGUMENT`, `ERR_INVALID_KEY` or `ERR_INVALID_VALUE`,
+   * nothing has changed. After `ERR_DISK_FULL`, `ERR_DISK_FAILED`, `ERR_FOLDER_IN_USE` (another program has opened the
+   * store) or `ERR_FOLDER_UNUSABLE`, the change has taken effect in memory, and the device keeps trying to save it.
    */
   set(key: string, value: V, options?: { readonly ttl?: number | undefined }): Promise<void>
-  /** As `set`. To delete a missing key is no error. */
+  /** Deletes a key, with the same behaviour as `set`. Deleting a missing key is not an error. */
   delete(key: string): Promise<void>
   /** All values in a `Map` that stays the same object until one of them, or `unsent`, changes. For lists in React and Vue. */
   snapshot(): ReadonlyMap<string, V>
   /** The keys whose change no node has acknowledged. */
   readonly unsent: ReadonlySet<string>
   /**
-   * Resolves when the nodes have all changes, the mirror has all values, and `onConflict` has ended for all conflicts.
-   * Beyond `bytesMax` it does not wait for values. Default deadline: 10 s.
+   * Resolves when all changes have reached the cluster, the mirror is up to date, and `onConflict` has finished for all
+   * conflicts. A mirror above `bytesMax` does not wait for values. The default timeout is 10 s.
    *
-   * With a `clusterError` it resolves once `onConflict` has got the unsent changes or the lost values, and else rejects with it.
-   * `ERR_NOT_ALLOWED`, `ERR_OVERLOADED`: no change waits, but the node refuses the watch of the mirror.
+   * If `clusterError` is set, it resolves once `onConflict` has handled the unsent changes or lost values, and
+   * otherwise rejects with that error. `ERR_NOT_ALLOWED` and `ERR_OVERLOADED` mean that no change is unsent, but the
+   * node refuses the mirror's watch.
    */
   sync(options?: CallOptions): Promise<void>
-  /** Why the device cannot save everything at present; `undefined` while it can. */
+  /** The reason why the device currently cannot save everything, or `undefined` if it can. */
   readonly storageError: HearsayError | undefined
   /**
-   * `ERR_WRONG_CLUSTER`: the node is of another cluster than the store, so the mirror neither sends nor follows.
-   * `ERR_BEHIND`: the cluster has lost writes that the device has, and the mirror goes on showing them. `adopt` ends both.
+   * `ERR_WRONG_CLUSTER` means that the node and the store belong to different clusters, so the mirror neither sends nor
+   * receives. `ERR_BEHIND` means that the cluster has lost writes, which the mirror continues to show. Call `adopt` to
+   * resolve either.
    */
   readonly clusterError: HearsayError | undefined
   /**
-   * Decides about `clusterError`. `mine` sends the values of the device like changes of its user. `theirs` drops them, at
-   * another cluster with all unsent changes. Resolves when the device has saved the decision. If `mine` cannot save the
-   * values as changes, it rejects, and `clusterError` stays.
+   * Resolves a `clusterError`. `mine` sends the device's values as ordinary changes. `theirs` discards them, and in the
+   * case of a different cluster also discards all unsent changes. Resolves when the decision is saved. If `mine` cannot
+   * save the values as changes, the call rejects and `clusterError` remains set.
    */
   adopt(kept: 'mine' | 'theirs'): Promise<void>
-  /** Ends the mirror. Resolves when everything is saved, or `onError` has heard why not. Call it before `close` of the client, which does not end the mirror. */
+  /**
+   * Closes the mirror. Resolves when everything is saved, or the failure has been reported to `onError`. Call it before
+   * closing the client, which does not close its offline mirrors.
+   */
   close(): Promise<void>
   /**
-   * Ends the mirror in all tabs, and removes its store from the device, unsent changes too. For the log-out of a user: call
-   * `sync` before, and wipe the mirrors of all prefixes. `ERR_CLOSED` after `close`, or the error of a store that cannot be
-   * opened: nothing was removed.
+   * Closes the mirror in all tabs, and removes its store from the device, including unsent changes. To log a user out,
+   * call `sync` first, and wipe the mirrors of all prefixes. If it rejects with `ERR_CLOSED` (after `close`), or
+   * because the store cannot be opened, nothing was removed.
    */
   wipe(): Promise<void>
 }

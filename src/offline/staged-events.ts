@@ -1,6 +1,6 @@
 /**
- * The events that the watch of a device has delivered since its latest boundary. They may contain a part of a batch, so the
- * application does not see them yet. They are saved all the same, so that a long download continues after a reload.
+ * The events that a device's watch has delivered since its latest boundary. They may contain part of a batch, so the
+ * application does not see them yet. They are nevertheless saved, so that a long download can resume after a reload.
  */
 
 import { invariant } from '../core/errors.ts'
@@ -12,7 +12,7 @@ export class StagedEvents {
   growthBytes = 0
   readonly #entries = new Map<string, Entry>()
   readonly #unsaved = new Map<string, Entry>()
-  /** Whether the storage has staged events that still count. */
+  /** Whether the storage contains staged events that are still valid. */
   #hasSaved = false
 
   get size(): number {
@@ -27,7 +27,7 @@ export class StagedEvents {
     return this.#entries.has(key)
   }
 
-  /** `shown`: the entry that the mirror has for this key. */
+  /** `shown` is the mirror's current entry for this key. */
   add(entry: Entry, shown: Entry | undefined): void {
     this.growthBytes += sizeOf(entry) - sizeOf(this.#entries.get(entry.key) ?? shown)
     this.#entries.set(entry.key, entry)
@@ -44,7 +44,7 @@ export class StagedEvents {
     return entries
   }
 
-  /** The events for the next record, and whether those of the earlier records still count. */
+  /** Returns the events for the next record, and whether the staged events of earlier records remain valid. */
   takeUnsaved(isWhole: boolean): { readonly entries: readonly Entry[]; readonly keepsStaged: boolean } {
     invariant(this.#unsaved.size <= this.size, 'an applied event is not saved as staged')
     const entries = [...(isWhole ? this.#entries : this.#unsaved).values()]

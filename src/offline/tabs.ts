@@ -3,24 +3,26 @@
 import type { Entry } from '../core/model/entry.ts'
 
 export type TabMessage =
-  /** A tab has saved the changes of these keys; without keys: of any. `entries`: what the nodes show for them. */
+  /**
+   * A tab has saved changes of these keys, or of any keys if omitted. `entries` replace the changes that were settled.
+   */
   | { readonly kind: 'saved'; readonly keys?: readonly string[]; readonly entries?: readonly Entry[] }
-  /** The application has decided about another cluster, or lost entries. */
+  /** The application has called `adopt`. */
   | { readonly kind: 'adopted' }
-  /** The user has logged out. */
+  /** The application has called `wipe`, typically because the user logged out. */
   | { readonly kind: 'wiped' }
 
 export interface TabEvents {
-  /** This tab is the keeper now, or is it no more. */
+  /** Called when this tab becomes the keeper, or stops being it. */
   kept(isKeeper: boolean): void
   heard(message: TabMessage): void
-  /** Whether this tab has a node and a storage. */
+  /** Whether this tab is connected and its storage works. */
   isOfUse(): boolean
 }
 
 export interface Tabs {
   post(message: TabMessage): void
-  /** Takes the place of a keeper that is frozen, gone, or of no use. */
+  /** Takes over if the keeper is frozen, closed, disconnected or unable to save. */
   checkKeeper(): void
   close(): void
 }

@@ -1,4 +1,4 @@
-/** What a mirror does for `hearsay/yjs` beyond its public calls. `adapters/yjs/README.md` has the rules. */
+/** The internal interface that a mirror offers to `hearsay/yjs`. The rules are in `adapters/yjs/README.md`. */
 
 import type { Codec } from '../client/codecs/codec.ts'
 import type { Version } from '../core/model/entry.ts'
@@ -7,7 +7,7 @@ import type { Version } from '../core/model/entry.ts'
 export interface YjsParts {
   readonly prefix: string
   readonly codec: Codec<unknown>
-  /** The version of the value that the nodes have shown; `undefined` if they have shown none. */
+  /** The version of the value received from the nodes, if there is one. */
   versionOf(key: string): Version | undefined
   /** Whether the nodes have changed the key, and the mirror does not show that yet. */
   isStaged(key: string): boolean
@@ -15,5 +15,5 @@ export interface YjsParts {
   withdraw(key: string): void
 }
 
-/** Bundlers may load both modules twice, so the name of this property is global. */
+/** A global symbol, because a bundle may contain several copies of this module. */
 export const YJS_PARTS: unique symbol = Symbol.for('hearsay.yjs-parts') as typeof YJS_PARTS

@@ -1,6 +1,7 @@
 /**
- * Browsers abort the transactions of a page that goes away. Only `localStorage` takes a write at once, so each change stands
- * there until IndexedDB has it. An item is JSON, a line break, and one character for each byte of the value.
+ * Browsers abort the transactions of a page that is closing. Only `localStorage` writes synchronously, so each change
+ * is journaled there until IndexedDB has committed it. An item consists of JSON, a line break, and one character for
+ * each byte of the value.
  */
 
 import type { Change } from '../change.ts'
@@ -29,7 +30,10 @@ export function openJournal(name: string): Journal {
   }
 }
 
-/** Workers have no `localStorage`, and it holds some 5 MB. The promise of `set` still tells when a change is saved. */
+/**
+ * The journal is best-effort: workers have no `localStorage`, and its capacity is about 5 MB. The promise of `set`
+ * still reports when a change is saved.
+ */
 function tried<T>(call: () => T): T | undefined {
   try {
     return call()

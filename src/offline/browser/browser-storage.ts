@@ -1,6 +1,7 @@
 /**
- * The storage of a device in IndexedDB, which all tabs share. A request takes as long as a thousand keys within one, so changes and
- * entries are logs of a few large items. Before an update, a tab reads the items that other tabs have added.
+ * A device's storage in IndexedDB, shared by all tabs. One request costs about as much as a thousand additional keys
+ * within a request, so changes and entries are stored as logs of a few large items. Before an update, a tab reads the
+ * items that other tabs have appended.
  */
 
 import type { Change } from '../change.ts'
@@ -9,25 +10,32 @@ import { type Note, type StoreLine, StoreLines } from '../storage/store-lines.ts
 
 /** A later version may add stores. It never removes `changes`. */
 const VERSION = 2
-/** Items of a log; then the next one must be whole. */
+/** A log with more items than this is replaced by a snapshot. */
 const ITEMS_MAX = 1_000
-/** An emptied database is no secret any more, so `wipe` waits only this long for its removal, ms. */
+/** How long `wipe` waits for the database to be deleted. Once it is empty, it no longer contains anything private. */
 const REMOVAL_MS = 1_000
-/** The log of changes may always hold this much that no longer counts, bytes. */
+/** The amount of obsolete data that the log of changes may always contain without being compacted. */
 const SLACK_BYTES: number = 1024 * 1024
 
-/** `log`: a record in each item. `changes`: lines under rising numbers. `meta`: `record`, the id of the latest one, and `head`. */
+/**
+ * The object stores. `log` has one record per item, and `changes` has lines under increasing numbers. `meta` has the
+ * items `record`, which is the id of the latest record, and `head`.
+ */
 type StoreName = 'log' | 'changes' | 'notes' | 'meta'
 
 const LINES: readonly StoreName[] = ['changes', 'notes', 'meta']
-/** The items of `changes`, their size, and that of the first one. */
+/**
+ * A head describes `changes`: its first and last item numbers, its total size, and the size of its initial snapshot.
+ */
 const NO_HEAD = { first: 0, last: 0, bytes: 0, wholeBytes: 0 }
 
 const running = new Set<IDBTransaction>()
 /** Pending while the page is in the back/forward cache. */
 let shown: Promise<unknown> | undefined
 
-/** WebKit freezes a page in its back/forward cache with its open transactions, and they would block the next page for good. */
+/**
+ * WebKit keeps the transactions of a page in its back/forward cache open, where they would block the next page forever.
+ */
 function endTransactions({ persisted }: PageTransitionEvent): void {
   if (!persisted) return
   shown = new Promise((resolve) => addEventListener('pageshow', resolve, { once: true }))
@@ -42,7 +50,9 @@ function abort(transaction: IDBTransaction): void {
   }
 }
 
-/** `lost`: the browser has closed the database, because it has emptied it, or because a newer version of the page needs it. */
+/**
+ * Calls `lost` if the database is closed because the browser has cleared it, or a newer version of the page needs it.
+ */
 export async function openBrowserStorage(name: string, lost: () => void): Promise<DeviceStorage> {
   if (typeof indexedDB === 'undefined') throw new Error('this runtime has no IndexedDB, so the mirror works in memory')
   globalThis.addEventListener?.('pagehide', endTransactions)
@@ -64,7 +74,7 @@ class BrowserStorage implements DeviceStorage {
   readonly #name: string
   readonly #db: IDBDatabase
   #lines = new StoreLines()
-  /** The latest item that they include; `undefined`: they may differ from the database. */
+  /** The latest item that `#lines` includes, or `undefined` if they may differ from the database. */
   #last: number | undefined
 
   constructor(name: string, db: IDBDatabase) {
@@ -105,7 +115,7 @@ class BrowserStorage implements DeviceStorage {
       meta.put({ ...head, ...sizes, last }, 'head')
       return last
     }
-    // Changes must survive a power loss, which costs a sync.
+    // Changes must survive a power loss, which requires an fsync.
     this.#last = await this.#run(LINES, 'readwrite', work, 'strict')
   }
 
@@ -137,12 +147,12 @@ class BrowserStorage implements DeviceStorage {
       () => false,
     )
     this.#db.close()
-    // The removal waits for other tabs, and a frozen one does not close the database.
+    // Deletion waits for all tabs to close the database, which a frozen tab never does.
     const request = indexedDB.deleteDatabase(this.#name)
     await Promise.race([ask(request), new Promise((resolve) => isEmpty && setTimeout(resolve, REMOVAL_MS))])
   }
 
-  /** Format 1 has no head, and an item for each change and each note. */
+  /** Reads the items that `#lines` is missing. Format 1 has no head, and one item for each change and each note. */
   async #catchUp(changes: IDBObjectStore, notes: IDBObjectStore, meta: IDBObjectStore): Promise<typeof NO_HEAD> {
     const head: typeof NO_HEAD = (await ask(meta.get('head'))) ?? NO_HEAD
     const known = this.#last ?? 0

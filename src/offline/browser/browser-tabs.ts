@@ -1,22 +1,23 @@
 /**
- * The tabs of a browser find each other by the name of their store. A Web Lock makes one of them the keeper. The next tab gets
- * the lock as soon as the page of the keeper is gone. A frozen page keeps its lock, so a visible tab may steal it.
+ * Tabs find each other by the name of their store, and elect the keeper with a Web Lock. Another tab acquires the lock
+ * as soon as the keeper's page closes. A frozen page keeps its lock, so a visible tab may steal it.
  *
- * Pages over plain `http://` have no Web Locks, except on localhost. There a tab is the keeper until another one says that it is.
+ * Web Locks are unavailable over plain `http://`, except on localhost. Without them, a tab acts as the keeper until
+ * another tab announces that it has taken over.
  */
 
 import type { TabEvents, TabMessage, Tabs } from '../tabs.ts'
 
-/** A keeper that is of use answers within this time, ms. */
+/** How long to wait for the keeper's reply before replacing it. */
 const ANSWER_MS = 2_000
 
-/** `anybody`: a tab asks for the keeper. `keeper`: the keeper answers, or has just begun. */
+/** A tab sends `anybody` to find the keeper. The keeper sends `keeper` in reply, and when it takes over. */
 type Message = TabMessage | { readonly kind: 'anybody' | 'keeper' }
 /** `restored`: this page is back from the back/forward cache. `left`: a closed page has left changes in the journal. */
 type News = Message | { readonly kind: 'restored' | 'left' }
 
 export function joinBrowserTabs(name: string, events: TabEvents): Tabs {
-  // Tabs of format 1 have other messages.
+  // Use a separate channel and lock, because tabs of format 1 send incompatible messages.
   const shared = `${name} 2`
   const channel = openChannel(shared)
   let role: 'waiting' | 'keeper' | 'gone' = 'waiting'
@@ -53,7 +54,7 @@ export function joinBrowserTabs(name: string, events: TabEvents): Tabs {
       if (!hasLocks) become('waiting')
     } else if (news.kind !== 'restored') events.heard(news as TabMessage)
     else if (role === 'keeper' && hasLocks) {
-      // WebKit takes the lock from a page in its cache, and does not tell it.
+      // WebKit silently releases the lock of a page in its back/forward cache.
       release()
       become('waiting')
       void request({})
@@ -79,7 +80,7 @@ export function joinBrowserTabs(name: string, events: TabEvents): Tabs {
   }
 }
 
-/** `undefined`: the runtime has no channels, or blocks them together with cookies. Each tab then works alone. */
+/** Returns `undefined` if the runtime lacks channels, or blocks them along with cookies. Each tab then works alone. */
 function openChannel(name: string): BroadcastChannel | undefined {
   try {
     return new BroadcastChannel(name)
@@ -90,10 +91,11 @@ function openChannel(name: string): BroadcastChannel | undefined {
 }
 
 function listen(name: string, channel: BroadcastChannel | undefined, tell: (news: News) => void): () => void {
-  /** The messages that wait while the page is frozen. */
+  /** The messages that are queued while the page is frozen. */
   let missed: Message[] | undefined
   channel?.addEventListener('message', ({ data }) => (missed && data.kind !== 'wiped' ? missed.push(data) : tell(data)))
-  // A frozen page would block the others with a transaction, and one in the back/forward cache hears nothing.
+  // A frozen page must not start a transaction, which would block other tabs. A page in the back/forward cache receives
+  // no messages, so it reloads the changes when it returns.
   const slept = ({ type, persisted = true }: Event & { persisted?: boolean }): void => {
     const held = missed ?? []
     missed = type === 'freeze' ? held : undefined
@@ -102,7 +104,7 @@ function listen(name: string, channel: BroadcastChannel | undefined, tell: (news
     for (const message of held) tell(message)
     if (persisted) tell({ kind: 'saved' })
   }
-  // A page that lives has removed its changes from the journal after this time.
+  // A running page soon removes its changes from the journal. Those that remain were left by a closed page.
   let timer: ReturnType<typeof setTimeout> | undefined
   const stored = ({ key, newValue }: StorageEvent): void => {
     if (!key?.startsWith(name) || newValue === null) return

@@ -1,4 +1,4 @@
-/** Bytes as text, for places that hold only strings. */
+/** Converts between bytes and text, for storage that accepts only strings. */
 
 /** One character for each byte. */
 export function toUnits(bytes: Uint8Array): string {

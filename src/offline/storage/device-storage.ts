@@ -10,48 +10,51 @@ import type { Change } from '../change.ts'
 import type { StoreLine, StoreLines } from './store-lines.ts'
 
 export interface EntriesRecord {
-  /** Frames as of a node. `isWhole`: the record replaces all earlier ones. */
+  /** Frames in the wire format. A record with `isWhole` is a snapshot, which replaces all earlier records. */
   readonly record: { readonly frames: readonly Uint8Array[]; readonly isWhole: boolean }
   readonly contact: Contact
 }
 
-/** How far the watch has come. Without a cursor and a progress, the next one asks for the whole state. */
+/** The position of the watch. Without `cursor` and `progress`, the next watch requests the whole state. */
 export interface Position {
-  /** The parts of the prefix that the token allowed; empty: all. */
+  /** The parts of the prefix that the token allowed, or empty if it allowed all of it. */
   readonly scope?: string
   readonly cursor?: WatchCursor | undefined
   readonly progress?: Progress
-  /** The keys whose entries the watch has not shown by then. */
+  /** The keys whose entries the watch had not confirmed at this position. */
   readonly unconfirmed?: readonly string[]
 }
 
-/** The device notes this with each record. Format 1 lacks `id` and `position`. */
+/** The metadata saved with each record. Format 1 lacks `id` and `position`. */
 export interface Contact {
   readonly id?: string
   readonly position?: Position | undefined
-  /** Whether the staged entries of the earlier records still count. Versions that stage nothing leave it out. */
+  /** Whether the staged entries of earlier records remain valid. Releases without staging omit this field. */
   readonly keepsStaged?: boolean
-  /** How far the watch had come before a `reset`, while the node may still be behind that. */
+  /** The cursor from before a `reset`, while the node may not have caught up with it. */
   readonly formerCursor?: WatchCursor | undefined
-  /** When the entries were current, by the clock of the device, Unix ms. */
+  /** The Unix time at which the entries were last up to date, by the device's clock. */
   readonly savedMs: number | undefined
-  /** How far that clock was behind the nodes, ms. */
+  /** How far the device's clock was behind cluster time. */
   readonly behindMs: number | undefined
-  /** The longest value that the node took, bytes. */
+  /** The node's size limit for values. */
   readonly valueBytesMax: number
 }
 
-/** One caller makes one call at a time. */
+/** Calls must not overlap. */
 export interface DeviceStorage {
-  /** Names the place that could not be read whole. */
+  /** Describes the damaged file, if there is one. */
   readonly damage?: string | undefined
-  /** The result holds until the next call. */
+  /** The result is valid until the next call. */
   load(): Promise<StoreLines>
-  /** The complete records from the latest whole one on. */
+  /** Returns the latest snapshot and the complete records after it. */
   loadEntries(): Promise<readonly EntriesRecord[]>
-  /** One transaction shows the saved changes to `linesOver`, and appends its lines. */
+  /** Passes the saved state to `linesOver` and appends the returned lines, in one transaction. */
   update(linesOver: (saved: StoreLines) => readonly StoreLine[]): Promise<void>
-  /** Resolves with false if the record must be whole: the latest one has not the id `after`, or there are too many. */
+  /**
+   * Resolves with false if a snapshot is required, because the latest record's id is not `after` or the log is too
+   * long.
+   */
   record(record: EntriesRecord, after: string | undefined): Promise<boolean>
   dropEntries(): Promise<void>
   close(): Promise<void>
@@ -59,14 +62,16 @@ export interface DeviceStorage {
   wipe(): Promise<void>
 }
 
-/** Holds the latest change of each key and author until the storage has it. Its calls take effect at once, and never throw. */
+/**
+ * Keeps the latest change of each key and author until the storage has it. Its methods are synchronous and never throw.
+ */
 export interface Journal {
   add(key: string, change: Change): void
   remove(key: string, change: Change): void
   read(): readonly (readonly [key: string, change: Change])[]
 }
 
-/** Why a device cannot save, as the application sees it. */
+/** Converts a storage failure into the error that the application sees. */
 export function toStorageError(cause: unknown): HearsayError {
   if (cause instanceof HearsayError) return cause
   const { name, message } = (cause ?? {}) as Partial<SystemError>

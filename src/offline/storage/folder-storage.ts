@@ -1,6 +1,7 @@
 /**
- * The storage of a device in a folder. The file `store` holds changes and notes, and a damaged line costs only what it held.
- * The file `entries` holds records, which count up to the first damage. A file that has doubled is written anew.
+ * A device's storage in a folder. The file `store` contains changes and notes, and damage there affects only the
+ * damaged lines. The file `entries` contains records, which are valid up to the first damage. A file is compacted when
+ * its size has doubled.
  */
 
 import { toPromise } from '../../client/calls/call-promise.ts'
@@ -29,7 +30,7 @@ export class FolderStorage implements DeviceStorage {
   /** The records that format 1 has in `store`. */
   #formerRecords: EntriesRecord[] = []
   #recordId: string | undefined
-  /** `store` is new, damaged or of format 1. */
+  /** Whether the file `store` is new, damaged or in format 1. */
   #mustRewrite = true
 
   /** `removeFolder` removes the empty folder of a wiped store. */
@@ -38,7 +39,7 @@ export class FolderStorage implements DeviceStorage {
     this.#removeFolder = removeFolder
   }
 
-  /** `ERR_LOG_FOREIGN`: a newer version of this program has written the store. After an error the folder is free. */
+  /** Rejects with `ERR_LOG_FOREIGN` if a newer release has written the store. Any error releases the folder's lock. */
   async open(place: string): Promise<this> {
     await this.#read(place).catch(async (error: unknown) => {
       await this.close()
@@ -59,7 +60,7 @@ export class FolderStorage implements DeviceStorage {
     }
     this.#mustRewrite ||= this.damage !== undefined
     if (this.#store.size === 0 && this.damage !== undefined) {
-      // The file may be that of another program.
+      // No line is intact. Keep the file, because it may belong to another program.
       await this.#store.close()
       await toPromise((done) => this.#disk.rename('store', 'store.damaged', done))
       this.#store = await LineFile.open(this.#disk, 'store')
@@ -98,7 +99,7 @@ export class FolderStorage implements DeviceStorage {
 
   async record({ record: { frames, isWhole }, contact }: EntriesRecord, after: string | undefined): Promise<boolean> {
     if (!isWhole && (after !== this.#recordId || this.#entries.hasDoubled)) return false
-    // Each frame takes a line. Only the last one has the position, which is wrong without the others.
+    // Each frame is one line. Only the last line contains the position, which is valid only with all the frames.
     const { id: _, position: __, ...rest } = contact
     const lines = frames.map((frame, i): Line => {
       const record = { frames: [frame], isWhole: isWhole && i === 0 }
@@ -131,7 +132,7 @@ export class FolderStorage implements DeviceStorage {
     await this.#removeFolder()
   }
 
-  /** Without room for a new file, the old one goes on until it has doubled again. */
+  /** Compacts `store`. If the disk is too full for a new file, the old one stays in use until it has doubled again. */
   async #rewrite(): Promise<void> {
     this.#mustRewrite = false
     this.#store.compactBytes = this.#store.size

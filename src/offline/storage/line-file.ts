@@ -1,6 +1,7 @@
 /**
- * A file of lines, each a checksum and an object in JSON, with bytes in base64. All reads and writes go in pieces, so that a large
- * file does not stop the event loop. A new content is complete and synced before it takes the name.
+ * A file in which each line is a checksum and a JSON object, with bytes in base64. It is read and written in chunks, so
+ * that a large file does not block the event loop. A replacement is written and fsynced before it is renamed into
+ * place.
  */
 
 import { crc32 } from 'node:zlib'
@@ -8,20 +9,20 @@ import { toPromise } from '../../client/calls/call-promise.ts'
 import type { Disk, DiskFile } from '../../core/ports.ts'
 
 const PIECE_BYTES: number = 1024 * 1024
-/** A file may always hold this much that no longer counts, bytes. */
+/** The amount of obsolete data that a file may always contain without being compacted. */
 const SLACK_BYTES: number = 1024 * 1024
 const NEWLINE = 10
 
 export class LineFile<Line extends object> {
   /** Bytes up to the end of the last intact line. */
   size = 0
-  /** The size at which the file had nothing superfluous. */
+  /** The size of the file after its latest compaction. */
   compactBytes = 0
   readonly #disk: Disk
   readonly #name: string
   /** `undefined` after `close`, until the next call needs the file. */
   #file: DiskFile | undefined
-  /** Bytes may follow the last intact line. */
+  /** Whether there may be bytes after the last intact line. */
   #hasTail: boolean
   #isSynced = true
 
@@ -40,7 +41,10 @@ export class LineFile<Line extends object> {
     return this.size > 2 * this.compactBytes + SLACK_BYTES
   }
 
-  /** All lines; `undefined` for a damaged one. The next `append` goes on behind the last intact line that the caller has taken. */
+  /**
+   * Yields all lines, and `undefined` for a damaged one. The next `append` continues after the last intact line
+   * yielded.
+   */
   async *read(): AsyncGenerator<Line | undefined> {
     let begun: Uint8Array[] = []
     const file = await this.#opened()
@@ -59,7 +63,7 @@ export class LineFile<Line extends object> {
     if (begun.length > 0) yield undefined
   }
 
-  /** If a write fails, the file still ends with the line before it. */
+  /** If a write fails, none of the lines are appended. */
   async append(lines: readonly Line[]): Promise<void> {
     const file = await this.#opened()
     if (this.#hasTail) await this.#truncate()
@@ -77,7 +81,7 @@ export class LineFile<Line extends object> {
         text = ''
       }
     } catch (error) {
-      // This gives the space back. If it fails too, the next call tries again.
+      // Free the space. If the truncation fails too, the next call retries it.
       await this.#truncate().catch(() => {})
       throw error
     }
@@ -135,7 +139,7 @@ export class LineFile<Line extends object> {
   }
 }
 
-/** `value` is what `toJSON` has made of a `Buffer`, so this looks at the field itself. */
+/** Reads the original field, because a `Buffer` has already been converted by its `toJSON` in `value`. */
 function toJson(this: Readonly<Record<string, unknown>>, name: string, value: unknown): unknown {
   const field = this[name]
   return ArrayBuffer.isView(field) ? { base64: Buffer.from(field as Uint8Array).toString('base64') } : value

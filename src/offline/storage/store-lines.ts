@@ -1,4 +1,7 @@
-/** Changes and notes as a log of lines. Both storages append the lines of an update, and begin anew when the log has doubled. */
+/**
+ * Changes and notes as a log of lines. Both storages append the lines of each update, and compact the log when it has
+ * doubled.
+ */
 
 import type { Version } from '../../core/model/entry.ts'
 import type { OriginId } from '../../core/model/origin.ts'
@@ -15,16 +18,16 @@ export interface SavedConflict {
   readonly error?: { readonly code: string; readonly message: string } | undefined
 }
 
-/** An old change that a node has taken. Another node may hold a later write, of which that node did not know. */
+/** An old change that a node has accepted. It may have overwritten a later write that this node had not received. */
 export interface LateArrival {
   readonly kind: 'late'
   readonly key: string
   readonly value: Uint8Array | undefined
-  /** The write that the change became. */
+  /** The version that the node assigned to the change. */
   readonly version: Version
-  /** The write that the user had seen under it. */
+  /** The write that the user had seen before making the change. */
   readonly base: Version | undefined
-  /** When the user made the change, by the clock of the nodes, Unix ms. */
+  /** When the user made the change, in cluster time. */
   readonly madeMs: number
 }
 
@@ -32,15 +35,15 @@ export interface LateArrival {
 export interface ClusterNote {
   readonly kind: 'cluster'
   readonly founders: readonly OriginId[]
-  /** A storage that was emptied gets another one. */
+  /** Changes when the storage is cleared, which lets tabs detect that. */
   readonly storageId: string
 }
 
 export type Note = SavedConflict | LateArrival | ClusterNote
-/** Format 1 has numbers. */
+/** Format 1 uses numeric ids. */
 export type NoteId = string | number
 
-/** Without `change` or `note`, it is gone. Format 1 has a note within the line of its change. */
+/** A line without `change` or `note` removes it. Format 1 embeds a note in the line of its change, as `noted`. */
 export type StoreLine =
   | { readonly kind: 'note'; readonly number: NoteId; readonly note?: Note | undefined }
   | { readonly kind: 'change'; readonly key: string; readonly change?: Change | undefined; readonly noted?: StoreLine }
