@@ -1,6 +1,6 @@
 /**
- * The parts of a client that `hearsay/offline` uses beyond the public calls: entries as bytes, cursors at the moment when
- * they arrive, and the connection.
+ * The internal interface that a client offers to `hearsay/offline`: encoded entries, cursors as they arrive, and the
+ * connection.
  */
 
 import { invalidArgument } from '../core/errors.ts'
@@ -16,13 +16,13 @@ export interface ClientParts<V> {
   readonly timers: Timers
   readonly clock: Clock
   readonly rng: Rng
-  /** Each connection has a `node` of its own. */
+  /** `node` is a new object for each connection, so it also identifies the connection. */
   readonly link: Pick<ReconnectingLink, 'node' | 'status' | 'token' | 'refusal' | 'roundTripMs' | 'observers'>
   /** Number of watches, mirrors and subscriptions. */
   readonly streams: number
 }
 
-/** Bundlers may load both modules twice, so the name of this property is global. */
+/** A global symbol, because a bundle may contain several copies of this module. */
 export const CLIENT_PARTS: unique symbol = Symbol.for('hearsay.client-parts') as typeof CLIENT_PARTS
 
 export function partsOf<V>(client: object): ClientParts<V> {

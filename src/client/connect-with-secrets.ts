@@ -1,4 +1,4 @@
-/** `connect` for programs that hold the secrets of a cluster, as nodes and operators do. The secrets may change. */
+/** `connect` for programs that know the cluster's secrets, such as nodes and operator tools. The secrets may change. */
 
 import { issueToken } from '../access/delegation.ts'
 import type { Access, Secrets } from '../access/secret.ts'
@@ -8,7 +8,7 @@ import { createWsTransport } from '../transport/ws-transport.ts'
 import { type Connect, connectOver } from './client.ts'
 import { CLIENT_LINK } from './connection/connection.ts'
 
-/** Each connection proves one of the present secrets. */
+/** Each connection authenticates with one of the current secrets. */
 export function connectWith(access: Access): Connect {
   const transport = createWsTransport(CLIENT_LINK, access)
   return (urls, options = {}) => {
@@ -18,7 +18,7 @@ export function connectWith(access: Access): Connect {
   }
 }
 
-/** Proves the secret to a node behind a proxy or a certificate. The secret itself must not travel. */
+/** Over `wss://` there is no pre-shared key, so the client signs a token to prove the secret without sending it. */
 function operatorToken(secrets: Secrets, cluster: string | undefined): string {
   const issuer = { cluster: cluster || CLUSTER_DEFAULT, secrets, nowMs: Date.now() }
   return issueToken(JSON.stringify({ name: 'secret', admin: true }), undefined, issuer)

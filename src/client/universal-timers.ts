@@ -5,7 +5,9 @@
 
 import type { Clock, Timers } from '../core/ports.ts'
 
-/** Taken before tests of an application can replace it: a client without the end of a turn sends nothing. */
+/**
+ * Captured at import, before an application's tests can install fake timers that would stop the client from sending.
+ */
 const { setImmediate: endTurn = (call: () => void): unknown => setTimeout(call, 0) } = globalThis
 
 export const universalTimers: Timers = {

@@ -10,8 +10,8 @@ export function isVoterCount(names: readonly string[]): boolean {
 /** Options of `setVoters`. */
 export interface VotersOptions extends CallOptions {
   /**
-   * Names voters although the cluster has some, after a majority of their disks was lost. All leases end, their saved state
-   * is lost, and leases and agreed calls pause for 78 s.
+   * Replaces the existing voters after a majority of their disks was lost. All leases end, their saved state is lost,
+   * and leases and agreed calls pause for 78 s.
    */
   readonly again?: boolean | undefined
 }
@@ -19,12 +19,14 @@ export interface VotersOptions extends CallOptions {
 /** The commands of an operator that name the voters of a cluster. */
 export interface VoterCommands {
   /**
-   * Names the members that decide on leases and agreed calls: 1, 3, 5 or 7 of them. These voters are fixed: they never
-   * change by themselves. If the cluster has named its own voters, their seats move to these members with all leases and
-   * saved state. Resolves when all of them have it on disk. `ERR_NOT_ALLOWED`: the cluster has other fixed voters.
-   * `ERR_NO_SUCH_MEMBER`, `ERR_TIMEOUT`: some member did not answer, and unless the error has `maybeApplied`, nothing has
-   * changed. If the node has ever seen automatic voters, a repeated call needs a quorum too. An embedded node waits until
-   * `timeout`, by default without a limit, and then finishes the attempt that it has begun.
+   * Names the 1, 3, 5 or 7 members that decide on leases and agreed calls. These voters are fixed: they never change
+   * automatically. If the cluster has automatic voters, these members replace them, and all leases and saved state are
+   * kept. Resolves when all new voters have stored the change.
+   *
+   * Fails with `ERR_NOT_ALLOWED` if the cluster has different fixed voters. `ERR_NO_SUCH_MEMBER` and `ERR_TIMEOUT` mean
+   * that a member did not respond, and nothing has changed unless the error has `maybeApplied`. If the node has ever
+   * seen automatic voters, even a repeated call needs a quorum. An embedded node waits until `timeout`, by default
+   * without a limit, and then finishes the attempt in progress.
    */
   setVoters(names: readonly string[], options?: VotersOptions): Promise<void>
   /**
@@ -34,9 +36,10 @@ export interface VoterCommands {
    */
   autoVoters(options?: CallOptions): Promise<void>
   /**
-   * The member `next` takes the seat of the voter `former`. Resolves when it votes. `ERR_NO_SUCH_MEMBER`: `former` is no
-   * voter. `ERR_NO_MAJORITY`: too few of the other voters answer, and nothing has changed. `ERR_TIMEOUT`: `next` has
-   * the seat, and still asks the other voters what the seat has promised.
+   * Replaces the voter `former` with the member `next`, and resolves once `next` is voting. Fails with
+   * `ERR_NO_SUCH_MEMBER` if `former` is not a voter. After `ERR_NO_MAJORITY`, too few of the other voters responded,
+   * and nothing has changed. After `ERR_TIMEOUT`, `next` has become a voter, but is still recovering its predecessor's
+   * promises from the others.
    */
   replaceVoter(former: string, next: string, options?: CallOptions): Promise<void>
 }

@@ -1,6 +1,6 @@
 /**
- * The options `signal` and `timeout`, which every call takes: their checks and their errors. Wrong options are refused
- * before anything changes. The waiting itself is the job of each store.
+ * Validation and errors for `signal` and `timeout`, which every call accepts. Invalid options are rejected before
+ * anything changes. Each store implements the waiting itself.
  */
 
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -10,14 +10,15 @@ export interface CallOptions {
   /** Aborts the call, which fails with `ERR_ABORTED`. */
   readonly signal?: AbortSignal | undefined
   /**
-   * Deadline of the call, ms, ≥ 0. Default: the client's `timeout` on a remote store; no deadline on an embedded one.
+   * The timeout of the call, in ms, ≥ 0. Default: the client's `timeout` on a remote store, and none on an embedded
+   * one.
    */
   readonly timeout?: number | undefined
 }
 
-/** Default deadline of a call of a client, ms, including the wait for a connection. */
+/** The default timeout of a client's calls, including the wait for a connection. */
 export const TIMEOUT_MS_DEFAULT = 10_000
-/** Greatest delay that a timer can count, ms: 24.8 days. Longer timeouts, `Infinity` too, are cut to this. */
+/** The longest delay that timers support, 24.8 days. Longer timeouts, including `Infinity`, are capped at this. */
 export const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
 
 /**
@@ -85,7 +86,7 @@ export function closedError(maybeApplied = false): HearsayError {
   return new HearsayError('ERR_CLOSED', 'the store was closed', { maybeApplied })
 }
 
-/** The same error after a part of the call, or an earlier attempt, may have been applied. */
+/** Marks an error as `maybeApplied`, because part of the call or an earlier attempt may have taken effect. */
 export function asMaybeApplied({ code, message, cause }: HearsayError): HearsayError {
   return new HearsayError(code, message, { maybeApplied: true, cause })
 }

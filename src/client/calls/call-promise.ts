@@ -1,6 +1,6 @@
 /**
- * The promises of calls. The parts below call back and never return promises. So an error of theirs is made in a timer
- * or in the answer to a frame, and its stack names no line of the program that waits.
+ * Converts callbacks into promises with useful stack traces. The lower layers create their errors in a timer or while
+ * handling a frame, so the original stack does not include the application code that awaits the call.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -20,17 +20,17 @@ export function toPromise<T = void>(start: (done: (error: unknown, result?: T) =
 }
 
 /**
- * Rejects with the same error, whose stack now names the async functions that wait for it. Resolve the promise of a
- * failed call with this one. Calls that succeed pay nothing.
+ * Rejects with a copy of the error whose stack includes the async functions that await it. Resolve the promise of a
+ * failed call with this one. Successful calls have no overhead.
  */
 export async function failedCall(error: unknown): Promise<never> {
-  // The engine finds the waiting functions through the promises between them. After two turns all of these are linked.
+  // The engine finds the awaiting functions through the chain of promises, which is complete after two microtasks.
   await undefined
   await undefined
-  // The stack of a bug shows where the bug is.
+  // Keep the original stack of a bug, because it shows where the bug is.
   if (!(error instanceof HearsayError) || error.code === 'ERR_INTERNAL') throw error
   const { code, message, maybeApplied, cause, acks } = error
   const traced = new HearsayError(code, message, { maybeApplied, cause, acks })
-  // Some engines name no waiting function, and a program may not wait yet.
+  // Some engines have no async stack traces, and the application may not be awaiting the call yet.
   throw NAMES_WAITING.test(traced.stack ?? '') ? traced : error
 }

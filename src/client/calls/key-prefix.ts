@@ -51,7 +51,7 @@ export class KeyPrefix {
     if (start) this.full(start)
     const { gt = '', gte, lt, lte } = range
     const full = {
-      // The prefix itself is a valid full key, but an empty key in this store, so leave it out.
+      // The prefix itself is a valid full key, but would be an empty key in this store, so exclude it.
       ...(gte === undefined ? { gt: prefix + gt } : { gte: prefix + gte }),
       ...(lt !== undefined
         ? { lt: prefix + lt }

@@ -1,6 +1,6 @@
 /**
- * Converts the options `prefix`, `gt`, `gte`, `lt`, `lte` and `key` to one `KeyRange`, and refuses wrong ones before a
- * node is asked. With a prefix and bounds, the range has the keys that satisfy both.
+ * Validates the options `prefix`, `gt`, `gte`, `lt`, `lte` and `key`, and converts them to one `KeyRange`. If both a
+ * prefix and bounds are given, the range is their intersection.
  */
 
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -22,8 +22,8 @@ export interface RangeOptions {
 }
 
 /**
- * A string in place of the options is a prefix. `more`: further arguments of the caller. Programs in JavaScript may pass
- * options or a callback behind the prefix, and these would have no effect. Throws `ERR_INVALID_ARGUMENT`.
+ * Interprets a string in place of the options as a prefix. `more` contains the caller's remaining arguments. JavaScript
+ * code might pass options or a callback after the prefix, which throws `ERR_INVALID_ARGUMENT` instead of being ignored.
  */
 export function toOptions<O extends RangeOptions>(
   given: string | O = {} as O,
@@ -65,14 +65,17 @@ export function toRange(options: RangeOptions & { readonly key?: string | undefi
   return intersect(bounds, wholePrefix(prefix))
 }
 
-/** The range ends before the first key behind the prefix. That bound may be a little longer than a key. */
+/**
+ * The range ends just before the first key that sorts after the prefix. That bound may slightly exceed the key size
+ * limit.
+ */
 function wholePrefix(prefix: unknown): KeyRange {
   if (typeof prefix !== 'string') throw invalidArgument('prefix must be a string')
   if (!fitsUtf8(prefix, KEY_BYTES_MAX)) throw new HearsayError('ERR_INVALID_KEY', 'no key can begin with this prefix')
   return prefixRange(prefix)
 }
 
-/** `whole`: the range of a prefix. */
+/** `whole` must be the range of a prefix. */
 function intersect({ gt, gte, lt, lte }: KeyRange, whole: KeyRange): KeyRange {
   const low = gt ?? gte
   const high = lt ?? lte

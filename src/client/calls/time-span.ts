@@ -7,7 +7,7 @@ import { HearsayError } from '../../core/errors.ts'
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
-/** Whole milliseconds, from 1 to `mostMs`. Throws `ERR_USAGE` that names `label`. */
+/** Returns whole milliseconds from 1 to `mostMs`. Throws `ERR_USAGE` with `label` in its message. */
 export function toMs(label: string, text: string, mostMs: number): number {
   const [, digits = '', unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(text.trim()) ?? []
   if (digits !== '' && unit === undefined) {

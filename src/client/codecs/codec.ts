@@ -21,12 +21,12 @@ export interface Codec<V> {
   decode(bytes: Uint8Array): V
 }
 
-/** Returns values of the type that the caller names, without checking it. */
+/** A codec whose `decode` returns the type that the caller specifies, without checking it. */
 export interface JsonCodec extends Codec<unknown> {
   decode<T>(bytes: Uint8Array): T
 }
 
-/** Advice on values that no codec holds. */
+/** Advice for values that no codec can encode. */
 const REMEDIES = new Map([
   ['Undefined', 'to remove the key, delete it'],
   ['Promise', 'await it first'],
@@ -36,12 +36,12 @@ const REMEDIES = new Map([
 const strictCodecs = new WeakSet<object>()
 
 /**
- * The default codec: JSON. Refuses all other values with `ERR_INVALID_VALUE`, such as `undefined`, functions, promises
- * and circular objects. It also refuses Map, Set, bytes, bigints, NaN and infinite numbers. The codec of `hearsay/msgpack`
- * holds those.
+ * The default codec, JSON. It rejects values without a JSON form with `ERR_INVALID_VALUE`, such as `undefined`,
+ * functions, promises and circular objects. It also rejects Map, Set, bytes, bigints, NaN and infinite numbers, which
+ * the codec of `hearsay/msgpack` supports.
  *
  * Inside an object or array, the rules of `JSON.stringify` apply: a date becomes text, a Map becomes `{}`, NaN becomes
- * null, and a field with `undefined` is left out.
+ * null, and a field with `undefined` is omitted.
  */
 export const json: JsonCodec = strictCodec<unknown>({
   name: 'json',
@@ -51,13 +51,13 @@ export const json: JsonCodec = strictCodec<unknown>({
 
 const pooledJson = strictCodec<unknown>({ ...json, encode: (value) => encodeIntoPool(jsonTextOf(value)) })
 
-/** Returns a codec with the same bytes, which may share their memory. For callers that keep them only for a moment. */
+/** Returns an equivalent codec whose results may share a buffer, for callers that keep the bytes only briefly. */
 export function pooled<V>(codec: Codec<V>): Codec<V> {
   return codec === json ? (pooledJson as Codec<V>) : codec
 }
 
 function jsonTextOf(value: unknown): string {
-  // Without `toJSON`, a bigint would throw an error that names no codec.
+  // For a bigint without `toJSON`, `JSON.stringify` would throw an error that does not suggest another codec.
   const isRefused = ArrayBuffer.isView(value) || (typeof value === 'bigint' && !hasJsonForm(value))
   const text = isRefused ? undefined : JSON.stringify(value)
   const isBlank = text === '{}' || text === 'null'
@@ -70,7 +70,7 @@ function hasJsonForm(value: unknown): boolean {
   return /^(Object|Null)$/.test(kindOf(value)) || Boolean((value as { toJSON?: unknown } | undefined)?.toJSON)
 }
 
-/** `undefined`: the bytes are no UTF-8. */
+/** Returns `undefined` if the bytes are not valid UTF-8. */
 export function textOf(stored: Uint8Array): string | undefined {
   try {
     return decodeText(stored)
@@ -85,8 +85,8 @@ export function kindOf(value: unknown): string {
 }
 
 /**
- * Whether the value is a `Uint8Array`, also one of another realm. With jsdom, the global class is that of a page, and the
- * encoder and the buffers of Node.js are no instances of it.
+ * Whether the value is a `Uint8Array` of any realm. jsdom replaces the global class, so `instanceof` fails there for
+ * Node.js buffers and for the output of `TextEncoder`.
  */
 export function isBytes(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array || kindOf(value) === 'Uint8Array'
@@ -105,9 +105,8 @@ export const string: Codec<string> = strictCodec({
 })
 
 /**
- * Byte arrays, copied when written and when read. So a caller may reuse the buffer that it wrote, and change the one
- * that it read. Without the copies, replicas could hold different bytes under one version, and their fingerprints would
- * never agree again.
+ * Byte arrays, copied on each write and read, so that a caller may reuse or modify its buffers. Without the copies,
+ * replicas could store different bytes under one version, and their fingerprints would never agree again.
  */
 export const bytes: Codec<Uint8Array> = strictCodec({
   name: 'bytes',

@@ -1,14 +1,15 @@
 /**
- * Converts texts to UTF-8 and back. `TextEncoder` allocates memory outside the heap for each text, which takes longer than
- * `JSON.stringify` of a session. So short texts get an array in the heap, and longer ones can share a pool.
+ * Converts strings to UTF-8 and back. `TextEncoder` allocates off-heap memory for each string, which takes longer than
+ * serializing a typical session to JSON. Short strings therefore use an on-heap array, and longer ones can share a
+ * pool.
  */
 
 import { SHORT_TEXT, shortText } from '../../core/model/key.ts'
 
 const POOL_BYTES = 16_384
-/** A UTF-16 unit takes at most so many bytes. */
+/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3
-/** Longer texts get memory of their own, in units. */
+/** Strings with more code units than this are not pooled. */
 const POOLED_LENGTH_MAX = 2_048
 
 const encoder = new TextEncoder()
@@ -42,7 +43,7 @@ export function encodeIntoPool(text: string): Uint8Array {
   return new Uint8Array(pool, start, written)
 }
 
-/** Throws a `TypeError` if the bytes are no UTF-8. */
+/** Throws a `TypeError` if the bytes are not valid UTF-8. */
 export function decodeText(stored: Uint8Array): string {
   const short = stored instanceof Uint8Array ? shortText(stored, 0, stored.length) : undefined
   return short ?? decoder.decode(stored)

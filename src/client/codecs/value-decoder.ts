@@ -1,6 +1,7 @@
 /**
- * Any program may write bytes that the codec of a reader cannot decode. That costs only this value: a call for one value fails
- * and names it, and a call for many leaves it out and reports it.
+ * Handles values that a reader's codec cannot decode, which any other program may have written. Only the value itself
+ * is affected: a call for a single value fails with its key in the error, and a call for many values skips and reports
+ * it.
  */
 
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -9,19 +10,19 @@ import type { Codec } from './codec.ts'
 /** Options of the calls that return many values. */
 export interface DecodeOptions {
   /**
-   * The call leaves out a value that the codec cannot decode, and passes `ERR_INVALID_VALUE` with its key, field or channel to
-   * this function. If the function throws, the call ends with that error. Default: a line on the console.
+   * The call skips a value that the codec cannot decode, and passes `ERR_INVALID_VALUE` with its key, field or channel
+   * to this function. If the function throws, the call fails with that error. Default: a warning on the console.
    */
   readonly onError?: ((error: HearsayError, key: string) => void) | undefined
 }
 
-/** The console gets a line for so many values. After that, the gaps between the lines double. */
+/** This many distinct values are logged to the console. After that, the gaps between warnings double. */
 const WARNINGS_MAX = 100
 
 const warned = new Set<string>()
 let unwarned = 0
 
-/** Names the key in the error of a codec, and the field if the key holds a map. */
+/** Adds the key to a codec's error, and for a map also the field. */
 export function undecodable({ message, cause }: HearsayError, key: string, field?: string): HearsayError {
   const place = `${field === undefined ? '' : `the field ${JSON.stringify(field)} of `}${JSON.stringify(key)}`
   return new HearsayError('ERR_INVALID_VALUE', `${place}: ${message}`, { cause })
@@ -36,17 +37,17 @@ export function decodeValue<V>(codec: Codec<V>, stored: Uint8Array, key: string)
   }
 }
 
-/** The function that hears of the values that a call leaves out. */
+/** Returns the function to which a call reports skipped values. */
 export function reporterOf(options: DecodeOptions | undefined): NonNullable<DecodeOptions['onError']> {
   const onError = options?.onError ?? warn
   if (typeof onError !== 'function') throw invalidArgument('onError must be a function')
   return onError
 }
 
-/** Stands for a reported value where `undefined` cannot, because a codec may decode to that. */
+/** Represents a skipped value. `undefined` would be ambiguous, because a codec may decode to it. */
 export const LEFT_OUT: unique symbol = Symbol()
 
-/** Returns `instead` for a value that it has reported. `key` is the full one. */
+/** Decodes a value, or reports the error and returns `instead`. `key` includes the prefix. */
 export type LenientDecode<V> = <T = undefined>(stored: Uint8Array, key: string, instead?: T) => V | T
 
 export function lenientDecode<V>(codec: Codec<V>, prefix: string, options?: DecodeOptions): LenientDecode<V> {
@@ -61,7 +62,7 @@ export function lenientDecode<V>(codec: Codec<V>, prefix: string, options?: Deco
   }
 }
 
-/** A scan in each request of a site must not fill its log. */
+/** Warnings are limited, so that a server that scans on every request does not flood its log. */
 function warn({ message }: HearsayError): void {
   if (warned.has(message)) return
   if (warned.size < WARNINGS_MAX) warned.add(message)

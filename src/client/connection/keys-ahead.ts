@@ -1,11 +1,11 @@
 /**
- * The keys whose newest versions a client has seen on a detour, and its own node may lack. The client must not read an
- * older version of them afterwards.
+ * The versions that a client has seen on a detour (see `quorum-route.ts`), and that its home node may not have yet. The
+ * client must not read older versions of these keys afterwards.
  */
 
 import { compareVersions, type Entry, type Version } from '../../core/model/entry.ts'
 
-/** Above it, the client forgets the key that it has used least recently. */
+/** Beyond this many keys, the least recently used one is forgotten. */
 const KEYS_MAX = 10_000
 
 export class KeysAhead {
@@ -24,7 +24,7 @@ export class KeysAhead {
     if (this.#versions.size > KEYS_MAX) this.#versions.delete(oldest)
   }
 
-  /** Whether the client may return this entry of its own node. */
+  /** Whether this entry from the home node is at least as new as the version seen on a detour. */
   isRecent(key: string, shown: Entry | undefined): boolean {
     const known = this.#versions.get(key)
     return known === undefined || (shown !== undefined && compareVersions(shown, known) >= 0)

@@ -1,9 +1,9 @@
 /**
- * Chooses the node for agreed calls and lease candidates. That is the client's own node, its home, until a call there
- * finds no quorum. The route then tries the other known addresses in turn, each over a connection of its own, a detour.
- * Plain calls never leave home.
+ * Chooses the node for agreed calls and lease candidates. They use the client's main connection, called home, until a
+ * call there finds no quorum. The route then tries the other known addresses sequentially, each over a separate
+ * connection, called a detour. Plain calls always use the home connection.
  *
- * Invariant: a call is repeated only after an error that proves that it has had no effect.
+ * Invariant: a call is retried only after an error that proves that it had no effect.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -14,11 +14,11 @@ import type { CallOptions } from '../calls/call-options.ts'
 import type { CallsOptions, PendingCalls } from './pending-calls.ts'
 import type { ReconnectingLink } from './reconnecting-link.ts'
 
-/** At this interval new calls return home, and detours without calls are closed, ms. */
+/** At this interval, new calls switch back to the home connection, and idle detours are closed. */
 export const RETURN_MS = 30_000
-/** The pause before a call is repeated, in which a detour can connect, ms. */
+/** The delay before a retry, which gives a detour time to connect. */
 const AGAIN_MS = 200
-/** A call with less time left is not repeated, because its outcome could stay unknown, ms. */
+/** A call with less time left is not retried, because its outcome could remain unknown. */
 const LEFT_MS_MIN = 800
 
 /** The parts of a connection that the route uses. */
@@ -38,7 +38,7 @@ export class QuorumRoute {
   readonly #options: QuorumRouteOptions
   /** By address, so there is at most one for each. */
   readonly #detours = new Map<string, Line>()
-  /** `undefined`: home. */
+  /** The detour in use, or `undefined` for the home connection. */
   #current: Line | undefined
   /** The detour that is connecting. */
   #next: Line | undefined
@@ -54,12 +54,12 @@ export class QuorumRoute {
     return (this.#current ?? this.#options.home).calls
   }
 
-  /** Calls on detours without an answer. */
+  /** The number of pending calls on detours. */
   get pending(): number {
     return [...this.#detours.values()].reduce((sum, { calls }) => sum + calls.pending, 0)
   }
 
-  /** Makes an agreed call, and repeats it elsewhere while it finds no quorum and has time left. */
+  /** Makes an agreed call, and retries it on other nodes while it finds no quorum and has time left. */
   async ask<T>(options: CallOptions, send: (calls: PendingCalls, options: CallOptions) => Promise<T>): Promise<T> {
     const { clock, timers, timeoutMs, home } = this.#options
     const deadlineMs = clock.monoMs() + (options.timeout ?? timeoutMs)
@@ -79,7 +79,7 @@ export class QuorumRoute {
     }
   }
 
-  /** Looks for the next node if the error shows that the present one cannot serve agreed calls. */
+  /** Moves to the next node if the error shows that the current one cannot serve agreed calls. */
   failed(calls: PendingCalls, error: HearsayError): void {
     const isNews = calls === this.calls && this.#next === undefined
     if (isNews && this.#isDeadEnd(calls, error)) this.#tryBehind(this.#current?.link.url)
@@ -94,12 +94,15 @@ export class QuorumRoute {
     await Promise.all(detours.map(({ store }) => store.close()))
   }
 
-  /** Home looks for another node by itself when its connection breaks. */
+  /** A broken home connection needs no detour, because it fails over by itself. */
   #isDeadEnd(calls: PendingCalls, { code }: HearsayError): boolean {
     return code === 'ERR_NO_MAJORITY' || (code === 'ERR_UNREACHABLE' && calls !== this.#options.home.calls)
   }
 
-  /** Goes to the address behind `former`, or to the first one. Behind the last one comes home. */
+  /**
+   * Tries the address after the given one, or else the first. After the last address, it returns to the home
+   * connection.
+   */
   #tryBehind(former: string | undefined): void {
     const { home, dial, timers } = this.#options
     const urls = home.link.urls.filter((url) => url !== home.link.url)
@@ -126,7 +129,7 @@ export class QuorumRoute {
     else this.#tryBehind(url)
   }
 
-  /** A detour does not connect again, since a node of another cluster may take its address. */
+  /** A detour never reconnects, since its address may have been reassigned to a node of another cluster. */
   #drop(url: string, detour: Line): void {
     this.#detours.delete(url)
     if (this.#current === detour) this.#current = undefined
@@ -138,7 +141,7 @@ export class QuorumRoute {
   #returnHome(): void {
     this.#current = undefined
     for (const [url, detour] of this.#detours) {
-      // The holder of a lease always has a call under way.
+      // This spares the holder of a lease, which always has a poll in flight.
       if (detour !== this.#next && detour.calls.pending === 0) this.#drop(url, detour)
     }
     const { timers } = this.#options
@@ -146,7 +149,7 @@ export class QuorumRoute {
   }
 }
 
-/** Whether `node` is another node of the cluster of `home`, and takes agreed calls. */
+/** Whether `node` is a different member of the same cluster as `home`, and supports agreed calls. */
 function isOtherMember(node: NodeHello | undefined, home: NodeHello | undefined): boolean {
   if (node === undefined || home === undefined || !node.features.includes(AGREE)) return false
   return node.name !== home.name && node.cluster === home.cluster && hasCommon(node.founders ?? [], home.founders ?? [])

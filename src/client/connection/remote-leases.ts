@@ -15,7 +15,7 @@ import type { QuorumRoute } from './quorum-route.ts'
 /** The longest time for which a node keeps a poll open. */
 const ASKED_MS = 5_000
 const ANSWER_MS = 5_000
-/** Longer than a node tries to name voters, ms. */
+/** Longer than a node spends trying to select voters. */
 const VOTERS_MS = 10_000
 /** How often a disconnected candidate checks for a connection. */
 const CONNECTED_MS = 20

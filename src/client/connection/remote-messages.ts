@@ -1,7 +1,7 @@
 /**
- * The subscriptions of a client to published messages. They outlive its connections: on the next one they go on, and each
- * reader learns that messages may be missing. A message may reach the next node only after the client has moved there, so
- * each subscription drops the messages that are not newer than those from its former connections.
+ * A client's subscriptions to published messages. After a reconnect they continue, and each reader receives a `gap`. A
+ * message that was already delivered may reach the new node only after the client has moved there, so each subscription
+ * drops messages that are not newer than those from its previous connections.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -10,9 +10,9 @@ import { SERIALS } from '../../wire/peer/hello-features.ts'
 import type { MessageSink } from '../store/byte-store.ts'
 import type { RequestBatcher } from './request-batcher.ts'
 
-/** Open subscriptions of one client; a node serves no more. */
+/** A node allows no more subscriptions per client than this. */
 const SUBSCRIPTIONS_MAX = 256
-/** A subscription remembers the latest messages of this many runs of nodes. Beyond that it forgets the first run. */
+/** The number of publishing runs whose latest message a subscription remembers. Beyond it, the oldest is forgotten. */
 const AUTHORS_MAX = 1_024
 
 type MessageReply = Extract<Reply, { kind: 'message' }>
@@ -21,11 +21,11 @@ interface RemoteSubscription {
   readonly prefix: string
   readonly sink: MessageSink
   readonly fail: (error: HearsayError) => void
-  /** Id on the present connection; 0 without one. */
+  /** The id on the current connection, or 0 while disconnected. */
   id: number
-  /** A node has passed messages on. */
+  /** Whether the subscription has been active on any node. */
   isBegun: boolean
-  /** Author → the highest number that the subscription has received. */
+  /** The highest serial number received from each author. */
   readonly latest: Map<string, number>
   /** The same at the end of the previous connection. */
   former: ReadonlyMap<string, number>
@@ -37,7 +37,7 @@ export class RemoteMessages {
   readonly #all = new Set<RemoteSubscription>()
   readonly #byId = new Map<number, RemoteSubscription>()
 
-  /** `notReady`: the node passes no messages on yet; look for another one. */
+  /** `notReady` is called if the node cannot forward messages yet, so that the client looks for another one. */
   constructor(requestBatcher: RequestBatcher, notReady: (error: HearsayError) => void) {
     this.#requestBatcher = requestBatcher
     this.#notReady = notReady
@@ -120,7 +120,7 @@ export class RemoteMessages {
   }
 }
 
-/** Older nodes send no serials, so their messages cannot be recognized. */
+/** Older nodes send no serial numbers, so their duplicates cannot be detected. */
 function mayBeRepeated({ former }: RemoteSubscription, { serial }: MessageReply): boolean {
   return serial !== undefined && serial.number <= (former.get(serial.author) ?? 0)
 }

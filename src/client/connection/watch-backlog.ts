@@ -1,8 +1,8 @@
 /**
- * Buffers the events of a watch while its reader has no room. It keeps the latest entry of each key in order of change,
- * then `ready`, then the latest cursor.
+ * Buffers the events of a watch while its sink is full. It keeps the latest entry of each key in order of change, then
+ * `ready`, then the latest cursor.
  *
- * For a reader that asks for boundaries, later changes do not replace the entries before the first waiting boundary.
+ * If the reader asks for boundaries, later changes do not replace the entries before the first buffered boundary.
  * Otherwise a slow reader would never reach one.
  */
 
@@ -10,9 +10,9 @@ import { type Entry, entrySize } from '../../core/model/entry.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
 import type { WatchSink } from '../store/byte-store.ts'
 
-/** Greatest number of keys in the backlog of one reader. */
+/** The maximum number of keys in the backlog of one reader. */
 const WATCH_KEYS_WAITING_MAX = 65_536
-/** Greatest size of these keys and their values, bytes. */
+/** The maximum size of these keys and their values. */
 const WATCH_BYTES_WAITING_MAX: number = 64 * 1024 * 1024
 
 /** Items that the sink gets in the order of these fields. */
@@ -77,7 +77,7 @@ export class WatchBacklog {
     this.#sink.push('reset')
   }
 
-  /** Passes items on while the sink has room. */
+  /** Delivers items until the sink is full. */
   deliver(): void {
     if (this.#sealed !== undefined) {
       const isDelivered = this.#deliverSection(this.#sealed)
@@ -90,7 +90,7 @@ export class WatchBacklog {
     this.#beginSection()
   }
 
-  /** Returns whether the sink has taken all of it. */
+  /** Returns whether the sink has accepted the whole section. */
   #deliverSection(section: Section): boolean {
     for (const [key, entry] of section.entries) {
       if (!this.#sink.hasRoom) return false

@@ -117,7 +117,7 @@ export class HeldLease<V> implements Lease<V> {
     await this.#resigned
   }
 
-  /** Tells the work to stop. The lease stays with this caller until `release`. */
+  /** Signals the work to stop. This caller keeps the lease until `release`. */
   interrupt(error: HearsayError): void {
     if (this.signal.aborted) return
     this.#cancelTimer()

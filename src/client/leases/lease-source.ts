@@ -10,6 +10,6 @@ export interface LeaseSource {
   compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle
   /** Resolves when the cluster has voters, selecting automatic ones if necessary. `name` is the lease that needs them. */
   requestVoters(name: string): Promise<unknown>
-  /** Tells which node holds the lease. */
+  /** Reports which node holds the lease. */
   watch(name: string, tell: LeaseListener): LeaseHandle
 }

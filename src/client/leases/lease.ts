@@ -8,11 +8,11 @@
 import type { HearsayError } from '../../core/errors.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 
-/** Options of `acquire` and `lead`. `timeout` limits the wait for the lease, ms. Default: no limit. */
+/** Options of `acquire` and `lead`. `timeout` limits the wait for the lease, in ms. Default: no limit. */
 export interface LeaseOptions extends CallOptions {
   /**
-   * How long the lease outlives a holder that dies, ms, from 2,000 to 60,000. Default 10,000. All candidates of a name
-   * should use the same time.
+   * How long the lease outlives a holder that dies, in ms, from 2,000 to 60,000. Default 10,000. All candidates for a
+   * lease should use the same duration.
    */
   readonly leaseMs?: number | undefined
   /**
@@ -33,7 +33,7 @@ export interface Lease<V = unknown> extends AsyncDisposable {
   readonly token: number
   /** Whether the lease is held at this moment. */
   readonly isHeld: boolean
-  /** Time for which the lease is held without a further renewal, ms; 0 if it is not held. */
+  /** How long the lease remains valid without another renewal, in ms, or 0 if it is not held. */
   readonly leftMs: number
   /** Aborts when the lease is lost or released. It may fire late, so check `isHeld` before each step. */
   readonly signal: AbortSignal

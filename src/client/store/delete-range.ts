@@ -1,6 +1,6 @@
 /**
- * Deletes all keys of a range, in steps that a node accepts. Each step is one batch; the whole deletion is not. Several
- * steps are under way at a time, so a distant node takes a few round trips for thousands of keys.
+ * Deletes all keys in a range with a series of batches. Each batch is atomic, but the deletion as a whole is not.
+ * Several batches are in flight concurrently, so thousands of keys need only a few round trips.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -8,19 +8,19 @@ import { type KeyRange, rangeBehind } from '../../core/model/key-range.ts'
 import { asMaybeApplied } from '../calls/call-options.ts'
 import type { Store, WriteOptions } from './store.ts'
 
-/** Keys in one step. A node deletes them at once, in less than 10 ms. */
+/** The number of keys per batch. A node deletes this many in less than 10 ms. */
 const STEP_KEYS = 500
 const STEPS_AT_ONCE = 8
 
 interface DeleteRangeOptions extends WriteOptions {
   readonly reverse?: boolean | undefined
-  /** Greatest number of keys. Default: all. */
+  /** The maximum number of keys. Default: all. */
   readonly limit?: number | undefined
 }
 
 /**
- * Deletes the keys in order, and returns their number. Keys that are written behind the present position stay. An error
- * has `maybeApplied` if an earlier step has deleted keys.
+ * Deletes the keys in order, and returns their number. Keys that are written concurrently into the part already
+ * processed remain. An error has `maybeApplied` if some keys were already deleted.
  */
 export async function deleteRange(
   store: Pick<Store<unknown>, 'keys' | 'batch'>,

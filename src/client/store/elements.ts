@@ -1,4 +1,7 @@
-/** Merged values as wholes, for tools that show, copy or restore them. `hidden-key.ts` names the elements. */
+/**
+ * Reads and replaces entire merged values, for tools that show, copy or restore them. `hidden-key.ts` defines element
+ * names.
+ */
 
 import { toElement, typeOf } from '../../core/model/hidden-key.ts'
 import type { Content, MergedType } from '../../core/values/reading.ts'
@@ -6,7 +9,7 @@ import type { Codec } from '../codecs/codec.ts'
 import type { ElementPut, Operation } from './batch-operations.ts'
 import type { BatchDelete, BatchTouch, Store } from './store.ts'
 
-/** Element → its content. A member of a set has no bytes. */
+/** Maps each element to its content, which is empty for the members of a set. */
 export type Elements = ReadonlyMap<string, Content>
 
 export type ValueRead = { readonly key: string; readonly type: MergedType; readonly signal?: AbortSignal | undefined }
@@ -14,14 +17,14 @@ export type ValueRead = { readonly key: string; readonly type: MergedType; reado
 const NO_BYTES = new Uint8Array(0)
 const encoder = new TextEncoder()
 
-/** Leaves bytes as they are. Only under the name `msgpack`, a field to which somebody has added comes as its number. */
+/** Passes bytes through unchanged. It is named `msgpack` so that `MapValue` returns incremented fields as numbers. */
 const AS_HELD: Codec<Content> = {
   name: 'msgpack',
   encode: (content) => (typeof content === 'number' ? encoder.encode(String(content)) : content),
   decode: (stored) => stored.slice(),
 }
 
-/** Throws `ERR_INVALID_ARGUMENT` if the key holds another type by now. */
+/** Throws `ERR_INVALID_ARGUMENT` if the value has changed its type in the meantime. */
 export async function readElements(store: Store<Uint8Array>, { key, type, signal }: ValueRead): Promise<Elements> {
   switch (type) {
     case 'counter':
@@ -39,14 +42,14 @@ export async function readElements(store: Store<Uint8Array>, { key, type, signal
   }
 }
 
-/** A node takes so many changes in one batch, */
+/** The number of changes that a node accepts in one batch. */
 const BATCH_CHANGES_MAX = 10_000
-/** and so many bytes of keys and values. A single change may have more. */
+/** The size of the keys and values that a node accepts in one batch. A single change may exceed it. */
 const BATCH_BYTES_MAX: number = 4 * 1024 * 1024
 
 /**
- * The batches that put these elements in place of all that the node has at the key. Each must be stored before the next one
- * leaves: the first deletes the former value, and the last sets the expiry. Most values need only one.
+ * Returns the batches that replace the key's value with these elements. They must be written sequentially, because the
+ * first deletes the previous value and the last sets the expiry. Most values need only one batch.
  */
 export function replacement(
   key: string,

@@ -5,11 +5,11 @@ import type { MergedType } from '../../core/values/reading.ts'
 import { textOf } from '../codecs/codec.ts'
 import type { StoreEntry, WatchEvent } from './store.ts'
 
-/** Returns the text of a JSON value in one line. `undefined`: the bytes are no JSON. */
+/** Returns a JSON value as a single line, or `undefined` if the bytes are not JSON. */
 export function jsonLine(stored: Uint8Array): string | undefined {
   const text = textOf(stored)
   if (text === undefined || parseJson(text) === undefined) return undefined
-  // In valid JSON, a raw newline can only stand between tokens.
+  // In valid JSON, a raw newline can occur only between tokens.
   return text.replace(/[\r\n]+/g, ' ')
 }
 
@@ -28,7 +28,7 @@ export function typeMember(type: MergedType | undefined): string {
   return type === undefined ? '' : `,"type":"${type}"`
 }
 
-/** One line. `value`: the member for the value, such as `"value":1`; without it only the key and its version. */
+/** Formats an entry as one line. `value` is a JSON member such as `"value":1`, or `undefined` to omit the value. */
 export function entryLine(
   { key, version, expiresAt }: StoreEntry<Uint8Array>,
   value: string | undefined,
@@ -38,7 +38,7 @@ export function entryLine(
   return `{"key":${JSON.stringify(key)}${typeMember(type)}${member},"version":${JSON.stringify(version)}${expiryMember(expiresAt)}}`
 }
 
-/** One line. `toMember`: makes the member for a value. */
+/** Formats an event as one line. `toMember` converts its value to a JSON member. */
 export function eventLine(event: WatchEvent<Uint8Array>, toMember: (value: Uint8Array) => string): string {
   if (event.type === 'ready' || event.type === 'reset') return JSON.stringify(event)
   const head = `{"type":"${event.type}","key":${JSON.stringify(event.key)}`

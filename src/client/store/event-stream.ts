@@ -1,12 +1,12 @@
 /**
- * An async iterator over events that come when they come. Events wait in order until the reader asks for them. An error
- * passes all waiting events and is thrown once; then the iterator is done.
+ * An async iterator over pushed events, which are queued in order until the reader asks for them. An error discards the
+ * queued events and is thrown once, after which the iterator is done.
  */
 
 import { HearsayError } from '../../core/errors.ts'
 import { failedCall } from '../calls/call-promise.ts'
 
-/** Calls of `next` that may wait at one time. */
+/** The maximum number of pending calls of `next`. */
 const READERS_MAX = 1024
 
 type Result<E> = IteratorResult<E>
@@ -27,16 +27,16 @@ export abstract class EventStream<E> implements AsyncIterableIterator<E>, AsyncD
     return this.#isOver
   }
 
-  /** Takes the next waiting event, if there is one. An error ends the stream. */
+  /** Removes and returns the next queued event, if there is one. An exception ends the stream. */
   protected abstract take(): E | undefined
-  /** Readers have got what they wait for, or no event is left. */
+  /** Called after events were delivered to the pending readers. */
   protected taken(): void {}
   /** Drops all waiting events. */
   protected abstract clear(): void
   /** The reader has left the loop, or `take` has failed. Called once. */
   protected abstract left(): void
 
-  /** An event waits now. */
+  /** Delivers queued events to the pending readers. */
   protected wake(): void {
     try {
       while (this.#readers.length > 0) {
@@ -45,7 +45,7 @@ export abstract class EventStream<E> implements AsyncIterableIterator<E>, AsyncD
         this.#readers.shift()?.({ done: false, value })
       }
     } catch (error) {
-      // A loop that meets an error never calls again, so the stream is over.
+      // A `for await` loop does not call `return` after an error, so end the stream here.
       this.#readers.shift()?.(failedCall(error))
       this.#end()
     }
@@ -53,8 +53,8 @@ export abstract class EventStream<E> implements AsyncIterableIterator<E>, AsyncD
   }
 
   /**
-   * Ends the stream with an error, which the next read throws. `isClose`: the program itself has closed the store. Does not
-   * call `left`: the owner calls this itself.
+   * Ends the stream with an error, which the next read throws. `isClose` means that the application closed the store.
+   * It does not call `left`, because the owner that calls `fail` does its own cleanup.
    */
   fail(error: HearsayError, isClose = false): void {
     if (this.#isOver) return
@@ -94,7 +94,9 @@ export abstract class EventStream<E> implements AsyncIterableIterator<E>, AsyncD
     await this.return()
   }
 
-  /** Nobody may wait for the error of a loop in the background. So a loop just ends when the program closes the store. */
+  /**
+   * Closing the store ends a `for await` loop without an error, because a background loop may have no error handler.
+   */
   #takeError(): HearsayError | undefined {
     const error = this.#error
     this.#error = undefined

@@ -1,6 +1,6 @@
 /**
- * The calls of `update`. Updates of one key wait in a queue, since all but one would fail in each round if they competed.
- * The first one leads a turn, and the ones behind it share its write: see `update-turn.ts`.
+ * Queues the calls of `update` for each key. If they ran concurrently, all but one would fail their version check and
+ * retry. The first update in a queue leads a round, and the following ones share its write (see `update-round.ts`).
  */
 
 import { type ErrorCode, HearsayError, invariant } from '../../core/errors.ts'
@@ -11,7 +11,7 @@ import { inCallerContext } from '../calls/caller-context.ts'
 import type { ByteStore } from './byte-store.ts'
 import { type Outcome, type Update, UpdateTurn } from './update-turn.ts'
 
-/** Updates of one key. One more fails with `ERR_OVERLOADED`. */
+/** The maximum number of queued updates per key. Further ones fail with `ERR_OVERLOADED`. */
 const UPDATES_MAX = 10_000
 
 export class KeyUpdates {
@@ -25,7 +25,7 @@ export class KeyUpdates {
     this.#timers = timers
   }
 
-  /** Resolves with the `value` of the result of `apply` that was written. */
+  /** Resolves with the new value once it has been written. */
   run(key: string, options: CallOptions, apply: Update['apply']): Promise<unknown> {
     let queue = this.#queues.get(key)
     if (queue === undefined) {
@@ -36,7 +36,7 @@ export class KeyUpdates {
   }
 }
 
-/** Ends the call of an update. */
+/** Settles the promise of an update. */
 type Settle = (outcome: Outcome) => void
 
 class UpdateQueue {
@@ -46,12 +46,14 @@ class UpdateQueue {
   readonly #onEmpty: () => void
   /** In the order of their calls. */
   readonly #waiting = new Map<Update, Settle>()
-  /** Updates whose time is over, but whose fate depends on the present turn. */
+  /** Updates whose deadline has passed, but whose outcome depends on the current round. */
   readonly #overdue = new Set<Update>()
   #turn: UpdateTurn | undefined
-  /** The latest request has found no node or no quorum. That also explains why the next updates are late. */
+  /**
+   * Set if the latest request reached no node or no quorum. Updates that time out afterwards report this as the cause.
+   */
   #outage: HearsayError | undefined
-  /** The time that the latest agreed request took, ms. */
+  /** The duration of the latest agreed request. */
   #agreedMs = 0
 
   constructor(key: string, bytes: ByteStore, timers: Timers, onEmpty: () => void) {
@@ -104,7 +106,7 @@ class UpdateQueue {
     this.#onEmpty()
   }
 
-  /** A turn that ends by this deadline knows better what has happened, and whether it has written. */
+  /** If the round is also due to end, wait for it, because only the round knows whether the update was written. */
   #expire(update: Update): void {
     const turn = this.#turn
     const dependsOnTurn = turn !== undefined && turn.leader !== update && turn.leader.deadlineMs <= update.deadlineMs
@@ -123,7 +125,7 @@ class UpdateQueue {
     this.#overdue.delete(update)
   }
 
-  /** Names what has taken most of the time. */
+  /** Returns a timeout error that names the main cause of the delay. */
   #lateError(update: Update): HearsayError {
     const late = (code: ErrorCode, cause: string): HearsayError =>
       new HearsayError(code, `the update of ${this.#key} took ${update.timeoutMs} ms: ${cause}`)

@@ -1,11 +1,12 @@
 /**
- * A mirror is a `Map` that a watch fills. It stages each change at once, so no queue can grow, and shows the staged changes
- * together at the next boundary of the watch. So readers and listeners see all of a batch or none of it.
+ * A mirror is a `Map` that a watch keeps up to date. It stages each change immediately, so no queue can grow, and
+ * applies the staged changes together at the next boundary of the watch. Readers and listeners thus see all of a batch
+ * or none of it.
  *
- * After a `reset` the whole state comes again. The mirror shows its old values until that state is complete.
+ * After a `reset`, the whole state is sent again. The mirror keeps its old values until the new state is complete.
  *
- * An embedded node shows a large pull to its readers before its watches have heard all of it. Meanwhile each read of the
- * mirror first fetches the changes that it depends on, so the mirror never lags behind its node.
+ * On an embedded node, a big pull becomes visible to reads before watches have received all of it. During that time,
+ * each read of the mirror first fetches the changes that it depends on, so the mirror never lags behind its node.
  */
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -19,9 +20,9 @@ import { isCursor } from './watch-stream.ts'
 
 /** Default of `bytesMax`. */
 export const MIRROR_BYTES_MAX: number = 64 * 1024 * 1024
-/** Memory that a key takes beside its text and its encoded value, bytes. */
+/** The memory overhead of an entry, in addition to its key and encoded value. */
 const MIRROR_KEY_BYTES = 200
-/** Methods that work without their object, because React calls them as plain functions. */
+/** These methods are bound to the mirror, because React calls them as plain functions. */
 const DETACHABLE = ['subscribe', 'snapshot', 'close', 'get', 'has', 'keys', 'values', 'entries', 'forEach'] as const
 
 export interface MirrorOwner {
@@ -67,7 +68,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
       this.#setReady = resolve
       void this.closed.then(reject)
     })
-    // A program that never waits for `ready` learns of the end by `closed`.
+    // An application that never awaits `ready` receives the error through `closed`.
     this.ready.catch(() => {})
     // Unlike fields, these properties do not show when a mirror is printed or compared.
     for (const name of DETACHABLE)
@@ -208,7 +209,9 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     return !this.#isOver && this.#owner.isBehindReads()
   }
 
-  /** Returns whether the key has a staged change that reads of the node show already. */
+  /**
+   * Fetches the key's outstanding change. Returns whether it has a staged change that is already visible on the node.
+   */
   #fetchChange(key: string): boolean {
     if (!this.#isBehindReads) return false
     this.#owner.pushAhead(this.#followed.keys.prefix + key)
@@ -218,7 +221,7 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
   #catchUp(): void {
     if (!this.#isBehindReads) return
     this.#owner.pushAhead(undefined)
-    // The mirrored keys are complete before the rest of the pull is.
+    // The mirrored range is now complete, even though the rest of the pull has not been delivered.
     if (this.#isBehindReads) this.boundary()
   }
 
@@ -229,7 +232,10 @@ export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSin
     else this.#staged.set(key, value)
   }
 
-  /** Listeners run after all staged changes are applied, and their errors reach the program and not the connection. */
+  /**
+   * Listeners run in microtasks, after all staged changes are applied, so their exceptions cannot affect the
+   * connection.
+   */
   #notify(key: string): void {
     for (const [listener, call] of this.#listeners) {
       void Promise.resolve().then(() => this.#listeners.has(listener) && call(key))

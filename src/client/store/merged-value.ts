@@ -1,6 +1,6 @@
 /**
- * Counters, maps, sets and rankings: values that several programs change at the same time, at several nodes, without a
- * loss. Each call sends only its own change, and the node computes the value.
+ * Counters, maps, sets and rankings: values that several programs can change concurrently, on different nodes, without
+ * losing updates. Each call sends only its own change, and the node computes the value.
  */
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
@@ -31,7 +31,7 @@ import type {
   WriteOptions,
 } from './store.ts'
 
-/** The calls of a store for merged values. The keys are full. */
+/** The operations that merged values need from their store. Keys include the prefix. */
 export interface ValuesPort {
   parts(key: string, query: PartsQuery, options: ReadOptions | undefined): Promise<Parts>
   /** Only on embedded stores. */
@@ -41,7 +41,7 @@ export interface ValuesPort {
   mirror<V>(followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
 }
 
-/** Elements of one request. A value with no more is read at one instant. */
+/** The number of elements per request. A value up to this size is read atomically. */
 const PAGE_ELEMENTS = 10_000
 const ALL: PartsQuery = { limit: Number.POSITIVE_INFINITY }
 
@@ -58,18 +58,18 @@ export abstract class MergedValue {
     this.key = key
   }
 
-  /** Throws `ERR_INVALID_ARGUMENT` if `name` is no text, and `ERR_INVALID_KEY` if it is malformed or too long. */
+  /** Throws `ERR_INVALID_ARGUMENT` if `name` is not a string, and `ERR_INVALID_KEY` if it is malformed or too long. */
   protected elementOf(name: string): string {
     if (typeof name !== 'string') throw invalidArgument('a name is a string')
     const element = toElement(this.type, name)
-    // A node closes the connection of a client that sends a longer one.
+    // Check here, because a node closes the connection of a client that sends an oversized element.
     if (element !== '') checkElement(this.key, element)
     return element
   }
 
-  /** Throws `ERR_INVALID_ARGUMENT` if the key holds another type. */
+  /** Throws `ERR_INVALID_ARGUMENT` if the key has a value of another type. */
   protected elementsIn({ type, elements, size = elements.size }: Parts): Parts['elements'] {
-    // Without a value the type is plain, too.
+    // A missing value is reported as an empty plain one.
     if (type === this.type || (type === 'plain' && size === 0)) return elements
     const [holds, wanted] = [type === 'plain' ? 'plain value' : type, this.type === 'plain' ? 'counter' : this.type]
     throw invalidArgument(`this key holds a ${holds}, not a ${wanted}`)
@@ -108,7 +108,7 @@ export class CounterValue extends MergedValue implements EmbeddedCounter {
 
   async set(value: number, { ttl, ...options }: AddOptions = {}): Promise<void> {
     if (!Number.isSafeInteger(value)) throw invalidArgument('a counter holds whole numbers')
-    // The empty element would keep the expiry of the former value.
+    // Use a plain put. Writing the counter's element instead would keep the expiry of the previous value.
     const change: Change = { kind: 'put', key: this.key, value: text.encode(String(value)), ttlMs: toTtl(ttl) }
     await this.port.write([change], options)
   }
@@ -124,7 +124,7 @@ abstract class Collection<V> extends MergedValue {
     return this.port.mirror(this.#followed(options), options)
   }
 
-  /** The elements are a range of hidden keys, which begins with the element that has the empty name. */
+  /** The elements are stored as hidden keys, whose common prefix is the key of the element with an empty name. */
   #followed(options: DecodeOptions): Followed<V> {
     const keys = new KeyPrefix(elementKeyOf(this.key, this.elementOf('')))
     const decodeOrReport = this.lenient(options)
@@ -170,7 +170,7 @@ abstract class Collection<V> extends MergedValue {
       if (step.done) return step.value
   }
 
-  /** Yields the query for each page, and gets the answer. Returns the elements of all. */
+  /** Yields the query for each page and receives its result. Returns the elements of all pages. */
   *#pages({ scores, limit }: PartsQuery): Generator<PartsQuery, Parts['elements'], Parts> {
     const all = new Map<string, Content>()
     for (let next: Partial<PartsQuery> = { scores }; ; ) {
@@ -183,7 +183,7 @@ abstract class Collection<V> extends MergedValue {
     }
   }
 
-  /** Without a value, removes the elements. Returns whether one of them was there. */
+  /** Writes the elements, or removes them if there is no `value`. Returns whether any of them existed. */
   protected async write(names: readonly string[], value?: Uint8Array, options?: WriteOptions): Promise<boolean> {
     if (names.length === 0) return false
     const changes = names.map((name): Change => {
@@ -243,7 +243,7 @@ export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
     return all
   }
 
-  /** A field to which somebody has added is a number, which all codecs but `msgpack` hold as text. */
+  /** An incremented field arrives as a number. All codecs except `msgpack` decode it from its decimal text. */
   protected decode(name: string, content: Content): V {
     if (typeof content === 'number' && this.#codec.name === 'msgpack') return content as V
     try {
@@ -320,7 +320,7 @@ export class RankingValue extends Collection<number> implements EmbeddedRanking 
 
 function queryOf(options: TopOptions): PartsQuery {
   const { limit = ALL.limit, min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY, reverse } = options
-  // `topOf` applies odd limits and bounds as arrays and comparisons do.
+  // Unusual limits and bounds, such as negative limits, are left to the `slice` and the comparisons in `topOf`.
   return min <= max
     ? { limit: limit >= 0 ? Math.floor(limit) : ALL.limit, scores: reverse ? [min, max] : [max, min] }
     : { limit: 0 }

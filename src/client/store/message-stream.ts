@@ -1,6 +1,6 @@
 /**
- * The messages of a subscription, as its reader sees them. Nobody stores messages, so a slow reader loses the oldest ones
- * and gets a `gap` in their place.
+ * The reader's end of a subscription. Messages are not stored anywhere, so a slow reader loses the oldest ones and
+ * receives a `gap` in their place.
  */
 
 import type { HearsayError } from '../../core/errors.ts'
@@ -11,9 +11,9 @@ import { EventStream } from './event-stream.ts'
 import type { ChannelEvent, Subscription } from './store.ts'
 import type { StreamOwner } from './watch-stream.ts'
 
-/** Messages that wait for one reader. */
+/** The maximum number of messages queued for one reader. */
 export const MESSAGES_WAITING_MAX = 1_000
-/** Their channels and values, bytes. A single message may exceed it. */
+/** The maximum total size of their channels and values. A single message may exceed it. */
 export const MESSAGE_BYTES_WAITING_MAX: number = 8 * 1024 * 1024
 
 type MessageStreamOwner = Pick<StreamOwner, 'onEnd' | 'onReady'>
@@ -25,7 +25,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   readonly #owner: MessageStreamOwner
   #messages: ByteMessage[] = []
   #bytes = 0
-  /** Messages are missing before the first one that waits. */
+  /** Whether the reader must receive a `gap` before the next message. */
   #hasGap = false
   #setReady = (): void => {}
   #refuse = (_: HearsayError): void => {}
@@ -39,7 +39,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
       this.#setReady = resolve
       this.#refuse = reject
     })
-    // A program that never waits for `ready` learns of the error by the next read.
+    // An application that never awaits `ready` receives the error from its next read.
     this.ready.catch(() => {})
   }
 
@@ -60,7 +60,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
     this.wake()
   }
 
-  /** Messages may be missing behind those that wait. The reader learns of it before them. */
+  /** Signals that messages may have been lost. The `gap` is delivered ahead of any queued messages. */
   gap(): void {
     if (this.isOver) return
     this.#hasGap = true

@@ -18,7 +18,7 @@ import { addExtension, Packr } from './msgpackr.ts'
 const BIGINT_TYPE = 0x42
 const PLAIN_TYPE = 78
 
-/** Makes room in the output of msgpackr. */
+/** Reserves space in the output buffer of msgpackr. */
 type Allocate = (bytes: number) => { readonly target: Uint8Array; readonly position: number }
 
 /** The content of a Map for msgpackr. */
@@ -53,7 +53,7 @@ addExtension({
   unpack: (data: Uint8Array) => BigInt.asIntN(data.length * 8, BigInt(`0x${Array.from(data, hexOf).join('')}`)),
 })
 
-/** Bytes in the standard format. msgpackr knows them by their class, which jsdom replaces. */
+/** Bytes in the standard format. msgpackr recognizes byte arrays by their class, which fails under jsdom. */
 class PlainBytes {
   readonly bytes: Uint8Array
 
@@ -64,7 +64,7 @@ class PlainBytes {
 
 addExtension({
   Class: PlainBytes,
-  // No value has this type: `pack` writes no extension.
+  // This type never appears in the output, because `pack` writes a standard format instead of an extension.
   type: PLAIN_TYPE,
   pack: ({ bytes }: PlainBytes, allocate: Allocate) => {
     const { length } = bytes
@@ -79,16 +79,16 @@ addExtension({
 const packr = new Packr({ useRecords: false, moreTypes: true, variableMapSize: true, copyBuffers: true })
 
 /**
- * A codec for all values that JSON holds, and for Map, Set, Date, bigint, NaN, infinite numbers and bytes, also inside
- * other values. Bytes come back as `Uint8Array`. Refuses all other values with `ERR_INVALID_VALUE`, such as functions,
- * circular objects, and text that is not well-formed Unicode.
+ * A codec for all JSON values, and for Map, Set, Date, bigint, NaN, infinite numbers and bytes, at any depth. Bytes are
+ * decoded as `Uint8Array`. It rejects all other values with `ERR_INVALID_VALUE`, such as functions, circular objects,
+ * and text that is not well-formed Unicode.
  *
- * Other languages read integers as integers, from numbers and from bigints. Their 64-bit integers come back as numbers if a
- * number holds them. Only positive ones in the signed format, as Go writes an `int64`, come back as bigints: `Number` takes
- * both.
+ * Other languages read both whole numbers and bigints as integers. Their 64-bit integers are decoded as numbers if they
+ * are in the safe range. The exception is positive integers in the signed format, such as Go's `int64`, which are
+ * decoded as bigints. Apply `Number` to handle both.
  *
  * Instances of classes become plain objects, or the result of their `toJSON`. Map uses the extension type 77 of
- * msgpackr: a program that registers this type for itself cannot read them.
+ * msgpackr, so a program that registers its own extension with this type cannot read Maps.
  */
 export const msgpack: JsonCodec = strictCodec<unknown>({
   name: 'msgpack',
@@ -105,7 +105,7 @@ export const msgpack: JsonCodec = strictCodec<unknown>({
   },
 }) as JsonCodec
 
-/** Replaces everything that msgpackr writes in another form, and refuses everything that would come back damaged. */
+/** Wraps the values that need a custom encoding, and rejects those that would not survive a round trip. */
 function toPackable(value: unknown): unknown {
   if (typeof value === 'string') return checkText(value)
   if (typeof value === 'bigint' && looksLikeNumber(value)) return new ExtendedBigint(value)
@@ -130,7 +130,7 @@ function checkText(text: string): string {
   return text
 }
 
-/** msgpackr gives a field of this name another one, to protect prototypes. */
+/** msgpackr would rename a field `__proto__` to prevent prototype pollution. */
 function checkName(name: string): string {
   if (name === '__proto__') throw refusal('a field __proto__')
   return checkText(name)

@@ -1,21 +1,24 @@
 /**
- * Gives integers the formats of MessagePack that other languages use. msgpackr writes each number from 2³² on as a float,
- * and reads each 64-bit integer as a bigint. All these formats have nine bytes, so they are exchanged in place.
+ * Converts integers to and from the MessagePack formats that other languages use. msgpackr writes numbers from 2³²
+ * upwards as floats, and reads all 64-bit integers as bigints. All these formats have nine bytes, so they can be
+ * converted in place.
  *
- * A positive bigint has the signed format, and a number the unsigned one, so both come back as what they were. A negative
- * bigint in the range of long numbers needs an extension.
+ * A positive bigint uses the signed format and a positive number the unsigned one, so both keep their type in a round
+ * trip. A negative bigint that could be mistaken for a 64-bit number needs an extension.
  */
 
 const FLOAT = 0xcb
 const UNSIGNED = 0xcf
 const SIGNED = 0xd3
-/** An extension whose content is values: the type of a Map in `msgpack-codec.ts`. */
+/** The extension type of a Map in `msgpack-codec.ts`. Its content consists of further MessagePack values. */
 export const MAP_TYPE = 77
-/** Lower formats are a small integer, or the head of a short array, map or text. */
+/** Format bytes below this encode a small integer, or the header of a short array, map or string. */
 const LONG_FORMATS = 0xc0
-/** Bytes before the content of each format from `LONG_FORMATS` on. An array or a map has no content of its own here. */
+/**
+ * The header size in bytes of each format from `LONG_FORMATS` upwards. Items of arrays and maps are visited separately.
+ */
 const HEADS = [...[1, 1, 1, 1, 2, 3, 5, 3, 4, 6, 5, 9, 2, 3, 5, 9], ...[2, 3, 5, 9, 2, 2, 2, 2, 2, 2, 3, 5, 3, 5, 3, 5]]
-/** Formats that tell the length of their content in 1, 2 or 4 bytes. */
+/** The formats that have a length field of 1, 2 or 4 bytes. */
 const LENGTHS_8 = new Set([0xc4, 0xc7, 0xd9])
 const LENGTHS_16 = new Set([0xc5, 0xc8, 0xda])
 const LENGTHS_32 = new Set([0xc6, 0xc9, 0xdb])
@@ -23,15 +26,15 @@ const EXTENSIONS = new Set([0xc7, 0xc8, 0xc9, 0xd4, 0xd5, 0xd6, 0xd7, 0xd8])
 /** The first of the extensions with a content of 1, 2, 4, 8 and 16 bytes. */
 const FIXED_EXTENSION = 0xd4
 
-/** Longer numbers need 64 bits. */
+/** Integers below this need 64 bits. */
 const SHORT_MIN = -(2 ** 31)
 
-/** Whether this bigint would have the bytes of a number. */
+/** Whether this bigint would have the same encoding as a number. */
 export function looksLikeNumber(value: bigint): boolean {
   return value < SHORT_MIN && value >= Number.MIN_SAFE_INTEGER
 }
 
-/** Changes the output of msgpackr. */
+/** Converts the output of msgpackr in place. */
 export function toStandardIntegers(bytes: Uint8Array): void {
   if (!bytes.includes(FLOAT)) return
   forEach64Bits(bytes, (view, at, format) => {
@@ -56,7 +59,7 @@ export function fromStandardIntegers(bytes: Uint8Array): Uint8Array {
   return copy
 }
 
-/** Calls `change` with the place of each number of 64 bits. */
+/** Calls `change` with the offset of each 64-bit number. */
 function forEach64Bits(bytes: Uint8Array, change: (view: DataView, at: number, format: number) => void): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   for (let at = 0; at < bytes.length; at += sizeAt(view, at)) {
@@ -65,7 +68,7 @@ function forEach64Bits(bytes: Uint8Array, change: (view: DataView, at: number, f
   }
 }
 
-/** Bytes from one format to the next. */
+/** The distance in bytes to the next format byte. */
 function sizeAt(view: DataView, at: number): number {
   const format = view.getUint8(at)
   if (format < LONG_FORMATS) return format < 0xa0 ? 1 : 1 + (format & 0x1f)

@@ -13,21 +13,22 @@ export interface ReadOptions extends CallOptions {
    */
   readonly after?: Version | readonly Version[] | undefined
   /**
-   * Greatest staleness that the caller accepts, ms, ≥ 0. The read fails with `ERR_TOO_STALE` when the staleness of the
-   * node is greater or unknown. Members exchange heartbeats about once a second, so a limit below 1,500 may fail.
+   * The maximum staleness that the caller accepts, in ms, ≥ 0. The read fails with `ERR_TOO_STALE` if the node's
+   * staleness is greater or unknown. Members exchange heartbeats about once a second, so a limit below 1,500 may fail.
    */
   readonly maxStaleness?: number | undefined
 }
 
-/** The option of reads and writes of one key that must hold in the whole cluster. */
+/** The option that makes a read or write of one key linearizable. */
 export interface AgreeOptions {
   /**
-   * A majority of the voters decides on the call, so all agreed calls of a key fit one order. A read shows every agreed
-   * write that has ended before, and of several writes with one `ifVersion` only one succeeds.
+   * A quorum of the voters decides on the call, so all agreed calls of a key are linearizable. A read reflects every
+   * agreed write that completed before it, and only one of several writes with the same `ifVersion` succeeds.
    *
-   * `ERR_NO_MAJORITY`, `ERR_NO_VOTERS`: the voters did not decide within `timeout` (default 10,000 ms). A client never
-   * repeats an agreed write that a node may have received; its error has `maybeApplied`. `ERR_UNREACHABLE`: the node has
-   * an older version. `ERR_INVALID_ARGUMENT`: the key has a merged value, or `ack`, `after` or `maxStaleness` is set.
+   * Fails with `ERR_NO_MAJORITY` or `ERR_NO_VOTERS` if the voters did not decide within `timeout` (default 10,000 ms).
+   * A client never retries an agreed write that a node may have received; its error has `maybeApplied`. Fails with
+   * `ERR_UNREACHABLE` if the node has an older version, and with `ERR_INVALID_ARGUMENT` if the key has a merged value,
+   * or if `ack`, `after` or `maxStaleness` is set.
    */
   readonly agree?: boolean | undefined
 }
@@ -38,23 +39,24 @@ export interface GetOptions extends ReadOptions, AgreeOptions {}
 /** Options of all writes. */
 export interface WriteOptions extends CallOptions {
   /**
-   * Number of members that must have the write on disk before the call resolves, including the node that takes it: an
-   * integer from 1, `'majority'` or `'all'`. The last two count all members, also unreachable ones. Default 1.
+   * The number of members that must have the write on disk before the call resolves, including the node that accepts
+   * it: a positive integer, `'majority'` or `'all'`. The last two count all members, including unreachable ones.
+   * Default 1.
    *
-   * If `timeout` (default 10,000 ms) passes first, the call fails with `ERR_NOT_ACKNOWLEDGED`, and `acks` on the error
-   * tells how many members had the write. The write stays and still spreads.
+   * If `timeout` (default 10,000 ms) passes first, the call fails with `ERR_NOT_ACKNOWLEDGED`, and the error's `acks`
+   * is the number of members that had the write. The write is not rolled back, and continues to replicate.
    */
   readonly ack?: Ack | undefined
 }
 
-/** Options of `batch`. With `agree`, all operations are puts and deletes of one key, and the last one counts. */
+/** Options of `batch`. With `agree`, all operations must be puts and deletes of the same key, and the last one wins. */
 export interface BatchOptions extends WriteOptions, AgreeOptions {}
 
 /** Options of `delete`. */
 export interface DeleteOptions extends WriteOptions, AgreeOptions {
   /**
-   * The node applies the write only if it shows this version of the key; with `null`, only if it shows no value.
-   * Otherwise the call fails with `ERR_VERSION_CHANGED` and changes nothing.
+   * The node applies the write only if this is its current version of the key, or with `null`, only if the key has no
+   * value. Otherwise the call fails with `ERR_VERSION_CHANGED` and changes nothing.
    *
    * Without `agree`, another node may accept another write at the same time, and the later write wins. The check then
    * protects against an outdated page in a browser, but not against concurrent writers on other nodes.
@@ -65,9 +67,9 @@ export interface DeleteOptions extends WriteOptions, AgreeOptions {
 /** Options of `put`. */
 export interface PutOptions extends DeleteOptions {
   /**
-   * Time to live, ms: an integer from 1 to 2^48, counted from the moment at which the node stamps the write. After that
-   * no read finds the value, and watchers get a `delete` event with the cause `expire`. Missing: the value never
-   * expires. A later `put` replaces the expiry, too.
+   * The time to live, in ms from the write's timestamp: an integer from 1 to 2^48. After that no read finds the value,
+   * and watchers receive a `delete` event with the cause `expire`. If omitted, the value never expires. A later `put`
+   * also replaces the expiry.
    */
   readonly ttl?: number | undefined
 }
@@ -77,7 +79,7 @@ export type Updater<V = unknown> = (value: V | undefined) => V | undefined | Pro
 
 /** Options of `update`. `timeout` (default 10,000 ms) covers all attempts. */
 export interface UpdateOptions extends CallOptions {
-  /** A new time to live, ms, as in `put`. `null`: the value never expires. Missing: the value keeps its expiry. */
+  /** A new time to live in ms, as in `put`. With `null` the value never expires. If omitted, it keeps its expiry. */
   readonly ttl?: number | null | undefined
 }
 
@@ -99,8 +101,7 @@ export interface BatchDelete extends Pick<DeleteOptions, 'ifVersion'> {
 /** Options of `touch`. */
 export interface TouchOptions extends Omit<DeleteOptions, 'agree'> {
   /**
-   * Time to live, ms, counted from the moment at which the node stamps the touch: an integer from 1 to 2^48. `null`: the
-   * value never expires.
+   * The time to live, in ms from the touch's timestamp: an integer from 1 to 2^48. With `null` the value never expires.
    */
   readonly ttl: number | null
 }

@@ -1,4 +1,4 @@
-/** The parts of a store that adapters use beyond the public calls: its prefix, and streams without a queue. */
+/** The internal interface that a store offers to adapters: its prefix, bulk reads, and streams without a queue. */
 
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { WatchCursor } from '../../core/state/watch-cursors.ts'
@@ -33,7 +33,7 @@ export interface StoreParts<V = unknown> {
   subscribe(prefix: string, sink: MessageSink, fail: (error: HearsayError) => void): () => void
 }
 
-/** Bundlers may load both modules twice, so the name of this property is global. */
+/** A global symbol, because a bundle may contain several copies of this module. */
 export const STORE_PARTS: unique symbol = Symbol.for('hearsay.store-parts') as typeof STORE_PARTS
 
 export function storePartsOf<V = unknown>(store: object): StoreParts<V> {

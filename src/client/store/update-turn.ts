@@ -1,9 +1,10 @@
 /**
- * One turn of the updates of a key. It reads the value at its node, runs the function of the leader and then those of the
- * updates behind it, and makes one agreed write on the version that it has read. If that version is outdated, it begins again.
+ * One round of updates to a key. It reads the value from its node, runs the function of the first update (the leader)
+ * and then those of the updates queued after it (the followers), and makes one agreed write that is conditional on the
+ * version that it read. If that version is outdated, it retries.
  *
- * Invariant: no update learns its outcome before an agreed write or an agreed read has confirmed the version that the
- * functions began with.
+ * Invariant: no update receives its outcome before an agreed write or read has confirmed the version that the functions
+ * started from.
  */
 
 import { type ErrorCode, HearsayError } from '../../core/errors.ts'
@@ -15,23 +16,23 @@ import { toPromise } from '../calls/call-promise.ts'
 import type { ByteStore } from './byte-store.ts'
 
 /**
- * No request begins this close to the deadline, ms, because its outcome could stay unknown. For short timeouts it is a
+ * No request starts this close to the deadline, because its outcome could remain unknown. The margin is at most a
  * quarter of the timeout.
  */
 const LAST_REQUEST_MS = 500
-/** Together, the functions of the followers get as much time as an agreed request takes, but at least this, ms. */
+/** The followers' functions together may run for as long as an agreed request takes, but always at least this long. */
 const FOLLOWERS_MS_MIN = 20
 const OUTAGES: readonly ErrorCode[] = ['ERR_NO_MAJORITY', 'ERR_NO_VOTERS', 'ERR_UNREACHABLE', 'ERR_NOT_READY']
 
 export interface Changed {
   readonly kind: 'changed'
-  /** The new value as the caller gets it, and as it is stored. */
+  /** The new value for the caller. `bytes` is its encoded form. */
   readonly value: unknown
   readonly bytes: Uint8Array
   readonly expiry: Pick<Put, 'ttlMs' | 'keepsExpiry'>
 }
 
-/** `threw`: the error of the caller's function. `failed`: that of the store. */
+/** `threw` carries an error of the caller's function, and `failed` an error of the store. */
 export type Outcome =
   | Changed
   | { readonly kind: 'unchanged' }
@@ -45,7 +46,9 @@ interface Base {
   readonly value: Uint8Array | undefined
   /** `null`: the key has no value. */
   readonly version: Version | null
-  /** The updates that were called before an agreed read found the value. A later one may follow a newer write. */
+  /**
+   * The updates that were queued before an agreed read confirmed the value. Later ones may have to see a newer write.
+   */
   readonly confirmedFor: ReadonlySet<Update>
 }
 
@@ -65,18 +68,18 @@ interface TurnPorts {
   /** The updates that have not ended, the leader first. */
   readonly waiting: ReadonlyMap<Update, unknown>
   lateError(): HearsayError
-  /** A request has found no node or no quorum. */
+  /** Called when a request reached no node or no quorum. */
   outage(error: HearsayError): void
-  /** An agreed request has ended otherwise. */
+  /** Called when an agreed request completed without an outage. */
   answered(tookMs: number): void
-  /** The time that the latest such request took, ms. */
+  /** The duration of the latest such request. */
   agreedMs(): number
 }
 
 /** The functions of one attempt, each run on the result of the one before. */
 class Attempt {
   readonly outcomes = new Map<Update, Outcome>()
-  /** What the attempt writes; `undefined`: no function has changed the value. */
+  /** The value to write, or `undefined` if no function has changed it. */
   write: Write | undefined
   readonly #found: Uint8Array | undefined
 
@@ -100,7 +103,7 @@ class Attempt {
   }
 }
 
-/** What the turn waits for, and since when by the monotonic clock. */
+/** What the round is waiting for, and the monotonic time at which the wait began. */
 interface Wait {
   readonly kind: 'function' | 'read' | 'voters'
   readonly sinceMs: number
@@ -112,11 +115,11 @@ export class UpdateTurn {
   hasLostRace = false
   readonly #ports: TurnPorts
   #wait: Wait | undefined
-  /** The time of all finished waits of each kind, ms. */
+  /** The total duration of the finished waits of each kind. */
   readonly #waitedMs: Record<Wait['kind'], number> = { function: 0, read: 0, voters: 0 }
   #interruption: HearsayError | undefined
   #stopWaiting: (error: HearsayError) => void = () => {}
-  /** An update with a signal must be able to withdraw its write, so it shares none. */
+  /** An update with a signal must be able to cancel its write, so it cannot share the write with others. */
   #takesFollowers: boolean
 
   constructor(leader: Update, ports: TurnPorts) {
@@ -134,18 +137,21 @@ export class UpdateTurn {
     }
   }
 
-  /** Ends the turn. A request that is under way ends first, since only it knows whether it has written. */
+  /**
+   * Ends the round. A request in flight is allowed to finish, since only its result shows whether the write was
+   * applied.
+   */
   interrupt(error: HearsayError): void {
     this.#interruption = error
     this.#stopWaiting(error)
   }
 
-  /** How long the turn has waited for the function of its leader, or for requests of one kind, ms. */
+  /** How long the round has waited in total for its leader's function, or for requests of one kind. */
   waitedMs(kind: Wait['kind']): number {
     return this.#waitedMs[kind] + this.waitingMs(kind)
   }
 
-  /** The same for the present wait alone. */
+  /** The duration of the current wait, if it is of this kind. */
   waitingMs(kind: Wait['kind']): number {
     return this.#wait?.kind === kind ? this.#nowMs - this.#wait.sinceMs : 0
   }
@@ -182,7 +188,9 @@ export class UpdateTurn {
     return attempt
   }
 
-  /** A slow function must not delay the updates before it by more than another write would. It leads a later turn. */
+  /**
+   * A follower must not delay earlier updates by more than a separate write would. A slower one leads a later round.
+   */
   async #addFollowers(attempt: Attempt): Promise<void> {
     const { waiting, timers, agreedMs } = this.#ports
     const budgetMs = Math.min(Math.max(FOLLOWERS_MS_MIN, agreedMs()), this.#leftMs / 4)
@@ -217,7 +225,7 @@ export class UpdateTurn {
       if (error.maybeApplied) return new Map([...outcomes.keys()].map((update) => [update, { kind: 'failed', error }]))
       if (error.code === 'ERR_VERSION_CHANGED') return undefined
       if (outcomes.size === 1 || isOutage(error) || this.#isLate) throw error
-      // The value of a follower may be at fault, for example by its size.
+      // A follower's value may have caused the error, for example by its size, so retry with the leader alone.
       this.#takesFollowers = false
       return undefined
     }

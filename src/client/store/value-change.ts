@@ -1,4 +1,4 @@
-/** A put without options. No object literal, for the reason that `core/model/entry.ts` names. */
+/** A put without options. It is a class because V8 pretenures object literals (see `core/model/entry.ts`). */
 
 import type { Put } from '../../core/model/write-request.ts'
 
