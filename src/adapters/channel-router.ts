@@ -25,7 +25,7 @@ export class ChannelRouter {
     this.#sharedPrefix = sharedPrefix
   }
 
-  /** Delivers the messages of `channels`, which all begin with `ownPrefix`. Returns a function that ends this. */
+  /** Delivers the messages of `channels`, which all begin with `ownPrefix`. Returns a function that unsubscribes. */
   listen(ownPrefix: string, channels: readonly string[], sink: MessageSink): () => void {
     const prefix = this.#feeds.size < OWN_SUBSCRIPTIONS_MAX ? ownPrefix : this.#sharedPrefix
     const feed = this.#feeds.get(prefix) ?? new Feed(this.#subscribe, prefix, () => this.#feeds.delete(prefix))

@@ -1,25 +1,26 @@
 /**
- * Gives any text a key. Strangers choose the keys of adapters, by a header or a URL, so a key may be empty, too long or
- * malformed. Such a key is stored under its SHA-256 digest. All other keys keep their names, and no two share one.
+ * Maps any string to a valid key. The keys of adapters are untrusted input, for example from a header or URL, so they
+ * may be empty, too long or malformed. Such a key is replaced by its SHA-256 digest. All other keys are unchanged, and
+ * different strings never map to the same key.
  */
 
 import type { Store } from '../client/store/store.ts'
 
-/** Stands before a digest. A key that contains it gets a digest too, so that it cannot pose as another key. */
+/** Precedes a digest. A key that contains this mark is hashed too, so that it cannot impersonate another key. */
 export const DIGEST_MARK = '\u0001sha256:'
 
 /**
- * Returns `key`, or `head` with the digest of `key`. `spareBytes`: the room that the caller needs beside the key. A
- * browser has no synchronous digest, so there the store refuses the key.
+ * Returns `key` if it would be valid with `spareBytes` added, and otherwise `head` followed by its digest. Browsers
+ * have no synchronous hash function, so there the key is returned unchanged, and the store rejects it.
  */
 export function fitKey(store: Pick<Store<unknown>, 'counter'>, key: string, head = '', spareBytes = 0): string {
   if (key !== '' && !key.includes(DIGEST_MARK) && isKeyOf(store, key + ' '.repeat(spareBytes))) return key
-  // An import would keep the adapters out of bundles for browsers. UTF-8 would make all lone surrogates alike.
+  // A static import would break browser bundles. Hash UTF-16, because UTF-8 encodes all lone surrogates alike.
   const hash = globalThis.process?.getBuiltinModule?.('node:crypto').createHash('sha256').update(key, 'utf16le')
   return hash === undefined ? key : head + DIGEST_MARK + hash.digest('hex')
 }
 
-/** Only the store knows its prefix, which counts for the length. `counter` checks the key and asks no node. */
+/** Only the store knows its prefix, which counts towards the length. `counter` validates a key without a request. */
 function isKeyOf(store: Pick<Store<unknown>, 'counter'>, key: string): boolean {
   try {
     store.counter(key)

@@ -1,9 +1,9 @@
 /**
- * The package entry `hearsay/rate-limit`: a store, embedded or remote, counts the hits of express-rate-limit for all
- * servers together. The counters add up, also during a partition, and no server asks another one before it answers.
+ * The package entry `hearsay/rate-limit`. It counts the hits of express-rate-limit across all servers, in an embedded
+ * or remote store. No hit is lost, even during a partition, and no server waits for another before it responds.
  *
- * The counter of a client is an ordinary key, the prefix and the client's key. It ends with the window of the client.
- * A key that the store would refuse counts under its digest.
+ * Each client has an ordinary counter under the prefix followed by the client's key, which expires at the end of its
+ * window. A key that the store would reject is replaced by its digest.
  *
  * @module hearsay/rate-limit
  */
@@ -15,9 +15,9 @@ import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
 import { settingsOf } from './store-settings.ts'
 
-/** Default `timeout` of a limiter that lets requests pass on an error, ms. Such a request gains little by waiting. */
+/** The default `timeout` with `passOnStoreError`. A request that will be allowed anyway gains little by waiting. */
 const PASSING_TIMEOUT_MS = 1_000
-/** The key of a counter has 1,000 bytes, not the 1,024 of other keys, and U+0000 counts twice. */
+/** The key of a counter is limited to 1,000 bytes instead of 1,024, and U+0000 counts twice. */
 const COUNTER_SPARE_BYTES = 24
 /**
  * How long the end of a window is reused without reading it again. A reset on another server can move the end unnoticed,
@@ -34,7 +34,7 @@ interface KnownWindow {
   totalHits: number
 }
 
-/** The hits of one client in its present window. */
+/** The hits of one client in its current window. */
 export interface ClientHits {
   readonly totalHits: number
   /** The end of the window; `undefined` if it has just ended. */
@@ -69,7 +69,7 @@ export class RateLimitStore {
     this.#breaker = new CircuitBreaker(this.#store, timeout)
   }
 
-  /** Takes the options of the limiter. */
+  /** Called by express-rate-limit with the limiter's options. */
   init(options: { readonly windowMs: number; readonly passOnStoreError?: boolean }): void {
     this.#windowMs = options.windowMs
     if (options.passOnStoreError) this.#breaker = new CircuitBreaker(this.#store, this.#timeoutMs, PASSING_TIMEOUT_MS)
@@ -100,14 +100,15 @@ export class RateLimitStore {
   }
 
   /**
-   * Takes back a hit, unless its window has ended. An error becomes a warning of the process, because
-   * express-rate-limit 7 leaves a rejection unhandled, which ends the process.
+   * Undoes a hit, unless its window has ended. Errors are emitted as process warnings, because express-rate-limit 7
+   * would leave a rejection unhandled, which terminates the process.
    */
   async decrement(key: string): Promise<void> {
     await this.#run(key, async (name) => {
       const { deadline } = this.#breaker
       const hits = this.#store.counter(name)
-      // If the window ends between the two calls, the second one begins a counter. It must not last into the next window.
+      // If the window ends between the two calls, `add` creates a new counter, which must not survive into the next
+      // window.
       if ((await hits.get(deadline)) > 0) await hits.add(-1, { ...deadline, ttl: 1 })
     }).catch((error: unknown) => process.emitWarning(`hearsay/rate-limit: could not decrement a hit count: ${error}`))
   }
@@ -146,7 +147,7 @@ export class RateLimitStore {
   }
 }
 
-/** If no node is reachable at all, the read beside the addition fails. */
+/** This does not hide an outage: if no node is reachable, the accompanying read fails. */
 function ignoreUnknownOutcome(error: HearsayError): undefined {
   const isUnknown = error.code === 'ERR_UNREACHABLE' && error.maybeApplied
   if (!isUnknown) throw error

@@ -11,7 +11,7 @@ import { HearsayError } from '../core/errors.ts'
 import { generationOf, type Session, type StoredSessions } from './stored-sessions.ts'
 
 const SAVE_ATTEMPTS_MAX = 4
-/** Far more than a save has, so that a burst of saves cannot starve a login. */
+/** Much higher than the limit for a save, so that a burst of saves cannot starve a login. */
 const REGENERATION_ATTEMPTS_MAX = 64
 
 /** Rejects with the code `ENOENT` if the stored session is missing, or its generation is not `expected`. */

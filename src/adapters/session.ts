@@ -1,9 +1,9 @@
 /**
- * The package entry `hearsay/session`: a store, embedded or remote, keeps the sessions of express-session or
- * `@fastify/session` for all servers. Of two concurrent changes to one session the later one wins, but a logout wins
- * over both: it leaves a marker, which hides the session from all nodes, whatever a parallel request saves.
+ * The package entry `hearsay/session`. It keeps the sessions of express-session or `@fastify/session` in an embedded or
+ * remote store, shared by all servers. The later of two concurrent changes to a session wins, but a logout wins over
+ * both: it leaves a marker that hides the session on all nodes, whatever a concurrent request saves.
  *
- * Below the prefix, `live/ID` holds a session as JSON, and `ended/ID` is the marker.
+ * Under the prefix, `live/ID` contains a session as JSON, and `ended/ID` is the marker.
  *
  * @module hearsay/session
  */
@@ -24,13 +24,14 @@ const LOGIN_MS = 100
 
 /** Options of a `SessionStore`. */
 export interface SessionStoreOptions extends OutageOptions {
-  /** Stands before all keys. Default `session/`. */
+  /** The prefix of all keys. Default `session/`. */
   readonly prefix?: string | undefined
-  /** Time to live of a session whose cookie has no expiry, ms, from its latest request. Default: one day. */
+  /** The time to live of a session whose cookie has no expiry, in ms since its latest request. Default: one day. */
   readonly ttl?: number | undefined
   /**
-   * Skips a renewal that would move the expiry by less than this time, ms, ≥ 0. Most requests then write nothing, and an
-   * idle session may end up to this much earlier. At most half of a session's lifetime applies. Default 0; we recommend 60,000.
+   * Skips renewals that would move the expiry by less than this many ms, ≥ 0. Most requests then write nothing, and an
+   * idle session may expire up to this much earlier. It is capped at half of the session's lifetime. Default 0; we
+   * recommend 60,000.
    */
   readonly touchAfter?: number | undefined
 }
@@ -71,7 +72,7 @@ export class SessionStore extends ExpressStore {
       }
       if (found.kind !== 'live') return null
       const { session, lifetime } = found
-      // A touch has moved only the expiry of the key.
+      // A touch updates only the key's expiry, so the one in the stored cookie may be outdated.
       if (session.cookie.expires) Object.assign(session.cookie, { expires: new Date(lifetime.expiresAt).toJSON() })
       this.#lifetimes.set(session, lifetime)
       return session
@@ -109,7 +110,7 @@ export class SessionStore extends ExpressStore {
   /** Stores the expiry and a longer `maxAge` of the cookie, and leaves the content of the session as it is. */
   override touch(id: string, session: SessionData, done?: SessionCallback): void {
     const loaded = this.#lifetimes.get(session)
-    // This bypasses the circuit breaker, which would mistake a call without a request for the answer of a node.
+    // Bypass the circuit breaker, which would mistake a call that sends no request for a response from a node.
     if (loaded !== undefined && !this.#sessions.needsRenewal(session, loaded)) {
       if (done !== undefined) process.nextTick(done, null)
       return
@@ -153,7 +154,7 @@ export class SessionStore extends ExpressStore {
 
   #answer<T>(done: SessionCallback<T> | undefined, call: () => Promise<T>): void {
     const tell = done ?? ((error) => error && process.emitWarning(error as Error))
-    // Outside of the promise, so that an error of the callback is no rejection.
+    // Call back outside the promise, so that an exception in the callback does not become a rejection.
     this.#breaker.run(call).then(
       (result) => process.nextTick(tell, null, result),
       (error: unknown) => process.nextTick(tell, error),

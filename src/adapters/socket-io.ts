@@ -29,15 +29,15 @@ import { subscriberOf } from './store-settings.ts'
 
 export type { OutageOptions }
 
-/** An adapter that closes without a connection waits so long for one. */
+/** How long a closing adapter waits for a connection in order to notify the other servers. */
 const GOODBYE_MS = 1_000
 
 /**
- * Returns the option `adapter` of a socket.io server: `new Server({ adapter: createAdapter(node) })`. Servers hear each
- * other if their stores belong to one cluster and, for parts of a store, to the same part.
+ * Returns the `adapter` option for a socket.io server: `new Server({ adapter: createAdapter(node) })`. Servers
+ * communicate if their stores belong to the same cluster and have the same prefix.
  *
  * If messages cannot be sent or may have been missed, the adapter emits `error`: `io.of('/').adapter.on('error', …)`.
- * Without a listener it emits a warning of the process, once until it has sent a message again.
+ * Without a listener it emits one process warning, and no further one until it has successfully sent a message.
  */
 export function createAdapter(
   store: Pick<Store<unknown>, 'sub'>,
@@ -46,7 +46,7 @@ export function createAdapter(
   const channels = store.sub('socket.io', bytes)
   const breaker = new CircuitBreaker(channels, options.timeout)
   const router = new ChannelRouter(subscriberOf(channels), '/')
-  // socket.io calls it with `new`, so it is no arrow function.
+  // socket.io calls this with `new`, so it cannot be an arrow function.
   return function adapterOf(namespace) {
     return new HearsayAdapter(namespace, channels, router, breaker, options)
   }
@@ -82,7 +82,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   /** socket.io calls this only since 4.8.2, so the constructor does the work. */
   override init(): void {}
 
-  /** Resolves when the other servers have been told, so that the store may close. */
+  /** Resolves when the other servers have been notified, so that the store can be closed. */
   override async close(): Promise<void> {
     this.#isClosed = true
     super.close()
@@ -116,7 +116,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   /** socket.io serves the clients of this server only after this call, so it does not wait for the node. */
   protected override async doPublish(message: ClusterMessage): Promise<string> {
     void this.#send(this.#channel, message)
-    // An offset would let clients ask for what they have missed, but nobody stores messages.
+    // An offset would let clients request missed messages, but messages are not stored.
     return ''
   }
 
@@ -124,7 +124,10 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     return this.#send(this.#channel + requester, response)
   }
 
-  /** Without a node socket.io forgets the other servers, and would answer as if there were none. The read prevents that. */
+  /**
+   * During an outage, socket.io forgets the other servers and returns only local results. The read makes it fail
+   * instead.
+   */
   async #ask<T>(question: () => Promise<T>): Promise<T> {
     const { deadline } = this.#breaker
     return (await this.#breaker.run(() => Promise.all([question(), this.#store.has(this.#channel, deadline)])))[0]
@@ -156,7 +159,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     this.#greet()
   }
 
-  /** Asks the other servers to answer. */
+  /** Asks the other servers to announce themselves. */
   #greet(): void {
     if (!this.#isClosed) super.init()
   }
@@ -164,7 +167,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   #receive({ channel, payload }: ByteMessage): void {
     try {
       const message = decode(payload)
-      // An error of the program's own listeners must not be taken for a malformed message.
+      // An exception in the application's listeners must not be mistaken for a malformed message.
       queueMicrotask(() => this.onMessage(message))
     } catch (error) {
       process.emitWarning(`socket.io: dropped a message on ${channel}, which no server has sent: ${error}`)
@@ -178,11 +181,11 @@ interface Placeholder {
   readonly num: number
 }
 
-/** Writes a message as socket.io writes it for browsers: as JSON, with its bytes behind it. */
+/** Encodes a message as socket.io does for browsers: JSON, followed by its binary attachments. */
 function encode(message: ClusterMessage | ClusterResponse): Uint8Array {
   const attachments: Uint8Array[] = []
   const text = JSON.stringify(message, function (this: Record<string, unknown>, name, value: unknown) {
-    // `value` is the result of `toJSON`, which buffers have.
+    // Read the original field, because a `Buffer` has already been converted by its `toJSON` in `value`.
     const attachment = toBytes(this[name])
     return attachment ? ({ _placeholder: true, num: attachments.push(attachment) - 1 } satisfies Placeholder) : value
   })

@@ -8,15 +8,13 @@ import type { HearsayError } from '../core/errors.ts'
 export interface StoreSettings {
   /** The prefix of the store's keys on the nodes. */
   readonly prefix: string | undefined
-  /** The `timeout` that the application has passed to `connect`, ms. */
+  /** The `timeout` that the application passed to `connect`. */
   readonly givenTimeoutMs: number | undefined
-  /** The deadline that the calls of a client have without that option, ms. An embedded store has none. */
+  /** The client's default timeout, if the application passed none. An embedded store has no default. */
   readonly defaultTimeoutMs: number | undefined
 }
 
-/**
- * Resolves or rejects as soon as a node answers. Unlike a read, this does not wait while the next node of a client catches up.
- */
+/** Settles as soon as a node responds. Unlike a read, it does not wait for the node to catch up after a failover. */
 export function askAnyNode(store: Pick<Store<unknown>, 'has'>): Promise<unknown> {
   const options = { timeout: Number.POSITIVE_INFINITY }
   return partsOf(store)?.bytes.cover([], options) ?? store.has('probe', options)
@@ -43,7 +41,7 @@ export function entryReaderOf(store: Pick<Store<unknown>, 'getEntry'>): StorePar
   return partsOf(store)?.getEntries ?? ((keys, options) => Promise.all(keys.map((key) => getEntry(key, options))))
 }
 
-/** Returns a function that passes messages on without the queue of a subscription, which drops some of a large burst. */
+/** Returns a function that subscribes without the usual queue, which would drop part of a big burst of messages. */
 export function subscriberOf(store: Pick<Store<Uint8Array>, 'subscribe'>): StoreParts['subscribe'] {
   const throughQueue: StoreParts['subscribe'] = (prefix, sink, fail) => {
     const events = store.subscribe(prefix)

@@ -80,7 +80,10 @@ export class StoredSessions {
     this.#touchAfterMs = touchAfterMs
   }
 
-  /** A value that is not a session is treated as missing, because after an error its browser could not even log in. */
+  /**
+   * A value that is not a session is treated as missing, because an error would prevent that browser from logging in
+   * again.
+   */
   async find(id: string): Promise<Lookup> {
     const key = this.#keyOf(id)
     const [entry, marker] = await this.#getEntries([LIVE + key, ENDED + key], this.#deadline)
@@ -135,7 +138,7 @@ export class StoredSessions {
     return hasLongerMaxAge(session, stored) || shiftMs >= Math.min(this.#touchAfterMs, ttlMs / 2)
   }
 
-  /** Stores the expiry and a longer `maxAge` of the cookie. `loaded`: the lifetime that the request has read. */
+  /** Stores the cookie's expiry, and its `maxAge` if that has grown. `loaded` is the lifetime that the request read. */
   async renew(id: string, session: Session, loaded: Lifetime): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
@@ -170,7 +173,10 @@ export class StoredSessions {
     }
   }
 
-  /** Keeps a generation from returning. As with a logout, a full store must not fail the request for its marker. */
+  /**
+   * Prevents a replaced generation from reappearing. As with a logout, the request succeeds even if the store is too
+   * full.
+   */
   async markReplaced(id: string, former: Session): Promise<void> {
     const key = this.#replacedKey(id, generationOf(former) ?? id)
     await this.#spread([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
@@ -183,7 +189,7 @@ export class StoredSessions {
       await this.#store.batch(operations, { ack, timeout: SPREAD_MS })
     } catch (error) {
       if ((error as HearsayError).code === 'ERR_VERSION_CHANGED') throw error
-      // Without a node in that time, the write gets the usual deadline.
+      // No node accepted the write in that short time, so retry with the normal timeout.
       if (!hasCode(error, 'ERR_NOT_ACKNOWLEDGED')) await this.#store.batch(operations, this.#deadline)
       else this.#absence = { acks: error.acks || 1, untilMs: performance.now() + ABSENCE_MS }
     }

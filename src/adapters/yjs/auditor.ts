@@ -1,9 +1,10 @@
 /**
- * Notices when the store no longer has edits that it had, and decides whether they were lost or deleted on purpose. It writes
- * lost edits again, and leaves a deleted document alone. It also reports an update that the store lacks and later edits need.
+ * Detects edits that have disappeared from the store, and decides whether they were lost or deliberately deleted. It
+ * rewrites lost edits, and leaves a deleted document alone. It also reports a missing update on which later edits
+ * depend.
  *
- * Nearly every removal is part of a compaction, which comparing ids shows at once. Only the rest needs an audit, which replays
- * the whole store.
+ * Nearly every removal is part of a compaction, which a cheap comparison of ids reveals. Only the remaining cases need
+ * an audit, which replays all stored updates.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -18,7 +19,7 @@ import type { Source } from './source.ts'
 import { bytesOf, hasGap, type StoreChanges, type StoredUpdates } from './stored-updates.ts'
 import type { UpdateWriter } from './update-writer.ts'
 
-/** Time for the rest of a compaction, of a delete or of a replication to arrive, ms. A large document adds to it. */
+/** How long to wait for the rest of a compaction, delete or replication to arrive. The wait grows with the document. */
 const SETTLE_MS = 1_200
 const REPLAYED_BYTES_PER_SETTLE_MS = 500
 
@@ -30,7 +31,7 @@ interface AuditorOptions {
   readonly writer: Pick<UpdateWriter, 'add' | 'deferCleanup' | 'withoutCleanups' | 'hasUnsaved' | 'unsaved'>
   /** Whether the provider was made only to store the document. */
   isExplicitSave(): boolean
-  /** `wasOpenedLater`: the document was already deleted when this provider first saw the store. */
+  /** `wasOpenedLater` means that the document was already deleted when this provider first read the store. */
   deleted(wasOpenedLater: boolean): void
   report(error: HearsayError): void
 }
@@ -50,9 +51,9 @@ export class Auditor {
    * `withheld`: those edits were deleted, so this provider does not write them.
    */
   #verdict: 'whole' | 'gap' | 'deleted' | 'undecided' | 'withheld' = 'whole'
-  /** When the next audit is due, monotonic ms. */
+  /** When the next audit is due, by the monotonic clock. */
   #dueMs: number | undefined
-  /** Grows while restored edits vanish again, as they do if the nodes refuse the changes of a device, ms. */
+  /** This delay grows while restored edits keep vanishing, as they do if the nodes reject a device's changes. */
   #restorePauseMs = 0
   #running: Promise<void> | undefined
 
@@ -71,7 +72,7 @@ export class Auditor {
     return this.#verdict === 'deleted' || this.#verdict === 'withheld'
   }
 
-  /** The rule `noCopies`. Returns those edits of a document from before the connection that the store should get. */
+  /** The rule `noCopies`. Selects which of the edits made before the first sync need to be written. */
   selectNew(edits: EditSet): EditSet {
     const { stored } = this.#options
     const lacking = this.#withoutImpliedDeletes(stored.lacking(edits))
@@ -87,12 +88,15 @@ export class Auditor {
     return new EditSet()
   }
 
-  /** Leaves what this provider knows to the later providers of the document. */
+  /** Hands this provider's evidence over to later providers of the document. */
   closed(): void {
     this.#shared.leave(this.#savedEdits)
   }
 
-  /** Call this before the document gets the updates, since they may release edits that another provider has left pending. */
+  /**
+   * Call this before applying the updates to the document, since they may unblock edits that another provider left
+   * pending.
+   */
   note({ added, removed, removedVersions }: StoreChanges): void {
     const { stored } = this.#options
     const { doc } = this.#options.document
@@ -124,7 +128,7 @@ export class Auditor {
     this.#written = new Evidence()
     this.#forgetReturned()
     if (this.#vanished.edits.isEmpty) return
-    // The state at the end of a catch-up is whole, so nothing has to settle.
+    // The state at the end of a catch-up is complete, so there is no need to wait for it to settle.
     this.#dueMs = Math.min(this.#dueMs ?? Number.POSITIVE_INFINITY, this.#settledMs() - SETTLE_MS)
   }
 
@@ -160,7 +164,7 @@ export class Auditor {
     await this.#running
   }
 
-  /** A document has deletes that follow from its updates, though none lists them. */
+  /** Omits deletes that no update lists, but that every reader derives from the stored updates. */
   #withoutImpliedDeletes(edits: EditSet): EditSet {
     const { stored, writer, document } = this.#options
     if (edits.deleted.isEmpty) return edits
@@ -240,7 +244,7 @@ export class Auditor {
     if (this.#verdict !== 'gap') this.#verdict = 'whole'
   }
 
-  /** The time is random, so that one of many open editors restores the document and the others find it whole. */
+  /** The delay is random, so that one of many open editors restores the document and the others then find it intact. */
   #settledMs(): number {
     const settleMs = SETTLE_MS + bytesOf(this.#options.stored.all()) / REPLAYED_BYTES_PER_SETTLE_MS
     return performance.now() + this.#restorePauseMs + settleMs * (1 + Math.random())

@@ -1,15 +1,17 @@
-/** Decides which updates a compaction merges, and whose turn it is. These are pure functions, so all writers decide alike. */
+/**
+ * Decides which updates a compaction merges, and which writer does it. The functions are pure, so all writers agree.
+ */
 
-/** A compaction by size merges at least so many updates. */
+/** A compaction by size merges at least this many updates. */
 const INPUTS_MIN = 32
-/** A compaction by size is at least so many times as large as its largest input. */
+/** The inputs of a compaction by size must total at least this many times the largest of them. */
 const GROWTH_MIN = 4
-/** An overdue compaction takes only updates up to this size, and only so many, so that it fits into one batch. */
+/** These limits on its inputs make an overdue compaction fit into one batch. */
 const OVERDUE_INPUT_BYTES_MAX = 4_096
 const OVERDUE_INPUTS_MAX = 256
-/** Garbage up to this size is never worth a rewrite of the document, bytes. */
+/** Garbage up to this size never justifies rewriting the document. */
 const GARBAGE_BYTES_MIN: number = 64 * 1024
-/** A writer gets this time for its compaction, ms, plus the time of the upload at the following speed. */
+/** Each writer gets this long to compact before the next one tries, plus the upload time at the rate below. */
 const TURN_MS = 2_000
 const UPLOAD_BYTES_PER_MS = 20
 
@@ -23,8 +25,8 @@ export function largestFirst<T extends Sized>(updates: readonly T[]): T[] {
 }
 
 /**
- * The rule `tiers`. Returns the inputs of the compaction that is due, largest first, or none. An update is rewritten only into one
- * of four times its size, so a pasted picture stays where it is while people type.
+ * The rule `tiers`. Returns the inputs of the compaction that is due, largest first, or none. An update is included
+ * only if the inputs total four times its size, so a pasted picture is not rewritten repeatedly while people type.
  */
 export function selectBySize<T extends Sized>(updates: readonly T[]): T[] {
   const sorted = largestFirst(updates)
@@ -51,8 +53,8 @@ export function isWorthRewriting(storedBytes: number, rewrittenBytes: number): b
 }
 
 /**
- * The rule `oneCompactor`. Returns how long a compaction of this size must have been due before `author` begins it, ms. The
- * writers take their turns in the order of their ids. One whom the others do not know as a writer comes last.
+ * The rule `oneCompactor`. Returns how long a compaction of this size must have been due before `author` starts it.
+ * Writers are staggered in the order of their ids, and one that the others do not know as a writer comes last.
  */
 export function waitMsOf(author: string, writers: ReadonlySet<string>, bytes: number): number {
   const before = writers.has(author) ? [...writers].filter((writer) => writer < author).length : writers.size

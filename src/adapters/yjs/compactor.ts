@@ -1,6 +1,7 @@
 /**
- * Replaces many updates by one, so that the store and the time to open a document stay in proportion to its content. A failed or
- * repeated compaction costs bytes and never an edit. `compaction-plan.ts` has the policy.
+ * Replaces many updates with one, so that the stored size and the time to open a document stay proportional to its
+ * content. A failed or duplicate compaction wastes bytes, but never loses an edit. The policy is in
+ * `compaction-plan.ts`.
  */
 
 import { type HearsayError, invariant } from '../../core/errors.ts'
@@ -16,9 +17,9 @@ import { bytesOf, type StoreChanges, type StoredUpdate, type StoredUpdates } fro
 import { canEncode, encodeEdits, mergeUpdates } from './update-encoding.ts'
 import type { UpdateWriter } from './update-writer.ts'
 
-/** A provider counts as a writer for this time after its latest write, ms. */
+/** A provider is considered a writer for this long after its latest write. */
 const WRITER_MS = 30_000
-/** To measure garbage means to encode the document, so the pause between two measurements grows with its size. */
+/** Measuring garbage requires encoding the document, so the interval between measurements grows with its size. */
 const MEASURE_PAUSE_MS_MIN = 1_000
 const MEASURE_PAUSE_MS_MAX = 20_000
 const MEASURED_BYTES_PER_PAUSE_MS = 100
@@ -42,9 +43,9 @@ interface Plan {
 export class Compactor {
   readonly #options: CompactorOptions
   readonly #backoff = new Backoff()
-  /** When each update of a present writer arrived. All times are monotonic ms. */
+  /** When each live update arrived. All times in this class use the monotonic clock. */
   readonly #arrivedMs = new WeakMap<StoredUpdate, number>()
-  /** The inputs of finished compactions. The answer to a write may overtake the events that remove them from the view. */
+  /** The inputs of finished compactions. A write's response may arrive before the watch events that remove them. */
   readonly #replaced = new WeakSet<StoredUpdate>()
   #writtenMs = Number.NEGATIVE_INFINITY
   /** Since when a compaction has been due without any other writer making one. */
@@ -59,7 +60,7 @@ export class Compactor {
     this.#options = options
   }
 
-  /** `isLive`: the updates were written a moment ago. */
+  /** `isLive` means that the updates were just written, rather than received during a catch-up. */
   note({ added, removed }: StoreChanges, isLive: boolean): void {
     if (removed.length > 0) this.#dueSinceMs = undefined
     for (const update of added) {
@@ -68,7 +69,10 @@ export class Compactor {
     }
   }
 
-  /** The rule `overdue`: the compaction travels with the first write, since a service may be gone as soon as that is saved. */
+  /**
+   * The rule `overdue`: send the compaction along with the first write, since a service may exit as soon as that is
+   * saved.
+   */
   writing(): void {
     if (this.#isWriter || !this.#mayBegin || !this.#options.source.isCurrent) return
     const inputs = selectOverdue(this.#updatesOnNodes())
@@ -88,7 +92,7 @@ export class Compactor {
     return this.#running === undefined && !this.#options.writer.isFailing && performance.now() >= this.#pausedUntilMs
   }
 
-  /** Begins a compaction if one is due and it is the turn of this provider. */
+  /** Starts a compaction if one is due, and the writers ahead of this provider have not done it in time. */
   check(): void {
     if (!this.#isWriter || !this.#mayBegin) return
     try {
@@ -104,7 +108,9 @@ export class Compactor {
     await this.#running
   }
 
-  /** The last chance of a provider that is closing, such as a service that has appended one line. */
+  /**
+   * Compacts one last time while the provider closes, for short-lived writers such as a service that appends one line.
+   */
   async finish(): Promise<void> {
     await this.settled()
     this.#nextMeasurementMs = 0
@@ -183,7 +189,7 @@ export class Compactor {
       // Another writer may have removed the garbage since it was measured.
       if (!isWorthRewriting(bytesOf(inputs), merged.length)) return
     }
-    // A large edit of this provider is on its way, and should not travel twice.
+    // A big edit of this provider is still in flight, and should not be uploaded twice.
     if (merged.length > bytesOf(inputs) + PIECE_BYTES) {
       this.#pause()
       return

@@ -12,7 +12,7 @@ import { type Piece, parseKey } from './piece-keys.ts'
 import type { Source, SourceEvents } from './source.ts'
 import type { StoredUpdates } from './stored-updates.ts'
 
-/** A mirror that suits the document. */
+/** A mirror that `checkMirror` has accepted for the document. */
 export interface Device extends Omit<YjsParts, 'codec'> {
   readonly mirror: OfflineMirror<Uint8Array>
   readonly codec: Codec<Uint8Array>
@@ -81,12 +81,12 @@ export class DeviceSource implements Source {
     return versionOf(key)
   }
 
-  /** Whether the key waits on the device for a node. */
+  /** Whether the key has a change that no node has acknowledged. */
   isUnsent(key: string): boolean {
     return this.#device.mirror.unsent.has(key)
   }
 
-  /** The rule `replaceOnly`: the keys go only when the device has saved the pieces. */
+  /** The rule `replaceOnly`: the keys are removed only after the device has saved the new pieces. */
   async replaceUnsent(keys: readonly string[], pieces: readonly Piece[]): Promise<void> {
     await this.save(pieces)
     for (const key of keys) this.#device.withdraw(key)
@@ -119,12 +119,12 @@ function keepsBytes(codec: Codec<unknown>): boolean {
   try {
     return compareBytes(codec.decode(codec.encode(probe)) as Uint8Array, probe) === 0
   } catch {
-    // The caller refuses the codec by its name.
+    // The caller throws an error that names the codec.
     return false
   }
 }
 
-/** After the signal, a promise that outlives the provider no longer keeps it in memory. */
+/** Releases the listener when the signal aborts, so that a long-lived promise does not keep the provider in memory. */
 function whenResolved<T>(promise: Promise<T>, signal: AbortSignal, listener: (value: T) => void): void {
   let waiting: typeof listener | undefined = listener
   signal.addEventListener('abort', () => {

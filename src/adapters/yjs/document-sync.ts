@@ -21,18 +21,18 @@ import { hasGap, StoredUpdates } from './stored-updates.ts'
 import { UpdateReader } from './update-reader.ts'
 import { UpdateWriter } from './update-writer.ts'
 
-/** Interval of the check for a lost connection and for work that has become due, ms. */
+/** The interval of the check for a lost connection, and for audits and compactions that are due. */
 const TICK_MS = 200
 
 export interface SyncEvents {
-  /** The document has got the state of a node and follows it, or no longer does. Not called for `disconnect` and `close`. */
+  /** The document has caught up with a node, or is no longer in sync. Not called for `disconnect` and `close`. */
   synced(isSynced: boolean): void
   /** `hasUnsaved` may have changed. */
   changed(): void
   /** A write has succeeded. */
   written(): void
   deleted(wasOpenedLater: boolean): void
-  /** The provider cannot read. `isFinal`: it does not try again. */
+  /** The provider cannot read. With `isFinal`, it will not retry. */
   readFailed(error: HearsayError, isFinal: boolean): void
   report(error: HearsayError): void
 }
@@ -69,7 +69,7 @@ export class DocumentSync {
   #state: State = { kind: 'disconnected' }
   #isSynced = false
   #isRefreshDue = false
-  /** The user has edited the document while the writer was held, so the store certainly lacks something. */
+  /** Whether the user edited the document while the writer was not open, so that the store certainly lacks an edit. */
   #hasHeldEdit = false
 
   constructor(options: SyncOptions) {
@@ -115,7 +115,8 @@ export class DocumentSync {
   connect(): void {
     this.#state = { kind: 'connected', ticks: setInterval(() => this.#tick(), TICK_MS) }
     this.#source.connect()
-    // The rule `quietUntilConnect`: even a loaded device waits for the end of the caller's turn.
+    // The rule `quietUntilConnect`: even if the device's state is loaded, it is applied only after this call has
+    // returned.
     this.#scheduleRefresh()
   }
 
@@ -128,8 +129,8 @@ export class DocumentSync {
   }
 
   /**
-   * Sends the unsaved edits at once, because the page may be gone in a moment. A document that has only been loaded from
-   * elsewhere waits, since the store may have all of it.
+   * Sends the unsaved edits immediately, because the page may be about to close. Content that was merely loaded from
+   * elsewhere still waits for the first sync, since the store may already have it.
    */
   async flush(): Promise<void> {
     if (!this.#writer.isOpen && !this.#hasHeldEdit) return
@@ -157,7 +158,7 @@ export class DocumentSync {
       if (!needsState) resolve()
     })
     const finished = Promise.all([loaded, flushed]).then(() => this.#finish())
-    // The rule `keepTrying`: without a node the caller gets its answer, and the work continues.
+    // The rule `keepTrying`: if no node is reachable, the call resolves after a timeout while the work continues.
     const { timeoutMs } = store.parts.bytes
     return async () => {
       if (await isResolvedWithin(loaded, timeoutMs)) await finished
@@ -185,7 +186,7 @@ export class DocumentSync {
     this.#isSynced = false
   }
 
-  /** At the end of the transaction, Yjs has already dropped the content of the deleted marks. */
+  /** This must run early: by the end of the transaction, Yjs has dropped the content of the deleted marks. */
   readonly #noteCleanup = (transaction: Y.Transaction): void => {
     if (transaction.origin === this.#options.origin || transaction.deleteSet.clients.size === 0) return
     if (isFormatCleanup(transaction.doc, EditSet.ofTransaction(transaction))) this.#cleanups.add(transaction)
@@ -205,7 +206,7 @@ export class DocumentSync {
   }
 
   #sourceChanged(): void {
-    // A caller that awaits `mirror.ready` finds the text of the device in the document.
+    // Refresh synchronously, so that the document has the device's content when `await mirror.ready` returns.
     const isFirstStateOfDevice = this.#source instanceof DeviceSource && !this.#writer.isOpen
     if (isFirstStateOfDevice) this.#refresh()
     else this.#scheduleRefresh()

@@ -1,6 +1,7 @@
 /**
- * What proves that a store has had some edits. A page may keep its `Y.Doc` and make further providers for it, so all providers
- * of one document and prefix share this knowledge. Otherwise a new one would mistake a deleted document for a draft.
+ * Records which edits the store is known to have contained. A page may keep its `Y.Doc` and create further providers
+ * for it, so all providers of one document and prefix share this evidence. Otherwise a new provider would mistake a
+ * deleted document for an unsaved draft.
  */
 
 import type * as Y from 'yjs'
@@ -8,11 +9,11 @@ import { CausalContext } from '../../core/model/causal-context.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { EditSet } from './edit-set.ts'
 
-/** Edits that a store has had, and the versions of the keys that held them. */
+/** Edits that were in the store, and the versions of the keys that contained them. */
 export class Evidence {
   edits: EditSet = new EditSet()
   readonly versions: CausalContext = new CausalContext()
-  /** Some of the keys left the device without reaching a node. */
+  /** Whether some of the keys were removed from the device without ever reaching a node. */
   hasUnsent = false
 
   add(edits: EditSet, versions: Iterable<Version | undefined>): void {
@@ -33,7 +34,7 @@ type Witness = () => Evidence
 
 const sharedByDocument = new WeakMap<Y.Doc, Map<string, SharedEvidence>>()
 
-/** The evidence of all present and former providers of one document and prefix. */
+/** The evidence of all current and previous providers of one document and prefix. */
 export class SharedEvidence {
   readonly #witnesses = new Set<Witness>()
   #ofFormerWitnesses = new Evidence()
@@ -55,7 +56,8 @@ export class SharedEvidence {
     this.#witnesses.delete(witness)
     const latest = witness()
     const former = this.#ofFormerWitnesses
-    // Superseded versions must go: they may be those of another cluster, which would make every later delete look like a loss.
+    // Drop superseded versions. They may come from another cluster, which would make every later delete look like a
+    // loss.
     const supersedesFormer = former.edits.without(latest.edits).isEmpty
     this.#ofFormerWitnesses = supersedesFormer ? latest : unite([former, latest])
   }

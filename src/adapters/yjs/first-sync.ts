@@ -1,6 +1,7 @@
 /**
- * The promise `whenSynced`. A user may leave a page before its document has loaded. That is no failure, so it must not turn
- * `whenSynced.then(show)` into an unhandled rejection. Code that awaits the promise, or catches its errors, still gets the reason.
+ * The promise `whenSynced`. A user may leave a page before its document has loaded. That is not a failure, so it must
+ * not turn `whenSynced.then(show)` into an unhandled rejection. Code that awaits the promise, or catches its errors,
+ * still receives the reason.
  */
 
 import type { HearsayError } from '../../core/errors.ts'
@@ -17,7 +18,7 @@ export class FirstSync {
       this.#resolve = resolve
       this.#reject = reject
     })
-    // A program that never waits for the sync learns of a failure by the event `error`.
+    // An application that never awaits the promise receives failures through the `error` event.
     this.promise.catch(() => {})
     this.#track(this.promise)
   }

@@ -1,6 +1,7 @@
 /**
- * Two kinds of programs destroy a provider synchronously after creating it. A service stores a document with
- * `await new HearsayProvider(store, doc).destroy()`. React's StrictMode runs an effect twice, and so creates the next provider at once.
+ * Distinguishes the two kinds of programs that destroy a provider synchronously after creating it. A service stores a
+ * document with `await new HearsayProvider(store, doc).destroy()`. React's StrictMode runs an effect twice, and
+ * therefore creates the next provider immediately.
  */
 
 /** The providers that the running synchronous code has created. */

@@ -1,6 +1,6 @@
 /**
- * After a remote change, Yjs deletes format marks that have become redundant, in a transaction that looks like an edit of the user.
- * This file tells the two apart by their effect: a cleanup changes the format of no character.
+ * After a remote change, Yjs deletes format marks that have become redundant, in a transaction that looks like a user's
+ * edit. This file distinguishes the two by their effect: a cleanup does not change the formatting of any character.
  */
 
 import * as Y from 'yjs'
@@ -25,9 +25,9 @@ export function isFormatCleanup(doc: Y.Doc, { inserted, deleted }: EditSet): boo
 }
 
 function looksSameWithout(text: Y.Text, marks: ReadonlySet<Y.Item>): boolean {
-  /** The value of each attribute at the present position, without the marks. */
+  /** The value that each attribute would have at the current position without the marks. */
   const remaining = new Map<string, unknown>()
-  /** The attributes to which the marks give another value there. */
+  /** The attributes whose value at that position differs with the marks. */
   const differing = new Set<string>()
   for (let item = text._start; item !== null; item = item.right) {
     const { content } = item
@@ -41,7 +41,7 @@ function looksSameWithout(text: Y.Text, marks: ReadonlySet<Y.Item>): boolean {
   return true
 }
 
-/** Like Yjs, this compares objects only by their own fields. */
+/** Like Yjs, this compares objects shallowly. */
 function isSameAttribute(a: unknown, b: unknown): boolean {
   if (!isObject(a) || !isObject(b)) return a === b
   return Object.keys({ ...a, ...b }).every((name) => a[name] === b[name])

@@ -20,14 +20,17 @@ import { Presence } from './presence.ts'
 import type { ProviderEvents, ProviderListener, ProviderOptions, ProviderStatus } from './provider-types.ts'
 import { listenerError } from './update-reader.ts'
 
-/** Nobody can listen to the `connecting` of the constructor, so it is repeated if it lasts this long, ms. */
+/**
+ * The constructor emits `connecting` before any listener exists, so the event is repeated if that state lasts this
+ * long.
+ */
 const STILL_CONNECTING_MS = 1_000
-/** Messages that are remembered, so that a lasting fault is reported once. */
+/** The number of error messages that are remembered, so that a persistent failure is reported only once. */
 const REPORTED_MAX = 100
 const STAYS_DELETED =
   'the document was deleted from the store, and is not saved again until it is edited; to restore it, use `await new HearsayProvider(store, doc).destroy()`'
 
-/** The second member keeps the known names in the suggestions of an editor. */
+/** `string & {}` allows any name without losing autocompletion of the known ones. */
 type EventName = keyof ProviderEvents | (string & {})
 
 type State =
@@ -40,7 +43,7 @@ type State =
 export class HearsayProvider extends Y.AbstractConnector {
   /** The names and cursors of the editors. */
   declare awareness: Awareness
-  /** Whether the document has the state of a node, and follows it. */
+  /** Whether the document has caught up with a node, and is receiving its changes. */
   synced = false
   /**
    * Resolves at the first sync. Rejects if the provider cannot read, or is destroyed before. With a mirror, an early `destroy` leaves
@@ -57,7 +60,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   /** Listeners run in the context in which the provider was created. */
   readonly #emit = inCallerContext((name: string, args: unknown[]) => this.emit<string>(name, args))
   #state: State = { kind: 'disconnected' }
-  /** What the latest events have told. */
+  /** The values that the latest `status` and `saved` events reported. */
   #toldStatus: ProviderStatus = 'disconnected'
   #toldSaved = true
   #stillConnecting: ReturnType<typeof setTimeout> | undefined
@@ -65,8 +68,9 @@ export class HearsayProvider extends Y.AbstractConnector {
   #closing: Promise<void> | undefined
 
   /**
-   * Keeps `doc` below the prefix of `store`, such as `kv.sub('text/plan/')`. Throws `ERR_INVALID_ARGUMENT` for a document of
-   * another copy of Yjs, an awareness of another document, and a mirror with another prefix or a codec that cannot hold bytes.
+   * Stores `doc` under the prefix of `store`, such as `kv.sub('text/plan/')`. Throws `ERR_INVALID_ARGUMENT` if the
+   * document comes from another copy of Yjs, if the awareness belongs to another document, or if the mirror has a
+   * different prefix or a codec that cannot store bytes.
    */
   constructor(store: Pick<Store<unknown>, 'sub'>, doc: Y.Doc, options: ProviderOptions = {}) {
     super(doc, undefined)
@@ -87,7 +91,7 @@ export class HearsayProvider extends Y.AbstractConnector {
       synced: inCallerContext((isSynced: boolean) =>
         isSynced ? this.#connected() : this.#enter({ kind: 'connecting' }),
       ),
-      // An edit gets here from inside its transaction, where listeners must not run.
+      // This is called inside the edit's transaction, where listeners must not run.
       changed: () => queueMicrotask(() => this.#tellSaved()),
       written: () => this.#reported.clear(),
       deleted: (wasOpenedLater: boolean) => this.#deleted(wasOpenedLater),
@@ -102,7 +106,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     this.#stillConnecting = setTimeout(() => this.#tell('status', { status: 'connecting' }), STILL_CONNECTING_MS)
   }
 
-  /** The state of the connection, as the latest event `status` has told it. */
+  /** The state of the connection, as reported by the latest `status` event. */
   get status(): ProviderStatus {
     return this.#toldStatus
   }
@@ -111,7 +115,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     replaceMember(this, 'status', value)
   }
 
-  /** Whether the store, or with a mirror the device, lacks edits of the document. */
+  /** Whether the document has edits that are not yet saved in the store or, with a mirror, on the device. */
   get hasUnsavedChanges(): boolean {
     return this.#sync.hasUnsaved
   }
@@ -143,7 +147,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     replaceMember(this, 'shouldConnect', value)
   }
 
-  /** Vue leaves objects with a tag of their own as they are. Its proxies would not reach private fields. */
+  /** A custom tag prevents Vue from wrapping the object in a proxy, which could not access private fields. */
   get [Symbol.toStringTag](): string {
     return 'HearsayProvider'
   }
@@ -165,9 +169,10 @@ export class HearsayProvider extends Y.AbstractConnector {
   }
 
   /**
-   * Ends the provider, and resolves with whether all edits are saved. If they are not, it keeps trying while errors are
-   * `retryable`, except for edits that wait for `connect`. Await it before you close the client or the mirror.
-   * Another call retries the failed writes at once. The result is false for a document that was deleted from the store.
+   * Closes the provider, and resolves with whether all edits are saved. If they are not, it keeps retrying while errors
+   * are `retryable`, except for edits that wait for `connect`. Await it before you close the client or the mirror.
+   * Calling it again retries the failed writes immediately. The result is false for a document that was deleted from
+   * the store.
    */
   override readonly destroy = async (): Promise<boolean> => {
     this.#closing ??= this.#sync.close().finally(() => {
@@ -274,7 +279,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     if (isFinal) this.#disconnect()
   }
 
-  /** Emits events until they match the state. A listener may change the state, so each step looks at it anew. */
+  /** Emits events until they match the state. A listener may change the state, so each step checks it again. */
   #tellState(): void {
     const { kind } = this.#state
     const wanted = kind === 'destroyed' ? 'disconnected' : kind
@@ -310,7 +315,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     }
   }
 
-  /** The rule `reported`. An error of a listener of `error` has no other place, and reaches the program. */
+  /** The rule `reported`. An exception in an `error` listener cannot be reported, so it is left uncaught. */
   readonly #report = (error: HearsayError): void => {
     if (this.#reported.has(error.message)) return
     if (this.#reported.size >= REPORTED_MAX) this.#reported.clear()
@@ -323,7 +328,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   }
 }
 
-/** The rule `ownMembers`: once a program assigns a member, it is an ordinary property of that program. */
+/** The rule `ownMembers`: once the application assigns to a member, it becomes an ordinary property. */
 function replaceMember(provider: HearsayProvider, name: string, value: unknown): void {
   Object.defineProperty(provider, name, { value, writable: true, enumerable: true, configurable: true })
 }

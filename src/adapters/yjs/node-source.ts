@@ -19,7 +19,7 @@ type State =
   | { readonly kind: 'watching'; readonly watch: Pick<WatchHandle, 'ageMs' | 'stop'> }
   | { readonly kind: 'waiting'; readonly timer: ReturnType<typeof setTimeout> }
 
-/** Without a cursor for so many pieces, the next watch asks for the whole state. */
+/** If this many pieces arrive without a cursor, the next watch requests the whole state. */
 const RECENT_KEYS_MAX = 10_000
 
 export class NodeSource implements Source {
@@ -32,7 +32,7 @@ export class NodeSource implements Source {
   #cursor: WatchCursor | undefined
   /** The pieces that have arrived since the cursor. */
   readonly #recent = new Set<string>()
-  /** The pieces that the watch has to show again. Those that it has not shown at `ready` are gone. */
+  /** The pieces that the watch must deliver again. Those that it has not delivered by `ready` no longer exist. */
   #unconfirmed = new Set<string>()
 
   constructor(store: NodeStore, stored: StoredUpdates, events: SourceEvents) {
@@ -100,7 +100,7 @@ export class NodeSource implements Source {
   #receiveEntry({ key: fullKey, value, time, origin }: Entry): void {
     const key = fullKey.slice(this.#store.parts.prefix.length)
     this.#unconfirmed.delete(key)
-    // The value is a view of a frame, or of the memory of an embedded node.
+    // Copy the value, because it is a view of a frame or of an embedded node's memory.
     this.#stored.set(key, value && { value: new Uint8Array(value), version: { time, origin } })
     if (this.#recent.size >= RECENT_KEYS_MAX) this.#cursor = undefined
     if (this.#cursor !== undefined) this.#recent.add(key)

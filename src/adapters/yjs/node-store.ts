@@ -1,4 +1,7 @@
-/** The calls that a provider makes to a node, beside its watch. It divides large writes into batches that a node accepts. */
+/**
+ * The calls that a provider makes to a node, apart from its watch. Big writes are split into batches that a node
+ * accepts.
+ */
 
 import type { Codec } from '../../client/codecs/codec.ts'
 import type { BatchOperation, Store } from '../../client/store/store.ts'
@@ -13,7 +16,7 @@ type Operation = BatchOperation<Uint8Array>
 /** A node accepts batches of 4 MiB. These pieces take 2 MiB, and these deletes at most 1 MiB. */
 const BATCH_PIECES_MAX = 32
 const BATCH_DELETES_MAX = 1_000
-/** A batch above this size gets time for its upload beyond the timeout of the client, at the following speed. */
+/** For a batch above this size, the client's timeout is extended by the upload time at the rate below. */
 const SMALL_BATCH_BYTES_MAX = 4_096
 const SLOW_UPLOAD_BYTES_PER_MS = 2
 
@@ -50,7 +53,7 @@ export class NodeStore {
     const last = pieces.slice(ahead.length)
     const [firstDeletes = [], ...laterDeletes] = inBatches(keys.map(toDelete), BATCH_DELETES_MAX)
     const guardedDelete: Operation = { type: 'del', key: guard.key, ifVersion: guard.version }
-    // The rule `overdue`: without pieces ahead, the batch is sent before this call returns.
+    // The rule `overdue`: if all pieces fit into one batch, it is sent before this call returns.
     if (ahead.length > 0) await this.#putAhead(ahead)
     try {
       await this.#batch([...last.map(toPut), guardedDelete, ...firstDeletes])
@@ -67,7 +70,9 @@ export class NodeStore {
     return true
   }
 
-  /** Whether the node has received these writes. If it has, a key of theirs that it lacks was deleted and not lost. */
+  /**
+   * Whether the node has received these writes. If so, any of their keys that it lacks was deleted rather than lost.
+   */
   async hasReceived(versions: VectorEntries): Promise<boolean> {
     try {
       await this.parts.bytes.cover(versions, {}, 0)
@@ -78,7 +83,10 @@ export class NodeStore {
     }
   }
 
-  /** A failure removes the pieces again. Otherwise each attempt at a nearly full store would leave some behind. */
+  /**
+   * Writes the pieces before the final batch. A failure removes them, or each retry on a nearly full store would leak
+   * some.
+   */
   async #putAhead(pieces: readonly Piece[]): Promise<void> {
     try {
       await this.put(pieces)

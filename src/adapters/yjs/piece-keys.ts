@@ -1,6 +1,6 @@
 /**
- * The keys of a document. An update is stored in pieces under `#ID.INDEX.COUNT`. Released providers read and write the same
- * keys, so neither their form nor the size of a piece may change.
+ * The keys of a document. An update is stored in pieces under `#ID.INDEX.COUNT`. Providers of earlier releases read and
+ * write the same keys, so neither their format nor the size of a piece may change.
  */
 
 /** The end of a key that holds a piece of an update: `#ID.INDEX.COUNT`. */
@@ -12,8 +12,8 @@ export const PIECE_BYTES: number = 64 * 1024
 
 const DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 /**
- * Two ids are equal only if two providers draw the same 30 bits and write in the same millisecond. Each further digit costs
- * every reader two bytes for each key press.
+ * Two ids collide only if two providers choose the same 30 random bits and write in the same millisecond. Each
+ * additional digit would cost every reader two bytes per key press.
  */
 const AUTHOR_DIGITS = 5
 
@@ -25,7 +25,7 @@ export interface Piece {
 export interface PieceKey {
   /** The key of the update's first piece, which identifies the update. */
   readonly firstKey: string
-  /** The provider that wrote the update; `undefined` for a released provider, whose ids do not tell. */
+  /** The provider that wrote the update, or `undefined` for ids of earlier releases, which do not identify it. */
   readonly author: string | undefined
   readonly index: number
   readonly count: number
@@ -47,8 +47,8 @@ export class PieceKeys {
   #latestMs = 0
 
   /**
-   * The rule `immutable`: each call uses a new id. It begins with the time, because a released provider applies updates one by
-   * one in the order of their keys.
+   * The rule `immutable`: each call uses a new id. It begins with the time, because providers of earlier releases apply
+   * updates one by one in key order.
    */
   split(update: Uint8Array): Piece[] {
     this.#latestMs = Math.max(this.#latestMs + 1, Date.now())

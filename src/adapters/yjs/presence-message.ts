@@ -1,6 +1,7 @@
 /**
- * A message of the awareness: an update of y-protocols with the state of one client. One further byte may follow, with the
- * interval of the sender's heartbeats. y-protocols ignores that byte, so released providers read the message too.
+ * An awareness message is a y-protocols update with the state of one client, optionally followed by one byte with the
+ * sender's heartbeat interval. y-protocols ignores that byte, so providers of earlier releases can read the message
+ * too.
  */
 
 import { type Awareness, encodeAwarenessUpdate } from 'y-protocols/awareness'
@@ -10,11 +11,11 @@ const INTERVAL_UNIT_MS = 100
 export interface PresenceMessage {
   readonly client: number
   readonly clock: number
-  /** `undefined`: the sender makes no heartbeats. */
+  /** `undefined` if the sender sends no heartbeats. */
   readonly intervalMs: number | undefined
 }
 
-/** `intervalMs`: at most 25,500. */
+/** `intervalMs` must be at most 25,500. */
 export function encodeState(awareness: Awareness, intervalMs: number | undefined): Uint8Array {
   const update = encodeAwarenessUpdate(awareness, [awareness.clientID])
   if (intervalMs === undefined) return update
@@ -46,7 +47,7 @@ export function decodeMessage(message: Uint8Array): PresenceMessage {
   const client = readInteger()
   const clock = readInteger()
   const stateBytes = readInteger()
-  // A state that is no JSON would otherwise fail where the listeners of the application run.
+  // Validate the JSON here. A later failure would be blamed on the application's listeners.
   JSON.parse(new TextDecoder().decode(message.subarray(offset, offset + stateBytes)))
   const units = message[offset + stateBytes]
   return { client, clock, intervalMs: units === undefined ? undefined : units * INTERVAL_UNIT_MS }

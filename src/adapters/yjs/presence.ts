@@ -1,6 +1,7 @@
 /**
- * Shares the awareness with the other editors, for as long as the provider is in sync. States travel as messages, which nobody
- * stores. No server knows who is present, so each editor sends heartbeats and removes the editors that fall silent.
+ * Shares the awareness with the other editors while the provider is in sync. States are published as messages, and are
+ * not stored. No server tracks who is present, so each editor sends heartbeats and removes the editors that fall
+ * silent.
  */
 
 import { type Awareness, applyAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness'
@@ -18,13 +19,15 @@ const JOIN = '#?'
 const INTERVAL_MS_MIN = 2_000
 const INTERVAL_MS_MAX = 15_000
 const INTERVAL_MS_PER_EDITOR = 100
-/** After two missed heartbeats, messages that waited while this page was busy get so long to be read, ms. */
+/** An extra wait after two missed heartbeats, in which a busy page can process its queued messages. */
 const GRACE_MS = 400
-/** The editors that join within this time share one answer, ms. */
+/** Editors that join within this time share one reply. */
 const ANSWER_MS = 30
-/** A message that cannot be sent within this time is outdated, ms. */
+/** A message that cannot be sent within this time is outdated. */
 const PUBLISH_TIMEOUT_MS = 1_000
-/** A visitor whose token only reads is invisible, and a closed client is reported by the watch. */
+/**
+ * These are not reported: a visitor with a read-only token is simply invisible, and the watch reports a closed client.
+ */
 const EXPECTED_REFUSALS: readonly ErrorCode[] = ['ERR_NOT_ALLOWED', 'ERR_CLOSED']
 
 type Timer = ReturnType<typeof setTimeout>
@@ -54,7 +57,7 @@ export class Presence {
     void this.#announce(JOIN)
   }
 
-  /** The others remove this editor at once. Its next state or heartbeat shows it again. */
+  /** Makes the others remove this editor immediately. Its next state or heartbeat adds it again. */
   sayGoodbye(): void {
     void this.#publish(STATE, encodeGoodbye(this.#options.awareness))
   }
@@ -89,7 +92,8 @@ export class Presence {
     const mayRepeat = await this.#publish(channel, message)
     clearTimeout(this.#heartbeat)
     if (!isVisible || !mayRepeat || this.#stopped.signal.aborted) return
-    // Browsers slow a chain of timers in a hidden tab to one a minute. A timer that is set at a node's answer starts no chain.
+    // Browsers throttle chained timers in a hidden tab to one per minute. Setting this one after a response avoids a
+    // chain.
     this.#heartbeat = setTimeout(() => this.#renew(), intervalMs)
   }
 
@@ -150,7 +154,10 @@ export class Presence {
     }, ANSWER_MS)
   }
 
-  /** Without heartbeats, as from a released provider, y-protocols removes the client after 30 s. */
+  /**
+   * Restarts a client's heartbeat timeout. One without heartbeats, as in earlier releases, is removed by y-protocols
+   * after 30 s.
+   */
   #expect(client: number, intervalMs: number | undefined): void {
     this.#forget(client)
     const overdue = (): void => {

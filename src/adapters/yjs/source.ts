@@ -5,22 +5,24 @@ import type { Version } from '../../core/model/entry.ts'
 import type { Piece } from './piece-keys.ts'
 
 export interface SourceEvents {
-  /** The source has passed pieces to the `StoredUpdates`, or has got its first state. */
+  /** The source has passed pieces to `StoredUpdates`, or has loaded its initial state. */
   changed(): void
-  /** The source cannot follow the nodes. `isFinal`: it does not try again. */
+  /** The source cannot receive changes. With `isFinal`, it will not retry. */
   failed(error: HearsayError, isFinal: boolean): void
 }
 
 export interface Source {
-  /** Whether the `StoredUpdates` have a whole state, though perhaps an old one. */
+  /** Whether `StoredUpdates` has a complete state, which may be outdated. */
   readonly isLoaded: boolean
-  /** Whether they also follow a node. */
+  /** Whether that state is also in sync with a node. */
   readonly isCurrent: boolean
   connect(): void
   disconnect(): void
-  /** Ends reading for good. `save` still works. */
+  /** Stops reading permanently. `save` still works. */
   close(): void
-  /** Saves the pieces of one update. Resolves with the version of the last one, if a node has stamped it already. */
+  /**
+   * Saves the pieces of one update. Resolves with the version of the last piece, if a node has already assigned one.
+   */
   save(pieces: readonly Piece[]): Promise<Version | undefined>
   /** The version of a key on the nodes, as far as the source knows; `undefined` if they lack it. */
   versionOnNodes(key: string): Version | undefined

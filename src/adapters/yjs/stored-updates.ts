@@ -1,6 +1,6 @@
 /**
- * The provider's view of the store: the pieces that a source has shown, joined into updates. An update counts only when all of
- * its pieces are there and it decodes, because Yjs would apply the intact part of a damaged one.
+ * The provider's view of the store: the pieces received from a source, assembled into updates. An update is used only
+ * when all its pieces have arrived and it decodes, because Yjs would apply the intact part of a damaged one.
  */
 
 import * as Y from 'yjs'
@@ -11,7 +11,7 @@ import { EditSet } from './edit-set.ts'
 import { type PieceKey, parseKey } from './piece-keys.ts'
 import { applyUpdate, mergeUpdates } from './update-encoding.ts'
 
-/** An update whose remaining pieces have not arrived for so long is abandoned, ms. A device may be offline for weeks. */
+/** An update that stays incomplete for this long is considered abandoned. A device may be offline for weeks. */
 const ABANDONED_MS: number = 30 * 24 * 3_600_000
 
 export interface StoredPiece {
@@ -44,7 +44,7 @@ interface Group extends Omit<PieceKey, 'index'> {
 
 export class StoredUpdates {
   readonly #report: (error: HearsayError) => void
-  /** These three are by the first key of the update. No group is empty. */
+  /** These three collections identify an update by its first key. No group is empty. */
   readonly #groups = new Map<string, Group>()
   readonly #updates = new Map<string, StoredUpdate>()
   readonly #changed = new Set<string>()
@@ -69,7 +69,7 @@ export class StoredUpdates {
     return parsed && this.#groups.get(parsed.firstKey)?.pieces.get(parsed.index)?.version
   }
 
-  /** Records the present value of a key, or that it has none. Ignores keys that are not pieces. */
+  /** Records the current value of a key, or its absence. Ignores keys that are not pieces. */
   set(key: string, piece: StoredPiece | undefined): void {
     const parsed = parseKey(key)
     if (parsed === undefined) return
@@ -77,7 +77,7 @@ export class StoredUpdates {
     const group: Group = this.#groups.get(firstKey) ?? { ...parsed, pieces: new Map() }
     const former = group.pieces.get(index)
     const isSame = isSameValue(former, piece)
-    // A piece that comes again keeps its bytes, so that it shares them with its update.
+    // If a piece is delivered again, keep the existing bytes, which its update also references.
     const value = isSame ? former?.value : piece?.value
     if (value === undefined) group.pieces.delete(index)
     else group.pieces.set(index, { key, value, version: piece?.version })
@@ -125,7 +125,9 @@ export class StoredUpdates {
     return reader
   }
 
-  /** Yjs is slow with updates that come before their predecessors, so they are merged first. Observers must not run inside. */
+  /**
+   * Merges the updates first, because Yjs is slow to apply them out of order. Observers must not run during this call.
+   */
   applyTo(doc: Y.Doc, updates: readonly StoredUpdate[]): void {
     try {
       applyUpdate(doc, mergeUpdates(updates.map((update) => update.read())))
@@ -137,7 +139,10 @@ export class StoredUpdates {
     }
   }
 
-  /** The pieces of updates that were never completed. Their age counts up to the newest piece, so no local clock matters. */
+  /**
+   * The pieces of updates that were never completed. Their age is measured against the newest piece, not the local
+   * clock.
+   */
   abandonedKeys(): string[] {
     const groups = [...this.#groups.values()]
     const newestMs = groups.reduce((ms, group) => Math.max(ms, writtenMsOf(group)), 0)
@@ -148,7 +153,7 @@ export class StoredUpdates {
       .flatMap((pieces) => pieces.map(({ key }) => key))
   }
 
-  /** The rule `skipDamage`: from now on the update does not count, so no compaction deletes it. */
+  /** The rule `skipDamage`: the update is ignored from now on, so no compaction deletes it. */
   #reject(firstKey: string, cause: unknown): void {
     this.#updates.delete(firstKey)
     this.#report(
@@ -186,7 +191,7 @@ function isSameValue(a: StoredPiece | undefined, b: StoredPiece | undefined): bo
   return a.value === b.value || compareBytes(a.value, b.value) === 0
 }
 
-/** When a node last took a piece of the group, Unix ms. */
+/** The Unix time at which a node last accepted a piece of the group. */
 function writtenMsOf({ pieces }: Group): number {
   return [...pieces.values()].reduce((ms, { version }) => Math.max(ms, unixMsFromHlc(version?.time ?? 0)), 0)
 }

@@ -11,7 +11,7 @@ import type { ClockRange } from './id-ranges.ts'
 
 type Struct = Y.Item | Y.GC
 
-/** The first byte of a struct that stands for clocks which the update leaves out. */
+/** The first byte of a struct that represents a gap in the update's clocks. */
 const SKIP = 10
 /** The time of one `mergeUpdates` grows with the square of the number of its updates. */
 const MERGED_AT_ONCE_MAX = 64
@@ -58,8 +58,8 @@ export function mergeUpdates(updates: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Yjs retries pending edits only when it sees the update that it has noted as missing. If two updates need parts of each other,
- * that note can be wrong, and the edits would wait for ever. So this always retries them.
+ * Yjs retries pending edits only when it receives the update that it has recorded as missing. If two updates depend on
+ * parts of each other, that record can be wrong, and the edits would wait forever. This function always retries them.
  */
 export function applyUpdate(doc: Y.Doc, update: Uint8Array): void {
   const hadPending = doc.store.pendingStructs !== null

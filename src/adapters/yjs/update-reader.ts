@@ -15,7 +15,7 @@ interface ReaderOptions {
 
 export class UpdateReader {
   readonly #options: ReaderOptions
-  /** Stored updates that the document has not got yet. */
+  /** Stored updates that have not been applied to the document yet. */
   readonly #unapplied = new Set<StoredUpdate>()
   /** Observers of the document run in the context in which the provider was created. */
   readonly #transact = inCallerContext(Y.transact)
@@ -38,7 +38,7 @@ export class UpdateReader {
     try {
       this.#transact(doc, () => stored.applyTo(doc, updates), origin, false)
     } catch (cause) {
-      // If a listener of `update` throws, Yjs never ends the transaction, and tells nobody of any later edit.
+      // If an `update` listener throws, Yjs never ends the transaction, and emits no events for later edits.
       doc._transaction = null
       doc._transactionCleanups = []
       report(listenerError('an observer of the document', cause))

@@ -1,6 +1,6 @@
 /**
- * Saves the edits of the document. It remembers only their ids, and encodes them from the document when their turn comes, so
- * any number of edits during an outage become one update. An edit counts as unsaved until its write is acknowledged.
+ * Saves the edits of the document. It remembers only their ids, and encodes them from the document just before writing,
+ * so any number of edits during an outage become one update. An edit is unsaved until its write is acknowledged.
  */
 
 import type { HearsayError } from '../../core/errors.ts'
@@ -13,7 +13,7 @@ import type { Source } from './source.ts'
 import type { StoredUpdates } from './stored-updates.ts'
 import { encodeEdits } from './update-encoding.ts'
 
-/** Shortest time between two writes, ms. Edits that follow each other faster share a write. */
+/** The minimum interval between writes. Edits within it share a write. */
 const PAUSE_MS = 20
 
 interface WriterOptions {
@@ -40,9 +40,9 @@ interface Write {
 export class UpdateWriter {
   readonly #options: WriterOptions
   readonly #backoff = new Backoff()
-  /** The edits that are in no write yet. */
+  /** The edits that are not part of a write yet. */
   #waiting = new EditSet()
-  /** Cleanups of format marks that wait for the first edit; `undefined` after it. They do not count as unsaved. */
+  /** Format cleanups that are deferred until the first edit, and `undefined` after it. They do not count as unsaved. */
   #cleanups: EditSet | undefined = new EditSet()
   /** In order. There is at most one, except after `flush`. */
   readonly #writes = new Set<Write>()
@@ -139,7 +139,8 @@ export class UpdateWriter {
   async #run(): Promise<void> {
     if (this.#isRunning) return
     this.#isRunning = true
-    // The transactions of one event share a write, and the document must not be read inside of one.
+    // Yield first, so that the transactions of one event share a write, and the document is not read inside a
+    // transaction.
     await Promise.resolve()
     while (this.#hasWork) {
       // The rule `inOrder`: an edit that overtook a failing write would be hidden for readers.
