@@ -1,4 +1,4 @@
-/** Tokens on request: any with the secret, and only narrower ones for the holder of a token. */
+/** A caller with the secret can issue any token, and the holder of a token only narrower ones. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -35,8 +35,8 @@ function issued(wish: object | string, holder?: Token, secrets = SECRETS): Token
   }
 }
 
-describe('a token on request', () => {
-  it('has the requested rights and life', () => {
+describe('an issued token', () => {
+  it('has the requested rights and lifetime', () => {
     const wish = { name: 'shop', read: ['a'], write: ['b'], status: true, admin: true, ttl: 5_000 }
     const times = { issuedAt: NOW_MS / 1_000, firstIssuedAt: NOW_MS / 1_000, expiresAt: NOW_MS / 1_000 + 5 }
     const { ttl, ...rights } = wish
@@ -74,11 +74,11 @@ describe('the holder of a token', () => {
     ['that may write where it may only read', { name: 'shop/ada', write: ['config/'] }],
     ['that sees the status', { name: 'shop/ada', status: true }],
     ['that may do everything', { name: 'shop/ada', admin: true }],
-  ])('gets none %s', (_, wish) => {
+  ])('cannot issue a token %s', (_, wish) => {
     expect(issued(wish, HOLDER)).toBe('ERR_NOT_ALLOWED')
   })
 
-  it('gets narrower ones, which end with its own and descend from the same first token', () => {
+  it('can issue narrower tokens, which expire no later and inherit its first issue time', () => {
     const somePrefixes = fc.array(fc.constantFrom('config/', 'config/a', 'rooms/', 'rooms/1/', 'x', ''))
     fc.assert(
       fc.property(somePrefixes, somePrefixes, fc.nat(2_000_000), (read, write, ttl) => {

@@ -38,7 +38,7 @@ describe('a web page', () => {
     if (site !== undefined) expect(isAllowed(origin, host, site)).toBe(true)
   })
 
-  it('that sends no site is known by the name of its host, whatever the port and the scheme of a proxy', () => {
+  it('without an Origin header is identified by its host name, whatever the port and scheme of a proxy', () => {
     const isKnown = (host: string): boolean => {
       const rule = { pages: ['https://kv.example.com:8443'], address: 'ws://db1:7070' }
       return refusalOfPage(pageOfHost(host, rule), rule) === undefined
@@ -47,7 +47,7 @@ describe('a web page', () => {
     expect(['stranger.example', 'x.kv.example.com', ''].filter(isKnown)).toEqual([])
   })
 
-  it('is of one site only if scheme, host and port are equal', () => {
+  it('matches a site only if scheme, host and port are equal', () => {
     const isListed = (origin: string, entry: string): boolean => isAllowed(origin, 'kv.example.com', entry)
     expect(isListed('https://app.example.com', 'https://App.example.com:443/')).toBe(true)
     expect(isListed('chrome-extension://abc', 'chrome-extension://abc')).toBe(true)

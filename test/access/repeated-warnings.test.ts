@@ -1,4 +1,4 @@
-/** Strangers cause few lines in the log. */
+/** Untrusted clients cannot flood the log. */
 
 import { expect, it } from 'vitest'
 import { RepeatedWarnings, SUBJECTS_MAX } from '../../src/access/repeated-warnings.ts'
@@ -22,7 +22,7 @@ it('logs each subject once a minute, with the number of warnings between two lin
   expect(lines).toEqual([{ subject: 'a' }, { subject: 'a', more: 2 }, { subject: 'b' }])
 })
 
-it('logs a warning that comes for a day a dozen times at most, and another one of its subject soon', () => {
+it('logs a recurring warning at most a dozen times a day, but a different one about the same subject promptly', () => {
   const { lines, time, warn } = bench()
   for (; time.ms < 86_400_000; time.ms += 10_000) warn('a')
   expect(lines).toHaveLength(11)

@@ -1,4 +1,4 @@
-/** A revocation ends every token of its name that a node accepts at that time, for as long as the token lasts. */
+/** A revocation applies to every token of its name that is valid at that time, until the token expires. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -25,7 +25,7 @@ function acceptedBy(clockMs: number, text: string): Token | undefined {
 const read = (value: Uint8Array) => (key: string) => (key === `${REVOKED_PREFIX}shop` ? value : undefined)
 
 describe('a revocation', () => {
-  it('ends every token that any node accepts, also one that is used for the first time much later', () => {
+  it('applies to every token that any node accepts, even one that is first used much later', () => {
     const skewMs = fc.integer({ min: 0, max: 60_000 })
     fc.assert(
       fc.property(skewMs, skewMs, fc.integer({ min: 1, max: 400 }), (aheadMs, behindMs, days) => {
@@ -37,14 +37,14 @@ describe('a revocation', () => {
     )
   })
 
-  it('never takes back an earlier one that reaches further', () => {
+  it('never shortens an earlier revocation', () => {
     const far = revocationOf(undefined, NOW_MS + 30_000, NOW_MS)
     expect(revocationOf(far.value, NOW_MS, NOW_MS).until).toBe(far.until)
     const all = revocationOf(new TextEncoder().encode('"gone"'), NOW_MS, NOW_MS)
     expect([revokedUntil('shop', read(all.value)), all.ttl]).toEqual([Number.POSITIVE_INFINITY, undefined])
   })
 
-  it('spares the tokens that a node makes after it, and the next one ends them too', () => {
+  it('does not affect tokens issued after it, until the next revocation', () => {
     const first = revocationOf(undefined, NOW_MS, NOW_MS)
     const until = (name: string): number => revokedUntil(name, read(first.value))
     const token = acceptedBy(NOW_MS + 1, issued('shop/ada', NOW_MS + 1, DAY_MS, until))

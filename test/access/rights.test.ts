@@ -1,4 +1,4 @@
-/** Rights by key prefix, against the keys that a range can hold. */
+/** Rights by key prefix, checked against the individual keys of a range. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -43,20 +43,20 @@ describe('rights', () => {
     )
   })
 
-  it('include reading in writing, and nothing beside the prefix', () => {
+  it('to write include reading, and allow nothing outside the prefix', () => {
     const rights = { read: ['config/'], write: ['rooms/1/'], status: false, admin: false }
     expect(['rooms/1/a', 'rooms/10/a', 'config/a'].map((key) => mayWrite(rights, key))).toEqual([true, false, false])
     expect(['rooms/1/a', 'rooms/10/a', 'config/a'].map((key) => mayRead(rights, key))).toEqual([true, false, true])
     expect(mayReadRange(rights, { gte: 'config/' })).toBe(false)
   })
 
-  it('leave the keys below hearsay/ to administrators', () => {
+  it('reserve the keys under hearsay/ for administrators', () => {
     const writer = { ...ALL_RIGHTS, admin: false }
     expect([mayWrite(writer, 'hearsay/revoked/shop'), mayRead(writer, 'hearsay/revoked/shop')]).toEqual([false, true])
     expect(mayWrite(ALL_RIGHTS, 'hearsay/revoked/shop')).toBe(true)
   })
 
-  it('are within others only if those allow whatever they allow', () => {
+  it('are a subset of other rights only if they allow nothing more', () => {
     fc.assert(
       fc.property(someRights, someRights, aKey, (inner, outer, key) => {
         if (!isWithin(inner, outer)) return

@@ -62,13 +62,13 @@ describe('a token', () => {
     expect(check(signed({ ...HEADER, ...header }, { ...CLAIMS, ...claims }))).toBe('accepted')
   })
 
-  it('without the time of its issue ends by every revocation of its name', () => {
+  it('without an issue time is covered by every revocation of its name', () => {
     const checked = checkToken(signed(HEADER, { ...CLAIMS, iat: undefined }), 'prod', SECRETS, NOW_MS)
     const revoked = (key: string) => (key.endsWith('/shop') ? new TextEncoder().encode('1') : undefined)
     expect('token' in checked && isRevoked(checked.token, revoked)).toBe(true)
   })
 
-  it('is refused after any change of a letter', () => {
+  it('is refused if any character is changed', () => {
     fc.assert(
       fc.property(fc.nat(GOOD.length - 1), fc.constantFrom('A', 'B', '.', ''), (at, letter) => {
         fc.pre(GOOD[at] !== letter)
@@ -111,14 +111,14 @@ describe('a token', () => {
 })
 
 describe('secrets', () => {
-  it('stand one a line or between commas, and `none` lets everybody in', () => {
+  it('are separated by lines or commas, and `none` admits everybody', () => {
     const { all, acceptsNone } = readSecrets(`${TEXT}\r\n\r\n${'T'.repeat(32)}, none\n`, 'secretFile')
     expect([all.map(({ id }) => id), acceptsNone]).toEqual([[SECRET.id, new Secret('T'.repeat(32)).id], true])
     expect(readSecrets(TEXT, 'secret').acceptsNone).toBe(false)
     expect(readSecrets('none', 'secret')).toEqual(OPEN)
   })
 
-  it.each(['', ' \n', 'short', `${TEXT} ${'ü'.repeat(40)}`])('refuse %j without repeating it', (text) => {
+  it.each(['', ' \n', 'short', `${TEXT} ${'ü'.repeat(40)}`])('reject %j without quoting it in the error', (text) => {
     expect(() => readSecrets(text, 'secretFile')).toThrow(/^secretFile/)
     for (const word of text.split(/\s+/))
       if (word !== '') expect(() => readSecrets(text, 'secretFile')).not.toThrow(word)

@@ -1,4 +1,4 @@
-/** Adapters wait through a short outage of their node, and hold no request through a long one. Time is virtual. */
+/** Adapters wait through a short outage of their node, and fail fast during a long one. Time is virtual. */
 
 import { promisify } from 'node:util'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -43,7 +43,7 @@ describe('an adapter whose node is away', () => {
     ['a limiter that lets requests pass', 1_000, (store: Store<unknown>) => limiter(store, true)],
     ['Keyv', 3_000, cache],
     ['sessions', 3_000, sessions],
-  ])('fails calls of %s after %d ms, then at once, until the node returns', async (_, waitMs, open) => {
+  ])('fails calls of %s after %d ms, and then immediately until the node returns', async (_, waitMs, open) => {
     const { time, serve, client } = virtual({ urls: [A] })
     const call = open(client())
     const first = errorOf(call())

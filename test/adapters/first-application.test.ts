@@ -1,4 +1,4 @@
-/** Runs the code of the page "Your first application" as it stands there, on free ports. */
+/** Runs the unmodified code of the page "Your first application", on free ports. */
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ async function startApplication() {
 }
 
 describe('the first application', () => {
-  it('has logins, a flag, a limit, a job, a narrow token and an orderly stop', async () => {
+  it('has logins, a flag, a limit, a job, a narrow token and a clean shutdown', async () => {
     const { program, url, nodeUrl } = await startApplication()
     const post = (path: string, cookie = ''): Promise<Response> =>
       fetch(url + path, {

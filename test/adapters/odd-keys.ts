@@ -1,4 +1,4 @@
-/** Keys that a stranger can send to an adapter: around each limit of length, empty, malformed, and like a digest. */
+/** Untrusted keys for adapters: near each length limit, empty, malformed, or resembling a digest. */
 
 import { createHash } from 'node:crypto'
 

@@ -1,4 +1,4 @@
-/** `hearsay/rate-limit` holds one limit of express-rate-limit for servers at several nodes. */
+/** `hearsay/rate-limit` enforces one shared limit for servers on several nodes. */
 
 import { createServer } from 'node:http'
 import { rateLimit } from 'express-rate-limit'
@@ -31,7 +31,7 @@ async function serve(...limiters: readonly ReturnType<typeof rateLimit>[]): Prom
 }
 
 describe('hearsay/rate-limit', () => {
-  it('lets as many requests pass as the limit allows, whatever servers take them', async () => {
+  it('allows as many requests as the limit, whichever servers receive them', async () => {
     const stores = [nodes[0]!, client].map((store) => new RateLimitStore(store, 'shared/'))
     const options = { windowMs: 60_000, limit: 5, legacyHeaders: false, standardHeaders: 'draft-6' as const }
     const urls = await Promise.all(stores.map((store) => serve(rateLimit({ ...options, store }))))
@@ -74,7 +74,7 @@ describe('hearsay/rate-limit', () => {
     expect(complaints).toEqual([])
   })
 
-  it('gives all hits of a window one end, takes hits back, and resets', async () => {
+  it('reports one reset time per window, and supports decrement and reset', async () => {
     const store = new RateLimitStore(client)
     store.init({ windowMs: 30_000 })
     const first = await store.increment('ada')
@@ -109,7 +109,7 @@ describe('hearsay/rate-limit', () => {
     expect(await store.increment('ada')).toEqual(await store.get('ada'))
   })
 
-  it('counts any key by itself, and keeps the names of those that the store takes', async () => {
+  it('counts each key separately, and leaves valid keys unchanged', async () => {
     const part = client.sub('odd/')
     const store = new RateLimitStore(part, 'p/')
     for (const key of [...ODD_KEYS, 7, undefined] as string[]) {
@@ -122,7 +122,7 @@ describe('hearsay/rate-limit', () => {
     expect(await part.getMany([`p/${'x'.repeat(994)}`, 'p/a\0b', 'p/7'])).toEqual([2, 2, 2])
   })
 
-  it('takes no hit from the next window if the present one ends while it takes one back', async () => {
+  it('does not decrement the next window if the current one ends during the call', async () => {
     const hits = client.sub<number>('late/')
     const ofWindow = hits.counter('ada')
     const isOver = async (): Promise<boolean> => !(await hits.has('ada'))

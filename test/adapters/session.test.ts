@@ -1,4 +1,4 @@
-/** `hearsay/session` keeps the sessions of express-session for servers at several nodes, and a logout stays. */
+/** `hearsay/session` shares sessions between servers on several nodes, and a logout is never undone. */
 
 import { createServer } from 'node:http'
 import { promisify } from 'node:util'
@@ -132,7 +132,7 @@ describe('hearsay/session', () => {
     await until('the change arrives', async () => Reflect.get((await two.get('id')) ?? {}, 'user') === 'plain')
   })
 
-  it('takes a value that is no session for a missing one, and warns', async () => {
+  it('treats a value that is not a session as missing, and warns', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     onTestFinished(() => warn.mockRestore())
     const sessions = open(a)

@@ -1,4 +1,4 @@
-/** `hearsay/socket.io` makes one of the socket.io servers at several nodes. */
+/** `hearsay/socket.io` makes socket.io servers on several nodes act as one. */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { once } from 'node:events'
@@ -53,7 +53,7 @@ async function servePair(): Promise<[Served, Served]> {
 }
 
 describe('hearsay/socket.io', () => {
-  it('broadcasts to the browsers of all servers, with what JSON and bytes can hold', async () => {
+  it('broadcasts JSON and binary data to the browsers of all servers', async () => {
     const [one, two] = await servePair()
     const [near, far] = [await one.join(), await two.join()]
     const at = new Date(0)
@@ -153,7 +153,7 @@ describe('hearsay/socket.io', () => {
     expect(await one.server.fetchSockets()).toEqual([])
   })
 
-  it('goes on when a browser holds data that cannot be sent', async () => {
+  it('keeps working when a socket has data that cannot be sent', async () => {
     const [one, two] = await servePair()
     const { socket } = await two.join()
     const [held] = await two.server.local.fetchSockets()
@@ -174,7 +174,7 @@ describe('hearsay/socket.io', () => {
     expect(heard).toEqual([['news']])
   })
 
-  it('serves its own browsers without a node, reports the loss, and refuses questions to all servers', async () => {
+  it('serves its own browsers during an outage, reports lost messages, and fails cluster-wide requests', async () => {
     const away = startClient(node.url, { discover: false, timeout: 600_000 })
     const { server, join } = await serve(away, { timeout: 250 })
     const { socket } = await join()
@@ -200,7 +200,7 @@ describe('hearsay/socket.io', () => {
     expect(warn.mock.calls.map(String)).toEqual([expect.stringContaining('the other servers may miss a message')])
   })
 
-  it('drops a message that no server has sent, and goes on', async () => {
+  it('drops a malformed message, and keeps working', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     atEnd(() => warn.mockRestore())
     const [one, two] = await servePair()

@@ -1,4 +1,4 @@
-/** Shows which calls an adapter makes, so that tests can hold it to the fewest. */
+/** Records the calls that an adapter makes, so that tests can detect unnecessary ones. */
 
 import type { ByteStore } from '../../src/client/store/byte-store.ts'
 import { storePartsOf } from '../../src/client/store/store-parts.ts'

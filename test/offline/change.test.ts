@@ -1,4 +1,6 @@
-/** A device decides about its change by what the nodes show. Each row is one case of `VERDICTS`. */
+/**
+ * The state of a key on the nodes determines what a device does with its change. Each row is one case of `VERDICTS`.
+ */
 
 import { describe, expect, it } from 'vitest'
 import { compareBytes, type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
@@ -84,7 +86,7 @@ describe('the verdict on a change', () => {
       expect(verdictOn(change(text, { base: seen }), undefined, { hasBase: false })).toBe('wait')
   })
 
-  it('writes a value again that the node may have on no disk', () => {
+  it('rewrites a value that may not be durable on the node', () => {
     expect(verdictOn(change('mine', { sent }), live('mine', 20), { isStable: false })).toBe('repeat')
   })
 
@@ -109,14 +111,14 @@ describe('the verdict on a change', () => {
     })
   })
 
-  it('remembers an attempt behind many guesses of a tab that is not the keeper', () => {
+  it('remembers an attempt despite many later guesses by a tab that is not the keeper', () => {
     const guesses = Array.from({ length: 50 }, (_, i) =>
       storeAttempt(value(`typed ${i}`), { untilMs: HLC_EPOCH_MS, isGuess: true }),
     )
     expect(verdictOn(withSent(change('more', { sent }), guesses), live('mine', 20))).toBe('send')
   })
 
-  it('knows a value that format 1 has sent under either hash', () => {
+  it('recognizes an attempt of format 1 by either hash', () => {
     const hashes = hashesOf(value('хлеб'))
     expect(new Set(hashes).size).toBe(2)
     for (const hash of hashes)

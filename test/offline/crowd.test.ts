@@ -11,7 +11,7 @@ function mirrorOf(kv: Client<string>, name: string): DeviceMirror<string> {
   return new DeviceMirror(kv, { name }, { openStorage })
 }
 
-it('devices come back within ten seconds, and at once if they have anything to do', async () => {
+it('devices reconnect within ten seconds, and immediately if they are not idle', async () => {
   const { time, net, client, serve } = virtual()
   serve(A)
   const b = serve(B).host
@@ -41,7 +41,7 @@ it('devices come back within ten seconds, and at once if they have anything to d
   expect(b.reads.get('a')?.kind).toBe('live')
 })
 
-it('a device whose link breaks while its node is well connects at once', async () => {
+it('a device reconnects immediately if its link to a healthy node breaks', async () => {
   const { time, net, client, serve } = virtual()
   serve(A)
   const kv = client()
@@ -56,7 +56,7 @@ it('a device whose link breaks while its node is well connects at once', async (
   }
 })
 
-it('a device that gives up a silent node looks for another one at once', async () => {
+it('a device that abandons a silent node looks for another one immediately', async () => {
   const { time, net, client, serve } = virtual()
   serve(A)
   const kv = client()

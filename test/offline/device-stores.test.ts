@@ -1,4 +1,4 @@
-/** The stores of devices in folders: which mirrors share one, and what becomes of them. */
+/** Device stores in folders: how they are separated, opened, recovered and wiped. */
 
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -49,7 +49,7 @@ for (const name of ['c6208e2d657c24a1', '7dc4afd5a48f27e0'])
     expect(Object.fromEntries(await node.sub('Заметки/').mirror().ready)).toEqual(values)
   })
 
-it('goes on after a power cut has left zeros, and says so', async ({ folder, start, end }) => {
+it('recovers from zeros left by a power loss, and reports the damage', async ({ folder, start, end }) => {
   await start(NOWHERE).set('a', 1)
   await end()
   const path = join(folder, 'ada', readdirSync(join(folder, 'ada'))[0] ?? '', 'store')
@@ -60,7 +60,7 @@ it('goes on after a power cut has left zeros, and says so', async ({ folder, sta
   expect([heard, [...(await start(NOWHERE).ready)]]).toEqual([['ERR_LOG_DAMAGED'], [['b', 2]]])
 })
 
-it('tells the listeners of a log-out', async ({ start }) => {
+it('notifies listeners when the store is wiped', async ({ start }) => {
   const notes = start(NOWHERE)
   await notes.set('a', 1)
   await notes.delete('b')
@@ -74,7 +74,7 @@ it('tells the listeners of a log-out', async ({ start }) => {
 })
 
 it(
-  'has removed a store whose folder is gone',
+  'wipes a store successfully if its folder is already gone',
   async ({ folder, start }) => {
     const notes = start(NOWHERE)
     await notes.set('a', 1)
@@ -93,7 +93,7 @@ it('limits the wait for a store that does not open', async ({ node }) => {
   await client.close()
 })
 
-it('reports entries that it cannot save until it can, and tries ever more seldom', async () => {
+it('reports an error until the entries can be saved, and retries with backoff', async () => {
   const { time, client, serve } = virtual()
   serve(A)
   const kv = client()

@@ -1,4 +1,4 @@
-/** The storage of a device keeps every change that it has promised, wherever the power goes. */
+/** A device's storage keeps every change that it has reported as saved, whenever the power fails. */
 
 import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
@@ -76,7 +76,7 @@ it('a change that was saved survives a power cut, and a torn one changes nothing
   }
 })
 
-it('damage costs the damaged change alone, and is reported once', async () => {
+it('damage loses only the damaged change, and is reported once', async () => {
   const on = bench()
   const { storage } = await reopen(on)
   await during(on, record(storage, true, Uint8Array.of(1)))
@@ -92,7 +92,7 @@ it('damage costs the damaged change alone, and is reported once', async () => {
   expect(await reopen(on)).toMatchObject({ changes: ['a', 'c', 'd'], damage: undefined })
 })
 
-it('entries count up to their first damage, and a part of a record does not count', async () => {
+it('entries are read up to the first damage, and a partial record is ignored', async () => {
   const on = bench()
   const { storage } = await reopen(on)
   const whole = { frames: [Uint8Array.of(1), Uint8Array.of(2)], isWhole: true }
@@ -105,7 +105,7 @@ it('entries count up to their first damage, and a part of a record does not coun
   expect(await during(on, record(torn.storage, false, Uint8Array.of(3)))).toBe(false)
 })
 
-it('leaves the file of a later format alone, and puts that of another program aside', async () => {
+it('leaves a file of a newer format untouched, and renames a file of another program', async () => {
   const line = '{"kind":"format","format":3}'
   const text = `${crc32(line).toString(16)} ${line}\n`
   const later = benchOf(new Map([[NAME, new TextEncoder().encode(text)]]))
@@ -119,7 +119,7 @@ it('leaves the file of a later format alone, and puts that of another program as
   expect(new TextDecoder().decode(foreign.disk.image().get('store.damaged'))).toBe('Buy milk\nand bread')
 })
 
-it('a torn end costs the last line alone', async () => {
+it('a torn write at the end loses only the last line', async () => {
   const on = bench()
   const { storage } = await reopen(on)
   for (const id of ['a', 'b']) await during(on, put(storage, id, id))
@@ -142,7 +142,7 @@ it('without a connection the files stay small, and keep the entries', async () =
   expect(await reopen(on)).toMatchObject({ frames: [1, 2], contact: CONTACT, changes: ['c29'] })
 })
 
-it('on a disk without a free byte, the entries make room for a change', async () => {
+it('drops the entries on a full disk to free space for a change', async () => {
   const on = bench()
   const { storage } = await reopen(on)
   await during(on, record(storage, true, new Uint8Array(9_000)))
@@ -155,7 +155,7 @@ it('on a disk without a free byte, the entries make room for a change', async ()
   expect(await reopen(on)).toMatchObject({ frames: [], changes: ['b'], damage: undefined })
 })
 
-it('takes the values of a codec that returns buffers', async () => {
+it('accepts the values of a codec that returns buffers', async () => {
   const on = bench()
   const { storage } = await reopen(on)
   await during(on, put(storage, 'a', 'a', Buffer.from('hello')))

@@ -7,7 +7,7 @@ import { openFolder } from '../../src/platform/disk.ts'
 import { atEnd, scratchFolder } from '../suites/cleanup.ts'
 import { call } from '../suites/disk-suite.ts'
 
-it('appends to its former content after a failed rename', async () => {
+it('appends to its previous content after a failed rename', async () => {
   const disk = await openFolder(scratchFolder())
   atEnd(() => call((done) => disk.close(done)))
   const refusing: Disk = { ...disk, rename: (_, __, done) => done(Object.assign(new Error(), { code: 'EPERM' })) }

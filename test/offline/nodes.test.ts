@@ -1,4 +1,4 @@
-/** A device knows the entries of the nodes and their time, and learns which node has all writes. */
+/** How a device tracks the entries of the nodes, estimates cluster time, and detects that a node has caught up. */
 
 import { expect, it } from 'vitest'
 import { liveEntry } from '../../src/core/model/entry.ts'
@@ -38,7 +38,7 @@ function restarted(entries: NodeEntries): NodeEntries {
   return again
 }
 
-it('a value stays until a node that has received it lacks it, or shows an older one', () => {
+it('only a node that has received a value can remove it or replace it with an older one', () => {
   const older = liveEntry('older', 5, OTHER, bytes('0'))
   const entries = shown('k', 'older')
   entries.reset('')
@@ -77,7 +77,7 @@ it('staged events survive a restart, and show only at the next boundary', () => 
   expect(again.live('a')?.time).toBe(20)
 })
 
-it('an answer that is ahead of the watch hides older events', () => {
+it('a response that is ahead of the watch takes precedence over older events', () => {
   const entries = shown('k')
   const entry = liveEntry('k', 30, OTHER, bytes('3'))
   entries.meet(entry)
@@ -89,7 +89,7 @@ it('an answer that is ahead of the watch hides older events', () => {
   expect(entries.unconfirmed()).toEqual([])
 })
 
-it('the next start needs the whole state if the node does not show again what lay behind the cursor', () => {
+it('the next start needs the whole state if the node does not repeat the events after the cursor', () => {
   const entries = shown('k')
   const entry = liveEntry('k', 20, ORIGIN, bytes('2'))
   entries.watched(entry)
@@ -99,7 +99,7 @@ it('the next start needs the whole state if the node does not show again what la
   expect(again.needsReset).toBe(false)
 })
 
-it('a counter changes below its version', () => {
+it('a counter can change without getting a greater version', () => {
   const entries = shown('k')
   const before = entries.live('k')?.value
   entries.watched(liveEntry('k', 10, ORIGIN, bytes('1')))
@@ -110,7 +110,7 @@ it('a counter changes below its version', () => {
   expect(entries.live('k')?.value).toEqual(bytes('11'))
 })
 
-it('the last record holds the cursor of a quiet prefix', () => {
+it('the last record saves the cursor even if no key has changed', () => {
   const entries = shown('k')
   entries.takeRecord(CONTACT, false)
   entries.reached('', cursor(ORIGIN, 30))
@@ -132,7 +132,7 @@ it('the time of a change is right after the machine has slept', () => {
   expect(nodeTime.whenMade(change as Parameters<NodeTime['whenMade']>[0])).toBe(change.madeMs)
 })
 
-it('a change is no younger after somebody has set the clock back', () => {
+it('setting the clock back does not make a change appear more recent', () => {
   const time = { wall: Date.UTC(2026, 0, 1, 9), mono: 0 }
   const nodeTime = new NodeTime({ wallMs: () => time.wall, monoMs: () => time.mono }, 'another start')
   const startMs = time.wall
@@ -144,7 +144,7 @@ it('a change is no younger after somebody has set the clock back', () => {
   expect(nodeTime.whenMade(change as Parameters<NodeTime['whenMade']>[0])).toBe(startMs)
 })
 
-it('a change is older than all others if the clock was set back before the device has met a node', () => {
+it('a change counts as the oldest if the clock was set back before the device first connected', () => {
   const time = { wall: Date.UTC(2026, 0, 1, 9), mono: 0 }
   const nodeTime = new NodeTime({ wallMs: () => time.wall, monoMs: () => time.mono }, 'another start')
   const change = { madeMs: time.wall, behindMs: nodeTime.behindMs }
@@ -154,7 +154,7 @@ it('a change is older than all others if the clock was set back before the devic
   expect(nodeTime.whenMade(change as Parameters<NodeTime['whenMade']>[0])).toBe(0)
 })
 
-it('a device asks seldom while a member is away', async () => {
+it('a device polls less often while a member is absent', async () => {
   const time = new VirtualTime()
   let reads = 0
   const read = async () => {
@@ -168,7 +168,7 @@ it('a device asks seldom while a member is away', async () => {
   expect(reads).toBeLessThan(30)
 })
 
-it('a later value comes back with its expiry, and one that the user had seen is no conflict', async () => {
+it('an overwritten later value is restored with its expiry, and one that the user had seen is not a conflict', async () => {
   const mine = { time: hlcFromUnixMs(3_000_000_000_000), origin: ORIGIN }
   const base = { time: mine.time - 1, origin: OTHER }
   const side = { kind: 'live', node: 'n', size: 1 } as const

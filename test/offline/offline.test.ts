@@ -32,7 +32,7 @@ async function untilLater(): Promise<void> {
   await until('the clock goes on', () => Date.now() > now + 1)
 }
 
-it('keeps what a restored server lacks, also if its store opens late, and hears of each other cluster', async ({
+it('keeps data that a restored server lacks, even if its store opens late, and reports each new cluster', async ({
   folder,
   device,
 }) => {
@@ -92,7 +92,7 @@ it('keeps a store of its own for each long name', async ({ device, end, folder }
   expect(readdirSync(folder)).toContain(longest)
 })
 
-it('sends the changes of a former prefix when its mirror is opened once more', async ({ node, device, end }) => {
+it('sends the changes of a previous prefix when its mirror is reopened', async ({ node, device, end }) => {
   await (await device(NOWHERE, { prefix: 'app/' })).set('notes/today', 'unsent')
   await end()
   const notes = await device(node.url, { prefix: 'app/notes/' })
@@ -116,7 +116,7 @@ it('sends a change over a value that has expired meanwhile', async ({ node, devi
   expect([back.get('status'), await node.get('notes/status')]).toEqual(['a long text', 'a long text'])
 })
 
-it('keeps a value to which a touch has given more time, also offline', async ({ node, device, end }) => {
+it('keeps a value whose expiry a touch has extended, even offline', async ({ node, device, end }) => {
   const client = connect(node.url)
   const mirror = await device(client)
   await mirror.sync()
@@ -162,7 +162,7 @@ it('shows a value again that was touched before the device went offline', async 
   expect(back.get('status')).toBe('online')
 })
 
-it('shows no value after its end once it is closed', async ({ node, device, end }) => {
+it('hides expired values even after it is closed', async ({ node, device, end }) => {
   const client = connect(node.url)
   const mirror = await device(client)
   await mirror.sync()
@@ -220,11 +220,7 @@ it('keeps values and changes without a connection, and sends each change once', 
   expect(events.filter((type) => type === 'put')).toHaveLength(1)
 })
 
-it('hands both values of a conflict to the application, until it has dealt with them', async ({
-  node,
-  device,
-  end,
-}) => {
+it('reports both values of a conflict until the application has handled it', async ({ node, device, end }) => {
   await node.put('notes/a', 'first')
   await (await device(node.url)).sync()
   await end()
@@ -286,7 +282,7 @@ for (const side of ['mine', 'theirs'] as const)
     expect([await node.get('notes/a'), await node.get('notes/b')]).toEqual(['online', 1])
   })
 
-it('tells listeners of a change before `set` returns, and once', async ({ device }) => {
+it('notifies listeners of a change exactly once, before `set` returns', async ({ device }) => {
   const mirror = await device(NOWHERE)
   const heard: unknown[] = []
   mirror.subscribe((key) => heard.push([key, mirror.get(key)]))
@@ -332,7 +328,7 @@ it('keeps a value that arrives while the device asks for the key', async ({ node
   expect(mirror.get('a')).toBe(await node.get('notes/a'))
 })
 
-it('shows a value that ends no longer than asked, and tells of its end', async ({ device }) => {
+it('removes a value when it expires, and notifies listeners', async ({ device }) => {
   const mirror = await device(NOWHERE)
   const heard: string[] = []
   void mirror.set('presence', 'here', { ttl: 30 })
@@ -351,7 +347,7 @@ it('works in memory when another program has the store, and says so', async ({ n
   await expect(second.wipe()).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
 })
 
-it('saves as soon as the former program has let go of the store, and hands back what it had not seen', async ({
+it('saves once the previous program releases the store, and reports unseen changes as conflicts', async ({
   device,
   end,
 }) => {
@@ -393,7 +389,7 @@ it('sends changes beyond bytesMax too, and finds conflicts', async ({ node, devi
   expect(mirror.ageMs).toBe(Number.POSITIVE_INFINITY)
 })
 
-it('tells the application of a change that it refuses, also if nobody awaits it', async ({ device }) => {
+it('reports a rejected change even if nobody awaits it', async ({ device }) => {
   const heard: string[] = []
   const mirror = await device(NOWHERE, { onError: ({ code }) => heard.push(code) })
   void mirror.set('long', 'x'.repeat(2_000_000))
@@ -403,11 +399,7 @@ it('tells the application of a change that it refuses, also if nobody awaits it'
   expect(heard).toEqual(['ERR_VALUE_TOO_LARGE', 'ERR_CLOSED'])
 })
 
-it('takes the same value with other spaces and another order of fields for no conflict', async ({
-  node,
-  device,
-  end,
-}) => {
+it('sees no conflict between values that differ only in spacing and field order', async ({ node, device, end }) => {
   await (await device(NOWHERE)).set('lamp', { on: true, level: 3 })
   await end()
   await node.sub('', string).put('notes/lamp', '{"level": 3.0, "on": true}')
@@ -424,7 +416,7 @@ it('has a snapshot that changes with each value, and with nothing else', async (
   expect([[...empty], [...mirror.snapshot()]]).toEqual([[], [['a', 1]]])
 })
 
-it('keeps a refused change until a start with `onConflict` has heard of it', async ({ device, end }) => {
+it('keeps a rejected change until a later start reports it to `onConflict`', async ({ device, end }) => {
   const strict = await createNode({ name: 'n2', listen: '127.0.0.1:0', logLevel: 'silent', valueBytesMax: 1_024 })
   await (await device(NOWHERE)).set('a', 'x'.repeat(2_000))
   await end()
@@ -438,7 +430,11 @@ it('keeps a refused change until a start with `onConflict` has heard of it', asy
   expect([errors, heard[0]?.mine]).toEqual([['ERR_VALUE_TOO_LARGE'], 'x'.repeat(2_000)])
 })
 
-it('is not in sync at another cluster while nobody has heard of its changes', async ({ node, device, end }) => {
+it('fails to sync with another cluster while its unsent changes have not been reported', async ({
+  node,
+  device,
+  end,
+}) => {
   await (await device(node.url)).sync()
   await end()
   await (await device(NOWHERE)).set('a', 1)
@@ -493,7 +489,7 @@ it('follows 300 prefixes over one client', async ({ node }) => {
   await client.close()
 })
 
-it('refuses at once what no node would take, and removes everything at the end', async ({ folder, device }) => {
+it('immediately rejects what no node would accept, and removes everything when wiped', async ({ folder, device }) => {
   const mirror = await device(NOWHERE)
   await expect(mirror.set('big', 'x'.repeat(1024 * 1024))).rejects.toMatchObject({ code: 'ERR_VALUE_TOO_LARGE' })
   await expect(mirror.set('', 1)).rejects.toMatchObject({ code: 'ERR_INVALID_KEY' })
@@ -506,14 +502,14 @@ it('refuses at once what no node would take, and removes everything at the end',
     expect(() => offline(connect(NOWHERE), { name, folder })).toThrow('name must')
 })
 
-it('removes its own files alone', async ({ folder, device }) => {
+it('removes only its own files', async ({ folder, device }) => {
   const mirror = await device(NOWHERE)
   writeFileSync(join(folder, 'ada', 'photo'), '')
   await mirror.wipe()
   expect(readdirSync(join(folder, 'ada'))).toEqual(['photo'])
 })
 
-it('refuses agree, since a device decides alone', async ({ device }) => {
+it('rejects agree, since a device writes without a quorum', async ({ device }) => {
   const mirror = await device(NOWHERE, { onError: () => {} })
   await expect(mirror.set('a', 1, { agree: true } as never)).rejects.toMatchObject({ code: 'ERR_INVALID_ARGUMENT' })
   expect(mirror.has('a')).toBe(false)

@@ -1,7 +1,7 @@
 /**
- * Each file in `scripts/` tells what happens to one device, as the tests of etcd's raft do. A block has commands, a line of dashes,
- * and what the device then sends (`>`), receives (`<`) and tells its application (`!`). The shipped code runs in the simulator.
- * `npx vitest run test/offline/scripts -u` writes the results into the files.
+ * Each file in `scripts/` is a scenario for one device, in the style of etcd's raft tests. A block has commands, a line
+ * of dashes, and what the device then sends (`>`), receives (`<`) and reports to its application (`!`). The production
+ * code runs in the simulator. `npx vitest run test/offline/scripts -u` writes the results into the files.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'

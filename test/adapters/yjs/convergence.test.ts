@@ -1,7 +1,8 @@
 /**
- * Three writers at two nodes and a device edit one document at random. Meanwhile the nodes are partitioned, writers disconnect,
- * compactions run, and the line of the device breaks after any number of bytes. The device must never open with less than it had,
- * and in the end all of them, and a new reader, must equal a document that has got each edit directly.
+ * Three writers on two nodes and a device edit one document at random. Meanwhile the nodes are partitioned, writers
+ * disconnect, compactions run, and the device's connection breaks after any number of bytes. The device must never
+ * reopen with less than it had. In the end all of them, and a new reader, must equal a document that received each edit
+ * directly.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -109,7 +110,7 @@ async function editTogether(editors: readonly Editor[], edits: readonly Edit[]):
 }
 
 it.runIf(RUNS_SLOW_TESTS)(
-  'loses no edit, whatever compactions, partitions and broken lines meet',
+  'loses no edit under any mix of compactions, partitions and broken connections',
   {
     timeout: depth(180_000, 3_600_000),
   },

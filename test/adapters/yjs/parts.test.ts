@@ -138,7 +138,7 @@ describe('compaction by size', () => {
     fc.assert(law, { numRuns: depth(5, 300) })
   })
 
-  it('lets exactly one of the writers begin at once', () => {
+  it('lets exactly one of the writers start immediately', () => {
     const writers = new Set(['m', 'a', 'z'])
     expect([...writers, 'unknown'].filter((author) => waitMsOf(author, writers, 100) === 0)).toEqual(['a'])
   })

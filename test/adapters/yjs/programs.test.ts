@@ -32,7 +32,7 @@ async function richText() {
 }
 
 describeTogether('a deleted document', () => {
-  it('is stored again by a provider that is destroyed at once', async () => {
+  it('is stored again by a provider that is destroyed immediately', async () => {
     const { store, doc } = await deletedDocument()
     expect(await new HearsayProvider(store, doc).destroy()).toBe(true)
     expect(await read(store)).toBe('plan')

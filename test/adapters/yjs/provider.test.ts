@@ -83,7 +83,7 @@ describeTogether('the Yjs provider', () => {
     expect(await read(store)).toBe('a!')
   })
 
-  it('sends a pending update of another provider once the store has set it free', async () => {
+  it('sends a pending update of another provider once its dependencies arrive from the store', async () => {
     const { store } = await startStore()
     const [first, second] = updatesOf('ab')
     const ada = await open(store)
@@ -118,7 +118,7 @@ describeTogether('the Yjs provider', () => {
     ])
   })
 
-  it('tells of a lost connection in the order of y-websocket', async () => {
+  it('emits the events of a lost connection in the same order as y-websocket', async () => {
     const { url } = await startStore()
     const line = await startLine(url)
     const { provider } = await open(remote(line.url))
@@ -131,7 +131,7 @@ describeTogether('the Yjs provider', () => {
     expect(statuses).toEqual(['disconnected', 'connecting', 'connected'])
   })
 
-  it('tells of disconnect and connect', async () => {
+  it('emits events for disconnect and connect', async () => {
     const { provider } = await open((await startStore()).store)
     const statuses: ProviderStatus[] = []
     provider.on('status', ({ status }) => statuses.push(status))
@@ -141,7 +141,7 @@ describeTogether('the Yjs provider', () => {
     expect(statuses).toEqual(['disconnected', 'connecting', 'connected'])
   })
 
-  it('tells a listener that it is still connecting', async () => {
+  it('notifies a listener that it is still connecting', async () => {
     const { provider } = new Editor(remote(NO_NODE))
     expect(await new Promise((resolve) => provider.once('status', resolve))).toEqual({ status: 'connecting' })
   })
@@ -171,7 +171,7 @@ describeTogether('the Yjs provider', () => {
     expect(await read(store)).toBe('before after')
   })
 
-  it('tells that destroy has not saved what waited for connect', async () => {
+  it('reports that destroy has not saved edits that waited for connect', async () => {
     const { store } = await startStore()
     const ada = new Editor(store, undefined, { connect: false })
     ada.text.insert(0, 'private')
@@ -330,7 +330,7 @@ describeTogether('the Yjs provider', () => {
     expect([saved, ada.errors, await read(store)]).toEqual([[false, true], [code], 'kept'])
   })
 
-  it('saves many edits of an outage as one update, behind the one that failed', async () => {
+  it('saves many edits of an outage as one update, after the one that failed', async () => {
     const { store } = await startStore()
     let isFull = true
     const failure = new HearsayError('ERR_DISK_FULL', 'full')
@@ -344,7 +344,7 @@ describeTogether('the Yjs provider', () => {
     expect(await read(store)).toBe(`!${MANY}`)
   })
 
-  it('tells that destroy could not save, and goes on trying', async () => {
+  it('reports that destroy could not save, and keeps retrying', async () => {
     const { store } = await startStore()
     let fails = true
     const failure = new HearsayError('ERR_UNREACHABLE', 'no node')
@@ -355,7 +355,7 @@ describeTogether('the Yjs provider', () => {
     await (await open(store)).shows('late')
   })
 
-  it('tells of unsaved changes before it has reached a node', async () => {
+  it('reports unsaved changes before it has reached a node', async () => {
     const node = await startNode()
     await node.close()
     const ada = new Editor(startClient(node.url, { timeout: 50 }))
@@ -366,7 +366,7 @@ describeTogether('the Yjs provider', () => {
     expect([saved, ada.provider.synced]).toEqual([[false], false])
   })
 
-  it('saves a draft after destroy has given up waiting for a node', async () => {
+  it('saves a draft after destroy has timed out waiting for a node', async () => {
     const { url, store } = await startStore()
     const line = await startLine(url)
     line.down()
@@ -410,7 +410,7 @@ describeTogether('the Yjs provider', () => {
     expect(await read(store)).toBe('later')
   })
 
-  it('tells that destroy has not saved content that cannot be encoded, and leaves the document usable', async () => {
+  it('reports that destroy has not saved content that cannot be encoded, and leaves the document usable', async () => {
     const { store } = await startStore()
     const ada = await open(store)
     await ada.type('kept')
@@ -449,7 +449,7 @@ describeTogether('the Yjs provider', () => {
     expect(ada.others()).toEqual(['Bob'])
   })
 
-  it('reports what does not decode, leaves it in the store, and goes on', async () => {
+  it('reports an undecodable update, leaves it in the store, and continues', async () => {
     const { store } = await startStore()
     await putAll(store, updatesOf(MANY))
     await store.put('#bad.0.1', updatesOf('y')[0]!.slice(0, -1))
@@ -497,7 +497,7 @@ describeTogether('the Yjs provider', () => {
     await ada.shows('a')
   })
 
-  it('refuses a document that is not of its copy of Yjs', async () => {
+  it('rejects a document from another copy of Yjs', async () => {
     const { store } = await startStore()
     expect(() => new HearsayProvider(store, {} as Y.Doc)).toThrow('this copy of yjs')
   })

@@ -33,20 +33,23 @@ import {
 } from './editors.ts'
 
 describeTogether('a stored Yjs document', () => {
-  it.runIf(RUNS_SLOW_TESTS).each(['empty', 'older'])('gives its text to a node that comes back %s', async (state) => {
-    const [dataDir, backup] = [scratchFolder(), scratchFolder()]
-    let node = await startNode({ dataDir })
-    const listen = node.url.slice('ws://'.length)
-    const ada = await open(startClient(node.url))
-    await ada.type('one two')
-    await node.close()
-    if (state === 'older') cpSync(dataDir, backup, { recursive: true, filter: (path) => !/lock/i.test(path) })
-    node = await startNode({ dataDir, listen })
-    ada.text.delete(0, 4)
-    await ada.type(' three')
-    await node.close()
-    await (await open(await startNode({ dataDir: backup, listen }))).shows('two three')
-  })
+  it.runIf(RUNS_SLOW_TESTS).each(['empty', 'older'])(
+    'restores its text to a node that comes back %s',
+    async (state) => {
+      const [dataDir, backup] = [scratchFolder(), scratchFolder()]
+      let node = await startNode({ dataDir })
+      const listen = node.url.slice('ws://'.length)
+      const ada = await open(startClient(node.url))
+      await ada.type('one two')
+      await node.close()
+      if (state === 'older') cpSync(dataDir, backup, { recursive: true, filter: (path) => !/lock/i.test(path) })
+      node = await startNode({ dataDir, listen })
+      ada.text.delete(0, 4)
+      await ada.type(' three')
+      await node.close()
+      await (await open(await startNode({ dataDir: backup, listen }))).shows('two three')
+    },
+  )
 
   it('stays deleted while an editor shows it, and returns whole with the next edit', async () => {
     const { store } = await startStore()
@@ -164,7 +167,7 @@ describeTogether('a stored Yjs document', () => {
     expect(await store.count()).toBeLessThan(5)
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('sends a paste over each line about once while several people type', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('sends a paste over each connection about once while several people type', async () => {
     const { url, store } = await startStore()
     const clients = [1, 2, 3].map(() => startClient(url))
     const editors = await Promise.all(clients.map((kv) => open(kv.sub(PREFIX))))
@@ -247,7 +250,7 @@ describeTogether('a stored Yjs document', () => {
     expect(await read(store)).toBe(`!${MANY}`)
   })
 
-  it('is not brought back by a compaction that meets its delete', async () => {
+  it('is not revived by a compaction that races with its deletion', async () => {
     const { store } = await startStore()
     await putAll(store, updatesOf(MANY))
     const deletingFirst: typeof store.batch = async (all) => {
@@ -302,7 +305,7 @@ describeTogether('a stored Yjs document', () => {
     expect(await read(store)).toBe(`${MANY}!`)
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('takes a paste of 5 MB, and gives the room back after its delete', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('accepts a paste of 5 MB, and frees the space after its deletion', async () => {
     const node = await startNode()
     const store = node.sub('', bytes)
     const ada = await open(startClient(node.url))
@@ -471,7 +474,7 @@ describe('a Yjs document on a device', () => {
   })
 })
 
-it.runIf(RUNS_SLOW_TESTS)('leaves no pieces of a compaction for which the store has no room', async () => {
+it.runIf(RUNS_SLOW_TESTS)('leaves no pieces of a compaction that does not fit into the store', async () => {
   const node = await startNode({ memoryBytesMax: 9_000_000 })
   const store = node.sub(PREFIX, bytes)
   const author = new Y.Doc()

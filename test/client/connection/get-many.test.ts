@@ -37,7 +37,7 @@ describe('a remote getMany', () => {
     expect(results.filter((values) => new Set(values).size > 1)).toEqual([])
   })
 
-  it('shows the former state of keys that change while a large reply waits', async () => {
+  it('returns the previous state of keys that change while a large reply waits', async () => {
     const { time, host, end, letters } = await stalled('counter', 'new')
     host.put([...KEYS, 'new'], 'b')
     host.write([{ kind: 'add', key: 'counter', element: '', by: 1 }], () => {})
@@ -46,7 +46,7 @@ describe('a remote getMany', () => {
     expect(host.replica.store.scanSnapshots.isOpen).toBe(false)
   })
 
-  it('starts again if the node has no memory for the former state', async () => {
+  it('retries if the node has no memory for the snapshot', async () => {
     const { time, host, end, letters } = await stalled()
     host.replica.store.scanSnapshots.bytesMax = 1_000
     host.put(KEYS, 'b')

@@ -1,4 +1,6 @@
-/** Watches of merged values and of their elements go on at another node, although versions do not tell every change. */
+/**
+ * Watches of merged values and their elements resume on another node, although versions do not reflect every change.
+ */
 
 import { expect, it, onTestFinished } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'

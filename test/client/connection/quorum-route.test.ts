@@ -1,4 +1,4 @@
-/** The choice of the node for agreed calls, with connections that the test plays. */
+/** The choice of the node for agreed calls, tested with fake connections. */
 
 import { expect, it } from 'vitest'
 import type { PendingCalls } from '../../../src/client/connection/pending-calls.ts'
@@ -39,7 +39,7 @@ function routeOver(urls: readonly string[]) {
   return { time, open, route, visits }
 }
 
-it('tries all addresses in turn, and then home again', async () => {
+it('tries all addresses sequentially, and then the home connection again', async () => {
   const { visits } = routeOver(['a', 'home', 'b'])
   expect(await visits(NO_QUORUM, NO_QUORUM, NO_QUORUM)).toEqual(['home', 'a', 'b', 'home'])
 })
@@ -53,7 +53,7 @@ it.each(['ERR_NO_MAJORITY', 'ERR_UNREACHABLE'] as const)(
   },
 )
 
-it('stays after an error that is no fault of the node', async () => {
+it('does not switch nodes after an error that the node did not cause', async () => {
   const { visits, open } = routeOver(['home', 'a'])
   expect(await visits(new HearsayError('ERR_VERSION_CHANGED', ''))).toEqual(['home', 'ERR_VERSION_CHANGED'])
   expect([...open.keys()]).toEqual(['home'])

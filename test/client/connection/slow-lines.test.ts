@@ -1,4 +1,4 @@
-/** A client gets through on a slow line, with a slow token, and on a line that breaks off again and again. */
+/** A client makes progress despite a slow network, a slow token function, or a connection that breaks repeatedly. */
 
 import { expect, it } from 'vitest'
 import type { Program } from '../../../sim/program/program.ts'
@@ -27,7 +27,7 @@ async function onSlowLine(
   if (error !== undefined) throw error
 }
 
-it('reads a value that takes longer than the silence of a dead node, and small calls overtake it', () =>
+it('reads a value whose transfer outlasts the silence timeout, while small calls overtake it', () =>
   onSlowLine(1, async (cluster, slow, quick) => {
     await quick.put('picture', 'x'.repeat(800_000))
     const picture = slow.get('picture', { timeout: 20_000 })
@@ -48,34 +48,31 @@ it('answers small reads while a mirror waits for a large value, and then shows a
     expect((await mirror.ready).size).toBe(3)
   }))
 
-it.runIf(RUNS_SLOW_TESTS)(
-  'goes on with a mirror where the line broke, in its first state and in missed changes, while keys change',
-  async () => {
-    for (let seed = 1; seed <= depth(1, 60); seed++)
-      await onSlowLine(seed, async (cluster, slow, quick) => {
-        const { random } = cluster
-        const change = (i: number, isLarge = random() < 0.03): Promise<unknown> =>
-          random() < 0.2 ? quick.delete(`k${i}`) : quick.put(`k${i}`, String(random()).padEnd(isLarge ? 70_000 : 4_000))
-        const mirror = slow.mirror()
-        for (const phase of ['state', 'changes']) {
-          const back = cluster.disconnect(slow)
-          cluster.breakLink(slow)
-          for (let i = 0; i < 200; i++) await change(i)
-          back()
-          let links = 0
-          do {
-            for (let i = 0; i < 4; i++) await Promise.all([change(Math.floor(random() * 220)), cluster.sleep(1_000)])
-            expect(++links, phase).toBeLessThan(25)
-            if (mirror.ageMs > 0) cluster.breakLink(slow)
-          } while (mirror.ageMs > 0)
-          await cluster.sleep(8_000)
-          expect(new Map(mirror)).toEqual(new Map((await quick.scan().toArray()).map(({ key, value }) => [key, value])))
-        }
-      })
-  },
-)
+it.runIf(RUNS_SLOW_TESTS)('resumes an interrupted download or catch-up of a mirror while keys change', async () => {
+  for (let seed = 1; seed <= depth(1, 60); seed++)
+    await onSlowLine(seed, async (cluster, slow, quick) => {
+      const { random } = cluster
+      const change = (i: number, isLarge = random() < 0.03): Promise<unknown> =>
+        random() < 0.2 ? quick.delete(`k${i}`) : quick.put(`k${i}`, String(random()).padEnd(isLarge ? 70_000 : 4_000))
+      const mirror = slow.mirror()
+      for (const phase of ['state', 'changes']) {
+        const back = cluster.disconnect(slow)
+        cluster.breakLink(slow)
+        for (let i = 0; i < 200; i++) await change(i)
+        back()
+        let links = 0
+        do {
+          for (let i = 0; i < 4; i++) await Promise.all([change(Math.floor(random() * 220)), cluster.sleep(1_000)])
+          expect(++links, phase).toBeLessThan(25)
+          if (mirror.ageMs > 0) cluster.breakLink(slow)
+        } while (mirror.ageMs > 0)
+        await cluster.sleep(8_000)
+        expect(new Map(mirror)).toEqual(new Map((await quick.scan().toArray()).map(({ key, value }) => [key, value])))
+      }
+    })
+})
 
-it('uses a token that takes longer than a dial may', async () => {
+it('uses a token that arrives after the dial timeout', async () => {
   const token = () => new Promise<string>((resolve) => time.after(6_000, () => resolve('late')))
   const { time, client, serve } = virtual({ urls: [A], token })
   serve(A)

@@ -1,4 +1,4 @@
-/** A client with a token: it brings one to every connection, survives the end of each, and passes on a part of its rights. */
+/** A client sends a token on every connection, survives its expiry, and can delegate some of its rights. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
@@ -53,7 +53,7 @@ function eventsOf(kv: Client<string>): readonly string[] {
   return events
 }
 
-describe('a client whose token ends', () => {
+describe('a client whose token expires', () => {
   it('asks for a new one before each connection, and its watch neither misses nor repeats an event', async () => {
     const { time, a, b, tokenFor, client } = await aCluster()
     let asked = 0
@@ -96,7 +96,7 @@ describe('a client whose token ends', () => {
   })
 })
 
-describe('a function for the token', () => {
+describe('a token function', () => {
   it.each<[string, () => unknown]>([
     [
       'throws',
@@ -108,7 +108,7 @@ describe('a function for the token', () => {
     ['never answers', () => new Promise(() => {})],
     ['returns no text', () => ({ token: 'eyJhbGciOiJIUzI1NiJ9' })],
   ])(
-    'that %s holds calls until their timeout, without its token in the error, and the next one counts',
+    'that %s delays calls until their timeout, leaks no token in the error, and may succeed later',
     async (_, broken) => {
       const { time, tokenFor, client } = await aCluster()
       let isBroken = true
@@ -138,7 +138,7 @@ describe('a function for the token', () => {
     expect(token.mock.calls.length).toBeLessThan(30)
   })
 
-  it('is called again at once if its token has ended during an outage', async () => {
+  it('is called again immediately if its token has expired during an outage', async () => {
     const { time, net, a, tokenFor, client } = await aCluster()
     const token = vi.fn(() => tokenFor({ expiresAt: time.wallMs() / 1_000 + 15 }))
     const kv = client({ token }, ['ws://late:1'])
@@ -149,7 +149,7 @@ describe('a function for the token', () => {
     expect([kv.status, token.mock.calls.length]).toEqual(['open', 2])
   })
 
-  it('may return a token that has just ended: the client asks again', async () => {
+  it('is called again if it returns a token that has just expired', async () => {
     const { time, tokenFor, client } = await aCluster()
     const ended = tokenFor({ expiresAt: time.wallMs() / 1_000 - 1 })
     const tokens = [ended, ended]
@@ -159,7 +159,7 @@ describe('a function for the token', () => {
     expect(events).toEqual(['ready'])
   })
 
-  it('that returns only ended tokens fails the calls', async () => {
+  it('that returns only expired tokens fails the calls', async () => {
     const { time, tokenFor, client } = await aCluster()
     const kv = client({ token: () => tokenFor({ expiresAt: 1 }) })
     expect(await time.result(errorOf(kv.get('k')), 5_000)).toMatchObject({ code: 'ERR_NOT_ALLOWED' })
@@ -167,7 +167,7 @@ describe('a function for the token', () => {
 })
 
 describe('a token of a client', () => {
-  it('is not sent to a node that reads none', async () => {
+  it('is not sent to a node that does not accept tokens', async () => {
     const { time, net, tokenFor, client } = await aCluster()
     net.readsTokens = false
     startServer(net, time, 'ws://old:1')
@@ -178,7 +178,7 @@ describe('a token of a client', () => {
     expect(hello && decodeClientFrame(hello)[0]).not.toHaveProperty('token')
   })
 
-  it('ends at all nodes when one of them learns of its revocation', async () => {
+  it('becomes invalid on all nodes when it is revoked on one', async () => {
     const { time, a, tokenFor, client } = await aCluster()
     const [kv, other] = [client({ token: tokenFor() }, [B]), client({ token: tokenFor({ name: 'shopping' }) }, [B])]
     await time.advance(100)
@@ -213,7 +213,7 @@ describe('a token of a client', () => {
     expect(await aheadMs(admin, true)).toBeGreaterThan(20_000)
   })
 
-  it('makes narrower ones, below the prefix of a sub-store, for clients and for the node itself', async () => {
+  it('can be narrowed to the prefix of a sub-store, by clients and by the node itself', async () => {
     const { time, a, tokenFor, client } = await aCluster()
     const kv = client({ token: tokenFor({ write: ['rooms/'] }) })
     const made = await time.result(kv.sub('rooms/').token({ name: 'shop/ada', write: ['1/'], read: '2/' }), 100)
@@ -230,7 +230,7 @@ describe('a token of a client', () => {
     })
   })
 
-  it('is needed to make others', async () => {
+  it('is required to issue other tokens', async () => {
     const { time, net, client } = await aCluster()
     startServer(net, time, 'ws://open:1')
     const failed = await time.result(errorOf(client({}, ['ws://open:1']).token({ name: 'x' })), 100)

@@ -6,7 +6,7 @@ import type { WatchItem } from '../../../src/client/store/byte-store.ts'
 import { liveEntry } from '../../../src/core/model/entry.ts'
 import { PEER_ORIGIN } from '../../suites/peer.ts'
 
-it('brings a reader that is always behind to boundaries with whole batches', () => {
+it('delivers boundaries with whole batches even to a reader that never catches up', () => {
   const copy = new Map<string, number>()
   const states: string[] = []
   const sink = {

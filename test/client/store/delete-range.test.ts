@@ -1,4 +1,4 @@
-/** The deletion of a range tells its caller when a part of it has been made. */
+/** Deleting a range reports whether a failure left it partly done. */
 
 import { expect, it } from 'vitest'
 import { deleteRange } from '../../../src/client/store/delete-range.ts'

@@ -1,4 +1,4 @@
-/** Leases over a source that the test plays itself, so that news comes late, twice or never. */
+/** Leases over a fake source, whose events arrive late, twice or never. */
 
 import { expect, it, vi } from 'vitest'
 import { json } from '../../../src/client/codecs/codec.ts'

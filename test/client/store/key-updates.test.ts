@@ -134,7 +134,7 @@ describe('waiting updates of one key', () => {
     expect(register.puts).toMatchObject([{ ttlMs: 500, keepsExpiry: false }])
   })
 
-  it('all hear of an unknown outcome, and none is repeated', async () => {
+  it('all fail if the outcome is unknown, and none is retried', async () => {
     const register = new Register()
     const kv = register.open()
     const errors = [new HearsayError('ERR_UNREACHABLE', 'broke', { maybeApplied: true })]
@@ -185,7 +185,7 @@ describe('waiting updates of one key', () => {
     expect(outcomes).toEqual([expect.stringMatching(/^ERR_TIMEOUT: .*other writes came first/)])
   })
 
-  it.each([1, 2, 3, 4, 5])('take effect exactly if they succeed, at competing stores (seed %i)', async (seed) => {
+  it.each([1, 2, 3, 4, 5])('take effect if and only if they succeed, on competing stores (seed %i)', async (seed) => {
     const rng = seededRng(seed)
     const register = new Register()
     const stores = [0, 1, 2].map(() => register.open<number[]>())

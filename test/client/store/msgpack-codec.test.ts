@@ -1,4 +1,4 @@
-/** Every value of the kinds that the codec msgpack names comes back equal. It refuses all others, and changes none. */
+/** Every value that the msgpack codec supports survives a round trip. It rejects all others, and modifies none. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { runInNewContext } from 'node:vm'
@@ -94,7 +94,7 @@ it.each<[string, unknown]>([
   ['d3fffffffffffffffb', -5n],
   ['cfffffffffffffffff', 2n ** 64n - 1n],
   ['d742fffffffed5fa0e00', -5_000_000_000n],
-])('reads %s, as former versions have written it', (hex, value) => {
+])('reads %s as earlier versions wrote it', (hex, value) => {
   expect(msgpack.decode(Buffer.from(hex, 'hex'))).toBe(value)
 })
 
