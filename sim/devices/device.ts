@@ -156,7 +156,7 @@ export class Device {
             void cluster.sleep(1).then(() => this.tabs.includes(other) && other.events.heard(message))
       },
       checkKeeper: () => {
-        if (this.#keeper?.events.isOfUse() !== true)
+        if (this.#keeper?.events.isUsable() !== true)
           void cluster
             .sleep(ANSWER_MS)
             .then(() => this.tabs.includes(getTab()) && this.#keeper !== getTab() && this.#setKeeper(getTab()))

@@ -31,13 +31,13 @@ const STEP_SECONDS = 0.001
  * `ERR_NOT_ALLOWED`.
  */
 export function issueToken(
-  wish: string,
+  requestedClaims: string,
   holder: Token | undefined,
   { cluster, secrets, nowMs, revokedUntil }: Issuer,
 ): string {
   const [secret] = secrets.all
   if (secret === undefined) throw new HearsayError('ERR_NOT_ALLOWED', 'a cluster without a secret has no tokens')
-  const { name, read, write, status, admin, ttl, ...others } = parsed(wish)
+  const { name, read, write, status, admin, ttl, ...others } = parseClaims(requestedClaims)
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) throw invalidArgument(`there is no option ${unknown} of a token`)
   if (ttl !== undefined && !(typeof ttl === 'number' && ttl > 0))
@@ -68,9 +68,9 @@ export function issueToken(
   return text
 }
 
-function parsed(wish: string): Readonly<Record<string, unknown>> {
+function parseClaims(requestedClaims: string): Readonly<Record<string, unknown>> {
   try {
-    return { ...JSON.parse(wish) }
+    return { ...JSON.parse(requestedClaims) }
   } catch {
     throw invalidArgument('the rights of a token must be JSON')
   }

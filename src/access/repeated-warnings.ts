@@ -31,7 +31,7 @@ export class RepeatedWarnings {
     const line = this.#lines.get(subject)
     const isRepeated = line?.text === text && line.unlogged > 0
     const pauseMs = isRepeated ? line.pauseMs : INTERVAL_MS
-    if (line === undefined ? this.#makeRoom(ms) : ms - line.ms >= pauseMs) {
+    if (line === undefined ? this.#tryFreeSlot(ms) : ms - line.ms >= pauseMs) {
       this.#lines.delete(subject)
       this.#lines.set(subject, {
         ms,
@@ -46,7 +46,7 @@ export class RepeatedWarnings {
     this.#logger.debug(fields, text)
   }
 
-  #makeRoom(nowMs: number): boolean {
+  #tryFreeSlot(nowMs: number): boolean {
     const [oldest] = this.#lines
     if (oldest === undefined || this.#lines.size < SUBJECTS_MAX) return true
     return nowMs - oldest[1].ms >= INTERVAL_MS && this.#lines.delete(oldest[0])

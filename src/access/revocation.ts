@@ -15,12 +15,15 @@ type Read = (key: string) => Uint8Array | undefined
 
 export function isRevoked({ name, issuedAt, firstIssuedAt }: Token, read: Read): boolean {
   // A node that had not yet received a revocation may have derived this token from a revoked one.
-  return issuedAt <= ownEnd(name, read) || levelsAbove(name).some((level) => firstIssuedAt <= ownEnd(level, read))
+  return (
+    issuedAt <= revocationTimeOf(name, read) ||
+    ancestorsOf(name).some((level) => firstIssuedAt <= revocationTimeOf(level, read))
+  )
 }
 
 /** Tokens of this name that were issued up to the returned time, in Unix seconds, are revoked. */
 export function revokedUntil(name: string, read: Read): number {
-  return Math.max(...[name, ...levelsAbove(name)].map((level) => ownEnd(level, read)))
+  return Math.max(...[name, ...ancestorsOf(name)].map((level) => revocationTimeOf(level, read)))
 }
 
 /**
@@ -41,12 +44,12 @@ export function revocationOf(
   return { until, value, ttl: Number.isFinite(until) ? Math.ceil(endMs - nodeMs) : undefined }
 }
 
-function ownEnd(name: string, read: Read): number {
+function revocationTimeOf(name: string, read: Read): number {
   return toSeconds(read(REVOKED_PREFIX + name))
 }
 
 /** Returns `shop` and `shop/ada` for `shop/ada/phone`. */
-function levelsAbove(name: string): readonly string[] {
+function ancestorsOf(name: string): readonly string[] {
   return [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index))
 }
 

@@ -23,7 +23,7 @@ const ENDED = 'ended/'
 const REPLACED = 'replaced/'
 export const DAY_MS = 86_400_000
 /** How long a change waits until all members have it. */
-const SPREAD_MS = 500
+const REPLICATION_WAIT_MS = 500
 /** After a member has missed that deadline, changes do not wait for it during this time. */
 const ABSENCE_MS = 10_000
 /** The `originalMaxAge` of a cookie may drift by this much although the application has not changed it. */
@@ -123,7 +123,7 @@ export class StoredSessions {
   async save(id: string, session: Session, ifVersion?: Version): Promise<boolean> {
     const key = LIVE + this.#keyOf(id)
     try {
-      await this.#spread([{ type: 'put', key, value: { id, session }, ttl: this.#ttlOf(session), ifVersion }])
+      await this.#writeReplicated([{ type: 'put', key, value: { id, session }, ttl: this.#ttlOf(session), ifVersion }])
       return true
     } catch (error) {
       if (!hasCode(error, 'ERR_VERSION_CHANGED')) throw error
@@ -164,12 +164,12 @@ export class StoredSessions {
       { type: 'del', key: LIVE + this.#keyOf(id) },
     ])
     try {
-      await this.#spread(operations)
+      await this.#writeReplicated(operations)
     } catch (error) {
       if (!hasCode(error, 'ERR_MEMORY_FULL')) throw error
-      await this.#spread(operations.filter(({ type }) => type === 'del'))
+      await this.#writeReplicated(operations.filter(({ type }) => type === 'del'))
       const markers = operations.filter(({ type }) => type === 'put')
-      await this.#spread(markers).catch(ignore('ERR_MEMORY_FULL'))
+      await this.#writeReplicated(markers).catch(ignore('ERR_MEMORY_FULL'))
     }
   }
 
@@ -179,14 +179,14 @@ export class StoredSessions {
    */
   async markReplaced(id: string, former: Session): Promise<void> {
     const key = this.#replacedKey(id, generationOf(former) ?? id)
-    await this.#spread([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
+    await this.#writeReplicated([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
   }
 
   /** Writes, and waits a short time for all members, because the next request may reach any of them. */
-  async #spread(operations: readonly BatchOperation[]): Promise<void> {
+  async #writeReplicated(operations: readonly BatchOperation[]): Promise<void> {
     const ack = performance.now() < this.#absence.untilMs ? this.#absence.acks : 'all'
     try {
-      await this.#store.batch(operations, { ack, timeout: SPREAD_MS })
+      await this.#store.batch(operations, { ack, timeout: REPLICATION_WAIT_MS })
     } catch (error) {
       if ((error as HearsayError).code === 'ERR_VERSION_CHANGED') throw error
       // No node accepted the write in that short time, so retry with the normal timeout.

@@ -145,7 +145,7 @@ export class ChangeSender {
     }
     if (!this.#outdated.has(key) && verdictOn(entries.get(key), true, true) === 'send')
       return this.#writeOver(key, change, entries.get(key))
-    const { entry, hasBase } = await this.#node.look(key, base)
+    const { entry, hasBase } = await this.#node.fetch(key, base)
     this.#outdated.delete(key)
     // The user has changed the key again in the meantime.
     if (store.changes.get(key) !== change) return { kind: 'moved' }
@@ -212,12 +212,12 @@ export class ChangeSender {
         value === undefined ? { kind: 'delete', key, ifVersion } : { kind: 'put', key, value, ttlMs, ifVersion }
       const { version } = await toPromise<Written>((done) => bytes.write([sent], this.#node.options, done, undefined))
       const { time: at, origin } = version
-      time.met(at)
+      time.observe(at)
       const entry =
         value === undefined
           ? tombstone(key, at, origin)
           : liveEntry(key, at, origin, value, 0, ttlMs && unixMsFromHlc(at) + ttlMs)
-      entries.meet(entry)
+      entries.merge(entry)
       if (this.#isLate(change))
         store.addNote({ kind: 'late', key, value, version, base, madeMs: time.whenMade(change) })
       store.settle(key, change, entry)

@@ -80,7 +80,7 @@ const VERDICTS = {
 } as const satisfies Record<string, readonly [Verdict, Verdict]>
 
 /** What the device has observed about a key on the nodes. */
-export interface Sight {
+export interface Observation {
   readonly entry: Entry | undefined
   /** Whether the node has received the base of the change, or a later write. */
   readonly hasBase: boolean
@@ -94,11 +94,14 @@ export interface Sight {
   readonly nowMs: number
 }
 
-export function judge(change: Change, sight: Sight): Verdict {
-  return VERDICTS[stateOf(change, sight)][change.value === undefined ? 1 : 0]
+export function judge(change: Change, observation: Observation): Verdict {
+  return VERDICTS[stateOf(change, observation)][change.value === undefined ? 1 : 0]
 }
 
-function stateOf(change: Change, { entry, hasBase, isSame, madeMs, isStable, nowMs }: Sight): keyof typeof VERDICTS {
+function stateOf(
+  change: Change,
+  { entry, hasBase, isSame, madeMs, isStable, nowMs }: Observation,
+): keyof typeof VERDICTS {
   const { base, sent } = change
   const isLater = isNewer(entry, base)
   // The rule `ownWrite`: another client may write an equal value, so the timestamp must match the attempt too.

@@ -35,7 +35,7 @@ export class ClusterLink {
   /** Identifies the cluster from which the entries in memory came. */
   #founders: readonly OriginId[] = []
   /** Set if the most recent node belonged to a different cluster. */
-  #other: { readonly error: HearsayError; readonly founders: readonly OriginId[] } | undefined
+  #otherCluster: { readonly error: HearsayError; readonly founders: readonly OriginId[] } | undefined
   #lostError: HearsayError | undefined
   #patienceMs = PATIENCE_MS
   /** The Unix time at which the entries were last up to date. */
@@ -60,7 +60,7 @@ export class ClusterLink {
   }
 
   get error(): HearsayError | undefined {
-    return this.#other?.error ?? (this.#lostEntries().length > 0 ? this.#lostError : undefined)
+    return this.#otherCluster?.error ?? (this.#lostEntries().length > 0 ? this.#lostError : undefined)
   }
 
   /** The likely reason why the mirror cannot sync. */
@@ -84,42 +84,42 @@ export class ClusterLink {
     return entries.isFull || (entries.position.cursor !== undefined && entries.position.progress === undefined)
   }
 
-  goOn(): void {
+  advance(): void {
     this.#session?.sender.wake()
     void this.#session?.watch.findLost()
     if (this.#device.isKeeper()) void this.#session?.lateArrivals.ask()
     this.#reportLost()
     const { error } = this
     if (error !== undefined && !this.#isAdopting && (this.#device.isKeeper() || this.#device.isAwaited()))
-      this.#device.conflicts.tellWaiting(this.#atStake(), error)
+      this.#device.conflicts.reportWithheld(this.#withheldValues(), error)
   }
 
   syncOutcome(): HearsayError | undefined | 'waiting' {
     const { store, conflicts } = this.#device
-    const isOther = this.#other !== undefined && this.#node !== undefined
+    const isOther = this.#otherCluster !== undefined && this.#node !== undefined
     const { error, searches = 0 } = this.#session?.watch ?? {}
     if (conflicts.waiting + searches > 0 || this.#isAdopting || store.isSaving || (store.changes.size > 0 && !isOther))
       return 'waiting'
     if (error?.code === 'ERR_NOT_ALLOWED' || error?.code === 'ERR_OVERLOADED') return error
     if (!isOther && !this.isCurrent) return 'waiting'
-    return this.error && (conflicts.hasHeardOf(this.#atStake()) ? undefined : this.error)
+    return this.error && (conflicts.hasHandled(this.#withheldValues()) ? undefined : this.error)
   }
 
   /** The values that are withheld from the cluster until the application calls `adopt`. */
-  #atStake(): readonly WaitingValue[] {
-    if (this.#other !== undefined)
+  #withheldValues(): readonly WaitingValue[] {
+    if (this.#otherCluster !== undefined)
       return [...this.#device.store.changes].map(([key, { id, value }]) => ({ id, key, value }))
     return this.#lostEntries().map(({ key, time, value }) => ({ id: `${time} ${key}`, key, value }))
   }
 
   /** Reads a key from the node, if the mirror is connected. */
-  async look(key: string): Promise<void> {
-    if (this.isConnected) await this.#node?.look(key)
+  async fetch(key: string): Promise<void> {
+    if (this.isConnected) await this.#node?.fetch(key)
   }
 
   /** Merges entries that another tab has received. */
-  meet(entries: readonly Entry[]): void {
-    if (this.#other === undefined) for (const entry of entries) this.#device.entries.meet(entry)
+  merge(entries: readonly Entry[]): void {
+    if (this.#otherCluster === undefined) for (const entry of entries) this.#device.entries.merge(entry)
   }
 
   takeRecord(isWhole: boolean, isLast: boolean): EntriesRecord | undefined {
@@ -132,7 +132,7 @@ export class ClusterLink {
 
   async adopt(kept: 'mine' | 'theirs'): Promise<void> {
     const { store, entries } = this.#device
-    const other = this.#other
+    const other = this.#otherCluster
     if (this.#isAdopting) return
     this.#isAdopting = true
     for (const [key, change] of other ? [...store.changes] : []) {
@@ -146,15 +146,15 @@ export class ClusterLink {
     const error = await store.save()
     this.#isAdopting = false
     if (error !== undefined && store.isLoaded && kept === 'mine') throw error
-    if (other === undefined) this.giveUpLost(lost)
+    if (other === undefined) this.discardLost(lost)
     else {
       store.setFounders(other.founders)
-      this.#begin([])
+      this.#restart([])
     }
   }
 
-  giveUpLost(lost: Iterable<Entry> = this.#device.entries.lost): void {
-    for (const entry of lost) this.#device.entries.giveUp(entry)
+  discardLost(lost: Iterable<Entry> = this.#device.entries.lost): void {
+    for (const entry of lost) this.#device.entries.discard(entry)
     this.#device.entries.releaseRevived()
   }
 
@@ -178,22 +178,22 @@ export class ClusterLink {
     const founders = store.founders ?? []
     const isOther = founders.length > 0 && this.#founders.length > 0 && !hasCommon(founders, this.#founders)
     // A store of format 1 does not identify its cluster.
-    const met = isOther || (founders.length === 0 && records?.length) ? [] : records && entries.all()
-    if (met !== undefined) this.#begin(records ?? [])
+    const received = isOther || (founders.length === 0 && records?.length) ? [] : records && entries.all()
+    if (received !== undefined) this.#restart(records ?? [])
     else if (this.#founders.length === 0) this.#founders = founders
-    for (const entry of met ?? []) entries.meet(entry)
+    for (const entry of received ?? []) entries.merge(entry)
     for (const [key, { isDraft }] of store.changes)
       if (isDraft) store.edit(key, (draft) => ({ ...rebased(draft, entries.get(key)), isDraft: false }))
   }
 
   /** Restarts the mirror from these records, for the cluster that is recorded in the store. */
-  #begin(records: readonly EntriesRecord[]): void {
+  #restart(records: readonly EntriesRecord[]): void {
     const { store, entries, time } = this.#device
     const contact = records.at(-1)?.contact
     this.#disconnect()
     // A new store belongs to the cluster that the mirror has connected to in the meantime.
     this.#founders = store.founders ?? (contact ? [] : this.#founders)
-    this.#other = undefined
+    this.#otherCluster = undefined
     this.#savedMs = contact?.savedMs
     time.restore(contact?.behindMs)
     this.valueBytesMax = contact?.valueBytesMax ?? this.valueBytesMax
@@ -205,24 +205,24 @@ export class ClusterLink {
   changed(): void {
     const { node: hello, status, observers } = this.#device.link
     this.#device.store.retries = status !== 'closed'
-    if (!observers.has(this) || (hello === this.#node?.hello && this.#other === undefined)) return
+    if (!observers.has(this) || (hello === this.#node?.hello && this.#otherCluster === undefined)) return
     this.#disconnect()
     if (hello === undefined) return
     this.#node = new ConnectedNode(hello, this.#device)
     // If the node cannot respond, the client fails over, and the next node is verified.
-    this.#examine(this.#node).catch(() => {})
+    this.#verifyCluster(this.#node).catch(() => {})
   }
 
-  async #examine(node: ConnectedNode): Promise<void> {
+  async #verifyCluster(node: ConnectedNode): Promise<void> {
     const { store, entries } = this.#device
     // Another tab may have recorded a cluster since this tab read the store.
     if (this.#founders.length === 0 && store.error === undefined) await store.read()
     const runs = entries.position.cursor?.latestWrites.map(([origin]) => origin) ?? []
-    const isOwn = await node.isOf(this.#founders, runs)
+    const isOwn = await node.belongsTo(this.#founders, runs)
     if (node.isOver) return
     // The rule `oneCluster`: the device neither sends to nor watches a different cluster.
-    if (isOwn) this.#join(node)
-    else this.#avoid(node)
+    if (isOwn) this.#startSession(node)
+    else this.#noteWrongCluster(node)
     this.#device.moved()
   }
 
@@ -236,16 +236,16 @@ export class ClusterLink {
     this.#node = this.#session = undefined
   }
 
-  #avoid({ founders, hello }: ConnectedNode): void {
+  #noteWrongCluster({ founders, hello }: ConnectedNode): void {
     const why = `the store of the device belongs to another cluster than node ${hello.name}: ${ADOPT}`
-    const error = this.#other?.error ?? new HearsayError('ERR_WRONG_CLUSTER', why)
-    if (this.#other === undefined) this.#device.conflicts.report(error)
-    this.#other = { error, founders }
+    const error = this.#otherCluster?.error ?? new HearsayError('ERR_WRONG_CLUSTER', why)
+    if (this.#otherCluster === undefined) this.#device.conflicts.report(error)
+    this.#otherCluster = { error, founders }
   }
 
-  #join(node: ConnectedNode): void {
+  #startSession(node: ConnectedNode): void {
     const { store } = this.#device
-    this.#other = undefined
+    this.#otherCluster = undefined
     this.valueBytesMax = node.hello.valueBytesMax
     if (node.founders.length > 0) this.#founders = node.founders
     if (store.founders?.join() !== this.#founders.join()) store.setFounders(this.#founders)

@@ -27,7 +27,7 @@ export class Conflicts {
    * The notes and changes reported since this mirror opened, and whether `onConflict` succeeded. Handled notes are
    * removed.
    */
-  readonly #told = new Map<NoteId, boolean>()
+  readonly #reported = new Map<NoteId, boolean>()
 
   /** `done` is called after each report, with the id of the note if that can now be removed. */
   constructor(
@@ -57,43 +57,43 @@ export class Conflicts {
   }
 
   /** Calls `onConflict`. If that fails, the conflict stays saved and is reported again at the next start. */
-  tell(conflict: SavedConflict, id: NoteId, isSaved = true): void {
-    if (this.#told.has(id)) return
-    this.#told.set(id, false)
+  reportConflict(conflict: SavedConflict, id: NoteId, isSaved = true): void {
+    if (this.#reported.has(id)) return
+    this.#reported.set(id, false)
     this.waiting++
     const { onConflict } = this.#options
-    const told = async (): Promise<void> => {
+    const callHandler = async (): Promise<void> => {
       const both = this.#toConflict(conflict)
       if (onConflict === undefined && conflict.error !== undefined) throw both.error
       await onConflict?.(both)
-      if (isSaved) this.#told.delete(id)
-      else this.#told.set(id, true)
+      if (isSaved) this.#reported.delete(id)
+      else this.#reported.set(id, true)
     }
     void Promise.resolve()
-      .then(told)
+      .then(callHandler)
       .catch((error) => isSaved && this.report(error, `the conflict at "${conflict.key}" stays saved: `))
       .finally(() => {
         this.waiting--
-        this.#done(this.#told.has(id) ? undefined : id)
+        this.#done(this.#reported.has(id) ? undefined : id)
       })
   }
 
   /** Reports values that remain on the device because this error prevents sending them. */
-  tellWaiting(values: readonly WaitingValue[], { code, message }: HearsayError): void {
+  reportWithheld(values: readonly WaitingValue[], { code, message }: HearsayError): void {
     for (const { id, key, value } of values)
-      this.tell({ ...conflictOf(key, { value }, undefined, 'mine'), error: { code, message } }, id, false)
+      this.reportConflict({ ...conflictOf(key, { value }, undefined, 'mine'), error: { code, message } }, id, false)
   }
 
-  hasHeardOf(values: readonly WaitingValue[]): boolean {
-    return this.#options.onConflict !== undefined && values.every(({ id }) => this.#told.get(id))
+  hasHandled(values: readonly WaitingValue[]): boolean {
+    return this.#options.onConflict !== undefined && values.every(({ id }) => this.#reported.get(id))
   }
 
   /** Also compares the decoded values, because other programs may encode them with different spacing or field order. */
   isSame(mine: Uint8Array | undefined, theirs: Uint8Array | undefined): boolean {
     if (mine === undefined || theirs === undefined) return false
-    const again = (bytes: Uint8Array): Uint8Array => this.#codec.encode(sorted(this.#codec.decode(bytes)))
+    const normalize = (bytes: Uint8Array): Uint8Array => this.#codec.encode(sorted(this.#codec.decode(bytes)))
     try {
-      return compareBytes(mine, theirs) === 0 || compareBytes(again(mine), again(theirs)) === 0
+      return compareBytes(mine, theirs) === 0 || compareBytes(normalize(mine), normalize(theirs)) === 0
     } catch {
       // The resulting conflict reports the decoding error.
       return false

@@ -55,7 +55,7 @@ export class ConnectedNode {
    * Whether the node belongs to the cluster with these founders. If either side does not know its founders, the node
    * must instead know one of the runs that the device has seen.
    */
-  async isOf(founders: readonly OriginId[], runs: readonly OriginId[]): Promise<boolean> {
+  async belongsTo(founders: readonly OriginId[], runs: readonly OriginId[]): Promise<boolean> {
     if (founders.length > 0 && this.founders.length > 0) return hasCommon(founders, this.founders)
     const asked = runs.slice(0, RUNS_ASKED_MAX).map((origin) => this.has({ origin, time: birthOf(origin) + 1 }))
     return runs.length === 0 || (await Promise.all(asked)).includes(true)
@@ -76,15 +76,15 @@ export class ConnectedNode {
    * Reads a key from the node and merges the result into the entries. Also reports whether the node has received
    * `base`.
    */
-  async look(key: string, base?: Base): Promise<{ readonly entry: Entry | undefined; readonly hasBase: boolean }> {
+  async fetch(key: string, base?: Base): Promise<{ readonly entry: Entry | undefined; readonly hasBase: boolean }> {
     const { entries, bytes } = this.device
     const held = entries.live(key)
     const known = isNewer(held, base) ? held : base
     // Check before reading: if the node has received the write and then has no value, the value was deleted.
     const hasKnown = known === undefined || (await this.has(known))
     const { entry } = await bytes.read(key, true, this.options)
-    if (entry !== undefined) entries.meet(entry)
-    else if (held !== undefined && hasKnown) entries.meet(tombstone(key, held.time, held.origin, 0, held.expiresAt))
+    if (entry !== undefined) entries.merge(entry)
+    else if (held !== undefined && hasKnown) entries.merge(tombstone(key, held.time, held.origin, 0, held.expiresAt))
     return { entry, hasBase: hasKnown || isNewer(entries.get(key), base) }
   }
 

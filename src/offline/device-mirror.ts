@@ -40,7 +40,7 @@ import { YJS_PARTS, type YjsParts } from './yjs-parts.ts'
 /** How often a tab that depends on the keeper checks that there still is one. */
 const KEEPER_CHECK_MS = 2_500
 /** How long to wait for the watch to report an expiry before reading the key from the node. */
-const END_MS = 1_000
+const EXPIRY_EVENT_WAIT_MS = 1_000
 
 /** The platform: a browser or Node.js. */
 export interface DevicePorts {
@@ -88,7 +88,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     const changed = (key: string): void => this.#changed(key)
     const conflicts: Conflicts = new Conflicts(options as OfflineOptions, codec, prefix, (id) => {
       if (id !== undefined) this.#store.removeNote(id)
-      if (conflicts.waiting === 0) this.#goOn()
+      if (conflicts.waiting === 0) this.#advance()
     })
     this.#store = new DeviceStore({
       ...ports,
@@ -100,9 +100,9 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
       takeRecord: (isWhole) => this.#link.takeRecord(isWhole, this.#closing !== undefined),
       loaded: (records) => {
         this.#link.loaded(records)
-        this.#tellSaved()
+        this.#reportSavedConflicts()
       },
-      noted: (id, note) => note.kind === 'conflict' && conflicts.tell(note, id),
+      noted: (id, note) => note.kind === 'conflict' && conflicts.reportConflict(note, id),
       saved: (keys) => this.#saved(keys),
       failed: (error) => conflicts.report(error),
     })
@@ -126,24 +126,24 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
       faults: {},
       isKeeper: () => this.#role === 'keeper',
       isAwaited: () => this.#syncs.size + client.pending > 0,
-      moved: () => this.#goOn(),
+      moved: () => this.#advance(),
       // Touches may have extended values that have already expired on the device.
-      caughtUp: () => this.#showEnding(),
+      caughtUp: () => this.#refreshExpiries(),
       write: (key, value, ttl) => void this.#make(prefix.shorten(key), () => value, { ttl }),
     } satisfies Partial<DeviceParts>)
     this.#link = new ClusterLink(this.#device)
     Object.defineProperty(this, YJS_PARTS, { value: this.#yjsParts() })
     this.#tabs = ports.joinTabs?.({
-      kept: (isKeeper) => void this.#keep(isKeeper),
-      heard: (message) => this.#hear(message),
-      isOfUse: () => this.#link.isConnected && this.#store.changesError === undefined,
+      kept: (isKeeper) => void this.#setKeeper(isKeeper),
+      heard: (message) => this.#handleTabMessage(message),
+      isUsable: () => this.#link.isConnected && this.#store.changesError === undefined,
     })
     this.ready = this.#store.read().then(() => {
       this.#state = 'open'
       this.#link.start()
       return this
     })
-    if (this.#tabs === undefined) void this.#keep(true)
+    if (this.#tabs === undefined) void this.#setKeeper(true)
   }
 
   get ageMs(): number {
@@ -184,7 +184,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
         done(error)
       }
       this.#syncs.add(check)
-      this.#goOn()
+      this.#advance()
     })
   }
 
@@ -261,19 +261,19 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
         'ERR_VALUE_TOO_LARGE',
         `the value has ${bytes} bytes, but a node accepts at most ${bytesMax}`,
       )
-    store.checkRoom(full, value)
+    store.checkCapacity(full, value)
     const change = { ...made, ...store.stamp(), base: baseOf(entries.get(full)), behindMs: time.behindMs }
     const former = store.changes.get(full)
-    store.put(full, former === undefined ? change : this.#over(former, change))
+    store.put(full, former === undefined ? change : this.#supersede(former, change))
     // Notify synchronously. React moves the caret of a text field whose state is updated after the input event has
     // ended.
-    this.tell()
+    this.flushNotifications()
     const error = await store.save()
     if (error !== undefined) throw error
   }
 
   /** The rule `condition`: a change that replaces an unsent one inherits its base. */
-  #over(former: Change, change: Change): Change {
+  #supersede(former: Change, change: Change): Change {
     const over = former.author === change.author ? former.over : former.id
     // The keeper may be sending the previous value at this moment.
     const guess = { untilMs: this.#device.time.nowMs + FLIGHT_MS, isGuess: true }
@@ -299,23 +299,26 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   }
 
   /** Watches do not report touches, so a value stays visible until the node confirms or extends its expiry. */
-  protected override outlasts(key: string): boolean {
+  protected override deferExpiry(key: string): boolean {
     const { entries, timers, prefix } = this.#device
     const full = prefix.full(key)
     const entry = entries.live(full)
     if (this.#store.changes.has(full) || !this.#link.isCurrent) return false
     const show = (): void => this.#changed(full)
     // If the read fails, the known expiry applies.
-    timers.after(END_MS, () => entries.live(full) === entry && void this.#link.look(full).then(show, show))
+    timers.after(
+      EXPIRY_EVENT_WAIT_MS,
+      () => entries.live(full) === entry && void this.#link.fetch(full).then(show, show),
+    )
     return true
   }
 
-  #showEnding(): void {
+  #refreshExpiries(): void {
     for (const { key, expiresAt } of this.#device.entries.all()) if (expiresAt) this.#changed(key)
   }
 
-  #goOn(): void {
-    this.#link.goOn()
+  #advance(): void {
+    this.#link.advance()
     this.#checkKeeper()
     for (const check of [...this.#syncs]) check()
   }
@@ -328,7 +331,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     const ended = keys.filter((key) => !this.#store.changes.has(key))
     if (keys.length > 0)
       this.#tabs?.post({ kind: 'saved', keys, entries: ended.flatMap((key) => this.#device.entries.get(key) ?? []) })
-    this.#goOn()
+    this.#advance()
   }
 
   #checkKeeper(): void {
@@ -343,30 +346,31 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   }
 
   /** A new keeper first reloads the changes, because the previous keeper may have sent some of them. */
-  async #keep(isKeeper: boolean): Promise<void> {
+  async #setKeeper(isKeeper: boolean): Promise<void> {
     this.#role = isKeeper ? 'takingOver' : 'other'
     if (isKeeper) await this.#store.read()
     if (this.#role === 'takingOver' && this.#state !== 'closed') {
       this.#role = 'keeper'
-      this.#tellSaved()
+      this.#reportSavedConflicts()
       if (this.#link.isConnected) void this.#store.save()
     }
-    this.#goOn()
+    this.#advance()
   }
 
-  #tellSaved(): void {
+  #reportSavedConflicts(): void {
     if (this.#role !== 'keeper') return
-    for (const [id, note] of this.#store.notes) if (note.kind === 'conflict') this.#device.conflicts.tell(note, id)
+    for (const [id, note] of this.#store.notes)
+      if (note.kind === 'conflict') this.#device.conflicts.reportConflict(note, id)
   }
 
-  #hear(message: TabMessage): void {
+  #handleTabMessage(message: TabMessage): void {
     if (this.#state === 'closed') return
     if (message.kind === 'wiped') this.#closing ??= this.#end('forgets')
     else if (message.kind === 'saved') {
-      this.#link.meet(message.entries ?? [])
+      this.#link.merge(message.entries ?? [])
       void this.#store.read(message.keys)
     } else {
-      this.#link.giveUpLost()
+      this.#link.discardLost()
       void this.#store.read()
     }
   }
@@ -377,9 +381,9 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     await this.ready
     this.#state = 'closed'
     this.#link.stop()
-    this.#showEnding()
+    this.#refreshExpiries()
     this.#setClosed(closedError())
-    this.#goOn()
+    this.#advance()
     if (how === 'saves') {
       const error = await this.#store.save()
       if (error !== undefined && this.unsent.size > 0)

@@ -132,7 +132,7 @@ export class DeviceStore {
   }
 
   /** Throws `ERR_OVERLOADED` if this value would exceed the limits on unsent changes. */
-  checkRoom(key: string, value: Uint8Array | undefined): void {
+  checkCapacity(key: string, value: Uint8Array | undefined): void {
     const { size } = this.changes
     const moreBytes = sizeOf({ value }) - sizeOf(this.changes.get(key))
     if ((!this.changes.has(key) && size >= UNSENT_MAX) || (moreBytes > 0 && this.#bytes + moreBytes > UNSENT_BYTES_MAX))
@@ -201,7 +201,7 @@ export class DeviceStore {
     this.#next ??= new Promise((resolve) => {
       const cancel = this.#options.timers.after(this.#state === 'stalled' ? 0 : STALL_MS, () => {
         if (this.#state === 'open') this.#state = 'stalled'
-        this.#ended(stallError(), [])
+        this.#finishSave(stallError(), [])
         resolve(this.changesError)
       })
       this.#last = this.#last.then(async () => {
@@ -264,7 +264,7 @@ export class DeviceStore {
     let error: HearsayError | undefined
     for (const attempt of ['first', 'again', 'without entries']) {
       try {
-        if (attempt === 'again' && error?.code !== 'ERR_DISK_FULL') await this.#drop()
+        if (attempt === 'again' && error?.code !== 'ERR_DISK_FULL') await this.#closeStorage()
         const storage = await this.#open()
         if (error !== undefined && attempt === 'without entries') {
           // Sacrifice the entries, which unlike changes can be downloaded again.
@@ -277,17 +277,17 @@ export class DeviceStore {
         // Save entries first, so that after a crash the device has either the change or the entry that replaced it.
         await this.#saveEntries(storage, attempt === 'first')
         await this.#saveEdits(storage, edits, notes)
-        this.#ended(undefined, [...edits.keys()])
+        this.#finishSave(undefined, [...edits.keys()])
         return
       } catch (cause) {
         error = toStorageError(cause)
         if (this.#storage === undefined || this.#state === 'closed') break
       }
     }
-    this.#ended(error, [])
+    this.#finishSave(error, [])
   }
 
-  #ended(error: HearsayError | undefined, keys: readonly string[]): void {
+  #finishSave(error: HearsayError | undefined, keys: readonly string[]): void {
     const { timers, failed, saved } = this.#options
     if (error !== undefined && error.code !== this.error?.code) failed(error)
     this.changesError = error
@@ -297,7 +297,7 @@ export class DeviceStore {
     saved(keys)
   }
 
-  async #drop(): Promise<void> {
+  async #closeStorage(): Promise<void> {
     const storage = this.#storage
     this.#storage = undefined
     this.#mustLoad ??= 'changes'
@@ -320,7 +320,7 @@ export class DeviceStore {
     const records = isFirst ? await storage.loadEntries() : undefined
     this.#mustLoad = undefined
     if (isFirst) this.#recordId = records?.at(-1)?.contact.id
-    this.#takeIn(saved, isFirst)
+    this.#mergeSaved(saved, isFirst)
     loaded(records)
     return storage
   }
@@ -329,7 +329,7 @@ export class DeviceStore {
    * Merges the saved state into memory. Changes and notes that are missing from the storage were settled by other tabs,
    * unless the storage was cleared, in which case they are all saved again.
    */
-  #takeIn({ changes, notes }: StoreLines, isFirst: boolean): void {
+  #mergeSaved({ changes, notes }: StoreLines, isFirst: boolean): void {
     const [known, saved] = [clusterIn(this.notes), clusterIn(notes)]
     const isEmptied = saved === undefined || saved.storageId !== known?.storageId
     for (const key of new Set([...this.changes.keys(), ...changes.keys()])) {

@@ -54,12 +54,12 @@ export class LateArrivals {
     // Nodes of earlier releases do not report the expiry. A value that is restored without it might never expire.
     const { writtenMs, expiresAt } = lost
     const isLater = writtenMs > arrival.madeMs && theirs !== undefined && expiresAt !== undefined
-    const isMine = isOurs(kept) && !(isLater && this.#putBack(arrival, theirs, expiresAt))
+    const isMine = isOurs(kept) && !(isLater && this.#restore(arrival, theirs, expiresAt))
     this.#node.device.store.addNote(conflictOf(key, arrival, theirs, isMine ? 'mine' : 'theirs'))
   }
 
   /** Restores an overwritten value, or returns false if the key has changed since. `expiresAt` is in cluster time. */
-  #putBack({ key, version }: LateArrival, value: Uint8Array, expiresAt: number | null): boolean {
+  #restore({ key, version }: LateArrival, value: Uint8Array, expiresAt: number | null): boolean {
     const { entries, store, time, write } = this.#node.device
     const held = entries.get(key)
     if (held === undefined || compareVersions(held, version) !== 0 || store.changes.has(key)) return false

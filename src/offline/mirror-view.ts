@@ -7,7 +7,7 @@ import { inCallerContext } from '../client/calls/caller-context.ts'
 import type { Clock, Timers } from '../core/ports.ts'
 
 /** The longest interval between checks for expired values. */
-const LOOK_MS_MAX = 60_000
+const EXPIRY_CHECK_MS_MAX = 60_000
 
 /** If a value cannot be decoded, reports the error and returns `undefined`. */
 type Decode<V> = (stored: Uint8Array, key: string) => V | undefined
@@ -21,13 +21,13 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   /** Each listener, and the function that calls it in the context of its `subscribe`. */
   readonly #listeners = new Map<(key: string) => void, (key: string) => void>()
   /** The changed keys of which listeners have not been notified yet. */
-  #news: string[] = []
+  #changedKeys: string[] = []
   /** The expiry of each key that has one, in monotonic ms. */
-  readonly #ending = new Map<string, number>()
+  readonly #expiries = new Map<string, number>()
   #snapshot: ReadonlyMap<string, V> | undefined
-  #cancelLook: (() => void) | undefined
+  #cancelExpiryCheck: (() => void) | undefined
   /** When the next check for expired values is due, by the monotonic clock. */
-  #lookMs = Number.POSITIVE_INFINITY
+  #expiryCheckMs = Number.POSITIVE_INFINITY
 
   constructor(decode: Decode<V>, clock: Pick<Clock, 'monoMs'>, timers: Pick<Timers, 'after'>) {
     this.#decode = decode
@@ -48,12 +48,12 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   }
 
   get size(): number {
-    this.#dropEnded()
+    this.#dropExpired()
     return this.#shown.size
   }
 
   readonly keys = (): MapIterator<string> => {
-    this.#dropEnded()
+    this.#dropExpired()
     return this.#shown.keys()
   }
 
@@ -85,10 +85,10 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
     const former = this.#shown.get(key)
     if (bytes === undefined) this.#shown.delete(key)
     else this.#shown.set(key, bytes)
-    if (bytes === undefined || endsMs === undefined) this.#ending.delete(key)
+    if (bytes === undefined || endsMs === undefined) this.#expiries.delete(key)
     else {
-      this.#ending.set(key, endsMs)
-      if (endsMs < this.#lookMs) this.#lookAt(endsMs)
+      this.#expiries.set(key, endsMs)
+      if (endsMs < this.#expiryCheckMs) this.#scheduleExpiryCheck(endsMs)
     }
     return former !== bytes
   }
@@ -96,14 +96,14 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   /** Queues a notification, which is delivered in a microtask unless `flushNotifications` is called first. */
   protected notify(key: string): void {
     this.#snapshot = undefined
-    if (this.#news.push(key) === 1) void Promise.resolve().then(() => this.tell())
+    if (this.#changedKeys.push(key) === 1) void Promise.resolve().then(() => this.flushNotifications())
   }
 
   /** An exception in a listener becomes an unhandled rejection. */
-  protected tell(): void {
-    const news = this.#news
-    this.#news = []
-    for (const key of news)
+  protected flushNotifications(): void {
+    const changedKeys = this.#changedKeys
+    this.#changedKeys = []
+    for (const key of changedKeys)
       for (const [listener, call] of [...this.#listeners])
         if (this.#listeners.has(listener)) void new Promise((resolve) => resolve(call(key)))
   }
@@ -117,34 +117,34 @@ export abstract class MirrorView<V> implements ReadonlyMap<string, V> {
   }
 
   /** Called when a value is due to expire. Returns true to keep it visible until the next `show`. */
-  protected abstract outlasts(key: string): boolean
+  protected abstract deferExpiry(key: string): boolean
 
   #find(key: string): Uint8Array | undefined {
-    const endsMs = this.#ending.get(key)
+    const endsMs = this.#expiries.get(key)
     if (endsMs !== undefined && endsMs <= this.#clock.monoMs()) {
-      if (!this.outlasts(key)) return undefined
-      this.#ending.delete(key)
+      if (!this.deferExpiry(key)) return undefined
+      this.#expiries.delete(key)
     }
     return this.#shown.get(key)
   }
 
-  #dropEnded(): void {
-    for (const key of this.#ending.keys()) {
+  #dropExpired(): void {
+    for (const key of this.#expiries.keys()) {
       if (this.has(key)) continue
       this.show(key, undefined, undefined)
       this.notify(key)
     }
   }
 
-  #lookAt(momentMs: number): void {
-    this.#cancelLook?.()
+  #scheduleExpiryCheck(momentMs: number): void {
+    this.#cancelExpiryCheck?.()
     const nowMs = this.#clock.monoMs()
-    this.#lookMs = Math.min(Math.max(momentMs, nowMs), nowMs + LOOK_MS_MAX)
-    this.#cancelLook = this.#timers.after(this.#lookMs - nowMs, () => {
-      this.#lookMs = Number.POSITIVE_INFINITY
-      this.#dropEnded()
-      const ends = [...this.#ending.values()]
-      if (ends.length > 0) this.#lookAt(ends.reduce((a, b) => Math.min(a, b)))
+    this.#expiryCheckMs = Math.min(Math.max(momentMs, nowMs), nowMs + EXPIRY_CHECK_MS_MAX)
+    this.#cancelExpiryCheck = this.#timers.after(this.#expiryCheckMs - nowMs, () => {
+      this.#expiryCheckMs = Number.POSITIVE_INFINITY
+      this.#dropExpired()
+      const ends = [...this.#expiries.values()]
+      if (ends.length > 0) this.#scheduleExpiryCheck(ends.reduce((a, b) => Math.min(a, b)))
     })
   }
 }

@@ -57,7 +57,7 @@ export class NodeEntries {
   /**
    * The cursor from before a `reset`. It is kept until the node has caught up with the values that the device had then.
    */
-  #formerCursor: WatchCursor | undefined
+  #cursorBeforeReset: WatchCursor | undefined
   /** Values that such a lagging node still reports, although they had been deleted as of that cursor. */
   readonly #revived = new Map<string, Entry>()
   /** The entries that have changed since the latest record. */
@@ -117,7 +117,7 @@ export class NodeEntries {
 
   /** Prepares to receive the whole state of the keys under this prefix. */
   reset(prefix: string): void {
-    this.#formerCursor = joinCursors(this.#formerCursor, this.position.cursor)
+    this.#cursorBeforeReset = joinCursors(this.#cursorBeforeReset, this.position.cursor)
     for (const key of this.#revived.keys()) if (key.startsWith(prefix)) this.#revived.delete(key)
     this.position = {}
     for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#unconfirmed.set(key, undefined)
@@ -129,7 +129,7 @@ export class NodeEntries {
   }
 
   /** The rule `wholeBatch`: an event of the watch is staged, and applied at the next boundary. */
-  watched(entry: Entry): void {
+  stageEvent(entry: Entry): void {
     this.#expected.delete(entry.key)
     this.#recent.add(entry.key)
     this.#stage(entry)
@@ -140,9 +140,9 @@ export class NodeEntries {
     for (const entry of this.#staged.drain()) {
       const { key } = entry
       const held = this.#entries.get(key)
-      // A tombstone from `giveUp` has the version of the removed value, so the actual delete may be newer than this entry.
+      // A tombstone from `discard` has the version of the removed value, so the actual delete may be newer than this entry.
       const isAbsent = held === undefined || (held.kind === 'tombstone' && compareVersions(held, entry) <= 0)
-      const isRevived = isAbsent && entry.kind === 'live' && covers(this.#formerCursor, entry)
+      const isRevived = isAbsent && entry.kind === 'live' && covers(this.#cursorBeforeReset, entry)
       if (isRevived) {
         this.#unconfirmed.delete(key)
         this.#revived.set(key, entry)
@@ -164,14 +164,14 @@ export class NodeEntries {
    * value that may have been written in the same batch as their delete.
    */
   releaseRevived(): void {
-    if (this.#formerCursor === undefined || this.position.cursor === undefined) return
-    if (this.unconfirmed().some((entry) => this.isUnconfirmed(entry) && covers(this.#formerCursor, entry))) return
-    this.#formerCursor = undefined
+    if (this.#cursorBeforeReset === undefined || this.position.cursor === undefined) return
+    if (this.unconfirmed().some((entry) => this.isUnconfirmed(entry) && covers(this.#cursorBeforeReset, entry))) return
+    this.#cursorBeforeReset = undefined
     for (const entry of this.#revived.values()) this.#set(entry)
   }
 
   /** Merges an entry that came from a response or from another tab, rather than from the watch. */
-  meet(entry: Entry): void {
+  merge(entry: Entry): void {
     const { key } = entry
     const held = this.#entries.get(key)
     if (held === undefined ? covers(this.position.cursor, entry) : isOlder(entry, held)) return
@@ -182,7 +182,7 @@ export class NodeEntries {
   }
 
   progressed(scope: string, progress: Progress): void {
-    this.#goTo({ scope, cursor: this.position.cursor, progress })
+    this.#setPosition({ scope, cursor: this.position.cursor, progress })
   }
 
   /** Called when the watch has delivered everything up to this cursor. */
@@ -191,9 +191,9 @@ export class NodeEntries {
     for (const held of this.unconfirmed()) {
       const isGoneForBoth = held.kind === 'tombstone' && this.#unconfirmed.get(held.key)?.kind !== 'live'
       if (isGoneForBoth) this.#unconfirmed.delete(held.key)
-      else if (covers(cursor, held)) this.giveUp(held)
+      else if (covers(cursor, held)) this.discard(held)
     }
-    this.#goTo({ scope, cursor })
+    this.#setPosition({ scope, cursor })
     this.releaseRevived()
     for (const key of this.#deleted) {
       if (this.#options.hasChange(key) || this.#unconfirmed.has(key)) continue
@@ -215,7 +215,7 @@ export class NodeEntries {
   }
 
   /** Replaces an unconfirmed entry with the one that the watch delivered, or with a tombstone if there was none. */
-  giveUp(entry: Entry): void {
+  discard(entry: Entry): void {
     const { key, time, origin } = entry
     if (this.#entries.get(key) !== entry || !this.#unconfirmed.has(key)) return
     const shown = this.#unconfirmed.get(key)
@@ -236,16 +236,19 @@ export class NodeEntries {
     if (staged.length > 0) frames.push(...toFrames(staged, 'staged'))
     this.mustSaveAll = false
     this.#unsaved.clear()
-    const unconfirmed = this.#doubtedKeys()
+    const unconfirmed = this.#keysToConfirm()
     this.#owesPosition = unconfirmed?.length !== 0 || this.position.progress || !this.position.cursor ? 'later' : 'no'
     const position = unconfirmed === undefined ? {} : { ...this.position, unconfirmed }
     // Without a position, the next start begins with a `reset`.
-    const formerCursor = joinCursors(this.#formerCursor, unconfirmed === undefined ? this.position.cursor : undefined)
+    const formerCursor = joinCursors(
+      this.#cursorBeforeReset,
+      unconfirmed === undefined ? this.position.cursor : undefined,
+    )
     return { record: { frames, isWhole }, contact: { ...contact, position, keepsStaged, formerCursor } }
   }
 
   /** The keys that the watch must confirm after the next start, or `undefined` if there are too many for a record. */
-  #doubtedKeys(): readonly string[] | undefined {
+  #keysToConfirm(): readonly string[] | undefined {
     if (Math.max(this.#recent.size, this.#unconfirmed.size - this.#staged.size) > UNCONFIRMED_MAX) return undefined
     const unstaged = [...this.#unconfirmed.keys()].filter((key) => !this.#staged.has(key))
     const keys = [...unstaged, ...this.#recent, ...this.#revived.keys()]
@@ -260,7 +263,7 @@ export class NodeEntries {
       all.clear()
     this.#staged.drain()
     this.#revived.clear()
-    this.#formerCursor = records.at(-1)?.contact.formerCursor
+    this.#cursorBeforeReset = records.at(-1)?.contact.formerCursor
     this.#bytes = 0
     this.position = {}
     this.mustSaveAll = position === undefined
@@ -290,7 +293,7 @@ export class NodeEntries {
     this.#staged.add(entry, this.#entries.get(entry.key))
   }
 
-  #goTo(position: Position): void {
+  #setPosition(position: Position): void {
     this.position = position
     this.#recent.clear()
     if (this.#owesPosition === 'later') this.#owesPosition = 'now'

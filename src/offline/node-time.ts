@@ -19,7 +19,7 @@ export class NodeTime {
   /** Cluster time minus the monotonic clock, or `undefined` until this process has received a timestamp. */
   #aheadOfMonoMs: number | undefined
   /** How far the device's clock was behind cluster time when the latest timestamp arrived. */
-  #metBehindMs: number | undefined
+  #measuredBehindMs: number | undefined
 
   /** Only the changes of `author` have monotonic times that are comparable with `clock`. */
   constructor(clock: Clock, author: string) {
@@ -30,14 +30,14 @@ export class NodeTime {
   /** Restores the clock offset that an earlier process saved. */
   restore(behindMs: number | undefined): void {
     this.#aheadOfMonoMs = undefined
-    this.#metBehindMs = behindMs
+    this.#measuredBehindMs = behindMs
   }
 
   /** Updates the estimate with a timestamp that has just arrived from a node. */
-  met(time: number): void {
+  observe(time: number): void {
     const ahead = unixMsFromHlc(time) - this.#clock.monoMs()
     this.#aheadOfMonoMs = Math.max(ahead, this.#aheadOfMonoMs ?? ahead)
-    this.#metBehindMs = this.#carriedBehindMs(this.#aheadOfMonoMs)
+    this.#measuredBehindMs = this.#extrapolatedBehindMs(this.#aheadOfMonoMs)
   }
 
   /**
@@ -46,15 +46,15 @@ export class NodeTime {
    * the measured and the extrapolated offset.
    */
   get behindMs(): number | undefined {
-    if (this.#aheadOfMonoMs === undefined || this.#metBehindMs === undefined) return this.#metBehindMs
-    return Math.max(this.#metBehindMs, this.#carriedBehindMs(this.#aheadOfMonoMs))
+    if (this.#aheadOfMonoMs === undefined || this.#measuredBehindMs === undefined) return this.#measuredBehindMs
+    return Math.max(this.#measuredBehindMs, this.#extrapolatedBehindMs(this.#aheadOfMonoMs))
   }
 
   get nowMs(): number {
     return this.#clock.wallMs() + (this.behindMs ?? 0)
   }
 
-  #carriedBehindMs(aheadOfMonoMs: number): number {
+  #extrapolatedBehindMs(aheadOfMonoMs: number): number {
     return this.#clock.monoMs() + aheadOfMonoMs - this.#clock.wallMs()
   }
 

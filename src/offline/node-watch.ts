@@ -12,11 +12,11 @@ import { type ConnectedNode, PROBE } from './connected-node.ts'
 import { fromUnits } from './storage/byte-text.ts'
 
 /** The delay before restarting a watch that the node has ended. */
-const AGAIN_MS = 1_000
+const RETRY_MS = 1_000
 /** An entry cannot be declared lost while a member is absent. This is how long `sync` waits for that member. */
 const SEARCH_MS = 5_000
 /** The maximum number of concurrent queries about entries. */
-const ASKED_MAX = 256
+const QUERIES_IN_FLIGHT_MAX = 256
 
 export class NodeWatch {
   /** In the state `behind`, the watch has started but has not caught up yet. */
@@ -38,7 +38,7 @@ export class NodeWatch {
 
   constructor(node: ConnectedNode) {
     this.#node = node
-    this.#follow()
+    this.#startWatches()
   }
 
   stop(): void {
@@ -48,7 +48,7 @@ export class NodeWatch {
   }
 
   /** Starts or restarts the watches. A mirror above `bytesMax` watches a single key, only to learn the node's time. */
-  #follow(): void {
+  #startWatches(): void {
     const { bytes, prefix, entries } = this.#node.device
     const { prefixes, isOver } = this.#node
     this.stop()
@@ -77,13 +77,13 @@ export class NodeWatch {
         if (behind.size > 0) return
         if (entries.needsReset) {
           entries.reset('')
-          this.#follow()
+          this.#startWatches()
           return
         }
-        this.#reach(scope, item)
+        this.#applyCursor(scope, item)
       } else {
-        entries.watched(item)
-        if (entries.checkFull()) this.#follow()
+        entries.stageEvent(item)
+        if (entries.checkFull()) this.#startWatches()
       }
     }
     const receive = (full: string, item: WatchItem): void => {
@@ -125,7 +125,7 @@ export class NodeWatch {
    * deleted. Entries that are too old for the cursor are first looked up on the node, so that their removal becomes
    * visible together with the rest of its batch.
    */
-  #reach(scope: string, cursor: WatchCursor): void {
+  #applyCursor(scope: string, cursor: WatchCursor): void {
     const { entries } = this.#node.device
     const isMissingAndOld = (entry: Entry): boolean => !entries.isStaged(entry.key) && entries.isOld(entry, cursor)
     const old = this.#isLive ? [] : entries.unconfirmed().filter(isMissingAndOld)
@@ -135,7 +135,7 @@ export class NodeWatch {
       if (!this.#isAskingForOld) void this.#askForOld(scope, unasked)
       return
     }
-    for (const entry of old) if (this.#oldEntries.get(entry) && entries.isUnconfirmed(entry)) entries.giveUp(entry)
+    for (const entry of old) if (this.#oldEntries.get(entry) && entries.isUnconfirmed(entry)) entries.discard(entry)
     entries.reached(scope, cursor)
     this.#isLive = true
     this.#advanced('current', cursor)
@@ -148,7 +148,7 @@ export class NodeWatch {
       this.#oldEntries.set(entry, await this.#node.has(entry).catch(() => false))
     })
     this.#isAskingForOld = false
-    if (this.#waitingCursor !== undefined) this.#reach(scope, this.#waitingCursor)
+    if (this.#waitingCursor !== undefined) this.#applyCursor(scope, this.#waitingCursor)
   }
 
   /** Records the progress of the watch. The cursor also carries the node's current time. */
@@ -157,7 +157,7 @@ export class NodeWatch {
     const hasCaughtUp = state === 'current' && this.state !== 'current'
     this.state = state
     if (state === 'current') this.error = undefined
-    time.met(cursor.at)
+    time.observe(cursor.at)
     if (this.#node.prefixes[0] === prefix.prefix) faults.watch = undefined
     if (hasCaughtUp) {
       this.#asked = new WeakSet()
@@ -179,10 +179,10 @@ export class NodeWatch {
       const allowed = node.prefixes.length === 0 ? 'no key' : `only ${node.prefixes.join(', ')}`
       why = new HearsayError(error.code, `the token allows reading ${allowed} below "${prefix.prefix}"`)
       if (node.prefixes.length === 0) this.error = why
-      else this.#follow()
+      else this.#startWatches()
     } else {
       this.error = error
-      timers.after(AGAIN_MS, () => this.#follow())
+      timers.after(RETRY_MS, () => this.#startWatches())
     }
     if (why.message !== faults.watch?.message) conflicts.report(why)
     faults.watch = why
@@ -201,7 +201,7 @@ export class NodeWatch {
       const ask = async (entry: Entry): Promise<void> => {
         const isOver = entry.kind === 'live' && isExpired(entry, time.nowMs)
         if (!isOver && !(await this.#node.has(entry))) found.push(entry)
-        else if (isOver || entries.isOld(entry)) entries.giveUp(entry)
+        else if (isOver || entries.isOld(entry)) entries.discard(entry)
       }
       await askEach(asked, ask)
       return found
@@ -229,7 +229,8 @@ export class NodeWatch {
 }
 
 async function askEach(entries: readonly Entry[], ask: (entry: Entry) => Promise<void>): Promise<void> {
-  for (let at = 0; at < entries.length; at += ASKED_MAX) await Promise.all(entries.slice(at, at + ASKED_MAX).map(ask))
+  for (let at = 0; at < entries.length; at += QUERIES_IN_FLIGHT_MAX)
+    await Promise.all(entries.slice(at, at + QUERIES_IN_FLIGHT_MAX).map(ask))
 }
 
 /** Returns the prefixes under `prefix` that the token may read. The node has already verified its signature. */

@@ -17,7 +17,7 @@ export interface TabEvents {
   kept(isKeeper: boolean): void
   heard(message: TabMessage): void
   /** Whether this tab is connected and its storage works. */
-  isOfUse(): boolean
+  isUsable(): boolean
 }
 
 export interface Tabs {

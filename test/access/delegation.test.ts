@@ -22,9 +22,9 @@ const HOLDER: Token = {
   firstIssuedAt: NOW_MS / 1_000 - 90,
 }
 
-/** The token for this wish, or the code of the error. */
-function issued(wish: object | string, holder?: Token, secrets = SECRETS): Token | string {
-  const text = typeof wish === 'string' ? wish : JSON.stringify(wish)
+/** The token for these claims, or the code of the error. */
+function issued(requestedClaims: object | string, holder?: Token, secrets = SECRETS): Token | string {
+  const text = typeof requestedClaims === 'string' ? requestedClaims : JSON.stringify(requestedClaims)
   try {
     const token = issueToken(text, holder, { cluster: 'prod', secrets, nowMs: NOW_MS })
     const checked = checkToken(token, 'prod', SECRETS, NOW_MS)
@@ -37,10 +37,10 @@ function issued(wish: object | string, holder?: Token, secrets = SECRETS): Token
 
 describe('an issued token', () => {
   it('has the requested rights and lifetime', () => {
-    const wish = { name: 'shop', read: ['a'], write: ['b'], status: true, admin: true, ttl: 5_000 }
+    const requestedClaims = { name: 'shop', read: ['a'], write: ['b'], status: true, admin: true, ttl: 5_000 }
     const times = { issuedAt: NOW_MS / 1_000, firstIssuedAt: NOW_MS / 1_000, expiresAt: NOW_MS / 1_000 + 5 }
-    const { ttl, ...rights } = wish
-    expect(issued(wish)).toEqual({ ...rights, ...times, peer: false })
+    const { ttl, ...rights } = requestedClaims
+    expect(issued(requestedClaims)).toEqual({ ...rights, ...times, peer: false })
     expect(issued({ name: 'x', ttl: 400 * 86_400_000 })).toMatchObject({ name: 'x', read: [], write: [], admin: false })
   })
 
@@ -57,8 +57,8 @@ describe('an issued token', () => {
     ['more prefixes than a token holds', { name: 'a', read: Array(64).fill('b'.repeat(100)) }],
     ['a life of ten years', { name: 'a', ttl: 3_650 * 86_400_000 }],
     ['a life of 0 ms', { name: 'a', ttl: 0 }],
-  ])('is refused for %s', (_, wish) => {
-    expect(issued(wish)).toBe('ERR_INVALID_ARGUMENT')
+  ])('is refused for %s', (_, requestedClaims) => {
+    expect(issued(requestedClaims)).toBe('ERR_INVALID_ARGUMENT')
   })
 
   it('needs a secret', () => {
@@ -74,8 +74,8 @@ describe('the holder of a token', () => {
     ['that may write where it may only read', { name: 'shop/ada', write: ['config/'] }],
     ['that sees the status', { name: 'shop/ada', status: true }],
     ['that may do everything', { name: 'shop/ada', admin: true }],
-  ])('cannot issue a token %s', (_, wish) => {
-    expect(issued(wish, HOLDER)).toBe('ERR_NOT_ALLOWED')
+  ])('cannot issue a token %s', (_, requestedClaims) => {
+    expect(issued(requestedClaims, HOLDER)).toBe('ERR_NOT_ALLOWED')
   })
 
   it('can issue narrower tokens, which expire no later and inherit its first issue time', () => {

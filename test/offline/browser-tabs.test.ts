@@ -14,7 +14,7 @@ it('becomes the keeper if the browser refuses channels and locks', async () => {
   vi.stubGlobal('BroadcastChannel', refuse)
   vi.stubGlobal('navigator', { locks: { request: refuse } })
   const kept = vi.fn()
-  const tabs = joinBrowserTabs('notes', { kept, heard: () => {}, isOfUse: () => true })
+  const tabs = joinBrowserTabs('notes', { kept, heard: () => {}, isUsable: () => true })
   await expect.poll(() => kept).toHaveBeenCalledWith(true)
   tabs.post({ kind: 'saved' })
   tabs.close()

@@ -24,7 +24,7 @@ const cursor = (origin: string, time: number) => ({
 /** Entries that a node has shown whole. */
 function shown(...keys: readonly string[]): NodeEntries {
   const entries = new NodeEntries({ bytesMax: 1_000, changed: () => {}, hasChange: () => true, full: () => {} })
-  for (const key of keys) entries.watched(liveEntry(key, 10, ORIGIN, bytes('1')))
+  for (const key of keys) entries.stageEvent(liveEntry(key, 10, ORIGIN, bytes('1')))
   entries.reached('', cursor(ORIGIN, 10))
   return entries
 }
@@ -42,7 +42,7 @@ it('only a node that has received a value can remove it or replace it with an ol
   const older = liveEntry('older', 5, OTHER, bytes('0'))
   const entries = shown('k', 'older')
   entries.reset('')
-  entries.watched(older)
+  entries.stageEvent(older)
   entries.reached('', cursor(OTHER, 20))
   expect(entries.unconfirmed().map(({ key, time }) => [key, time])).toEqual([
     ['k', 10],
@@ -56,20 +56,20 @@ it('a key that a batch has deleted stays deleted for as long as the device keeps
   const entries = new NodeEntries({ bytesMax: 1_000, changed: () => {}, hasChange: () => false, full: () => {} })
   const put = liveEntry('put', 10, ORIGIN, bytes('1'))
   const deleted = liveEntry('deleted', 5, ORIGIN, bytes('0'))
-  entries.watched(put)
+  entries.stageEvent(put)
   entries.reached('', cursor(ORIGIN, 11))
   entries.reset('')
-  entries.watched(deleted)
+  entries.stageEvent(deleted)
   entries.reached('', cursor(ORIGIN, 5))
   expect(entries.all()).toEqual([put])
-  entries.giveUp(put)
+  entries.discard(put)
   entries.releaseRevived()
   expect(entries.live('deleted')).toEqual(deleted)
 })
 
 it('staged events survive a restart, and show only at the next boundary', () => {
   const entries = shown('a', 'b')
-  entries.watched(liveEntry('a', 20, ORIGIN, bytes('2')))
+  entries.stageEvent(liveEntry('a', 20, ORIGIN, bytes('2')))
   entries.progressed('', { isLarge: false, key: 'a', cursor: cursor(ORIGIN, 21) })
   const again = restarted(entries)
   expect(again.live('a')?.time).toBe(10)
@@ -80,11 +80,11 @@ it('staged events survive a restart, and show only at the next boundary', () => 
 it('a response that is ahead of the watch takes precedence over older events', () => {
   const entries = shown('k')
   const entry = liveEntry('k', 30, OTHER, bytes('3'))
-  entries.meet(entry)
-  entries.watched(liveEntry('k', 20, ORIGIN, bytes('2')))
+  entries.merge(entry)
+  entries.stageEvent(liveEntry('k', 20, ORIGIN, bytes('2')))
   entries.applyStaged()
   expect(entries.live('k')).toEqual(entry)
-  entries.watched(entry)
+  entries.stageEvent(entry)
   entries.applyStaged()
   expect(entries.unconfirmed()).toEqual([])
 })
@@ -92,20 +92,20 @@ it('a response that is ahead of the watch takes precedence over older events', (
 it('the next start needs the whole state if the node does not repeat the events after the cursor', () => {
   const entries = shown('k')
   const entry = liveEntry('k', 20, ORIGIN, bytes('2'))
-  entries.watched(entry)
+  entries.stageEvent(entry)
   const again = restarted(entries)
   expect([again.position.cursor?.at, again.needsReset]).toEqual([10, true])
-  again.watched(entry)
+  again.stageEvent(entry)
   expect(again.needsReset).toBe(false)
 })
 
 it('a counter can change without getting a greater version', () => {
   const entries = shown('k')
   const before = entries.live('k')?.value
-  entries.watched(liveEntry('k', 10, ORIGIN, bytes('1')))
+  entries.stageEvent(liveEntry('k', 10, ORIGIN, bytes('1')))
   entries.applyStaged()
   expect(entries.live('k')?.value).toBe(before)
-  entries.watched(liveEntry('k', 10, ORIGIN, bytes('11')))
+  entries.stageEvent(liveEntry('k', 10, ORIGIN, bytes('11')))
   entries.applyStaged()
   expect(entries.live('k')?.value).toEqual(bytes('11'))
 })
@@ -122,13 +122,13 @@ it('the time of a change is right after the machine has slept', () => {
   const HOUR = 3_600_000
   const time = { wall: Date.UTC(2026, 0, 1, 9), mono: 0 }
   const nodeTime = new NodeTime({ wallMs: () => time.wall, monoMs: () => time.mono }, 'another start')
-  nodeTime.met(hlcFromUnixMs(time.wall))
+  nodeTime.observe(hlcFromUnixMs(time.wall))
   // The monotonic clock stands still meanwhile.
   time.wall += 8 * HOUR
   const change = { madeMs: time.wall, behindMs: nodeTime.behindMs }
   time.wall += HOUR
   time.mono += HOUR
-  nodeTime.met(hlcFromUnixMs(time.wall))
+  nodeTime.observe(hlcFromUnixMs(time.wall))
   expect(nodeTime.whenMade(change as Parameters<NodeTime['whenMade']>[0])).toBe(change.madeMs)
 })
 
@@ -136,11 +136,11 @@ it('setting the clock back does not make a change appear more recent', () => {
   const time = { wall: Date.UTC(2026, 0, 1, 9), mono: 0 }
   const nodeTime = new NodeTime({ wallMs: () => time.wall, monoMs: () => time.mono }, 'another start')
   const startMs = time.wall
-  nodeTime.met(hlcFromUnixMs(startMs))
+  nodeTime.observe(hlcFromUnixMs(startMs))
   const change = { madeMs: startMs, behindMs: nodeTime.behindMs }
   time.mono += 1_000
   time.wall -= 3_600_000
-  nodeTime.met(hlcFromUnixMs(startMs + 1_000))
+  nodeTime.observe(hlcFromUnixMs(startMs + 1_000))
   expect(nodeTime.whenMade(change as Parameters<NodeTime['whenMade']>[0])).toBe(startMs)
 })
 
@@ -150,7 +150,7 @@ it('a change counts as the oldest if the clock was set back before the device fi
   const change = { madeMs: time.wall, behindMs: nodeTime.behindMs }
   time.mono += 1_000
   time.wall -= 3_600_000
-  nodeTime.met(hlcFromUnixMs(Date.UTC(2026, 0, 1, 9)))
+  nodeTime.observe(hlcFromUnixMs(Date.UTC(2026, 0, 1, 9)))
   expect(nodeTime.whenMade(change as Parameters<NodeTime['whenMade']>[0])).toBe(0)
 })
 

@@ -197,7 +197,7 @@ export class Auditor {
     if (!missing.overlaps(this.#vanished.edits)) {
       this.#vanished = new Evidence()
       writer.add(writer.withoutCleanups(missing.without(this.#written.edits)))
-      this.#judgeGap(hasGap(replay) && hasGap(doc))
+      this.#recordGap(hasGap(replay) && hasGap(doc))
     } else if (isLost || hasGap(replay) || this.#hasSurvivingEdit()) {
       // The rule `restoreLost`.
       this.#restore(missing)
@@ -222,7 +222,7 @@ export class Auditor {
   }
 
   /** The rule `reported`. */
-  #judgeGap(isGap: boolean): void {
+  #recordGap(isGap: boolean): void {
     const isNew = isGap && this.#verdict !== 'gap'
     this.#verdict = isGap ? 'gap' : 'whole'
     const why = 'an update of the document is missing from the store, and later edits stay hidden until it arrives'

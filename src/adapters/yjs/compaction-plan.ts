@@ -12,7 +12,7 @@ const OVERDUE_INPUTS_MAX = 256
 /** Garbage up to this size never justifies rewriting the document. */
 const GARBAGE_BYTES_MIN: number = 64 * 1024
 /** Each writer gets this long to compact before the next one tries, plus the upload time at the rate below. */
-const TURN_MS = 2_000
+const STAGGER_MS = 2_000
 const UPLOAD_BYTES_PER_MS = 20
 
 interface Sized {
@@ -58,5 +58,5 @@ export function isWorthRewriting(storedBytes: number, rewrittenBytes: number): b
  */
 export function waitMsOf(author: string, writers: ReadonlySet<string>, bytes: number): number {
   const before = writers.has(author) ? [...writers].filter((writer) => writer < author).length : writers.size
-  return before * (TURN_MS + bytes / UPLOAD_BYTES_PER_MS)
+  return before * (STAGGER_MS + bytes / UPLOAD_BYTES_PER_MS)
 }

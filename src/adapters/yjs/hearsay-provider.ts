@@ -61,8 +61,8 @@ export class HearsayProvider extends Y.AbstractConnector {
   readonly #emit = inCallerContext((name: string, args: unknown[]) => this.emit<string>(name, args))
   #state: State = { kind: 'disconnected' }
   /** The values that the latest `status` and `saved` events reported. */
-  #toldStatus: ProviderStatus = 'disconnected'
-  #toldSaved = true
+  #emittedStatus: ProviderStatus = 'disconnected'
+  #emittedSaved = true
   #stillConnecting: ReturnType<typeof setTimeout> | undefined
   /** The running call of `destroy`. */
   #closing: Promise<void> | undefined
@@ -92,7 +92,7 @@ export class HearsayProvider extends Y.AbstractConnector {
         isSynced ? this.#connected() : this.#enter({ kind: 'connecting' }),
       ),
       // This is called inside the edit's transaction, where listeners must not run.
-      changed: () => queueMicrotask(() => this.#tellSaved()),
+      changed: () => queueMicrotask(() => this.#emitSaved()),
       written: () => this.#reported.clear(),
       deleted: (wasOpenedLater: boolean) => this.#deleted(wasOpenedLater),
       readFailed: (error: HearsayError, isFinal: boolean) => this.#readFailed(error, isFinal),
@@ -103,12 +103,12 @@ export class HearsayProvider extends Y.AbstractConnector {
     doc.on('destroy', this.destroy)
     if (!connect) return
     this.#connect()
-    this.#stillConnecting = setTimeout(() => this.#tell('status', { status: 'connecting' }), STILL_CONNECTING_MS)
+    this.#stillConnecting = setTimeout(() => this.#emitSafely('status', { status: 'connecting' }), STILL_CONNECTING_MS)
   }
 
   /** The state of the connection, as reported by the latest `status` event. */
   get status(): ProviderStatus {
-    return this.#toldStatus
+    return this.#emittedStatus
   }
 
   set status(value: string) {
@@ -122,7 +122,7 @@ export class HearsayProvider extends Y.AbstractConnector {
 
   /** Whether `status` is `connected`, under the name that y-websocket uses. */
   get wsconnected(): boolean {
-    return this.#toldStatus === 'connected'
+    return this.#emittedStatus === 'connected'
   }
 
   set wsconnected(value: boolean) {
@@ -131,7 +131,7 @@ export class HearsayProvider extends Y.AbstractConnector {
 
   /** Whether `status` is `connecting`, under the name that y-websocket uses. */
   get wsconnecting(): boolean {
-    return this.#toldStatus === 'connecting'
+    return this.#emittedStatus === 'connecting'
   }
 
   set wsconnecting(value: boolean) {
@@ -218,7 +218,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     this.#state = { kind: 'connecting' }
     this.#sync.connect()
     ;(globalThis as Partial<EventTarget>).addEventListener?.('pagehide', this.#onPageHide)
-    this.#tellState()
+    this.#emitState()
   }
 
   #disconnect(): void {
@@ -244,7 +244,7 @@ export class HearsayProvider extends Y.AbstractConnector {
 
   #deleted(wasOpenedLater: boolean): void {
     if (wasOpenedLater && !this._observers.has('deleted')) this.#report(new HearsayError('ERR_BEHIND', STAYS_DELETED))
-    this.#tell('deleted')
+    this.#emitSafely('deleted')
   }
 
   #leave(state: State): void {
@@ -254,11 +254,11 @@ export class HearsayProvider extends Y.AbstractConnector {
   }
 
   #enter(state: State): void {
-    const former = this.#state
+    const previous = this.#state
     this.#state = state
     clearTimeout(this.#stillConnecting)
-    if (former.kind === 'connected') former.presence.stop()
-    this.#tellState()
+    if (previous.kind === 'connected') previous.presence.stop()
+    this.#emitState()
   }
 
   readonly #onPageHide = (): void => {
@@ -280,31 +280,31 @@ export class HearsayProvider extends Y.AbstractConnector {
   }
 
   /** Emits events until they match the state. A listener may change the state, so each step checks it again. */
-  #tellState(): void {
+  #emitState(): void {
     const { kind } = this.#state
     const wanted = kind === 'destroyed' ? 'disconnected' : kind
     const isSynced = wanted === 'connected'
-    const isLeaving = this.#toldStatus === 'connected' && !isSynced
+    const isLeaving = this.#emittedStatus === 'connected' && !isSynced
     const wasSynced = this.synced
     this.synced = isSynced
-    if (this.#toldStatus !== wanted) {
-      this.#toldStatus = isLeaving ? 'disconnected' : wanted
-      this.#tell('status', { status: this.#toldStatus })
+    if (this.#emittedStatus !== wanted) {
+      this.#emittedStatus = isLeaving ? 'disconnected' : wanted
+      this.#emitSafely('status', { status: this.#emittedStatus })
     }
     for (const name of ['synced', 'sync'] as const) {
-      if (isSynced !== wasSynced && isSynced === this.synced) this.#tell(name, isSynced)
+      if (isSynced !== wasSynced && isSynced === this.synced) this.#emitSafely(name, isSynced)
     }
-    if (isLeaving) this.#tellState()
+    if (isLeaving) this.#emitState()
   }
 
-  #tellSaved(): void {
+  #emitSaved(): void {
     const isSaved = !this.hasUnsavedChanges
-    if (isSaved === this.#toldSaved) return
-    this.#toldSaved = isSaved
-    this.#tell('saved', isSaved)
+    if (isSaved === this.#emittedSaved) return
+    this.#emittedSaved = isSaved
+    this.#emitSafely('saved', isSaved)
   }
 
-  #tell<Name extends Exclude<keyof ProviderEvents, 'error'>>(
+  #emitSafely<Name extends Exclude<keyof ProviderEvents, 'error'>>(
     name: Name,
     ...args: Parameters<ProviderEvents[Name]>
   ): void {

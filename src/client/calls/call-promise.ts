@@ -6,7 +6,7 @@
 import { HearsayError } from '../../core/errors.ts'
 
 /** Matches a stack with more than `failedCall` and the frames of Node.js. */
-const NAMES_WAITING = /\n +at (?!failedCall|.*\bnode:)/
+const HAS_CALLER_FRAME = /\n +at (?!failedCall|.*\bnode:)/
 
 /** Settles when `done` is called, or when `start` throws. */
 export function toPromise<T = void>(start: (done: (error: unknown, result?: T) => void) => void): Promise<T> {
@@ -32,5 +32,5 @@ export async function failedCall(error: unknown): Promise<never> {
   const { code, message, maybeApplied, cause, acks } = error
   const traced = new HearsayError(code, message, { maybeApplied, cause, acks })
   // Some engines have no async stack traces, and the application may not be awaiting the call yet.
-  throw NAMES_WAITING.test(traced.stack ?? '') ? traced : error
+  throw HAS_CALLER_FRAME.test(traced.stack ?? '') ? traced : error
 }

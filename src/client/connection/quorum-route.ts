@@ -17,7 +17,7 @@ import type { ReconnectingLink } from './reconnecting-link.ts'
 /** At this interval, new calls switch back to the home connection, and idle detours are closed. */
 export const RETURN_MS = 30_000
 /** The delay before a retry, which gives a detour time to connect. */
-const AGAIN_MS = 200
+const RETRY_MS = 200
 /** A call with less time left is not retried, because its outcome could remain unknown. */
 const LEFT_MS_MIN = 800
 
@@ -71,10 +71,10 @@ export class QuorumRoute {
       } catch (error) {
         if (!(error instanceof HearsayError) || !this.#isDeadEnd(calls, error)) throw error
         this.failed(calls, error)
-        const hasTime = deadlineMs - clock.monoMs() >= AGAIN_MS + LEFT_MS_MIN
+        const hasTime = deadlineMs - clock.monoMs() >= RETRY_MS + LEFT_MS_MIN
         if (error.maybeApplied || !hasTime || home.link.addresses === 1) throw error
       }
-      await new Promise<void>((resolve) => timers.after(AGAIN_MS, resolve))
+      await new Promise<void>((resolve) => timers.after(RETRY_MS, resolve))
       bounds = { signal: options.signal, timeout: Math.max(0, deadlineMs - clock.monoMs()) }
     }
   }
@@ -82,7 +82,7 @@ export class QuorumRoute {
   /** Moves to the next node if the error shows that the current one cannot serve agreed calls. */
   failed(calls: PendingCalls, error: HearsayError): void {
     const isNews = calls === this.calls && this.#next === undefined
-    if (isNews && this.#isDeadEnd(calls, error)) this.#tryBehind(this.#current?.link.url)
+    if (isNews && this.#isDeadEnd(calls, error)) this.#tryAddressAfter(this.#current?.link.url)
   }
 
   async close(): Promise<void> {
@@ -103,10 +103,10 @@ export class QuorumRoute {
    * Tries the address after the given one, or else the first. After the last address, it returns to the home
    * connection.
    */
-  #tryBehind(former: string | undefined): void {
+  #tryAddressAfter(previous: string | undefined): void {
     const { home, dial, timers } = this.#options
     const urls = home.link.urls.filter((url) => url !== home.link.url)
-    const url = urls[former === undefined ? 0 : urls.indexOf(former) + 1]
+    const url = urls[previous === undefined ? 0 : urls.indexOf(previous) + 1]
     const open = url === undefined ? undefined : this.#detours.get(url)
     this.#next = undefined
     if (url === undefined || open !== undefined || this.#isClosed) {
@@ -126,7 +126,7 @@ export class QuorumRoute {
     if (detour !== this.#next) return
     this.#next = undefined
     if (isUsable) this.#current = detour
-    else this.#tryBehind(url)
+    else this.#tryAddressAfter(url)
   }
 
   /** A detour never reconnects, since its address may have been reassigned to a node of another cluster. */

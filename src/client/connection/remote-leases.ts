@@ -13,14 +13,14 @@ import type { PendingCalls } from './pending-calls.ts'
 import type { QuorumRoute } from './quorum-route.ts'
 
 /** The longest time for which a node keeps a poll open. */
-const ASKED_MS = 5_000
+const POLL_MS_MAX = 5_000
 const ANSWER_MS = 5_000
 /** Longer than a node spends trying to select voters. */
 const VOTERS_MS = 10_000
 /** How often a disconnected candidate checks for a connection. */
 const CONNECTED_MS = 20
 /** The delay before a candidate that has lost its node starts over. */
-const AGAIN_MS = 300
+const RETRY_MS = 300
 
 type Held = Extract<LeaseEvent, { readonly kind: 'held' }>
 
@@ -36,12 +36,12 @@ export class RemoteLeases implements LeaseSource {
     this.timers = timers
   }
 
-  compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle {
-    return new RemoteLease({ name, leaseMs }, this, tell)
+  compete(name: string, leaseMs: number, listener: LeaseListener): LeaseHandle {
+    return new RemoteLease({ name, leaseMs }, this, listener)
   }
 
-  watch(name: string, tell: LeaseListener): LeaseHandle {
-    return new RemoteLease({ name, leaseMs: undefined }, this, tell)
+  watch(name: string, listener: LeaseListener): LeaseHandle {
+    return new RemoteLease({ name, leaseMs: undefined }, this, listener)
   }
 
   requestVoters(name: string): Promise<unknown> {
@@ -53,7 +53,7 @@ export class RemoteLeases implements LeaseSource {
   }
 }
 
-interface LeaseOrder {
+interface LeaseRequest {
   readonly name: string
   /** `undefined`: the caller only watches who holds the lease. */
   readonly leaseMs: number | undefined
@@ -61,9 +61,9 @@ interface LeaseOrder {
 
 /** A candidate or a watcher, with its polling loop. */
 class RemoteLease implements LeaseHandle {
-  readonly #order: LeaseOrder
+  readonly #request: LeaseRequest
   readonly #source: RemoteLeases
-  readonly #tell: LeaseListener
+  readonly #listener: LeaseListener
   readonly #withinMs: number
   readonly #over = new AbortController()
   /** The connection to the candidate's node. It may change when the candidate starts over. */
@@ -78,12 +78,12 @@ class RemoteLease implements LeaseHandle {
   /** A grant that had expired by the time it arrived. It is reported with the next renewal. */
   #late: Held | undefined
 
-  constructor(order: LeaseOrder, source: RemoteLeases, tell: LeaseListener) {
-    this.#order = order
+  constructor(request: LeaseRequest, source: RemoteLeases, listener: LeaseListener) {
+    this.#request = request
     this.#source = source
-    this.#tell = tell
+    this.#listener = listener
     // The time that a poll stays open is deducted from the lease, so keep it short.
-    this.#withinMs = order.leaseMs === undefined ? ASKED_MS : Math.min(ASKED_MS, order.leaseMs / 10)
+    this.#withinMs = request.leaseMs === undefined ? POLL_MS_MAX : Math.min(POLL_MS_MAX, request.leaseMs / 10)
     this.#id = source.nextId()
     this.#calls = source.route.calls
     void this.#follow()
@@ -98,11 +98,11 @@ class RemoteLease implements LeaseHandle {
         continue
       }
       try {
-        await this.#ask()
+        await this.#poll()
       } catch (error) {
         if (this.#over.signal.aborted) return
         this.#fail(error as HearsayError)
-        await this.#pause(AGAIN_MS)
+        await this.#pause(RETRY_MS)
         if (!this.#isHeld) this.#calls = this.#source.route.calls
       }
     }
@@ -123,7 +123,7 @@ class RemoteLease implements LeaseHandle {
 
   async save(value: Uint8Array): Promise<void> {
     if (this.#over.signal.aborted)
-      throw new HearsayError('ERR_LEASE_LOST', `the node that renewed ${this.#order.name} does not answer any more`)
+      throw new HearsayError('ERR_LEASE_LOST', `the node that renewed ${this.#request.name} does not answer any more`)
     await this.#send({ kind: 'saveLease', lease: this.#id, value })
   }
 
@@ -131,10 +131,10 @@ class RemoteLease implements LeaseHandle {
     return this.#failure ?? this.#calls.trouble
   }
 
-  async #ask(): Promise<void> {
+  async #poll(): Promise<void> {
     const [clock, withinMs] = [this.#source.clock, this.#withinMs]
     const [sentMs, sentWallMs] = [clock.monoMs(), clock.wallMs()]
-    const lease = { lease: this.#id, ...this.#order, seen: this.#seen }
+    const lease = { lease: this.#id, ...this.#request, seen: this.#seen }
     const question = { kind: 'compete', ...lease, withinMs: Math.floor(withinMs) } as const
     const options = { timeout: withinMs + ANSWER_MS, signal: this.#over.signal }
     const { report } = await this.#calls.ask(question, 'report', options)
@@ -143,10 +143,10 @@ class RemoteLease implements LeaseHandle {
     // The monotonic clock may stop while the machine is suspended.
     const asleepMs = Math.max(0, clock.wallMs() - sentWallMs - (clock.monoMs() - sentMs))
     for (const one of report as readonly LeaseReport[])
-      if (!this.#over.signal.aborted) this.#hear(one, sentMs - asleepMs)
+      if (!this.#over.signal.aborted) this.#handleReport(one, sentMs - asleepMs)
   }
 
-  #hear(report: LeaseReport, sentMs: number): void {
+  #handleReport(report: LeaseReport, sentMs: number): void {
     this.#seen = report.number
     let event = eventOf(report, sentMs)
     if (event.kind === 'lost' && !this.#isHeld) throw new HearsayError('ERR_LEASE_LOST', 'the lease was over too early')
@@ -158,7 +158,7 @@ class RemoteLease implements LeaseHandle {
       this.#isHeld = true
     }
     if (event.kind === 'lost') this.#over.abort()
-    this.#tell(event)
+    this.#listener(event)
   }
 
   /** Handles a failed poll. A candidate that does not hold the lease starts over, unless the error is permanent. */
@@ -169,7 +169,7 @@ class RemoteLease implements LeaseHandle {
     const mayPass = retryable || maybeApplied || code === 'ERR_LEASE_LOST'
     const isFinal = !mayPass || code === 'ERR_OVERLOADED' || this.#calls.refusal !== undefined
     if (this.#isHeld || isFinal) this.#over.abort()
-    if (isFinal && !this.#isHeld) this.#tell(failure)
+    if (isFinal && !this.#isHeld) this.#listener(failure)
     this.#id = this.#source.nextId()
     this.#seen = 0
     this.#late = undefined

@@ -84,7 +84,7 @@ export class RemoteMessages {
   }
 
   /** Handles a reply. Returns whether it belongs to a subscription. */
-  take(reply: Reply): boolean {
+  handleReply(reply: Reply): boolean {
     if (reply.kind !== 'message' && reply.kind !== 'error') return false
     const subscription = this.#byId.get(reply.id)
     if (subscription === undefined) return false

@@ -10,7 +10,7 @@ import type { Store, WriteOptions } from './store.ts'
 
 /** The number of keys per batch. A node deletes this many in less than 10 ms. */
 const STEP_KEYS = 500
-const STEPS_AT_ONCE = 8
+const STEPS_IN_FLIGHT_MAX = 8
 
 interface DeleteRangeOptions extends WriteOptions {
   readonly reverse?: boolean | undefined
@@ -31,7 +31,7 @@ export async function deleteRange(
   let deleted = 0
   try {
     while (deleted < limit) {
-      const wanted = Math.min(limit - deleted, STEP_KEYS * STEPS_AT_ONCE)
+      const wanted = Math.min(limit - deleted, STEP_KEYS * STEPS_IN_FLIGHT_MAX)
       const keys = await store.keys({ ...rest, reverse, limit: wanted, signal, timeout }).toArray()
       const last = keys.at(-1)
       if (last === undefined) break

@@ -18,7 +18,7 @@ const NO_BYTES = new Uint8Array(0)
 const encoder = new TextEncoder()
 
 /** Passes bytes through unchanged. It is named `msgpack` so that `MapValue` returns incremented fields as numbers. */
-const AS_HELD: Codec<Content> = {
+const RAW_CONTENT: Codec<Content> = {
   name: 'msgpack',
   encode: (content) => (typeof content === 'number' ? encoder.encode(String(content)) : content),
   decode: (stored) => stored.slice(),
@@ -30,7 +30,7 @@ export async function readElements(store: Store<Uint8Array>, { key, type, signal
     case 'counter':
       return new Map([['', await store.counter(key).get({ signal })]])
     case 'map': {
-      const fields = await store.sub('', AS_HELD).map(key).entries({ signal })
+      const fields = await store.sub('', RAW_CONTENT).map(key).entries({ signal })
       return new Map(Array.from(fields, ([name, value]) => [toElement('map', name), value]))
     }
     case 'set':
@@ -59,7 +59,7 @@ export function replacement(
   const puts = Array.from(elements, ([element, content]): ElementPut<Uint8Array> => {
     // Two restored copies of a score must not add up.
     const by = typeof content === 'number' && typeOf(element) !== 'ranking' ? content : undefined
-    return { type: 'put', key, value: by === undefined ? AS_HELD.encode(content) : NO_BYTES, element, by }
+    return { type: 'put', key, value: by === undefined ? RAW_CONTENT.encode(content) : NO_BYTES, element, by }
   })
   const expiry: readonly BatchTouch[] = ttl === undefined ? [] : [{ type: 'touch', key, ttl }]
   return inBatches([{ type: 'del', key, ifVersion }, ...puts, ...expiry])

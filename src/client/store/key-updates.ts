@@ -9,7 +9,7 @@ import { abortedError, type CallOptions, onAbort, TIMEOUT_MS_MAX } from '../call
 import { failedCall } from '../calls/call-promise.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
 import type { ByteStore } from './byte-store.ts'
-import { type Outcome, type Update, UpdateTurn } from './update-turn.ts'
+import { type Outcome, type Update, UpdateRound } from './update-round.ts'
 
 /** The maximum number of queued updates per key. Further ones fail with `ERR_OVERLOADED`. */
 const UPDATES_MAX = 10_000
@@ -48,7 +48,7 @@ class UpdateQueue {
   readonly #waiting = new Map<Update, Settle>()
   /** Updates whose deadline has passed, but whose outcome depends on the current round. */
   readonly #overdue = new Set<Update>()
-  #turn: UpdateTurn | undefined
+  #round: UpdateRound | undefined
   /**
    * Set if the latest request reached no node or no quorum. Updates that time out afterwards report this as the cause.
    */
@@ -78,13 +78,13 @@ class UpdateQueue {
         else if (outcome.kind === 'failed') resolve(failedCall(outcome.error))
         else resolve(outcome.kind === 'changed' ? outcome.value : undefined)
       })
-      if (this.#turn === undefined) void this.#serve()
+      if (this.#round === undefined) void this.#serve()
     })
   }
 
   async #serve(): Promise<void> {
     for (const leader of this.#waiting.keys()) {
-      this.#turn = new UpdateTurn(leader, {
+      this.#round = new UpdateRound(leader, {
         key: this.#key,
         bytes: this.#bytes,
         timers: this.#timers,
@@ -99,23 +99,24 @@ class UpdateQueue {
         },
         agreedMs: () => this.#agreedMs,
       })
-      for (const [update, outcome] of await this.#turn.run()) this.#end(update, outcome)
+      for (const [update, outcome] of await this.#round.run()) this.#end(update, outcome)
       for (const update of this.#overdue) this.#end(update, { kind: 'failed', error: this.#lateError(update) })
     }
-    this.#turn = undefined
+    this.#round = undefined
     this.#onEmpty()
   }
 
   /** If the round is also due to end, wait for it, because only the round knows whether the update was written. */
   #expire(update: Update): void {
-    const turn = this.#turn
-    const dependsOnTurn = turn !== undefined && turn.leader !== update && turn.leader.deadlineMs <= update.deadlineMs
-    if (dependsOnTurn) this.#overdue.add(update)
+    const round = this.#round
+    const dependsOnRound =
+      round !== undefined && round.leader !== update && round.leader.deadlineMs <= update.deadlineMs
+    if (dependsOnRound) this.#overdue.add(update)
     else this.#fail(update, this.#lateError(update))
   }
 
   #fail(update: Update, error: HearsayError): void {
-    if (this.#turn?.leader === update) this.#turn.interrupt(error)
+    if (this.#round?.leader === update) this.#round.interrupt(error)
     else this.#end(update, { kind: 'failed', error })
   }
 
@@ -129,15 +130,15 @@ class UpdateQueue {
   #lateError(update: Update): HearsayError {
     const late = (code: ErrorCode, cause: string): HearsayError =>
       new HearsayError(code, `the update of ${this.#key} took ${update.timeoutMs} ms: ${cause}`)
-    const turn = this.#turn
-    invariant(turn !== undefined, 'a turn runs while an update waits')
+    const round = this.#round
+    invariant(round !== undefined, 'a turn runs while an update waits')
     const halfMs = update.timeoutMs / 2
-    const isLeader = turn.leader === update
-    if (isLeader && turn.waitedMs('function') >= halfMs) return late('ERR_TIMEOUT', 'its function is slow')
+    const isLeader = round.leader === update
+    if (isLeader && round.waitedMs('function') >= halfMs) return late('ERR_TIMEOUT', 'its function is slow')
     if (this.#outage !== undefined) return new HearsayError(this.#outage.code, this.#outage.message)
-    if (turn.waitingMs('voters') >= halfMs) return late('ERR_NO_MAJORITY', 'the voters have not answered')
-    if (turn.hasLostRace) return late('ERR_TIMEOUT', 'other writes came first')
-    if (turn.waitedMs('read') >= halfMs) return late('ERR_TIMEOUT', 'the node answers slowly')
+    if (round.waitingMs('voters') >= halfMs) return late('ERR_NO_MAJORITY', 'the voters have not answered')
+    if (round.hasLostRace) return late('ERR_TIMEOUT', 'other writes came first')
+    if (round.waitedMs('read') >= halfMs) return late('ERR_TIMEOUT', 'the node answers slowly')
     return late('ERR_TIMEOUT', 'it waited for earlier updates of the key')
   }
 }

@@ -20,13 +20,18 @@ export function openJournal(name: string): Journal {
     add(key, change) {
       const { id, value, ...rest } = change
       const head = JSON.stringify({ id, key, ...rest, value: value && true })
-      tried(() => localStorage.setItem(itemOf(key, change), `${head}\n${value ? toUnits(value) : ''}`))
+      ignoringErrors(() => localStorage.setItem(itemOf(key, change), `${head}\n${value ? toUnits(value) : ''}`))
     },
     remove(key, change) {
       const item = itemOf(key, change)
-      tried(() => localStorage.getItem(item)?.startsWith(`{"id":"${change.id}"`) && localStorage.removeItem(item))
+      ignoringErrors(
+        () => localStorage.getItem(item)?.startsWith(`{"id":"${change.id}"`) && localStorage.removeItem(item),
+      )
     },
-    read: () => (tried(items) ?? []).flatMap((item) => tried(() => [parse(localStorage.getItem(item) ?? '')]) ?? []),
+    read: () =>
+      (ignoringErrors(items) ?? []).flatMap(
+        (item) => ignoringErrors(() => [parse(localStorage.getItem(item) ?? '')]) ?? [],
+      ),
   }
 }
 
@@ -34,7 +39,7 @@ export function openJournal(name: string): Journal {
  * The journal is best-effort: workers have no `localStorage`, and its capacity is about 5 MB. The promise of `set`
  * still reports when a change is saved.
  */
-function tried<T>(call: () => T): T | undefined {
+function ignoringErrors<T>(call: () => T): T | undefined {
   try {
     return call()
   } catch {

@@ -47,7 +47,7 @@ export function joinBrowserTabs(name: string, events: TabEvents): Tabs {
     }
   }
   const stopListening = listen(name, channel, (news) => {
-    if (news.kind === 'anybody') role === 'keeper' && events.isOfUse() && post({ kind: 'keeper' })
+    if (news.kind === 'anybody') role === 'keeper' && events.isUsable() && post({ kind: 'keeper' })
     else if (news.kind === 'left') role === 'keeper' && events.heard({ kind: 'saved' })
     else if (news.kind === 'keeper') {
       clearTimeout(timer)

@@ -54,14 +54,14 @@ interface Base {
 
 export interface Update {
   /** Runs the function of the caller on its own copy of the value. Resolves with `undefined` to write nothing. */
-  apply(present: Uint8Array | undefined): Promise<Changed | undefined>
+  apply(current: Uint8Array | undefined): Promise<Changed | undefined>
   readonly signal: AbortSignal | undefined
   readonly timeoutMs: number
   /** By the monotonic clock. */
   readonly deadlineMs: number
 }
 
-interface TurnPorts {
+interface RoundPorts {
   readonly key: string
   readonly bytes: ByteStore
   readonly timers: Timers
@@ -109,23 +109,23 @@ interface Wait {
   readonly sinceMs: number
 }
 
-export class UpdateTurn {
+export class UpdateRound {
   readonly leader: Update
   /** Whether an attempt has found that another write came first. */
   hasLostRace = false
-  readonly #ports: TurnPorts
+  readonly #ports: RoundPorts
   #wait: Wait | undefined
   /** The total duration of the finished waits of each kind. */
   readonly #waitedMs: Record<Wait['kind'], number> = { function: 0, read: 0, voters: 0 }
   #interruption: HearsayError | undefined
   #stopWaiting: (error: HearsayError) => void = () => {}
   /** An update with a signal must be able to cancel its write, so it cannot share the write with others. */
-  #takesFollowers: boolean
+  #acceptsFollowers: boolean
 
-  constructor(leader: Update, ports: TurnPorts) {
+  constructor(leader: Update, ports: RoundPorts) {
     this.leader = leader
     this.#ports = ports
-    this.#takesFollowers = leader.signal === undefined
+    this.#acceptsFollowers = leader.signal === undefined
   }
 
   /** Resolves with the updates that have ended. The leader is always among them. */
@@ -160,19 +160,19 @@ export class UpdateTurn {
     let base = await this.#read()
     for (;;) {
       const attempt = await this.#runFunctions(base)
-      const former = base
+      const previous = base
       if (attempt.write === undefined) {
         // An outdated value may be the reason why a function has thrown or declined.
         if (base.confirmedFor.size === 0) base = await this.#readAgreed()
         const confirmed = [...attempt.outcomes].filter(([update]) => base.confirmedFor.has(update))
-        if (isSameWrite(base.version, former.version)) return new Map(confirmed)
+        if (isSameWrite(base.version, previous.version)) return new Map(confirmed)
       } else {
         const outcomes = await this.#write(attempt.outcomes, attempt.write, base)
         if (outcomes !== undefined) return outcomes
         base = await this.#read()
-        if (isSameWrite(base.version, former.version)) base = await this.#readAgreed()
+        if (isSameWrite(base.version, previous.version)) base = await this.#readAgreed()
       }
-      this.hasLostRace ||= !isSameWrite(base.version, former.version)
+      this.hasLostRace ||= !isSameWrite(base.version, previous.version)
     }
   }
 
@@ -184,7 +184,7 @@ export class UpdateTurn {
         void attempt.outcomeOf(this.leader).then(resolve)
       })
     attempt.add(this.leader, await this.#waitFor('function', runLeader))
-    if (this.#takesFollowers && this.#ports.waiting.size > 1) await this.#addFollowers(attempt)
+    if (this.#acceptsFollowers && this.#ports.waiting.size > 1) await this.#addFollowers(attempt)
     return attempt
   }
 
@@ -226,7 +226,7 @@ export class UpdateTurn {
       if (error.code === 'ERR_VERSION_CHANGED') return undefined
       if (outcomes.size === 1 || isOutage(error) || this.#isLate) throw error
       // A follower's value may have caused the error, for example by its size, so retry with the leader alone.
-      this.#takesFollowers = false
+      this.#acceptsFollowers = false
       return undefined
     }
   }
