@@ -203,10 +203,14 @@ function packageFolderOf(file: string): string | undefined {
   return folder === undefined || import.meta.filename.startsWith(`${folder}${sep}`) ? undefined : folder
 }
 
-/** A comment with the licence of each package that has one of these files. */
+/** A comment with the version and the licence of each package that has one of these files. */
 function licencesOf(files: readonly string[]): string {
   const folders = new Set(files.flatMap((file) => packageFolderOf(file) ?? []))
-  return [...folders].map((folder) => `/*! ${basename(folder)}\n${licenceIn(folder)}*/`).join('\n')
+  return [...folders].map((folder) => `/*! ${basename(folder)} ${versionIn(folder)}\n${licenceIn(folder)}*/`).join('\n')
+}
+
+function versionIn(folder: string): string {
+  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).version
 }
 
 function licenceIn(folder: string): string {

@@ -20,11 +20,13 @@ export function compareAndSet(sessions: StoredSessions, id: string, expected: st
   return write(sessions, id, expected, session)
 }
 
-async function save(sessions: StoredSessions, id: string, expected: string, session: Session): Promise<void> {
+async function save(sessions: StoredSessions, id: string, expected: string, given: Session): Promise<void> {
   for (let attempts = 0; ; attempts++) {
     const found = await sessions.find(id)
     if (found.kind !== 'live' || !hasGeneration(found.session, id, expected)) throw sessionGone()
-    // Fastify saves after every request. Unlike a put, a renewal cannot overwrite a change on another node.
+    // Fastify saves after every request. The copy of one that has only read may be outdated, and must not undo a change.
+    const session = wasOnlyRead(given) ? { ...found.session, cookie: given.cookie } : given
+    // Unlike a put, a renewal cannot overwrite a change on another node.
     if (contentOf(found.session) === contentOf(session)) {
       if (sessions.needsRenewal(session, found.lifetime)) await sessions.renew(id, session, found.lifetime)
       return
@@ -50,6 +52,11 @@ async function regenerate(sessions: StoredSessions, id: string, expected: string
     'ERR_VERSION_CHANGED',
     'the session was not regenerated, because other requests kept changing it',
   )
+}
+
+/** After an earlier save of the same request, `isModified` misses the changes that were made while that save ran. */
+function wasOnlyRead(session: Session & { isModified?(): boolean; isSaved?(): boolean }): boolean {
+  return session.isSaved?.() === false && session.isModified?.() === false
 }
 
 function hasGeneration(session: Session, id: string, generation: string): boolean {

@@ -21,6 +21,8 @@ import { DAY_MS, type Lifetime, StoredSessions } from './stored-sessions.ts'
 
 /** A browser follows a redirect before express-session has saved the login. A read waits this long for it. */
 const LOGIN_MS = 100
+/** Copied before the tests of an application can install fake timers, under which that wait would never end. */
+const { setTimeout: setRealTimeout } = globalThis
 
 /** Options of a `SessionStore`. */
 export interface SessionStoreOptions extends OutageOptions {
@@ -67,7 +69,7 @@ export class SessionStore extends ExpressStore {
     this.#answer(done, async () => {
       let found = await this.#sessions.find(id)
       if (found.kind === 'missing') {
-        await new Promise((resolve) => setTimeout(resolve, LOGIN_MS))
+        await new Promise((resolve) => setRealTimeout(resolve, LOGIN_MS))
         found = await this.#sessions.find(id)
       }
       if (found.kind !== 'live') return null

@@ -13,7 +13,9 @@ const { setImmediate: endTurn = (call: () => void): unknown => setTimeout(call, 
 export const universalTimers: Timers = {
   after(ms, call) {
     const timer = setTimeout(call, ms)
-    return () => clearTimeout(timer)
+    // Fake timers may be installed or removed meanwhile, and only the matching function can cancel this timer.
+    const clear = clearTimeout
+    return () => clear(timer)
   },
   afterTurn(call) {
     endTurn(call)

@@ -160,6 +160,12 @@ describe('hearsay/session', () => {
     expectTypeOf<SessionStore>().toExtend<{ get(id: string, done: Done): void }>()
   })
 
+  it('reports a missing session under fake timers', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    expect(await open(a).get('expired')).toBeNull()
+  })
+
   it('passes errors to the callback, and refuses wrong options', async () => {
     await expect(open(a).set('id', sessionOf('x'.repeat(2 ** 21)))).rejects.toMatchObject({
       code: 'ERR_VALUE_TOO_LARGE',
@@ -256,6 +262,18 @@ describe('compareAndSet', () => {
     await sessions.compareAndSet('id', 'old', generation('old'))
     await sessions.compareAndSet('id', 'old', generation('old', 'eve'))
     expect(await sessions.get('id')).toMatchObject({ user: 'eve' })
+  })
+
+  it.each([
+    ['keeps a change that a slow request has not seen', { isSaved: false, originalMaxAge: null, user: 'nobody' }],
+    ['also if that request changes its cookie', { isSaved: false, originalMaxAge: 60_000, user: 'nobody' }],
+    ['stores what a request has changed during its own save', { isSaved: true, originalMaxAge: null, user: 'ada' }],
+  ])('for a session that Fastify reports as unmodified: %s', async (_, { isSaved, originalMaxAge, user }) => {
+    await open(a).set('id', generation('old', 'nobody'))
+    const methods = { isModified: () => false, isSaved: () => isSaved }
+    const slow = Object.assign(Object.create(methods), generation('old'), { cookie: { originalMaxAge, expires: null } })
+    await open(client).compareAndSet('id', 'old', slow)
+    expect(await open(b).get('id')).toMatchObject({ user, cookie: { originalMaxAge } })
   })
 
   it('fails none of many parallel saves', async () => {

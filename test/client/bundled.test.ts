@@ -1,6 +1,6 @@
 /** The built client works inside the bundle of an application, far from any node_modules. */
 
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'rolldown'
@@ -28,4 +28,11 @@ it.each([
   await ended
   expect(stderr.text).toBe('')
   expect(await node.get('note')).toHaveLength(500)
+})
+
+it.each(['library', 'commonjs/chunks'])('states the version and the licence of the copy of ws in %s', (name) => {
+  const folder = join(ROOT, 'dist/src', name)
+  const files = readdirSync(folder).filter((file) => file.endsWith('js'))
+  const notices = files.filter((file) => /\/\*! ws [\d.]+\nCopyright/.test(readFileSync(join(folder, file), 'utf8')))
+  expect(notices).toHaveLength(1)
 })

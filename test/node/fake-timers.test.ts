@@ -1,6 +1,7 @@
 /** A node and its clients keep working while a test of the application replaces the global timers and clocks. */
 
 import { afterEach, expect, it, vi } from 'vitest'
+import { universalTimers } from '../../src/client/universal-timers.ts'
 import { systemClock, systemTimers } from '../../src/platform/clock.ts'
 import { startClient, startNode } from '../suites/nodes.ts'
 
@@ -38,6 +39,16 @@ it('reaches a deadline when the fake timers advance', () => {
   systemTimers.after(60_000, call)
   vi.advanceTimersByTime(60_000)
   expect(call).toHaveBeenCalledOnce()
+})
+
+it("cancels a client's real timer after the timers were replaced", async () => {
+  const call = vi.fn()
+  const cancel = universalTimers.after(0, call)
+  const later = new Promise<void>((resolve) => universalTimers.after(0, resolve))
+  vi.useFakeTimers({ shouldClearNativeTimers: false })
+  cancel()
+  await later
+  expect(call).not.toHaveBeenCalled()
 })
 
 it('follows a fake monotonic clock forwards, and never backwards', () => {

@@ -1,5 +1,6 @@
 /** Distinguishes a cluster that has not been started yet from one that is down. Only the latter is a failure. */
 
+import type { NodeInspection } from '../../diagnosis/node-inspection.ts'
 import { isEveryInterface, parseListen } from '../../node/node-options.ts'
 import { linkUrl } from '../../transport/link-url.ts'
 import { bindError } from '../io/system-error.ts'
@@ -25,6 +26,12 @@ export async function isBeforeFirstStart({ listen, seeds, dataDir }: PlannedNode
   if (dataDir !== undefined && (await mayHaveLog(dataDir))) return false
   for (const seed of seeds) if (await isOwnAddress(seed, port)) return true
   return seeds.length === 0
+}
+
+/** Whether the nodes that have answered know a further member. An address that does not answer may be that member's. */
+export function knowOtherMembers(inspections: readonly NodeInspection[]): boolean {
+  const answered = new Set(inspections.map(({ status }) => status.name))
+  return inspections.some(({ members }) => members.some(({ name }) => !answered.has(name)))
 }
 
 /** A process can listen only at the addresses of its own machine. */
