@@ -15,7 +15,7 @@ import { withValue } from '../core/values/visible-entries.ts'
 interface SnapshotPorts {
   readonly replica: Replica
   now(): Now
-  /** Gives the store all changes of these keys that readers can see already. */
+  /** Applies to the store all pending changes of these keys that readers can already see. */
   complete(keys: readonly string[]): void
 }
 
@@ -24,7 +24,7 @@ export class KeySnapshot implements OpenSnapshot {
   askedMs: number
   readonly #ports: SnapshotPorts
   readonly #keys: Set<string>
-  /** What the keys that have changed showed before. */
+  /** The original entries of the keys that have changed since the snapshot began. */
   readonly #former = new Map<string, Entry | undefined>()
 
   constructor(keys: readonly string[], ports: SnapshotPorts) {

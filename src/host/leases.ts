@@ -6,9 +6,9 @@ import type { LeaseToken } from '../core/protocol/report.ts'
 import type { Input, LeaseEvent, LeaseHandle, LeaseListener } from '../core/protocol/step.ts'
 import type { WaitingCalls } from './waiting-calls.ts'
 
-/** The most tokens that a status lists. */
+/** The maximum number of fencing tokens in a status report. */
 const TOKENS_MAX = 100
-/** The most candidates of one node at a time. */
+/** The maximum number of candidates and watchers on one node. */
 const CANDIDATES_MAX = 10_000
 
 export class Leases {

@@ -12,17 +12,17 @@ import type { PrefixMemory, PrefixMemoryReport } from '../core/protocol/report.t
 import { entryMemoryBytes, type Store } from '../core/store/store.ts'
 import type { HostReads, OperationDone, PrefixQuery } from './host-api.ts'
 
-/** Entries that one slice reads: a few ms of work. */
+/** The number of entries per slice, which is a few ms of work. */
 const SLICE_ENTRIES = 2_000
-/** Reports of one node that run at one time. One more fails with `ERR_OVERLOADED`. */
+/** The maximum number of concurrent reports. Further ones fail with `ERR_OVERLOADED`. */
 export const USAGE_REPORTS_MAX = 4
 const SEPARATOR = /[/:]/
 
 interface UsagePorts {
   store(): Store
-  /** Whether a key of a client may stand among the hidden ones. */
+  /** Whether any client key may sort among the hidden keys. */
   hasLastKeys(): boolean
-  /** The time by which entries count as expired, Unix ms. */
+  /** The Unix time against which expiry is checked. */
   nowMs(): number
   readonly reads: Pick<HostReads, 'whenReadable'>
   /** Why the node does not serve now. */
@@ -135,7 +135,7 @@ export class PrefixUsage {
   }
 }
 
-/** The end of a slice comes first, since the key behind it is not known yet. */
+/** The end of a slice sorts first, since the key after it is not known yet. */
 function isBefore(one: Part | undefined, other: Part | undefined): boolean {
   return one === undefined || (other !== undefined && compareKeys(one.key, other.key) <= 0)
 }
@@ -145,7 +145,7 @@ function partOf(entry: Entry, nowMs: number): Part {
   return { key, bytes: entryMemoryBytes(entry), isGarbage: entry.kind === 'tombstone' || isExpired(entry, nowMs) }
 }
 
-/** The key up to its first separator behind `prefix`, or the whole key if it has none. */
+/** The key up to its first separator after `prefix`, or the whole key if it has none. */
 function groupOf(key: string, prefix: string): string {
   const at = key.slice(prefix.length).search(SEPARATOR)
   return at < 0 ? key : key.slice(0, prefix.length + at + 1)

@@ -1,7 +1,7 @@
 /**
- * The time of each step of a replica. Writes of one turn share a look at the monotonic clock, which takes as long as a part of
- * a write. Each has its own wall time: the program may have worked between them, and a value with a `ttl` counts from its own
- * write.
+ * Supplies the time for each step of a replica. Reading a clock is a noticeable part of the cost of a write, so the
+ * writes of one turn share a reading of the monotonic clock. Each still reads the wall clock, because the program may
+ * have done other work in between, and a `ttl` starts at its own write.
  */
 
 import type { Clock } from '../core/ports.ts'
@@ -9,7 +9,7 @@ import type { Now } from '../core/protocol/step.ts'
 
 const WRITES_PER_LOOK = 64
 
-/** No object literal, for the reason that `core/model/entry.ts` names. */
+/** A class, because V8 pretenures object literals (see `core/model/entry.ts`). */
 class Instant implements Now {
   readonly wallMs: number
   readonly monoMs: number
@@ -23,7 +23,7 @@ class Instant implements Now {
 export class StepClock {
   readonly #clock: Clock
   #latest: Now
-  /** Writes that have taken the latest look. */
+  /** The number of writes that have reused the latest reading. */
   #writes = 0
 
   constructor(clock: Clock) {
@@ -37,7 +37,7 @@ export class StepClock {
     return this.#latest
   }
 
-  /** `isSameTurn`: the latest look was in this turn. */
+  /** `isSameTurn` says whether the clock was last read in this turn. */
   ofWrite(isSameTurn: boolean): Now {
     if (!isSameTurn || this.#writes++ >= WRITES_PER_LOOK) return this.now()
     return new Instant(this.#clock.wallMs(), this.#latest.monoMs)

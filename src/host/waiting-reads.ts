@@ -1,6 +1,6 @@
 /**
- * The callers that wait until their read is cheap. However many they are, the node does one slice of their work in each
- * turn of the event loop. The callers take turns, so a short wait does not queue behind a long one.
+ * Queues callers until their read is cheap. Regardless of their number, the node does one slice of preparation per turn
+ * of the event loop. Callers are served round-robin, so a long preparation does not block a short one.
  */
 
 import type { Timers } from '../core/ports.ts'

@@ -1,23 +1,24 @@
 /**
- * Callers that wait for the log, by the number of their write. The log answers writes in order, so they stand in a ring:
- * a few array elements for each caller, since an object would live until its answer and burden the garbage collector.
+ * The callers that wait for the log, by the id of their write. The log completes writes in order, so they fit in a ring
+ * buffer. Each caller occupies a few array elements, because an object would survive until the reply and burden the
+ * garbage collector.
  */
 
 import type { WriteDone } from './host-api.ts'
 
 /** A power of two. */
 const PLACES_MIN = 64
-/** An empty ring with more places frees its memory. */
+/** A ring with more slots than this shrinks when it becomes empty. */
 const PLACES_KEPT = 16_384
-/** Elements of a caller in `#figures`. */
+/** The number of elements per slot in `#figures`. */
 const FIGURES = 3
 
-/** A caller and its write. No object literal, for the reason that `core/model/entry.ts` names. */
+/** A caller and its write. A class, because V8 pretenures object literals (see `core/model/entry.ts`). */
 export class WaitingWrite {
   readonly done: WriteDone<unknown>
   readonly ticket: unknown
   readonly keys: number
-  /** The time of the call, monotonic ms. */
+  /** The monotonic time of the call. */
   readonly sinceMs: number
 
   constructor(done: WriteDone<unknown>, ticket: unknown, keys: number, sinceMs: number) {
@@ -30,18 +31,18 @@ export class WaitingWrite {
 
 export class WaitingWrites {
   count = 0
-  /** Keys and values of all waiting writes, bytes. */
+  /** The size of the keys and values of all waiting writes. */
   bytes = 0
-  /** `undefined`: the write of this place has its answer. */
+  /** `undefined` marks a free slot. */
   #dones: (WriteDone<unknown> | undefined)[] = new Array(PLACES_MIN).fill(undefined)
   #tickets: unknown[] = new Array(PLACES_MIN).fill(undefined)
-  /** Of each place: the keys, the time of the call, and the bytes. */
+  /** For each slot: the number of keys, the time of the call, and the size in bytes. */
   #figures = new Float64Array(FIGURES * PLACES_MIN)
-  /** The number of the oldest write without an answer, and of the next write. */
+  /** The ids of the oldest waiting write and of the next write. */
   #first = 1
   #next = 1
 
-  /** Returns the number of the write, from 1. */
+  /** Returns the id of the write. Ids start at 1. */
   add(done: WriteDone<unknown>, ticket: unknown, keys: number, sinceMs: number, bytes: number): number {
     if (this.#next - this.#first === this.#dones.length) this.#resize(2 * this.#dones.length)
     const at = this.#next & (this.#dones.length - 1)
@@ -90,7 +91,7 @@ export class WaitingWrites {
     return all
   }
 
-  /** `places`: a power of two, and no fewer than are in use. */
+  /** `slots` must be a power of two, and at least the number in use. */
   #resize(places: number): void {
     const [dones, tickets, figures] = [this.#dones, this.#tickets, this.#figures]
     this.#dones = new Array(places).fill(undefined)

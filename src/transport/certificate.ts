@@ -7,7 +7,7 @@ import { HearsayError } from '../core/errors.ts'
 export interface Certificate {
   /** The chain and the private key, the node's own certificate first. */
   readonly pem: string
-  /** Unix ms. */
+  /** When the certificate expires, as Unix time. */
   readonly endMs: number
 }
 

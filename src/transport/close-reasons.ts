@@ -1,12 +1,12 @@
 /**
- * Texts for the end of a link. Every text of `LinkEvents.closed` comes from here, so all transports use the same ones.
- * If the operating system caused the end, the text starts with its error code and a colon (`ECONNREFUSED: …`). Code may
- * rely on that prefix and on `hasAnsweredAllWrites` only; the rest is for people.
+ * The reasons passed to `LinkEvents.closed`, shared by all transports. If the operating system closed the link, the
+ * reason starts with its error code and a colon (`ECONNREFUSED: …`). Code may rely only on that prefix and on
+ * `hasAnsweredAllWrites`; the rest is meant for people.
  */
 
 import { REFUSED } from '../core/ports.ts'
 
-/** A close frame holds at most 125 bytes, and its code takes two of them (RFC 6455, 5.5). */
+/** The payload of a close frame is at most 125 bytes, two of which are the code (RFC 6455, 5.5). */
 const REASON_BYTES_MAX = 123
 
 /** The close codes of RFC 6455, 7.4.1, that hearsay sends or explains. */
@@ -17,7 +17,10 @@ export const CLOSE_UNSUPPORTED = 1003
 /** The other side has ended the link with a close frame. */
 export const CLOSED_BY_PEER = 'the other side closed the link'
 export const STOPPING = 'the node is stopping'
-/** The reason with which a node promises that it has carried out no write without answering it. Part of the protocol. */
+/**
+ * With this reason, a node guarantees that it has replied to every write that it applied. The text is part of the
+ * protocol.
+ */
 export const ANSWERED_ALL_WRITES = 'the node is stopping, and has applied no unanswered write'
 export const TEXT_FRAME = 'protocol error: received a text frame'
 
@@ -42,7 +45,7 @@ const SYSTEM_WORDS: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'no answer',
 }
 
-/** Cuts a reason to the length of a close frame, between two characters. */
+/** Truncates a reason at a character boundary so that it fits in a close frame. */
 export function cutReason(reason: string): string {
   return reason.slice(0, new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX)).read)
 }

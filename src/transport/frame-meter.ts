@@ -1,11 +1,16 @@
-/** Charges the incomplete frame of a WebSocket, which the package ws collects without reporting its size. */
+/**
+ * Charges a partly received WebSocket frame to the connection budget. The package ws buffers it without reporting its
+ * size.
+ */
 
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { BUFFER_OBJECT_BYTES, type MeteredSocket } from './metered-socket.ts'
 
-/** A longer read may stay in memory for a fragment that came with a ping. */
+/**
+ * A control frame in a longer read stays charged, because a fragment in the same read may keep the whole buffer alive.
+ */
 const CONTROL_READ_BYTES_MAX = 256
 
 /** Call this before any other listener of `ws` is added, or a frame would be charged twice while it is served. */
@@ -24,7 +29,7 @@ export function meterFrames(socket: Socket, ws: WebSocket, metered: MeteredSocke
     reads++
   })
   ws.on('message', ({ length }: Buffer) => {
-    // What remains after a message has come with the last read.
+    // Any bytes left after a complete message arrived with the last read.
     bytes = Math.max(0, Math.min(bytes - sizeOnWire(length), lastReadBytes))
     reads = 0
     releaseMask(ws)
@@ -44,7 +49,10 @@ export function meterFrames(socket: Socket, ws: WebSocket, metered: MeteredSocke
   })
 }
 
-/** ws keeps the mask of the latest frame as a view, and with it a read of up to 64 KiB for each idle client. */
+/**
+ * ws keeps the mask of the latest frame as a view, which would retain a read buffer of up to 64 KiB for each idle
+ * client.
+ */
 function releaseMask({ _receiver }: WebSocket & { readonly _receiver?: { _mask: unknown } }): void {
   if (_receiver !== undefined) _receiver._mask = undefined
 }

@@ -1,6 +1,7 @@
 /**
- * The requests of one HTTP connection, and their memory. A pipelined request begins when the answer before it has left the
- * process. So a read finds the writes before it, and a client that does not read holds one answer.
+ * Orders the requests of one HTTP connection and accounts for their memory. A pipelined request starts only when the
+ * previous response has left the process. A read therefore sees the writes before it, and at most one response is
+ * buffered for a client that does not read.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -9,7 +10,7 @@ import type { ConnectionAccount, Holder } from '../budget/connection-account.ts'
 import type { StreamReader } from '../budget/stream-reader.ts'
 import type { MeteredSocket } from './metered-socket.ts'
 
-/** The objects of a waiting request and its response, and those of one header. */
+/** The memory overhead of a waiting request with its response, and that of one header. */
 const REQUEST_BYTES = 2_048
 const HEADER_BYTES = 32
 /** Node.js reads up to this much of a body before anybody asks for it. */
@@ -20,11 +21,13 @@ export class HttpConnection implements Holder, StreamReader {
   readonly readsAhead = false
   readonly socket: MeteredSocket
   readonly account: ConnectionAccount
-  /** The state of a scan or watch. */
+  /** The memory used by the state of a scan or watch. */
   standingBytes = 0
-  /** The part of the present request's body that has arrived. */
+  /** How much of the current request's body has arrived. */
   bodyBytes = 0
-  /** A complete body until it is answered, or the room for an answer that is being built. */
+  /**
+   * The size of a complete body until its response is sent, or the space reserved for a response that is being built.
+   */
   workingBytes = 0
   preparedBytes = 0
   onRoom: (() => void) | undefined
@@ -54,7 +57,10 @@ export class HttpConnection implements Holder, StreamReader {
     this.onRoom?.()
   }
 
-  /** Calls `build` once the budget has room for an answer of this size, which it has just refused. */
+  /**
+   * Calls `build` once the budget has capacity for a response of this size. Use it after the budget has refused that
+   * size.
+   */
   reserve(bytes: number, build: () => void): void {
     this.onRoom = () => {
       if (!this.account.hasRoomFor(bytes)) return

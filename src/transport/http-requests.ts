@@ -1,6 +1,6 @@
 /**
- * Plain HTTP requests on the port of a node. The owner of the port gets a request and returns an answer, at once or
- * later. A long answer is written piece by piece as fast as its reader takes it.
+ * Serves plain HTTP requests on the port of a node. A handler receives each request and returns a response,
+ * synchronously or as a promise. Long responses are streamed with backpressure.
  */
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
@@ -21,13 +21,16 @@ export interface HttpRequest {
   readonly link: Pick<Link, 'remote' | 'secretId' | 'page'>
   readonly connection: StreamReader
   /**
-   * The client may use the node, so strangers no longer push its connection out. Returns false if the port has too many
-   * connections.
+   * Marks the client as authorized, so that unidentified connections can no longer evict its connection. Returns false
+   * if the port has too many connections.
    */
   admit(): boolean
-  /** Reads the whole body. `ERR_VALUE_TOO_LARGE`, `ERR_PROTOCOL`. */
+  /** Reads the whole body. Rejects with `ERR_VALUE_TOO_LARGE` or `ERR_PROTOCOL`. */
   body(bytesMax: number): Promise<Uint8Array>
-  /** Ends the charge for the body before the answer. The caller must no longer refer to the body. */
+  /**
+   * Returns the memory of the body to the budget before the response is sent. The caller must keep no reference to the
+   * body.
+   */
   releaseBody(): void
 }
 
@@ -35,15 +38,18 @@ export interface HttpAnswer {
   readonly status: number
   readonly contentType: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Pieces are sent as they come. If they end with an error, the connection breaks. */
+  /** An iterable is streamed. If it throws, the connection is aborted. */
   readonly body: string | Uint8Array | AsyncIterable<string>
-  /** The answer ends only with its client or with the node, and the client then asks again, as an `EventSource` does. */
+  /**
+   * Whether the stream lasts until the client or the node goes away. Such a client reconnects, as an `EventSource`
+   * does.
+   */
   readonly isEndless?: boolean
-  /** Called once when the answer is complete, or when its client has gone. */
+  /** Called once when the response is complete, or when the client has disconnected. */
   closed?(): void
 }
 
-/** `undefined`: only WebSockets are at this path. */
+/** Returns `undefined` for a path that serves only WebSockets. */
 export type OnHttp = (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer> | undefined
 
 /** The connection of a request, as the server knows it. */
@@ -56,11 +62,11 @@ const UPGRADE_REQUIRED: HttpAnswer = {
   body: 'This is a hearsay node. Connect with a WebSocket, for example with the client in "hearsay/client".\n',
 }
 const BROKEN: HttpAnswer = { status: 500, contentType: 'text/plain; charset=utf-8', body: 'The node failed.\n' }
-/** The methods of a path for WebSockets. */
+/** The methods allowed on a WebSocket path. */
 const ALLOW = 'GET, HEAD, OPTIONS'
-/** An answer up to this size never waits for the budget, so the metrics of a node are always available. */
+/** A response up to this size never waits for the budget, so the metrics of a node are always available. */
 const PROMPT_ANSWER_BYTES = 64 * 1024
-/** The objects behind a scan or a watch. */
+/** The memory overhead of a scan or a watch. */
 const STREAM_BYTES = 8 * 1024
 
 /** `awaitsContinue`: the client sends its body only after the status 100. */
@@ -77,7 +83,7 @@ export function answerHttp(
   const url = message.url ?? '/'
   const at = url.indexOf('?')
   let awaitsBody = awaitsContinue
-  // The parser of Node.js drops the bytes that arrive right behind an offer, so the connection takes no further request.
+  // The parser of Node.js drops bytes that directly follow an upgrade offer, so the connection cannot be reused.
   if (message.headers.upgrade !== undefined) response.setHeader('connection', 'close')
   const answer = onHttp?.({
     method,
@@ -103,13 +109,13 @@ export function answerHttp(
     const bytes = method === 'GET' && isWhole(found.body) ? found.body.length : 0
     const hasRoom = bytes <= PROMPT_ANSWER_BYTES || connection.workingBytes > 0 || connection.account.hasRoomFor(bytes)
     if (!hasRoom) {
-      // The answer must not wait in memory, so the request is repeated.
+      // The response must not occupy memory while it waits, so it is discarded and built again later.
       found.closed?.()
       connection.reserve(bytes, repeat)
       return
     }
-    // If the client still waits to send its body, nobody could tell whether the next bytes are that or another request. And
-    // a load balancer may lead the next connection to a node that is ready.
+    // If the client has not sent its body yet, the next bytes could be either that body or another request. After a
+    // 503, closing lets a load balancer route the next connection to a node that is ready.
     if (awaitsBody || (found.status === 503 && message.complete)) response.setHeader('connection', 'close')
     sendAnswer(found, message, response, connection, logger)
     connection.workingBytes = 0
@@ -130,7 +136,10 @@ function isWhole(body: HttpAnswer['body']): body is string | Uint8Array {
   return typeof body === 'string' || ArrayBuffer.isView(body)
 }
 
-/** A request may name a whole URL, as to a proxy. Then its host counts, and not the one in the header. */
+/**
+ * Normalizes a request whose target is an absolute URL, as sent to proxies. The host of that URL overrides the `Host`
+ * header.
+ */
 export function toUsualTarget(message: IncomingMessage): void {
   const [, host, rest = ''] = /^https?:\/\/([^/?]*)(.*)$/i.exec(message.url ?? '') ?? []
   if (host === undefined) return
@@ -179,20 +188,20 @@ function sendAnswer(
     .finally(close)
 }
 
-/** The connections whose answers go on, each with a function that breaks the answer off. */
+/** The connections with a streaming response, each with a function that aborts it. */
 const streams = new WeakMap<Socket, () => void>()
 
 export function breakStream(socket: Socket): void {
   streams.get(socket)?.()
 }
 
-/** A reset may overtake the bytes before it, so it comes later, ms. */
+/** A TCP reset may discard bytes that are still in flight, so it is delayed by this time. */
 const RESET_AFTER_MS = 100
 
 /**
- * Sends what is written, but not the mark of the end, so that the client notices. In HTTP/1.0 only a reset differs from the
- * end. Many proxies in JavaScript ask for the end
- * of the connection after each answer. They never tell their own client that an answer broke off, but they pass on its end.
+ * Flushes what has been written, but omits the final chunk so that the client notices the truncation. HTTP/1.0 has no
+ * final chunk, so it needs a TCP reset. An endless response to a request with `Connection: close` ends normally: many
+ * JavaScript proxies send that header, and forward a normal end to their client, but not an abort.
  */
 function breakOff(
   { isEndless = false }: HttpAnswer,
@@ -264,7 +273,7 @@ function bodyOf(message: IncomingMessage, bytesMax: number, connection: HttpConn
       connection.account.update()
       if (size <= bytesMax) return
       release()
-      // The rest is read and dropped, so that the client reads the answer.
+      // The rest of the body is read and discarded, so that the client gets to read the response.
       message.resume()
       reject(tooLarge(bytesMax))
     }

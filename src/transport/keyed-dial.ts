@@ -1,7 +1,7 @@
 /**
- * TLS whose key both sides derive from the secret of the cluster. It proves the secret to both and encrypts the link,
- * without a certificate. The dialler allows this one suite of TLS 1.2 alone: with TLS 1.3 it would accept a server that
- * has a certificate and no secret.
+ * Dials with TLS-PSK, using a key that both sides derive from the cluster's secret. This authenticates both sides and
+ * encrypts the link without a certificate. The dialler allows only one TLS 1.2 cipher suite, because with TLS 1.3 it
+ * would also accept a server that has a certificate but not the secret.
  */
 
 import { connect as connectTcp, type Socket, type TcpNetConnectOpts } from 'node:net'
@@ -24,7 +24,7 @@ export class KeyedDial {
   readonly #secrets: Secrets
   readonly #place: TcpNetConnectOpts
   #socket: Socket | undefined
-  /** The secret that both sides have; `undefined`: the link is plain. */
+  /** The shared secret; `undefined` if the link is unencrypted. */
   #used: Secret | undefined
 
   constructor(secrets: Secrets, place: TcpNetConnectOpts) {
@@ -36,12 +36,14 @@ export class KeyedDial {
     return this.#used?.id
   }
 
-  /** Ends a handshake that is still under way. */
+  /** Aborts a handshake that is still in progress. */
   cancel(): void {
     this.#socket?.destroy()
   }
 
-  /** For the HTTP request of the upgrade. Falls back to plain TCP only while links without a secret are accepted. */
+  /**
+   * Creates the connection for the upgrade request. Falls back to plain TCP only if links without a secret are allowed.
+   */
   readonly connect: Connect = ((_: unknown, done: (error: Error | undefined, socket?: Socket) => void) => {
     const secrets = this.#secrets
     const place = this.#place
@@ -57,11 +59,11 @@ export class KeyedDial {
       ciphers: KEYED_SUITE,
       minVersion: 'TLSv1.2',
       maxVersion: 'TLSv1.2',
-      // No certificate takes part, so there is no name to compare.
+      // There is no certificate, and so no host name to verify.
       checkServerIdentity: () => undefined,
       pskCallback: (hint) => {
         isNode = true
-        // In the order of the node: its last secret is the next one to be dropped.
+        // Follows the node's order of preference, because its last secret is the next one to be removed.
         for (const known of (hint ?? '').split(' ')) this.#used ??= secrets.all.find(({ id }) => id === known)
         return this.#used === undefined ? null : { psk: this.#used.linkKey, identity: this.#used.id }
       },

@@ -1,6 +1,6 @@
 /**
- * Dials IPv6 addresses that hold on one network link only (`fe80::/10`). Their zone (`%eth0`) names an interface of the
- * machine that dials. So a node advertises its address without a zone, and a dial without one tries each interface.
+ * Dials link-local IPv6 addresses (`fe80::/10`). Their zone (`%eth0`) identifies an interface of the dialling machine.
+ * A node therefore advertises its address without a zone, and a dial without one tries every interface.
  */
 
 import type { LookupFunction } from 'node:net'
@@ -10,7 +10,7 @@ import { zoneOf } from '../access/host-name.ts'
 
 const LINK_LOCAL = /^\[fe[89ab][\da-f]:/
 
-/** Options of a connection that replace its host. `undefined`: the address needs no zone. */
+/** Returns connection options that override the host; `undefined` if the address needs no zone. */
 export function zonedHost(
   address: string,
   { hostname }: URL,
@@ -24,6 +24,6 @@ export function zonedHost(
   const zones = [...new Set(ownZones)].filter((own) => own === (zone ?? own))
   if (zones.length === 0) throw new Error(`this machine has no interface ${zone ?? 'at all'} with a link-local address`)
   const found = zones.map((own) => ({ address: `${hostname.slice(1, -1)}%${own}`, family: 6 }))
-  // Node.js tries several addresses in turn only for a name.
+  // Node.js tries several addresses only when it resolves a name, so the host is a placeholder name.
   return { host: 'link-local', lookup: (_name, _options, done) => nextTick(done, null, found), autoSelectFamily: true }
 }

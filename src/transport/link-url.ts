@@ -5,7 +5,7 @@
 
 import { withoutZone } from '../access/host-name.ts'
 
-/** An address with an explicit port. A parsed URL no longer tells whether its text contained the default port `:80`. */
+/** Matches an address with an explicit port. Parsing it as a URL would drop the default port `:80`. */
 const WITH_PORT = /^[^/?#]*:\d+(?:[/?]|$)/
 
 /**

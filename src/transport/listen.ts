@@ -1,4 +1,4 @@
-/** Opens a server at an address, with the errors of hearsay. */
+/** Binds a server to an address, and translates failures into hearsay's error codes. */
 
 import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
@@ -14,11 +14,11 @@ export interface PortOptions {
   readonly host: string
   /** 0 selects a free port. */
   readonly port: number
-  /** Maximum of open links. A listener for HTTP answers one more with 503. */
+  /** The maximum number of open links. An HTTP listener refuses further ones with status 503. */
   readonly connectionsMax: number
   /** All ports of a node share it. */
   readonly budget: ConnectionBudget
-  /** Takes TLS on the same port. */
+  /** Also accepts TLS on the same port. */
   readonly tls?: TlsOptions | undefined
   readonly logger: Logger
 }

@@ -1,8 +1,9 @@
 /**
  * The socket of a client, with its account in the connection budget.
  *
- * This is the only file that uses internals of Node.js sockets. `pause()` would read another 64 KiB for each waiting client,
- * and the HTTP server undoes it. A runtime without these internals loses backpressure on reads, but not the bound.
+ * This file uses internals of Node.js sockets to stop reading, because `pause()` would read another 64 KiB for each
+ * waiting client, and the HTTP server undoes it. On a runtime without these internals, reads have no backpressure, but
+ * memory is still bounded.
  */
 
 import { fstatSync } from 'node:fs'
@@ -14,9 +15,12 @@ import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { hostAndPort } from './link-url.ts'
 import { RECORD_BYTES, sliceWrites } from './sliced-writes.ts'
 
-/** The objects of one buffer in a queue. They outweigh the bytes of a client that sends or receives in tiny parts. */
+/** The memory overhead of one queued buffer. It exceeds the payload if a client sends or receives tiny chunks. */
 export const BUFFER_OBJECT_BYTES = 200
-/** A slice takes a turn of the event loop. TLS clients get long ones while standing memory is below this share of the budget. */
+/**
+ * Each part of a split write costs a turn of the event loop, so TLS clients get long parts while long-lived buffers use
+ * less than `LONG_PARTS_SHARE` of the budget.
+ */
 const LONG_SLICE_BYTES = 256 * 1024
 const LONG_SLICES_SHARE = 1 / 8
 
@@ -42,7 +46,7 @@ export class MeteredSocket implements Wire {
   readonly account: ConnectionAccount
   /** The incomplete frame of a WebSocket. */
   frameBytes = 0
-  /** The buffer that TLS keeps after a long write, which has the size of a slice. */
+  /** The buffer that TLS retains after a long write, which has the size of one part. */
   standingBytes = 0
   readonly #socket: Socket & Internals
   readonly #isEncrypted: boolean
@@ -64,7 +68,7 @@ export class MeteredSocket implements Wire {
   }
 
   #chooseSliceBytes({ ledger }: ConnectionBudget): number {
-    // The link of a peer has left the budget.
+    // Links to peers are not charged to the budget, so their writes are not split.
     if (this.account.isClosed) return Number.POSITIVE_INFINITY
     const hasRoom = ledger.standingBytes - ledger.admittedBytes < LONG_SLICES_SHARE * ledger.size.bytes
     this.standingBytes = Math.max(this.standingBytes, hasRoom ? LONG_SLICE_BYTES : RECORD_BYTES)

@@ -23,14 +23,14 @@ export class OpenConnections {
     this.#closeIdle = closeIdle
   }
 
-  /** Whether no further link or client fits, even after idle connections have made room. */
+  /** Whether the listener is still at its limit after closing idle connections. */
   isFull(): boolean {
     if (!this.#isOver()) return false
     this.#makeRoom()
     return this.#isOver()
   }
 
-  /** Whether the budget has room for this client, if need be after idle connections have been closed. */
+  /** Admits a client to the budget, closing idle connections if necessary. Returns false if it still does not fit. */
   admitToBudget(account: ConnectionAccount): boolean {
     if (account.admit()) return true
     this.#makeRoom()

@@ -30,7 +30,8 @@ export async function isPortServed(host: string, port: number): Promise<boolean>
 
 async function addressesToProbe(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0 && isLoopback(host)) return [host]
-  // The bind itself is the check there, and the proxy of a service mesh may accept connections to any port of a pod.
+  // On Linux the bind detects conflicts itself, and the proxy of a service mesh may accept connections to any port of a
+  // pod.
   if (process.platform === 'linux') return []
   const loopbacks = LOOPBACKS_OF.get(host)
   if (loopbacks !== undefined) return loopbacks

@@ -1,7 +1,7 @@
 /**
- * Looks up names that stand for several machines, as the names of seeds often do. Each call resolves the name again and
- * starts with the next of the name's addresses, so that all get a turn. If one address does not answer, Node.js tries
- * the following one.
+ * Round-robin lookup for names that resolve to several machines, as the names of seeds often do. Each call resolves the
+ * name again and rotates its addresses by one more position. If an address does not respond, Node.js tries the next
+ * one.
  */
 
 import { type LookupAddress, type LookupAllOptions, lookup } from 'node:dns'
@@ -13,7 +13,7 @@ type LookUpAll = (
   done: (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void,
 ) => void
 
-/** Names with a turn of their own. Beyond that, all names start again with their first address. */
+/** The number of names whose rotation is remembered. Beyond that, all names start again at their first address. */
 const NAMES_MAX = 1_000
 
 /** Use this as the `lookup` option of a connection. */

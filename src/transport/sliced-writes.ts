@@ -1,11 +1,11 @@
 /**
- * Passes long writes to a TLS socket in slices. Node.js encrypts a write into one buffer and keeps that buffer until the
- * connection ends, so each idle client would otherwise hold the size of its largest reply.
+ * Splits long writes to a TLS socket into parts. Node.js encrypts a write into one buffer and keeps that buffer until
+ * the connection ends, so each idle client would otherwise retain as much memory as its largest reply.
  */
 
 import type { Writable } from 'node:stream'
 
-/** The content of one TLS record. A write up to this size is never sliced. */
+/** The payload of one TLS record. A write up to this size is never split. */
 export const RECORD_BYTES: number = 16 * 1024
 
 interface Part {
@@ -15,7 +15,7 @@ interface Part {
 
 type Written = (error?: Error | null) => void
 
-/** `sliceBytes` is called for each write that is longer than a record. */
+/** `partBytes` is called for each write that is longer than a record. */
 export function sliceWrites(socket: Writable, sliceBytes: () => number): void {
   const writeOne = socket._write.bind(socket)
   const writeMany = socket._writev?.bind(socket)

@@ -1,8 +1,8 @@
-/** The connection of a client that speaks a protocol of its own. */
+/** A raw TCP connection, such as that of a Redis client. */
 
 import type { Socket } from 'node:net'
 
-/** A closing connection has this time to send its last bytes, ms. */
+/** How long a closing connection may take to send its remaining bytes. */
 const END_GRACE_MS = 10_000
 
 export class TcpConnection {
@@ -19,13 +19,13 @@ export class TcpConnection {
     if (this.#socket.writable) this.#socket.write(bytes)
   }
 
-  /** Closes the connection after the bytes that are queued. */
+  /** Closes the connection after sending the queued bytes. */
   end(): void {
     this.#socket.end()
     setTimeout(() => this.cut(), END_GRACE_MS).unref()
   }
 
-  /** Closes the connection at once. */
+  /** Closes the connection immediately. */
   cut(): void {
     this.#socket.destroy()
   }

@@ -1,5 +1,5 @@
 /**
- * Listens on a TCP port for clients that speak a protocol of their own. Their bytes arrive as the socket reads them.
+ * Listens for raw TCP clients, such as those of Redis. Bytes are delivered as the socket reads them, without framing.
  */
 
 import { createServer } from 'node:net'
@@ -11,11 +11,11 @@ import { TcpConnection } from './tcp-connection.ts'
 import { TlsPort } from './tls-port.ts'
 import { UnidentifiedConnections } from './unidentified-connections.ts'
 
-/** After so much silence the system asks whether the client is still there, ms. It also keeps NAT entries alive. */
+/** The idle time before TCP keep-alive probes begin. They detect vanished clients and keep NAT entries alive. */
 const KEEP_ALIVE_MS = 60_000
 
 interface TcpListenOptions extends PortOptions {
-  /** Sent to a client for which the node has no room. */
+  /** Sent to a client that does not fit in the connection budget. */
   readonly refusal: string
   onConnection(connection: TcpConnection, account: ConnectionAccount): LinkEvents
 }

@@ -1,6 +1,7 @@
 /**
- * One port for a plain protocol and for TLS. The first byte of a connection tells which one it is. TLS proves the
- * secret of the cluster, or shows a certificate to browsers and other clients that have no secret.
+ * Serves a plaintext protocol and TLS on one port, distinguished by the first byte of each connection. TLS either
+ * authenticates both sides with the cluster's secret, or presents a certificate to browsers and other clients without
+ * the secret.
  */
 
 import { constants } from 'node:crypto'
@@ -14,7 +15,7 @@ import type { Clock, Logger } from '../core/ports.ts'
 import type { Certificate } from './certificate.ts'
 import { HAS_KEYED_LINKS, KEYED_SUITE, NO_KEYED_LINKS } from './keyed-dial.ts'
 
-/** The port needs these for TLS. Both may change while it listens. */
+/** The secrets and the certificate. Both may change while the port is listening. */
 export interface TlsOptions extends Access {
   readonly certificate: Certificate | undefined
 }
@@ -23,7 +24,7 @@ export interface TlsOptions extends Access {
 const CIPHERS = HAS_KEYED_LINKS ? `${DEFAULT_CIPHERS.replace('!PSK', '-PSK')}:${KEYED_SUITE}` : DEFAULT_CIPHERS
 /** The first byte of a TLS connection; no HTTP method and no Redis command begins with it. */
 const HANDSHAKE = 0x16
-/** Time for the first byte, unless clients may be silent, and for the handshake. */
+/** The timeout for the handshake, and also for the first byte unless `mayBeSilent` is set. */
 const HANDSHAKE_TIMEOUT_MS = 15_000
 const CLOCK: Clock = { wallMs: () => Date.now(), monoMs: () => performance.now() }
 
@@ -32,17 +33,17 @@ export class TlsPort {
   readonly #warnings: RepeatedWarnings
   readonly #serve: (socket: Socket) => void
   readonly #firstByteTimeoutMs: number
-  /** All connections. The server does not know them before they speak its protocol. */
+  /** All connections, including those that have not been passed to the wrapped server yet. */
   readonly #sockets = new Set<Socket>()
-  /** The secret that a connection has named. Only the end of its handshake proves it. */
+  /** The secret that each connection claims to have. Only a completed handshake proves the claim. */
   readonly #named = new WeakMap<object, string>()
   /** The server that must listen. */
   readonly listener: Server
   #present: { readonly server: TlsServer; readonly secrets: Secrets; readonly certificate: unknown } | undefined
 
   /**
-   * Takes over the connections of a server, and passes them on when they speak its protocol. `mayBeSilent`: clients may
-   * wait before their first byte.
+   * Intercepts the connections of a server, and passes each one on after detecting plaintext or completing the TLS
+   * handshake. With `mayBeSilent`, there is no timeout for the first byte.
    */
   constructor(server: Server, options: TlsOptions, logger: Logger, mayBeSilent = false) {
     this.#firstByteTimeoutMs = mayBeSilent ? 0 : HANDSHAKE_TIMEOUT_MS
@@ -54,20 +55,20 @@ export class TlsPort {
     }
     if (!HAS_KEYED_LINKS && options.secrets().all.length > 0)
       logger.error({}, `${NO_KEYED_LINKS} This node accepts clients with a token, but no connections from other nodes`)
-    // An HTTP server of Bun does not hand over its connections, but takes those of another server.
+    // In Bun, the connections of an HTTP server cannot be intercepted, but it accepts connections from another server.
     this.listener = 'bun' in versions && server instanceof HttpServer ? createTcpServer() : server
     this.listener.removeAllListeners('connection')
     this.listener.on('connection', (socket: Socket) => this.#accept(socket))
   }
 
-  /** The id of the secret that the connection has proved. */
+  /** The id of the secret with which the connection has authenticated. */
   secretOf(socket: Socket): string | undefined {
     // A handshake may name a secret and then continue with a certificate.
     const isKeyed = 'encrypted' in socket && (socket as TLSSocket).getCipher()?.name === KEYED_SUITE
     return isKeyed ? this.#named.get(socket) : undefined
   }
 
-  /** Ends every connection at once. */
+  /** Closes all connections immediately. */
   endConnections(): void {
     for (const socket of this.#sockets) socket.destroy()
   }
@@ -94,7 +95,7 @@ export class TlsPort {
     })
   }
 
-  /** A server that holds the present secrets and the present certificate. It listens nowhere itself. */
+  /** Returns a TLS server for the current secrets and certificate. It only performs handshakes, and does not listen. */
   #tlsServer(): TlsServer {
     const { certificate } = this.#options
     const secrets = this.#options.secrets()
@@ -109,7 +110,7 @@ export class TlsPort {
         secureOptions: constants.SSL_OP_NO_TICKET,
         ...(HAS_KEYED_LINKS &&
           secrets.all.length > 0 && {
-            // The dialler chooses the secret that fits.
+            // The hint lets the dialler choose a secret that both sides have.
             pskIdentityHint: secrets.all.map(({ id }) => id).join(' '),
             pskCallback: (socket: TLSSocket, id: string) => {
               const secret = secrets.all.find((one) => one.id === id)

@@ -1,9 +1,10 @@
 /**
- * Connections without a hello. Any stranger can open one, so their number is bounded, and so are the bytes that each may
- * send. One connection too many pushes out the oldest: strangers who hold connections keep nobody else out.
+ * Tracks connections that have not sent a hello yet. Anybody can open one, so both their number and the bytes that each
+ * may send are bounded. At the limit, a new connection evicts the oldest, so idle connections cannot lock out
+ * legitimate clients.
  *
- * The first frame of a link is the hello. After any other frame the owner of the link closes it. So a link that is still
- * open after its first frame has sent its hello.
+ * The first frame on a link must be the hello, or its owner closes the link. A link that is still open after its first
+ * frame has therefore identified itself.
  */
 
 import type { Socket } from 'node:net'
@@ -15,14 +16,14 @@ import type { WsLink } from './ws-link.ts'
 
 export const UNIDENTIFIED_CONNECTIONS_MAX = 1_024
 /**
- * Bytes between the upgrade and the end of the hello. They are counted at the socket, because a WebSocket keeps all parts
- * of an unfinished frame in memory.
+ * The limit on the bytes between the upgrade and the end of the hello. They are counted at the socket, because a
+ * WebSocket buffers all parts of an unfinished frame.
  */
 export const HELLO_BYTES_MAX: number = 64 * 1024
 
-/** A socket with an incomplete HTTP header of the greatest size. */
+/** The memory of a socket with an incomplete HTTP header of the maximum size. */
 const HANDSHAKE_BYTES = 20 * 1024
-/** So many fit even if another port has used up the share of the budget. */
+/** This many are allowed even if another port has used up the budget for handshakes. */
 const UNIDENTIFIED_CONNECTIONS_MIN = 32
 
 export class UnidentifiedConnections {
@@ -86,7 +87,7 @@ export class UnidentifiedConnections {
       this.#remove(address)
       socket.off('data', checkBytes)
     })
-    // After an error the WebSocket keeps no more bytes. It still sends the reason for its end.
+    // After an error the WebSocket stops buffering input, and must stay open to send its close reason.
     ws.once('error', () => socket.off('data', checkBytes))
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Backups of a running node. A backup holds every entry of the store, plus all records that go to the log while a
- * client reads it. So at its end it is as complete as the log, without duplicates, and nothing has to be copied. If
- * records pile up faster than the client reads them, the backup is frozen: it ends with the state of that instant, and
- * the store copies the entries that change before the backup has reached them.
+ * Online backups. A backup contains every entry of the store, plus all records that are logged while the client reads
+ * it. It is therefore as complete as the log when it ends, and needs no copy of the store. If records accumulate faster
+ * than the client reads them, the backup is frozen: it then represents the state at that instant, and the store copies
+ * each entry that changes before the backup has read it.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -15,20 +15,22 @@ import { BackupEncoder } from '../../storage/checkpoint/backup-encoder.ts'
 import { bodyBytesBound } from '../../storage/format/record-encoder.ts'
 import type { Owner } from '../../storage/format/segment.ts'
 
-/** Backups at one time. One more fails with `ERR_OVERLOADED`. */
+/** The maximum number of concurrent backups. Further ones fail with `ERR_OVERLOADED`. */
 export const BACKUPS_MAX = 4
-/** A backup is also frozen when logged records crowd out the entries of the store by this factor: the backup might never end. */
+/**
+ * A backup is also frozen when its log records outweigh its store entries by this factor, because it might never end.
+ */
 const LOGGED_RATIO_MAX = 3
 /** How much longer the queue of a backup may grow while the store merges a pull. */
 const MERGING_QUEUE_FACTOR = 2
-/** With more waiting records than this, the writes outpace the client. */
+/** When the queued records exceed this size, writes are outpacing the client. */
 const OUTPACED_BYTES: number = 1024 * 1024
-/** Idle timeout: a backup fails when its client has not read for this time, ms. */
+/** A backup fails when its client has not read anything for this long. */
 export const BACKUP_IDLE_MS = 60_000
-/** Estimated memory of a record beside its entries, bytes. */
+/** The estimated memory overhead of a record, excluding its entries. */
 const RECORD_BYTES = 256
 
-/** One backup, read from its beginning to its end. */
+/** A backup file, read sequentially. */
 export interface Backup {
   /**
    * The next bytes of the file, at most `bytesMax`; `undefined` after the last. Throws the error that ended the backup
@@ -37,13 +39,16 @@ export interface Backup {
   next(bytesMax: number): Uint8Array | undefined
   /** Whether writes arrive faster than the client reads. The longer the backup takes then, the more memory it needs. */
   readonly isOutpaced: boolean
-  /** Ends the backup before its last byte. A second call has no effect. */
+  /** Cancels the backup. A second call has no effect. */
   close(): void
 }
 
 export interface BackupsOptions {
   readonly owner: Owner
-  /** Logged records that may wait for one backup (estimated). With more, the next tick freezes the backup. */
+  /**
+   * The limit on the estimated size of the log records queued for one backup. Above it, the next tick freezes the
+   * backup.
+   */
   readonly waitingBytesMax: number
   readonly rng: Rng
   readonly clock: Pick<Clock, 'monoMs'>
@@ -51,11 +56,11 @@ export interface BackupsOptions {
   snapshot(): Checkpoint | undefined
   /** Logs all visible writes of this turn, so that the backup receives their records. */
   endTurn(): void
-  /** Whether the store still merges a committed pull. */
+  /** Whether the store is still merging a committed pull. */
   isApplying(): boolean
-  /** Merges the rest of it, which blocks the event loop. */
+  /** Merges the rest of that pull immediately, which blocks the event loop. */
   endApplying(): void
-  /** Whether copies of this size take more memory than a transfer may. */
+  /** Whether copies of this size exceed the memory budget of a transfer. */
   isOutgrownBy(bytes: number): boolean
 }
 
@@ -107,13 +112,13 @@ class OpenBackup implements Backup {
   #state: Checkpoint | undefined
   /** Logged records that are not encoded yet. */
   #waiting: LogRecord[] = []
-  /** The part of them that is being encoded, in reverse order. */
+  /** The logged records that are being encoded, in reverse order. */
   #batch: LogRecord[] = []
   #waitingBytes = 0
-  /** The encoded records of the log, and those of the store, bytes (estimated). */
+  /** The estimated sizes of the log records and of the store records encoded so far. */
   #loggedBytes = 0
   #stateBytes = 0
-  /** A frozen backup takes no further records. */
+  /** A frozen backup ignores further log records. */
   #isFrozen = false
   #isEnded = false
   #failure: HearsayError | undefined
@@ -174,7 +179,7 @@ class OpenBackup implements Backup {
     return Math.max(this.#waitingBytes, crowdingBytes) > waitingBytesMax
   }
 
-  /** At this instant, the store must hold exactly what the records so far describe. */
+  /** At the instant of freezing, the store must contain exactly what the records so far describe. */
   #freeze(): void {
     this.#options.endApplying()
     this.#options.endTurn()
@@ -203,7 +208,7 @@ class OpenBackup implements Backup {
       return
     }
     this.#state = undefined
-    // The store may hold visible writes that are newer than the log. Their records belong to the backup, too.
+    // The store may contain visible writes that are not logged yet. The backup needs their records too.
     this.#options.endTurn()
     if (this.#waiting.length > 0) return
     this.#encoder.end()
@@ -212,7 +217,7 @@ class OpenBackup implements Backup {
   }
 }
 
-/** The entries of an exchange may be views of chunks, whereas those of a write have their own memory. */
+/** The entries of an exchange may be views that keep chunks of the store alive. Those of a write never are. */
 function detachedRecord(record: LogRecord): LogRecord {
   if (record.kind === 'write' || !('entries' in record)) return record
   return { ...record, entries: record.entries.map(detachedEntry) }

@@ -1,8 +1,8 @@
 /**
- * Decides which writes a node accepts while its disk is full, behind or failed. On a full disk, deletes may use the
- * reserve, and other writes fail. The node then drops the entries in peers' messages, keeps their heartbeats, and
- * requests no more entries; a later pull brings them. After a disk has failed for good, the node serves reads from
- * memory until it is restarted.
+ * Decides which writes a node accepts while its disk is full, overloaded or broken. On a full disk, deletes may use the
+ * reserved space, and other writes fail. The node then discards the entries in messages from peers, still processes
+ * their heartbeats, and stops requesting entries; a later pull fetches them. After a permanent disk failure, the node
+ * serves reads from memory until it is restarted.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -14,7 +14,7 @@ import type { Input } from '../../core/protocol/step.ts'
 import type { Room } from '../../storage/log/disk-space.ts'
 import type { SlowCause } from './slow-disk.ts'
 
-/** Messages whose entries go to the disk. */
+/** Messages with entries that must be logged. */
 const CONTENT_MESSAGES: ReadonlySet<Body['kind']> = new Set([
   'push',
   'piece',
@@ -43,7 +43,7 @@ const SLOW_TEXTS: Readonly<Record<SlowCause, string>> = {
 }
 
 export class DiskHealth {
-  /** Messages of peers whose entries were dropped. */
+  /** The number of messages from peers whose entries were discarded. */
   contentsShed = 0
   readonly #logger: Logger
   readonly #reject: (error: HearsayError) => void
@@ -73,7 +73,7 @@ export class DiskHealth {
     if (room === 'none') this.#reject(diskFull(true))
   }
 
-  /** Records whether writes wait for this cause. */
+  /** Records that this cause has started or stopped delaying writes. */
   readonly slowed = (isSlow: boolean, cause: SlowCause): void => {
     if (isSlow) this.#slow.add(cause)
     else this.#slow.delete(cause)
@@ -82,20 +82,19 @@ export class DiskHealth {
       this.#logger.info({}, cause === 'sync' ? 'The disk syncs at normal speed again' : 'The log can open files again')
   }
 
-  /** The disk has failed, and the log rewrite to new files begins. */
+  /** A disk operation has failed, and the log is being rewritten to new files. */
   rewriteStarted(error: HearsayError): void {
     this.#logger.error({ code: error.code }, `${error.message} The node rewrites its log to new files.`)
     this.#reject(error)
   }
 
-  /** The log rewrite has failed. */
   rewriteFailed(error: HearsayError): void {
     this.#room = 'failed'
     this.#logger.error({ code: error.code, reason: error.message }, ROOM_TEXTS.failed)
     this.#reject(error)
   }
 
-  /** Why the node accepts no writes and no operator commands any more; `undefined` while it does. */
+  /** The error for all writes and operator commands after a permanent failure; otherwise `undefined`. */
   get refusal(): HearsayError | undefined {
     if (this.#room !== 'failed') return undefined
     return new HearsayError(
@@ -112,11 +111,11 @@ export class DiskHealth {
     return this.refusal ?? diskFull(false)
   }
 
-  /** Strips the entries from a peer's message while the disk cannot take them. */
+  /** Strips the entries from a peer's message while the disk is full or overloaded. */
   withoutUnstorableEntries(input: Input, isBehind: boolean): Input {
     if (input.kind !== 'message' || !CONTENT_MESSAGES.has(input.message.body.kind) || (!isBehind && this.hasRoom))
       return input
-    // An empty answer adds next to nothing to the queue, and dropping it would cost the exchange a timeout.
+    // An empty reply adds almost nothing to the queue, and dropping it would stall the exchange until its timeout.
     const { body } = input.message
     if (this.hasRoom && body.kind === 'piece' && body.entries.length === 0) return input
     this.contentsShed++

@@ -1,13 +1,13 @@
 /**
- * The progress of recovery: for `status`, for the error of a request that comes too early, and for the logger. The
- * logger gets a line at the start, at most one a second, and one at the end. An empty log gets no line.
+ * Reports the progress of recovery in `status`, in the error for early requests, and to the logger. It logs one line at
+ * the start, at most one per second while reading, and one at the end. Recovering an empty log produces no lines.
  */
 
 import type { Clock, Logger } from '../../core/ports.ts'
 import type { StatusReport } from '../../core/protocol/report.ts'
 
 /**
- * At most one line in `LINE_MS_MIN`. A line follows after a further `LINE_SHARE_MIN` of the log, or after
+ * Lines are at least `LINE_MS_MIN` apart. One is due after a further `LINE_SHARE_MIN` of the log, or after
  * `LINE_MS_MAX`.
  */
 const LINE_MS_MIN = 1_000
@@ -59,7 +59,7 @@ export class RecoveryProgress {
     return this.#isOver ? undefined : { bytes: this.#bytes, bytesAll: this.#bytesAll }
   }
 
-  /** Continues an error text: the progress after a colon, or an empty string. */
+  /** A suffix for error messages: a colon and the progress, or an empty string. */
   get text(): string {
     return this.#isOver || this.#bytesAll === 0 ? '' : `: ${this.#percent()} % of ${sizeWords(this.#bytesAll)}`
   }

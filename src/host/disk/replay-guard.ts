@@ -10,14 +10,14 @@ import type { LogRecord } from '../../core/protocol/log-record.ts'
 import type { LoggedValues } from '../../core/protocol/logged-values.ts'
 import type { Replica } from '../../core/replica.ts'
 
-/** The most memory that an entry takes beside its key and value, bytes. */
+/** An upper bound on the memory overhead of an entry, excluding its key and value. */
 const ENTRY_BYTES = 110
 
 export class ReplayGuard {
   readonly #replica: Replica
   readonly #memory: ContainerMemory | undefined
   #hasEnded = false
-  /** The memory of the entries that were not replayed, as if none replaced another. */
+  /** The memory that the skipped entries would need, assuming that none overwrites another. */
   #skippedBytes = 0
 
   constructor(replica: Replica, memory: ContainerMemory | undefined) {
@@ -25,7 +25,7 @@ export class ReplayGuard {
     this.#memory = memory
   }
 
-  /** Whether the record may be replayed. The notes of limits always may, since they bound the estimate. */
+  /** Whether the record may be replayed. Records with memory limits always are, because the limit caps the estimate. */
   admits(record: LogRecord): boolean {
     if (this.#hasRoom() || record.kind === 'memberNotes') return true
     for (const entry of 'entries' in record ? record.entries : [])

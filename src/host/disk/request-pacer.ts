@@ -1,14 +1,15 @@
 /**
- * Lets the disk set the pace of pulls and reconciliations. While the queue of the log is long, requests for further
- * entries wait for its next write. Otherwise a fast link would fill the queue, and each dropped reply would cost a timeout.
+ * Applies backpressure from the disk to pulls and reconciliations. While the log's queue is long, requests for further
+ * entries wait until its next write completes. Otherwise a fast link would fill the queue, and each dropped reply would
+ * cost a timeout.
  */
 
 import type { Message } from '../../core/protocol/message.ts'
 import { REQUEST_MESSAGES } from './disk-health.ts'
 
-/** The rest of the queue is for the replies that are already under way. */
+/** Pacing starts at this share of the queue, which leaves the rest for replies that are already in flight. */
 const PACED_SHARE = 1 / 4
-/** Only retries pile up, behind a disk that hangs. The oldest ones are dropped. */
+/** Requests accumulate only as retries while the disk hangs. Above this number, the oldest are dropped. */
 const WAITING_MAX = 256
 
 interface PacerPorts {
@@ -25,7 +26,7 @@ export class RequestPacer {
     this.#ports = ports
   }
 
-  /** Messages other than requests for entries leave at once. */
+  /** Only requests for entries are delayed. All other messages are sent immediately. */
   send(to: readonly string[], message: Message): void {
     const mustWait = REQUEST_MESSAGES.has(message.body.kind) && this.#isPacing
     if (mustWait) this.#waiting.push({ to, message })

@@ -9,10 +9,10 @@ import type { Clock, Disk, DiskFile, Done, Timers } from '../../core/ports.ts'
 import { fileNumber } from '../../storage/format/segment.ts'
 import { isOutOfFiles } from '../../storage/log/disk-space.ts'
 
-/** An operation that takes longer is slow, ms. */
+/** An operation that takes longer than this is reported as slow. */
 const SLOW_MS = 1_000
 
-/** The cause for which writes wait. */
+/** What is delaying writes. */
 export type SlowCause = 'sync' | 'open'
 
 export interface DiskReports {
@@ -29,13 +29,16 @@ interface Operation {
   readonly isSlow: () => void
 }
 
-/** One timer waits for the oldest operation. When it expires, that operation has mostly ended long ago. */
+/**
+ * Detects slow operations with a single timer, set for the oldest one. That one has usually finished when the timer
+ * fires.
+ */
 class UnfinishedOperations {
   readonly #timers: Timers
   readonly #clock: Clock
   /**
-   * In the order of their start, without those that are slow. There are few at a time; V8 would allocate a new table for
-   * nearly every change of so small a `Set`.
+   * Ordered by start time, excluding those already reported as slow. An array, because there are few at a time, and V8
+   * would reallocate such a small `Set` on nearly every change.
    */
   readonly #pending: Operation[] = []
   #cancelTimer: (() => void) | undefined
@@ -58,7 +61,7 @@ class UnfinishedOperations {
     return at >= 0
   }
 
-  /** A file was closed. After the last one no timer may keep the process alive. */
+  /** Called when a file is closed, so that no timer keeps the process alive after the last one. */
   rest(): void {
     if (this.#pending.length > 0) return
     this.#cancelTimer?.()
@@ -88,7 +91,7 @@ export function reportSlowDisk(
   let mayOpen = true
   const operations = new UnfinishedOperations(timers, clock)
   const watchedFile = (file: DiskFile, isSegment: boolean): DiskFile => {
-    /** Some files sync within each write, so only writes and syncs together tell how long the disk takes. */
+    /** Some files sync as part of each write, so the latency of the disk is the sum of the writes and the sync. */
     let unsyncedMs = 0
     /**
      * The operation that is slow on this file. A quick operation of the other kind is no proof of recovery: a disk may

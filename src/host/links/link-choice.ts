@@ -1,33 +1,33 @@
 /**
- * Chooses the link that carries the messages of a peer. If both nodes dial at once, the link that the node with the
- * smaller name dialled survives. The link of another process with the peer's name waits until the present one ends. So
- * a duplicate node never cuts off the node that serves.
+ * Chooses the link that carries the messages of a peer. If two nodes dial each other concurrently, they keep the link
+ * dialled by the node with the smaller name. A link from another process with the peer's name waits until the current
+ * link closes, so a duplicate node never disconnects the one that is serving.
  */
 
 import type { Heartbeat, Message } from '../../core/protocol/message.ts'
 
-/** Messages of a waiting link that are kept until it takes over. Further ones are dropped. */
+/** How many messages are buffered for a waiting link until it takes over. Further ones are dropped. */
 const WAITING_MESSAGES_MAX = 64
 
 /** A link whose peer has sent its hello. */
 export interface PeerLink {
   /** The dialled address; `undefined` for an incoming link. */
   readonly dialled: string | undefined
-  /** The latest heartbeat of the peer. Its run tells apart the processes of one name. */
+  /** The latest heartbeat of the peer. Its origin distinguishes processes with the same name. */
   heartbeat: Heartbeat
   /** This side has begun to close the link, and waits for the other side to confirm. */
   isClosing: boolean
 }
 
 interface LinkChoiceEvents<Link> {
-  /** Another link to the same peer is better. */
+  /** Closes a link because another link to the same peer is preferred. */
   close(link: Link): void
-  /** `link` carries the messages of the peer from now on, and no longer `former`. */
+  /** `link` replaces `previous` as the link to this peer. */
   changed(peer: string, link: Link | undefined, former: Link | undefined): void
   message(peer: string, link: Link, message: Message): void
-  /** Another process of the peer's name has connected while `present` is open. */
+  /** Another process with the peer's name has connected while `current` is open. */
   contested(peer: string, present: Link): void
-  /** The process at the other end of `link` must learn of this run of its name. */
+  /** Notifies the process at the other end of `link` of another run with the same name. */
   duplicate(link: Link, heartbeat: Heartbeat): void
 }
 
@@ -60,7 +60,7 @@ export class LinkChoice<Link extends PeerLink> {
     } else this.#use(peer, link)
   }
 
-  /** Passes on a message if its link is the present one, and keeps it if the link waits. */
+  /** Delivers a message from the current link, or buffers one from a waiting link. */
   receive(peer: string, link: Link, message: Message): void {
     const isNewRun = message.heartbeat.origin !== link.heartbeat.origin
     link.heartbeat = message.heartbeat
@@ -91,7 +91,10 @@ export class LinkChoice<Link extends PeerLink> {
     this.#events.changed(peer, link, former)
   }
 
-  /** Tells two processes of one name about each other, so that one of them stops. They may not reach each other. */
+  /**
+   * Notifies two processes with the same name of each other, so that one of them stops. They may have no direct
+   * connection.
+   */
   #introduce(peer: string): void {
     const present = this.present.get(peer)
     const waiting = this.#waiting.get(peer)?.link

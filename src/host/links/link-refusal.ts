@@ -1,6 +1,6 @@
 /**
- * The rules by which a node refuses a link. Both nodes need a secret in common if the cluster has one. Two nodes link
- * only if their clusters have one name and a common founder, or if a seed address led from one to the other.
+ * Decides whether to refuse a link. If the cluster has a secret, both nodes must share one. Their clusters must have
+ * the same name, and also a common founder unless one node dialled the other as a seed.
  */
 
 import { type Access, accepts } from '../../access/secret.ts'
@@ -16,35 +16,43 @@ import { parseFeatures } from '../../wire/peer/hello-features.ts'
 export interface DialPurpose {
   /** The address is a configured seed. Only such a link may connect two clusters. */
   readonly isSeed: boolean
-  /** The member that announced the address. Another node may have it by now, so the link waits for its hello. */
+  /**
+   * The member that announced the address. Another node may be using it by now, so the other side must send its hello
+   * first.
+   */
   readonly member?: string | undefined
-  /** The link waits for the hello, and closes without one of its own if this returns false for the peer. */
+  /**
+   * If set, the other side must send its hello first. If this returns false, the link closes without a hello from this
+   * side.
+   */
   readonly isWanted?: ((peer: string, run: OriginId) => boolean) | undefined
 }
 
-/** The state of this node that decides about its links. */
+/** The state of this node that determines which links it accepts. */
 export interface OwnNode {
   heartbeat(): Heartbeat
   /** The founders of this node's cluster; see `Replica.founders`. */
   founders(): readonly OriginId[] | undefined
-  /** Whether this node has entries that older versions cannot hold. */
+  /** Whether this node has stored entries that versions without this feature cannot store. */
   hasHeld(feature: StrictFeature): boolean
 }
 
-/** For the refusal of a peer without the feature: the reason that it gets, and the values that it cannot hold. */
+/**
+ * Texts for refusing a peer that lacks a feature: the reason sent to it, and the kind of values that it cannot store.
+ */
 const FEATURE_WORDS: Readonly<Record<StrictFeature, readonly [reason: string, values: string]>> = {
   touch: ['this cluster uses touch, which needs a newer version', 'touched values'],
   values: ['this cluster has merged values, which need a newer version', 'merged values'],
 }
 
-/** `reason` goes to the peer, and `outcome` to the dialer. The log has `text` once for each `subject`. */
+/** `reason` is sent to the peer, and `outcome` is passed to the dialer. `text` is logged once per `subject`. */
 type Refusal = Record<'reason' | 'outcome' | 'subject' | 'text', string> & { readonly fields: object }
 
 /** The part of a connection that the rules need. `dialled`: the address, if this node has dialled it. */
 interface Candidate {
   readonly link: Link
   readonly dialled: string | undefined
-  /** The secret that the peer has proved. */
+  /** The secret with which the peer has authenticated. */
   readonly secretId: string | undefined
   readonly purpose: DialPurpose
 }
@@ -56,13 +64,16 @@ export function hasProof({ dialled, secretId }: Pick<Candidate, 'dialled' | 'sec
   return dialled !== undefined || accepts(access.secrets(), secretId)
 }
 
-/** Whether the secret of an open link is still valid. The other side of a `wss://` address follows its own secrets. */
+/**
+ * Whether the secret of an open link is still valid. For a link dialled to a `wss://` address, the other side checks
+ * that.
+ */
 export function isProofValid(candidate: Pick<Candidate, 'dialled' | 'secretId' | 'link'>, access: Access): boolean {
   const { dialled, secretId, link } = candidate
   return dialled?.startsWith('wss:') === true || accepts(access.secrets(), secretId ?? link.secretId)
 }
 
-/** Judges the first hello of a peer. */
+/** Validates the first hello of a peer. Returns `undefined` if the link is accepted. */
 export function refusalOf(
   { cluster, heartbeat, features }: PeerHello,
   candidate: Candidate,
@@ -74,7 +85,7 @@ export function refusalOf(
     return {
       reason: `${REFUSED}the cluster has a secret, and this node has none`,
       outcome: 'it has no secret',
-      // A stranger could fill the log with names.
+      // The subject omits the name, or an unauthenticated peer could flood the log by varying it.
       subject: `${hostOf(link.remote)} without a secret`,
       text: 'Refused a link to a node without the secret of the cluster',
       fields: {},

@@ -1,30 +1,30 @@
 /**
- * Finds half-open links. Peers send a heartbeat every second, so a link that brings nothing for a while has no living
- * peer at its other end.
+ * Detects half-open links. Peers send a heartbeat every second, so a link that stays silent for much longer has lost
+ * its peer.
  */
 
 import type { Clock, Link, Logger } from '../../core/ports.ts'
 
 export interface SilenceLimits {
-  /** A link closes as half-open when no byte has arrived for this time, ms. */
+  /** A link is closed as half-open when no byte has arrived for this long. */
   readonly linkSilenceMs: number
-  /** The same limit while a link of another process of the peer's name waits, ms. */
+  /** The timeout that applies instead while another process with the peer's name is waiting to take over. */
   readonly contestedSilenceMs: number
 }
 
-/** After so many links in a row that opened and soon fell silent, the log names the probable reason. */
+/** After this many consecutive links have opened and soon fallen silent, the node logs the probable cause. */
 const SILENT_LINKS_REPORTED = 3
-/** A link that lived for fewer times `linkSilenceMs` counts as brief. */
+/** A link is considered brief if it lasted less than this multiple of `linkSilenceMs`. */
 const BRIEF_LINK_SILENCES = 4
 
 /** The signs of life on one link. */
 export class LinkSilence {
   readonly #link: Link
-  /** The latest sign of life, monotonic ms. */
+  /** The monotonic time of the latest sign of life. */
   heardMs: number
-  /** Received bytes at the latest look. */
+  /** The link's count of received bytes at the last check. */
   #receivedBytes = 0
-  /** When another process of the peer's name last connected. */
+  /** When another process with the peer's name last connected. */
   #contestedMs: number = Number.NEGATIVE_INFINITY
 
   constructor(link: Link, nowMs: number) {
@@ -45,7 +45,7 @@ export class LinkSilence {
     return this.#receivedBytes !== before
   }
 
-  /** From now on the link must show sooner that its peer lives. Only a living process answers the ping. */
+  /** Pings the peer to find out whether its process is alive, and applies the shorter timeout until it responds. */
   contest(clock: Clock): void {
     if (this.heardMs <= this.#contestedMs) return
     this.#contestedMs = clock.monoMs()
@@ -63,8 +63,8 @@ export class LinkSilence {
 }
 
 /**
- * Counts links in a row that opened and then fell silent, by peer. A hello is small. If it arrives each time and soon
- * nothing more does, the path probably drops large packets, and all messages behind a large one wait.
+ * Counts, for each peer, the consecutive links that opened and then fell silent. If the small hello always arrives but
+ * little else does, the network path probably drops large packets, and the first large message blocks all later ones.
  */
 export class SilentLinks {
   readonly #counts = new Map<string, number>()

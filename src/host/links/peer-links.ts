@@ -1,11 +1,11 @@
 /**
- * The links to peers: each opens with an exchange of hellos, and then carries messages. Each pair of nodes keeps one
- * link, which `link-choice.ts` chooses. `link-refusal.ts` tells which peers get none, and `link-silence.ts` which links
- * are half-open.
+ * Manages the links to peers. Each link begins with an exchange of hellos, and then carries messages. `link-choice.ts`
+ * selects one link per peer, `link-refusal.ts` decides which peers are refused, and `link-silence.ts` detects half-open
+ * links.
  *
- * If a peer breaks the protocol, this class counts the error, logs it once and closes the link. A slow peer gets no
- * pushes while its queue is above a limit, and an older version none with touches that lack their values. A later pull
- * brings these writes.
+ * If a peer violates the protocol, this class counts the error, logs it once and closes the link. It drops pushes to a
+ * slow peer while that peer's queue is above a limit. It also drops pushes that contain touches without values if the
+ * peer is too old to understand them. A later pull delivers those writes.
  */
 
 import type { Access } from '../../access/secret.ts'
@@ -44,13 +44,13 @@ import { PeerProof } from './peer-proof.ts'
 import { SendQueue } from './send-queue.ts'
 
 export interface LinkLimits extends SilenceLimits {
-  /** A link with more queued bytes gets no more pushes; a later pull brings these writes. */
+  /** Pushes are dropped while the queue of a link exceeds this size. A later pull delivers their writes. */
   readonly pushQueueBytesMax: number
-  /** A link with more queued bytes closes. */
+  /** A link is closed when its queue exceeds this size. */
   readonly linkQueueBytesMax: number
-  /** While more bytes are queued, only heartbeats and probes go to the link; all other frames wait. */
+  /** While the socket has more than this queued, only urgent frames such as heartbeats and probes are passed to it. */
   readonly linkAheadBytesMax: number
-  /** Idle timeout: a link that this node dialled closes when no part of the node has needed it for this time, ms. */
+  /** A link that this node dialled is closed when the node has not needed it for this long. */
   readonly idleTimeoutMs: number
 }
 
@@ -65,9 +65,11 @@ export const LINK_DEFAULTS: LinkLimits = {
 
 /** Events of the links, for the host. */
 interface PeerLinksEvents {
-  /** `words`: those of the peer's hello, which name its features. */
+  /** `words` are the features announced in the peer's hello. */
   up(peer: string, heartbeat: Heartbeat, words: ReadonlySet<string>): void
-  /** A peer names the runs that founded its cluster: before `up`, and when it learns of further ones. */
+  /**
+   * A peer has announced the runs that founded its cluster. Called before `up`, and again when the peer learns of more.
+   */
   founders(peer: string, founders: readonly OriginId[]): void
   /** `livedMs`: how long the link was up. */
   down(peer: string, livedMs: number): void
@@ -82,7 +84,7 @@ interface PeerLinksEvents {
   ownName(heartbeat: Heartbeat, isSelf: boolean, dialled: string | undefined): void
   /** `peer` answered at `address`, whether or not the link stays open. */
   reached(address: string, peer: string): void
-  /** `isForeign`: a node answers there that may have no link with this one, as for another cluster's name. */
+  /** `isForeign` means that a node answered but was refused, for example because it belongs to another cluster. */
   failed(address: string, reason: string, isForeign?: boolean): void
 }
 
@@ -98,15 +100,15 @@ const URGENT_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
 const LOGGED_MISTAKES_MAX = 256
 
 /**
- * A link whose secret is dropped stays open for this time. Clients that lose their links at that moment repeat their
- * writes elsewhere, and the other nodes must have heard of the first attempts.
+ * How long a link stays open after its secret is removed. Clients that are disconnected at that moment retry their
+ * writes on other nodes, which must have received the first attempts in order to deduplicate them.
  */
 const DROPPED_GRACE_MS = 2_000
 
 /** Why a node closes one of two links to a peer. The other side receives the reason. */
 const OTHER_LINK_KEPT = 'another link to the same peer is kept'
 
-/** One link to another node, with the times by which `tick` judges it. */
+/** A link to another node, with the timestamps from which `tick` detects its timeouts. */
 class Connection implements PeerLink {
   readonly link: Link
   readonly sendQueue: SendQueue
@@ -117,18 +119,17 @@ class Connection implements PeerLink {
   sentFounders: readonly OriginId[] | undefined | null = null
   /** The founders in the peer's latest hello. */
   founders: readonly OriginId[] = []
-  /** The words of the peer's latest hello, which name its features. */
+  /** The features announced in the peer's latest hello. */
   words: ReadonlySet<string> = new Set()
-  /** The secret that the peer has proved. */
+  /** The secret with which the peer has authenticated. */
   secretId: string | undefined
   peer: string | undefined
   heartbeat: Heartbeat = initialHeartbeat('', 0, '', 0)
   /** The wire version of the peer. */
   wire: number | undefined
-  /** The peer belongs to another zone. */
   isInOtherZone = false
   isOpen = false
-  /** The dialer knows the outcome of the dial. */
+  /** Whether the outcome of the dial has been reported to the dialer. */
   isSettled: boolean
   isClosing = false
   upMs = 0
@@ -230,8 +231,9 @@ export class PeerLinks {
   }
 
   /**
-   * A link that waits for the hello of the other node closes without a hello of its own if no link to that peer is
-   * wanted. So the peer never replaces a good link by this one, and a node of another cluster learns nothing.
+   * Dials an address. If `purpose` makes the other node send its hello first, an unwanted link closes without a hello
+   * from this side. The peer then never replaces a good link with this one, and a node of another cluster learns
+   * nothing.
    */
   dial(address: string, purpose?: DialPurpose): void {
     let connection: Connection | undefined
@@ -244,7 +246,7 @@ export class PeerLinks {
     connection = this.#add(link, address, purpose)
   }
 
-  /** Takes an incoming link that is already open. */
+  /** Accepts an incoming link that is already open. */
   accept(link: Link): LinkEvents | undefined {
     if (this.#isClosed) return undefined
     const connection = this.#add(link)
@@ -283,7 +285,7 @@ export class PeerLinks {
     }
   }
 
-  /** Sends a signal to these peers, as far as they take signals and read fast enough. */
+  /** Sends a signal to these peers, skipping those that do not support signals or whose queue is too long. */
   sendSignal(signal: Signal, to: Iterable<string>): void {
     const frame = encodeSignal(signal)
     for (const peer of to) {
@@ -312,7 +314,7 @@ export class PeerLinks {
     for (const connection of this.#connections) {
       if (connection.isClosing) continue
       connection.sendQueue.drain()
-      // A peer that has its hello already ignores another one, but for the founders.
+      // New founders are announced by repeating the hello.
       if (connection.peer !== undefined && connection.sentFounders !== founders()) this.#sendHello(connection)
       this.#noteReceivedBytes(connection, nowMs)
       const { peer, dialled } = connection
@@ -348,7 +350,9 @@ export class PeerLinks {
     if (isLate && this.#choice.present.get(peer)?.link === link) this.#events.receiving(peer)
   }
 
-  /** Extends all deadlines by a pause of this process: peers were not silent, this node did not read. */
+  /**
+   * Extends all deadlines after this process was paused, because it could not read what its peers sent in the meantime.
+   */
   ignorePause(pauseMs: number): void {
     this.counters.pausesForgiven++
     const nowMs = this.#options.clock.monoMs()
@@ -501,7 +505,7 @@ export class PeerLinks {
   /** Another link, or none, carries the messages of the peer from now on. */
   #linkChanged(peer: string, connection: Connection | undefined, former: Connection | undefined): void {
     const nowMs = this.#options.clock.monoMs()
-    // A listener of `down` finds the peer linked if there is another link.
+    // If another link has taken over, listeners of `down` already see the peer as linked.
     if (former !== undefined) this.#events.down(peer, nowMs - former.upMs)
     if (connection === undefined) return
     connection.upMs = nowMs
@@ -513,7 +517,10 @@ export class PeerLinks {
     if (founders.length > 0) this.#events.founders(peer, founders)
   }
 
-  /** Another process of the peer's name waits: a duplicate, or the restarted peer while `present` is half-open. */
+  /**
+   * Another process with the peer's name has connected. It is either a duplicate, or the restarted peer while `current`
+   * is half-open.
+   */
   #contested(peer: string, present: Connection): void {
     this.counters.linksContested++
     const text = 'Another process has the name of a peer; its link waits until one of the two stops'

@@ -1,6 +1,6 @@
 /**
- * Proves the secret of a cluster on links that cannot prove it themselves: those to a `wss://` address, which end at a
- * proxy or a certificate. The dialling node sends a token that lives for a minute and works once.
+ * Authenticates peers on `wss://` links. Their TLS uses a certificate or ends at a proxy, so it does not prove
+ * knowledge of the cluster's secret. The dialling node therefore sends a single-use token that is valid for a minute.
  */
 
 import type { Access } from '../../access/secret.ts'
@@ -21,7 +21,9 @@ interface PeerProofOptions {
 export class PeerProof {
   readonly #options: PeerProofOptions
   #made = 0
-  /** Name in a token that has been used → its end, Unix s. Only a holder of the secret can add one. */
+  /**
+   * The names of used tokens, with their expiry in Unix seconds. Only somebody who knows the secret can make this grow.
+   */
   readonly #used = new Map<string, number>()
 
   constructor(options: PeerProofOptions) {
@@ -35,12 +37,15 @@ export class PeerProof {
     if (secret === undefined || !address.startsWith('wss:')) return undefined
     const issuedAt = Math.floor(clock.wallMs() / 1_000)
     const times = { issuedAt, firstIssuedAt: issuedAt, expiresAt: issuedAt + TOKEN_SECONDS }
-    // Each token has a name of its own, which begins with that of the node.
+    // Each token has a unique name, which begins with the name of the node.
     const name = `${heartbeat().origin}/${++this.#made}`
     return signToken({ name, ...RIGHTS, ...times }, cluster, secret)
   }
 
-  /** Returns the id of the secret that a token of this peer proves. */
+  /**
+   * Validates and consumes a token of this peer. Returns the id of the secret that signed it; `undefined` if it is
+   * invalid.
+   */
   secretIdOf(text: string, peer: string): string | undefined {
     const { cluster, access, clock } = this.#options
     const checked = checkToken(text, cluster, access.secrets(), clock.wallMs())

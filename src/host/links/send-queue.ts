@@ -1,11 +1,11 @@
 /**
- * The frames for one link. While more than `linkAheadBytesMax` are queued on the link, only heartbeats and probes go to
- * it. All other frames wait here, in order, until the link has drained.
+ * The outgoing frames of one link. While the link has more than `linkAheadBytesMax` queued, only urgent frames such as
+ * heartbeats and probes are passed to it. All others wait here, in order, until the link has drained.
  */
 
 import type { Link } from '../../core/ports.ts'
 
-/** Sent frames that may stay at the front of the list before it is copied. */
+/** The list is compacted when this many slots at its front belong to sent frames. */
 const SENT_MAX = 1_024
 const SENT: Uint8Array = new Uint8Array(0)
 
@@ -44,7 +44,7 @@ export class SendQueue {
       this.#waitingBytes -= frame.length
       this.#link.send(frame)
     }
-    // Under a steady load the list never empties, so sent frames must leave it here.
+    // Under a steady load the list never empties, so it must also be compacted while frames are waiting.
     if (this.#waitingBytes > 0 && this.#at < SENT_MAX) return
     this.#waiting = this.#waiting.slice(this.#at)
     this.#at = 0

@@ -1,7 +1,7 @@
 /**
- * Messages of other nodes wait here until this node has the writes before them, so a subscriber finds what a message
- * speaks of. The messages of one author stay in their order. If the writes cannot come in time, a message arrives without
- * them.
+ * Delays messages from other nodes until this node has the writes that preceded them, so that a subscriber can read the
+ * data to which a message refers. The messages of each author stay in order. If the writes do not arrive in time, the
+ * message is delivered without them.
  */
 
 import type { HearsayError } from '../../core/errors.ts'
@@ -10,14 +10,14 @@ import type { Clock, Timers } from '../../core/ports.ts'
 import type { Published } from '../../wire/peer/signal-content.ts'
 import type { Serial } from './signals.ts'
 
-/** The writes may come with a long pull. No message waits for longer than this after it has arrived, ms. */
+/** The longest time that a message is delayed. It allows for writes that arrive with a long pull. */
 const WAIT_MS_MAX = 60_000
-/** A node that cannot wait for the writes, for example because it is still joining, checks again after this time, ms. */
+/** The retry interval while the host cannot wait for writes, for example because it is still joining. */
 const RETRY_MS = 100
-/** A message takes about so much memory beside its payload, bytes. */
+/** The approximate memory overhead of a message, excluding its payload. */
 const MESSAGE_BYTES = 500
 
-/** The host, as far as it tells whether writes have come. */
+/** The part of the host that reports whether writes have arrived. */
 export interface WritesBefore {
   readonly isReplicating: boolean
   covers(seen: VectorEntries): boolean

@@ -1,6 +1,7 @@
 /**
- * Published messages. Each reaches every subscriber of the cluster at most once, and nobody stores it. A message of
- * another node waits for the writes before it. A channel counts as a key of its name.
+ * Publish/subscribe. A message reaches each subscriber in the cluster at most once, and is never stored. A message from
+ * another node is delayed until the writes that preceded it have arrived. A channel is treated like the key with the
+ * same name.
  */
 
 import { HearsayError } from '../../core/errors.ts'
@@ -13,7 +14,7 @@ import type { Serial, Signals } from './signals.ts'
 export type ChannelMessage = Pick<Published, 'channel' | 'payload'>
 type Message = ChannelMessage & Pick<Published, 'isShard'>
 
-/** Returns how many subscribers it has told. */
+/** Returns the number of subscribers that it has notified. */
 type MessageListener = (message: Message, serial: Serial) => number
 
 type MessageSignals = Pick<Signals, 'members' | 'nextSerial' | 'send' | 'listen'>
@@ -47,13 +48,13 @@ export class Messages {
     })
   }
 
-  /** Calls `listener` with every message of the cluster. Returns a function that ends this. */
+  /** Calls `listener` with every message in the cluster. Returns a function that unsubscribes. */
   listen(listener: MessageListener): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** Calls `push` with the messages of all channels that begin with `prefix`. Returns a function that ends this. */
+  /** Calls `push` with the messages of all channels that begin with `prefix`. Returns a function that unsubscribes. */
   subscribe(prefix: string, push: (message: ChannelMessage, serial: Serial) => void): () => void {
     return this.listen(({ channel, payload, isShard }, serial) => {
       if (isShard || !channel.startsWith(prefix)) return 0
@@ -70,11 +71,12 @@ export class Messages {
     this.publish({ channel, payload, isShard: false })
   }
 
-  /** Sends to the subscribers of all nodes, and returns how many of them are at this one. */
+  /** Sends a message to the subscribers of all nodes, and returns the number of local ones. */
   publish(message: Message): number {
     const serial = this.#signals.nextSerial()
     if (this.#signals.members.length > 0) {
-      // At the end of the turn the writes of the turn leave first, so no receiver has to wait for them.
+      // Waiting for the end of the turn lets its earlier writes be pushed first, so that receivers need not delay the
+      // message.
       if (this.#outgoing.length === 0) this.#timers.afterTurn(() => this.#sendOutgoing())
       this.#outgoing.push({ message, serial })
     }

@@ -1,30 +1,39 @@
 /**
- * Signals: short texts from one node to the others. Each arrives at most once, or not at all; nobody stores or repeats
- * it. In a large cluster not all nodes have links to each other, so receivers pass signals on.
+ * Signals are short, transient messages from one node to the others. They are delivered at most once, and are neither
+ * stored nor retransmitted. In a large cluster not all nodes are linked to each other, so receivers relay them.
  */
 
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import type { Signal } from '../../wire/peer/codec.ts'
 import { decodeSignalContent, encodeSignalContent, type SignalContent } from '../../wire/peer/signal-content.ts'
 
-/** A node takes each relayed signal once. It drops those that are so far behind the latest one of their author. */
+/**
+ * The window for deduplicating relayed signals. A signal this many numbers older than its author's latest one is
+ * dropped.
+ */
 const REMEMBERED_MAX = 8_192
 const AUTHORS_MAX = 4_096
 
-/** The numbers of the signals of an author that have arrived. */
+/** The sequence numbers received from one author. */
 interface Seen {
-  /** The highest relayed signal, and those shortly before it. Relayed signals take several paths, so they overtake each other. */
+  /**
+   * The highest number of a relayed signal, and the recent ones. Relayed signals travel along several paths, so they
+   * arrive out of order.
+   */
   highest: number
   readonly numbers: Set<number>
-  /** The highest published message that was not relayed. These arrive in order, so a lower one is a copy or outdated. */
+  /**
+   * The highest number of a message that was not relayed. These arrive in order, so a lower one is a duplicate or
+   * outdated.
+   */
   highestDirect: number
 }
 
 interface SignalPorts {
   author(): OriginId
-  /** The peers with an open link that take signals. */
+  /** The linked peers that support signals. */
   peers(): Iterable<string>
-  /** The members that are alive and may take signals, without this node. */
+  /** The other live members, except those known not to support signals. */
   members(): readonly string[]
   send(signal: Signal, to: Iterable<string>): void
 }
@@ -84,7 +93,7 @@ export class Signals {
       this.#ports.send(signal, others)
     }
     const content = decodeSignalContent(signal.content)
-    // Other versions send further kinds.
+    // Newer versions may send kinds that this one does not know.
     if (content === undefined) return
     const { author, number, isRelayed } = signal
     if (content.kind === 'message' && !isRelayed) {

@@ -1,13 +1,13 @@
-/** Figures of a node that only its metrics show. `status` has all others. */
+/** The measurements of a node that are exposed as metrics but are not part of `status`. */
 
 import type { DurationCounts } from './duration-histogram.ts'
 
 export interface ActivityReport {
-  /** Reads of one key. */
+  /** The number of single-key reads. */
   readonly reads: number
-  /** Keys in all answered writes. */
+  /** The number of keys in all acknowledged writes. */
   readonly keysWritten: number
-  /** From the call until the answer. Refused and failed writes are missing. */
+  /** The latency of successful writes, from the call to the acknowledgement. */
   readonly writes: DurationCounts
   /** Time that the disk took to write and sync a group of log records. */
   readonly logSyncs: DurationCounts
@@ -19,6 +19,6 @@ export interface ActivityReport {
   readonly entryBytes: number
   /** Size of the log on disk; `undefined` without a data folder, and before the log is open. */
   readonly logBytes: number | undefined
-  /** Peer → time from a probe to its answer, ms. */
+  /** The round-trip time of probes, by peer. */
   readonly roundTripsMs: Readonly<Record<string, number>>
 }

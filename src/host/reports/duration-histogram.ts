@@ -1,9 +1,9 @@
 /**
- * Counts durations in fixed buckets, for metrics. The path of a write calls `observe`, so it allocates nothing: it adds
- * to slots of typed arrays. A reader computes rates and quantiles from two readings.
+ * A histogram of durations with fixed buckets, for metrics. `observe` is on the write path, so it only updates typed
+ * arrays and allocates nothing. Rates and quantiles are computed from the difference between two readings.
  */
 
-/** Upper bounds of the buckets, ms. One more bucket takes all longer durations. */
+/** The upper bounds of the buckets. A final bucket counts all longer durations. */
 const BOUNDS_MS: readonly number[] = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000]
 
 /** A reading. Durations are in seconds. */

@@ -1,13 +1,13 @@
 /**
- * Remembers the latest events of a node: the lines of its log from `info` on. So the page and the command line tell what
- * happened at night, in the words that the log has, and no part of the node reports anything twice.
+ * Keeps a node's latest log lines of level `info` and above as events. The dashboard and the command line can thus show
+ * past events in the same words as the log, and no component has to report an event twice.
  */
 
 import type { Clock, Logger } from '../../core/ports.ts'
 import type { EventReport } from '../../core/protocol/report.ts'
 
 const EVENTS_MAX = 1_000
-/** An event that repeats one of this many latest ones only counts. */
+/** If an event repeats one of this many latest events, it only increments the count of that one. */
 const REPEATED_AMONG = 20
 const REPEATED_WITHIN_MS = 600_000
 const FACTS_MAX = 8
@@ -52,13 +52,13 @@ export class EventJournal implements Logger {
     if (this.#events.length > EVENTS_MAX) this.#events.shift()
   }
 
-  /** The events that have happened since then, Unix ms. */
+  /** The events since this Unix time. */
   since(ms: number): readonly EventReport[] {
     return this.#events.filter(({ latestMs }) => latestMs > ms)
   }
 }
 
-/** Plain facts only: a log line may name an error or a list. */
+/** Keeps the scalar fields of a log line, joins its lists, and omits objects such as errors. */
 function factsOf(fields: object): Event['about'] {
   const facts: Record<string, string | number | boolean> = {}
   for (const [name, value] of Object.entries(fields).slice(0, FACTS_MAX)) {

@@ -1,6 +1,6 @@
 /**
- * The last minutes of a node. Every five seconds it reads the figures of the node, so plots begin with their past and need
- * no Prometheus. It also notes what no log line tells: lost updates, and new holders of leases.
+ * The recent history of a node. It samples the node's metrics every five seconds, so that charts can show the past
+ * without Prometheus. It also records two events that are not logged: lost updates, and new holders of leases.
  */
 
 import type { Clock, Timers } from '../../core/ports.ts'
@@ -10,7 +10,7 @@ import type { DurationCounts } from './duration-histogram.ts'
 import type { EventJournal } from './event-journal.ts'
 
 const INTERVAL_MS = 5_000
-/** While the node starts: the history begins as soon as the log is read. */
+/** The polling interval during startup, so that the history begins as soon as recovery ends. */
 const START_INTERVAL_MS = 100
 /** 15 minutes. */
 const SAMPLES_MAX = 180
@@ -75,7 +75,7 @@ export class NodeHistory {
     const holders = new Map(leases.map(({ name, holder }) => [name, holder]))
     for (const [lease, holder] of holders) {
       const former = this.#holders.get(lease)
-      // A new lease is no event: some programs have one for each job.
+      // A new lease is not recorded, because some programs create one for each job.
       if (former !== undefined && former !== holder)
         this.#journal.note('info', { lease, holder }, 'A lease has a new holder')
     }
@@ -98,7 +98,7 @@ function sampleOf(former: Reading, { atMs, activity }: Reading, status: StatusRe
   }
 }
 
-/** Of the durations between two readings. */
+/** Estimates the quantiles of the durations observed between two readings. */
 export function quantiles(former: DurationCounts, now: DurationCounts): Quantiles | undefined {
   const count = now.count - former.count
   if (count <= 0) return undefined
@@ -106,7 +106,7 @@ export function quantiles(former: DurationCounts, now: DurationCounts): Quantile
     let [below, lower] = [0, 0]
     for (const [i, { upTo, count: all }] of now.buckets.entries()) {
       const most = all - (former.buckets[i]?.count ?? 0)
-      // The last bucket has no end.
+      // The last bucket has no upper bound.
       const upper = Number.isFinite(upTo) ? upTo * 1_000 : lower
       if (most >= share * count)
         return round(lower + ((upper - lower) * (share * count - below)) / Math.max(1, most - below))

@@ -16,7 +16,8 @@ type OtherFacts = 'origin' | 'parked' | 'salvage' | 'members' | 'memory' | 'outO
 type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | OtherFacts>
 
 /**
- * A younger stable time waits for no member: heartbeats come every second, and describe the disk of a moment before.
+ * No member is reported as blocking the stable time until it lags by this much. Some lag is normal, because heartbeats
+ * are a second apart and describe an earlier state of the disk.
  */
 const STABLE_TIME_LAG_MS = 10_000
 
