@@ -133,6 +133,17 @@ describe('pushes', () => {
     expect(await pushesSoon()).toBe(100)
   })
 
+  it('leave before a message that is published after them', async () => {
+    const { time, author, writeSteadily } = await pair()
+    await writeSteadily(BUSY_PUSHES + 2, EMBEDDED)
+    const sent: string[] = []
+    author.peering.links.send = (_, { body }) => void sent.push(body.kind)
+    author.peering.links.sendSignal = ({ kind }) => void sent.push(kind)
+    author.messages.send({ channel: 'c', payload: Buffer.from('v') })
+    await time.advance(GATHER_MS)
+    expect(sent).toEqual(['push', 'signal'])
+  })
+
   it('rarely wait if each write follows the arrival of the previous one', () => {
     const effects = new Effects(new PendingRecords())
     const outbox = new PushOutbox(REPLICA_DEFAULTS, effects, () => {})

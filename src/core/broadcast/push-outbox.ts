@@ -56,6 +56,10 @@ export class PushOutbox {
     this.#send = send
   }
 
+  get isGathering(): boolean {
+    return this.#isWakeRequested
+  }
+
   /** Sends the gathered pushes unless the input is routine, so that no digest or release of a lease overtakes them. */
   beforeStep(input: Input, nowMs: number): void {
     this.#nowMs = nowMs

@@ -7,6 +7,7 @@
 import { HearsayError } from '../../core/errors.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
 import type { Clock, Timers } from '../../core/ports.ts'
+import { detachedValue } from '../../core/store/table/detached-values.ts'
 import type { Published } from '../../wire/peer/signal-content.ts'
 import { HeldMessages, type WritesBefore } from './held-messages.ts'
 import type { Serial, Signals } from './signals.ts'
@@ -22,6 +23,8 @@ type MessageSignals = Pick<Signals, 'members' | 'nextSerial' | 'send' | 'listen'
 interface MessagesHost extends WritesBefore {
   readonly valueBytesMax: number
   recentWrites(): VectorEntries
+  /** Sends the pushes that the rule `gather` has delayed. */
+  flushPushes(): void
 }
 
 export class Messages {
@@ -68,7 +71,8 @@ export class Messages {
     const { valueBytesMax } = this.#api
     if (payload.length > valueBytesMax)
       throw new HearsayError('ERR_VALUE_TOO_LARGE', `a message has at most ${valueBytesMax} bytes`)
-    this.publish({ channel, payload, isShard: false })
+    // In the queue of a slow subscriber, the payload would keep a whole slab of written values alive.
+    this.publish({ channel, payload: detachedValue(payload), isShard: false })
   }
 
   /** Sends a message to the subscribers of all nodes, and returns the number of local ones. */
@@ -84,6 +88,7 @@ export class Messages {
   }
 
   #sendOutgoing(): void {
+    this.#api.flushPushes()
     const after = this.#api.recentWrites()
     for (const { message, serial } of this.#outgoing.splice(0))
       this.#signals.send({ kind: 'message', ...message, after }, undefined, serial)
