@@ -7,7 +7,7 @@
 import type { Clock } from '../core/ports.ts'
 import type { Now } from '../core/protocol/step.ts'
 
-const WRITES_PER_LOOK = 64
+const WRITES_PER_READING = 64
 
 /** A class, because V8 pretenures object literals (see `core/model/entry.ts`). */
 class Instant implements Now {
@@ -39,7 +39,7 @@ export class StepClock {
 
   /** `isSameTurn` says whether the clock was last read in this turn. */
   ofWrite(isSameTurn: boolean): Now {
-    if (!isSameTurn || this.#writes++ >= WRITES_PER_LOOK) return this.now()
+    if (!isSameTurn || this.#writes++ >= WRITES_PER_READING) return this.now()
     return new Instant(this.#clock.wallMs(), this.#latest.monoMs)
   }
 }

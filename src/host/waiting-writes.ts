@@ -7,9 +7,9 @@
 import type { WriteDone } from './host-api.ts'
 
 /** A power of two. */
-const PLACES_MIN = 64
+const SLOTS_MIN = 64
 /** A ring with more slots than this shrinks when it becomes empty. */
-const PLACES_KEPT = 16_384
+const SLOTS_KEPT = 16_384
 /** The number of elements per slot in `#figures`. */
 const FIGURES = 3
 
@@ -34,10 +34,10 @@ export class WaitingWrites {
   /** The size of the keys and values of all waiting writes. */
   bytes = 0
   /** `undefined` marks a free slot. */
-  #dones: (WriteDone<unknown> | undefined)[] = new Array(PLACES_MIN).fill(undefined)
-  #tickets: unknown[] = new Array(PLACES_MIN).fill(undefined)
+  #dones: (WriteDone<unknown> | undefined)[] = new Array(SLOTS_MIN).fill(undefined)
+  #tickets: unknown[] = new Array(SLOTS_MIN).fill(undefined)
   /** For each slot: the number of keys, the time of the call, and the size in bytes. */
-  #figures = new Float64Array(FIGURES * PLACES_MIN)
+  #figures = new Float64Array(FIGURES * SLOTS_MIN)
   /** The ids of the oldest waiting write and of the next write. */
   #first = 1
   #next = 1
@@ -73,9 +73,9 @@ export class WaitingWrites {
       this.#figures[FIGURES * at] ?? 0,
       this.#figures[FIGURES * at + 1] ?? 0,
     )
-    if (this.count === 0 && this.#dones.length > PLACES_KEPT) {
+    if (this.count === 0 && this.#dones.length > SLOTS_KEPT) {
       this.#first = this.#next
-      this.#resize(PLACES_MIN)
+      this.#resize(SLOTS_MIN)
     }
     while (this.#first < this.#next && this.#dones[this.#first & (this.#dones.length - 1)] === undefined) this.#first++
     return waiting
@@ -92,14 +92,14 @@ export class WaitingWrites {
   }
 
   /** `slots` must be a power of two, and at least the number in use. */
-  #resize(places: number): void {
+  #resize(slots: number): void {
     const [dones, tickets, figures] = [this.#dones, this.#tickets, this.#figures]
-    this.#dones = new Array(places).fill(undefined)
-    this.#tickets = new Array(places).fill(undefined)
-    this.#figures = new Float64Array(FIGURES * places)
+    this.#dones = new Array(slots).fill(undefined)
+    this.#tickets = new Array(slots).fill(undefined)
+    this.#figures = new Float64Array(FIGURES * slots)
     for (let number = this.#first; number < this.#next; number++) {
       const from = number & (dones.length - 1)
-      const to = number & (places - 1)
+      const to = number & (slots - 1)
       this.#dones[to] = dones[from]
       this.#tickets[to] = tickets[from]
       this.#figures.set(figures.subarray(FIGURES * from, FIGURES * (from + 1)), FIGURES * to)

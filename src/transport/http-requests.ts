@@ -140,7 +140,7 @@ function isWhole(body: HttpAnswer['body']): body is string | Uint8Array {
  * Normalizes a request whose target is an absolute URL, as sent to proxies. The host of that URL overrides the `Host`
  * header.
  */
-export function toUsualTarget(message: IncomingMessage): void {
+export function normalizeTarget(message: IncomingMessage): void {
   const [, host, rest = ''] = /^https?:\/\/([^/?]*)(.*)$/i.exec(message.url ?? '') ?? []
   if (host === undefined) return
   message.url = rest.startsWith('/') ? rest : `/${rest}`
@@ -178,12 +178,12 @@ function sendAnswer(
     return
   }
   socket.once('close', close)
-  streams.set(socket, () => breakOff(answer, message, response, 0))
+  streams.set(socket, () => abortResponse(answer, message, response, 0))
   connection.standingBytes = STREAM_BYTES
   sendPieces(body, response, socket, connection)
     .catch((error: unknown) => {
       logger.debug({ error }, 'An HTTP answer broke off')
-      breakOff(answer, message, response, RESET_AFTER_MS)
+      abortResponse(answer, message, response, RESET_AFTER_MS)
     })
     .finally(close)
 }
@@ -203,7 +203,7 @@ const RESET_AFTER_MS = 100
  * final chunk, so it needs a TCP reset. An endless response to a request with `Connection: close` ends normally: many
  * JavaScript proxies send that header, and forward a normal end to their client, but not an abort.
  */
-function breakOff(
+function abortResponse(
   { isEndless = false }: HttpAnswer,
   { headers, httpVersion, socket }: IncomingMessage,
   response: ServerResponse,

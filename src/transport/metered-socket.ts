@@ -13,7 +13,7 @@ import { CONNECTION_BYTES, TLS_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionAccount, Wire } from '../budget/connection-account.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { hostAndPort } from './link-url.ts'
-import { RECORD_BYTES, sliceWrites } from './sliced-writes.ts'
+import { RECORD_BYTES, splitWrites } from './split-writes.ts'
 
 /** The memory overhead of one queued buffer. It exceeds the payload if a client sends or receives tiny chunks. */
 export const BUFFER_OBJECT_BYTES = 200
@@ -21,8 +21,8 @@ export const BUFFER_OBJECT_BYTES = 200
  * Each part of a split write costs a turn of the event loop, so TLS clients get long parts while long-lived buffers use
  * less than `LONG_PARTS_SHARE` of the budget.
  */
-const LONG_SLICE_BYTES = 256 * 1024
-const LONG_SLICES_SHARE = 1 / 8
+const LONG_PART_BYTES = 256 * 1024
+const LONG_PARTS_SHARE = 1 / 8
 
 interface Internals {
   readonly _handle?: {
@@ -63,15 +63,15 @@ export class MeteredSocket implements Wire {
     this.account = budget.open(this)
     socket.on('drain', () => this.account.update())
     socket.on('close', () => this.account.close())
-    if (this.#isEncrypted) sliceWrites(socket, () => this.#chooseSliceBytes(budget))
+    if (this.#isEncrypted) splitWrites(socket, () => this.#choosePartBytes(budget))
     if (socket.destroyed) this.account.close()
   }
 
-  #chooseSliceBytes({ ledger }: ConnectionBudget): number {
+  #choosePartBytes({ ledger }: ConnectionBudget): number {
     // Links to peers are not charged to the budget, so their writes are not split.
     if (this.account.isClosed) return Number.POSITIVE_INFINITY
-    const hasRoom = ledger.standingBytes - ledger.admittedBytes < LONG_SLICES_SHARE * ledger.size.bytes
-    this.standingBytes = Math.max(this.standingBytes, hasRoom ? LONG_SLICE_BYTES : RECORD_BYTES)
+    const hasRoom = ledger.standingBytes - ledger.admittedBytes < LONG_PARTS_SHARE * ledger.size.bytes
+    this.standingBytes = Math.max(this.standingBytes, hasRoom ? LONG_PART_BYTES : RECORD_BYTES)
     return this.standingBytes
   }
 

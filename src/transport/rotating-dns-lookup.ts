@@ -18,13 +18,13 @@ const NAMES_MAX = 1_000
 
 /** Use this as the `lookup` option of a connection. */
 export function rotatingDnsLookup(lookUpAll: LookUpAll = lookup): LookupFunction {
-  const turns = new Map<string, number>()
+  const rotations = new Map<string, number>()
   return (name, options, done) => {
     lookUpAll(name, { ...options, all: true }, (error, addresses) => {
-      const turn = turns.get(name) ?? 0
-      if (turns.size >= NAMES_MAX) turns.clear()
-      if (addresses?.length > 1) turns.set(name, turn + 1)
-      const at = addresses?.length > 1 ? turn % addresses.length : 0
+      const rotation = rotations.get(name) ?? 0
+      if (rotations.size >= NAMES_MAX) rotations.clear()
+      if (addresses?.length > 1) rotations.set(name, rotation + 1)
+      const at = addresses?.length > 1 ? rotation % addresses.length : 0
       const [first, ...others] = [...(addresses?.slice(at) ?? []), ...(addresses?.slice(0, at) ?? [])]
       if (error !== null || first === undefined) done(error, '')
       else if (options.all) done(null, [first, ...others])

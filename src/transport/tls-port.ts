@@ -39,7 +39,7 @@ export class TlsPort {
   readonly #named = new WeakMap<object, string>()
   /** The server that must listen. */
   readonly listener: Server
-  #present: { readonly server: TlsServer; readonly secrets: Secrets; readonly certificate: unknown } | undefined
+  #current: { readonly server: TlsServer; readonly secrets: Secrets; readonly certificate: unknown } | undefined
 
   /**
    * Intercepts the connections of a server, and passes each one on after detecting plaintext or completing the TLS
@@ -99,7 +99,7 @@ export class TlsPort {
   #tlsServer(): TlsServer {
     const { certificate } = this.#options
     const secrets = this.#options.secrets()
-    if (this.#present?.secrets === secrets && this.#present.certificate === certificate) return this.#present.server
+    if (this.#current?.secrets === secrets && this.#current.certificate === certificate) return this.#current.server
     const server = createServer(
       {
         cert: certificate?.pem,
@@ -129,7 +129,7 @@ export class TlsPort {
         'Refused a TLS connection: it lacks a secret of this node, or the certificate',
       ),
     )
-    this.#present = { server, secrets, certificate }
+    this.#current = { server, secrets, certificate }
     return server
   }
 }

@@ -62,7 +62,7 @@ class UnfinishedOperations {
   }
 
   /** Called when a file is closed, so that no timer keeps the process alive after the last one. */
-  rest(): void {
+  cancelIdleTimer(): void {
     if (this.#pending.length > 0) return
     this.#cancelTimer?.()
     this.#cancelTimer = undefined
@@ -125,7 +125,7 @@ export function reportSlowDisk(
       truncate: (size, done) => file.truncate(size, done),
       close: (done) => {
         setSlow(undefined)
-        operations.rest()
+        operations.cancelIdleTimer()
         file.close(done)
       },
     }

@@ -23,17 +23,17 @@ interface LinkChoiceEvents<Link> {
   /** Closes a link because another link to the same peer is preferred. */
   close(link: Link): void
   /** `link` replaces `previous` as the link to this peer. */
-  changed(peer: string, link: Link | undefined, former: Link | undefined): void
+  changed(peer: string, link: Link | undefined, previous: Link | undefined): void
   message(peer: string, link: Link, message: Message): void
   /** Another process with the peer's name has connected while `current` is open. */
-  contested(peer: string, present: Link): void
+  contested(peer: string, current: Link): void
   /** Notifies the process at the other end of `link` of another run with the same name. */
   duplicate(link: Link, heartbeat: Heartbeat): void
 }
 
 export class LinkChoice<Link extends PeerLink> {
   /** Peer → the link that carries its messages. */
-  readonly present: Map<string, Link> = new Map()
+  readonly current: Map<string, Link> = new Map()
   readonly #waiting = new Map<string, { readonly link: Link; readonly messages: Message[] }>()
   readonly #name: string
   readonly #events: LinkChoiceEvents<Link>
@@ -45,9 +45,9 @@ export class LinkChoice<Link extends PeerLink> {
 
   /** Decides whether a new link carries the messages of the peer, waits, or closes. */
   add(peer: string, link: Link): void {
-    const present = this.present.get(peer)
-    const mustWait = present !== undefined && !present.isClosing && !isSameProcess(present, link)
-    const rival = mustWait ? this.#waiting.get(peer)?.link : present
+    const current = this.current.get(peer)
+    const mustWait = current !== undefined && !current.isClosing && !isSameProcess(current, link)
+    const rival = mustWait ? this.#waiting.get(peer)?.link : current
     if (rival !== undefined) {
       const isPreferred = this.#isPreferred(peer, link, rival)
       this.#events.close(isPreferred ? rival : link)
@@ -55,7 +55,7 @@ export class LinkChoice<Link extends PeerLink> {
     }
     if (mustWait) {
       this.#waiting.set(peer, { link, messages: [] })
-      this.#events.contested(peer, present)
+      this.#events.contested(peer, current)
       this.#introduce(peer)
     } else this.#use(peer, link)
   }
@@ -66,7 +66,7 @@ export class LinkChoice<Link extends PeerLink> {
     link.heartbeat = message.heartbeat
     if (isNewRun) this.#introduce(peer)
     const waiting = this.#waiting.get(peer)
-    if (this.present.get(peer) === link) this.#events.message(peer, link, message)
+    if (this.current.get(peer) === link) this.#events.message(peer, link, message)
     else if (waiting?.link === link && waiting.messages.length < WAITING_MESSAGES_MAX) waiting.messages.push(message)
   }
 
@@ -74,9 +74,9 @@ export class LinkChoice<Link extends PeerLink> {
   remove(peer: string, link: Link): void {
     const waiting = this.#waiting.get(peer)
     if (waiting?.link === link) this.#waiting.delete(peer)
-    if (this.present.get(peer) !== link) return
+    if (this.current.get(peer) !== link) return
     if (waiting === undefined || waiting.link.isClosing) {
-      this.present.delete(peer)
+      this.current.delete(peer)
       this.#events.changed(peer, undefined, link)
       return
     }
@@ -86,9 +86,9 @@ export class LinkChoice<Link extends PeerLink> {
   }
 
   #use(peer: string, link: Link): void {
-    const former = this.present.get(peer)
-    this.present.set(peer, link)
-    this.#events.changed(peer, link, former)
+    const previous = this.current.get(peer)
+    this.current.set(peer, link)
+    this.#events.changed(peer, link, previous)
   }
 
   /**
@@ -96,11 +96,11 @@ export class LinkChoice<Link extends PeerLink> {
    * connection.
    */
   #introduce(peer: string): void {
-    const present = this.present.get(peer)
+    const current = this.current.get(peer)
     const waiting = this.#waiting.get(peer)?.link
-    if (present === undefined || waiting === undefined) return
-    this.#events.duplicate(present, waiting.heartbeat)
-    this.#events.duplicate(waiting, present.heartbeat)
+    if (current === undefined || waiting === undefined) return
+    this.#events.duplicate(current, waiting.heartbeat)
+    this.#events.duplicate(waiting, current.heartbeat)
   }
 
   /**

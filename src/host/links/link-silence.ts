@@ -39,7 +39,7 @@ export class LinkSilence {
   }
 
   /** Whether bytes have arrived since the latest call or frame. */
-  hasNewBytes(): boolean {
+  pollReceivedBytes(): boolean {
     const before = this.#receivedBytes
     this.#receivedBytes = this.#link.receivedBytes
     return this.#receivedBytes !== before
@@ -55,7 +55,7 @@ export class LinkSilence {
   }
 
   /** Returns the reason to close the link if it is half-open. */
-  judge({ linkSilenceMs, contestedSilenceMs }: SilenceLimits, nowMs: number): string | undefined {
+  timeoutReason({ linkSilenceMs, contestedSilenceMs }: SilenceLimits, nowMs: number): string | undefined {
     const isContested = this.heardMs <= this.#contestedMs && nowMs - this.#contestedMs >= contestedSilenceMs
     if (!isContested && nowMs - this.heardMs < linkSilenceMs) return undefined
     return `nothing came for ${isContested ? contestedSilenceMs : linkSilenceMs} ms`

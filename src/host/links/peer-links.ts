@@ -197,12 +197,12 @@ export class PeerLinks {
     this.#proof = new PeerProof(options)
     this.#choice = new LinkChoice(options.name, {
       close: (connection) => this.#close(connection, OTHER_LINK_KEPT),
-      changed: (peer, connection, former) => this.#linkChanged(peer, connection, former),
+      changed: (peer, connection, previous) => this.#linkChanged(peer, connection, previous),
       message: (peer, connection, message) => {
         if (!BACKGROUND_MESSAGES.has(message.body.kind)) connection.usedMs = connection.silence.heardMs
         this.#events.message(peer, message)
       },
-      contested: (peer, present) => this.#contested(peer, present),
+      contested: (peer, current) => this.#contested(peer, current),
       duplicate: ({ sendQueue }, heartbeat) => {
         const updates = [{ heartbeat, status: 'alive', suspectedBy: '' }] as const
         sendQueue.send(encodeMessage({ heartbeat: this.#options.heartbeat(), body: { kind: 'gossip', updates } }), true)
@@ -211,23 +211,23 @@ export class PeerLinks {
   }
 
   get count(): number {
-    return this.#choice.present.size
+    return this.#choice.current.size
   }
 
   /** Queued bytes of the slowest link. */
   get pendingBytes(): number {
     let most = 0
-    for (const { sendQueue } of this.#choice.present.values()) most = Math.max(most, sendQueue.queuedBytes)
+    for (const { sendQueue } of this.#choice.current.values()) most = Math.max(most, sendQueue.queuedBytes)
     return most
   }
 
   isLinked(peer: string): boolean {
-    return this.#choice.present.has(peer)
+    return this.#choice.current.has(peer)
   }
 
   /** The wire version from the peer's hello. */
   wireOf(peer: string): number | undefined {
-    return this.#choice.present.get(peer)?.wire
+    return this.#choice.current.get(peer)?.wire
   }
 
   /**
@@ -263,7 +263,7 @@ export class PeerLinks {
     const needsRenewals = body.kind === 'push' && body.entries.some(({ kind }) => kind === 'renewal')
     let frame: Uint8Array | undefined
     for (const peer of to) {
-      const connection = this.#choice.present.get(peer)
+      const connection = this.#choice.current.get(peer)
       if (connection === undefined) continue
       const { queuedBytes } = connection.sendQueue
       if (queuedBytes > this.#options.limits.linkQueueBytesMax) {
@@ -289,7 +289,7 @@ export class PeerLinks {
   sendSignal(signal: Signal, to: Iterable<string>): void {
     const frame = encodeSignal(signal)
     for (const peer of to) {
-      const connection = this.#choice.present.get(peer)
+      const connection = this.#choice.current.get(peer)
       if (connection?.words.has(SIGNALS) !== true) continue
       if (connection.sendQueue.queuedBytes > this.#options.limits.pushQueueBytesMax) this.counters.pushesShed++
       else this.#transmit(connection, frame, false)
@@ -303,8 +303,8 @@ export class PeerLinks {
   }
 
   /** Whether the peer understands signals; `undefined`: there is no link to it. */
-  takesSignals(peer: string): boolean | undefined {
-    return this.#choice.present.get(peer)?.words.has(SIGNALS)
+  supportsSignals(peer: string): boolean | undefined {
+    return this.#choice.current.get(peer)?.words.has(SIGNALS)
   }
 
   /** Closes silent links, links without a hello, and idle links that this node dialled. */
@@ -329,7 +329,7 @@ export class PeerLinks {
         this.#close(connection, 'the link is idle')
         continue
       }
-      const reason = connection.silence.judge(limits, nowMs)
+      const reason = connection.silence.timeoutReason(limits, nowMs)
       if (reason === undefined) continue
       if (connection.isOpen) this.counters.linksSilent++
       this.#close(connection, reason)
@@ -344,10 +344,10 @@ export class PeerLinks {
   /** Bytes of an unfinished frame count as a sign of life: the peer cannot send a heartbeat before the frame ends. */
   #noteReceivedBytes({ silence, peer, link }: Connection, nowMs: number): void {
     // Only a hello keeps a new link open, not other bytes.
-    if (!silence.hasNewBytes() || peer === undefined) return
+    if (!silence.pollReceivedBytes() || peer === undefined) return
     const isLate = silence.heardMs <= this.#tickedMs
     silence.heardMs = nowMs
-    if (isLate && this.#choice.present.get(peer)?.link === link) this.#events.receiving(peer)
+    if (isLate && this.#choice.current.get(peer)?.link === link) this.#events.receiving(peer)
   }
 
   /**
@@ -420,7 +420,7 @@ export class PeerLinks {
     if ('kind' in decoded && decoded.kind === 'hello') this.#helloReceived(connection, decoded)
     else if (connection.peer === undefined) this.#protocolError(connection, 'malformed', 'a frame came before hello')
     else if ('kind' in decoded) {
-      if (this.#choice.present.get(connection.peer) === connection) this.#events.signal(connection.peer, decoded)
+      if (this.#choice.current.get(connection.peer) === connection) this.#events.signal(connection.peer, decoded)
     } else if (nameOf(decoded.heartbeat.origin) !== connection.peer)
       this.#protocolError(connection, 'malformed', 'the heartbeat names another node than the hello')
     else this.#choice.receive(connection.peer, connection, decoded)
@@ -463,7 +463,7 @@ export class PeerLinks {
     connection.founders = parseFounders(hello.features) ?? []
     connection.words = new Set(hello.features)
     if (connection.peer !== undefined) {
-      if (this.#choice.present.get(connection.peer) === connection) this.#reportFounders(connection, connection.peer)
+      if (this.#choice.current.get(connection.peer) === connection) this.#reportFounders(connection, connection.peer)
       return
     }
     const refusal = refusalOf(hello, connection, this.#options)
@@ -503,10 +503,10 @@ export class PeerLinks {
   }
 
   /** Another link, or none, carries the messages of the peer from now on. */
-  #linkChanged(peer: string, connection: Connection | undefined, former: Connection | undefined): void {
+  #linkChanged(peer: string, connection: Connection | undefined, previous: Connection | undefined): void {
     const nowMs = this.#options.clock.monoMs()
     // If another link has taken over, listeners of `down` already see the peer as linked.
-    if (former !== undefined) this.#events.down(peer, nowMs - former.upMs)
+    if (previous !== undefined) this.#events.down(peer, nowMs - previous.upMs)
     if (connection === undefined) return
     connection.upMs = nowMs
     this.#reportFounders(connection, peer)
@@ -521,12 +521,12 @@ export class PeerLinks {
    * Another process with the peer's name has connected. It is either a duplicate, or the restarted peer while `current`
    * is half-open.
    */
-  #contested(peer: string, present: Connection): void {
+  #contested(peer: string, current: Connection): void {
     this.counters.linksContested++
     const text = 'Another process has the name of a peer; its link waits until one of the two stops'
     this.#warnOnce(`${peer} twice`, { peer }, text)
-    this.#noteReceivedBytes(present, this.#options.clock.monoMs())
-    present.silence.contest(this.#options.clock)
+    this.#noteReceivedBytes(current, this.#options.clock.monoMs())
+    current.silence.contest(this.#options.clock)
   }
 
   #closed(connection: Connection, reason: string): void {
@@ -537,7 +537,7 @@ export class PeerLinks {
   }
 
   #linkDown(connection: Connection, peer: string, reason: string): void {
-    if (this.#choice.present.get(peer) === connection) {
+    if (this.#choice.current.get(peer) === connection) {
       const level = reason.includes(OTHER_LINK_KEPT) ? 'debug' : 'info'
       this.#options.logger[level]({ peer, reason }, 'The link to a peer closed')
     }

@@ -31,7 +31,7 @@ export class NodeHistory {
   readonly #journal: EventJournal
   readonly #clock: Clock
   readonly #samples: SampleReport[] = []
-  #former: Reading | undefined
+  #previous: Reading | undefined
   /** Lease → the node of its holder. */
   #holders: ReadonlyMap<string, string> = new Map()
 
@@ -43,11 +43,11 @@ export class NodeHistory {
   /** Reads the node every five seconds until the returned function is called. */
   follow(node: Observed, timers: Pick<Timers, 'after'>): () => void {
     let cancel = (): void => {}
-    const look = (): void => {
-      this.#look(node)
-      cancel = timers.after(this.#former === undefined ? START_INTERVAL_MS : INTERVAL_MS, look)
+    const sample = (): void => {
+      this.#sample(node)
+      cancel = timers.after(this.#previous === undefined ? START_INTERVAL_MS : INTERVAL_MS, sample)
     }
-    look()
+    sample()
     return () => cancel()
   }
 
@@ -57,55 +57,55 @@ export class NodeHistory {
     return { events: this.#journal.since(sinceMs), samples: this.#samples.filter(({ atMs }) => atMs > sinceMs) }
   }
 
-  #look(node: Observed): void {
+  #sample(node: Observed): void {
     const status = node.status()
     if (status.recovery !== undefined) return
     const now = { atMs: this.#clock.monoMs(), activity: node.activity(), conflicts: status.conflicts }
     this.#noteLeases(status)
-    const former = this.#former
-    this.#former = now
-    if (former === undefined) return
-    const lost = now.conflicts - former.conflicts
+    const previous = this.#previous
+    this.#previous = now
+    if (previous === undefined) return
+    const lost = now.conflicts - previous.conflicts
     if (lost > 0) this.#journal.note('warn', { lost }, 'A key was written concurrently, and the later write won')
-    this.#samples.push(sampleOf(former, now, status))
+    this.#samples.push(sampleOf(previous, now, status))
     if (this.#samples.length > SAMPLES_MAX) this.#samples.shift()
   }
 
   #noteLeases({ leases = [] }: StatusReport): void {
     const holders = new Map(leases.map(({ name, holder }) => [name, holder]))
     for (const [lease, holder] of holders) {
-      const former = this.#holders.get(lease)
+      const previous = this.#holders.get(lease)
       // A new lease is not recorded, because some programs create one for each job.
-      if (former !== undefined && former !== holder)
+      if (previous !== undefined && previous !== holder)
         this.#journal.note('info', { lease, holder }, 'A lease has a new holder')
     }
     this.#holders = holders
   }
 }
 
-function sampleOf(former: Reading, { atMs, activity }: Reading, status: StatusReport): SampleReport {
-  const seconds = Math.max(0.001, (atMs - former.atMs) / 1_000)
+function sampleOf(previous: Reading, { atMs, activity }: Reading, status: StatusReport): SampleReport {
+  const seconds = Math.max(0.001, (atMs - previous.atMs) / 1_000)
   const { reads, keysWritten, writes, logSyncs, entryBytes, logBytes } = activity
   return {
     atMs: status.nowMs,
-    readsPerSecond: round((reads - former.activity.reads) / seconds),
-    writesPerSecond: round((keysWritten - former.activity.keysWritten) / seconds),
+    readsPerSecond: round((reads - previous.activity.reads) / seconds),
+    writesPerSecond: round((keysWritten - previous.activity.keysWritten) / seconds),
     stalenessMs: status.stalenessMs,
-    writeMs: quantiles(former.activity.writes, writes),
-    syncMs: quantiles(former.activity.logSyncs, logSyncs),
+    writeMs: quantiles(previous.activity.writes, writes),
+    syncMs: quantiles(previous.activity.logSyncs, logSyncs),
     entryBytes,
     logBytes,
   }
 }
 
 /** Estimates the quantiles of the durations observed between two readings. */
-export function quantiles(former: DurationCounts, now: DurationCounts): Quantiles | undefined {
-  const count = now.count - former.count
+export function quantiles(previous: DurationCounts, now: DurationCounts): Quantiles | undefined {
+  const count = now.count - previous.count
   if (count <= 0) return undefined
   const at = (share: number): number => {
     let [below, lower] = [0, 0]
     for (const [i, { upTo, count: all }] of now.buckets.entries()) {
-      const most = all - (former.buckets[i]?.count ?? 0)
+      const most = all - (previous.buckets[i]?.count ?? 0)
       // The last bucket has no upper bound.
       const upper = Number.isFinite(upTo) ? upTo * 1_000 : lower
       if (most >= share * count)

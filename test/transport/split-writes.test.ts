@@ -4,7 +4,7 @@ import { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { RECORD_BYTES, sliceWrites } from '../../src/transport/sliced-writes.ts'
+import { RECORD_BYTES, splitWrites } from '../../src/transport/split-writes.ts'
 
 it('keeps all bytes in order, and passes on no write above the size of a slice', async () => {
   const law = fc.asyncProperty(fc.array(fc.nat(4 * RECORD_BYTES)), async (lengths) => {
@@ -16,7 +16,7 @@ it('keeps all bytes in order, and passes on no write above the size of a slice',
         queueMicrotask(done)
       },
     })
-    sliceWrites(socket, () => RECORD_BYTES)
+    splitWrites(socket, () => RECORD_BYTES)
     const texts = lengths.map((length, at) => ''.padEnd(length, `part ${at},`))
     for (const [at, text] of texts.entries()) socket.write(at % 2 === 0 ? Buffer.from(text) : text)
     await finished(socket.end())
