@@ -1,4 +1,4 @@
-/** Chains calls of the disk: each begins when the one before has ended, and the first error ends the chain. */
+/** Runs disk operations sequentially, and stops at the first error. */
 
 import type { Disk, DiskFile, Done } from '../core/ports.ts'
 

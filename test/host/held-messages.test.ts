@@ -41,7 +41,7 @@ it('a message waits for a minute after it has arrived, however many wait before 
   expect(heard).toEqual(['a 60000', 'b 60000', 'c 61000'])
 })
 
-it('a node whose disk is full delivers at once and in order, and waits again when it has room', async () => {
+it('a node with a full disk delivers messages immediately and in order, until space is freed', async () => {
   const { time, api, heard, publish } = stage()
   publish('a')
   await time.advance(10)
@@ -81,7 +81,7 @@ it.each(['ERR_NOT_READY', 'ERR_BEHIND', 'ERR_OVERLOADED'] as const)(
   },
 )
 
-it('loses messages that would wait when too many do, but none whose writes are here', async () => {
+it('drops messages that would have to wait when the queue is full, but delivers those whose writes have arrived', async () => {
   const { time, heard, held, publish } = stage()
   for (let i = 0; i < 40; i++) publish(`a${i}`, 1 << 20)
   const message = { kind: 'message', isShard: false, channel: 'b', payload: new Uint8Array(0) } as const

@@ -19,7 +19,7 @@ function journal() {
   return { lines, clock, events: new EventJournal(logger, clock) }
 }
 
-it('passes every line on, and remembers those from info on', () => {
+it('forwards every log line, and keeps those of level info and above', () => {
   const { lines, events } = journal()
   events.debug({}, 'a detail')
   events.warn({ member: 'n2', since: new Date(), voters: ['n1', 'n3'] }, 'A member is dead')
@@ -41,7 +41,7 @@ it('counts an event that repeats itself, and keeps 1,000', () => {
   expect(events.since(clock.nowMs)).toEqual([])
 })
 
-it('tells of lost updates from the start on, and not of those in the log', () => {
+it('records updates lost since the start, but not those found in the log', () => {
   const { clock, events } = journal()
   const node = { conflicts: 3, recovery: {} as object | undefined }
   const noDurations = new DurationHistogram().read()
@@ -58,7 +58,7 @@ it('tells of lost updates from the start on, and not of those in the log', () =>
   expect(events.since(0)).toMatchObject([{ about: { lost: 2 } }])
 })
 
-it('tells the quantiles of the time between two readings', () => {
+it('computes the quantiles of the durations between two readings', () => {
   const durations = new DurationHistogram()
   for (let i = 0; i < 1_000; i++) durations.observe(900)
   const former = durations.read()

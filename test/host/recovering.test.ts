@@ -34,7 +34,7 @@ async function withLog() {
 }
 
 describe('a node that reads its log', () => {
-  it('does not read again behind the commit of a short pull', async () => {
+  it('does not read again after the commit of a short pull', async () => {
     const stage = new DiskStage()
     const on = { time: stage.time, disk: stage.disk() }
     const { log } = openWell(on, { cluster: testOptions('a', {}).cluster, name: 'a' })

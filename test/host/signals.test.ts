@@ -46,7 +46,7 @@ describe('a signal', () => {
     expect(heard.slice(2)).toEqual(['c hears y of b'])
   })
 
-  it('is passed on where some have none, and each node hears it once', () => {
+  it('is relayed if some nodes are not linked, and reaches each node once', () => {
     const { send, heard } = cluster('ab', 'bc', 'cd', 'da')
     send('a', 'x')
     send('a', 'y')

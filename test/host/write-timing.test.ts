@@ -91,14 +91,14 @@ describe('a replica', () => {
     expect(replica.logPendingBytes).toBe(0)
   })
 
-  it('logs a large push at once', async () => {
+  it('logs a large push immediately', async () => {
     const { time, author, replicaOperations } = await pair()
     put(author, 'k', 'x'.repeat(DEFERRED_BYTES_MAX))
     await time.advance(SOON_MS)
     expect(replicaOperations).toEqual(['write'])
   })
 
-  it('syncs each push at once with fsync always', async () => {
+  it('syncs each push immediately with fsync always', async () => {
     const { time, write, replicaOperations } = await pair({ fsync: 'always' })
     write('k')
     await time.advance(SOON_MS)

@@ -60,7 +60,7 @@ describe('a link with a secret', () => {
     expect(proved(links)).toEqual([accessOf(T).secrets().all[0]?.id])
   })
 
-  it('takes a token, unless it is plain for want of a secret of the node', async () => {
+  it('allows a token, unless it has fallen back to plaintext', async () => {
     const takesToken = async (ofNode: string, own: string): Promise<boolean | undefined> => {
       const { listener } = await listenWith(accessOf(ofNode))
       return (await dialled(listener.port, transportOf(accessOf(own)), true)).link.takesToken
@@ -113,7 +113,7 @@ describe('a link with a secret', () => {
 })
 
 describe('a port with TLS', () => {
-  it('takes plain, keyed and certified connections, and tells which secret they proved', async () => {
+  it('accepts plaintext, pre-shared keys and certificates, and reports the authenticated secret', async () => {
     const { listener, links } = await listenWith(closed, CERTIFICATE)
     await dial(listener.port, OPEN_ACCESS)
     await dial(listener.port, closed)
@@ -127,7 +127,7 @@ describe('a port with TLS', () => {
     )
   })
 
-  it('takes no secret for proved that a connection with a certificate only names', async () => {
+  it('does not trust a secret that a connection with a certificate merely claims', async () => {
     const { listener, links } = await listenWith(closed, CERTIFICATE)
     const [{ id = '' } = {}] = closed.secrets().all
     for (const ciphers of ['TLS_AES_256_GCM_SHA384', 'TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256']) {
@@ -160,7 +160,7 @@ describe('a port with TLS', () => {
     expect(await nameThere()).toBe('other.example')
   })
 
-  it('closes at once, also while connections have sent nothing or half a handshake', async () => {
+  it('closes immediately, also while connections have sent nothing or half a handshake', async () => {
     const { listener } = await listenWith(closed)
     const ends = ['', '\x16\x03\x01'].map((bytes) => exchange(listener.port, bytes))
     const { near } = await dialled(listener.port, transportOf(closed))

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RECORD_BYTES, splitWrites } from '../../src/transport/split-writes.ts'
 
-it('keeps all bytes in order, and passes on no write above the size of a slice', async () => {
+it('keeps all bytes in order, and makes no write longer than one part', async () => {
   const law = fc.asyncProperty(fc.array(fc.nat(4 * RECORD_BYTES)), async (lengths) => {
     const writes: Buffer[] = []
     const socket = new Writable({

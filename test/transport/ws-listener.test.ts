@@ -228,7 +228,7 @@ describe('ws listener', () => {
       'HTTP/1.1\r\nHost: x\r\nConnection: close',
       true,
     ],
-  ])('ends an answer that goes on when it stops, %s', async (_, isEndless, rest, isComplete) => {
+  ])('ends a streaming response when it stops, %s', async (_, isEndless, rest, isComplete) => {
     let isAsked = false
     async function* pieces(): AsyncGenerator<string> {
       yield 'one'
@@ -247,7 +247,7 @@ describe('ws listener', () => {
     expect((await answer).endsWith('3\r\none\r\n0\r\n\r\n')).toBe(isComplete)
   })
 
-  it('resets a client of HTTP/1.0 behind the last bytes of an answer that fails', async () => {
+  it('resets a client of HTTP/1.0 after the last bytes of an answer that fails', async () => {
     async function* pieces(): AsyncGenerator<string> {
       yield 'one'
       throw new Error('two')
@@ -262,7 +262,7 @@ describe('ws listener', () => {
     expect([came.endsWith('\r\n\r\none'), error]).toMatchObject([true, { code: 'ECONNRESET' }])
   })
 
-  it('keeps idle connections for longer than load balancers do, and closes them when it needs room', async () => {
+  it('keeps idle connections for longer than load balancers do, and closes them at its limit', async () => {
     const { listener } = await witnessed({
       connectionsMax: 1,
       onHttp: ({ admit }) => ({ status: admit() ? 200 : 503, contentType: 'text/plain', body: '' }),
@@ -283,7 +283,7 @@ describe('ws listener', () => {
     await expectAlive(listener)
   })
 
-  it('allows onLink to close the link at once', async () => {
+  it('allows onLink to close the link immediately', async () => {
     const far = new Witness()
     const listener = await listen((_path, link) => {
       link.close('not you')

@@ -27,7 +27,7 @@ const anEntry: fc.Arbitrary<Entry> = fc
     value ? liveEntry(key, time, origin, value, prior, expiresAt) : tombstone(key, time, origin, prior, expiresAt),
   )
 
-it('restores every batch that it abridges, also behind batches that it does not', () => {
+it('restores every batch that it abridges, also after batches that it does not', () => {
   const law = fc.property(fc.array(fc.array(anEntry), { maxLength: 60, size: 'max' }), (batches) => {
     const [node, client] = [new AbridgedEvents(RANGE), new AbridgedEvents(RANGE)]
     for (const entries of batches) {

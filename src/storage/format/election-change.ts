@@ -25,7 +25,7 @@ const INCOMING_ATTEMPT = Number.MAX_SAFE_INTEGER
 /** Likewise, a `free` with this attempt encodes the change `automatic`. */
 const AUTOMATIC_ATTEMPT: number = INCOMING_ATTEMPT - 1
 
-/** A change as the disk holds it: `distrusted`, `isAgain` and `isAutomatic` are forms of a nominee. */
+/** A change in its stored form, in which `distrusted`, `isAgain` and `isAutomatic` are encoded in a nominee. */
 type Stored =
   | Exclude<ElectionChange, { kind: 'nominee' | 'distrusted' | 'incoming' | 'automatic' }>
   | Omit<Extract<ElectionChange, { kind: 'nominee' }>, 'isAgain' | 'isAutomatic'>

@@ -18,7 +18,7 @@ export const ENTRIES: Field<readonly Entry[]> = {
   put: putEntries,
   read: (reader) =>
     reader.list(readEntry).filter((entry) => {
-      // No other record may count on a value that an earlier one holds.
+      // Only a `write` may refer to a value that is stored in an earlier record.
       if (entry.kind === 'renewal') reader.breakUnknown()
       return entry.kind !== 'renewal'
     }),

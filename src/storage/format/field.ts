@@ -18,9 +18,9 @@ const SHORT_TEXT = 64
 export interface Field<T> {
   /** An upper bound for the bytes of the field, and of its origins in the table. */
   bound(value: T): number
-  /** Adds the origins of the field to the table, which stands before all fields. */
+  /** Adds the origins of the field to the table that precedes all fields. */
   listOrigins?(value: T, table: OriginTable): void
-  /** Writes at `at`, where the buffer has room, and returns the end of the field. */
+  /** Writes the field at `at`, and returns its end. The caller must have reserved `bound` bytes. */
   put(bytes: Buffer, at: number, value: T, table: OriginTable): number
   read(reader: FieldReader): T
 }
@@ -36,7 +36,7 @@ export const VARINT: Field<number> = {
 export const TIME: Field<number> = { bound: () => TIME_BYTES, put: putTime, read: (reader) => reader.time() }
 export const TEXT: Field<string> = { bound: textBound, put: putText, read: (reader) => reader.text() }
 
-/** A count, and so many items. */
+/** A count, followed by that many items. */
 export function list<T>(item: Field<T>): Field<readonly T[]> {
   return {
     bound: (values) => values.reduce((bytes, value) => bytes + item.bound(value), VARINT_BYTES_MAX),
@@ -46,7 +46,7 @@ export function list<T>(item: Field<T>): Field<readonly T[]> {
   }
 }
 
-/** Fields one behind the other. `kind`: of the object that `read` returns. */
+/** A sequence of fields. `read` adds `kind` to the object that it returns. */
 export function struct<T>(fields: FieldsOf<T>, kind?: string): Field<T> {
   const all = Object.entries(fields) as [keyof T, Field<T[keyof T]>][]
   const listOrigins = (value: T, table: OriginTable): void => {

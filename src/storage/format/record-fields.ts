@@ -1,4 +1,4 @@
-/** The fields of each record behind its type and its table of origins. FORMAT.md defines the bytes. */
+/** The fields of each record after its type and its table of origins. FORMAT.md defines the bytes. */
 
 import type { OriginId } from '../../core/model/origin.ts'
 import type { VectorEntries } from '../../core/model/version-vector.ts'
@@ -36,7 +36,7 @@ const VECTOR: Field<VectorEntries> = {
 }
 const RESPONDER_STATE = { versionVector: VECTOR, latestWrites: VECTOR, floor: TIME }
 
-/** Nearly all records of all logs, so by hand. The author is the first origin of the table. */
+/** Hand-written for speed, because nearly all records are writes. The author is the first origin of the table. */
 export const WRITE: Field<WriteRecord> = {
   bound: ({ origin, entries }) => textBound(origin) + TIME_BYTES + entriesBound(entries),
   listOrigins: ({ origin, entries }, table) => {

@@ -10,8 +10,8 @@ import type { CommitRecord, LogRecord, MemberNotesRecord } from '../../core/prot
 export type StoredRecord = Exclude<LogRecord, { kind: 'founders' | 'memberNotes' | 'earlyFloor' }>
 
 /**
- * A note is a number in the place of a vector's time. Its origin is born after every possible time, so it raises no
- * vector. The random letters of the origin say what the number means.
+ * A note stores a number as the time of a version vector entry. The birth of its origin is later than every possible
+ * time, so it never advances a vector. The letters of the origin identify the meaning of the number.
  */
 const NOTE_BIRTH = Number.MAX_SAFE_INTEGER
 const NOTE_BIRTH_TEXT = `/${NOTE_BIRTH.toString(36)}/`

@@ -30,9 +30,9 @@ export interface InvalidRange {
 
 export interface FileScan {
   readonly name: string
-  /** Without the zeros at its end that belong to no record. */
+  /** The size of the file, excluding trailing zeros that belong to no record. */
   readonly bytes: number
-  /** These zeros: a log extends its last segment in advance. */
+  /** The size of those zeros, which are space that the log has preallocated in its last segment. */
   readonly roomBytes: number
   readonly header: HeaderRead
   /** Number of valid records. */
@@ -41,8 +41,8 @@ export interface FileScan {
   readonly invalidRanges: readonly InvalidRange[]
   readonly invalidRangeCount: number
   /**
-   * The valid records behind the first invalid range: their number, and the position up to which one of them knew the
-   * log to be synced; −1 if none knew.
+   * The number of valid records after the first invalid range, and the highest synced position in their frames, or −1
+   * if none has one.
    */
   readonly behind: { records: number; synced: number }
   /** Of a checkpoint: the position up to which it needs the log. `undefined` if its last record is not an `end`. */
@@ -60,11 +60,11 @@ interface ScanOptions extends Backpressure {
    * `records`: everything. Unchecked parts count as valid, and an unchecked `through` as 0.
    */
   readonly depth: 'header' | 'frames' | 'records'
-  /** Stop at the first invalid range: pass on no records behind it, and read no further files. */
+  /** Stop at the first invalid range: pass on no records after it, and read no further files. */
   readonly isPrefixOnly?: boolean
   /** Called for each valid record in order. `at`: index of its file in the list. */
   record?(record: LogRecord, at: number): void
-  /** If given, called instead for a record that has only plain values. They are there until the call returns. */
+  /** If given, called instead for a record that has only plain values. They are valid only during the call. */
   readonly values?: ((values: LoggedValues, at: number) => void) | undefined
 }
 
@@ -89,7 +89,7 @@ export function scanFiles<File extends { readonly name: string }>(
   const next = (): void => {
     const file = files[scans.length]
     const { invalidRangeCount = 0, roomBytes = 0 } = scans.at(-1) ?? {}
-    // A file with another one behind it has no room for further records.
+    // Trailing zeros also end the valid prefix, because only the last file may have them.
     if (file === undefined || (options.isPrefixOnly === true && (invalidRangeCount > 0 || roomBytes > 0))) {
       done(undefined, scans)
       return

@@ -1,6 +1,7 @@
 /**
- * Judges a log by the scans of its files: lists the damage, and finds the valid prefix. The rules are in FORMAT.md,
- * “Reading it back”. A start and the tools share them: a start stops at the first damage, the tools report all.
+ * Evaluates the scans of a log's files to list its damage and find its valid prefix. The rules are in FORMAT.md,
+ * “Reading it back”. Recovery and the tools share them, but recovery stops at the first damage, while the tools report
+ * all of it.
  */
 
 import type { ErrorCode } from '../../core/errors.ts'
@@ -9,7 +10,7 @@ import { type FileScan, headerOf, type InvalidRange } from './file-scan.ts'
 
 export interface LogFileName {
   readonly name: string
-  /** The kind that the file name tells. */
+  /** The kind according to the file name. */
   readonly kind: 'checkpoint' | 'segment'
   readonly number: number
 }
@@ -32,7 +33,7 @@ interface TornTail {
   readonly bytes: number
 }
 
-/** The beginning of a log up to which it gives a valid state. */
+/** The longest prefix of a log whose replay yields a valid state. */
 export interface ValidPrefix {
   /** Perhaps a checkpoint, then segments, in order. */
   readonly files: readonly ScannedFile[]
@@ -75,14 +76,14 @@ export function logFilesOf(names: readonly string[]): LogFileName[] {
   return files.sort((a, b) => a.number - b.number || (a.kind === 'checkpoint' ? -1 : 1))
 }
 
-/** Judges the files that a start reads: the latest checkpoint and the segments behind it. */
+/** Checks the files that a start reads: the latest checkpoint and the segments after it. */
 export function verdictOfStart(files: readonly ScannedFile[], context: LogContext): LogVerdict {
   const checkpoint = files.findLast(({ kind }) => kind === 'checkpoint')
   const used = chainOf(files, checkpoint, context.owner)
   return { used, ...new LogChecker(files, context).walk(used) }
 }
 
-/** Judges all files of a folder, in order. */
+/** Checks all files of a folder, in order. */
 export function verdictOf(all: readonly ScannedFile[], context: LogContext): LogVerdict {
   const checkpoint = all.findLast(({ kind }) => kind === 'checkpoint')
   const found = verdictOfStart(all, context)
@@ -96,7 +97,7 @@ export function verdictOf(all: readonly ScannedFile[], context: LogContext): Log
   return { ...found, prefix }
 }
 
-/** Judges a single file. Whether the log that a checkpoint needs exists is not checked. */
+/** Checks a single file. Whether the log that a checkpoint needs exists is not checked. */
 export function verdictOfFile(scan: FileScan): LogVerdict {
   const header = headerOf(scan)
   const kind = header?.kind === 'checkpoint' ? 'checkpoint' : 'segment'
@@ -146,7 +147,7 @@ class LogChecker {
   readonly #damage: Damage[] = []
   #damageCount = 0
   #torn: TornTail | undefined
-  /** Expected base of the next segment; `undefined` behind a file with an unknown position. */
+  /** Expected base of the next segment; `undefined` after a file with an unknown position. */
   #position: number | undefined = 0
   #salt: number | undefined
   /** The checkpoint needs the log up to this position. */
@@ -211,7 +212,7 @@ class LogChecker {
     }
     const [invalid] = file.invalidRanges
     const endOf = (offset: number): number => base + offset - headerBytes
-    // Only the last segment has room for further records.
+    // Only the last segment may end with preallocated space.
     const lostBytes = isLast ? 0 : file.roomBytes
     this.#position = endOf(file.bytes + lostBytes)
     if (invalid === undefined) {
@@ -292,7 +293,7 @@ class LogChecker {
   }
 
   #keep(file: ScannedFile, end: number, position: number): void {
-    // No file behind the first damage belongs to the valid prefix.
+    // No file after the first damage belongs to the valid prefix.
     if (this.#damageCount === 0) this.#prefix = { files: [...(this.#prefix?.files ?? []), file], end, position }
   }
 

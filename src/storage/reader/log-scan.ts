@@ -1,5 +1,5 @@
 /**
- * Surveys a log from end to end, also behind damage, and reports all damage and the valid prefix. It changes nothing,
+ * Surveys a log from end to end, also after damage, and reports all damage and the valid prefix. It changes nothing,
  * so a node may use the folder meanwhile. The rules for damage are in `integrity-report.ts`.
  */
 

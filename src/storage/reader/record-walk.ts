@@ -25,7 +25,7 @@ interface RecordPlaces {
 
 /** Lets the receiver of records slow a walk down. */
 export interface Backpressure {
-  /** Called before the walk reads on or ends. Without it the walk goes on at once. */
+  /** Called before the walk continues or ends, so that the receiver can delay it. */
   readonly pause?: ((goOn: () => void) => void) | undefined
   /** Whether the walk must pause before the next record. */
   readonly isBusy?: (() => boolean) | undefined
@@ -37,13 +37,13 @@ export interface WalkVisitor extends Backpressure {
    * returns.
    */
   record(offset: number, bytes: Buffer, from: number, to: number): void
-  /** Called for a range without records. `end` is the beginning of the next record or of the zeros behind it. */
+  /** Called for a range without records. `end` is the beginning of the next record or of the zeros after it. */
   gap(offset: number, end: number): void
-  /** Called for the zeros behind the last record and gap: the file was longer than its content. */
+  /** Called for the zeros after the last record and gap: the file was longer than its content. */
   zeros?(offset: number, end: number): void
 }
 
-/** Returns the places for the records behind this header. The frame of each record must name its position. */
+/** Returns the places for the records after this header. The frame of each record must name its position. */
 export function placesBehind({
   headerBytes,
   base,
@@ -82,7 +82,7 @@ export function walkRecords(
         else offset += zerosFrom(window.bytes, at)
         continue
       }
-      // A running node may have filled the room behind its records since an earlier read.
+      // A running node may have written to its preallocated space since an earlier read, so the gap is read again.
       if (gapAt >= 0 && gapAt < window.start && gapAt !== readAgainAt) {
         offset = readAgainAt = gapAt
         gapAt = -1
@@ -100,7 +100,7 @@ export function walkRecords(
   go()
 }
 
-/** Begins to read behind the last whole record of the window, unless the records end before. */
+/** Begins to read after the last whole record of the window, unless the records end before. */
 function readAhead(window: FileWindow, offset: number, places: RecordPlaces): void {
   let end = frameEnd(window, offset, places)
   while (end > offset + FRAME_BYTES && window.holds(offset, end)) {
@@ -110,7 +110,7 @@ function readAhead(window: FileWindow, offset: number, places: RecordPlaces): vo
   if (!window.holds(offset, end)) window.readAhead(offset, end - offset)
 }
 
-/** How many places from the zero at `at` on can be no record, since the frame there has the length 0. */
+/** How many offsets can be skipped from the zero at `at`, because a frame there would have length 0. */
 function zerosFrom(bytes: Buffer, at: number): number {
   const isZero = bytes.length >= at + ZEROS.length && ZEROS.compare(bytes, at, at + ZEROS.length) === 0
   return isZero ? ZEROS.length - FRAME_BYTES : 1

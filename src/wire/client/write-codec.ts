@@ -1,4 +1,4 @@
-/** Packs and reads the fields of a `write`. By hand, because clients send a hundred thousand writes a second. */
+/** Packs and reads the fields of a `write`. Hand-written for speed, because clients send a hundred thousand writes a second. */
 
 import type { Version } from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
@@ -41,7 +41,7 @@ export function readWrite(reader: FrameReader, id: number): WriteMessage {
   }
 }
 
-/** Nodes that know merged values also take six fields of a change. */
+/** A change has four fields, or six if it affects a merged value. */
 function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
   writer.array(changes.length)
   for (const change of changes) {
@@ -90,7 +90,10 @@ function readChanges(reader: FrameReader): readonly Change[] {
   return changes
 }
 
-/** The fields that are nil tell the kind. Plain writes share two shapes, so that V8 keeps the path of a put monomorphic. */
+/**
+ * The kind follows from which fields are nil. Plain writes share two object shapes, so that V8 keeps the path of a put
+ * monomorphic.
+ */
 function readChange(reader: FrameReader, hasElement: boolean): Change {
   const key = readKey(reader)
   const value = readValue(reader)

@@ -11,7 +11,7 @@ import { TRANSIENT_SLAB_BYTES, ValueSlab } from '../../core/store/table/value-sl
 import { FRAME_BYTES_MAX } from './limits.ts'
 import { PeerError, type PeerErrorCode } from './peer-error.ts'
 
-// Fatal errors: two malformed spellings must not become one key. U+FEFF is a character like any other.
+// Decoding is strict, so that two malformed byte sequences cannot become the same key. U+FEFF is an ordinary character.
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 // One shared view. A view of each frame would cost more than all reads through it.
@@ -96,7 +96,7 @@ export class FrameReader {
     return (token >= 0x90 && token <= 0x9f) || token === 0xdc || token === 0xdd
   }
 
-  /** Whether the next field is nil; skips it then. */
+  /** Skips the next field if it is nil, and returns whether it did. */
   skipNil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false
     this.#at++
@@ -122,7 +122,10 @@ export class FrameReader {
     }
   }
 
-  /** Whether the next field is this text of ASCII in its shortest form; skips it then. That is faster than to read it. */
+  /**
+   * Skips the next field if it is this ASCII text in its shortest encoding, and returns whether it did. This is faster
+   * than decoding it.
+   */
   skipText(ascii: string): boolean {
     const bytes = this.#bytes
     const { length } = ascii

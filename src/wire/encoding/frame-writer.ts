@@ -1,5 +1,5 @@
 /**
- * Writes messages as MessagePack, one behind the other, each value in its shortest form: nil, booleans, numbers,
+ * Writes messages as MessagePack, one after the other, each value in its shortest form: nil, booleans, numbers,
  * strings, `Uint8Array` and arrays. Whole numbers of 2^32 and above become 64-bit floats. `frame-reader.ts` is the
  * counterpart.
  *
@@ -11,8 +11,8 @@ import { shortKeyLength, writeShortKey } from '../../core/store/table/key-bytes.
 import { ValueSlab } from '../../core/store/table/value-slab.ts'
 
 /**
- * A value of a message; `undefined` becomes nil. Strings must be well-formed Unicode. A function writes one value by
- * itself: a long list costs less than as arrays.
+ * A value in a message; `undefined` becomes nil. Strings must be well-formed Unicode. A function writes one value
+ * directly, which avoids building temporary arrays for a long list.
  */
 export type Packable =
   | undefined
@@ -48,7 +48,7 @@ export class FrameWriter {
     return this.#at
   }
 
-  /** Removes all bytes behind `length`. */
+  /** Removes all bytes after `length`. */
   cut(length: number): void {
     this.#at = length
   }
@@ -114,7 +114,7 @@ export class FrameWriter {
   #text(text: string): void {
     const { length } = text
     if (length <= SHORT_CHARS_MAX && this.#shortKey(text)) return
-    // A unit takes at most three bytes. The text is written behind the longest possible head, and then moved to its
+    // A unit takes at most three bytes. The text is written after the longest possible head, and then moved to its
     // place.
     this.#room(5 + 3 * length)
     const start = this.#at
@@ -138,7 +138,7 @@ export class FrameWriter {
     return true
   }
 
-  /** Writes a length of 16 or 32 bits, with the first or second token behind `token`. */
+  /** Writes a length of 16 or 32 bits, with the first or second token after `token`. */
   #head(token: number, length: number): void {
     if (length < 0x10000) this.#sized(token + 1, 2, length)
     else this.#sized(token + 2, 4, length)

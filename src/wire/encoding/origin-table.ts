@@ -1,4 +1,4 @@
-/** Reads the table of origins in a message. It stands in front of the fields that use it. */
+/** Reads the table of origins in a message. It precedes the fields that use it. */
 
 import type { OriginId } from '../../core/model/origin.ts'
 import { readOrigin } from './checked-fields.ts'

@@ -1,5 +1,5 @@
 /**
- * The messages between nodes. One row says the number of the message on the wire and the fields behind `[type,
+ * The messages between nodes. One row says the number of the message on the wire and the fields after `[type,
  * heartbeat`. Within one wire version, a number never changes its meaning.
  */
 

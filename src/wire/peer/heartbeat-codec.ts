@@ -1,4 +1,4 @@
-/** Packs and reads heartbeats, which stand in front of every message between nodes. By hand, for speed. */
+/** Encodes and decodes the heartbeat that precedes every message between nodes. Hand-written for speed. */
 
 import { HLC_MAX } from '../../core/model/hybrid-clock.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'

@@ -1,4 +1,4 @@
-/** Packs and reads pushes. By hand, because a node sends one for each turn in which it writes. */
+/** Packs and reads pushes. Hand-written for speed, because a node sends one for each turn in which it writes. */
 
 import { type Entry, hasAgreedFlag, renewal, type WrittenEntry } from '../../core/model/entry.ts'
 import { HLC_MAX } from '../../core/model/hybrid-clock.ts'

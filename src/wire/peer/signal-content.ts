@@ -1,6 +1,6 @@
 /**
- * The contents of signals: published messages, and what the Redis ports of a cluster ask each other: how many subscribers
- * a channel has. Each is an array whose first field tells its kind.
+ * The contents of signals: published messages, and the queries with which the Redis ports of a cluster count the
+ * subscribers of a channel. Each is an array whose first field identifies its kind.
  */
 
 import type { VectorEntries } from '../../core/model/version-vector.ts'
@@ -24,14 +24,16 @@ import { PeerError } from '../encoding/peer-error.ts'
 /** Channels in one question. */
 export const CHANNELS_MAX = 1_000
 
-/** Channels for a cluster of Redis have a name space of their own. */
+/** A published message. The shard channels of Redis Cluster (`isShard`) have a separate namespace. */
 export interface Published {
   readonly kind: 'message'
   readonly isShard: boolean
   /** The full name, with the prefix of the port or sub-store. */
   readonly channel: string
   readonly payload: Uint8Array
-  /** The latest writes that the publisher's node had. Subscribers hear the message once their own node has them too. */
+  /**
+   * The latest writes that the publisher's node had. Subscribers receive the message once their own node has them too.
+   */
   readonly after: VectorEntries
 }
 
@@ -64,7 +66,7 @@ const KINDS: { readonly [K in SignalContent['kind']]: FieldsOf<Omit<Extract<Sign
   question: { number: NUMBER, isShard: BOOLEAN, channels: list(CHANNEL, CHANNELS_MAX) },
   answer: { number: NUMBER, counts: list(NUMBER, CHANNELS_MAX) },
 }
-/** The place in `KINDS` is the number on the wire. Former versions send 3 to 5, so a new kind needs another number. */
+/** The index in `KINDS` is the number on the wire. Older versions send 3 to 5, so a new kind must not use those. */
 const KIND = oneOf(Object.keys(KINDS) as SignalContent['kind'][])
 
 export function encodeSignalContent(message: SignalContent): Uint8Array {

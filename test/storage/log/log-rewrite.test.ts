@@ -190,7 +190,7 @@ describe('a log rewrite', () => {
 })
 
 describe('a log that is closed during its rewrite on a full disk', () => {
-  it('closes, though the checkpoint and the log behind it both wait for space', () => {
+  it('closes, though the checkpoint and the log after it both wait for space', () => {
     const { on, log, put } = runBroken(bench())
     // There is only space for the header of a segment.
     on.disk.onOperation((verb, name) => {
