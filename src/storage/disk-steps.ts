@@ -2,7 +2,7 @@
 
 import type { Disk, DiskFile, Done } from '../core/ports.ts'
 
-export function forEachInTurn<T>(items: readonly T[], step: (item: T, next: Done) => void, done: Done): void {
+export function forEachSequentially<T>(items: readonly T[], step: (item: T, next: Done) => void, done: Done): void {
   const from = (at: number): void => {
     const item = items[at]
     if (item === undefined) done(undefined)

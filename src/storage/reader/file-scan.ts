@@ -11,7 +11,7 @@ import { RecordDecoder } from '../format/record-decoder.ts'
 import { FRAME_BYTES, syncedBefore } from '../format/record-frame.ts'
 import { RECORD_TYPES } from '../format/record-type.ts'
 import { decodeHeader, HEADER_BYTES_MAX, type HeaderRead, type SegmentHeader } from '../format/segment.ts'
-import { type Backpressure, placesBehind, type WalkVisitor, walkRecords } from './record-walk.ts'
+import { type Backpressure, placesAfter, type WalkVisitor, walkRecords } from './record-walk.ts'
 
 /** Invalid ranges that a scan lists; more are only counted. */
 const INVALID_RANGES_MAX = 100
@@ -137,7 +137,7 @@ class Tally {
       const read = decodeHeader(window.bytes)
       if (this.#options.depth === 'header') this.found.through = 0
       if (this.#options.depth === 'header' || read.kind !== 'header') return done(undefined, read)
-      walkRecords(window, placesBehind(read.header), this.#visitor(read.header), (failed) =>
+      walkRecords(window, placesAfter(read.header), this.#visitor(read.header), (failed) =>
         failed === undefined ? done(undefined, read) : done(failed),
       )
     })

@@ -44,7 +44,7 @@ export interface WalkVisitor extends Backpressure {
 }
 
 /** Returns the places for the records after this header. The frame of each record must name its position. */
-export function placesBehind({
+export function placesAfter({
   headerBytes,
   base,
   salt,

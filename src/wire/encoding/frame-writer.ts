@@ -24,7 +24,7 @@ export type Packable =
   | readonly Packable[]
   | ((writer: FrameWriter) => void)
 
-const ROOM_MIN = 1024
+const CAPACITY_MIN = 1024
 /** A longer frame keeps the writer's memory. A shorter frame is copied out, and the writer uses its memory again. */
 const COPIED_BYTES_MAX: number = 256 * 1024
 /** Up to this length, a loop writes a text faster than the encoder of the runtime. */
@@ -34,7 +34,7 @@ const utf8 = new TextEncoder()
 const float = new DataView(new ArrayBuffer(8))
 
 export class FrameWriter {
-  #bytes = new Uint8Array(ROOM_MIN)
+  #bytes = new Uint8Array(CAPACITY_MIN)
   #at = 0
   /** Short frames share blocks of memory: a block of its own would cost a short frame more than its encoding. */
   readonly #slab: ValueSlab
@@ -59,7 +59,7 @@ export class FrameWriter {
     this.#at = 0
     if (end <= COPIED_BYTES_MAX) return this.#slab.copy(this.#bytes, 0, end)
     const frame = this.#bytes.subarray(0, end)
-    this.#bytes = new Uint8Array(ROOM_MIN)
+    this.#bytes = new Uint8Array(CAPACITY_MIN)
     return frame
   }
 
@@ -97,7 +97,7 @@ export class FrameWriter {
     } else {
       float.setFloat64(0, value)
       this.#sized(0xcb, 4, float.getUint32(0))
-      this.#room(4)
+      this.#ensureCapacity(4)
       this.#put(4, float.getUint32(4))
     }
   }
@@ -106,7 +106,7 @@ export class FrameWriter {
     const { length } = value
     if (length < 0x100) this.#sized(0xc4, 1, length)
     else this.#head(0xc4, length)
-    this.#room(length)
+    this.#ensureCapacity(length)
     this.#bytes.set(value, this.#at)
     this.#at += length
   }
@@ -116,7 +116,7 @@ export class FrameWriter {
     if (length <= SHORT_CHARS_MAX && this.#shortKey(text)) return
     // A unit takes at most three bytes. The text is written after the longest possible head, and then moved to its
     // place.
-    this.#room(5 + 3 * length)
+    this.#ensureCapacity(5 + 3 * length)
     const start = this.#at
     const { written } = utf8.encodeInto(text, this.#bytes.subarray(start + 5))
     if (written < 32) this.#byte(0xa0 | written)
@@ -130,7 +130,7 @@ export class FrameWriter {
   #shortKey(text: string): boolean {
     const length = shortKeyLength(text)
     const headBytes = length < 32 ? 1 : 2
-    this.#room(headBytes + length)
+    this.#ensureCapacity(headBytes + length)
     if (!writeShortKey(text, this.#bytes, this.#at + headBytes)) return false
     if (length < 32) this.#byte(0xa0 | length)
     else this.#sized(0xd9, 1, length)
@@ -145,7 +145,7 @@ export class FrameWriter {
   }
 
   #sized(token: number, size: 1 | 2 | 4, value: number): void {
-    this.#room(1 + size)
+    this.#ensureCapacity(1 + size)
     this.#bytes[this.#at++] = token
     this.#put(size, value)
   }
@@ -155,11 +155,11 @@ export class FrameWriter {
   }
 
   #byte(byte: number): void {
-    this.#room(1)
+    this.#ensureCapacity(1)
     this.#bytes[this.#at++] = byte
   }
 
-  #room(bytes: number): void {
+  #ensureCapacity(bytes: number): void {
     const needed = this.#at + bytes
     if (needed <= this.#bytes.length) return
     const wider = new Uint8Array(Math.max(needed, 2 * this.#bytes.length))
