@@ -57,7 +57,8 @@ describeTogether('the package', () => {
   it('is compiled by each way of installing it', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> }
     // npm runs `prepare` for `npm ci`, `npm pack` and a git URL, but `prepack` only for `npm pack`.
-    expect([scripts.prepare, scripts.build]).toEqual(['npm run build', 'tsc -b && node dist/scripts/build-program.js'])
+    expect(scripts.prepare).toBe('npm run build')
+    expect(scripts.build).toBe('tsc -b && node dist/scripts/build-program.js')
   })
 
   it.runIf(RUNS_SLOW_TESTS)('has entries that publint finds no fault with', async () => {
@@ -126,7 +127,8 @@ describeTogether('the package', () => {
   it('has one module for pages without a bundler, and a codec that imports only that module', async () => {
     const importsOf = (name: string): unknown =>
       read(`dist/browser/${name}.js`).match(/(?<=\b(from|import) ?\(?["`])\.[^"`]+/g)
-    expect([importsOf('hearsay'), importsOf('msgpack')]).toEqual([null, ['./hearsay.js']])
+    expect(importsOf('hearsay')).toBe(null)
+    expect(importsOf('msgpack')).toEqual(['./hearsay.js'])
     const ask = `const all = await import(process.argv[1])
       const { msgpack } = await import('./dist/browser/msgpack.js')
       try { msgpack.encode(() => {}) } catch (error) { console.log(error instanceof all.HearsayError, ...Object.keys(all)) }`
@@ -140,10 +142,8 @@ describeTogether('the package', () => {
     const old = ['8.17.0', '18.20.8', '20.18.3', '21.7.3', '22.11.0']
     const all = [...old, '20.19.0', '22.12.0', '23.0.0', '100.0.0', '']
     expect(all.filter((node) => refusalOf({ node }))).toEqual(old)
-    expect([refusalOf({ node: '22.6.0', bun: '1' }), refusalOf({ node: '20.11.1', deno: '2' })]).toEqual([
-      undefined,
-      undefined,
-    ])
+    expect(refusalOf({ node: '22.6.0', bun: '1' })).toBeUndefined()
+    expect(refusalOf({ node: '20.11.1', deno: '2' })).toBeUndefined()
   })
 
   it.runIf(RUNS_SLOW_TESTS)(

@@ -41,7 +41,8 @@ describe('a revocation', () => {
     const far = revocationOf(undefined, NOW_MS + 30_000, NOW_MS)
     expect(revocationOf(far.value, NOW_MS, NOW_MS).until).toBe(far.until)
     const all = revocationOf(new TextEncoder().encode('"gone"'), NOW_MS, NOW_MS)
-    expect([revokedUntil('shop', read(all.value)), all.ttl]).toEqual([Number.POSITIVE_INFINITY, undefined])
+    expect(revokedUntil('shop', read(all.value))).toEqual(Number.POSITIVE_INFINITY)
+    expect(all.ttl).toBeUndefined()
   })
 
   it('does not affect tokens issued after it, until the next revocation', () => {

@@ -52,7 +52,8 @@ describe('rights', () => {
 
   it('reserve the keys under hearsay/ for administrators', () => {
     const writer = { ...ALL_RIGHTS, admin: false }
-    expect([mayWrite(writer, 'hearsay/revoked/shop'), mayRead(writer, 'hearsay/revoked/shop')]).toEqual([false, true])
+    expect(mayWrite(writer, 'hearsay/revoked/shop')).toBe(false)
+    expect(mayRead(writer, 'hearsay/revoked/shop')).toBe(true)
     expect(mayWrite(ALL_RIGHTS, 'hearsay/revoked/shop')).toBe(true)
   })
 

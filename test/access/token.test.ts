@@ -113,7 +113,8 @@ describe('a token', () => {
 describe('secrets', () => {
   it('are separated by lines or commas, and `none` admits everybody', () => {
     const { all, acceptsNone } = readSecrets(`${TEXT}\r\n\r\n${'T'.repeat(32)}, none\n`, 'secretFile')
-    expect([all.map(({ id }) => id), acceptsNone]).toEqual([[SECRET.id, new Secret('T'.repeat(32)).id], true])
+    expect(all.map(({ id }) => id)).toEqual([SECRET.id, new Secret('T'.repeat(32)).id])
+    expect(acceptsNone).toBe(true)
     expect(readSecrets(TEXT, 'secret').acceptsNone).toBe(false)
     expect(readSecrets('none', 'secret')).toEqual(OPEN)
   })

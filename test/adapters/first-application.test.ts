@@ -47,9 +47,11 @@ describe('the first application', () => {
       })
     const login = await post('/login/ada')
     const cookie = login.headers.get('set-cookie')?.split(';')[0] ?? ''
-    expect([await login.text(), login.headers.get('x-ratelimit-remaining')]).toEqual(['Hello, ada\n', '99'])
+    expect(await login.text()).toBe('Hello, ada\n')
+    expect(login.headers.get('x-ratelimit-remaining')).toBe('99')
     await program.until(/0 notes/)
-    expect([(await post('/notes')).status, (await post('/notes', cookie)).status]).toEqual([401, 201])
+    expect((await post('/notes')).status).toBe(401)
+    expect((await post('/notes', cookie)).status).toBe(201)
 
     const token = await (await fetch(`${url}/token`, { headers: { cookie } })).text()
     const [browser, operator] = [startClient(nodeUrl, { token }), startClient(nodeUrl, { secret: SECRET })]
@@ -58,7 +60,8 @@ describe('the first application', () => {
     await operator.put('flags/friendly', true)
     await until('the flag shows', async () => (await (await post('/login/eve')).text()) === 'Nice to see you, eve\n')
 
-    expect([(await post('/logout', cookie)).status, (await post('/notes', cookie)).status]).toEqual([204, 401])
+    expect((await post('/logout', cookie)).status).toBe(204)
+    expect((await post('/notes', cookie)).status).toBe(401)
     // On Windows a signal from another process kills at once.
     if (IS_WINDOWS) return
     program.child.kill('SIGTERM')

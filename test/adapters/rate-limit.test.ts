@@ -70,7 +70,8 @@ describe('hearsay/rate-limit', () => {
       rateLimit({ limit: 10, logger, store: new RateLimitStore(nodes[0]!, prefix) }),
     )
     expect((await fetch(await serve(...limiters))).status).toBe(200)
-    expect([await nodes[0]?.get('minute/127.0.0.1'), await nodes[0]?.get('hour/127.0.0.1')]).toEqual([1, 1])
+    expect(await nodes[0]?.get('minute/127.0.0.1')).toBe(1)
+    expect(await nodes[0]?.get('hour/127.0.0.1')).toBe(1)
     expect(complaints).toEqual([])
   })
 
@@ -84,7 +85,8 @@ describe('hearsay/rate-limit', () => {
     expect(await store.get('ada')).toEqual({ totalHits: 1, resetTime: first.resetTime })
     await store.resetKey('ada')
     await store.decrement('ada')
-    expect([await store.get('ada'), (await store.increment('ada')).totalHits]).toEqual([undefined, 1])
+    expect(await store.get('ada')).toBeUndefined()
+    expect((await store.increment('ada')).totalHits).toBe(1)
   })
 
   it('makes one call for a hit in a known window, and reads the window again after a second', async () => {
@@ -114,11 +116,13 @@ describe('hearsay/rate-limit', () => {
     const store = new RateLimitStore(part, 'p/')
     for (const key of [...ODD_KEYS, 7, undefined] as string[]) {
       await store.increment(key)
-      expect([(await store.increment(key)).totalHits, (await store.get(key))?.totalHits]).toEqual([2, 2])
+      expect((await store.increment(key)).totalHits).toBe(2)
+      expect((await store.get(key))?.totalHits).toBe(2)
     }
     await store.decrement('x'.repeat(2_000))
     await store.resetKey('\ud800')
-    expect([(await store.get('x'.repeat(2_000)))?.totalHits, await store.get('\ud800')]).toEqual([1, undefined])
+    expect((await store.get('x'.repeat(2_000)))?.totalHits).toBe(1)
+    expect(await store.get('\ud800')).toBeUndefined()
     expect(await part.getMany([`p/${'x'.repeat(994)}`, 'p/a\0b', 'p/7'])).toEqual([2, 2, 2])
   })
 

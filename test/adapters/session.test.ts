@@ -94,7 +94,10 @@ describe('hearsay/session', () => {
     await client.admin.fault([])
     await until('the sides agree', () => a.hasSync('session/live/id') && b.hasSync('session/ended/id'))
     await two.set('id', sessionOf('later'))
-    for (const side of [one, two]) expect([await side.get('id'), await side.all()]).toEqual([null, {}])
+    for (const side of [one, two]) {
+      expect(await side.get('id')).toBe(null)
+      expect(await side.all()).toEqual({})
+    }
     expect(warn.mock.calls.map(String)).toEqual([expect.stringContaining('its id was destroyed')])
   })
 
@@ -140,7 +143,8 @@ describe('hearsay/session', () => {
       await a.sub('', string).put('session/live/id', text)
       expect(await sessions.get('id')).toBeNull()
     }
-    expect([await sessions.all(), warn.mock.calls.length > 0]).toEqual([{}, true])
+    expect(await sessions.all()).toEqual({})
+    expect(warn.mock.calls.length > 0).toBe(true)
   })
 
   it('lists, counts and clears sessions with any id, and leaves other keys alone', async () => {
@@ -152,7 +156,8 @@ describe('hearsay/session', () => {
     await sessions.destroy('x'.repeat(1_010))
     expect(await sessions.length()).toBe(ODD_KEYS.length - 1)
     await sessions.clear()
-    expect([await open(b).length(), await a.get('other')]).toEqual([0, 1])
+    expect(await open(b).length()).toBe(0)
+    expect(await a.get('other')).toBe(1)
   })
 
   it('has the type of a store for a Fastify application that declares fields of its sessions', () => {

@@ -41,7 +41,8 @@ async function backupFile(source?: string): Promise<string> {
 async function restored(file: string, ...flags: readonly string[]): Promise<string> {
   const folder = join(newFolder(), 'restored')
   const { code, stderr } = await run(['restore', file, folder, ...flags])
-  expect([code, stderr]).toEqual([0, ''])
+  expect(code).toBe(0)
+  expect(stderr).toBe('')
   return folder
 }
 
@@ -50,7 +51,8 @@ describe('hearsay backup', () => {
     const node = await filled()
     const file = join(newFolder(), 'a.backup')
     const { code, stdout } = await run(['backup', node.url, file])
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/^backed up ws:.* to .*a\.backup: [\d,]+ bytes\n$/)])
+    expect(code).toBe(0)
+    expect(stdout).toEqual(expect.stringMatching(/^backed up ws:.* to .*a\.backup: [\d,]+ bytes\n$/))
     expect(await run(['log', 'verify', file])).toMatchObject({ code: 0, stdout: expect.stringMatching(/^intact: /) })
     const before = node.status()
     const expiresAt = (await node.getEntry('soon'))?.expiresAt
@@ -176,7 +178,8 @@ describe('hearsay backup', () => {
       stderr: 'hearsay: ERR_DISK_FAILED: cannot write: write EPIPE\n',
     })
     const shown = await run(['backup', node.url, '-'], { terminal: true })
-    expect([shown.code, shown.stdout]).toEqual([2, ''])
+    expect(shown.code).toBe(2)
+    expect(shown.stdout).toBe('')
   })
 
   it('shows its progress on a terminal', async () => {
@@ -186,7 +189,8 @@ describe('hearsay backup', () => {
     const back = await run(['restore', file, join(newFolder(), 'x')], { terminal: true })
     const seen = await run(['log', 'verify', dataDir], { terminal: true })
     for (const { code, stderr } of [made, back, seen]) {
-      expect([code, stderr]).toEqual([0, expect.stringMatching(/read \d+ % of [\d,]+ bytes/)])
+      expect(code).toBe(0)
+      expect(stderr).toEqual(expect.stringMatching(/read \d+ % of [\d,]+ bytes/))
     }
   })
 

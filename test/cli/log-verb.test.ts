@@ -65,7 +65,8 @@ describe('hearsay log inspect', () => {
       for (const name of segmentsIn(folder)) rmSync(join(folder, name))
     }
     const { files } = await inspectLog(folder, { onProgress })
-    expect([isThere, files.map(({ name }) => name)]).toEqual([true, ['00000001.checkpoint']])
+    expect(isThere).toBe(true)
+    expect(files.map(({ name }) => name)).toEqual(['00000001.checkpoint'])
   })
 
   it('reads a folder that a node uses, and changes nothing; a repair refuses it', async () => {
@@ -105,10 +106,10 @@ describe('hearsay log verify', () => {
     const folder = await writtenFolder(20)
     writeFileSync(join(folder, '00000002.log'), '')
     const { code, stdout } = await run(['log', 'verify', folder])
-    expect([code, stdout]).toEqual([
-      0,
+    expect(code).toBe(0)
+    expect(stdout).toEqual(
       expect.stringMatching(/^intact: .*; 00000002\.log, 0 bytes, is not used: the next start removes it\n$/),
-    ])
+    )
   })
 
   it('lists quarantined files, and shows which of them you can delete', async () => {
@@ -117,14 +118,12 @@ describe('hearsay log verify', () => {
     writeFileSync(join(folder, 'salvaged-00000002.log-90'), 'x')
     writeFileSync(join(folder, 'unread-00000001.log-90'), 'x')
     const { code, stdout } = await run(['log', 'verify', folder])
-    expect([code, stdout.split('\n').slice(1)]).toEqual([
-      0,
-      [
-        'salvaged-00000002.log-90, 1 byte: all of its records are back in the log; you can delete the file',
-        'set-aside-00000002.log-90, 1,234 bytes: quarantined; a node will put its intact records back into the log',
-        'unread-00000001.log-90, 1 byte: its intact records are back in the log; keep the file if entries are missing',
-        '',
-      ],
+    expect(code).toBe(0)
+    expect(stdout.split('\n').slice(1)).toEqual([
+      'salvaged-00000002.log-90, 1 byte: all of its records are back in the log; you can delete the file',
+      'set-aside-00000002.log-90, 1,234 bytes: quarantined; a node will put its intact records back into the log',
+      'unread-00000001.log-90, 1 byte: its intact records are back in the log; keep the file if entries are missing',
+      '',
     ])
     for (const what of ['verify', 'inspect']) {
       expect(JSON.parse((await run(['log', what, folder, '--json'])).stdout).aside).toEqual([

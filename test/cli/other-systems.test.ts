@@ -92,7 +92,8 @@ describe('elect on Windows', () => {
     const words = ['plain', 'a b', '', 'a&b|c', '<a>', '^', '!a!', 'C:\\a b\\', 'say "hi" & go', '100%']
     const elect = startOnWindows(folder, ['elect', 'job', '--url', url, '--', join('bin', 'job'), ...words])
     const { code } = await elect.ended
-    expect([elect.stdout.text.trim(), code]).toEqual([JSON.stringify(words), 7])
+    expect(elect.stdout.text.trim()).toEqual(JSON.stringify(words))
+    expect(code).toBe(7)
   })
 
   it.each([

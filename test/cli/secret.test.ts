@@ -33,7 +33,8 @@ it('`hearsay secret` makes a new one each time', async () => {
       .all.map(({ id }) => id)
       .join(),
   )
-  expect([new Set(ids).size, made[0]?.stdout.trim().length]).toEqual([2, 43])
+  expect(new Set(ids).size).toBe(2)
+  expect(made[0]?.stdout.trim().length).toBe(43)
 })
 
 it('no verb takes a secret as a flag, and the error names the variable and not the value', async () => {
@@ -43,7 +44,9 @@ it('no verb takes a secret as a flag, and the error names the variable and not t
     for (const flag of Object.keys(flags).filter((key) => flags[key]?.isSecret === true))
       for (const words of [[`--${flagName(flag)}`, S], [`--${flagName(flag)}=${S}`], [`--${flagName(flag)}`]]) {
         const { code, stderr } = await run([name, ...words])
-        expect([code, stderr.includes(envName(flag)), stderr.includes(S)], name).toEqual([2, true, false])
+        expect(code, name).toBe(2)
+        expect(stderr.includes(envName(flag)), name).toBe(true)
+        expect(stderr.includes(S), name).toBe(false)
       }
 })
 
@@ -86,7 +89,8 @@ describe('a verb', () => {
       env: { HEARSAY_SECRET: S },
       stdin: 'put k 1\nget k\n',
     })
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/1\n$/)])
+    expect(code).toBe(0)
+    expect(stdout).toEqual(expect.stringMatching(/1\n$/))
   })
 
   it('shows the ids of the secrets, and nothing secret', async () => {

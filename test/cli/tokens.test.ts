@@ -62,7 +62,8 @@ describe('`hearsay token`', () => {
       env,
       stdin: 'put carts/1 5\nget carts/1\nget a\n',
     })
-    expect([stdout, stderr]).toEqual([expect.stringMatching(/5\n$/), refused.stderr])
+    expect(stdout).toEqual(expect.stringMatching(/5\n$/))
+    expect(stderr).toEqual(refused.stderr)
   })
 
   it('with a token asks a node for a narrower one', async () => {
@@ -96,7 +97,8 @@ it('doctor warns two weeks before a long-lived token expires, and never prints a
     expect(stdout + stderr).not.toContain('eyJ')
     return JSON.parse(stdout).findings.filter((finding: { what: string }) => finding.what.includes('HEARSAY_TOKEN'))
   }
-  expect([await check('1h'), await check('90d')]).toEqual([[], []])
+  expect(await check('1h')).toEqual([])
+  expect(await check('90d')).toEqual([])
   const soon = { beginMs: Date.now() - 80 * 86_400_000, endMs: Date.now() + 10 * 86_400_000 }
   const text = (ms: number): string => `${ms / 1_000}`
   const claims = `{"aud":"prod","iat":${text(soon.beginMs)},"exp":${text(soon.endMs)}}`

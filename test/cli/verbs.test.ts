@@ -98,7 +98,8 @@ describe('get, put, del', () => {
       ['on: true', "Unexpected token 'o'"],
     ] as const) {
       const { code, stderr } = await put(content)
-      expect([code, stderr]).toEqual([2, expect.stringContaining(fault)])
+      expect(code).toBe(2)
+      expect(stderr).toEqual(expect.stringContaining(fault))
       expect(stderr).toContain(`${file} is not valid JSON: `)
     }
   })
@@ -252,7 +253,8 @@ describe('watch', () => {
     const words = 'to watch all keys that begin with it, use --prefix'
     expect(await hintFor('flags')).toBe(`hearsay: no such key yet: "flags"; ${words} flags\n`)
     expect(await hintFor('services/')).toBe(`hearsay: no such key yet: "services/"; ${words} services/\n`)
-    expect([await hintFor('k'), await hintFor('later')]).toEqual(['', ''])
+    expect(await hintFor('k')).toBe('')
+    expect(await hintFor('later')).toBe('')
   })
 
   it('distinguishes expiries from deletes', async () => {

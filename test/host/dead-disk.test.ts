@@ -50,7 +50,8 @@ describe('a node whose disk fails for good', () => {
     backup.close()
     const c = stage.host('c', undefined, ['a'])
     await stage.time.advance(5_000)
-    expect([c.started, textOf(c.host, 'k')]).toEqual([[undefined], 'old'])
+    expect(c.started).toEqual([undefined])
+    expect(textOf(c.host, 'k')).toBe('old')
   })
 
   it('accepts no entries, sends no pulls, and advances no durable time', async () => {
@@ -86,7 +87,8 @@ describe('a node whose disk fails for good', () => {
     works.restore(disk.image())
     const again = stage.host('a', works.mount(), ['b'])
     await stage.time.advance(5_000)
-    expect([again.started, textOf(again.host, 'k')]).toEqual([[undefined], 'old'])
+    expect(again.started).toEqual([undefined])
+    expect(textOf(again.host, 'k')).toBe('old')
   })
 
   it('does not start', async () => {

@@ -20,7 +20,8 @@ describe('a node that serves', () => {
       for (let start = 0; start < 2; start++) {
         const duplicate = stage.host('c', undefined, ['a', 'b'], { address })
         await stage.time.advance(10_000)
-        expect([endOf(c), endOf(duplicate)]).toEqual([undefined, 'ERR_NAME_IN_USE'])
+        expect(endOf(c)).toBeUndefined()
+        expect(endOf(duplicate)).toBe('ERR_NAME_IN_USE')
       }
     }
   })

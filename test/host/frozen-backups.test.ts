@@ -40,7 +40,8 @@ describe('a frozen backup', () => {
       for (let chunk = backup.next(4 * MIB); chunk !== undefined; chunk = backup.next(4 * MIB)) chunks.push(chunk)
       const { records } = openImage(new Map([[checkpointName(1), Buffer.concat(chunks)]]))
       const restored = new ReplicaBench('n1', { log: records })
-      expect([restored.replica.store.fingerprint(), store.snapshotBytes]).toEqual([fingerprint, 0])
+      expect(restored.replica.store.fingerprint()).toEqual(fingerprint)
+      expect(store.snapshotBytes).toBe(0)
     },
   )
 })

@@ -82,7 +82,9 @@ describe('the census of keys', () => {
     const census = host.reads.census(GROUPS)
     write(puts(10_000))
     const entryAt = vi.spyOn(host.replica.store.records, 'entryAt')
-    expect([catchUp(census), census.countOf(0).keys, entryAt.mock.calls.length]).toEqual([1, 10_000, 0])
+    expect(catchUp(census)).toBe(1)
+    expect(census.countOf(0).keys).toBe(10_000)
+    expect(entryAt.mock.calls.length).toBe(0)
     expect(new Set(keysOf(census, 0)).size).toBe(10_000)
   })
 
@@ -90,7 +92,9 @@ describe('the census of keys', () => {
     const { host, write } = setUp()
     const census = host.reads.census(GROUPS)
     write(additions(5_000))
-    expect([catchUp(census), catchUp(census), census.countOf(0).keys]).toEqual([5, 1, 5_000])
+    expect(catchUp(census)).toBe(5)
+    expect(catchUp(census)).toBe(1)
+    expect(census.countOf(0).keys).toBe(5_000)
   })
 
   it('catches up although more values change between two slices than a slice examines', () => {

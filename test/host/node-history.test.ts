@@ -66,5 +66,6 @@ it('computes the quantiles of the durations between two readings', () => {
   for (let i = 0; i < 98; i++) durations.observe(3)
   for (let i = 0; i < 2; i++) durations.observe(40)
   const { p50 = 0, p99 = 0 } = quantiles(former, durations.read()) ?? {}
-  expect([p50 > 2.5 && p50 <= 5, p99 > 25 && p99 <= 50]).toEqual([true, true])
+  expect(p50 > 2.5 && p50 <= 5).toBe(true)
+  expect(p99 > 25 && p99 <= 50).toBe(true)
 })

@@ -110,7 +110,8 @@ describe('a seed without a disk and without seeds of its own', () => {
     const again = startSeed()
     await stage.time.advance(10_000)
     expect([...others, again].map(({ host }) => host.members().length)).toEqual([3, 3, 3])
-    expect([textOf(again.host, 'b'), textOf(again.host, 'c')]).toEqual(['v', 'v'])
+    expect(textOf(again.host, 'b')).toBe('v')
+    expect(textOf(again.host, 'c')).toBe('v')
   })
 })
 

@@ -74,7 +74,9 @@ describe('the memory by prefix', () => {
     host.put('gone/1')
     host.delete('gone/1')
     const { keys, bytes, backlogBytes } = await report()
-    expect([keys, bytes, backlogBytes]).toEqual([0, host.memory.backlogBytes, host.memory.backlogBytes])
+    expect(keys).toBe(0)
+    expect(bytes).toEqual(host.memory.backlogBytes)
+    expect(backlogBytes).toEqual(host.memory.backlogBytes)
   })
 
   it('keeps only the largest of many groups', async () => {
@@ -83,7 +85,9 @@ describe('the memory by prefix', () => {
     host.put('5000/large', new Uint8Array(2_000))
     host.put('77/large', new Uint8Array(1_000))
     const { largest, prefixCount, keys } = await report('', 2)
-    expect([largest.map(({ prefix }) => prefix), prefixCount, keys]).toEqual([['5000/', '77/'], 10_000, 10_002])
+    expect(largest.map(({ prefix }) => prefix)).toEqual(['5000/', '77/'])
+    expect(prefixCount).toBe(10_000)
+    expect(keys).toBe(10_002)
   })
 
   it('reads a large value over several turns, and stops when it is cancelled', async () => {
@@ -96,7 +100,8 @@ describe('the memory by prefix', () => {
     while (walk.mock.calls.length === 0) time.turn()
     cancel()
     await time.settle()
-    expect([walk.mock.calls.length, done.mock.calls.length]).toEqual([2, 0])
+    expect(walk.mock.calls.length).toBe(2)
+    expect(done.mock.calls.length).toBe(0)
   })
 
   it('refuses further reports until running ones have ended', async () => {

@@ -123,9 +123,11 @@ describe('a node that reads its log', () => {
     const ended: unknown[] = []
     node.host.close((error) => ended.push(error))
     await stage.time.settle()
-    expect([ended, node.host.status().state]).toEqual([[], 'stopped'])
+    expect(ended).toEqual([])
+    expect(node.host.status().state).toBe('stopped')
     while (await read());
     await stage.time.settle()
-    expect([ended, node.started]).toEqual([[undefined], []])
+    expect(ended).toEqual([undefined])
+    expect(node.started).toEqual([])
   })
 })

@@ -114,10 +114,8 @@ describe('/kv/KEY', () => {
       const etag = (await ask('kv/k', { method: 'PUT', body: 'v' })).headers.get('etag') ?? ''
       const headers = { [name]: condition.replace('ETAG', condition.includes('without') ? etag.slice(1, -1) : etag) }
       const { status: found } = await ask('kv/k', { method, headers, ...(method === 'PUT' && { body: 'w' }) })
-      expect([found, (await ask('kv/none', { headers })).status], `${method} with ${name}: ${condition}`).toEqual([
-        status,
-        404,
-      ])
+      expect(found, `${method} with ${name}: ${condition}`).toEqual(status)
+      expect((await ask('kv/none', { headers })).status, `${method} with ${name}: ${condition}`).toBe(404)
     }
   })
 

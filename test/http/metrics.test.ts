@@ -45,7 +45,8 @@ describe('GET /metrics', () => {
     const watch = node.watch()
     await watch.next()
     const response = await scrape(node)
-    expect([response.status, response.headers.get('content-type')]).toEqual([200, PROMETHEUS])
+    expect(response.status).toBe(200)
+    expect(response.headers.get('content-type')).toEqual(PROMETHEUS)
     const values = samples(await response.text())
     expect(Object.fromEntries(values)).toMatchObject({
       'hearsay_keys{node="a"}': 21,
@@ -101,7 +102,8 @@ describe('GET /metrics', () => {
     const plain = samples(await (await scrape(node)).text())
     const response = await scrape(node, { accept: `application/openmetrics-text;version=1.0.0,text/plain;q=0.5` })
     const text = await response.text()
-    expect([response.headers.get('content-type'), text.slice(-7)]).toEqual([OPEN_METRICS, '\n# EOF\n'])
+    expect(response.headers.get('content-type')).toEqual(OPEN_METRICS)
+    expect(text.slice(-7)).toBe('\n# EOF\n')
     expect(text).toContain('# TYPE hearsay_reads counter\nhearsay_reads_total{node="a"} 0\n')
     expect([...samples(text).keys()]).toEqual([...plain.keys()])
   })
@@ -113,7 +115,9 @@ describe('GET /metrics', () => {
       return status
     }
     const [monitor, shop] = [await node.token({ name: 'm', status: true }), await node.token({ name: 's', read: [''] })]
-    expect([await statusOf(), await statusOf(shop), await statusOf(monitor)]).toEqual([401, 403, 200])
+    expect(await statusOf()).toBe(401)
+    expect(await statusOf(shop)).toBe(403)
+    expect(await statusOf(monitor)).toBe(200)
   })
 
   it('serves the metrics of docs/monitoring.md', async () => {
@@ -126,7 +130,8 @@ describe('GET /metrics', () => {
     const labels = new Map(rows.map(([name, , shown]) => [name, shown]))
     for (const [, name, shown] of text.matchAll(/^(hearsay_\w+?)(?:_bucket|_sum|_count)?\{node="[^"]*",?(.*)\} /gm)) {
       const own = [...(shown ?? '').matchAll(/(\w+)="/g)].map(([, label]) => label).filter((label) => label !== 'le')
-      expect([name, labels.get(`\`${name}\``)]).toEqual([name, own.map((label) => `\`${label}\``).join(', ')])
+      expect(name).toEqual(name)
+      expect(labels.get(`\`${name}\``)).toEqual(own.map((label) => `\`${label}\``).join(', '))
     }
   })
 })

@@ -45,7 +45,8 @@ describe('a full store', () => {
   it('answers a PUT with 507, and still a GET and a DELETE', async () => {
     const node = await startFull()
     const refused = await request(node, '/kv/new', { method: 'PUT', body: '1' })
-    expect([refused.status, await refused.json()]).toEqual([507, { error: REFUSAL }])
+    expect(refused.status).toBe(507)
+    expect(await refused.json()).toEqual({ error: REFUSAL })
     expect((await request(node, `/kv/${FILLER}0`)).status).toBe(200)
     expect((await request(node, `/kv/${FILLER}0`, { method: 'DELETE' })).status).toBe(204)
   })
@@ -54,7 +55,8 @@ describe('a full store', () => {
 describe('the command line at a full store', () => {
   it('ends a put with 1, the reason and a hint', async () => {
     const { code, stderr } = await run(['put', 'new', '1', '--url', (await startFull()).url])
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/ERR_MEMORY_FULL: the memory limit.*hint: delete keys/s)])
+    expect(code).toBe(1)
+    expect(stderr).toEqual(expect.stringMatching(/ERR_MEMORY_FULL: the memory limit.*hint: delete keys/s))
   })
 
   it('ends an import with the line from which it stores the rest', async () => {
@@ -63,7 +65,8 @@ describe('the command line at a full store', () => {
     const stdin = records.join('\n')
     const { code, stderr } = await run(['import', '--url', node.url], { stdin })
     const [, line = ''] = /ERR_MEMORY_FULL.*continue with --from-line (\d+)/s.exec(stderr) ?? []
-    expect([code, Number(line) - 1]).toEqual([1, await node.count()])
+    expect(code).toBe(1)
+    expect(Number(line) - 1).toEqual(await node.count())
     await node.deletePrefix('k')
     expect((await run(['import', '--from-line', line, '--url', node.url], { stdin })).code).toBe(0)
   })
@@ -87,7 +90,8 @@ describe('the command line at a full store', () => {
 
   it('fails the check of the doctor', async () => {
     const { code, stdout } = await run(['doctor', '--url', (await startFull()).url])
-    expect([code, stdout]).toEqual([1, expect.stringMatching(/^fail +memory +writes that add data are refused at a/m)])
+    expect(code).toBe(1)
+    expect(stdout).toEqual(expect.stringMatching(/^fail +memory +writes that add data are refused at a/m))
   })
 })
 

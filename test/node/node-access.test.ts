@@ -100,7 +100,8 @@ describe('the secret file', () => {
     ]) {
       break_()
       expect(await fixture.change()).toMatch(/keeps the old one .*secretFile/)
-      expect([idsOf(access), access.secrets().acceptsNone]).toEqual([[s], false])
+      expect(idsOf(access)).toEqual([s])
+      expect(access.secrets().acceptsNone).toBe(false)
     }
     expect(fixture.lines.join()).not.toContain('short')
   })

@@ -15,7 +15,10 @@ it('links two nodes that dial each other at once, and refuses one with another s
   startWaitingNode({ ...at('c', ports[2]), secret: T })
   const { admin } = startClient(`127.0.0.1:${ports[2]}`, { secret: T })
   expect(await eventually(async () => (await admin.status()).refusal)).toContain('the node has another secret')
-  for (const node of nodes) expect([node.status().links, node.members().length]).toEqual([1, 2])
+  for (const node of nodes) {
+    expect(node.status().links).toBe(1)
+    expect(node.members().length).toBe(2)
+  }
   const kv = startClient(`127.0.0.1:${ports[2]}`, { secret: T, failFast: true })
   await expect(kv.get('k')).rejects.toMatchObject({ code: 'ERR_NOT_READY' })
 })

@@ -102,7 +102,8 @@ describe('the verdict on a change', () => {
       ['the first expiry', 2_000_000, undefined],
     ])('gives it %s if the change is the later write', (_, expiresAt, theirs) => {
       const verdictAt = (madeMs: number) => verdictOn(change('mine', { expiresAt }), written(theirs), { madeMs })
-      expect([verdictAt(writtenMs + 1), verdictAt(writtenMs - 1)]).toEqual(['send', 'arrived'])
+      expect(verdictAt(writtenMs + 1)).toBe('send')
+      expect(verdictAt(writtenMs - 1)).toBe('arrived')
     })
 
     it('replaces the expiry of an earlier change of the device that has arrived late', () => {

@@ -23,7 +23,8 @@ it('keeps the mirrors of two prefixes apart', async ({ node, start, end }) => {
   const [notes, settings] = ['notes/', 'settings/'].map((prefix) => start(NOWHERE, { prefix }))
   await notes?.set('two', 2)
   await settings?.ready
-  expect([Object.fromEntries(notes ?? []), settings?.unsent.size]).toEqual([{ one: 1, two: 2 }, 0])
+  expect(Object.fromEntries(notes ?? [])).toEqual({ one: 1, two: 2 })
+  expect(settings?.unsent.size).toBe(0)
 })
 
 // The names that format 1 has given the folder of this prefix, depending on the version of Node.js.
@@ -35,7 +36,8 @@ for (const name of ['c6208e2d657c24a1', '7dc4afd5a48f27e0'])
     const onConflict = (conflict: Conflict): void => void heard.push(conflict)
     for (let starts = 0; starts < 2; starts++) {
       const notes = await start(NOWHERE, { prefix: 'Заметки/', onConflict }).ready
-      expect([Object.fromEntries(notes), [...notes.unsent].sort()]).toEqual([values, ['deleted', 'edited', 'new']])
+      expect(Object.fromEntries(notes)).toEqual(values)
+      expect([...notes.unsent].sort()).toEqual(['deleted', 'edited', 'new'])
       await until('the saved conflict is told', () => heard.length > 0)
       await end()
     }
@@ -57,7 +59,8 @@ it('recovers from zeros left by a power loss, and reports the damage', async ({ 
   const heard: string[] = []
   await start(NOWHERE, { onError: ({ code }) => heard.push(code) }).set('b', 2)
   await end()
-  expect([heard, [...(await start(NOWHERE).ready)]]).toEqual([['ERR_LOG_DAMAGED'], [['b', 2]]])
+  expect(heard).toEqual(['ERR_LOG_DAMAGED'])
+  expect([...(await start(NOWHERE).ready)]).toEqual([['b', 2]])
 })
 
 it('notifies listeners when the store is wiped', async ({ start }) => {
@@ -111,7 +114,8 @@ it('reports an error until the entries can be saved, and retries with backoff', 
   expect(attempts).toBeLessThan(8)
   storage.record = record
   await time.advance(120_000)
-  expect([notes.storageError, disk.records.length]).toEqual([undefined, 1])
+  expect(notes.storageError).toBeUndefined()
+  expect(disk.records.length).toBe(1)
 })
 
 it('leaves out a value that the codec cannot decode, and reports it once', async ({ node, start }) => {
@@ -122,7 +126,9 @@ it('leaves out a value that the codec cannot decode, and reports it once', async
   const heard: string[] = []
   const notes = start(node.url, { onError: ({ message }) => heard.push(message) })
   await notes.sync()
-  expect([notes.get('a'), notes.has('a'), [...notes]]).toEqual([undefined, true, [['b', 1]]])
+  expect(notes.get('a')).toBeUndefined()
+  expect(notes.has('a')).toBe(true)
+  expect([...notes]).toEqual([['b', 1]])
   await notes.sync()
   expect(heard).toEqual(['"notes/a": the codec json cannot decode the value'])
 })

@@ -49,7 +49,9 @@ it('only a node that has received a value can remove it or replace it with an ol
     ['older', 10],
   ])
   entries.reached('', cursor(ORIGIN, 20))
-  expect([entries.live('k'), entries.live('older'), entries.unconfirmed()]).toEqual([undefined, older, []])
+  expect(entries.live('k')).toBeUndefined()
+  expect(entries.live('older')).toEqual(older)
+  expect(entries.unconfirmed()).toEqual([])
 })
 
 it('a key that a batch has deleted stays deleted for as long as the device keeps the puts of that batch', () => {
@@ -94,7 +96,8 @@ it('the next start needs the whole state if the node does not repeat the events 
   const entry = liveEntry('k', 20, ORIGIN, bytes('2'))
   entries.stageEvent(entry)
   const again = restarted(entries)
-  expect([again.position.cursor?.at, again.needsReset]).toEqual([10, true])
+  expect(again.position.cursor?.at).toBe(10)
+  expect(again.needsReset).toBe(true)
   again.stageEvent(entry)
   expect(again.needsReset).toBe(false)
 })

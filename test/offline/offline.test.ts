@@ -113,7 +113,8 @@ it('sends a change over a value that has expired meanwhile', async ({ node, devi
   await end()
   const back = await device(node.url)
   await back.sync()
-  expect([back.get('status'), await node.get('notes/status')]).toEqual(['a long text', 'a long text'])
+  expect(back.get('status')).toBe('a long text')
+  expect(await node.get('notes/status')).toBe('a long text')
 })
 
 it('keeps a value whose expiry a touch has extended, even offline', async ({ node, device, end }) => {
@@ -132,7 +133,9 @@ it('keeps a value whose expiry a touch has extended, even offline', async ({ nod
   mirror.subscribe((key) => heard.push(mirror.get(key)))
   await putAndProlong(node, 'notes/status', 'online', 300)
   await until('the device asks at the first end', () => asked > 0)
-  expect([mirror.get('status'), heard, asked]).toEqual(['online', ['online'], 1])
+  expect(mirror.get('status')).toBe('online')
+  expect(heard).toEqual(['online'])
+  expect(asked).toBe(1)
   await end()
   expect((await device(NOWHERE)).get('status')).toBe('online')
 })
@@ -202,7 +205,9 @@ it('keeps values and changes without a connection, and sends each change once', 
   const away = await device(NOWHERE)
   expect([...away]).toEqual([['old', 1]])
   await Promise.all([away.set('new', { text: 'hello' }), away.set('new', { text: 'again' }), away.delete('old')])
-  expect([away.get('new'), away.has('old'), [...away.unsent]]).toEqual([{ text: 'again' }, false, ['new', 'old']])
+  expect(away.get('new')).toEqual({ text: 'again' })
+  expect(away.has('old')).toBe(false)
+  expect([...away.unsent]).toEqual(['new', 'old'])
   expect(away.get('new')).toBe(away.get('new'))
   await end()
 
@@ -212,11 +217,9 @@ it('keeps values and changes without a connection, and sends each change once', 
     for await (const event of node.watch('notes/new')) events.push(event.type)
   })()
   await back.sync()
-  expect([await node.get('notes/new'), await node.has('notes/old'), back.unsent.size]).toEqual([
-    { text: 'again' },
-    false,
-    0,
-  ])
+  expect(await node.get('notes/new')).toEqual({ text: 'again' })
+  expect(await node.has('notes/old')).toBe(false)
+  expect(back.unsent.size).toBe(0)
   expect(events.filter((type) => type === 'put')).toHaveLength(1)
 })
 
@@ -239,7 +242,8 @@ it('reports both values of a conflict until the application has handled it', asy
   }
   const failing = await device(node.url, { onConflict, merge })
   await until('the device hears of the conflict', () => conflicts.length === 1)
-  expect([failing.get('a'), await node.get('notes/a')]).toEqual(['online', 'online'])
+  expect(failing.get('a')).toBe('online')
+  expect(await node.get('notes/a')).toBe('online')
   await end()
   await device(NOWHERE, { onConflict })
   await until('the next start hears of it again', () => conflicts.length === 2)
@@ -279,7 +283,8 @@ for (const side of ['mine', 'theirs'] as const)
       message: `${side}: the codec json cannot decode the value`,
       cause: { cause: { message: 'of a later version' } },
     })
-    expect([await node.get('notes/a'), await node.get('notes/b')]).toEqual(['online', 1])
+    expect(await node.get('notes/a')).toBe('online')
+    expect(await node.get('notes/b')).toBe(1)
   })
 
 it('notifies listeners of a change exactly once, before `set` returns', async ({ device }) => {
@@ -341,7 +346,8 @@ it('removes a value when it expires, and notifies listeners', async ({ device })
 it('works in memory when another program has the store, and says so', async ({ node, device }) => {
   const first = await device(NOWHERE)
   const second = await device(node.url)
-  expect([first.storageError, second.storageError?.code]).toEqual([undefined, 'ERR_FOLDER_IN_USE'])
+  expect(first.storageError).toBeUndefined()
+  expect(second.storageError?.code).toBe('ERR_FOLDER_IN_USE')
   await expect(second.set('a', 1)).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
   await until('the change arrives all the same', () => node.has('notes/a'))
   await expect(second.wipe()).rejects.toMatchObject({ code: 'ERR_FOLDER_IN_USE' })
@@ -385,7 +391,8 @@ it('sends changes beyond bytesMax too, and finds conflicts', async ({ node, devi
   await node.put('notes/b', 'online')
   await Promise.all([mirror.set('b', 'mine'), mirror.set('c', 'mine')])
   await mirror.sync()
-  expect([await node.get('notes/b'), await node.get('notes/c')]).toEqual(['mine and online', 'mine'])
+  expect(await node.get('notes/b')).toBe('mine and online')
+  expect(await node.get('notes/c')).toBe('mine')
   expect(mirror.ageMs).toBe(Number.POSITIVE_INFINITY)
 })
 
@@ -413,7 +420,8 @@ it('has a snapshot that changes with each value, and with nothing else', async (
   const empty = mirror.snapshot()
   expect(mirror.snapshot()).toBe(empty)
   void mirror.set('a', 1)
-  expect([[...empty], [...mirror.snapshot()]]).toEqual([[], [['a', 1]]])
+  expect([...empty]).toEqual([])
+  expect([...mirror.snapshot()]).toEqual([['a', 1]])
 })
 
 it('keeps a rejected change until a later start reports it to `onConflict`', async ({ device, end }) => {
@@ -427,7 +435,8 @@ it('keeps a rejected change until a later start reports it to `onConflict`', asy
   const heard: Conflict[] = []
   await device(NOWHERE, { onConflict: (conflict) => void heard.push(conflict) })
   await until('the next start hears of it', () => heard.length === 1)
-  expect([errors, heard[0]?.mine]).toEqual([['ERR_VALUE_TOO_LARGE'], 'x'.repeat(2_000)])
+  expect(errors).toEqual(['ERR_VALUE_TOO_LARGE'])
+  expect(heard[0]?.mine).toEqual('x'.repeat(2_000))
 })
 
 it('fails to sync with another cluster while its unsent changes have not been reported', async ({
@@ -444,7 +453,9 @@ it('fails to sync with another cluster while its unsent changes have not been re
   await expect(mirror.sync()).rejects.toMatchObject({ code: 'ERR_WRONG_CLUSTER' })
   await mirror.adopt('theirs')
   await mirror.sync()
-  expect([mirror.size, mirror.clusterError, await other.count()]).toEqual([0, undefined, 0])
+  expect(mirror.size).toBe(0)
+  expect(mirror.clusterError).toBeUndefined()
+  expect(await other.count()).toBe(0)
   await end()
   await other.close()
 })
@@ -470,7 +481,8 @@ it('gives a change from before `ready` the saved value as its base, also through
     if (value === 'early') await mirror.set('a', value)
     await mirror.sync()
     await mirror.close()
-    expect([await node.get('a'), heard]).toEqual([value ?? 'first', []])
+    expect(await node.get('a')).toEqual(value ?? 'first')
+    expect(heard).toEqual([])
   }
   await client.close()
 })
@@ -496,7 +508,8 @@ it('immediately rejects what no node would accept, and removes everything when w
   expect(mirror.size).toBe(0)
   await mirror.set('a', 1)
   await mirror.wipe()
-  expect([readdirSync(folder), mirror.size]).toEqual([[], 0])
+  expect(readdirSync(folder)).toEqual([])
+  expect(mirror.size).toBe(0)
   expect(() => offline(connect(NOWHERE), { name: 'ada' })).toThrow('folder')
   for (const name of ['', '.', '..', '\ud800'])
     expect(() => offline(connect(NOWHERE), { name, folder })).toThrow('name must')

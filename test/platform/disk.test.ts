@@ -95,7 +95,8 @@ describe('the disk of a real folder', () => {
     const folder = newFolder()
     const disk = await openFolder(folder, (name) => name === 'each')
     const [each, other] = [await openFile(disk, 'each', true), await openFile(disk, 'other', true)]
-    expect([areWritesSynced(join(folder, 'each')), areWritesSynced(join(folder, 'other'))]).toEqual([true, false])
+    expect(areWritesSynced(join(folder, 'each'))).toBe(true)
+    expect(areWritesSynced(join(folder, 'other'))).toBe(false)
     const write = (file: DiskFile): Promise<void> => call((done) => file.write(0, [Buffer.from('x')], done))
     const sync = (file: DiskFile): Promise<void> => call((done) => file.sync(done))
     // The system may still hold writes of an earlier process in memory.

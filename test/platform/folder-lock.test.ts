@@ -89,7 +89,8 @@ async function startHolder(folder: string): Promise<Subprocess> {
 async function takeOver(folder: string): Promise<string> {
   const disk = await openFolder(folder)
   const record = readFileSync(join(folder, 'LOCK'), 'utf8')
-  expect([namesIn(folder), JSON.parse(record).pid]).toEqual([['LOCK'], process.pid])
+  expect(namesIn(folder)).toEqual(['LOCK'])
+  expect(JSON.parse(record).pid).toEqual(process.pid)
   await call((done) => disk.close(done))
   expect(readdirSync(folder)).toEqual([])
   return record
@@ -132,7 +133,8 @@ describe('folder lock', () => {
     async (platform) => {
       const folder = newFolder()
       const first = await openInThread(folder, platform)
-      expect([first.answer, (await openInThread(folder, platform)).answer]).toEqual(['held', 'ERR_FOLDER_IN_USE'])
+      expect(first.answer).toBe('held')
+      expect((await openInThread(folder, platform)).answer).toBe('ERR_FOLDER_IN_USE')
       await first.thread.terminate()
       expect((await openInThread(folder, platform)).answer).toBe('held')
     },

@@ -13,7 +13,8 @@ it('reads UTF-8 and UTF-16, with and without a byte order mark', async () => {
   const bigEndian = Buffer.from('\ufeffé\r\n', 'utf16le').swap16()
   for (const bytes of ['é\r\n', '\ufeffé\r\n', Buffer.from('\ufeffé\r\n', 'utf16le'), bigEndian]) {
     writeFileSync(file, bytes)
-    expect([await readTextFile(file, 'option'), readTextFileSync(file, 'option')]).toEqual(['é\r\n', 'é\r\n'])
+    expect(await readTextFile(file, 'option')).toBe('é\r\n')
+    expect(readTextFileSync(file, 'option')).toBe('é\r\n')
   }
   const missing = { code: 'ERR_INVALID_ARGUMENT', message: expect.stringMatching(/^option: cannot read .*ENOENT/) }
   await expect(readTextFile(`${file}s`, 'option')).rejects.toMatchObject(missing)

@@ -90,7 +90,8 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     await first.setVoters(['b'])
     await next.close()
     await using old = await released().createNode({ ...QUIET, dataDir, name: 'b' })
-    expect([old.status().voters, await old.get('stock')]).toEqual([['b'], 5])
+    expect(old.status().voters).toEqual(['b'])
+    expect(await old.get('stock')).toBe(5)
   })
 
   it.runIf(RUNS_SLOW_TESTS)(
@@ -106,7 +107,8 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
       await using old = await released().createNode({ ...QUIET, dataDir, name: 'a', seeds: [b.url, c.url] })
       await eventually(() => old.status().isVoting && b.status().quorum?.failuresTolerated === 1)
       await b.close()
-      expect([c.status().voters, await c.get('stock', { agree: true })]).toEqual([['a', 'b', 'c'], 5])
+      expect(c.status().voters).toEqual(['a', 'b', 'c'])
+      expect(await c.get('stock', { agree: true })).toBe(5)
     },
   )
 })

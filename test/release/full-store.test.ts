@@ -26,7 +26,8 @@ describe.each(releasesWithout('memory limit'))('$commit', (release) => {
     const { name } = await client.admin.status()
     const message = expect.stringMatching(/^ERR_MEMORY_FULL: the memory limit of /)
     expect(await fill(client)).toMatchObject({ code: 'ERR_OVERLOADED', message, retryable: true, maybeApplied: false })
-    expect([client.status, (await client.admin.status()).name]).toEqual(['open', name])
+    expect(client.status).toBe('open')
+    expect((await client.admin.status()).name).toEqual(name)
   })
 
   it('has a node whose status lacks the memory, and which refuses only the report by prefix', async () => {
@@ -73,7 +74,8 @@ function itLosesNoChange(build: () => Build): void {
     await mirror.ready
     await mirror.set('today', 'buy milk')
     await eventually(() => errors.length > 0)
-    expect([errors[0]?.message, [...mirror.unsent]]).toEqual([expect.stringContaining('memory limit'), ['today']])
+    expect(errors[0]?.message).toEqual(expect.stringContaining('memory limit'))
+    expect([...mirror.unsent]).toEqual(['today'])
     await node.deletePrefix(FILLER)
     await mirror.sync()
     expect(await node.get('notes/today')).toBe('buy milk')

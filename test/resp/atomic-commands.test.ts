@@ -92,7 +92,8 @@ describe('a command on one string', () => {
       const lines = [pick(alone), 'WATCH k', 'MULTI', ...queued, 'EXEC', 'GET k', 'TTL k']
       const [own = [], real = []] = await Promise.all(clients.map((client) => ask(client, ...lines)))
       const [ownTtl, realTtl] = [own.pop(), real.pop()].map((seconds) => Math.round(Number(seconds) / 1_000))
-      expect([own, ownTtl], lines.join('; ')).toEqual([real, realTtl])
+      expect(own, lines.join('; ')).toEqual(real)
+      expect(ownTtl, lines.join('; ')).toEqual(realTtl)
     }
   })
 

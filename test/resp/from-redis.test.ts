@@ -81,7 +81,8 @@ describeTogether('the move from a Redis', () => {
     await source.multi().mset(one, 1, other, 2).hset('fields', one, 1, other, 2).sadd('members', one, other).exec()
     await source.multi().zadd('scores', 1, one).lpush('jobs', 1).zadd('board', 2, 'ada').select(3).set('a', 1).exec()
     const { code, stdout, lines } = await move(from, to)
-    expect([code, stdout]).toEqual([1, 'Copied 2 values. Others, which stay behind: 6\n'])
+    expect(code).toBe(1)
+    expect(stdout).toBe('Copied 2 values. Others, which stay behind: 6\n')
     expect(lines).toEqual(
       [
         /^"\\xfe" stays behind: .* UTF-8/,

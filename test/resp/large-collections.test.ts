@@ -141,7 +141,8 @@ describe('a command that needs several writes', () => {
     const members = [...namesOf(10_000), 'm5'.padEnd(990)]
     await client.sadd('a', members)
     await expect(client.rename('a', 'a-key-with-a-longer-name')).rejects.toThrow(/1000 bytes together/)
-    expect([await client.keys('*'), await client.scard('a')]).toEqual([['a'], 10_001])
+    expect(await client.keys('*')).toEqual(['a'])
+    expect(await client.scard('a')).toBe(10_001)
   })
 
   it.runIf(RUNS_SLOW_TESTS)(
@@ -189,7 +190,8 @@ describe('the scripts of tagged caches', () => {
       .exec()
     const args = ['my-app:a', 'my-app:b', 'my%-app:', 'one', 'two']
     expect(await client.evalsha('0ac91c2441693ed2eff8962098e732d5260e19c7', 2, ...args)).toBeNull()
-    expect([await client.keys('*'), await client.zrange('one', 0, -1)]).toEqual([['my-app:c', 'one'], ['c']])
+    expect(await client.keys('*')).toEqual(['my-app:c', 'one'])
+    expect(await client.zrange('one', 0, -1)).toEqual(['c'])
     expect(await client.zadd('my-app:tag:one:entries', 'NX', -1, 'counter')).toBe(1)
   })
 })

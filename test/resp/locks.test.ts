@@ -70,10 +70,8 @@ describeTogether('a lock of a Redis client', () => {
         const token = `${at}/${round}`
         await eventually(() => client.set('lock', token, 'PX', 60_000, 'NX'))
         expect(++holders).toBe(1)
-        expect([
-          await next.eval(RELEASE, 1, 'lock', 'other'),
-          await next.eval(EXTEND, 1, 'lock', token, 90_000),
-        ]).toEqual([0, 1])
+        expect(await next.eval(RELEASE, 1, 'lock', 'other')).toBe(0)
+        expect(await next.eval(EXTEND, 1, 'lock', token, 90_000)).toBe(1)
         holders--
         expect(await client.eval(RELEASE, 1, 'lock', token)).toBe(1)
       }
@@ -95,8 +93,11 @@ describeTogether('a lock of a Redis client', () => {
     expect(String(await client.multi().eval(RELEASE, 1, 'a', 'me').exec())).toContain('inside MULTI is refused')
     await client.incr('n')
     await expect(client.eval(RELEASE, 1, 'n', '1')).rejects.toThrow(/merged value.*nothing was written/)
-    expect([await client.setnx('n', 'me'), await client.del('n'), await client.setnx('n', 'me')]).toEqual([0, 1, 1])
-    expect([await client.eval(RELEASE, 1, 'n', 'me'), await client.get('n')]).toEqual([1, null])
+    expect(await client.setnx('n', 'me')).toBe(0)
+    expect(await client.del('n')).toBe(1)
+    expect(await client.setnx('n', 'me')).toBe(1)
+    expect(await client.eval(RELEASE, 1, 'n', 'me')).toBe(1)
+    expect(await client.get('n')).toBe(null)
   })
 
   it('acquiring a lock notifies subscribers of the new key', async () => {

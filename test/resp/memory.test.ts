@@ -49,7 +49,8 @@ describe('at the memory limit', () => {
     await client.config('SET', 'maxmemory', '1000')
     await expect(client.rename('source', 'target')).rejects.toThrow(OOM)
     await expect(client.sadd('other', members)).rejects.toThrow(OOM)
-    expect([await client.scard('source'), await client.exists('target', 'other')]).toEqual([12_000, 0])
+    expect(await client.scard('source')).toBe(12_000)
+    expect(await client.exists('target', 'other')).toBe(0)
   })
 
   it('a script is refused with OOM', async () => {
@@ -72,10 +73,8 @@ describe('at the memory limit', () => {
       .set('k', 'longer')
       .exec()
       .catch((error) => error)
-    expect([failure.message, failure.previousErrors[0].message]).toEqual([
-      expect.stringMatching(/^EXECABORT/),
-      expect.stringMatching(OOM),
-    ])
+    expect(failure.message).toEqual(expect.stringMatching(/^EXECABORT/))
+    expect(failure.previousErrors[0].message).toEqual(expect.stringMatching(OOM))
     expect(await client.multi().get('k').del('k').exec()).toEqual([
       [null, 'v'],
       [null, 1],
@@ -107,7 +106,8 @@ describe('maxmemory', () => {
     expect(await client.config('GET', 'maxmemory')).toEqual(['maxmemory', '102400'])
     expect(await fill(node)).toMatchObject({ code: 'ERR_MEMORY_FULL', message: expect.stringContaining('100 KiB') })
     await client.config('SET', 'maxmemory', '0')
-    expect([await client.set('new', 'v'), node.status().memory?.limitBytes]).toEqual(['OK', undefined])
+    expect(await client.set('new', 'v')).toBe('OK')
+    expect(node.status().memory?.limitBytes).toBeUndefined()
   })
 
   it('accepts writes again after FLUSHALL', async () => {
@@ -228,7 +228,8 @@ describe('DBSIZE and RANDOMKEY', () => {
     await node.close()
     const { node: next, client } = await start(options)
     const one = redis(`${next.redisUrl}/1`)
-    expect([await client.dbsize(), await one.dbsize()]).toEqual([3_000, 2])
+    expect(await client.dbsize()).toBe(3_000)
+    expect(await one.dbsize()).toBe(2)
     const picked = await Promise.all(Array.from({ length: 64 }, () => one.randomkey()))
     expect(new Set(picked)).toEqual(new Set(['plain', 'counter']))
   })
@@ -245,7 +246,8 @@ describe('a long reply', () => {
   it.runIf(RUNS_SLOW_TESTS)('is refused above the budget, and the connection stays usable', async () => {
     const { client, read } = await startWithLargeField()
     await expect(read(10_000)).rejects.toThrow(TOO_MUCH)
-    expect([(await read(20)).length, await client.ping()]).toEqual([20, 'PONG'])
+    expect((await read(20)).length).toBe(20)
+    expect(await client.ping()).toBe('PONG')
   })
 
   it.runIf(RUNS_SLOW_TESTS)('waits until a client whose unread replies fill the budget is disconnected', async () => {

@@ -204,11 +204,9 @@ describe('a Redis client', () => {
     cleanups.push(() => client.destroy())
     await client.on('error', () => {}).connect()
     await client.multi().hSet('h', { a: '1' }).sAdd('s', 'm').zAdd('z', { value: 'm', score: 1.5 }).exec()
-    expect([await client.hGetAll('h'), await client.sMembers('s'), await client.zScore('z', 'm')]).toEqual([
-      { a: '1' },
-      ['m'],
-      1.5,
-    ])
+    expect(await client.hGetAll('h')).toEqual({ a: '1' })
+    expect(await client.sMembers('s')).toEqual(['m'])
+    expect(await client.zScore('z', 'm')).toBe(1.5)
     expect(await client.zRangeWithScores('z', 0, -1)).toEqual([{ value: 'm', score: 1.5 }])
   })
 

@@ -148,10 +148,12 @@ describe('pipelined commands', () => {
     run(() => {
       for (const key of ['a', 'b']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
     })
-    expect([writes.waitingBytes, writes.joinedCommands]).toEqual([4, 1])
+    expect(writes.waitingBytes).toBe(4)
+    expect(writes.joinedCommands).toBe(1)
     taken[0]?.answer(new HearsayError('ERR_OVERLOADED', 'too many writes'))
     expect(sent()).toBe('-too many writes\r\n-too many writes\r\n')
-    expect([writes.waitingBytes, writes.joinedCommands]).toEqual([0, 0])
+    expect(writes.waitingBytes).toBe(0)
+    expect(writes.joinedCommands).toBe(0)
   })
 })
 

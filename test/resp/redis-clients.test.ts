@@ -60,7 +60,8 @@ describeTogether('a Redis client', () => {
     expect(await client.config('SET', 'maxmemory', '1mb')).toBe('OK')
     expect(await client.config('GET', 'maxmemory')).toEqual(['maxmemory', '1048576'])
     await expect(client.set('k', 'longer')).rejects.toThrow(/^OOM /)
-    expect([await client.get('k'), await client.del('k')]).toEqual(['v', 1])
+    expect(await client.get('k')).toBe('v')
+    expect(await client.del('k')).toBe(1)
     await expect(client.config('SET', 'maxmemory', 'much')).rejects.toThrow('a number of bytes')
     await client.config('SET', 'maxmemory', '0')
     expect(await client.set('k', 'w')).toBe('OK')
@@ -84,16 +85,13 @@ describeTogether('a Redis client', () => {
     const heard = await notices(made.redisUrl, 'AK')
     await zero.mset('a', '0', 'z', '0')
     await one.mset('a', '1', 'b', '1')
-    expect([await made.get('app/a'), await made.get('app/@db/1/a')]).toEqual([0, 1])
-    expect([await zero.keys('*'), await one.keys('*')]).toEqual([
-      ['a', 'z'],
-      ['a', 'b'],
-    ])
-    expect([await zero.dbsize(), await one.scan(0, 'COUNT', 1), await zero.scan(0, 'COUNT', 1)]).toEqual([
-      2,
-      [expect.stringMatching(/^[1-9]/), ['a']],
-      [expect.stringMatching(/^[1-9]/), ['a']],
-    ])
+    expect(await made.get('app/a')).toBe(0)
+    expect(await made.get('app/@db/1/a')).toBe(1)
+    expect(await zero.keys('*')).toEqual(['a', 'z'])
+    expect(await one.keys('*')).toEqual(['a', 'b'])
+    expect(await zero.dbsize()).toBe(2)
+    expect(await one.scan(0, 'COUNT', 1)).toEqual([expect.stringMatching(/^[1-9]/), ['a']])
+    expect(await zero.scan(0, 'COUNT', 1)).toEqual([expect.stringMatching(/^[1-9]/), ['a']])
     const [cursor] = await one.scan(0, 'COUNT', 1)
     await expect(zero.scan(cursor)).rejects.toThrow('invalid cursor')
     expect(await zero.get('@db/1/a')).toBeNull()
@@ -108,7 +106,9 @@ describeTogether('a Redis client', () => {
       [null, '0'],
     ])
     await expect(zero.flushdb()).rejects.toThrow('respAllow: flush')
-    expect([await one.flushdb(), await one.dbsize(), await zero.dbsize()]).toEqual(['OK', 0, 2])
+    expect(await one.flushdb()).toBe('OK')
+    expect(await one.dbsize()).toBe(0)
+    expect(await zero.dbsize()).toBe(2)
     await eventually(() => heard.length === 6)
     expect(heard).toEqual(['a set', 'z set', 'a set', 'b set', 'a del', 'b del'])
   })
@@ -131,7 +131,8 @@ describeTogether('a Redis client', () => {
     await client.set('a', Buffer.from([0, 255, 13, 10]))
     expect(await client.getBuffer('a')).toEqual(Buffer.from([0, 255, 13, 10]))
     await client.mset('n', '5', 'm', '{"a":1}')
-    expect([await made.get('cache/n'), await made.get('cache/m')]).toEqual([5, { a: 1 }])
+    expect(await made.get('cache/n')).toBe(5)
+    expect(await made.get('cache/m')).toEqual({ a: 1 })
     await made.put('flags/x', true)
     expect(await client.keys('*')).toEqual(['a', 'm', 'n'])
     expect(await client.dbsize()).toBe(3)
@@ -144,11 +145,13 @@ describeTogether('a Redis client', () => {
     await client.mset(longest, 1, longer, 2)
     const [, shortened = ''] = await client.keys('*')
     expect(shortened).toMatch(/^b{128}#[0-9a-f]{40}$/)
-    expect([await made.get(longest), await made.get(shortened)]).toEqual([1, 2])
+    expect(await made.get(longest)).toBe(1)
+    expect(await made.get(shortened)).toBe(2)
     expect(await client.mget(longest, longer, shortened, `${longer}b`)).toEqual(['1', '2', '2', null])
     // A counter under the shortened name would hide the value.
     await expect(client.incr(longest)).rejects.toThrow('at most 1000 bytes')
-    expect([await client.del(longest, longer), await client.dbsize()]).toEqual([2, 0])
+    expect(await client.del(longest, longer)).toBe(2)
+    expect(await client.dbsize()).toBe(0)
   })
 
   it('a scan through a connection pool returns each key once, whichever node responds', async () => {
@@ -196,7 +199,8 @@ describeTogether('a Redis client', () => {
     await open.watch('n')
     await open.set('n', '0')
     expect(await open.multi().set('n', '9').exec()).toBeNull()
-    expect([await open.flushall(), await open.dbsize()]).toEqual(['OK', 0])
+    expect(await open.flushall()).toBe('OK')
+    expect(await open.dbsize()).toBe(0)
   })
 
   it('cannot create a key in a transaction of several keys, unless the node allows it', async () => {
@@ -227,11 +231,13 @@ describeTogether('a Redis client', () => {
       // Later commands of the same connection wait. The loser's node may get the value only afterwards.
       const found = await Promise.all(clients.map((client) => client.get(`session${value}`)))
       const replies = await Promise.all(creating)
-      expect([replies.toSorted(), found[replies.indexOf('OK')]]).toEqual([['OK', null], value])
+      expect(replies.toSorted()).toEqual(['OK', null])
+      expect(found[replies.indexOf('OK')]).toEqual(value)
       expect((await Promise.all(clients.map((client) => client.setnx(`lock${value}`, value)))).sort()).toEqual([0, 1])
     }
     expect(await Promise.all(clients.map((client) => client.setnx('session', 'y')))).toEqual([0, 0])
-    expect([await clients[0]?.setnx('other', 'y'), await clients[1]?.get('other')]).toEqual([1, 'y'])
+    expect(await clients[0]?.setnx('other', 'y')).toBe(1)
+    expect(await clients[1]?.get('other')).toBe('y')
     // A rate limiter that waits for each reply counts in the window that one client has started.
     const counting = clients.map((client) => client.set('calls', 0, 'EX', 60, 'NX').then(() => client.incr('calls')))
     await Promise.all(counting)

@@ -94,8 +94,11 @@ describe('works with', () => {
     const login = await fetch(`${url}/in`)
     const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' }
     const ask = async (path: string): Promise<string> => (await fetch(url + path, { headers })).text()
-    expect([await ask('/'), await store.length()]).toEqual(['ada', 1])
-    expect([await ask('/out'), await ask('/'), await store.length()]).toEqual(['bye', 'nobody', 0])
+    expect(await ask('/')).toBe('ada')
+    expect(await store.length()).toBe(1)
+    expect(await ask('/out')).toBe('bye')
+    expect(await ask('/')).toBe('nobody')
+    expect(await store.length()).toBe(0)
   })
 
   it('rate limits of express-rate-limit, rate-limiter-flexible and @fastify/rate-limit, over two nodes', async () => {
@@ -125,7 +128,8 @@ describe('works with', () => {
             current: number
             ttl: number
           }
-          expect([current, ttl > 10_000]).toEqual([2, true])
+          expect(current).toBe(2)
+          expect(ttl > 10_000).toBe(true)
         },
         { timeout: PATIENCE_MS },
       )
@@ -170,10 +174,8 @@ describe('works with', () => {
     atEnd(() => sessions.quit())
     const { token } = await sessions.create({ app: 'shop', id: 'ada', ip: '::1', ttl: 600, d: { cart: 7 } })
     expect(await sessions.get({ app: 'shop', token })).toMatchObject({ id: 'ada', d: { cart: 7 } })
-    expect([
-      await sessions.activity({ app: 'shop', deltaTime: 600 }),
-      await sessions.kill({ app: 'shop', token }),
-    ]).toEqual([{ activity: 1 }, { kill: 1 }])
+    expect(await sessions.activity({ app: 'shop', deltaTime: 600 })).toEqual({ activity: 1 })
+    expect(await sessions.kill({ app: 'shop', token })).toEqual({ kill: 1 })
     expect(await sessions.get({ app: 'shop', token })).toBeNull()
   })
 

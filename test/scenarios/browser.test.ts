@@ -92,7 +92,8 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
         await first.set('alone', 2)
         await first.sync()
         return typeof navigator.locks`)
-      expect([found, await node.getMany(['shared', 'alone'])]).toEqual(['undefined', [1, 2]])
+      expect(found).toBe('undefined')
+      expect(await node.getMany(['shared', 'alone'])).toEqual([1, 2])
     })
   })
 
@@ -258,7 +259,8 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await node.put('rooms/1/end', 1)
     await browser.evaluate('watching')
     const events = await browser.evaluate<string[]>('events')
-    expect([events.length, new Set(events).size]).toEqual([count + 2, count + 2])
+    expect(events.length).toEqual(count + 2)
+    expect(new Set(events).size).toEqual(count + 2)
     await node.put('hearsay/revoked/shop', Date.now() / 1_000)
     const outcome = 'kv.put("rooms/1/x", 1).then(() => "written", ({ code }) => code)'
     while ((await browser.evaluate(outcome)) === 'written');
@@ -279,7 +281,8 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await node.put('x', 'private')
     await openPage('stranger.example')
     const refusal = expect.stringMatching(/^ERR_NOT_ALLOWED .*add http:\/\/stranger\.example:\d+ to .*HEARSAY_PAGES/)
-    expect([await outcome(node.url), await outcome(rebound)]).toEqual([refusal, refusal])
+    expect(await outcome(node.url)).toEqual(refusal)
+    expect(await outcome(rebound)).toEqual(refusal)
     await openPage('127.0.0.1')
     expect(await outcome(node.url)).toBe('private')
   })

@@ -31,9 +31,14 @@ it.runIf(RUNS_SLOW_TESTS)(
       kv.delete('gone', agree),
       kv.put('plain', 1),
     ])
-    expect([counts, await a.get('count', agree)]).toEqual([[4, 5], 5])
-    expect([kv.node, c.getSync('count'), c.getSync('plain'), a.getSync('plain')]).toEqual(['c', 3, 1, undefined])
-    expect([await kv.getMany(['count', 'plain']), await kv.has('gone')]).toEqual([[5, 1], false])
+    expect(counts).toEqual([4, 5])
+    expect(await a.get('count', agree)).toBe(5)
+    expect(kv.node).toBe('c')
+    expect(c.getSync('count')).toBe(3)
+    expect(c.getSync('plain')).toBe(1)
+    expect(a.getSync('plain')).toBeUndefined()
+    expect(await kv.getMany(['count', 'plain'])).toEqual([5, 1])
+    expect(await kv.has('gone')).toBe(false)
 
     await refuseLinks(c, '')
     await eventually(() => c.getSync('count') === 5)
@@ -63,7 +68,8 @@ it('passes over dead addresses and nodes of another cluster', async () => {
   await kv.has('count')
   await dead.close()
   await refuseLinks(c, 'ab')
-  expect([await kv.update('count', addOne), stranger.getSync('count')]).toEqual([4, undefined])
+  expect(await kv.update('count', addOne)).toBe(4)
+  expect(stranger.getSync('count')).toBeUndefined()
 })
 
 it.runIf(RUNS_SLOW_TESTS)('names the missing quorum if no node has one, and succeeds when one returns', async () => {

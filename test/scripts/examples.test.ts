@@ -71,7 +71,8 @@ describe('the example', () => {
     // Each connection reaches the next worker.
     const ask = async (): Promise<string> =>
       (await fetch(`http://127.0.0.1:${http}`, { headers: { connection: 'close' } })).text()
-    expect([await ask(), await ask()]).toEqual(['Hello.\n', 'Hello.\n'])
+    expect(await ask()).toBe('Hello.\n')
+    expect(await ask()).toBe('Hello.\n')
     await fetch(`http://127.0.0.1:${port}/kv/flags/friendly`, { method: 'PUT', body: 'true' })
     const friendly = 'Hello, nice to see you!\n'
     await until('both workers have the flag', async () => (await ask()) === friendly && (await ask()) === friendly)
@@ -141,7 +142,8 @@ describe('the example', () => {
       const { admin } = startClient(third.url, { discover: false })
       await admin.fault(['n1', 'n2'])
       const [bob, eve] = await Promise.all([buy(1, 'bob'), buy(2, 'eve')])
-      expect([bob, eve]).toEqual(['bob has seat 2 of 3\n', 'eve has no seat yet: ask again (ERR_NO_MAJORITY)\n'])
+      expect(bob).toBe('bob has seat 2 of 3\n')
+      expect(eve).toBe('eve has no seat yet: ask again (ERR_NO_MAJORITY)\n')
 
       await admin.fault([])
       await until('the partition has healed', async () => (await buy(2, 'ada')) === 'ada has seat 1 of 3\n')

@@ -84,12 +84,14 @@ describe('a node with a secret', () => {
   it('lets everybody in while `none` is listed, but gives the holder of a token only its part', async () => {
     const node = aNode(readSecrets(`${TEXTS[0]} none`, 'secret'))
     const [anybody, holder] = [await enter(node), await enter(node, tokenFor({ read: ['a'] }))]
-    expect([await anybody.ask(get(1, 'b')), await holder.ask(get(1, 'b'))]).toEqual([['entry'], ['ERR_NOT_ALLOWED']])
+    expect(await anybody.ask(get(1, 'b'))).toEqual(['entry'])
+    expect(await holder.ask(get(1, 'b'))).toEqual(['ERR_NOT_ALLOWED'])
     const wish = JSON.stringify({ name: 'x', admin: true })
     expect(await anybody.ask({ kind: 'token', id: 4, wish })).toEqual(['ERR_NOT_ALLOWED'])
     node.secrets = SECRETS
     await node.time.advance(30_000)
-    expect([anybody.closed.length, holder.closed.length]).toEqual([1, 0])
+    expect(anybody.closed.length).toBe(1)
+    expect(holder.closed.length).toBe(0)
   })
 
   it('ends the sessions that rely on a dropped secret at once, and no others', async () => {
@@ -109,7 +111,8 @@ describe('a node with a secret', () => {
     await node.replace(SECRETS)
     expect(ended()).toEqual([1, 0, 0, 0, 0])
     await node.replace(readSecrets(TEXTS[1] ?? '', 'secret'))
-    expect([ended(), node.listeners.size]).toEqual([[1, 1, 1, 0, 0], 2])
+    expect(ended()).toEqual([1, 1, 1, 0, 0])
+    expect(node.listeners.size).toBe(2)
   })
 
   it('accepts a token while it has no secret to check it with', async () => {
@@ -180,7 +183,9 @@ describe('a token', () => {
     const node = aNode()
     const { ask, closed } = await enter(node, HOLDER)
     expect(await ask(request)).toEqual(['ERR_NOT_ALLOWED'])
-    expect([node.host.reads.get('rooms/1/a'), node.host.commands, closed]).toEqual([undefined, [], []])
+    expect(node.host.reads.get('rooms/1/a')).toBeUndefined()
+    expect(node.host.commands).toEqual([])
+    expect(closed).toEqual([])
   })
 
   it('for all keys still leaves those below hearsay/ to administrators', async () => {
@@ -247,7 +252,8 @@ describe('a revocation', () => {
     node.host.merge([revoke('shop', NOW - 9)])
     const later = { name: 'shop/ada', issuedAt: NOW - 8 }
     const [fresh, derived] = [tokenFor(later), tokenFor({ ...later, firstIssuedAt: NOW - 10 })]
-    expect([(await enter(node, fresh)).closed.length, (await enter(node, derived)).closed.length]).toEqual([0, 1])
+    expect((await enter(node, fresh)).closed.length).toBe(0)
+    expect((await enter(node, derived)).closed.length).toBe(1)
   })
 
   it('without a time ends all tokens of the name', async () => {
@@ -263,7 +269,8 @@ describe('a revocation', () => {
     // A node that starts tells no subscriber of its entries.
     node.host.reads.get = (key) => (key === `${REVOKED_PREFIX}shop` ? revoke('shop') : undefined)
     node.host.notReady = undefined
-    expect([await ask(put(2, 'a')), closed.length]).toEqual([['ERR_NOT_ALLOWED'], 1])
+    expect(await ask(put(2, 'a'))).toEqual(['ERR_NOT_ALLOWED'])
+    expect(closed.length).toBe(1)
     expect(node.host.idempotencyKeys.size).toBe(0)
   })
 })

@@ -110,7 +110,8 @@ describe('a connection without a hello', () => {
       await dial(Buffer.alloc(900_000))
       await until(() => saw[2]?.isClosed === true)
       expect(saw[2]?.reasons[0]).toContain('before the hello')
-      expect([saw[0]?.isClosed, saw[1]?.isClosed]).toEqual([false, false])
+      expect(saw[0]?.isClosed).toBe(false)
+      expect(saw[1]?.isClosed).toBe(false)
       known.close('done')
       late.destroy()
     },

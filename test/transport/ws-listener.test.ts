@@ -125,9 +125,11 @@ describe('ws listener', () => {
       onHttp: ({ method, path }) => (path === '/healthz' ? { ...OK, body: `${method} é` } : undefined),
     })
     const response = await fetch(`http://127.0.0.1:${listener.port}/healthz?x=1`)
-    expect([response.status, await response.text()]).toEqual([200, 'GET é'])
+    expect(response.status).toBe(200)
+    expect(await response.text()).toBe('GET é')
     const head = await fetch(`http://127.0.0.1:${listener.port}/healthz`, { method: 'HEAD' })
-    expect([head.status, head.headers.get('content-length')]).toEqual([200, '7'])
+    expect(head.status).toBe(200)
+    expect(head.headers.get('content-length')).toBe('7')
     expect((await fetch(`http://127.0.0.1:${listener.port}/other`)).status).toBe(426)
   })
 

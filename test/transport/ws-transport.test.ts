@@ -53,8 +53,10 @@ describe('ws transport', () => {
       link.close('done')
       return link.takesToken
     }
-    expect([await takesToken(listener.port, true), await takesToken(port, true)]).toEqual([true, false])
-    expect([await takesToken(listener.port, false), await takesToken(port, false)]).toEqual([false, false])
+    expect(await takesToken(listener.port, true)).toBe(true)
+    expect(await takesToken(port, true)).toBe(false)
+    expect(await takesToken(listener.port, false)).toBe(false)
+    expect(await takesToken(port, false)).toBe(false)
     expect(offered).toEqual(['hearsay,hearsay-token', undefined])
   })
 

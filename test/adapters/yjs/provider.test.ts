@@ -278,7 +278,8 @@ describeTogether('the Yjs provider', () => {
     const reloaded = new Editor(store)
     Y.applyUpdate(reloaded.doc, Y.encodeStateAsUpdate(doc), 'y-indexeddb')
     await reloaded.saved()
-    expect([await read(store), await store.count()]).toEqual(['before', 1])
+    expect(await read(store)).toBe('before')
+    expect(await store.count()).toBe(1)
   })
 
   it('stores nothing for visits that end before or after their first sync', async () => {
@@ -327,7 +328,9 @@ describeTogether('the Yjs provider', () => {
     await eventually(() => saved.length === 1)
     fails = false
     await eventually(() => saved.length === 2)
-    expect([saved, ada.errors, await read(store)]).toEqual([[false, true], [code], 'kept'])
+    expect(saved).toEqual([false, true])
+    expect(ada.errors).toEqual([code])
+    expect(await read(store)).toBe('kept')
   })
 
   it('saves many edits of an outage as one update, after the one that failed', async () => {
@@ -363,7 +366,8 @@ describeTogether('the Yjs provider', () => {
     ada.provider.on('saved', (isSaved: boolean) => saved.push(isSaved))
     ada.text.insert(0, 'early')
     await eventually(() => saved.length > 0)
-    expect([saved, ada.provider.synced]).toEqual([[false], false])
+    expect(saved).toEqual([false])
+    expect(ada.provider.synced).toBe(false)
   })
 
   it('saves a draft after destroy has timed out waiting for a node', async () => {
@@ -402,7 +406,8 @@ describeTogether('the Yjs provider', () => {
     insert(ada.doc)
     ada.text.insert(0, 'later')
     await eventually(() => ada.errors.length > 0)
-    expect([ada.errors, ada.provider.hasUnsavedChanges]).toEqual([['ERR_INVALID_VALUE'], true])
+    expect(ada.errors).toEqual(['ERR_INVALID_VALUE'])
+    expect(ada.provider.hasUnsavedChanges).toBe(true)
     const bad = ada.doc.share.get('bad')
     if (bad instanceof Y.Map) bad.clear()
     if (bad instanceof Y.Text) bad.delete(0, bad.length)
@@ -420,7 +425,8 @@ describeTogether('the Yjs provider', () => {
     const destroyed = ada.provider.destroy()
     ada.doc.getMap('bad').clear()
     ada.text.delete(0, ada.text.length)
-    expect([await destroyed, ada.errors]).toEqual([false, ['ERR_INVALID_VALUE']])
+    expect(await destroyed).toBe(false)
+    expect(ada.errors).toEqual(['ERR_INVALID_VALUE'])
     expect(await read(store)).toBe('kept')
   })
 
@@ -457,7 +463,9 @@ describeTogether('the Yjs provider', () => {
     await store.publish('#', Uint8Array.of(9, 9))
     await ada.type('!')
     await eventually(async () => (await store.count()) < 5)
-    expect([ada.errors[0], ada.errors.length, await store.has('#bad.0.1')]).toEqual(['ERR_INVALID_VALUE', 2, true])
+    expect(ada.errors[0]).toBe('ERR_INVALID_VALUE')
+    expect(ada.errors.length).toBe(2)
+    expect(await store.has('#bad.0.1')).toBe(true)
     expect(await read(store)).toBe(`${MANY}!`)
   })
 
@@ -468,10 +476,12 @@ describeTogether('the Yjs provider', () => {
     const guest = await open(kv.sub('text/'))
     await (await open(node.sub('text/'))).type('!')
     await guest.shows(`${MANY}!`)
-    expect([await guest.provider.destroy(), guest.errors]).toEqual([true, []])
+    expect(await guest.provider.destroy()).toBe(true)
+    expect(guest.errors).toEqual([])
     const writer = await open(kv.sub('text/'))
     writer.text.insert(0, 'no')
-    expect([await writer.provider.destroy(), writer.errors[0]]).toEqual([false, 'ERR_NOT_ALLOWED'])
+    expect(await writer.provider.destroy()).toBe(false)
+    expect(writer.errors[0]).toBe('ERR_NOT_ALLOWED')
     await expect(open(kv.sub('other/'))).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
   })
 

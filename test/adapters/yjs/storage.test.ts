@@ -104,7 +104,8 @@ describeTogether('a stored Yjs document', () => {
     await store.deletePrefix('#')
     const second = await open(store, first.doc)
     await second.provider.destroy()
-    expect([second.isDeleted, await store.count()]).toEqual([true, 0])
+    expect(second.isDeleted).toBe(true)
+    expect(await store.count()).toBe(0)
   })
 
   it('is copied by a new provider to another cluster', async () => {
@@ -137,7 +138,8 @@ describeTogether('a stored Yjs document', () => {
     await store.deletePrefix('#')
     expect(await read(store)).toBe('')
     fails = false
-    expect([await ada.provider.destroy(), ada.provider.hasUnsavedChanges]).toEqual([true, false])
+    expect(await ada.provider.destroy()).toBe(true)
+    expect(ada.provider.hasUnsavedChanges).toBe(false)
     expect(await read(store)).toBe('old new')
   })
 
@@ -153,7 +155,8 @@ describeTogether('a stored Yjs document', () => {
       return saved
     }
     const destroyed = when === 'the same' ? draft.transact(leave) : leave()
-    expect([await destroyed, await read(store)]).toEqual([true, 'draft'])
+    expect(await destroyed).toBe(true)
+    expect(await read(store)).toBe('draft')
   })
 
   it('loses no text in the last compaction if the document is cleared after destroy', async () => {
@@ -163,7 +166,8 @@ describeTogether('a stored Yjs document', () => {
     text.insert(40, '!')
     const destroyed = provider.destroy()
     text.delete(0, 41)
-    expect([await destroyed, await read(store)]).toEqual([true, `${MANY.slice(0, 40)}!`])
+    expect(await destroyed).toBe(true)
+    expect(await read(store)).toEqual(`${MANY.slice(0, 40)}!`)
     expect(await store.count()).toBeLessThan(5)
   })
 
@@ -411,7 +415,8 @@ describe('a Yjs document on a device', () => {
     await late.close()
     expect(late.faults).not.toEqual([])
     const { doc, text } = (await openDevice(NO_NODE, folder)).editor
-    expect([text.toString(), doc.getText('title').toString()]).toEqual(['kept', 'new'])
+    expect(text.toString()).toBe('kept')
+    expect(doc.getText('title').toString()).toBe('new')
   })
 
   it('keeps the text on a device without a node, and compacts once it has one', async () => {
@@ -437,7 +442,8 @@ describe('a Yjs document on a device', () => {
     await second.provider.whenSynced
     await second.type('!')
     await eventually(async () => (await back.count()) < 5)
-    expect([await read(back.sub('text/')), second.errors]).toEqual([`${MANY} offline!`, []])
+    expect(await read(back.sub('text/'))).toEqual(`${MANY} offline!`)
+    expect(second.errors).toEqual([])
   })
 
   it('has few unsent keys on a device that types offline', async () => {

@@ -142,10 +142,8 @@ describe('rows of a table', () => {
     expect(await values('key,value\na," ""x"" "\nb,y')).toEqual([' "x" ', 'y'])
     expect(await values('key, value\na, x\nb,"  y"\nc, "d, e"')).toEqual(['x', '  y', 'd, e'])
     const [{ text, notes } = { text: '', notes: [] }] = await read('key,value,ttl\na ,1, 30s')
-    expect([text, notes?.[0]]).toEqual([
-      '{"key":"a ","value":1,"ttl":"30s"}',
-      expect.stringContaining('line 2: the key "a "'),
-    ])
+    expect(text).toBe('{"key":"a ","value":1,"ttl":"30s"}')
+    expect(notes?.[0]).toEqual(expect.stringContaining('line 2: the key "a "'))
   })
 
   it('are whole objects with a key column', async () => {
@@ -211,7 +209,8 @@ describe('rows of a table', () => {
     ['id,userId,paid\n1,7,3', { id: 1, userId: 7, paid: 3 }, '--text userId keeps'],
   ])('keep digits as text or warn: %j', async (table, value, note) => {
     const [{ text, notes } = { text: '', notes: [] }] = await read(table, 'id')
-    expect([JSON.parse(text), notes]).toEqual([value, [expect.stringContaining(note)]])
+    expect(JSON.parse(text)).toEqual(value)
+    expect(notes).toEqual([expect.stringContaining(note)])
   })
 
   it('take the separator from the line that Excel writes', async () => {

@@ -65,15 +65,18 @@ it('returns home, and closes a detour when its last call has ended', async () =>
   const detour = open.get('a') ?? { pending: 0 }
   detour.pending = 1
   await time.advance(RETURN_MS)
-  expect([await visits(), open.has('a')]).toEqual([['home'], true])
+  expect(await visits()).toEqual(['home'])
+  expect(open.has('a')).toBe(true)
   detour.pending = 0
   await time.advance(RETURN_MS)
-  expect([open.has('a'), time.armed]).toEqual([false, 0])
+  expect(open.has('a')).toBe(false)
+  expect(time.armed).toBe(0)
 })
 
 it('leaves no connection and no timer when it closes', async () => {
   const { visits, open, time, route } = routeOver(['home', 'a'])
   await visits(NO_QUORUM)
   await route.close()
-  expect([[...open.keys()], time.armed]).toEqual([['home'], 0])
+  expect([...open.keys()]).toEqual(['home'])
+  expect(time.armed).toBe(0)
 })

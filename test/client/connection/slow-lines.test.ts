@@ -95,5 +95,6 @@ it('gives a dial more time after one has timed out', async () => {
   await time.advance(13_000)
   expect(kv.status).toBe('open')
   await time.advance(60_000)
-  expect([kv.status, net.dialled.length]).toEqual(['open', 2])
+  expect(kv.status).toBe('open')
+  expect(net.dialled.length).toBe(2)
 })

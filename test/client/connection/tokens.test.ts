@@ -146,7 +146,8 @@ describe('a token function', () => {
     await time.advance(30_000)
     startServer(net, time, 'ws://late:1', { host: a })
     for (let tenth = 0; tenth < 52; tenth++) await time.advance(100)
-    expect([kv.status, token.mock.calls.length]).toEqual(['open', 2])
+    expect(kv.status).toBe('open')
+    expect(token.mock.calls.length).toBe(2)
   })
 
   it('is called again if it returns a token that has just expired', async () => {
@@ -184,7 +185,8 @@ describe('a token of a client', () => {
     await time.advance(100)
     put(a, `${REVOKED_PREFIX}shop`, `${time.wallMs() / 1_000}`)
     await time.advance(1_000)
-    expect([kv.status, other.status]).toEqual(['connecting', 'open'])
+    expect(kv.status).toBe('connecting')
+    expect(other.status).toBe('open')
     expect(await errorOf(kv.get('k'))).toMatchObject({ code: 'ERR_NOT_ALLOWED' })
   })
 

@@ -93,14 +93,17 @@ describe('waiting updates of one key', () => {
     }
     const calls = [addOne, () => undefined, addOne, fail, addOne].map((change) => kv.update('k', change))
     expect(await register.outcomes(calls)).toEqual([1, undefined, 2, 'thrown: mine', 3])
-    expect([register.puts.length, register.value, register.time.armed]).toEqual([1, 3, 0])
+    expect(register.puts.length).toBe(1)
+    expect(register.value).toBe(3)
+    expect(register.time.armed).toBe(0)
   })
 
   it('share one agreed read if none of them writes', async () => {
     const register = new Register()
     const kv = register.open()
     await register.outcomes([1, 2, 3].map(() => kv.update('k', () => undefined)))
-    expect([register.agreedReads, register.puts.length]).toEqual([1, 0])
+    expect(register.agreedReads).toBe(1)
+    expect(register.puts.length).toBe(0)
   })
 
   it('do not rely on an agreed read that began before their call', async () => {
@@ -140,7 +143,8 @@ describe('waiting updates of one key', () => {
     const errors = [new HearsayError('ERR_UNREACHABLE', 'broke', { maybeApplied: true })]
     register.refusalOf = () => errors.pop()
     const outcomes = await register.outcomes([kv.update('k', addOne), kv.update('k', addOne)])
-    expect([outcomes, register.puts]).toEqual([Array(2).fill('ERR_UNREACHABLE, maybe applied: broke'), []])
+    expect(outcomes).toEqual(Array(2).fill('ERR_UNREACHABLE, maybe applied: broke'))
+    expect(register.puts).toEqual([])
   })
 
   it('do not fail because the value of another one is refused', async () => {

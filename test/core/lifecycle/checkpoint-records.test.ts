@@ -126,7 +126,8 @@ describe('a checkpoint', () => {
           const again = replayed(node, log)
           expect(entriesOf(again)).toEqual(entriesOf(node))
           expect(story.sparedAt(again)).toEqual(story.sparedAt(node))
-          expect([again.replica.floor, again.replica.conflicts.count]).toEqual([node.replica.floor, 0])
+          expect(again.replica.floor).toEqual(node.replica.floor)
+          expect(again.replica.conflicts.count).toBe(0)
         }
       }),
       { numRuns: depth(5, 1_000, { ci: 141 }) },
@@ -190,7 +191,8 @@ describe('a frozen checkpoint', () => {
     node.write('k0007', 'changed')
     expect(checkpoint.memoryBytes).toBeGreaterThan(0)
     checkpoint.close()
-    expect([checkpoint.memoryBytes, node.replica.store.snapshotBytes]).toEqual([0, 0])
+    expect(checkpoint.memoryBytes).toBe(0)
+    expect(node.replica.store.snapshotBytes).toBe(0)
   })
 })
 

@@ -48,7 +48,8 @@ describe('a node that shuts down', () => {
     b.sent = []
     beginToStop(b)
     runHeartbeats(2, a, b)
-    expect([mayStop(b), a.read('k')]).toEqual([true, 'v'])
+    expect(mayStop(b)).toBe(true)
+    expect(a.read('k')).toBe('v')
   })
 
   it('does not wait if it has written nothing, has no live member, or has left the cluster', () => {
@@ -60,7 +61,8 @@ describe('a node that shuts down', () => {
     const alone = ReplicaBench.ready('d')
     alone.write('k', 'v')
     beginToStop(alone)
-    expect([mayStop(alone), alone.logTexts]).toEqual([true, []])
+    expect(mayStop(alone)).toBe(true)
+    expect(alone.logTexts).toEqual([])
     a.command({ kind: 'leave' })
     runHeartbeats(5, a, b, c)
     beginToStop(a)
@@ -105,7 +107,8 @@ describe('a node that shuts down', () => {
     deliverAll(a, b)
     a.sync()
     deliverAll(a, b)
-    expect([mayStop(b), a.read('k')]).toEqual([true, 'v'])
+    expect(mayStop(b)).toBe(true)
+    expect(a.read('k')).toBe('v')
   })
 
   it('waits for its first link if it has just started', () => {
@@ -117,14 +120,17 @@ describe('a node that shuts down', () => {
       ReplicaBench,
     ]
     for (const bench of [lucky, alone]) beginToStop(bench)
-    expect([mayStop(lucky), mayStop(alone)]).toEqual([false, false])
+    expect(mayStop(lucky)).toBe(false)
+    expect(mayStop(alone)).toBe(false)
     linkAll(a, lucky)
     deliverAll(a, lucky)
     a.sync()
     deliverAll(a, lucky)
-    expect([mayStop(lucky), a.read('k')]).toEqual([true, 'v'])
+    expect(mayStop(lucky)).toBe(true)
+    expect(a.read('k')).toBe('v')
     alone.advance(1_000)
-    expect([mayStop(alone), alone.logTexts.at(-1)]).toEqual([true, expect.stringMatching(/may be on this node alone/)])
+    expect(mayStop(alone)).toBe(true)
+    expect(alone.logTexts.at(-1)).toEqual(expect.stringMatching(/may be on this node alone/))
   })
 
   it('times out, and logs that its latest writes may exist only on this node', () => {

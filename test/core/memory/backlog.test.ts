@@ -59,7 +59,9 @@ describe('the rule `budget`', () => {
     const [a, b] = absentMember({ backlogBytesMax })
     litter(a)
     runHeartbeats(2 * KEEP_HEARTBEATS, a, b)
-    expect([heldKeysOf(a), a.replica.floor, outOfSyncAt(a)]).toEqual([['deleted', 'expired', 'known'], 0, []])
+    expect(heldKeysOf(a)).toEqual(['deleted', 'expired', 'known'])
+    expect(a.replica.floor).toBe(0)
+    expect(outOfSyncAt(a)).toEqual([])
   })
 
   it('collects above the budget, at each node', () => {
@@ -94,7 +96,8 @@ describe('the rule `budget`', () => {
     expect([a, restarted(a, a.records), restarted(a, checkpointOf(a))].map(outOfSyncAt)).toEqual([['c'], ['c'], ['c']])
     bringBack(c, a, b)
     runHeartbeats(4, a, b, c)
-    expect([outOfSyncAt(a), contentHash(c)]).toEqual([[], contentHash(a)])
+    expect(outOfSyncAt(a)).toEqual([])
+    expect(contentHash(c)).toEqual(contentHash(a))
   })
 
   it('also collects while a reachable member cannot write to its disk', () => {
@@ -109,7 +112,8 @@ describe('the rule `budget`', () => {
     runWithoutDiskOfB(SLACK_HEARTBEATS)
     litter(a)
     runWithoutDiskOfB(KEEP_HEARTBEATS)
-    expect([heldKeysOf(a), outOfSyncAt(a)]).toEqual([[], ['b']])
+    expect(heldKeysOf(a)).toEqual([])
+    expect(outOfSyncAt(a)).toEqual(['b'])
   })
 
   it('also collects while each heartbeat advances a lagging stable time by several slices', () => {
@@ -130,7 +134,8 @@ describe('the rule `keep`', () => {
     expect(heldKeysOf(a)).toEqual(['deleted', 'expired', 'known'])
     bringBack(c, a, b)
     deliverAll(a, b, c)
-    expect([contentHash(c), c.replica.counters.deepPullsCommitted]).toEqual([contentHash(a), 0])
+    expect(contentHash(c)).toEqual(contentHash(a))
+    expect(c.replica.counters.deepPullsCommitted).toBe(0)
   })
 
   it('counts neither a pause nor the time before a restart', () => {
@@ -232,7 +237,8 @@ describe('the rule `short`', () => {
     const [a, b] = absentMember({ memoryBytesMax: 50_000 }, sessions)
     expect(refusalOf(a, put('new'))).toBe('ERR_MEMORY_FULL')
     runHeartbeats(KEEP_HEARTBEATS, a, b)
-    expect([heldKeysOf(a), refusalOf(a, put('new'))]).toEqual([[], undefined])
+    expect(heldKeysOf(a)).toEqual([])
+    expect(refusalOf(a, put('new'))).toBeUndefined()
   })
 
   it('does not wait until the stable time is confirmed, although a value is touched', () => {
@@ -267,7 +273,8 @@ describe('the rule `omit`', () => {
   it('sends no bytes of expired values, and the requester treats them as collected', () => {
     const [a, b, c] = absentMember()
     expect(valueBytesIn(reconcile(a, b, c, () => bringBack(c, a)))).toBe(1_000)
-    expect([heldKeysOf(c), contentHash(c)]).toEqual([['known', 'live'], contentHash(a)])
+    expect(heldKeysOf(c)).toEqual(['known', 'live'])
+    expect(contentHash(c)).toEqual(contentHash(a))
     expect(c.replica.floor).toBeGreaterThan(a.replica.store.held('ended0019')?.time ?? Number.POSITIVE_INFINITY)
   })
 
@@ -275,7 +282,8 @@ describe('the rule `omit`', () => {
     const [a, b, c] = absentMember()
     c.write('ended0000', 'older')
     reconcile(a, b, c, () => bringBack(c, a))
-    expect([c.read('ended0000'), restarted(c, c.records).read('ended0000')]).toEqual([undefined, undefined])
+    expect(c.read('ended0000')).toBeUndefined()
+    expect(restarted(c, c.records).read('ended0000')).toBeUndefined()
   })
 
   it('sends all values to a requester without the feature', () => {
@@ -284,6 +292,7 @@ describe('the rule `omit`', () => {
       bringBack(c, a)
       a.step({ kind: 'linkUp', peer: 'c', heartbeat: c.replica.heartbeat, features: ['touch', 'values'] })
     })
-    expect([valueBytesIn(bodies), bodies.some(({ kind }) => kind === 'leanEntriesReply')]).toEqual([21_000, false])
+    expect(valueBytesIn(bodies)).toBe(21_000)
+    expect(bodies.some(({ kind }) => kind === 'leanEntriesReply')).toBe(false)
   })
 })

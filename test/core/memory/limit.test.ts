@@ -91,7 +91,9 @@ describe('the rule `refuse`', () => {
 
   it('lets a node exceed its limit by at most one write', () => {
     const { usedBytes, state } = fullNode().replica.memory.report
-    expect([usedBytes >= LIMIT, usedBytes < LIMIT + 1_100, state]).toEqual([true, true, 'full'])
+    expect(usedBytes >= LIMIT).toBe(true)
+    expect(usedBytes < LIMIT + 1_100).toBe(true)
+    expect(state).toBe('full')
   })
 
   it.each<[string, Change, string | undefined]>([
@@ -167,7 +169,8 @@ describe('the rule `refuse`', () => {
   it('gives deletes of unknown keys a bounded reserve', () => {
     const node = fullNode()
     const codes = keysOf('unknown', 200).map((key) => refusalOf(node, { kind: 'delete', key }))
-    expect([codes[0], codes.at(-1)]).toEqual([undefined, FULL])
+    expect(codes[0]).toBeUndefined()
+    expect(codes.at(-1)).toEqual(FULL)
     expect(node.replica.store.memoryBytes).toBeLessThan(1.1 * LIMIT)
   })
 
@@ -181,7 +184,8 @@ describe('the rule `refuse`', () => {
     const [a, b] = cluster(['a', 'b'] as const, LIMITED)
     const keys = [...fill(a, 'a'), ...fill(b, 'b')]
     deliverAll(a, b)
-    expect([heldKeysOf(a), heldKeysOf(b)]).toEqual([keys, keys])
+    expect(heldKeysOf(a)).toEqual(keys)
+    expect(heldKeysOf(b)).toEqual(keys)
   })
 
   it('reports the same memory use after a restart', () => {
@@ -208,7 +212,8 @@ describe('the rule `evict`', () => {
     }
     const left = shownOf(a, cached)
     expect(left.length).toBeGreaterThan(25)
-    expect([shownOf(a, kept), left]).toEqual([kept, cached.slice(-left.length)])
+    expect(shownOf(a, kept)).toEqual(kept)
+    expect(left).toEqual(cached.slice(-left.length))
     expect(contentHash(b)).toBe(contentHash(a))
   })
 
@@ -247,7 +252,8 @@ describe('the rule `evict`', () => {
     }
     node.change(field('cache/idle', 'x'), field('cache/idle', 'y'), field('cache/busy', 'x'))
     for (const key of keysOf('cache/', 60)) node.change(put(key), field('cache/busy', 'y'))
-    expect([node.value('cache/idle').type, node.value('cache/busy').count('map')]).toEqual([undefined, 2])
+    expect(node.value('cache/idle').type).toBeUndefined()
+    expect(node.value('cache/busy').count('map')).toBe(2)
   })
 
   it('never deletes other keys or those of the cluster, and refuses instead', () => {
@@ -283,7 +289,8 @@ describe('the rule `room`', () => {
       peakBytes = Math.max(peakBytes, usedBytes + transferBytes)
       expect(keys.filter((key) => b.replica.store.held(key) === undefined)).toEqual([])
     }
-    expect([contentHash(b), b.replica.counters.pullsOutgrown]).toEqual([contentHash(a), 1])
+    expect(contentHash(b)).toEqual(contentHash(a))
+    expect(b.replica.counters.pullsOutgrown).toBe(1)
     expect(peakBytes).toBeLessThan(1.3 * LIMIT)
   })
 
@@ -351,6 +358,7 @@ describe('the rule `ceiling`', () => {
     expect([a, b].map(({ replica }) => replica.memory.report.state)).toEqual(['exhausted', 'exhausted'])
     a.writeAll(keys.filter((key) => key !== 'a0040').map((key) => ({ kind: 'delete', key })))
     runHeartbeats(30, a, b)
-    expect([b.replica.memory.report.state, heldKeysOf(b)]).toEqual(['ok', ['a0040']])
+    expect(b.replica.memory.report.state).toBe('ok')
+    expect(heldKeysOf(b)).toEqual(['a0040'])
   })
 })

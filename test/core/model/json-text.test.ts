@@ -34,7 +34,8 @@ it('reads and compares keys that begin with the last code point', () => {
       const bytes = Buffer.from(`-${one}\u{10ffff}`)
       const length = Buffer.byteLength(one)
       expect(readKey(bytes, 1, length)).toBe(one)
-      expect([isKeyAt(bytes, 1, length, one), isKeyAt(bytes, 1, length, other)]).toEqual([true, one === other])
+      expect(isKeyAt(bytes, 1, length, one)).toBe(true)
+      expect(isKeyAt(bytes, 1, length, other)).toEqual(one === other)
     }),
     { numRuns: 1_000 },
   )

@@ -34,7 +34,8 @@ it('defers a request that needs a snapshot until background work has nearly comp
     expect(waiting - store.summary.pendingUpdates).toBeLessThanOrEqual(4_096)
     waiting = store.summary.pendingUpdates
   }
-  expect([slices > 2, ready]).toEqual([true, [received]])
+  expect(slices > 2).toBe(true)
+  expect(ready).toEqual([received])
   expect(store.summary.pendingUpdates).toBeLessThanOrEqual(4_096)
   expect(early.hold(received)).toBe(false)
 })

@@ -104,7 +104,8 @@ class Watcher {
   #compare(): void {
     for (const key of KEYS) {
       const value = this.#visible.get(key)?.value
-      expect([key, value && Buffer.from(value).toString()]).toEqual([key, this.#node.read(key)])
+      expect(key).toEqual(key)
+      expect(value && Buffer.from(value).toString()).toEqual(this.#node.read(key))
     }
   }
 }

@@ -130,7 +130,8 @@ describe('staged entries', () => {
         }
         taken.push(...staged.take(Number.POSITIVE_INFINITY))
         expect(textOf(taken)).toBe(textOf(entries))
-        expect([staged.takenCount, staged.memoryBytes]).toEqual([200, 0])
+        expect(staged.takenCount).toBe(200)
+        expect(staged.memoryBytes).toBe(0)
       }),
       { numRuns: depth(15, 200) },
     )

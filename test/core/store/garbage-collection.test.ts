@@ -15,7 +15,8 @@ describe('a tombstone', () => {
     runHeartbeats(4, a, b)
     for (const { replica, records } of [a, b]) {
       expect(replica.store.held('k')).toBeUndefined()
-      expect([replica.store.tombstoneCount, replica.counters.tombstonesCollected]).toEqual([0, 1])
+      expect(replica.store.tombstoneCount).toBe(0)
+      expect(replica.counters.tombstonesCollected).toBe(1)
       expect(replica.floor).toBeGreaterThanOrEqual(time)
       expect(records.filter(({ kind }) => kind === 'floor')).toHaveLength(1)
     }
@@ -55,18 +56,23 @@ describe('a tombstone', () => {
 it('a node that returns after the others have collected a tombstone reconciles, and brings no deleted key back', () => {
   const [a, b, c] = returningNode()
   const [mine, { floor }] = [c.replica.store.held('mine'), a.replica]
-  expect([a.replica.store.held('k'), c.read('k'), c.replica.floor]).toEqual([undefined, 'old', 0])
+  expect(a.replica.store.held('k')).toBeUndefined()
+  expect(c.read('k')).toBe('old')
+  expect(c.replica.floor).toBe(0)
   linkAll(a, b, c)
   runHeartbeats(6, a, b, c)
   expect(c.replica.counters.pullsUnsafe).toBeGreaterThan(0)
   expect(c.replica.counters.deepPullsCommitted).toBeGreaterThan(0)
   expect(c.replica.floor).toBeGreaterThanOrEqual(floor)
   for (const bench of [a, b, c]) {
-    expect([bench.read('k'), bench.read('other'), bench.replica.store.held('mine')]).toEqual([undefined, 'v', mine])
+    expect(bench.read('k')).toBeUndefined()
+    expect(bench.read('other')).toBe('v')
+    expect(bench.replica.store.held('mine')).toEqual(mine)
   }
   expect(c.shown.findLast(({ key }) => key === 'k')?.kind).toBe('tombstone')
   const again = new ReplicaBench('c', { log: c.records, wallMs: c.wallMs })
-  expect([again.replica.floor, contentHash(again)]).toEqual([c.replica.floor, contentHash(c)])
+  expect(again.replica.floor).toEqual(c.replica.floor)
+  expect(contentHash(again)).toEqual(contentHash(c))
   expect(new Set([a, b, c].map(contentHash)).size).toBe(1)
   // They agree on a stable time again.
   a.write('later')

@@ -76,9 +76,11 @@ describe('the memory of a store', () => {
     for (const n of numbers) store.apply(tombstone(`k${n}`, 10_000 + n, ORIGIN))
     store.startCollecting(collectionUpTo(20_000))
     store.collect(Number.POSITIVE_INFINITY)
-    expect([store.memoryBytes, store.backlogBytes]).toEqual([0, 0])
+    expect(store.memoryBytes).toBe(0)
+    expect(store.backlogBytes).toBe(0)
     while (store.advance());
-    expect([store.memoryBytes, store.backlogBytes]).toEqual([0, 0])
+    expect(store.memoryBytes).toBe(0)
+    expect(store.backlogBytes).toBe(0)
   })
 
   it('does not grow while committed entries are merged, since each leaves its staging table', () => {
@@ -91,6 +93,7 @@ describe('the memory of a store', () => {
       for (const entry of entries) store.apply(entry)
       expect(store.memoryBytes).toBeLessThan(bytesMax)
     }
-    expect([staged.memoryBytes, store.heldCount]).toEqual([0, 2_000])
+    expect(staged.memoryBytes).toBe(0)
+    expect(store.heldCount).toBe(2_000)
   })
 })

@@ -63,9 +63,12 @@ describe('collecting', () => {
     const { store } = new SteppedStore()
     for (let i = 0; i < 100; i++) store.apply(tombstone(`k${i}`, hlcAt(i), ORIGIN))
     store.startCollecting(collectionUpTo(hlcAt(49)))
-    expect([store.collect(20), store.isCollecting]).toEqual([20, true])
-    expect([store.oldestCollectable, store.heldCount]).toEqual([hlcAt(20), 80])
-    expect([store.collect(1_000), store.isCollecting]).toEqual([30, false])
+    expect(store.collect(20)).toBe(20)
+    expect(store.isCollecting).toBe(true)
+    expect(store.oldestCollectable).toEqual(hlcAt(20))
+    expect(store.heldCount).toBe(80)
+    expect(store.collect(1_000)).toBe(30)
+    expect(store.isCollecting).toBe(false)
     expect(store.oldestCollectable).toBe(hlcAt(50))
   })
 
@@ -77,7 +80,8 @@ describe('collecting', () => {
     const late = tombstone('k13', hlcAt(25), ORIGIN)
     store.apply(older)
     store.apply(late)
-    expect([store.collect(1_000), store.isCollecting]).toEqual([8, false])
+    expect(store.collect(1_000)).toBe(8)
+    expect(store.isCollecting).toBe(false)
     expect(store.all()).toEqual([older, late])
   })
 
@@ -91,8 +95,12 @@ describe('collecting', () => {
         const walked: string[] = []
         const everything: KeyRange = {}
         store.walk(everything, false, ({ key }) => walked.push(key) > 0)
-        expect([walked, store.all(), store.originIndex.notCoveredBy(new VersionVector())]).toEqual([[], [], []])
-        expect([store.liveCount, store.tombstoneCount, store.heldCount]).toEqual([0, 0, 0])
+        expect(walked).toEqual([])
+        expect(store.all()).toEqual([])
+        expect(store.originIndex.notCoveredBy(new VersionVector())).toEqual([])
+        expect(store.liveCount).toBe(0)
+        expect(store.tombstoneCount).toBe(0)
+        expect(store.heldCount).toBe(0)
         const fresh = new SteppedStore().store
         expect(store.summary.sum.toHex()).toBe(fresh.summary.sum.toHex())
         expect(store.fingerprint()).toBe(fresh.fingerprint())
@@ -144,7 +152,9 @@ describe('expiry', () => {
       store.apply(liveEntry(`k${i}`, hlcAt(1), ORIGIN, Uint8Array.of(1), 0, BEGIN_MS + i))
     }
     expect(store.lapse(BEGIN_MS + 40, 10)).toHaveLength(10)
-    expect([store.nextExpiry, store.liveCount, store.tombstoneCount]).toEqual([BEGIN_MS + 10, 40, 10])
+    expect(store.nextExpiry).toEqual(BEGIN_MS + 10)
+    expect(store.liveCount).toBe(40)
+    expect(store.tombstoneCount).toBe(10)
     expect(store.lapse(BEGIN_MS + 40, 1_000)).toHaveLength(31)
   })
 })

@@ -47,7 +47,8 @@ describe('a snapshot of a store', () => {
           bench.step(step)
         }
         expect(foundIn(snapshot.entries, store)).toEqual(held)
-        expect([snapshot.entries.size, snapshot.sum.toHex()]).toEqual([held.length, sum])
+        expect(snapshot.entries.size).toEqual(held.length)
+        expect(snapshot.sum.toHex()).toEqual(sum)
         expect(snapshot.cells.copy(100, 0)).toEqual(cells)
         expect(snapshot.estimator).toEqual(estimator)
       }),

@@ -67,7 +67,10 @@ function expectRecount(store: Store, families: Families): void {
     expect(indexed?.markers.map(keyAt) ?? []).toEqual(own.filter(isMarkerKey))
     if (indexed === undefined) expect(found.length).toBeLessThanOrEqual(LISTED_ROWS_MAX)
     const ended = families.endedRowOf(owner)
-    if (ended !== NO_ROW) expect([ownerOf(keyAt(ended)), store.stateOf(ended)]).toEqual([owner, 'ended'])
+    if (ended !== NO_ROW) {
+      expect(ownerOf(keyAt(ended))).toEqual(owner)
+      expect(store.stateOf(ended)).toBe('ended')
+    }
   }
   expect(families.livingRows).toBe(living.length)
   expect(families.livingCount).toBe(new Set(living.map(ownerOf)).size)

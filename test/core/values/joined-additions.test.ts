@@ -26,7 +26,8 @@ describe('additions of one turn', () => {
     expect(inOneTurn(a, [add()], [add(5)], [add(-2)], [add()])).toEqual([[1], [6], [4], [5]])
     expect(a.records.slice(before).flatMap((record) => (record.kind === 'write' ? record.entries : []))).toHaveLength(2)
     deliverAll(a, b)
-    expect([total(a), total(b)]).toEqual([5, 5])
+    expect(total(a)).toBe(5)
+    expect(total(b)).toBe(5)
   })
 
   it('are applied before any other write of the turn, and are coalesced again after it', () => {
@@ -43,7 +44,8 @@ describe('additions of one turn', () => {
     expect(inOneTurn(a, [add()], [add(), first], [add(), retry], [add()])).toEqual([[1], [2], [2], [3]])
     deliverAll(a, b)
     expect(inOneTurn(b, [add(), retry])).toEqual([[3]])
-    expect([total(a), total(b)]).toEqual([3, 3])
+    expect(total(a)).toBe(3)
+    expect(total(b)).toBe(3)
   })
 
   it('are not coalesced if they have idempotency keys', () => {
@@ -67,9 +69,11 @@ describe('additions of one turn', () => {
     const [a] = cluster(['a', 'b'] as const)
     for (const op of [101, 102, 103]) a.step({ kind: 'write', op, changes: [add()] })
     const { values } = a.replica
-    expect([values.sumOf('n', ''), values.joinedAdditions.isWaiting]).toEqual([3, true])
+    expect(values.sumOf('n', '')).toBe(3)
+    expect(values.joinedAdditions.isWaiting).toBe(true)
     a.step({ kind: 'turn' })
-    expect([total(a), values.joinedAdditions.isWaiting]).toEqual([3, false])
+    expect(total(a)).toBe(3)
+    expect(values.joinedAdditions.isWaiting).toBe(false)
   })
 
   it('are refused together if a peer has made the key a set meanwhile', () => {

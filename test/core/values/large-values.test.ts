@@ -156,7 +156,8 @@ describe('a large value', () => {
     'gets an expiry by writing two entries, expires with one event, and leaves no entries behind',
     () => {
       const [a, b] = filled()
-      expect([entriesFor(a, touch(5_000)), entriesFor(a, touch(9_500))]).toEqual([2, 2])
+      expect(entriesFor(a, touch(5_000))).toBe(2)
+      expect(entriesFor(a, touch(9_500))).toBe(2)
       runHeartbeats(7, a, b)
       expect(sizes(a, b)).toEqual([1_500, 1_500])
       b.shown.length = 0
@@ -216,8 +217,10 @@ describe('a large value', () => {
     b.advance(50)
     b.change(touch(3_000))
     heal(a, b)
-    for (const node of [a, b])
-      expect([node.value(key).type !== undefined, membersOf(node.value(key))]).toEqual([true, members])
+    for (const node of [a, b]) {
+      expect(node.value(key).type !== undefined).toBe(true)
+      expect(membersOf(node.value(key))).toEqual(members)
+    }
   })
 
   it.runIf(RUNS_SLOW_TESTS).each([[[DELETE]], [[put('new'), touch(600_000)]]])(
@@ -255,7 +258,8 @@ describe('a large value', () => {
     a.change(touch(1_000))
     runHeartbeats(2, a, b)
     a.change(put('x'), touch(5_000), { kind: 'removeElement', key, element: 'zx' }, add('y'))
-    expect([sizes(a), a.value(key).expiry.expiresAt]).toEqual([[1], undefined])
+    expect(sizes(a)).toEqual([1])
+    expect(a.value(key).expiry.expiresAt).toBeUndefined()
   })
 
   it('expires together with the elements that were written in the millisecond of its expiry', () => {
@@ -284,7 +288,8 @@ describe('a large value', () => {
       runHeartbeats(1, a, b)
       return b.value(key).version?.time
     })
-    expect([new Set(versions).size, b.replica.store.heldCount]).toEqual([1, 1])
+    expect(new Set(versions).size).toBe(1)
+    expect(b.replica.store.heldCount).toBe(1)
   })
 
   it('moves its expiry from its entries to a marker when it grows large', () => {
@@ -293,8 +298,10 @@ describe('a large value', () => {
     a.change(...Array.from({ length: 300 }, (_, at) => put(`${at}`)))
     const { expiresAt } = a.value(key).expiry
     runHeartbeats(2, a, b)
-    for (const node of [a, b])
-      expect([node.value(key).expiry.expiresAt, [...node.value(key).expiringElements()].length]).toEqual([expiresAt, 0])
+    for (const node of [a, b]) {
+      expect(node.value(key).expiry.expiresAt).toEqual(expiresAt)
+      expect([...node.value(key).expiringElements()].length).toBe(0)
+    }
     runHeartbeats(20, a, b)
     expect(sizes(a, b)).toEqual([0, 0])
   })
@@ -319,7 +326,8 @@ describe('a large value', () => {
         .filter((entry) => entry.expiresAt !== 0)
         .map(expiryOf)
         .reduce(winningExpiry)
-      expect([told.askedAt > 0, told.expiresAt]).toEqual([true, a.value(key).expiry.expiresAt])
+      expect(told.askedAt > 0).toBe(true)
+      expect(told.expiresAt).toEqual(a.value(key).expiry.expiresAt)
     }
   })
 
@@ -328,7 +336,8 @@ describe('a large value', () => {
     a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: ['touch', 'values'] })
     a.change(touch(5_000))
     a.change(DELETE)
-    expect([sizes(a), a.replica.store.all().some((entry) => isMarkerKey(entry.key))]).toEqual([[0], false])
+    expect(sizes(a)).toEqual([0])
+    expect(a.replica.store.all().some((entry) => isMarkerKey(entry.key))).toBe(false)
   })
 })
 
@@ -349,8 +358,10 @@ describe('a delete marker', () => {
     c.wallMs = a.wallMs
     linkAll(a, b, c)
     runHeartbeats(200, a, b, c)
-    for (const node of [a, b, c])
-      expect([node.value(key).markers.entries, membersOf(node.value(key))]).toEqual([[], [['x', 2]]])
+    for (const node of [a, b, c]) {
+      expect(node.value(key).markers.entries).toEqual([])
+      expect(membersOf(node.value(key))).toEqual([['x', 2]])
+    }
   })
 
   it('does not restore a count by hiding a reset that arrived before that count', () => {

@@ -47,7 +47,8 @@ describe('a merged value', () => {
       b.change(add('n', 1_000))
       b.change(add('n', -10))
     })
-    expect([total(a, 'n'), total(b, 'n')]).toEqual([1_100, 1_100])
+    expect(total(a, 'n')).toBe(1_100)
+    expect(total(b, 'n')).toBe(1_100)
   })
 
   it('cannot change its type on one node, and gets the latest type if two nodes create it concurrently', () => {
@@ -90,7 +91,8 @@ describe('a merged value', () => {
       b.change({ kind: 'delete', key: 'n' })
       b.change(add('n', 30))
     })
-    expect([total(a, 'n'), total(b, 'n')]).toEqual([131, 131])
+    expect(total(a, 'n')).toBe(131)
+    expect(total(b, 'n')).toBe(131)
   })
 
   it('has no rounding error from the counts before a reset', () => {
@@ -102,7 +104,8 @@ describe('a merged value', () => {
       a.change(set('n', '2'), add('n', 0.1))
       b.change(add('n', 0.25))
     })
-    expect([total(a, 'n'), total(b, 'n')]).toEqual([2.35, 2.35])
+    expect(total(a, 'n')).toBe(2.35)
+    expect(total(b, 'n')).toBe(2.35)
   })
 
   it('keeps fields and members of both sides, and those that a removal had not seen', () => {
@@ -186,7 +189,8 @@ describe('a merged value', () => {
     deliverAll(a, b)
     expect(a.change(add('n'))).toBeUndefined()
     expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_INVALID_ARGUMENT'])
-    expect([total(a, 'n'), b.change(add('n'))]).toEqual([0, [1]])
+    expect(total(a, 'n')).toBe(0)
+    expect(b.change(add('n'))).toEqual([1])
   })
 
   it('refuses to add to a value that is not a number, and changes nothing', () => {
@@ -194,7 +198,8 @@ describe('a merged value', () => {
     a.write('t', 'text')
     expect(a.change(add('other'), add('t'))).toBeUndefined()
     expect(a.refusals.map(({ code }) => code)).toEqual(['ERR_INVALID_ARGUMENT'])
-    expect([a.read('t'), total(a, 'other')]).toEqual(['text', 0])
+    expect(a.read('t')).toBe('text')
+    expect(total(a, 'other')).toBe(0)
   })
 
   it('applies a retried call once, even on another node', () => {

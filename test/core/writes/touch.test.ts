@@ -34,7 +34,8 @@ describe('a touch', () => {
     deliverAll(a, b)
     runHeartbeats(10, a, b)
     for (const node of [a, b]) {
-      expect([node.read('k'), expiryOf(node, 'k')]).toEqual(['v', expiryOf(b, 'k')])
+      expect(node.read('k')).toBe('v')
+      expect(expiryOf(node, 'k')).toEqual(expiryOf(b, 'k'))
       expect(valueVersionOf(node.replica.store.held('k') as never)).toEqual(version)
     }
     expect([a.shown.length, b.shown.length]).toEqual(told)
@@ -92,8 +93,10 @@ describe('a touch', () => {
       const record = node.records.findLast(({ kind }) => kind === 'write')
       expect('entries' in record! && record.entries.map(({ kind }) => kind)).toEqual(kinds)
       for (const each of [node, again]) {
-        expect([each.read('k'), each.read('new')]).toEqual(['v', 'w'])
-        expect([expiryOf(each, 'k'), expiryOf(each, 'new')]).toEqual([expiryOf(a, 'k'), expiryOf(a, 'new')])
+        expect(each.read('k')).toBe('v')
+        expect(each.read('new')).toBe('w')
+        expect(expiryOf(each, 'k')).toEqual(expiryOf(a, 'k'))
+        expect(expiryOf(each, 'new')).toEqual(expiryOf(a, 'new'))
         expect(expiryOf(each, 'k')).toBeGreaterThan(a.wallMs)
       }
     }
@@ -143,7 +146,8 @@ describe('a touch', () => {
     touch(b, 'k', HOUR)
     deliverAll(a, b)
     runHeartbeats(3, a, b)
-    expect([a.read('k'), b.read('k')]).toEqual([text, text])
+    expect(a.read('k')).toEqual(text)
+    expect(b.read('k')).toEqual(text)
     expect(contentHash(a)).toBe(contentHash(b))
   })
 
