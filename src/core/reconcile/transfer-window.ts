@@ -13,6 +13,8 @@ const DISTANT_ROUND_TRIP_MS = 10
 /** Multiples of the shortest round trip. */
 const GROW_BELOW_FACTOR = 1.5
 const SHRINK_ABOVE_FACTOR = 2
+/** Applied with each piece, so that one long value does not limit the rest of the transfer. */
+const LARGEST_PIECE_DECAY = 31 / 32
 
 export class TransferWindow {
   readonly #limits: WindowLimits
@@ -33,7 +35,7 @@ export class TransferWindow {
   }
 
   notePiece(bytes: number): void {
-    this.#largestPieceBytes = Math.max(this.#largestPieceBytes, bytes)
+    this.#largestPieceBytes = Math.max(LARGEST_PIECE_DECAY * this.#largestPieceBytes, bytes)
   }
 
   /** `count` pieces have arrived. The window changes by at most half of its size in each round trip. */

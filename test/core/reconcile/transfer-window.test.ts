@@ -38,6 +38,13 @@ describe('the window of a transfer', () => {
     expect(window.size).toBe(12)
   })
 
+  it('recovers after a single long value', () => {
+    const window = afterRoundTrips(100, 0.1)
+    window.notePiece(30_000)
+    for (let piece = 0; piece < 128; piece++) window.notePiece(1_000)
+    expect(window.size).toBe(128)
+  })
+
   it('lets a distant node pull 800 pieces in far fewer than 100 round trips', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: LIMITS })
     unlinkAll(a, b)
