@@ -149,7 +149,7 @@ export class Readiness {
     const sinceMs = Math.max(knownMs, this.#startedMs)
     const patienceMs = isKnownToRun(member) ? joinTimeoutMs : Math.min(MEET_MS, joinTimeoutMs)
     const deadlineMs = this.#linkDeadlinesMs.get(name) ?? sinceMs + patienceMs
-    // The rule `staleDns`.
+    // A DNS cache may still return the previous address of a running member.
     const mayResolveLater = isKnownToRun(member) && DNS_ADDRESS.test(member.heartbeat.address)
     return mayResolveLater ? Math.max(deadlineMs, sinceMs + DNS_CACHE_MS_MAX) : deadlineMs
   }

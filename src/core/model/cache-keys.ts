@@ -4,7 +4,7 @@ import type { Entry } from './entry.ts'
 import { shownKeyOf } from './hidden-key.ts'
 import { RESERVED_PREFIX } from './key.ts'
 
-/** The rule `tags`: older and newer versions of Symfony's cache mark the keys of their tag sets in these ways. */
+/** Older and newer versions of Symfony's cache mark the keys of their tag sets in these ways. */
 const TAG_MARKS: readonly string[] = ['\0tags\0', '\u0001tags\u0001']
 
 /** Whether a stored key, which may be the hidden key of a merged value, belongs to the cache. The cluster's own keys never do. */
