@@ -6,7 +6,7 @@ import { anyOf, between, pauseMs } from '../faults/family/draw.ts'
 import type { Program } from './program.ts'
 
 const TROUBLE_EVERY_MS = 3_000
-/** The longest silences outlast the 8 s after which a client gives up its connection. */
+/** The longest silences outlast the 8 s after which a client abandons its connection. */
 const SILENCE_MS_MAX = [1_000, 3_000, 12_000] as const
 
 /** Resolves at `untilMs`, a Unix time, when the line works again. */

@@ -17,7 +17,7 @@ import { planWith, type StoryFamily } from './scenario.ts'
 const LENGTH_MS = 24_000
 const FIRST_CALL_MS = 2_000
 const FIRST_CHANGE_MS = 4_000
-/** The last change is over so long before the end of the faults, ms. */
+/** The time between the end of the last change and the end of the faults, in ms. */
 const QUIET_MS = 7_000
 /** A supervisor finds a new node ready after this time, ms. */
 const READY_MS = 1_200

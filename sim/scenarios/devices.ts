@@ -37,7 +37,7 @@ export async function runDevices(program: Program, servers: Servers, forMs: numb
   if (finding !== undefined) throw new Violation(DEVICES_KEEP_CHANGES, finding)
 }
 
-/** Devices tell the age of other writes by the clocks of nodes, so these are right in runs with devices. */
+/** Devices derive the age of other writes from the nodes' clocks, so those clocks are correct in runs with devices. */
 export function forDevices({ clocksMs: _, ...plan }: Plan): Plan {
   const steps = plan.steps.filter(({ kind }) => !CLOCK_FAULTS.includes(kind))
   return { ...plan, steps: steps.map(withRightBootClock) }

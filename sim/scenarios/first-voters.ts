@@ -1,6 +1,6 @@
 /**
  * Situations in which a cluster could get a second list of first voters: it splits before it has voters, or nodes restart
- * without their memory of the voters and get calls before their former peers have found them.
+ * without their memory of the voters and get calls before their previous peers have found them.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'

@@ -1,4 +1,7 @@
-/** Sets of keys that a writer replaces in numbered rounds. Each value tells its round, so a reader can be judged without the ledger. */
+/**
+ * Sets of keys that a writer replaces in numbered rounds. Each value identifies its round, so reads can be checked
+ * without the ledger.
+ */
 
 import { string } from '../../src/client/codecs/codec.ts'
 import type { BatchOperation } from '../../src/client/store/store-options.ts'

@@ -1,6 +1,6 @@
 /**
- * The scheduled events in a binary heap, ordered by (virtual time, tie, sequence). Each event has a tie that depends on
- * the seed, so code cannot rely on the order of events at one instant.
+ * The scheduled events in a binary heap, ordered by (virtual time, tie, sequence). The tie-breaker `tie` depends on the
+ * seed, so code cannot rely on the order of simultaneous events.
  */
 
 interface PlannedEvent {

@@ -48,7 +48,9 @@ export class TripwireError extends Error {
   }
 }
 
-/** The doors that were opened since the tripwire was set; `undefined`: it is not set, and the doors work. */
+/**
+ * One error for each guarded call since the tripwire was set. While it is not set, this is undefined and calls succeed.
+ */
 let touched: TripwireError[] | undefined
 let holders = 0
 let unwire = (): void => {}
@@ -69,7 +71,10 @@ export function setTripwire(): () => void {
   }
 }
 
-/** Wiring costs more than a turn of a program. So a run that sets the tripwire often holds the wires until it calls the result. */
+/**
+ * Keeps the guards installed until the returned function is called. Installing them costs more than a turn of a
+ * program, so a run that sets the tripwire often installs them only once.
+ */
 export function wireDoors(): () => void {
   if (holders++ === 0) unwire = wire()
   return () => {

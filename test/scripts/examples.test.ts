@@ -60,7 +60,7 @@ describe('the example', () => {
     expect((await fetch(`http://127.0.0.1:${http1}/flags/friendly`, { method: 'PUT', body: 'no JSON' })).status).toBe(
       400,
     )
-    // On Windows a signal from another process kills at once.
+    // On Windows a signal from another process kills immediately.
     if (!IS_WINDOWS) expect(await Promise.all([end(first, 'SIGTERM'), end(second, 'SIGINT')])).toEqual([0, 0])
   })
 

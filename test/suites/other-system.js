@@ -78,7 +78,7 @@ if (platform === 'win32') {
     if (isReadOnly(handle.fd)) handle.sync = () => Promise.reject(systemError('EPERM', 'fsync'))
     return handle
   }
-  // Every signal kills at once, and an orphan keeps the id of its parent.
+  // Every signal kills immediately, and an orphan keeps the id of its parent.
   const { kill } = ChildProcess.prototype
   ChildProcess.prototype.kill = function () {
     return kill.call(this, 'SIGKILL')

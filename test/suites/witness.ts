@@ -1,4 +1,4 @@
-/** Records the events of a link, and fails at once if they violate the order of the contract. */
+/** Records the events of a link, and fails immediately if they violate the order of the contract. */
 
 import { expect } from 'vitest'
 import type { LinkEvents } from '../../src/core/ports.ts'

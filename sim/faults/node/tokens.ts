@@ -1,6 +1,6 @@
 /**
  * Clients have tokens of some seconds, and an operator replaces the secret again and again. So sessions end all the time,
- * and clients go on with new tokens. This breaks nothing.
+ * and clients continue with new tokens. This breaks nothing.
  */
 
 import { isClient } from '../../network/place.ts'
