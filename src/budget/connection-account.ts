@@ -31,7 +31,7 @@ export interface Wire {
   readonly receivedBytes: number
   readonly sentBytes: number
   setReading(isReading: boolean): void
-  /** Closes the connection at once. */
+  /** Closes the connection immediately. */
   cut(): void
 }
 
@@ -46,7 +46,7 @@ export interface Holder {
   readonly hasWaitingRequests: boolean
   /** Whether the socket keeps reading meanwhile, as long as memory is not short. */
   readonly readsAhead: boolean
-  /** What the account has refused may be possible now. */
+  /** Called when an operation that the account refused may be retried. */
   resume(): void
 }
 
@@ -79,7 +79,7 @@ export class ConnectionAccount {
   #slowBytes = 0
   #lingeringBytes = 0
   #pacingBytes = 0
-  /** The least working memory in the present period of `LINGERING_MS`, and the age of that period. */
+  /** The least working memory in the current period of `LINGERING_MS`, and the age of that period. */
   #leastWorkingBytes = 0
   #periodMs = 0
   #isReading = true
@@ -142,14 +142,14 @@ export class ConnectionAccount {
     return this.#phase === 'admitted'
   }
 
-  /** Whether the session may begin another request. After `false`, it is resumed. */
+  /** Whether the session may begin another request. If not, its `resume` is called later. */
   mayServe(): boolean {
     if (!this.#isOverworked) return this.mayReply(0)
     this.#isThrottled = true
     return false
   }
 
-  /** Whether the session may build a reply of this size. After `false`, it is resumed. */
+  /** Whether the session may build a reply of this size. If not, its `resume` is called later. */
   mayReply(bytes: number): boolean {
     if (this.#phase === 'closed') return false
     if (!this.#isCongested) return this.hasRoomFor(bytes)
@@ -275,7 +275,7 @@ export class ConnectionAccount {
     this.#slowBytes = slowBytes
     this.#pacingBytes = pacingBytes
     this.#leastWorkingBytes = Math.min(this.#leastWorkingBytes, this.#workingBytes)
-    // A closed account gets no ticks, so its writes linger at once.
+    // A closed account gets no ticks, so its writes linger immediately.
     this.#setLingering(this.isClosed ? this.#workingBytes : Math.min(this.#lingeringBytes, this.#workingBytes))
   }
 

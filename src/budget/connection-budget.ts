@@ -96,7 +96,7 @@ export class ConnectionBudget implements AccountOwner {
   }
 
   /**
-   * The rule `spare`. `totalBytes`: what the process can give to connections beside its present data. `isTight`: it is
+   * The rule `spare`. `totalBytes`: what the process can give to connections beside its current data. `isTight`: it is
    * nearly full all the same, so no further client may borrow.
    */
   offer(totalBytes: number, isTight: boolean): void {
@@ -213,7 +213,10 @@ export class ConnectionBudget implements AccountOwner {
     return victim
   }
 
-  /** A transfer that is under way goes last, or a crowd of large requests would let none of them finish. */
+  /**
+   * Ranks connections for closing. Transfers in progress are closed last, or none of many concurrent large requests
+   * would finish.
+   */
   #blameOf({ progress, heldBytes, isSlow, isParked }: ConnectionAccount): number {
     if (progress.isStalled) return 4
     if (isSlow) return 3

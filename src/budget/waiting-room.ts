@@ -1,16 +1,20 @@
-/** The connections that wait for room in the budget, and those that have got room to read a large request. */
+/**
+ * Tracks the connections that wait for buffer space, and those that have been granted space to read a large request.
+ */
 
 import type { Ledger } from './ledger.ts'
 
 /** The room that is set aside for a request whose size is not known yet. */
 const GRANT_BYTES: number = 1024 * 1024
-/** So many requests are read side by side even without room, so that one stalled sender does not stop all others. */
+/**
+ * This many requests are read concurrently even without free space, so that one stalled sender cannot block the others.
+ */
 const GRANTS_MIN = 4
 /** Granted requests and unanswered writes use at most this share of the budget. The rest is for the first reads of a crowd. */
 const GRANTS_SHARE = 1 / 4
 /**
  * The rule `burst`: after replies of this share of the budget, further ones wait for the next turn. A reply that the kernel
- * accepts at once is never charged, but its buffer stays until the next garbage collection.
+ * accepts immediately is never charged, but its buffer stays until the next garbage collection.
  */
 const BURST_SHARE = 1 / 4
 
@@ -33,7 +37,7 @@ export class WaitingRoom {
   readonly #yielded = new Set<Waiter>()
   /** The waiters whose wish is a reply, the oldest first. */
   readonly #readers = new Set<Waiter>()
-  /** The waiter whose turn it is, while it runs. */
+  /** The waiter that is currently being resumed. */
   #called: Waiter | undefined
   #isTurnOfNewest = false
   #burstBytes = 0

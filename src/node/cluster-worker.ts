@@ -1,6 +1,6 @@
 /**
- * `node:cluster`, and PM2 with several instances, run one program several times. Nodes in these workers must not stand
- * apart unnoticed, each with a part of the data: at most one worker of a program may run a node without seeds.
+ * `node:cluster` and PM2 can run several instances of one program. Their nodes must not silently form separate
+ * clusters, each with part of the data, so at most one worker of a program may run a node without seeds.
  */
 
 import cluster from 'node:cluster'

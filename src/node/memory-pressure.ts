@@ -106,7 +106,10 @@ export class MemoryPressure {
     if (freedBytes === 0) this.#nextSocketSearchMs = nowMs + SOCKET_SEARCH_PAUSE_MS
   }
 
-  /** `malloc` may keep the memory of closed connections. The store must then do without it, but never without more. */
+  /**
+   * Lowers the limit, because `malloc` may retain the memory of closed connections. The reduction never exceeds the
+   * peak amount that connections have borrowed.
+   */
   #lowerLimit(usedBytes: number, limitBytes: number, nowMs: number): void {
     const { fromBytes = limitBytes, atMs = Number.NEGATIVE_INFINITY } = this.#lowered ?? {}
     const toBytes = Math.ceil(Math.max(usedBytes, fromBytes - this.#peakBorrowedBytes, this.#unitBytes))

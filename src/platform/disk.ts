@@ -20,7 +20,7 @@ import { LOCK_NAME, lockFolder } from './folder-lock.ts'
 const SYNCED_WRITES: number = process.platform === 'linux' ? fs.constants.O_DSYNC : 0
 /** The maximum number of chunks in one system call (IOV_MAX on Linux). */
 const CHUNKS_MAX = 1024
-/** Interval of the check whether an open file still exists, ms. */
+/** Interval of the check whether an open file still exists, in ms. */
 const CHECK_INTERVAL_MS = 1_000
 
 /**

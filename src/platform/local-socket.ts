@@ -1,4 +1,6 @@
-/** Unix sockets and named pipes that carry no data. That one accepts a connection shows that its process lives. */
+/**
+ * Unix sockets and named pipes that carry no data. An accepted connection proves that the listening process is alive.
+ */
 
 import { connect, createServer } from 'node:net'
 import type { SystemError } from '../core/ports.ts'

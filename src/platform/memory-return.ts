@@ -7,7 +7,7 @@ import type { Timers } from '../core/ports.ts'
 import { requestGarbageCollection } from './garbage-collector.ts'
 
 const CHECK_INTERVAL_MS = 5_000
-/** A drop counts from this size on, and from this share of the former size. */
+/** A drop counts from this size on, and from this share of the previous size. */
 const DROP_BYTES_MIN = 16 * 2 ** 20
 const DROP_SHARE_MIN = 1 / 8
 /** The checks that request a collection, counted from a drop. The store may need a while to empty its chunks. */

@@ -4,11 +4,11 @@ import { totalmem } from 'node:os'
 import type { ContainerMemory } from '../core/ports.ts'
 import { type CgroupLimits, cgroupLimits } from './cgroup-limits.ts'
 
-/** Node.js, the code, buffers of links and of the log, and the heap of a busy node, bytes. */
+/** Node.js, the code, buffers of links and of the log, and the heap of a busy node, in bytes. */
 const PROCESS_BYTES = 128 * 2 ** 20
-/** The least memory that counts as available for entries, however small the container is, bytes. */
+/** The least memory that counts as available for entries, however small the container is, in bytes. */
 const USABLE_BYTES_MIN = 32 * 2 ** 20
-/** A store addresses 16 GiB, which must hold the entries at the ceiling together with their dead space, bytes. */
+/** A store addresses 16 GiB, which must hold the entries at the ceiling together with their dead space, in bytes. */
 const USABLE_BYTES_MAX = 15 * 2 ** 30
 /** Above this share of the available memory, the next allocations may get the process killed. */
 const RESIDENT_SHARE_MAX = 0.9
@@ -21,7 +21,7 @@ export interface MemoryBounds {
   readonly memoryCeilingBytes: number
 }
 
-/** The hard limit of the container, or else the memory of the machine, bytes. */
+/** The hard limit of the container, or else the memory of the machine, in bytes. */
 export function availableMemoryBytes({ hardBytes, softBytes }: CgroupLimits = cgroupLimits()): number {
   // Node.js also knows limits other than cgroups. Without any it reports 0, `undefined` or a huge number.
   const reportedBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY

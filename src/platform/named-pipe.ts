@@ -1,6 +1,6 @@
 /**
- * Named pipes. To open one blocks a thread until a program writes to it, and the process then ignores even signals. So
- * this file opens them without a wait in the system.
+ * Opens named pipes in non-blocking mode. A normal open blocks a thread until another program writes to the pipe, and
+ * meanwhile the process ignores even signals.
  */
 
 import { closeSync, constants, openSync, readSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
- * Small text files that people and tools replace while the program runs. Editors and `kubectl` write them in several
- * steps, or put another file in their place, so a change counts once two looks in a row have found it.
+ * Reads small text files that may be replaced while the program runs. Editors and `kubectl` update them in several
+ * steps, so a change is accepted only after two consecutive polls have seen it.
  */
 
 import { closeSync, constants, createReadStream, openSync } from 'node:fs'

@@ -9,9 +9,11 @@
 
 import type { Clock, Link, Timers } from '../core/ports.ts'
 
-/** Interval of the check whether a long frame is arriving, ms. */
+/** Interval of the check whether a long frame is arriving, in ms. */
 const PROGRESS_CHECK_MS = 1_000
-/** After this silence, a client may have changed nodes, ms. Clients give up a silent link after 6 s at the earliest. */
+/**
+ * After this much silence, a client may have moved to another node. Clients abandon a silent link after 6 s or more.
+ */
 const PAUSE_MS = 2_000
 /**
  * After this silence the node pings the client, ms. After the same time without an answer, the client is gone. The ping
@@ -38,7 +40,7 @@ export class ClientLiveness {
   #isHeard = false
   /** A whole frame has arrived since the latest check for progress. */
   #hasFrame = false
-  /** Time of the latest sign of life, ms. */
+  /** Time of the latest sign of life, in ms. */
   #wallMs: number
   #monoMs: number
   /** The node waits for the answer to its ping after a pause. */
@@ -93,12 +95,12 @@ export class ClientLiveness {
     return !this.#isPinged
   }
 
-  /** How long the waiting requests may have been under way. */
+  /** How long the waiting requests may have been in flight. */
   get delayMs(): number {
     return this.#pausedSinceMs === undefined ? 0 : this.#clock.monoMs() - this.#pausedSinceMs
   }
 
-  /** No request waits any more. Until the client has answered, further ones of the same time may arrive. */
+  /** Call this when the request queue is empty. Until the client answers the ping, more delayed requests may arrive. */
   caughtUp(): void {
     if (!this.#isPinged) this.#pausedSinceMs = undefined
   }

@@ -48,7 +48,7 @@ export class FeedQueue {
   #waitingBytes = 0
   /** At most three: changes and the page behind them, and one group with a cursor. */
   #groups: Group[] = []
-  /** The entries that the account pays for: those that the sink did not take at once. */
+  /** The entries that are charged to the account, because the sink did not accept them immediately. */
   readonly #charged = new Set<Entry>()
 
   constructor(budget: FeedBudget, account: ConnectionAccount | undefined) {
@@ -143,7 +143,7 @@ export class FeedQueue {
     for (const entry of this.#charged) this.#discharge(entry)
   }
 
-  /** The JSON of a collection shows the moment at which it is made, so a later one could contain a part of a later batch. */
+  /** Copies collections, because their JSON is built lazily and could otherwise include part of a later batch. */
   #withCopiedCollections(entries: readonly Entry[]): readonly Entry[] {
     let elementsLeft = COPIED_ELEMENTS_MAX
     let bytesLeft = Math.min(COPIED_BYTES_MAX, this.#account?.backlog.roomBytes ?? COPIED_BYTES_MAX)

@@ -14,7 +14,7 @@ export const WHOLE_BYTES_MAX: number = 16 * 1024
 const WINDOW_BYTES_MIN = 2 * WHOLE_BYTES_MAX
 const WINDOW_BYTES_MAX: number = 8 * 1024 * 1024
 const PIECE_BYTES_MAX: number = 256 * 1024
-/** The delay that pieces may add on the line, and that a small reply waits before it overtakes, ms. */
+/** The delay that pieces may add on the line, and that a small reply waits before it overtakes, in ms. */
 const DELAY_MS_MAX = 200
 
 interface Queued {

@@ -19,7 +19,7 @@ import { allows } from './request-rights.ts'
 
 /** The longest time that a timer takes, ms. `leftMs` may be longer. */
 export const TIMER_MS_MAX: number = 2 ** 31 - 1
-/** How far a client without `admin` may move the clock of the node ahead of its machine's, ms. */
+/** How far a client without `admin` may move the clock of the node ahead of its machine's, in ms. */
 const AHEAD_MS_MAX = 1_000
 
 interface SessionAccessOptions {
@@ -38,7 +38,9 @@ export class SessionAccess {
   #text: string | undefined
   #token: Token | undefined
   #rights: Rights = NO_RIGHTS
-  /** Begins the idempotency keys of the client, so that no holder of a token can use those of another one. */
+  /**
+   * A prefix for the client's idempotency keys, which keeps clients with different tokens from using each other's keys.
+   */
   namespace = ''
   /** The node had not read all revocations when it admitted the client. */
   #isEarly = false
@@ -86,14 +88,14 @@ export class SessionAccess {
     return this.admit(this.#text)
   }
 
-  /** Time until the token ends, ms. */
+  /** Time until the token ends, in ms. */
   get leftMs(): number {
     return this.#token === undefined
       ? Number.POSITIVE_INFINITY
       : this.#token.expiresAt * 1_000 - this.#options.clock.wallMs()
   }
 
-  /** The present rights of the client. */
+  /** The current rights of the client. */
   get rights(): Rights {
     if (this.#rights === ALL_RIGHTS) return this.#rights
     // After a pause of this process, requests arrive before timers fire.

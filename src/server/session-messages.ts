@@ -1,6 +1,6 @@
 /**
- * The messages that one client hears. Nobody stores messages: those that come while the queue of the client
- * is full are lost, and the client learns of the gap.
+ * Delivers published messages to one client. Messages are not stored: those that arrive while the client's queue is
+ * full are dropped, and the client is notified of the gap.
  */
 
 import type { ConnectionAccount } from '../budget/connection-account.ts'

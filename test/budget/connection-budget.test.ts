@@ -209,7 +209,7 @@ describe('an upload', () => {
   })
 })
 
-describe('without room', () => {
+describe('without buffer space', () => {
   it('only large replies wait, and are resumed when the stalled client is gone', async () => {
     const { time, connect } = setUp()
     connect().hold({ unsentBytes: 25 * MIB })

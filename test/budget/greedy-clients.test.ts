@@ -85,7 +85,7 @@ const ROUND_TRIPS: Record<string, (node: Started, value: Buffer<ArrayBuffer>) =>
 }
 
 describe.each(Object.entries(ROUND_TRIPS))('over %s', (_, roundTrip) => {
-  it('a crowd writes and reads more than the budget at once, and nobody is disconnected', async () => {
+  it('a crowd writes and reads more than the budget concurrently, and nobody is disconnected', async () => {
     const node = await start()
     expect(await Promise.all(CROWD.map(() => roundTrip(node, VALUE)))).toEqual(CROWD.map(() => VALUE.length))
     expect(await node.metric('clients_disconnected_total')).toBe(0)

@@ -131,7 +131,7 @@ describe('a node without voters', () => {
   it.each([
     ['no seeds', []],
     ['only itself as a seed', ['a']],
-  ])('with %s waits four seconds for former peers, and then answers', async (_, seeds) => {
+  ])('with %s waits four seconds for previous peers, and then answers', async (_, seeds) => {
     const stage = new DiskStage()
     const a = stage.host('a', undefined, seeds, KNOWN_ADDRESS)
     await stage.time.advance(10)
@@ -205,7 +205,7 @@ describe('a single automatic voter that restarts', () => {
     expect(await votesAfter(1_000, [], 'stays')).toBe(true)
   })
 
-  it('waits for former peers if it is its own seed', async () => {
+  it('waits for previous peers if it is its own seed', async () => {
     expect(await votesAfter(3_500, ['a'])).toBe(false)
   })
 

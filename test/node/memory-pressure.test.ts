@@ -107,7 +107,7 @@ describe('clients', () => {
     expect(admit(2_000)).toHaveLength(1_365)
   })
 
-  it('may all begin a large request at once, and return what they have borrowed', () => {
+  it('may all begin a large request concurrently, and return what they have borrowed', () => {
     const { budget, admit } = setUp({ available: 8_192 })
     const clients = admit(1_000)
     for (const client of clients) {
@@ -147,7 +147,7 @@ it.each([
 })
 
 describe('the memory limit', () => {
-  it('falls while the process keeps the memory of former clients', () => {
+  it('falls while the process keeps the memory of previous clients', () => {
     const { memory, measure, admit } = setUp()
     admit(5_000, TLS_CLIENT_BYTES)
     measure(200, 500)

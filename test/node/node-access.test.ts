@@ -76,7 +76,7 @@ describe('the secret file', () => {
     expect(idsOf(access)).toEqual([s])
   })
 
-  it('tells its subscribers of each change, once the new secrets are in use', async () => {
+  it('notifies its subscribers of each change, once the new secrets are in use', async () => {
     const fixture = new Fixture()
     const access = await fixture.open({ secretFile: fixture.write('secret', `${S} ${T}`) })
     const seen: (readonly string[])[] = []
@@ -120,7 +120,7 @@ describe('the secret file', () => {
   })
 })
 
-it('takes a renewed certificate only together with its key', async () => {
+it('accepts a renewed certificate only together with its key', async () => {
   const fixture = new Fixture()
   const tlsCert = fixture.write('cert', LOCALHOST.cert)
   const tlsKey = fixture.write('key', LOCALHOST.key)

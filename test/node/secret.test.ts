@@ -7,7 +7,7 @@ import { eventually, startClient, startNode, startWaitingNode } from '../suites/
 const S = 'S'.repeat(40)
 const T = 'T'.repeat(40)
 
-it('links two nodes that dial each other at once, and refuses one with another secret', async () => {
+it('links two nodes that dial each other concurrently, and refuses one with another secret', async () => {
   const ports = await freePorts(3)
   const seeds = ports.slice(0, 2).map((port) => `127.0.0.1:${port}`)
   const at = (name: string, port?: number) => ({ name, listen: `127.0.0.1:${port}`, seeds })

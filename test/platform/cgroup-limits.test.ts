@@ -34,7 +34,7 @@ it('ignores the mount of an unrelated group', () => {
 it.each([
   ['0::/', { 'memory.max': 'max', 'memory.high': 100 }],
   ['4:memory:/', { 'memory/memory.limit_in_bytes': V1_UNLIMITED, 'memory/memory.soft_limit_in_bytes': 100 }],
-])('tells the soft limit of %s from a hard one', (membership, files) => {
+])('distinguishes the soft limit of %s from a hard one', (membership, files) => {
   expect(limitsOf(membership, files)).toEqual({ hardBytes: Number.POSITIVE_INFINITY, softBytes: [100] })
 })
 

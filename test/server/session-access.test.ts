@@ -94,7 +94,7 @@ describe('a node with a secret', () => {
     expect(holder.closed.length).toBe(0)
   })
 
-  it('ends the sessions that rely on a dropped secret at once, and no others', async () => {
+  it('ends the sessions that rely on a dropped secret immediately, and no others', async () => {
     const node = aNode(readSecrets(`${TEXTS.join()} none`, 'secret'))
     const [first, second] = SECRETS.all
     const [byFirst, bySecond] = [first, second].map((secret) =>
