@@ -3,7 +3,9 @@
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
 import { largeChunkListeners } from '../core/store/table/chunks.ts'
+import { disablePages } from '../core/store/table/system-pages.ts'
 import type { Host } from '../host/host.ts'
+import { isAddressSpaceLimited } from '../platform/address-space.ts'
 import { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
 import { watchHeap } from '../platform/heap-watch.ts'
@@ -20,6 +22,7 @@ const BUSY_CHANGE_BYTES = 2 ** 19
 
 /** Runs until the returned function is called. Start it before the host, because replay and joining produce garbage. */
 export function superviseMemory(host: Host, budget: ConnectionBudget, logger: Logger): () => void {
+  if (isAddressSpaceLimited()) disablePages()
   const measures = { availableBytes: availableMemoryBytes(), residentBytes }
   const parts = { ...measures, host, budget, logger, garbage: new BufferGarbage(), sockets: socketBuffers() }
   const ends = [

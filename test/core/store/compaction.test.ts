@@ -1,7 +1,7 @@
 /** Moving records and releasing chunks returns memory, and changes nothing that anybody has read or may read. */
 
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
 import { StagedEntries } from '../../../src/core/store/staged-entries.ts'
@@ -36,6 +36,14 @@ function allocatedBytes({ records }: Store): number {
   const chunks: Uint8Array[] = Reflect.get(records, 'bytes')
   const buffers = new Set([...chunks, records.keyBytes].map(({ buffer }) => buffer))
   return [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)
+}
+
+/** A freed buffer returns to the system if it is WebAssembly memory, or so large that glibc maps it separately. */
+function watchAllocations(): (buffer: ArrayBufferLike | undefined) => boolean {
+  const prototype: { buffer: ArrayBuffer } = Reflect.get(globalThis, 'WebAssembly').Memory.prototype
+  const pages = vi.spyOn(prototype, 'buffer', 'get')
+  onTestFinished(() => pages.mockRestore())
+  return (buffer) => buffer?.byteLength === 32 * MIB || pages.mock.results.some(({ value }) => value === buffer)
 }
 
 describe('compaction', () => {
@@ -81,9 +89,10 @@ describe('compaction', () => {
   })
 
   it.runIf(RUNS_SLOW_TESTS)('keeps a store with large chunks intact, and releases them all when it is emptied', () => {
+    const isReturnable = watchAllocations()
     const store = newStore()
     const entries = Array.from({ length: 100 }, (_, n) => put(store, `k${n}`, 500_000))
-    expect(store.held('k99')?.value?.buffer.byteLength).toBe(32 * MIB)
+    expect(isReturnable(store.held('k99')?.value?.buffer)).toBe(true)
     const kept = entries.filter((_, n) => n % 10 === 9)
     for (const entry of entries) if (!kept.includes(entry)) store.clear(entry.key)
     while (store.advance());
@@ -96,9 +105,10 @@ describe('compaction', () => {
   it.each([3 * MIB, 16 * MIB])(
     'stores values of %i bytes in buffers that can be returned to the system',
     (valueBytes) => {
+      const isReturnable = watchAllocations()
       const store = newStore()
       const entries = ['a', 'b', 'c'].map((key) => put(store, key, valueBytes))
-      expect(store.held('c')?.value?.buffer.byteLength).toBe(32 * MIB)
+      expect(isReturnable(store.held('c')?.value?.buffer)).toBe(true)
       expect(textOf(store.all())).toBe(textOf(entries))
     },
   )

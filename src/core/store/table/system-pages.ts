@@ -12,17 +12,22 @@ declare const WebAssembly:
   | undefined
 
 /** A failed allocation costs several garbage collections, so it is never attempted again. */
-let wasRefused = false
+let isDisabled = false
+
+/** Each WebAssembly memory reserves about 10 GiB of addresses, which a process under `ulimit -v` needs for its data. */
+export function disablePages(): void {
+  isDisabled = true
+}
 
 /** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless` or `ulimit -v`. */
 export function allocatePages(bytes: number): ArrayBuffer {
-  if (wasRefused || typeof WebAssembly === 'undefined') return new ArrayBuffer(bytes)
+  if (isDisabled || typeof WebAssembly === 'undefined') return new ArrayBuffer(bytes)
   const pages = Math.ceil(bytes / PAGE_BYTES)
   try {
     return new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    wasRefused = true
+    isDisabled = true
     return new ArrayBuffer(bytes)
   }
 }
