@@ -21,7 +21,7 @@ export function inCallerContext<Args extends unknown[], Result>(
     return (...args) => run(() => call(...args))
   }
   // An import would keep the client out of bundles for browsers.
-  const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks')
+  const hooks = globalThis.process?.getBuiltinModule?.('async_hooks')
   if (hooks === undefined) return call
   const resource = new hooks.AsyncResource('hearsay')
   return (...args) => resource.runInAsyncScope(call, undefined, ...args)
