@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 
 const MODULE_URL = new URL('../../dist/src/platform/address-space.js', import.meta.url)
-const PROGRAM = `import('${MODULE_URL}').then((module) => process.stdout.write(String(module.isAddressSpaceLimited())))`
+const PROGRAM = `import(${JSON.stringify(MODULE_URL)}).then((module) => process.stdout.write(String(module.isAddressSpaceLimited())))`
 
 it.runIf(process.platform === 'linux').each([
   ['unlimited', 'false'],
