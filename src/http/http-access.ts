@@ -72,12 +72,12 @@ export function httpAccess(options: HttpAccessOptions): Admit {
       },
       follow: (ended) => {
         end = ended
-        // A timer may fire just before the token expires. It must then be set again, or the response would never end.
+        // A timer may fire early, and a token may outlast the longest timer. The timer must then be set again.
         const wait = (): void => {
           const { leftMs } = access
-          // An expiry beyond the range of a timer is noticed only when the token is next checked.
-          if (leftMs >= TIMER_MS_MAX) return
-          cancel = options.timers.after(Math.max(1, leftMs), () => (access.leftMs > 0 ? wait() : changed()))
+          if (leftMs === Number.POSITIVE_INFINITY) return
+          const delayMs = Math.min(Math.max(1, leftMs), TIMER_MS_MAX)
+          cancel = options.timers.after(delayMs, () => (access.leftMs > 0 ? wait() : changed()))
         }
         wait()
       },

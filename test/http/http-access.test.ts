@@ -9,15 +9,17 @@ import { MemoryNet } from '../suites/memory-net.ts'
 import { startServer } from '../suites/session-server.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
-it('a streaming response ends even if its timer fires just before the token expires', async () => {
+/** Opens a stream whose timers fire 1 ms early. It has its own time, so that weeks can pass without the node's ticks. */
+function openStream(tokenSeconds: number): { time: VirtualTime; hasEnded: () => boolean } {
+  const nodeTime = new VirtualTime()
   const time = new VirtualTime()
   const secrets = readSecrets('S'.repeat(40), 'secret')
-  const { host } = startServer(new MemoryNet(time), time, 'node', { access: { secrets: () => secrets } })
+  const { host } = startServer(new MemoryNet(nodeTime), nodeTime, 'node', { access: { secrets: () => secrets } })
   let lateMs = 0
   const clock = { wallMs: () => time.wallMs() - lateMs, monoMs: () => time.monoMs() }
   const seconds = Math.ceil(time.wallMs() / 1_000)
   const rights = { read: [''], write: [], status: false, admin: false, peer: false }
-  const times = { issuedAt: seconds, firstIssuedAt: seconds, expiresAt: seconds + 2 }
+  const times = { issuedAt: seconds, firstIssuedAt: seconds, expiresAt: seconds + tokenSeconds }
   const [secret] = secrets.all
   if (secret === undefined) throw new Error('no secret')
   const token = signToken({ name: 'short', ...rights, ...times }, 'test', secret)
@@ -29,6 +31,20 @@ it('a streaming response ends even if its timer fires just before the token expi
   let hasEnded = false
   if ('follow' in admitted) admitted.follow(() => (hasEnded = true))
   lateMs = 1
+  return { time, hasEnded: () => hasEnded }
+}
+
+it('a streaming response ends even if its timer fires just before the token expires', async () => {
+  const { time, hasEnded } = openStream(2)
   await time.advance(2_010)
-  expect(hasEnded).toBe(true)
+  expect(hasEnded()).toBe(true)
+})
+
+it('a streaming response ends with a token that outlasts the longest timer', async () => {
+  const tokenSeconds = 60 * 86_400
+  const { time, hasEnded } = openStream(tokenSeconds)
+  await time.advance(tokenSeconds * 1_000 - 10)
+  expect(hasEnded()).toBe(false)
+  await time.advance(20)
+  expect(hasEnded()).toBe(true)
 })

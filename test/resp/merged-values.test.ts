@@ -162,6 +162,13 @@ describe('a Redis client', () => {
     ])
   })
 
+  it.each(['constructor', '__proto__'])('refuses the inherited property %s as an aggregate', async (name) => {
+    const { client } = await node()
+    await ask(client, 'ZADD a 1 x', 'ZADD b 2 x')
+    const syntaxError = await ask(client, 'ZUNION 2 a b AGGREGATE unknown')
+    expect(await ask(client, `ZUNION 2 a b AGGREGATE ${name}`)).toEqual(syntaxError)
+  })
+
   it('combines sorted sets, plain sets among them, and pops and stores members if the node allows it', async () => {
     const { client } = await node({ respAllow: ['local'] })
     await ask(client, 'ZADD a 1 x 2 y', 'ZADD b 3 y 4 z', 'SADD s y z', 'SET text t')

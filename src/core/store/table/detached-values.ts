@@ -3,7 +3,7 @@
  * beyond the current turn must detach it first, so that it retains only its own bytes.
  */
 
-import { type Entry, liveEntry } from '../../model/entry.ts'
+import { type Entry, withValue } from '../../model/entry.ts'
 import { LASTING_SLAB_BYTES, ValueSlab } from './value-slab.ts'
 
 const slab = new ValueSlab()
@@ -17,5 +17,5 @@ export function detachedEntry(entry: Entry): Entry {
   if (entry.kind === 'tombstone') return entry
   const value = detachedValue(entry.value)
   if (value === entry.value) return entry
-  return liveEntry(entry.key, entry.time, entry.origin, value, entry.prior, entry.expiresAt, entry.renews)
+  return withValue(entry, value)
 }
