@@ -48,6 +48,6 @@ export class FirstSync {
       this.#track(derived)
       return derived
     }
-    Object.defineProperty(promise, 'then', { value: trackingThen })
+    void Object.defineProperty(promise, 'then', { value: trackingThen })
   }
 }

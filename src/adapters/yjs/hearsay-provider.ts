@@ -111,6 +111,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     return this.#emittedStatus
   }
 
+  /** A program may replace this property with a value of its own. */
   set status(value: string) {
     replaceMember(this, 'status', value)
   }
@@ -125,6 +126,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     return this.#emittedStatus === 'connected'
   }
 
+  /** A program may replace this property with a value of its own. */
   set wsconnected(value: boolean) {
     replaceMember(this, 'wsconnected', value)
   }
@@ -134,6 +136,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     return this.#emittedStatus === 'connecting'
   }
 
+  /** A program may replace this property with a value of its own. */
   set wsconnecting(value: boolean) {
     replaceMember(this, 'wsconnecting', value)
   }
@@ -143,6 +146,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     return this.#isActive
   }
 
+  /** A program may replace this property with a value of its own. */
   set shouldConnect(value: boolean) {
     replaceMember(this, 'shouldConnect', value)
   }
