@@ -8,11 +8,14 @@ import { type CgroupLimits, cgroupLimits } from './cgroup-limits.ts'
 const PROCESS_BYTES = 128 * 2 ** 20
 /** The least memory that counts as available for entries, however small the container is, in bytes. */
 const USABLE_BYTES_MIN = 32 * 2 ** 20
-/** A store addresses 16 GiB, which must hold the entries at the ceiling together with their dead space, in bytes. */
+/** A store can address only 16 GiB, including dead space, so memory beyond this size does not raise its limits. */
 const USABLE_BYTES_MAX = 15 * 2 ** 30
 /** Above this share of the available memory, the next allocations may get the process killed. */
 const RESIDENT_SHARE_MAX = 0.9
-/** The rest is room for transfers, for dead space in the store, and for buffers that the engine has not freed yet. */
+/**
+ * The default limit as a fraction of the usable memory. The rest is reserved for transfers, dead space in the store,
+ * and buffers that await garbage collection.
+ */
 const LIMIT_SHARE = 0.7
 const CEILING_SHARE = 0.85
 
@@ -48,7 +51,10 @@ export function memoryBounds(givenBytes: number | undefined, availableBytes: num
   }
 }
 
-/** The least value to which an upgraded node raises its default limit. In a small container the default is cautious. */
+/**
+ * If an upgraded node has to raise its default limit, it raises it at least to this value. In a small container the
+ * default is cautious.
+ */
 export function raisedLimitBytesMin(availableBytes: number): number {
   const halfBytes = Math.floor(Math.min(availableBytes, USABLE_BYTES_MAX) / 2)
   return Math.max(halfBytes, memoryBounds(undefined, availableBytes).memoryCeilingBytes)

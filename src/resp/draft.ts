@@ -1,6 +1,7 @@
 /**
- * A tentative copy of the string at one key. Commands read and write the draft instead of the store, and reply to its
- * writer. Their writes collapse into a single change, which an agreed write then applies entirely or not at all.
+ * A tentative copy of the string at one key. Commands read and write the draft instead of the store, and their replies
+ * are buffered in `writer`. Their writes collapse into a single change, which an agreed write then applies entirely or
+ * not at all.
  */
 
 import { invariant } from '../core/errors.ts'

@@ -46,8 +46,8 @@ export class ReplicaContext {
   }
 
   /**
-   * How far this node may be behind: it has every write that a member accepted longer ago. `undefined` without a stable
-   * time, because the node may then be unaware of a member, or lack the writes of a previous run.
+   * An upper bound on replication lag: this node has every write that is older than the result. `undefined` without a
+   * stable time, because the node may then be unaware of a member, or lack the writes of a previous run.
    *
    * It is the greater of two estimates. The one from timestamps is exact while all clocks agree, even if this machine
    * was suspended. The one from heartbeat ages remains valid when clocks differ.

@@ -34,7 +34,7 @@ export class MemoryLimits {
   #own: MemoryLimit
   /** This node's limit while it is not allowed to apply yet (`starting-limit.ts`). */
   #heldBackBytes: number | undefined
-  /** The limit is a default that was raised. */
+  /** Whether `raise` has replaced the default limit. */
   #isRaised = false
   #loggedOwn: OwnNote = { bytes: 0, isRaised: false }
   /** The latest announcement of each other node. It applies only while its run is the member's current one. */
@@ -64,7 +64,7 @@ export class MemoryLimits {
     return this.#heldBackBytes !== undefined
   }
 
-  /** A node without members harms nobody by applying a limit that it holds back. */
+  /** A held-back limit applies immediately if there are no other members whose writes it could block. */
   get #appliedOwnBytes(): number {
     return this.#context.membership.members.size === 0 ? this.ownBytes : this.#own.bytes
   }

@@ -5,7 +5,10 @@ import type { OriginId } from '../../model/origin.ts'
 import type { VectorEntries } from '../../model/version-vector.ts'
 import type { AttemptId, LeaseState, LiveVote, Promised, VoteSnapshot } from '../../protocol/election-message.ts'
 
-/** The most possible holders that a snapshot lists for one lease. With more, the holder is treated as unknown. */
+/**
+ * The maximum number of possible holders that a snapshot lists for one lease. With more, the holder is treated as
+ * unknown.
+ */
 export const RIVALS_MAX = 7
 
 export function isNewer(state: LeaseState, other: LeaseState | undefined): boolean {
@@ -41,7 +44,7 @@ export function mergeSnapshots(snapshots: readonly VoteSnapshot[], voterCount: n
   const votesNeeded = quorumSize - (voterCount - snapshots.length)
   const leases = mergePromises(all).map((promised) => {
     const live = possibleHolders(votesByName.get(promised.name) ?? [], votesNeeded)
-    // A live attempt may not have won yet, and the greatest number may be the token of an earlier holder.
+    // Give a live attempt a new number: if it has not won yet, the greatest number may be an earlier holder's token.
     const number = Math.max(promised.number, floor) + (live.length > 0 ? 1 : 0)
     return { ...promised, number, live }
   })

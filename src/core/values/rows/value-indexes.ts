@@ -1,8 +1,8 @@
 /**
- * Returns the `Value` for a key, and maintains the indexes of indexed families. An index reflects every change of its
- * family, whichever node wrote it. The index of a large value is maintained continuously, and is rebuilt in slices
- * after a restart or a delete. Other values are indexed on first access, and only the most recent of those indexes are
- * cached.
+ * Returns the `Value` for a key, and maintains the indexes of merged values. A family is the set of entries that store
+ * one such value. An index reflects every change of its family, whichever node wrote it. The index of a large value is
+ * maintained continuously, and is rebuilt in slices after a restart or a delete. Other values are indexed on first
+ * access, and only the most recent of those indexes are cached.
  */
 
 import { invariant } from '../../errors.ts'
@@ -139,9 +139,9 @@ export class ValueIndexes {
   }
 
   /**
-   * An index can be kept after its last marker is removed only if it has no hidden rows. That is checked both when the
-   * marker changes and here, after all changes: the first check misses rows whose changes are still queued, and the
-   * second misses entries that the update of a shard has already indexed.
+   * An index can be kept after its last marker is removed only if it has no hidden rows. That is checked twice. The
+   * check when the marker changes misses rows whose changes are still queued. The check here, after all changes, misses
+   * entries that the update of a shard has already indexed.
    */
   #showUnhiddenRows(family: IndexedFamily, nowMs: number): void {
     const index = this.#indexes.get(family)
