@@ -2,7 +2,7 @@
 
 import type { Ledger } from './ledger.ts'
 
-/** The objects of a waiting item beside its bytes, and its place in the queue of one client. */
+/** The overhead of a queued item, and of each reference to it in a client's queue. */
 const ITEM_BYTES = 256
 const PLACE_BYTES = 96
 /** How far one watch or subscriber may fall behind, however large the budget is. */

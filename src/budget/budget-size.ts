@@ -11,10 +11,10 @@ const REPLY_SHARE = 1 / 8
 
 /** A request or reply up to this size never waits for other connections. */
 export const SMALL_BYTES: number = 16 * 1024
-/** An idle connection with its session, and the additional state of TLS. */
+/** The memory of an idle connection with its session, and the extra memory for TLS. */
 export const CONNECTION_BYTES: number = 12 * 1024
 export const TLS_BYTES: number = 36 * 1024
-/** The most clients of a node, however large its budget is. */
+/** The maximum number of clients, however large the budget is. */
 export const CLIENTS_MAX = 20_000
 
 export interface BudgetSize {

@@ -9,7 +9,10 @@ const HANDSHAKES_SHARE = 3 / 8
 const SOCKETS_SHARE = 5 / 8
 /** No further client may borrow if less than this share of the budget is left for buffers. */
 const BUFFERS_SHARE_MIN = 1 / 4
-/** Shares of the spare memory up to which clients are admitted, and kept. The gap absorbs the variation of the store. */
+/**
+ * Clients are admitted up to the first fraction of the spare memory, and disconnected above the second. The gap keeps
+ * small changes in the size of the store from disconnecting them.
+ */
 const ADMITTED_SHARE = 3 / 4
 const KEPT_SHARE = 7 / 8
 /** Each client beyond this number borrows room for its watches and for one read, within a share of the spare memory. */
@@ -18,7 +21,7 @@ const CROWD_BYTES_EACH = 64 * 1024
 const CROWD_SHARE = 1 / 3
 
 export class ClientLimit {
-  /** The admitted clients. Other classes only read it. */
+  /** The number of admitted clients. Read-only for other classes. */
   count = 0
   readonly #ledger: Ledger
   #handshakeBytes = 0
@@ -34,7 +37,7 @@ export class ClientLimit {
     return Math.min(CLIENTS_MAX, Math.floor(this.#bytesWith(ADMITTED_SHARE) / CONNECTION_BYTES))
   }
 
-  /** The fixed cost of the clients that must leave, because the spare memory has shrunk. */
+  /** The fixed cost of the clients that must be disconnected because the spare memory has shrunk. */
   get excessBytes(): number {
     const { admittedBytes } = this.#ledger
     return admittedBytes > this.#bytesWith(KEPT_SHARE) ? admittedBytes - this.#bytesWith(ADMITTED_SHARE) : 0
@@ -85,7 +88,10 @@ export class ClientLimit {
     return CLIENTS_SHARE * this.#ledger.size.bytes + spareShare * this.#spareBytes
   }
 
-  /** Borrowed memory that is still in use stays, or each client that leaves could push out another. */
+  /**
+   * Keeps borrowed memory while it is in use. Otherwise each disconnect would shrink the budget and could force
+   * another.
+   */
   #borrow(): void {
     const ledger = this.#ledger
     const fixedBytes = Math.max(0, ledger.admittedBytes + this.#handshakeBytes - this.#bytesWith(0))

@@ -12,9 +12,9 @@ import type { WaitingRoom } from './waiting-room.ts'
 /** A connection gets no further replies above this many unsent bytes, or above this share of the budget. */
 export const UNSENT_BYTES_HIGH: number = 8 * 1024 * 1024
 const UNSENT_SHARE_HIGH = 1 / 8
-/** The same while memory is short. */
+/** The lower limit that applies while memory is short. */
 const SHORT_UNSENT_BYTES_HIGH = 256 * 1024
-/** The rule `lingering` applies to working memory that has stayed for this time. */
+/** The rule `lingering` applies to working memory that has been in use for this long. */
 export const LINGERING_MS = 500
 
 /** The socket of a connection. */
@@ -42,7 +42,7 @@ export interface Holder {
   readonly arrivingBytes: number
   readonly workingBytes: number
   readonly unsentBytes: number
-  /** Complete requests wait, so reading more would not help to serve them. */
+  /** Whether complete requests are queued, so reading more would not help to serve them. */
   readonly hasWaitingRequests: boolean
   /** Whether the socket keeps reading meanwhile, as long as memory is not short. */
   readonly readsAhead: boolean
@@ -84,7 +84,7 @@ export class ConnectionAccount {
   #periodMs = 0
   #isReading = true
   #isResting = false
-  /** The session has been told to wait until this connection holds less. */
+  /** The session has been told to wait until this connection uses less memory. */
   #isThrottled = false
 
   constructor(wire: Wire, owner: AccountOwner) {
@@ -182,7 +182,7 @@ export class ConnectionAccount {
     this.#owner.waiting.endGrant(this)
   }
 
-  /** A resting connection does not read, but keeps its grant. */
+  /** Pauses or resumes reading from the socket. The connection keeps its grant. */
   setResting(isResting: boolean): void {
     this.#isResting = isResting
     this.update()
@@ -239,7 +239,7 @@ export class ConnectionAccount {
   }
 
   #tickProgress(): void {
-    // A sender that was stopped for being slow keeps its record.
+    // A sender that was paused for being slow must remain classified as slow.
     if (this.isDelayed && this.#owner.waiting.hasYielded(this)) return
     const owedBytes = this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
     const isBusy = this.isDelayed || this.#workingBytes > 0 || this.holder?.hasWaitingRequests === true
@@ -264,7 +264,9 @@ export class ConnectionAccount {
     this.#lingeringBytes = bytes
   }
 
-  /** Tells the ledger which memory is worth waiting for. */
+  /**
+   * Reports slow and lingering memory to the ledger, so that other connections wait only for memory that is freed soon.
+   */
   #measurePace(): void {
     const { isSlow, isStalled } = this.progress
     const slowBytes = isSlow && !isStalled && this.#lentBytes === 0 ? this.#unsentBytes : 0
@@ -323,7 +325,7 @@ export class ConnectionAccount {
     return holder.readsAhead && this.#arrivingBytes <= aheadBytesMax
   }
 
-  /** The loan follows the buffers of the connection, and ends when they are small again. */
+  /** Adjusts the loan to the size of the connection's buffers, and ends it when they are small again. */
   #borrow(): void {
     const bytes = this.#bufferBytes
     this.#lentBytes = bytes > SMALL_BYTES ? Math.min(bytes, this.#ledger.size.loanBytes) : 0

@@ -96,8 +96,8 @@ export class ConnectionBudget implements AccountOwner {
   }
 
   /**
-   * The rule `spare`. `totalBytes`: what the process can give to connections beside its current data. `isTight`: it is
-   * nearly full all the same, so no further client may borrow.
+   * The rule `spare`. `totalBytes`: the memory available to connections at the current size of the data. `isTight`: the
+   * process is nevertheless close to its limit, so no further client may borrow.
    */
   offer(totalBytes: number, isTight: boolean): void {
     this.clients.offer(totalBytes, isTight)
@@ -224,7 +224,10 @@ export class ConnectionBudget implements AccountOwner {
     return isParked ? 1 : 0
   }
 
-  /** A closed socket releases its memory only at the end of the turn, and a thousand others may be readable before. */
+  /**
+   * A closed socket releases its memory only at the end of the turn, and a thousand others may receive data before
+   * then.
+   */
   #stopReadsForThisTurn(): void {
     if (this.isShedding) return
     this.isShedding = true

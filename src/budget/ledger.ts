@@ -7,7 +7,7 @@ import type { BudgetSize } from './budget-size.ts'
 const SHORT_SHARE = 1 / 4
 const ROOM_SHARE = 3 / 4
 const CRITICAL_SHARE = 7 / 8
-/** With less outgoing memory than this share, waiting would free nothing worth waiting for. */
+/** Outgoing memory below this fraction counts as drained, because waiting for it would free too little. */
 const DRAINED_SHARE = 1 / 16
 
 export class Ledger {
@@ -63,12 +63,12 @@ export class Ledger {
     return Math.min(this.pacingBytes, this.backlogBytes)
   }
 
-  /** Backlogs do not count: they shrink only when their clients get room, so they would wait for themselves. */
+  /** Excludes backlogs. Delivering them needs buffer space, so a reply that waited for them could deadlock. */
   get isDrained(): boolean {
     return this.#leavingBytes <= DRAINED_SHARE * this.capacityBytes
   }
 
-  /** A request can wait for backlogs too. */
+  /** Unlike a reply, an incoming request can safely wait for backlogs to drain. */
   get isDrainedWithBacklogs(): boolean {
     return this.#leavingBytes + this.flowingBytes <= DRAINED_SHARE * this.capacityBytes
   }

@@ -1,4 +1,7 @@
-/** The published messages that wait for one client. They are encoded only when it can take them, so subscribers share a payload. */
+/**
+ * The published messages that wait for one client. They are encoded only when it can receive them, so subscribers share
+ * a payload.
+ */
 
 import type { ConnectionAccount } from './connection-account.ts'
 

@@ -1,12 +1,12 @@
 /**
- * Tells whether a client makes progress with the memory that it holds. It counts ticks and reads no clock, so a pause of
- * the node is not blamed on its clients.
+ * Detects clients that drain their buffers slowly or not at all. It counts ticks and reads no clock, so a pause of the
+ * node is not blamed on its clients.
  */
 
 export const TICK_MS = 100
 /** A client is slow unless it transfers this share of its memory within `STALLED_MS`. */
 const PROGRESS_SHARE = 1 / 8
-/** It is stalled unless it transfers this much in that time. */
+/** A client is stalled unless it transfers this many bytes within `STALLED_MS`. */
 const TRICKLE_BYTES = 2_048
 export const STALLED_MS = 2_000
 /** A client that has transferred nothing at all for this time is dead. */
@@ -17,7 +17,7 @@ class Lap {
   ms = 0
   #startBytes = 0
 
-  /** Returns whether the distance is covered. Then the next lap begins. */
+  /** Returns whether the total has advanced by `distanceBytes`, and restarts the measurement if so. */
   tick(totalBytes: number, distanceBytes: number): boolean {
     this.ms += TICK_MS
     if (Math.abs(totalBytes - this.#startBytes) < distanceBytes) return false
@@ -33,7 +33,7 @@ export class ProgressMeter {
   readonly #byte = new Lap()
   #wasLastShareLate = false
 
-  /** A client stays slow until it transfers a share in time. A stalled one is slow too. */
+  /** A client stays slow until it transfers `PROGRESS_SHARE` of its memory in time. A stalled one is slow too. */
   get isSlow(): boolean {
     return this.#wasLastShareLate || this.#share.ms >= STALLED_MS || this.isStalled
   }

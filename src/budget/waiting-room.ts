@@ -10,7 +10,10 @@ const GRANT_BYTES: number = 1024 * 1024
  * This many requests are read concurrently even without free space, so that one stalled sender cannot block the others.
  */
 const GRANTS_MIN = 4
-/** Granted requests and unanswered writes use at most this share of the budget. The rest is for the first reads of a crowd. */
+/**
+ * Granted requests and unanswered writes use at most this share of the budget. The rest is reserved for the first read
+ * from each socket, which needs no grant.
+ */
 const GRANTS_SHARE = 1 / 4
 /**
  * The rule `burst`: after replies of this share of the budget, further ones wait for the next turn. A reply that the kernel
@@ -18,7 +21,7 @@ const GRANTS_SHARE = 1 / 4
  */
 const BURST_SHARE = 1 / 4
 
-/** The size of a reply, or the rest of a request. */
+/** What a connection waits for: space for a reply of this size, or permission to read the rest of a request. */
 type Wish = number | 'request'
 
 export interface Waiter {
@@ -35,7 +38,7 @@ export class WaitingRoom {
   readonly #granted = new Set<Waiter>()
   /** Slow senders that have given up their grant, the oldest first. */
   readonly #yielded = new Set<Waiter>()
-  /** The waiters whose wish is a reply, the oldest first. */
+  /** The connections that wait to send a reply, the oldest first. */
   readonly #readers = new Set<Waiter>()
   /** The waiter that is currently being resumed. */
   #called: Waiter | undefined
@@ -83,7 +86,7 @@ export class WaitingRoom {
   /** Returns whether the caller may use this much memory now. If not, it is resumed when it may. */
   ask(waiter: Waiter, bytes: number): boolean {
     const ledger = this.#ledger
-    // A queue of senders need not delay a reply that is soon gone.
+    // A reply may skip the queue if its memory will be freed quickly.
     const mayPass = ledger.isDrained && bytes <= ledger.freeBytes / 2
     const isBurstOver = this.#isBurstOver && !this.isCalled(waiter)
     if (isBurstOver || !(mayPass || this.#isTurnOf(waiter, bytes))) {
@@ -94,7 +97,7 @@ export class WaitingRoom {
     return true
   }
 
-  /** The rule `grant`: like `ask`, for the rest of a request. The answer holds until `endGrant`. */
+  /** The rule `grant`: like `ask`, for the rest of a request. A grant lasts until `endGrant`. */
   askToRead(waiter: Waiter, arrivedBytes: number): boolean {
     if (this.#yielded.has(waiter)) return waiter === oldestOf(this.#yielded) || this.#ledger.roomBytes > 0
     if (!this.#granted.has(waiter) && !this.#isTurnOf(waiter, 'request')) {

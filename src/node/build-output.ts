@@ -1,7 +1,7 @@
 /**
  * Warns about a data folder that the next build or installation will delete. A relative `dataDir` ends up in one when a
- * generated server changes its working directory, as that of Next.js does. It is no error, because a volume may be
- * mounted there.
+ * generated server changes its working directory, as that of Next.js does. This is only a warning, because a volume may
+ * be mounted there.
  */
 
 import { existsSync, realpathSync } from 'node:fs'

@@ -5,7 +5,7 @@ import { deadShareMaxAt } from '../core/store/table/dead-space.ts'
 import { HOST_DEFAULTS, type QueueLimits } from '../host/host-options.ts'
 
 const MIB = 2 ** 20
-/** New writes for the members, and the pieces for one that catches up. */
+/** The buffers of peer links: pushes to all members, and pull responses for one that is catching up. */
 const LINK_BYTES = 12 * MIB
 
 /** The bounds of queues and garbage are multiples of this unit. */
@@ -28,13 +28,13 @@ export function runtimeBytes(availableBytes: number): number {
   return Math.min(256 * MIB, 40 * MIB + availableBytes / 32)
 }
 
-/** The most memory that entries of this size take together with their dead space. It never falls as they grow. */
+/** An upper bound on the memory for entries of this size, including dead space. It is monotonic in `entryBytes`. */
 export function footprintBytes(entryBytes: number, limitBytes: number): number {
   const roomyBytes = Math.min(entryBytes / (1 - deadShareMaxAt(0)), limitBytes)
   return Math.max(roomyBytes, entryBytes / (1 - deadShareMaxAt(1)))
 }
 
-/** What is left for connections beside a store with this footprint, even if all queues are full. */
+/** The memory that remains for connections next to a store with this footprint, even if all queues are full. */
 export function bytesForConnections(availableBytes: number, storeBytes: number): number {
   const queueBytes = Object.values(queueLimits(availableBytes)).reduce((sum, bytes) => sum + bytes, LINK_BYTES)
   const garbageBytes = queueUnitBytes(availableBytes) + 2 * largeChunkBytes(storeBytes)

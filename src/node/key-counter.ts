@@ -1,7 +1,7 @@
 /**
  * Counts the keys in a stream of log records, as `status` of a node with that log does. Whether a merged value exists
- * depends on all its hidden entries, so a replica replays the records. It gets no long values, so its memory grows only
- * with the number of entries.
+ * depends on all its hidden entries, so a replica replays the records. Long values are stripped first, so its memory
+ * grows only with the number of entries.
  */
 
 import type { WrittenEntry } from '../core/model/entry.ts'

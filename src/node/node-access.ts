@@ -1,6 +1,6 @@
 /**
- * The secrets and the certificate of a node. Both follow their files. A file that is broken, empty or gone changes
- * nothing, and never opens the node.
+ * The secrets and the certificate of a node. Both are reloaded when their files change. An invalid, empty or missing
+ * file is ignored, so it can never disable authentication.
  */
 
 import { isLoopback } from '../access/host-name.ts'
@@ -74,7 +74,7 @@ export class NodeAccess implements TlsOptions, Access {
     return () => void this.#listeners.delete(changed)
   }
 
-  /** Stops following the files. */
+  /** Stops watching the files. */
   close(): void {
     for (const end of this.#ends) end()
   }

@@ -1,5 +1,5 @@
 /**
- * The port of a node, for peers, clients and plain HTTP. It answers health checks from the first moment on, and everything
+ * The port of a node, for peers, clients and plain HTTP. It answers health checks as soon as it listens, and everything
  * else once the node has a host.
  */
 
@@ -28,7 +28,7 @@ import type { parseListen } from './node-options.ts'
 
 const STARTS = 'the node starts'
 
-/** Links of peers and clients at one time; one more is refused with HTTP 503. */
+/** The maximum number of concurrent peer and client links. Further ones are refused with HTTP 503. */
 const CONNECTIONS_MAX = 10_000
 export const LINK_LIMITS: Readonly<Record<'frameBytesMax' | 'highWaterBytes' | 'lowWaterBytes', number>> = {
   frameBytesMax: FRAME_BYTES_MAX,
@@ -92,7 +92,10 @@ export class NodePort {
     })
   }
 
-  /** All ports of the node are open. Until then it is not ready, or a service would lead Redis clients to a closed port. */
+  /**
+   * Call this once all ports are open. If the node were ready earlier, a load balancer could route Redis clients to a
+   * closed port.
+   */
   started(): void {
     this.#hasStarted = true
   }
@@ -101,7 +104,7 @@ export class NodePort {
     return this.#host?.unready ?? (this.#hasStarted ? undefined : STARTS)
   }
 
-  /** Closes the connections to other nodes. The listener stays. */
+  /** Closes the connections to other nodes. The listener stays open. */
   close(): void {
     this.#views?.close()
   }
@@ -111,7 +114,7 @@ export class NodePort {
     // is never a peer.
     if (path === '/peer' && link.page === undefined)
       return this.#host?.isListening === true ? (this.#host.accept(link) ?? 'busy') : 'busy'
-    // A proxy may pass a path of its own on, such as `/tools/hearsay/`.
+    // A proxy may forward its own path prefix, such as `/tools/hearsay/`.
     return path.endsWith('/') ? (this.#serveClient?.(link, account) ?? 'busy') : undefined
   }
 }
@@ -156,7 +159,7 @@ let files: DashboardPage | undefined
 
 /** The page of the dashboard, which the build puts beside the code. `undefined`: the files are not beside the code, as in a program that was bundled without them. */
 export function dashboardFiles(): DashboardPage | undefined {
-  // From a module, and from a chunk of the bundled command.
+  // The paths relative to this module, and to a chunk of the bundled command.
   for (const folder of ['../dashboard/', '../../dashboard/']) {
     if (files !== undefined) break
     try {

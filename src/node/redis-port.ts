@@ -38,7 +38,7 @@ export async function openRedisPort(
     sha1Of: (text: Uint8Array) => createHash('sha1').update(text).digest('hex'),
     usage,
   }
-  // Without a port of its own too, the node tells the others how many subscribers it has: none.
+  // Even a node without a Redis port must tell its peers that it has no subscribers.
   const createSessions = prepareRespPort({
     api: host,
     signals: host.signals,

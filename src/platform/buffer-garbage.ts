@@ -1,6 +1,6 @@
 /**
  * Bounds the memory of buffers that are no longer used: frames, log records, and chunks that the store has released. V8
- * lets 64 MiB of them accumulate however small the container is, and `malloc` keeps the peak for good.
+ * lets 64 MiB of them accumulate however small the container is, and `malloc` never returns that memory to the system.
  */
 
 import { getHeapStatistics } from 'node:v8'
@@ -36,7 +36,7 @@ const V8: Engine = {
 
 export class BufferGarbage {
   readonly #engine: Engine
-  /** The least sizes since the latest collection. Anything above them may be garbage. */
+  /** The smallest sizes since the latest collection. Anything above them may be garbage. */
   #baseline: Usage
 
   constructor(engine: Engine = V8) {

@@ -1,7 +1,7 @@
 /**
  * A folder of a real file system as a `Disk`. `openFolder` locks the folder until `close`; the disk does not list the
  * files of the lock. Errors of the system pass through unchanged, and the storage layer decides what they mean for the
- * log. A write succeeds as a whole or fails: if a full disk takes only a part, the write fails with `ENOSPC`.
+ * log. A write succeeds as a whole or fails: if a full disk accepts only part of it, the write fails with `ENOSPC`.
  */
 
 import * as fs from 'node:fs'
@@ -26,7 +26,7 @@ const CHECK_INTERVAL_MS = 1_000
 /**
  * Opens a data folder, and creates it (mode 0700) if it is missing. Rejects with `ERR_FOLDER_UNUSABLE` if the process
  * cannot create, read or write it, with `ERR_DISK_FULL` if there is no room for its lock, and with `ERR_FOLDER_IN_USE`
- * if a living process holds the lock.
+ * if a running process holds the lock.
  *
  * `syncsEach` selects files by name: each write to them is synced before it completes. If the system supports that, it
  * takes one system call instead of two.
@@ -53,14 +53,14 @@ export function toFolderError(path: string, error: unknown): HearsayError {
   return new HearsayError(code, text, { cause: error })
 }
 
-/** Leaves a folder that holds files. Rejects with any other error of the system, unless the folder is gone. */
+/** Does nothing if the folder is missing or not empty. Rejects with any other system error. */
 export async function removeEmptyFolder(path: string): Promise<void> {
   await fs.promises.rmdir(path).catch((error: SystemError) => {
     if (error.code !== 'ENOTEMPTY' && error.code !== 'ENOENT') throw error
   })
 }
 
-/** On a full disk, the log's reserve makes room for the lock. */
+/** On a full disk, deletes the log's reserve file to make room for the lock. */
 async function lockIn(path: string): Promise<() => void> {
   try {
     return await lockFolder(path)
@@ -87,7 +87,7 @@ export function makeFolder(path: string): void {
   }
 }
 
-/** A power loss may otherwise remove a new name in this folder, with all that it leads to. Windows does this itself. */
+/** Makes new directory entries durable, so that a power loss cannot remove their files. Windows does not need this. */
 export function syncFolderNow(path: string): void {
   if (process.platform === 'win32') return
   const fd = fs.openSync(path, 'r')
@@ -161,9 +161,9 @@ export function openFile(
         sizeAtOpen: stats.size,
         read: (position, into, done) => readFully(fd, position, into, 0, done),
         write: (position, chunks, done) => writeFully(fd, position, chunks, done),
-        // `fdatasync` is enough: it keeps the size of the file, and timestamps may be lost.
+        // `fdatasync` is enough: it persists the file size, and timestamps do not matter.
         sync: (done) => {
-          // The system accepts writes to a deleted file, but their data ends with the process.
+          // The system accepts writes to a deleted file, but the data is lost when the process exits.
           if (performance.now() - checkedMs > CHECK_INTERVAL_MS) {
             checkedMs = performance.now()
             isStillThere(fd, path, stats, (isThere) => (isThere ? sync(done) : done(deleted('file'))))
@@ -179,7 +179,10 @@ export function openFile(
   })
 }
 
-/** Checks the name of the file if its number of links has fallen. Users may add and remove other hard links. */
+/**
+ * Detects a deleted file. A lower link count is not proof, since users may remove other hard links, so the path is then
+ * checked too.
+ */
 function isStillThere(fd: number, path: string, opened: fs.Stats, done: (isThere: boolean) => void): void {
   fs.fstat(fd, (failed, { nlink } = opened) => {
     // The next write reports any other error.
@@ -211,8 +214,7 @@ function writeFully(fd: number, position: number, chunks: readonly Uint8Array[],
     position += written
     dropFront(pending, written)
     if (error) done(error)
-    // A full disk takes a part of the write and reports only the number of bytes. The next attempt then returns an
-    // error, or 0 bytes.
+    // A full disk first causes a short write, without an error. The next attempt then returns an error, or 0 bytes.
     else if (written === 0) done(systemError('ENOSPC', 'the disk accepts no more bytes, write'))
     else if (pending.length === 0) done(undefined)
     else writeSome()
@@ -234,7 +236,7 @@ function dropFront(chunks: Uint8Array[], bytes: number): void {
 }
 
 function syncFolder(folder: string, done: Done): void {
-  // Windows keeps file names safe itself, and cannot sync a folder.
+  // Windows makes directory entries durable itself, and cannot sync a folder.
   if (process.platform === 'win32') {
     setImmediate(done, undefined)
     return

@@ -21,7 +21,10 @@ export function requestGarbageCollection(): void {
   }
 }
 
-/** Pauses the process until all unused buffers are free. A runtime that cannot do so gets a request instead. */
+/**
+ * Pauses the process until all unused buffers are free. Falls back to an incremental collection if the runtime does not
+ * support that.
+ */
 export function collectGarbageNow(): void {
   collector ??= exposedCollector() ?? exposeCollector() ?? requestGarbageCollection
   collector()

@@ -8,7 +8,7 @@ import type { Logger, Timers } from '../core/ports.ts'
 import { HEAP_SHARE_HIGH } from '../core/protocol/report.ts'
 
 const CHECK_INTERVAL_MS = 10_000
-/** The warning comes again only after the share was below this one. */
+/** The warning is repeated only after heap usage has dropped below this fraction. */
 const HEAP_SHARE_RELIEVED = 0.7
 
 /** The used share of the heap limit, 0 to 1. */

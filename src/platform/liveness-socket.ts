@@ -2,8 +2,8 @@
  * Shows that the holder of a folder is alive, however busy it is. The system refuses connections to a dead process.
  *
  * - On Linux a **socket file** in the folder shows the holder to processes in other containers.
- * - On Windows a **named pipe** tells the holder from a later process with the same pid. Node.js cannot read the start
- *   time of another process there.
+ * - On Windows a **named pipe** distinguishes the holder from a later process with the same pid. Node.js cannot read
+ *   the start time of another process there.
  */
 
 import { closeSync, constants, existsSync, openSync } from 'node:fs'

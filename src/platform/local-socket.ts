@@ -9,13 +9,16 @@ import type { SystemError } from '../core/ports.ts'
 export async function listenAt(path: string): Promise<{ readonly error: SystemError | undefined; close(): void }> {
   const server = createServer((asking) => asking.destroy()).unref()
   const error = await new Promise<SystemError | undefined>((resolve) => {
-    // The handler stays: a connection while this process has no free file descriptor must not end it.
+    // Keep the error handler installed, so that a failed accept (no free file descriptor) cannot crash the process.
     server.on('error', resolve).listen({ path, exclusive: true }, () => resolve(undefined))
   })
   return { error, close: () => void server.close() }
 }
 
-/** Resolves with `undefined` if a process listens at the path. The system accepts the connection even if that is busy. */
+/**
+ * Resolves with `undefined` if a process listens at the path. The system accepts the connection even if that process is
+ * busy.
+ */
 export function connectError(path: string): Promise<SystemError | undefined> {
   return new Promise((resolve) => {
     const asking = connect(path, () => {

@@ -1,12 +1,12 @@
 /**
  * Writes logs to stderr, one line each, before the call returns, so that the last lines of a dying process survive.
  * `json` is the format of pino. `text` shows the same for people: time (UTC), level, node, message, and the fields as
- * key=value. Text from strangers cannot break a line or send control codes to a terminal.
+ * key=value. Untrusted text cannot break a line or send control codes to a terminal.
  */
 import { pino } from 'pino'
 import type { Logger } from '../core/ports.ts'
 
-/** The least level that is logged. */
+/** The minimum level that is logged. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
 export interface LoggerOptions {
@@ -19,7 +19,8 @@ export interface LoggerOptions {
 }
 
 /**
- * Backlog while stderr accepts nothing, as with a full disk behind it. Further lines are lost, and the node continues.
+ * How much output is buffered while stderr is unwritable, for example on a full disk. Further lines are lost, and the
+ * node continues.
  */
 const BACKLOG_BYTES_MAX = 1_048_576
 
@@ -56,7 +57,10 @@ function standardError(): { write(line: string): void } {
   return stderr
 }
 
-/** Replaces each `Error` in a field by its type, message, code and stack, because JSON has no errors. */
+/**
+ * Replaces each `Error` in a field by its type, message, code and stack, because `JSON.stringify` would omit most of
+ * them.
+ */
 function spellErrors(fields: Record<string, unknown>): Record<string, unknown> {
   const spelled = (value: unknown): unknown => (value instanceof Error ? pino.stdSerializers.err(value) : value)
   return Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, spelled(value)]))

@@ -37,8 +37,8 @@ export async function takeName(name: string): Promise<(() => void) | undefined> 
 }
 
 /**
- * Only an accepted connection proves that a holder lives. `EADDRINUSE` does not: a leftover file causes it too, and so
- * does a sandbox that denies named pipes.
+ * Only an accepted connection proves that a holder is alive. `EADDRINUSE` does not: a leftover file causes it too, and
+ * so does a sandbox that denies named pipes.
  */
 async function takeUnanswered(path: string): Promise<(() => void) | undefined> {
   const isHeld = async (): Promise<boolean> => (await connectError(path)) === undefined

@@ -1,16 +1,17 @@
 /**
- * Returns the memory of deleted entries to the system. The store only drops its references to buffers, and V8 frees them
- * in its next full garbage collection. It starts one when the process allocates, so an idle node would keep them for good.
+ * Returns the memory of deleted entries to the system. The store only drops its references to buffers, and V8 frees
+ * them in its next full garbage collection. It starts one when the process allocates, so an idle node would keep them
+ * indefinitely.
  */
 
 import type { Timers } from '../core/ports.ts'
 import { requestGarbageCollection } from './garbage-collector.ts'
 
 const CHECK_INTERVAL_MS = 5_000
-/** A drop counts from this size on, and from this share of the previous size. */
+/** A drop in usage triggers collections only if it reaches both this size and this fraction of the peak. */
 const DROP_BYTES_MIN = 16 * 2 ** 20
 const DROP_SHARE_MIN = 1 / 8
-/** The checks that request a collection, counted from a drop. The store may need a while to empty its chunks. */
+/** Which checks after a drop request a collection. The store may need a while to empty its chunks. */
 const REQUESTING_CHECKS: readonly number[] = [0, 1, 6]
 
 /** Requests garbage collections after each large drop of `usedBytes`, until the returned function is called. */

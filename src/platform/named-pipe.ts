@@ -11,7 +11,7 @@ import { setTimeout } from 'node:timers/promises'
 const LOOKS = 40
 const POLL_MS = 50
 
-/** Whether the path leads to a named pipe. The pipes of `<(command)` have no name, and a writer from the beginning. */
+/** Whether the path leads to a named pipe. The pipes of `<(command)` are anonymous, and always start with a writer. */
 export async function isNamedPipe(path: string): Promise<boolean> {
   return (await stat(path)).isFIFO() && (await realpath(path).catch(() => undefined)) !== undefined
 }

@@ -1,6 +1,6 @@
 /**
- * The version of hearsay, from its package.json: from the sources, the compiled code and the bundled command. The build
- * adds the commit, which tells apart two builds of one version.
+ * The version of hearsay, read from its package.json. This works in the sources, the compiled code and the bundled
+ * command. The build adds the commit, which tells apart two builds of one version.
  */
 
 import { readFileSync } from 'node:fs'
@@ -9,8 +9,8 @@ import { readFileSync } from 'node:fs'
 const COMMIT_FILE = 'dist/src/commit.json'
 
 /**
- * For example `0.4.0+1a2b3c4d`, or `0.4.0+1a2b3c4d-dirty` from a changed clone. Without the commit if it was built outside
- * of a clone, and `unknown` if package.json is not next to the code, as in a bundle.
+ * For example `0.4.0+1a2b3c4d`, or `0.4.0+1a2b3c4d-dirty` with uncommitted changes. Without the commit if it was built
+ * outside of a clone, and `unknown` if package.json is not next to the code, as in a bundle.
  */
 export function programVersion(): string {
   // A bundler that converts this module to CommonJS leaves `import.meta` empty.

@@ -7,7 +7,7 @@ const CHARGE = /^sock (\d+)$/m
 const SOCKET_ROW = /^ *\d+: \S+ \S+ \S+ (\w+):(\w+)(?: +\S+){4} +(\d+)/gm
 
 export interface SocketBuffers {
-  /** What all sockets cost the cgroup of this process; 0 where they do not count. */
+  /** The socket memory charged to the cgroup of this process; 0 on systems that do not charge it. */
   chargedBytes(): number
   /** The bytes that wait in each TCP socket, by its inode. This takes milliseconds. */
   queuedBytes(): ReadonlyMap<number, number>

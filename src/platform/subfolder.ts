@@ -36,11 +36,12 @@ function chooseName(folder: string, name: string): string {
   const substitute = substituteFor(name)
   makeFolder(folder)
   const present = readdirSync(folder)
-  // The substitute stays in use after the folder that was in its way has been removed.
+  // Keep using the substitute even if the conflicting folder has been removed.
   if (present.includes(substitute)) return substitute
   if (present.includes(name)) return name
   if (process.platform === 'win32' && RESERVED_ON_WINDOWS.test(name)) return substitute
-  // The file system decides, also between two processes: the listing shows the spelling that created the folder.
+  // Let the file system detect a case collision, which is safe even between concurrent processes: the listing shows the
+  // spelling that created the folder.
   makeFolder(join(folder, name))
   return readdirSync(folder).includes(name) ? name : substitute
 }

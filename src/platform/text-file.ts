@@ -14,7 +14,7 @@ const POLL_MS = 2_000
 
 /** A device such as `/dev/zero` has no end. */
 const BYTES_MAX = 1024 * 1024
-/** The program behind a pipe may take its time. */
+/** The polling interval while the writer of a pipe has produced no data. */
 const PIPE_POLL_MS = 20
 const PAUSE = new Int32Array(new SharedArrayBuffer(4))
 
@@ -22,9 +22,9 @@ const PAUSE = new Int32Array(new SharedArrayBuffer(4))
 export async function readTextFile(path: string, option: string): Promise<string> {
   const parts: Uint8Array[] = []
   try {
-    // A pipe gives its text only once, and nodes read their files again and again.
+    // A pipe can be read only once, but nodes poll their files.
     if (await isNamedPipe(path)) throw new Error('a named pipe')
-    // One more byte than allowed.
+    // `end` is inclusive, so this reads one extra byte, which reveals an oversized file.
     for await (const part of createReadStream(path, { end: BYTES_MAX })) parts.push(part)
   } catch (error) {
     throw unreadable(path, option, error as Error)
@@ -65,8 +65,8 @@ function unreadable(path: string, option: string, error: Error & { code?: string
 }
 
 /**
- * Calls `changed` whenever `read` returns or throws something else than before. `present`: what it returned last. The
- * returned function ends this.
+ * Polls `read`, and calls `changed` whenever its result or error changes. `present` is the initial text. Returns a
+ * function that stops polling.
  */
 export function followText(
   present: string,

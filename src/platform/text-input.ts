@@ -1,6 +1,6 @@
 /**
- * Turns input with text into UTF-8 without a byte order mark. Editors and PowerShell begin files with such a mark, or
- * save them as UTF-16. The mark belongs to the file and not to the text.
+ * Converts text input to UTF-8 without a byte order mark. Editors and PowerShell begin files with such a mark, or save
+ * them as UTF-16. The mark belongs to the file and not to the text.
  */
 
 import { HearsayError } from '../core/errors.ts'
@@ -42,7 +42,7 @@ export function textOf(bytes: Uint8Array): string {
   return new TextDecoder(utf16Of(bytes)).decode(bytes)
 }
 
-/** An empty typed line is one byte long, and must not wait for the next one. */
+/** Whether more bytes are needed to detect the encoding. A lone newline from a terminal must pass without waiting. */
 function isUndecided({ length, 0: a = 0, 1: b }: Uint8Array): boolean {
   return length < 4 && (a === 0 || a >= 0xef || b === 0 || (length === 1 && a !== 10))
 }

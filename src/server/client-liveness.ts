@@ -3,8 +3,9 @@
  * TCP notices late. So the node pings silent clients with the ping of the transport, which even a hidden browser page
  * answers.
  *
- * The node also pings after a pause, and a write waits for the answer. The network may have delayed that write, while its
- * client already repeated it at another node and wrote on.
+ * The node also pings when data arrives after a pause, and delays writes until the client answers. Such a write may
+ * have been stuck in the network while the client retried it on another node, and would now overwrite the client's
+ * later writes.
  */
 
 import type { Clock, Link, Timers } from '../core/ports.ts'
@@ -16,8 +17,8 @@ const PROGRESS_CHECK_MS = 1_000
  */
 const PAUSE_MS = 2_000
 /**
- * After this silence the node pings the client, ms. After the same time without an answer, the client is gone. The ping
- * comes within twice this time, before nginx closes a silent connection after a minute.
+ * The node pings a client that has been silent for this long, and disconnects it if it does not answer within the same
+ * time. The ping is sent after at most two such periods, before nginx closes a silent connection after a minute.
  */
 export const SILENCE_MS = 25_000
 
@@ -36,7 +37,7 @@ export class ClientLiveness {
   readonly #timers: Timers
   readonly #clock: Clock
   readonly #events: LivenessEvents
-  /** Any bytes or answers since the latest check for silence. */
+  /** Whether any bytes or pongs have arrived since the latest check for silence. */
   #isHeard = false
   /** A whole frame has arrived since the latest check for progress. */
   #hasFrame = false
@@ -45,7 +46,7 @@ export class ClientLiveness {
   #monoMs: number
   /** The node waits for the answer to its ping after a pause. */
   #isPinged = false
-  /** When a pause began after which frames arrived that the node has not served yet, monotonic ms. */
+  /** The start of the pause that preceded the frames which are not served yet, in monotonic ms. */
   #pausedSinceMs: number | undefined
   /** Changes with each ping after a pause, and while a long frame delays the client's answer. */
   #pingNumber = 0
@@ -62,7 +63,7 @@ export class ClientLiveness {
     this.#monoMs = clock.monoMs()
   }
 
-  /** Begins after the hello of the client. */
+  /** Call this after the client's hello. */
   begin(): void {
     this.#watchSilence(false)
     this.#checkProgress()
@@ -90,7 +91,10 @@ export class ClientLiveness {
     this.#noteLife()
   }
 
-  /** Whether the client was certainly there when it sent its latest frame. If that is unknown, `confirmed` follows. */
+  /**
+   * Whether the client is known to be connected after its latest pause. If not, `confirmed` is called when it answers
+   * the ping.
+   */
   get isConfirmed(): boolean {
     return !this.#isPinged
   }

@@ -16,7 +16,7 @@ export const FEED_ENTRIES_MAX = 1_000
 /** Size of one part, bytes. One entry may exceed it. */
 export const FEED_BYTES_MAX: number = 256 * 1024
 
-/** A waiting group copies maps, sets and rankings up to these totals, since it does so in one turn. */
+/** Limits on the maps, sets and rankings that are copied for a queued group, because copying blocks the event loop. */
 const COPIED_ELEMENTS_MAX = 10_000
 const COPIED_BYTES_MAX: number = 1024 * 1024
 
@@ -29,7 +29,7 @@ export interface FeedBudget {
 /** What the entries of a group are, and what the watcher learns after the last of them. */
 export type GroupHeader =
   | { readonly kind: 'changes'; readonly endsAtBoundary: boolean; readonly cursor?: WatchCursor }
-  /** The changes since the cursor of a resumed watch. `cursor` is their moment. */
+  /** The changes since the cursor of a resumed watch. `cursor` is the position after them. */
   | { readonly kind: 'missed'; readonly isReady: boolean; cursor: WatchCursor | undefined }
   | { readonly kind: 'page'; readonly isReady: boolean; readonly progress: Progress | undefined }
 
@@ -68,7 +68,7 @@ export class FeedQueue {
     return this.#groups.some(({ header }) => header.kind === 'changes' && header.cursor !== undefined)
   }
 
-  /** The share of their limit that the bytes of the waiting changes use. */
+  /** The size of the waiting changes as a fraction of its limit. */
   get bytesShare(): number {
     return this.#waitingBytes / (this.#account?.backlog.bytesMax ?? BACKLOG_BYTES_MAX)
   }
@@ -78,7 +78,7 @@ export class FeedQueue {
     return Math.max(this.#budget.waiting / this.#budget.max, this.bytesShare)
   }
 
-  /** An estimate for the next part of changes. */
+  /** The estimated size of the next part of changes. */
   get nextPartBytes(): number {
     const sealed = this.#groups[0]?.entries
     const [first] = sealed ?? this.#waiting.values()
@@ -109,7 +109,7 @@ export class FeedQueue {
     this.#groups.push({ header, entries, isCharged: false })
   }
 
-  /** Removes the first entries of the next group, and with the last of them the group. */
+  /** Dequeues the first entries of the next group, and removes the group once it is empty. */
   takePart(bytesMax: number): { readonly entries: readonly Entry[]; readonly isLast: boolean } {
     const [group] = this.#groups
     invariant(group !== undefined, 'a part is taken from a group')
@@ -174,7 +174,7 @@ export class FeedQueue {
   }
 }
 
-/** The JSON of a merged value is not made before it is sent. */
+/** The memory of a queued entry. A collection counts only its key, because its JSON is built when it is sent. */
 function heldSize(entry: Entry): number {
   return entry instanceof CollectionEntry ? entry.key.length : entrySize(entry)
 }

@@ -1,6 +1,6 @@
 /**
- * The replies to one `getMany`, which all show the same instant. They usually leave in one turn. If the link has no room
- * for all of them, a snapshot keeps the remaining keys as they were.
+ * The replies to one `getMany`, which all show the same instant. They are usually sent in one turn. If the link has no
+ * room for all of them, a snapshot keeps the remaining keys as they were.
  */
 
 import { invalidArgument } from '../core/errors.ts'

@@ -1,26 +1,26 @@
 /**
- * Sends large frames in pieces, no faster than the client acknowledges them. So the buffers of a slow line stay short, small
- * replies can overtake a large one, and a browser sees that a long frame is arriving.
+ * Sends large frames in pieces, no faster than the client acknowledges them. As a result, queues on a slow link stay
+ * short, small replies can overtake a large one, and a browser sees that a long frame is arriving.
  *
- * The window follows the delay, as in LEDBAT (RFC 6817): it grows while pieces take little longer than the quickest one.
+ * The window is delay-based, as in LEDBAT (RFC 6817): it grows while round-trip times stay close to their minimum.
  */
 
 import type { Clock, Link } from '../core/ports.ts'
 import { encodeNodeFrame } from '../wire/client/codec.ts'
 import { FRAME_BYTES_MAX } from '../wire/encoding/limits.ts'
 
-/** A frame up to this size leaves whole, and needs no acknowledgement. */
+/** A frame up to this size is sent unsplit, and needs no acknowledgement. */
 export const WHOLE_BYTES_MAX: number = 16 * 1024
 const WINDOW_BYTES_MIN = 2 * WHOLE_BYTES_MAX
 const WINDOW_BYTES_MAX: number = 8 * 1024 * 1024
 const PIECE_BYTES_MAX: number = 256 * 1024
-/** The delay that pieces may add on the line, and that a small reply waits before it overtakes, in ms. */
+/** The target queueing delay on the link, and also how long a small reply waits before it overtakes a large one. */
 const DELAY_MS_MAX = 200
 
 interface Queued {
   bytes: Uint8Array
   readonly isSplit: boolean
-  /** From when on the frame may overtake, monotonic ms. */
+  /** The time after which the frame may overtake, monotonic ms. */
   readonly dueMs: number
 }
 
@@ -42,7 +42,7 @@ export class ReplyPacer {
     this.#clock = clock
   }
 
-  /** A frame stays in memory as a whole until its last piece has left. */
+  /** A frame stays in memory as a whole until its last piece has been sent. */
   get heldBytes(): number {
     return this.queuedBytes + this.#sentBytesOfFirst
   }
@@ -51,7 +51,7 @@ export class ReplyPacer {
     return Math.min(PIECE_BYTES_MAX, Math.floor(this.#windowBytes / 4))
   }
 
-  /** A further frame would not have to wait long. */
+  /** Whether less than one window of data is queued. */
   get hasRoom(): boolean {
     return this.queuedBytes < this.#windowBytes
   }
@@ -68,7 +68,7 @@ export class ReplyPacer {
     this.drain()
   }
 
-  /** The client has received the oldest piece. Its first such message only asks for pieces. */
+  /** Handles the acknowledgement of the oldest piece. A client's first acknowledgement only enables pacing. */
   acknowledged(): void {
     this.isOn = true
     const flight = this.#flights.shift()
@@ -85,7 +85,10 @@ export class ReplyPacer {
     this.drain()
   }
 
-  /** Sends what the window allows. Beyond `keptBytesMax` the link takes the rest, and its own limits apply. */
+  /**
+   * Sends what the window allows. Queued data beyond `keptBytesMax` is passed to the link regardless, whose own limits
+   * then apply.
+   */
   drain(keptBytesMax: number = FRAME_BYTES_MAX): void {
     this.#sentBytesOfFirst = 0
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {

@@ -16,7 +16,7 @@ export class RunningRequests {
   bytes = 0
   readonly #account: ConnectionAccount
   readonly #timers: Pick<Timers, 'after'>
-  /** The value of `bytes` that the account has been told. */
+  /** The value of `bytes` that was last reported to the account. */
   #reportedBytes = 0
   readonly #replicating = new Set<RunningRequest>()
   #cancelTimer: (() => void) | undefined
@@ -52,7 +52,7 @@ export class RunningRequests {
     for (const request of this.#replicating) this.end(request)
   }
 
-  /** Small writes are reported together. */
+  /** Updates the account only after a change of `SMALL_BYTES`, or when the total reaches 0. */
   #add(bytes: number): void {
     this.bytes += bytes
     if (this.bytes > 0 && Math.abs(this.bytes - this.#reportedBytes) < SMALL_BYTES) return

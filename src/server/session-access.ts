@@ -1,7 +1,6 @@
 /**
- * Decides whether a client may use this node, and what it may do: by its token, by the secret that its link has proved,
- * or because the node lets everybody in. The session asks again now and then, since tokens end, names are revoked, and
- * the secrets of the node change.
+ * Authenticates and authorizes a client, by its token or by the secret of its link, unless the node is open to all. The
+ * session repeats the check periodically, since tokens expire, names are revoked, and the secrets of the node change.
  */
 
 import { issueToken } from '../access/delegation.ts'
@@ -17,7 +16,7 @@ import type { HostApi } from '../host/host-api.ts'
 import type { Request } from '../wire/client/messages.ts'
 import { allows } from './request-rights.ts'
 
-/** The longest time that a timer takes, ms. `leftMs` may be longer. */
+/** The maximum delay of a timer. `leftMs` may be longer. */
 export const TIMER_MS_MAX: number = 2 ** 31 - 1
 /** How far a client without `admin` may move the clock of the node ahead of its machine's, in ms. */
 const AHEAD_MS_MAX = 1_000
@@ -29,7 +28,7 @@ interface SessionAccessOptions {
   readonly logger: Logger
   readonly pageRule: PageRule
   readonly timers: Pick<Timers, 'afterTurn'>
-  /** Admits the client again, and ends its session if that fails. */
+  /** Authenticates the client again, and ends its session if that fails. */
   readonly changed: () => void
 }
 
@@ -77,7 +76,8 @@ export class SessionAccess {
     }
     this.#token = checked.token
     this.#rights = checked.token
-    // The same on all nodes with a secret, also while `none` is listed: a client may repeat a write at any of them.
+    // The namespace must be equal on all nodes with a secret, even while `none` is listed, because a client may retry a
+    // write on any of them.
     this.namespace = `${shortNameOf(checked.token)}:`
     this.#stopRevocations ??= this.#followRevocations()
     return undefined
@@ -88,7 +88,7 @@ export class SessionAccess {
     return this.admit(this.#text)
   }
 
-  /** Time until the token ends, in ms. */
+  /** Time until the token expires, in ms. */
   get leftMs(): number {
     return this.#token === undefined
       ? Number.POSITIVE_INFINITY
@@ -106,18 +106,18 @@ export class SessionAccess {
 
   /** Throws `ERR_NOT_ALLOWED`. */
   check(request: Request): void {
-    // The path of nearly every request.
+    // The fast path, for nearly every request.
     if (this.#rights === ALL_RIGHTS) return
     if (allows(this.rights, request)) return
     throw notAllowed(request.kind === 'getAgreed' ? AGREED_READ : `this request: ${request.kind}`)
   }
 
-  /** As an option of the host: how far the client may move the clock. */
+  /** How far the client may advance the node's clock; `undefined` selects the host's default. */
   get aheadMsMax(): number | undefined {
     return this.#rights.admin ? undefined : AHEAD_MS_MAX
   }
 
-  /** Makes a token for the client, which must have one or the secret. */
+  /** Issues a token. The client must have authenticated with a token or the secret. */
   issue(wish: string): string {
     const { api, clock } = this.#options
     if (this.#token === undefined && !this.#hasSecret())

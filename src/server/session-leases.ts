@@ -13,9 +13,9 @@ import type { LeaseReport, Reply, Request } from '../wire/client/messages.ts'
 
 /** A client that has not polled for this fraction of the lease time may be paused or gone. */
 const SILENT_SHARE = 1 / 3
-/** The most candidates of one session. */
+/** The maximum number of candidates per session. */
 const LEASES_MAX = 256
-/** The most events that are kept until the client polls for them. */
+/** The maximum number of events that are kept until the client polls for them. */
 const EVENTS_MAX = 32
 
 type Compete = Extract<Request, { readonly kind: 'compete' }>

@@ -11,7 +11,7 @@ import type { ChannelMessage } from '../host/messages/messages.ts'
 import type { Serial } from '../host/messages/signals.ts'
 import type { Reply, Request } from '../wire/client/messages.ts'
 
-/** Subscriptions of one session. One more fails with `ERR_OVERLOADED`. */
+/** The maximum number of subscriptions per session. Further ones fail with `ERR_OVERLOADED`. */
 const SUBSCRIPTIONS_MAX = 256
 
 interface SessionMessagesOptions {
@@ -26,7 +26,7 @@ interface Subscription {
 }
 
 export class SessionMessages {
-  /** Whether the client has asked for the serials of messages. Older clients cannot read them. */
+  /** Whether the client has asked for the serial numbers of messages. Older clients cannot read them. */
   sendsSerials = false
   readonly #options: SessionMessagesOptions
   readonly #subscriptions = new Map<number, Subscription>()

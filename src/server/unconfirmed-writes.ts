@@ -8,15 +8,17 @@ import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Timers } from '../core/ports.ts'
 
 /**
- * A client that writes in a loop sees the ping only when its socket is full, which never happens while the node keeps up.
- * So the node rests once, when this much has arrived.
+ * A client that writes in a loop sees the ping only when its socket is full, which never happens while the node keeps
+ * up. So the node pauses reading once, when this much has arrived.
  */
 const REST_AT_BYTES = 2 * 1024 * 1024
 const REST_MS = 200
-/** What must stay free of the budget beside the next frame. */
+/** The part of the budget that must remain free after the next frame. */
 const MARGIN_BYTES = 1024 * 1024
 
-/** Call this for each frame that joins the pile. Returns false if another frame of its size would not fit. */
+/**
+ * Call this for each frame that is queued during the wait. Returns false if another frame of its size would not fit.
+ */
 export function paceUnconfirmed(
   account: ConnectionAccount,
   { budget, timers }: { readonly budget: ConnectionBudget; readonly timers: Pick<Timers, 'after'> },

@@ -17,9 +17,9 @@ type Reads = Pick<HostReads, 'hasMergedValues' | 'isMerged' | 'newestWrites'>
 
 export class ValueDependencies {
   readonly #reads: Reads
-  /** The writes that the client has been told on this link. */
+  /** The writes that have been reported to the client on this link. */
   readonly #told = new CausalContext()
-  /** The latest version of a merged value in the replies that have not left yet, HLC; 0 without one. */
+  /** The latest version of a merged value in the replies that have not been sent yet, HLC; 0 without one. */
   #shownUpTo = 0
 
   constructor(reads: Reads) {

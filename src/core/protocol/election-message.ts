@@ -121,7 +121,7 @@ interface Free {
   readonly seat: number
 }
 
-/** A node that takes a seat, or returns to it, asks the other voters foreverything that the seat may have promised. */
+/** A node that takes a seat, or returns to it, asks the other voters for everything that the seat may have promised. */
 export interface Recall {
   readonly kind: 'recall'
   readonly seat: number
