@@ -128,7 +128,7 @@ describeTogether('the demo', () => {
       expect(await script.ask('put a')).toContain('put needs KEY VALUE [NODE]')
       await script.ask('heal')
 
-      // The dashboard of each node sends its orders to the demo, so it goes on when that node is killed.
+      // The dashboard of each node sends its orders to the demo, so it keeps working when that node is killed.
       const page = await fetch(url.replace('ws', 'http'), { headers: { accept: 'text/html' } })
       const settings = /<meta name="hearsay" content="([^"]*)">/.exec(await page.text())?.[1] ?? ''
       const { nodes, controls } = JSON.parse(settings.replaceAll('&quot;', '"'))

@@ -1,4 +1,4 @@
-/** The picture of the dashboard: its places, the line that cuts, and what it tells of each node. */
+/** The picture of the dashboard: its layout, the partition line, and the labels of each node. */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'

@@ -7,7 +7,7 @@ import { SendQueue } from '../../src/host/links/send-queue.ts'
 import { survivorsOf } from '../suites/garbage.ts'
 import { DiskStage, put, textOf } from './disk-stage.ts'
 
-/** Delays each write to the disk by the present result of `delayMs`. */
+/** Delays each write to the disk by the current result of `delayMs`. */
 function slowDown(stage: DiskStage, disk: Disk, delayMs: () => number): Disk {
   const open = disk.open.bind(disk)
   disk.open = (name, create, done) =>

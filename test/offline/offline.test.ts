@@ -151,7 +151,7 @@ it('shows a value again that was touched before the device went offline', async 
   const firstEndMs = Date.now() + 4_000
   await putAndProlong(node, 'notes/status', 'online', 4_000)
   const before = cursors
-  // The node does not tell of a touch that the cursor of the device includes.
+  // The node does not report a touch that the cursor of the device includes.
   await until('a cursor includes the touch', () => cursors > before)
   await end()
   const away = await device(NOWHERE)

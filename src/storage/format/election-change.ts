@@ -13,14 +13,20 @@ import { OriginTable } from '../../core/protocol/origin-table.ts'
 import { type Field, list, putBytes, struct, structs, TEXT, TIME, VARINT, VARINT_BYTES_MAX } from './field.ts'
 import { FieldReader } from './field-reader.ts'
 
-/** The epoch of a nominee that stands for a damaged log. Its incarnation identifies the damage. */
+/**
+ * A `nominee` with this epoch encodes the change `distrusted`, which records a damaged log. Its incarnation identifies
+ * the damage.
+ */
 const NO_EPOCH = 0
 /** Flag in the seat field of a nominee: the list replaces existing voters. */
 const AGAIN = 8
 /** Flag in the seat field of a nominee: the list is automatic. */
 const AUTOMATIC = 16
 
-/** A `free` with this attempt stands for an `incoming`. No attempt has this id, so older versions ignore the record. */
+/**
+ * A `free` with this attempt encodes the change `incoming`. No attempt has this id, so older versions ignore the
+ * record.
+ */
 const INCOMING_ATTEMPT = Number.MAX_SAFE_INTEGER
 /** Likewise, a `free` with this attempt encodes the change `automatic`. */
 const AUTOMATIC_ATTEMPT: number = INCOMING_ATTEMPT - 1

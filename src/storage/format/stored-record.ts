@@ -67,7 +67,7 @@ function earlyFloorOf({ versionVector, floor }: CommitRecord): LogRecord | undef
   return { kind: 'earlyFloor', floor, cuts: notesOf('cut', versionVector).map(([, cut]) => cut), slack }
 }
 
-/** The stored number is the value plus 1, since a vector of zeros names founders. */
+/** The stored number is the value plus 1, since a vector of zeros encodes the founders. */
 function vectorOf(topic: NoteTopic, notes: Notes): VectorEntries {
   const originOf = (name: string): OriginId =>
     formatOrigin({ name, run: 1, birth: NOTE_BIRTH, random: NOTE_LETTERS[topic] })

@@ -1,7 +1,7 @@
 /**
  * The progress of the log, as positions and as record indexes: reported ≤ synced ≤ written ≤ appended. In mode `never`,
- * written records are reported without a sync. Each mode makes its own promise to writers. This class keeps it, and
- * never reports a record too early. During a log rewrite it reports nothing.
+ * written records are reported without a sync. A record is never reported before it is as durable as the fsync mode
+ * requires. Nothing is reported during a log rewrite.
  */
 
 import type { FsyncMode, LogEvents } from './log-options.ts'
@@ -20,7 +20,7 @@ export class LogPositions {
   #promisedIndex = 0
   /**
    * The next requested sync begins when this record is written; 0 when no request is pending. Later requests do not
-   * move it, or a steady stream of them would postpone the sync for ever.
+   * move it, or a steady stream of them would postpone the sync forever.
    */
   #syncRequestedIndex = 0
   #lastRequestedIndex = 0
@@ -79,7 +79,7 @@ export class LogPositions {
     this.#report()
   }
 
-  /** A rewritten log begins here. Its checkpoint will hold everything before. */
+  /** A rewritten log begins here. Its checkpoint will cover all earlier records. */
   beginAt(position: number, index: number): void {
     this.#written = position
     this.#writtenIndex = index

@@ -13,7 +13,7 @@ import { RECORD_TYPES } from '../format/record-type.ts'
 import { decodeHeader, HEADER_BYTES_MAX, type HeaderRead, type SegmentHeader } from '../format/segment.ts'
 import { type Backpressure, placesAfter, type WalkVisitor, walkRecords } from './record-walk.ts'
 
-/** Invalid ranges that a scan lists; more are only counted. */
+/** The maximum number of invalid ranges that a scan lists; more are only counted. */
 const INVALID_RANGES_MAX = 100
 
 /** Bytes that hold no usable record. */
@@ -45,7 +45,7 @@ export interface FileScan {
    * if none has one.
    */
   readonly behind: { records: number; synced: number }
-  /** Of a checkpoint: the position up to which it needs the log. `undefined` if its last record is not an `end`. */
+  /** For a checkpoint, the position up to which it needs the log. `undefined` if its last record is not an `end`. */
   readonly through: number | undefined
 }
 
@@ -74,7 +74,7 @@ export interface ReadDisk {
   open(name: string, create: false, done: (error: SystemError | undefined, file: ScannedFile | undefined) => void): void
 }
 
-/** `scans`: of the files in order. After an error, the first file without a scan is the unreadable one. */
+/** `scans` has one result per file, in order. After an error, the first file without a scan is the unreadable one. */
 type ScanDone<File> = (error: SystemError | undefined, scans: readonly (File & FileScan)[]) => void
 
 /** Scans these files one after the other. */
@@ -147,7 +147,7 @@ class Tally {
     const { pause, isBusy } = this.#options
     return {
       record: (offset, bytes, from, to) => {
-        // The frame tells the synced position even if its record is invalid.
+        // The frame provides the synced position even if its record is invalid.
         if (this.found.invalidRangeCount > 0) {
           const synced = syncedBefore(bytes, from - FRAME_BYTES, base + offset - headerBytes)
           this.found.behind.synced = Math.max(this.found.behind.synced, synced)

@@ -26,7 +26,7 @@ export interface Damage {
   readonly what: string
 }
 
-/** An incomplete last write, left by a crash. It is no damage, and the next start cuts it off. */
+/** An incomplete last write, left by a crash. It does not count as damage, and recovery truncates it. */
 interface TornTail {
   readonly file: string
   readonly offset: number
@@ -35,7 +35,7 @@ interface TornTail {
 
 /** The longest prefix of a log whose replay yields a valid state. */
 export interface ValidPrefix {
-  /** Perhaps a checkpoint, then segments, in order. */
+  /** An optional checkpoint, then segments, in order. */
   readonly files: readonly ScannedFile[]
   /** Bytes of the last file that belong to the prefix. */
   readonly end: number
@@ -44,7 +44,7 @@ export interface ValidPrefix {
 }
 
 export interface LogVerdict {
-  /** The files that a start reads, in order. */
+  /** The files that recovery reads, in order. */
   readonly used: readonly ScannedFile[]
   /** In the order of the log. */
   readonly damage: readonly Damage[]
@@ -76,7 +76,7 @@ export function logFilesOf(names: readonly string[]): LogFileName[] {
   return files.sort((a, b) => a.number - b.number || (a.kind === 'checkpoint' ? -1 : 1))
 }
 
-/** Checks the files that a start reads: the latest checkpoint and the segments after it. */
+/** Checks the files that recovery reads: the latest checkpoint and the segments after it. */
 export function verdictOfStart(files: readonly ScannedFile[], context: LogContext): LogVerdict {
   const checkpoint = files.findLast(({ kind }) => kind === 'checkpoint')
   const used = chainOf(files, checkpoint, context.owner)
@@ -105,7 +105,7 @@ export function verdictOfFile(scan: FileScan): LogVerdict {
   return { used: [file], ...new LogChecker([file], { hasFailedSync: false }).walk([file], true) }
 }
 
-/** Returns the files that a start would read from this checkpoint on, or from the beginning of the log. */
+/** Returns the files that recovery would read from this checkpoint on, or from the beginning of the log. */
 function chainOf(
   all: readonly ScannedFile[],
   checkpoint: ScannedFile | undefined,
@@ -113,7 +113,7 @@ function chainOf(
 ): readonly ScannedFile[] {
   const first = checkpoint?.number ?? 1
   const segments = all.filter(({ kind, number }) => kind === 'segment' && number >= first)
-  // A crash may leave last segments without headers, or without their checkpoints.
+  // A crash may leave trailing segments without headers, or without their checkpoints.
   for (let last = segments.pop(); last !== undefined; last = segments.pop()) {
     if (segments.length > 0 && last.number !== first && isUnfinished(last, owner)) continue
     segments.push(last)
@@ -263,8 +263,8 @@ class LogChecker {
   #faultOfHeader({ header: read, kind, number }: ScannedFile): [what: string, code?: Damage['code']] | undefined {
     const isStart = this.#context.owner !== undefined
     if (read.kind === 'foreign') return [`it ${read.because}`, 'ERR_LOG_FOREIGN']
-    // A start reports a strange file as foreign. Then `open-log.ts` surveys the folder, and the survey counts the file
-    // as damaged if another file has a valid header.
+    // Recovery reports a file with a wrong magic number as foreign. Then `open-log.ts` surveys the folder, and the
+    // survey counts the file as damaged if another file has a valid header.
     if (read.kind === 'strange' && (this.#owner === undefined || isStart))
       return ['it is not a log of hearsay', 'ERR_LOG_FOREIGN']
     if (read.kind !== 'header') return ['its header is not valid']

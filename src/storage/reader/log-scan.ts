@@ -11,7 +11,7 @@ import { type FileScan, scanFiles } from './file-scan.ts'
 import { type LogVerdict, logFilesOf, ownerOf, type ScannedFile, verdictOf, verdictOfFile } from './integrity-report.ts'
 
 interface LogFileSurvey extends ScannedFile {
-  /** Whether a start reads the file. A start removes the other files. */
+  /** Whether recovery reads the file. It removes all others. */
   readonly isUsed: boolean
 }
 
@@ -22,14 +22,14 @@ export interface LogSurvey extends Omit<LogVerdict, 'used'> {
   /** Number of valid records in the used files. */
   readonly records: number
   readonly kinds: Readonly<Record<string, number>>
-  /** The least and the greatest version among the entries. */
+  /** The oldest and the newest version among the entries. */
   readonly first: Version | undefined
   readonly last: Version | undefined
   /** Size of all files. */
   readonly bytes: number
 }
 
-/** `name`: the unreadable file. Without an error and without a survey there is no log. */
+/** `name`: the unreadable file. If both `error` and `survey` are `undefined`, there is no log. */
 export type SurveyDone = (error: SystemError | undefined, survey: LogSurvey | undefined, name?: string) => void
 
 /** Finds the node to which a log belongs, from the headers alone. `undefined` if there is none or it is unreadable. */

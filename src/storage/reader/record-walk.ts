@@ -10,9 +10,9 @@ import type { SegmentHeader } from '../format/segment.ts'
 
 const ZEROS = Buffer.alloc(4_096)
 
-/** The places in a file at which records may begin. */
+/** The offsets in a file at which records may begin. */
 interface RecordPlaces {
-  /** Offset of the first place. */
+  /** The offset at which the walk starts. */
   readonly offset: number
   /** Salt of the log. A record of another log is not valid here. */
   readonly salt: number
@@ -33,8 +33,8 @@ export interface Backpressure {
 
 export interface WalkVisitor extends Backpressure {
   /**
-   * Called for a valid frame at `offset`. Type and body lie in `bytes` from `from` to `to`, only until the call
-   * returns.
+   * Called for a valid frame at `offset`. Its type and body are in `bytes` between `from` and `to`, and are valid only
+   * during the call.
    */
   record(offset: number, bytes: Buffer, from: number, to: number): void
   /** Called for a range without records. `end` is the beginning of the next record or of the zeros after it. */
@@ -43,7 +43,7 @@ export interface WalkVisitor extends Backpressure {
   zeros?(offset: number, end: number): void
 }
 
-/** Returns the places for the records after this header. The frame of each record must name its position. */
+/** Accepts the records after this header only at the log position that is stored in their frame. */
 export function placesAfter({
   headerBytes,
   base,
@@ -53,7 +53,7 @@ export function placesAfter({
   return { offset: headerBytes, salt, mayBeRecord: (bytes, at, offset) => isFrameAt(bytes, at, start + offset) }
 }
 
-/** Walks from the first place to the end of the file. */
+/** Walks from `places.offset` to the end of the file. */
 export function walkRecords(
   window: FileWindow,
   places: RecordPlaces,
@@ -100,7 +100,7 @@ export function walkRecords(
   go()
 }
 
-/** Begins to read after the last whole record of the window, unless the records end before. */
+/** Prefetches the data after the last complete record in the window, unless no further record follows. */
 function readAhead(window: FileWindow, offset: number, places: RecordPlaces): void {
   let end = frameEnd(window, offset, places)
   while (end > offset + FRAME_BYTES && window.holds(offset, end)) {

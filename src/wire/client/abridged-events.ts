@@ -1,7 +1,8 @@
 /**
- * Shortens the events of one watch by what both sides know already: the start of the watched range, the origins that earlier
- * events have named, and the time of the previous event. For a small value, such as a key press, these are half of the bytes.
- * Node and client each keep one instance for a watch, and both must see the same `abridged` replies in the same order.
+ * Delta-encodes the events of one watch by omitting what both sides know already: the start of the watched range, the
+ * origins that earlier events have named, and the time of the previous event. For a small value, such as a key press,
+ * these are half of the bytes. Node and client each keep one instance for a watch, and both must see the same
+ * `abridged` replies in the same order.
  */
 
 import { type Entry, liveEntry, tombstone } from '../../core/model/entry.ts'
@@ -17,7 +18,7 @@ type Abridged = Pick<Extract<Reply, { kind: 'abridged' }>, 'origins' | 'changes'
 
 export class AbridgedEvents {
   readonly #keyStart: string
-  /** In the order in which the replies have named them. */
+  /** In order of their first appearance in a reply. */
   readonly #origins: OriginId[] = []
   #time = 0
 
@@ -25,7 +26,7 @@ export class AbridgedEvents {
     this.#keyStart = gte
   }
 
-  /** Returns `undefined`, and changes nothing, if the entries need the form of `events`. */
+  /** Returns `undefined`, and changes nothing, if the entries must be sent as a full `events` reply. */
   abridge(entries: readonly Entry[]): Abridged | undefined {
     const isPlain = ({ key, expiresAt, renews }: Entry): boolean =>
       key.startsWith(this.#keyStart) && expiresAt === undefined && renews === undefined

@@ -72,7 +72,7 @@ const FIELDS: { readonly [T in keyof FieldTypes]: FieldReader<FieldTypes[T]> } =
   withinMs: integer(0, WITHIN_MS_MAX),
 }
 
-/** As texts, since a score may be infinite. */
+/** Scores are sent as text, since a score may be infinite. */
 function readScores(reader: FrameReader): readonly [from: number, to: number] {
   reader.array(2, 'scores')
   const scores = [Number(reader.text(SCORE_BYTES_MAX, 'score')), Number(reader.text(SCORE_BYTES_MAX, 'score'))] as const
@@ -106,7 +106,7 @@ function readLeaseMs(reader: FrameReader): number | undefined {
   return leaseMs >= LEASE_MS_MIN ? leaseMs : reader.fail(`at least ${LEASE_MS_MIN}: leaseMs`)
 }
 
-/** By the number of the request. */
+/** Indexed by the type number of the request. */
 export const REQUEST_LAYOUTS: MessageLayouts<Request> = Object.fromEntries(
   Object.entries(REQUESTS).map(([kind, { type, fields }]) => {
     if (fields === BY_HAND) return [type, { fields: WRITE_FIELDS, read: readWrite }]

@@ -56,7 +56,10 @@ function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
   }
 }
 
-/** Without a value, nil means a delete. So a touch says "never expires" with 0. Beside a value, 0 keeps the expiry. */
+/**
+ * A change with neither a value nor a TTL is a delete, so a touch encodes "never expires" as 0. In a put, 0 means "keep
+ * the current expiry".
+ */
 function packTtl(change: Change): number | undefined {
   if (change.kind === 'touch') return change.ttlMs ?? 0
   if (keepsExpiry(change)) return 0

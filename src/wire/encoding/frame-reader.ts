@@ -1,9 +1,9 @@
 /**
- * Reads one frame field by field, as its codec asks for them. The reader builds no object that the message has no place
- * for. So the length of the frame bounds memory, time and nesting, whatever lengths its bytes claim.
+ * Reads one frame field by field, as its codec asks for them. The reader allocates only what the layout of the message
+ * expects. So the length of the frame bounds memory, time and nesting, whatever lengths its bytes claim.
  *
- * The format is MessagePack without maps, extensions and 32-bit floats; integers may have any exact form. Every mistake
- * ends in a `PeerError`. All results are copies, so they do not keep the frame in memory.
+ * The format is MessagePack without maps, extensions and 32-bit floats; integers may have any exact form. Any malformed
+ * input throws a `PeerError`. All results are copies, so they do not keep the frame in memory.
  */
 
 import { readShortKey } from '../../core/store/table/key-bytes.ts'

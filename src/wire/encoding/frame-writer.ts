@@ -25,7 +25,7 @@ export type Packable =
   | ((writer: FrameWriter) => void)
 
 const CAPACITY_MIN = 1024
-/** A longer frame keeps the writer's memory. A shorter frame is copied out, and the writer uses its memory again. */
+/** Frames up to this size are copied out, so that the buffer can be reused. A longer frame takes ownership of it. */
 const COPIED_BYTES_MAX: number = 256 * 1024
 /** Up to this length, a loop writes a text faster than the encoder of the runtime. */
 const SHORT_CHARS_MAX = 64
@@ -36,7 +36,7 @@ const float = new DataView(new ArrayBuffer(8))
 export class FrameWriter {
   #bytes = new Uint8Array(CAPACITY_MIN)
   #at = 0
-  /** Short frames share blocks of memory: a block of its own would cost a short frame more than its encoding. */
+  /** Short frames share blocks of memory: a separate allocation would take longer than encoding the frame. */
   readonly #slab: ValueSlab
 
   constructor(slabBytes?: number) {
@@ -114,8 +114,8 @@ export class FrameWriter {
   #text(text: string): void {
     const { length } = text
     if (length <= SHORT_CHARS_MAX && this.#shortKey(text)) return
-    // A unit takes at most three bytes. The text is written after the longest possible head, and then moved to its
-    // place.
+    // A UTF-16 unit takes at most three bytes. The text is written after the longest possible head, and then moved to
+    // its place.
     this.#ensureCapacity(5 + 3 * length)
     const start = this.#at
     const { written } = utf8.encodeInto(text, this.#bytes.subarray(start + 5))
@@ -138,7 +138,7 @@ export class FrameWriter {
     return true
   }
 
-  /** Writes a length of 16 or 32 bits, with the first or second token after `token`. */
+  /** Writes a 16-bit length with the type byte `token + 1`, or a 32-bit length with `token + 2`. */
   #head(token: number, length: number): void {
     if (length < 0x10000) this.#sized(token + 1, 2, length)
     else this.#sized(token + 2, 4, length)
@@ -173,7 +173,7 @@ const sharedWriter = new FrameWriter()
 
 /** A frame with a single message. */
 export function packFrame(fields: readonly Packable[], writer: FrameWriter = sharedWriter): Uint8Array {
-  // Removes the rest of an earlier frame whose encoding has failed.
+  // Discards the remains of an earlier frame whose encoding has failed.
   writer.cut(0)
   writer.write(fields)
   return writer.take()

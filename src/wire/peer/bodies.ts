@@ -1,5 +1,5 @@
 /**
- * The messages between nodes. One row says the number of the message on the wire and the fields after `[type,
+ * The messages between nodes. Each row defines the type number of the message on the wire and the fields after `[type,
  * heartbeat`. Within one wire version, a number never changes its meaning.
  */
 
@@ -55,7 +55,7 @@ import { packHeartbeat, readHeartbeat } from './heartbeat-codec.ts'
 import { PUSH_FIELDS, packPush, readPush } from './push-codec.ts'
 import { ENTRIES, packPiece, readPiece, SUMMARY } from './snapshot-codec.ts'
 
-/** A message that has functions of its own, for speed or because its fields share a table of origins. */
+/** A message with a hand-written codec, for speed or because its fields share a table of origins. */
 interface ByHand<B> {
   readonly width: number
   pack(body: B): Packable[]
@@ -89,7 +89,7 @@ const CUTOFF: Field<Cutoff | undefined> = {
 }
 
 const FIRST_CELL = integer(0, CELLS_MAX)
-/** Not before the first cell of the request. */
+/** Must not be less than the request's `from`. */
 const LAST_CELL: Field<number> = {
   pack: (to) => to,
   read: (reader, name, { from }) => reader.integer(Number(from), CELLS_MAX, name),
@@ -105,7 +105,7 @@ const AMOUNT = integer(0, 2 ** 52)
 const MEMORY_LIMIT = struct<MemoryLimit>({ run: ORIGIN, sequence: AMOUNT, bytes: AMOUNT })
 const SILENCE = struct<Silence>({ run: ORIGIN, silenceMs: AMOUNT })
 
-// A range of the last depth has no parts, and the list of all key hashes would be too long.
+// A range at the maximum depth cannot be split, and listing the range of depth 0 would return every key hash.
 const SPLIT_DEPTH = integer(0, DEPTH_MAX - 1)
 const LIST_DEPTH = integer(1, DEPTH_MAX)
 const RANGES: Field<readonly number[]> = {
@@ -184,7 +184,7 @@ export function packBody(body: Body): readonly [type: number, fields: readonly P
 
 type BodyLayout = Omit<ByHand<Body>, 'pack'>
 
-/** By the number of the message. */
+/** Indexed by the type number of the message. */
 export const BODY_LAYOUTS: ReadonlyMap<number, BodyLayout> = new Map(
   Object.entries(BODIES).map(([kind, [type, fields, byHand]]): [number, BodyLayout] => {
     if (fields === undefined) return [type, byHand as BodyLayout]

@@ -23,7 +23,7 @@ export function packPush(push: Push): Packable[] {
 
 /**
  * Each entry carries the difference between its time and that of the entry before it; the first, the difference to
- * `after`. A difference takes one byte where a time takes nine. It also makes falling times and a wrong `upTo`
+ * `after`. A difference takes one byte where a time takes nine. It also makes decreasing times and a wrong `upTo`
  * impossible.
  */
 function writeEntries(writer: FrameWriter, { after, entries }: Push): void {

@@ -21,7 +21,7 @@ import { packFrame } from '../encoding/frame-writer.ts'
 import { CHANNEL_BYTES_MAX, VALUE_BYTES_LIMIT } from '../encoding/limits.ts'
 import { PeerError } from '../encoding/peer-error.ts'
 
-/** Channels in one question. */
+/** The maximum number of channels in one question. */
 export const CHANNELS_MAX = 1_000
 
 /** A published message. The shard channels of Redis Cluster (`isShard`) have a separate namespace. */
@@ -39,7 +39,7 @@ export interface Published {
 
 export interface Question {
   readonly kind: 'question'
-  /** The answer repeats it. */
+  /** Echoed in the answer. */
   readonly number: number
   readonly isShard: boolean
   readonly channels: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Packs and reads the parts of a responder's answers that hold many entries or versions. A table of origins stands in
- * front of them, and the entries and the state of a piece share theirs.
+ * Packs and reads the parts of a responder's answers that hold many entries or versions. Each is preceded by a table of
+ * origins. In a piece, the entries and the final state share one table.
  */
 
 import type { Entry } from '../../core/model/entry.ts'

@@ -2,7 +2,7 @@
 
 import { deliverAll, type ReplicaBench } from '../replica-bench.ts'
 
-/** Runs the nodes for so long in steps of 100 ms. Everything arrives and is durable at once. */
+/** Runs the nodes for the given time, in steps of 100 ms. Everything arrives and is durable at once. */
 export function run(ms: number, ...benches: readonly ReplicaBench[]): void {
   for (let i = 0; i < ms; i += 100) {
     for (const bench of benches) bench.advance(100)

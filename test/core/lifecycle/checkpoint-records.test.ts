@@ -29,7 +29,7 @@ const anAction = fc.oneof(
 )
 type Action = typeof anAction extends fc.Arbitrary<infer T> ? T : never
 const someActions = fc.array(anAction, { maxLength: 16, size: 'max' })
-/** Each action is followed by the reading of so many records. */
+/** Each action is followed by reading the given number of records. */
 const someReads = fc.array(fc.tuple(anAction, fc.nat(4)), { maxLength: 12, size: 'max' })
 
 /** Two nodes that collect early, and an absent member that knows half of the keys. */

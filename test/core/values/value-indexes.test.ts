@@ -45,7 +45,7 @@ it('shows a hidden member when its marker and another member are removed togethe
   expect(membersAfter(pull)).toEqual(['hidden'])
 })
 
-/** A write of a pull. `back`: a marker hides the writes up to so many before it. */
+/** A write of a pull. `back`: a marker hides the writes up to this many positions before it. */
 const pulledWrite = fc.record({
   of: fc.constantFrom('member', 'marker'),
   name: fc.constantFrom('a', 'b', 'c'),

@@ -1,6 +1,6 @@
 /**
  * The public types of commit 6be610f, without comments and private members. `../README.md` tells how they were made.
- * `types.test.ts` compares them with the present types.
+ * `types.test.ts` compares them with the current types.
  */
 
 import { type AbstractDatabaseOptions, AbstractLevel } from 'abstract-level'

@@ -1,5 +1,5 @@
 /**
- * Programs that were written against the types of the release compile against the present ones. The compiler checks this
+ * Programs that were written against the types of the release compile against the current ones. The compiler checks this
  * when it builds the tests.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Programs that were written against the types of this release compile against the present ones. The compiler checks this
+ * Programs that were written against the types of this release compile against the current ones. The compiler checks this
  * when it builds the tests. `../surface.test.ts` checks that no export is missing.
  */
 
@@ -23,7 +23,7 @@ interface V {
 /** The compiler compares the parameters of functions strictly, but not those of methods. */
 type Functions<T> = { [K in keyof T]: T[K] extends (...args: infer P) => infer R ? (...args: P) => R : T[K] }
 
-/** Programs get clients and mirrors from hearsay, so they pass the present ones, with all members that were added. */
+/** Programs get clients and mirrors from hearsay, so they pass the current ones, with all members that were added. */
 type Results<T> = { [K in keyof T]: T[K] extends (...args: never[]) => infer R ? R : T[K] }
 
 it('exports all functions and classes of the release, with results of the same types', () => {
