@@ -194,7 +194,7 @@ describe('an upload', () => {
     expect(sender.isReading).toBe(true)
   })
 
-  it('in a crowd waits for the backlog of a watcher, until that watcher turns out to be slow', async () => {
+  it('among many others waits for the backlog of a watcher, until that watcher turns out to be slow', async () => {
     const { time, crowd, connect } = setUp()
     const watcher = connect()
     watcher.account.backlog.add({}, 9 * MIB)
@@ -238,7 +238,7 @@ describe('without buffer space', () => {
     expect(delivered).toBe(27)
   })
 
-  it('the largest client without progress is disconnected, although it trickles', async () => {
+  it('the largest client without progress is disconnected, even if it transfers a few bytes', async () => {
     const { time, budget, logged, connect } = setUp()
     const reader = connect().hold({ unsentBytes: 12 * MIB })
     const small = connect().hold({ unsentBytes: 5 * MIB })
@@ -253,7 +253,7 @@ describe('without buffer space', () => {
     expect(budget.report.disconnected).toBe(1)
   })
 
-  it('a stalled client that is in the way of nobody is disconnected only when it is dead', async () => {
+  it('a stalled client that blocks no other client is disconnected only when it is dead', async () => {
     const { time, connect } = setUp()
     const client = connect().hold({ unsentBytes: 25 * MIB })
     await time.advance(DEAD_MS - 2 * TICK_MS)
@@ -262,7 +262,7 @@ describe('without buffer space', () => {
     expect(client.isCut).toBe(true)
   })
 
-  it('clients are not blamed for a slow disk', async () => {
+  it('a slow disk does not make clients count as slow', async () => {
     const { time, logged, crowd } = setUp()
     for (const client of crowd(26)) {
       client.session.workingBytes = MIB

@@ -85,14 +85,14 @@ const ROUND_TRIPS: Record<string, (node: Started, value: Buffer<ArrayBuffer>) =>
 }
 
 describe.each(Object.entries(ROUND_TRIPS))('over %s', (_, roundTrip) => {
-  it('a crowd writes and reads more than the budget concurrently, and nobody is disconnected', async () => {
+  it('many clients write and read more than the budget concurrently, and nobody is disconnected', async () => {
     const node = await start()
     expect(await Promise.all(CROWD.map(() => roundTrip(node, VALUE)))).toEqual(CROWD.map(() => VALUE.length))
     expect(await node.metric('clients_disconnected_total')).toBe(0)
     await eventually(async () => (await node.metric('connection_memory_bytes')) < 2 * VALUE.length)
   })
 
-  it.runIf(RUNS_SLOW_TESTS)('values of the greatest size pass', async () => {
+  it.runIf(RUNS_SLOW_TESTS)('values of the maximum size are transferred', async () => {
     const node = await start({ valueBytesMax: VALUE_BYTES_LIMIT })
     const value = Buffer.alloc(VALUE_BYTES_LIMIT)
     const lengths = await Promise.all(CROWD.slice(0, 5).map(() => roundTrip(node, value)))

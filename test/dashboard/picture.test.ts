@@ -94,7 +94,7 @@ const answer = (name: string, members: readonly MemberReport[], status: Partial<
   members: [member(name, { self: true, linked: false }), ...members],
 })
 
-it('tells of nodes that are silent, dead, behind, or hold a lease', () => {
+it('labels nodes that are silent, dead, behind, or hold a lease', () => {
   const lease = { name: 'nightly', holder: 'n2', number: 1, endsInMs: 1_000 }
   const seen = [member('n3', { status: 'dead', linked: false }), member('n10', { status: 'alive' })]
   const lagging = member('n2', { lagEntries: 7, lagMs: 9_000 })

@@ -46,7 +46,7 @@ it('applies an addition at the next node', async () => {
   expect(await sum).toBe(100)
 })
 
-it('still doubts a write whose connection merely broke', async () => {
+it('still reports a write as maybe applied if its connection merely broke', async () => {
   const [first, second] = [await startNode(), await startNode({ name: 'b' })]
   const { kv, line } = await clientOnLine(first, second)
   line.isLosing = true

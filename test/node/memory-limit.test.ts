@@ -53,13 +53,13 @@ describe('a full store', () => {
 })
 
 describe('the command line at a full store', () => {
-  it('ends a put with 1, the reason and a hint', async () => {
+  it('fails a put with exit code 1, the reason and a hint', async () => {
     const { code, stderr } = await run(['put', 'new', '1', '--url', (await startFull()).url])
     expect(code).toBe(1)
     expect(stderr).toEqual(expect.stringMatching(/ERR_MEMORY_FULL: the memory limit.*hint: delete keys/s))
   })
 
-  it('ends an import with the line from which it stores the rest', async () => {
+  it('fails an import, and reports the line at which to resume', async () => {
     const node = await startNode({ memoryBytesMax: 1_000_000 })
     const records = Array.from({ length: 150 }, (_, at) => JSON.stringify({ key: `k${at}`, value: 'x'.repeat(10_000) }))
     const stdin = records.join('\n')

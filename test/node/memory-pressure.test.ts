@@ -119,7 +119,7 @@ describe('clients', () => {
     expect(budget.report.budgetBytes).toBe(32 * MIB)
   })
 
-  it('make way for a growing store, the quietest first', () => {
+  it('are disconnected when the store grows, the least active first', () => {
     const { budget, measure, admit } = setUp()
     const clients = admit(5_000, TLS_CLIENT_BYTES)
     for (let used = 0; used <= 335; used += 5) {
@@ -135,7 +135,7 @@ it.each([
   [400, []],
   [450, [2]],
   [500, [1, 2]],
-])('beside %i resident MiB, socket buffers cost the clients %j their connection', (resident, expected) => {
+])('at %i resident MiB, full socket buffers disconnect the clients %j', (resident, expected) => {
   const { queues, measure, admit } = setUp()
   const clients = admit(3)
   queues
@@ -156,7 +156,7 @@ describe('the memory limit', () => {
     expect(memory.ownLimitBytes).toBe(268 * MIB)
   })
 
-  it('stays as an operator has set it meanwhile', () => {
+  it('keeps a value that an operator has set meanwhile', () => {
     const { memory, measure, admit } = setUp()
     admit(5_000, TLS_CLIENT_BYTES)
     measure(200, 500)

@@ -29,7 +29,7 @@ async function putAndProlong(node: Store, key: string, value: unknown, ttl: numb
 /** Of two writes in one millisecond, either may win. */
 async function untilLater(): Promise<void> {
   const now = Date.now()
-  await until('the clock goes on', () => Date.now() > now + 1)
+  await until('the clock advances', () => Date.now() > now + 1)
 }
 
 it('keeps data that a restored server lacks, even if its store opens late, and reports each new cluster', async ({

@@ -38,7 +38,7 @@ function folderWithReserve(): string {
 }
 
 // EDQUOT: the user has reached the disk quota.
-it.each(['ENOSPC', 'EDQUOT'])('opens with the room of the reserve after %s', async (code) => {
+it.each(['ENOSPC', 'EDQUOT'])('opens by freeing the reserve after %s', async (code) => {
   const folder = folderWithReserve()
   Object.assign(full, { folder, code })
   const disk = await openFolder(folder)

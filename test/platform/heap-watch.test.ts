@@ -5,7 +5,7 @@ import type { Logger } from '../../src/core/ports.ts'
 import { watchHeap } from '../../src/platform/heap-watch.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
-it('warns when the heap is nearly full, and again only after it was relieved', () => {
+it('warns when the heap is nearly full, and again only after usage has dropped', () => {
   const time = new VirtualTime()
   const warnings: object[] = []
   const ignore = (): void => undefined

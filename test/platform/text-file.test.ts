@@ -21,7 +21,7 @@ it('reads UTF-8 and UTF-16, with and without a byte order mark', async () => {
   expect(() => readTextFileSync(`${file}s`, 'option')).toThrow(expect.objectContaining(missing))
 })
 
-it('reports a change once two looks in a row have found it', async () => {
+it('reports a change once two consecutive polls have seen it', async () => {
   const time = new VirtualTime()
   const gone = new HearsayError('ERR_INVALID_ARGUMENT', 'gone')
   const looks = ['a', 'half', 'b', 'b', 'b', gone, 'b', gone, gone, gone, 'b', 'b', 'a', 'b']

@@ -234,7 +234,7 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await browser.evaluate('kv.close()')
   })
 
-  it('goes on with new tokens, and stops when they are revoked', async () => {
+  it('continues with new tokens, and stops when they are revoked', async () => {
     const node = await startNode({ secret: 'S'.repeat(40) })
     await openPage()
     const lives = [400, 800, 1_200, 60_000]

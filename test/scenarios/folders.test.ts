@@ -83,7 +83,7 @@ describe.runIf(RUNS_SLOW_TESTS)('a node', () => {
     await untilStable(nodes)
   })
 
-  it('and a copy of it started beside it: one of them stops and reports why, and the cluster goes on', async () => {
+  it('and a copy of it started beside it: one of them stops and reports why, and the cluster keeps running', async () => {
     const nodes = await servedTrio(PATIENT)
     const [n1, n2, n3] = nodes
     const copy = join(newFolder(), 'copy')

@@ -99,7 +99,7 @@ describe('the example', () => {
   })
 
   it.runIf(RUNS_SLOW_TESTS)(
-    'shared-limit goes on at both sides of a partition, and then adds up their calls and guests',
+    'shared-limit keeps working on both sides of a partition, and then adds up their calls and guests',
     async () => {
       const [url1 = '', url2 = ''] = urls
       const programs = [url1, url2, url2].map((url) => example('shared-limit', [0, url]))

@@ -81,7 +81,7 @@ describe('a node with a secret', () => {
     ])
   })
 
-  it('lets everybody in while `none` is listed, but gives the holder of a token only its part', async () => {
+  it('admits every client while `none` is listed, but still enforces the rights of a token', async () => {
     const node = aNode(readSecrets(`${TEXTS[0]} none`, 'secret'))
     const [anybody, holder] = [await enter(node), await enter(node, tokenFor({ read: ['a'] }))]
     expect(await anybody.ask(get(1, 'b'))).toEqual(['entry'])
@@ -195,7 +195,7 @@ describe('a token', () => {
     expect(await admin.ask(put(2, 'hearsay/revoked/x'))).toEqual(['written'])
   })
 
-  it('ends its session when it ends', async () => {
+  it('ends its session when it expires', async () => {
     const node = aNode()
     const { received, closed } = await enter(node, tokenFor({ expiresAt: NOW + 100 }))
     await node.time.advance(99_000)
@@ -205,7 +205,7 @@ describe('a token', () => {
     expect(node.host.listeners).toBe(0)
   })
 
-  it('opens nothing after its end, also when the machine has slept and timers are late', async () => {
+  it('grants no access after its expiry, even if the machine has slept and timers are late', async () => {
     const node = aNode()
     const { received } = await enter(node, tokenFor({ read: [''], expiresAt: NOW + 100 }))
     received.length = 0
@@ -223,7 +223,7 @@ describe('a token', () => {
     expect(new Set(keys).size).toBe(2)
   })
 
-  it('leads to the same idempotency keys while `none` is listed, so a write is repeated at any node', async () => {
+  it('leads to the same idempotency keys while `none` is listed, so a write can be retried on any node', async () => {
     const nodes = [aNode(), aNode(readSecrets(`${TEXTS[0]} none`, 'secret'))]
     for (const node of nodes) await (await enter(node, tokenFor({ write: [''] }))).ask(put(2, 'a'))
     const [closed, open] = nodes.map(({ host }) => [...host.idempotencyKeys.keys()])
@@ -262,7 +262,7 @@ describe('a revocation', () => {
     expect((await enter(node, tokenFor({}))).closed).toHaveLength(1)
   })
 
-  it('counts before the first request, also when the node reads it after the hello', async () => {
+  it('takes effect before the first request, even if the node reads it after the hello', async () => {
     const node = aNode()
     node.host.notReady = new HearsayError('ERR_NOT_READY', 'the node starts')
     const { ask, closed } = await enter(node, tokenFor({ write: [''] }))

@@ -9,7 +9,7 @@ const aText = fc
   .tuple(fc.constantFrom(0, 30, 31, 32, 97), fc.constantFrom('', 'a', 'b'))
   .map(([length, end]) => 'a'.repeat(length) + end)
 
-it('skips the expected text, and leaves any other or a cut one to be read', () => {
+it('skips the expected text, and does not consume a different or truncated one', () => {
   fc.assert(
     fc.property(aText, aText, fc.boolean(), (written, expected, isCut) => {
       const field = packFrame([written]).subarray(1, isCut ? -1 : undefined)

@@ -76,7 +76,7 @@ function writesAfterPowerLoss(on: Bench): number {
 
 describe('a log rewrite', () => {
   for (const fsync of ['always', 'interval'] satisfies FsyncMode[]) {
-    it(`reports no record that a power loss can take, and none before its promise (${fsync})`, () => {
+    it(`reports no record that a power loss can lose, and none earlier than its mode allows (${fsync})`, () => {
       for (let seed = 1; seed <= depth(8, 20); seed++) {
         const on = bench(seed)
         const calls: number[] = []
@@ -167,7 +167,7 @@ describe('a log rewrite', () => {
   })
 
   // The system has made the disk read-only, or a user has changed the folder's permissions.
-  it.each(['EROFS', 'EACCES'])('succeeds after a moment of %s, and fails for good when the error stays', (code) => {
+  it.each(['EROFS', 'EACCES'])('succeeds after a moment of %s, and fails permanently if the error persists', (code) => {
     const well = run(bench())
     const hasFailed = well.failOnce('write', FIRST, code)
     well.put()

@@ -23,7 +23,7 @@ function withRoom(bytes: Uint8Array, roomBytes: number): Uint8Array {
   return Buffer.concat([bytes, new Uint8Array(roomBytes)])
 }
 
-it('is no part of the size or of the damage that a survey reports, except in an earlier segment', () => {
+it('is not part of the size or of the damage that a survey reports, except in an earlier segment', () => {
   const bytes = bytesOf(imageOf(writes(1, 5), true), FIRST)
   const found = (first: Uint8Array) => surveyOf(benchOf(new Map([[FIRST, withRoom(first, 9_000)]])))
   expect(found(bytes)).toMatchObject({ bytes: bytes.length, damageCount: 0 })
