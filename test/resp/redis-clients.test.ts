@@ -187,7 +187,7 @@ describeTogether('a Redis client', () => {
     const { redisUrl } = await startRedisNode()
     const client = redis(redisUrl)
     await expect(client.rename('a', 'b')).rejects.toThrow(/^ERR RENAME is refused: .*respAllow: local/)
-    // Libraries that would go on with GET and SET after `ERR` must not count so.
+    // After `ERR`, some libraries would fall back to counting with GET and SET, which is not atomic.
     await expect(client.eval('return 1', 0)).rejects.toThrow(/^LOADING EVAL is refused: .* only scripts that it knows/)
     await expect(client.evalsha('0', 0)).rejects.toThrow('NOSCRIPT No matching script. Please use EVAL.')
     await expect(client.script('LOAD', 'return 1')).rejects.toThrow(/only scripts that it knows/)
