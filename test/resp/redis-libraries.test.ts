@@ -160,10 +160,8 @@ describe('works with', () => {
         ],
       ])
       await Promise.all([store.resetKey(id), limiter.block(id, 60)])
-      expect([await store.increment(id), await limiter.get(id)]).toMatchObject([
-        { totalHits: 1 },
-        { consumedPoints: 11 },
-      ])
+      expect(await store.increment(id)).toMatchObject({ totalHits: 1 })
+      expect(await limiter.get(id)).toMatchObject({ consumedPoints: 11 })
     }
   })
 

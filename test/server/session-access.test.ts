@@ -201,7 +201,8 @@ describe('a token', () => {
     await node.time.advance(99_000)
     expect(closed).toHaveLength(0)
     await node.time.advance(1_000)
-    expect([received.at(-1), closed.length]).toMatchObject([{ kind: 'error', id: 0, code: 'ERR_NOT_ALLOWED' }, 1])
+    expect(received.at(-1)).toMatchObject({ kind: 'error', id: 0, code: 'ERR_NOT_ALLOWED' })
+    expect(closed).toHaveLength(1)
     expect(node.host.listeners).toBe(0)
   })
 

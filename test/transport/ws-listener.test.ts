@@ -261,7 +261,8 @@ describe('ws listener', () => {
       came += bytes
     })
     const error = await new Promise((resolve) => socket.on('error', resolve))
-    expect([came.endsWith('\r\n\r\none'), error]).toMatchObject([true, { code: 'ECONNRESET' }])
+    expect(came).toMatch(/\r\n\r\none$/)
+    expect(error).toMatchObject({ code: 'ECONNRESET' })
   })
 
   it('keeps idle connections for longer than load balancers do, and closes them at its limit', async () => {

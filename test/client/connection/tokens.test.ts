@@ -89,10 +89,8 @@ describe('a client whose token expires', () => {
     const kv = client({ token: tokenFor({ expiresAt: time.wallMs() / 1_000 + 5 }) })
     const events = eventsOf(kv)
     await time.advance(6_000)
-    expect([events, await errorOf(kv.get('k/1'))]).toMatchObject([
-      ['ready', 'ERR_NOT_ALLOWED'],
-      { code: 'ERR_NOT_ALLOWED' },
-    ])
+    expect(await errorOf(kv.get('k/1'))).toMatchObject({ code: 'ERR_NOT_ALLOWED' })
+    expect(events).toEqual(['ready', 'ERR_NOT_ALLOWED'])
   })
 })
 

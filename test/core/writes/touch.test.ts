@@ -115,9 +115,8 @@ describe('a touch', () => {
     again.command({ kind: 'forget', name: 'b' })
     runHeartbeats(4, again)
     // The second record is the put itself. Without it, nothing is there to renew.
-    expect([again.read('k'), expiryOf(again, 'k')]).toEqual(
-      lost === 1 ? [undefined, undefined] : ['v', expiryOf(a, 'k')],
-    )
+    expect(again.read('k')).toBe(lost === 1 ? undefined : 'v')
+    expect(expiryOf(again, 'k')).toBe(lost === 1 ? undefined : expiryOf(a, 'k'))
   })
 
   it('writes nothing for a key without a value', () => {
