@@ -86,8 +86,8 @@ export class ReplyPacer {
   }
 
   /**
-   * Sends what the window allows. Queued data beyond `keptBytesMax` is passed to the link regardless, whose own limits
-   * then apply.
+   * Sends what the window allows. Queued data beyond `keptBytesMax` is sent regardless, and the link's own limits then
+   * apply.
    */
   drain(keptBytesMax: number = FRAME_BYTES_MAX): void {
     this.#sentBytesOfFirst = 0
