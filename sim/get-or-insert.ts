@@ -1,4 +1,4 @@
-/** Reads a map, and first adds the value of a missing key. */
+/** Looks up a key in a map, and inserts a default value if it is missing. */
 
 interface Table<K, V> {
   get(key: K): V | undefined

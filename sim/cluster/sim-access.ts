@@ -8,7 +8,6 @@ import { type Access, OPEN, Secret, type Secrets } from '../../src/access/secret
 import { signToken } from '../../src/access/token.ts'
 import { SIM_EPOCH_MS, type World } from '../time/world.ts'
 
-/** The name of the simulated cluster. */
 export const CLUSTER = 'sim'
 const SECRET_LENGTH = 32
 /** Nodes accept the current secret and the previous one. */
@@ -31,7 +30,7 @@ export class SimAccess implements Access {
     return this.#secrets
   }
 
-  /** Replaces the secret. */
+  /** Rotates the secret. */
   renew(): void {
     const secret = new Secret(`${++this.#count}`.padStart(SECRET_LENGTH, 's'))
     this.#secrets = { all: [secret, ...this.#secrets.all].slice(0, SECRETS_MAX), acceptsNone: true }

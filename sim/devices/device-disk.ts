@@ -7,7 +7,7 @@ import type { Change } from '../../src/offline/change.ts'
 import type { DeviceStorage, EntriesRecord, Journal } from '../../src/offline/storage/device-storage.ts'
 import { type StoreLine, StoreLines } from '../../src/offline/storage/store-lines.ts'
 
-/** The content, which survives a reload. */
+/** The stored data, which survives a reload. */
 export class DeviceDisk {
   lines: StoreLines = new StoreLines()
   records: readonly EntriesRecord[] = []
@@ -19,7 +19,7 @@ export class DeviceDisk {
   last: Promise<void> = Promise.resolve()
   readonly #open = new Set<TabStorage>()
 
-  /** A restored backup, or the disk of a new machine. */
+  /** Copies the disk, to simulate a restored backup or a move to a new machine. */
   copy(): DeviceDisk {
     return Object.assign(new DeviceDisk(), { lines: copyOf(this.lines), records: this.records })
   }
@@ -38,7 +38,7 @@ export class DeviceDisk {
     this.#open.clear()
   }
 
-  /** `isAlive`: the page has not closed yet. */
+  /** The journal ignores changes once `isAlive` reports that the page has closed. */
   openJournal(isAlive: () => boolean): Journal {
     const { journal } = this
     return {

@@ -24,7 +24,9 @@ interface Write {
   arrivedMs: number | undefined
   /** Whether the write was reported to an application in a conflict. */
   isReported: boolean
-  /** The device lost its disk or its page before the write was saved, or a copy of the disk made the same write. */
+  /**
+   * Exempt from the rules: the device lost its disk or page before saving the write, or a copy of the disk repeated it.
+   */
   isExcused: boolean
 }
 
@@ -32,7 +34,6 @@ export class DeviceTruth {
   readonly #writes = new Map<string, Write>()
   /** The values that a device or an online client has deliberately deleted. */
   readonly #deletedOnPurpose = new Set<string>()
-  /** The deletes of devices. */
   readonly #ownDeletes: Pick<Write, 'key' | 'author' | 'atMs'>[] = []
   /** The values that a node has deleted, with the time. */
   readonly #deleted = new Map<string, number>()
@@ -61,7 +62,7 @@ export class DeviceTruth {
     return value
   }
 
-  /** A device has deleted the value that it saw. */
+  /** Records that a device has deleted the value that it saw. */
   gaveUp(key: string, author: string, seen: string, atMs: number): void {
     this.#deletedOnPurpose.add(seen)
     this.#ownDeletes.push({ key, author, atMs })
@@ -84,7 +85,7 @@ export class DeviceTruth {
     this.#mark(value, 'isExcused')
   }
 
-  /** Each of these devices is about to send the value, since one has a copy of the disk of the other. */
+  /** Records that all these devices will send the value, because one has a copy of another's disk. */
   copied(value: string, devices: readonly string[]): void {
     for (const device of devices) this.#copied.add(`${device} ${value}`)
   }
@@ -110,7 +111,10 @@ export class DeviceTruth {
       this.findings.push(`${device} reports a conflict of ${mine} and ${theirs} at ${key}, but one had seen the other`)
   }
 
-  /** `final`: what the nodes show in the end. `isCalm`: all nodes were connected all the time. */
+  /**
+   * Checks all writes against `final`, the nodes' values at the end. `isCalm` means that the nodes were always
+   * connected.
+   */
   judge(final: ReadonlyMap<string, string>, isCalm: boolean, endMs: number): void {
     const writes = [...this.#writes.values()]
     for (const write of writes) {

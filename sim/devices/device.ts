@@ -37,7 +37,7 @@ export interface DeviceEvents {
 }
 
 export interface Tab {
-  /** The mirror has read its store. */
+  /** Whether the mirror has loaded its local store. */
   isReady: boolean
   /** When its current connection opened, in Unix ms. */
   connectedMs: number
@@ -55,7 +55,6 @@ export class Device {
   disk: DeviceDisk = new DeviceDisk()
   /** Browser storage has a journal, while a data folder does not. */
   hasJournal = false
-  /** The error of the clock of the device, ms. */
   clockErrorMs = 0
   /** The prefixes that the tokens of new tabs allow. */
   allowed: readonly string[] = [PREFIX]
@@ -175,7 +174,7 @@ export class Device {
     })
   }
 
-  /** The client as the mirror sees it: with the clock of the device, and the rights of its token. */
+  /** Wraps the client so that the mirror sees the device's clock and is restricted to the rights of its token. */
   #wrap(client: Client<string>, rights: Rights, getTab: () => Tab): Client<string> {
     const parts = partsOf<string>(client)
     const { link } = parts

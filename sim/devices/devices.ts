@@ -54,10 +54,10 @@ export class Devices implements DeviceEvents {
   readonly #connectionFaults = new Map<Tab, () => void>()
   /** Device → the time until which no further fault may affect its storage or close its pages. */
   readonly #gracesMs = new Map<Device, number>()
-  /** The notes that must be on the nodes in the end → their device. */
+  /** Key → author, for the notes that must be on the nodes at the end. */
   readonly #notes = new Map<string, Device>()
   readonly #latestNotes = new Map<Tab, string>()
-  /** The values for which `set` has not resolved → their tab. */
+  /** Value → tab, for the calls of `set` that have not resolved yet. */
   readonly #unsaved = new Map<string, Tab>()
   /** The devices that may send out of order. */
   readonly #disturbed = new Set<Device>()
@@ -81,7 +81,7 @@ export class Devices implements DeviceEvents {
     )
   }
 
-  /** The devices work for `forMs`. Returns the findings: none if all rules held. */
+  /** Runs the devices for `forMs`, and returns a description of each violation. */
   async run(forMs: number): Promise<readonly string[]> {
     const cluster = this.#cluster
     for (let i = 0; this.#lone !== undefined && i < BULK_KEYS; i++) await this.#writeBulk(i)
@@ -126,7 +126,7 @@ export class Devices implements DeviceEvents {
   sent(device: Device, tab: Tab, change: Change): void {
     const founders = partsOf(tab.client).link.node?.founders ?? []
     const isAtWiped = this.#undecided.has(device) && hasCommon(founders, this.#lone?.host?.founders ?? [])
-    // A page whose storage does not open cannot know its cluster.
+    // A page that cannot open its storage does not know which cluster it belongs to.
     if ((tab.node === this.#foreign.name || isAtWiped) && !this.#truth.isForgetful(device.name))
       this.#findings.push(`${device.name} sends ${change.key} to another cluster`)
     const cluster = this.#cluster
@@ -302,7 +302,7 @@ export class Devices implements DeviceEvents {
     this.#notes.delete(value)
   }
 
-  /** The device may have lost the only copy of these notes. */
+  /** Stops expecting this device's notes on the nodes, since it may have lost their only copy. */
   #excuseNotes(device: Device): void {
     for (const [key, author] of this.#notes) if (author === device) this.#notes.delete(key)
   }
@@ -342,7 +342,7 @@ export class Devices implements DeviceEvents {
     if (other !== device) for (const value of device.unsent) this.#truth.copied(value, [device.name, other.name])
   }
 
-  /** The disk is full for a while, or hangs. */
+  /** Makes the disk full or unresponsive for a while. */
   #failDisk(device: Device): void {
     const { disk } = device
     if (!this.#mayDisturb(device) || disk.fault !== undefined) return
@@ -453,7 +453,7 @@ export class Devices implements DeviceEvents {
       }
     }
     for (const [key, device] of this.#notes) {
-      // A device whose disk has failed may have kept nothing of a note that only the server had.
+      // If the device's disk has failed, the only copy of the note may have been lost with the server's data.
       const mayBeLost = this.#lone !== undefined && this.#truth.isForgetful(device.name)
       if (!held.has(PREFIX + key) && !mayBeLost) return `the note ${key} of ${device.name} is lost`
     }

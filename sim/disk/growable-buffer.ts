@@ -5,7 +5,6 @@
 
 const ROOM_BYTES_LEAST = 4096
 
-/** A change of the bytes of a file. */
 export type ByteChange =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: 'truncate'; readonly size: number }

@@ -15,10 +15,7 @@ import { SECTOR_BYTES } from './power-loss.ts'
 import { SimMount } from './sim-mount.ts'
 import { type DiskFailure, type DiskFault, type DiskVerb, StandingFault } from './standing-fault.ts'
 
-/**
- * The loss in a crash. `none`: nothing that was written, as for a killed process. `unsynced`: unsynced changes, as
- * for a power loss.
- */
+/** What a crash loses: nothing (`none`), as when a process is killed, or `unsynced` changes, as in a power loss. */
 export type TailLoss = 'none' | 'unsynced'
 
 /** A position in a file. */
@@ -33,7 +30,7 @@ type Folder = Map<string, FileBytes>
 type NameChange = (folder: Folder) => void
 
 export class SimDisk {
-  /** Whether a fault has changed durable data without the knowledge of the node. */
+  /** Whether a fault has silently corrupted durable data. */
   isDamaged = false
   loseTail: TailLoss = 'none'
   readonly #clock: DiskClock
@@ -62,15 +59,17 @@ export class SimDisk {
     return this.#mount
   }
 
-  /** Ends the process that uses the disk, also in the middle of an operation. `loseTail` says what else is lost. */
+  /**
+   * Kills the process that uses the disk, even in the middle of an operation. `loseTail` determines what else is lost.
+   */
   crash(): void {
-    // Waiting operations execute without asking for faults.
+    // No faults are injected into the queued operations that complete during the crash.
     this.#isCrashing = true
     const rng = this.#cutOff()
     this.#isCrashing = false
     if (this.loseTail === 'none') return
     for (const change of this.#unsyncedNames) if (rng() < 0.5) change(this.#syncedFolder)
-    // The log refuses its only file if the head is garbled, since it cannot tell that file from a foreign one.
+    // Spare the header if the log has only one file. Recovery could not distinguish that file from a foreign one.
     const garbledFrom = this.#syncedFolder.size > 1 ? 0 : SECTOR_BYTES
     for (const file of new Set(this.#syncedFolder.values())) file.losePower(rng, garbledFrom)
     this.#unsyncedNames = []
@@ -78,25 +77,22 @@ export class SimDisk {
   }
 
   /**
-   * The disk asks this fault before each operation, together with all other active faults; the first failure counts.
-   * The returned function ends the fault.
+   * Consults `fault` before each operation, until the returned function is called. All active faults are consulted, and
+   * the first failure applies.
    */
   onOperation(fault: DiskFault): () => void {
     return this.#faults.add(fault)
   }
 
-  /**
-   * Every sync takes this much longer, ms. The greatest of all active delays counts. The returned function ends the
-   * delay.
-   */
+  /** Delays every sync by `byMs` until the returned function is called. Of several delays, the longest applies. */
   slowSyncs(byMs: number): () => void {
     return this.#slower.add(byMs)
   }
 
   /**
-   * Limits the size of all files together, bytes. The lowest of all active limits counts. A write beyond the limit
-   * stores the bytes that fit and fails with `ENOSPC`. Removing and truncating files frees space. The returned function
-   * ends the limit.
+   * Limits the total size of all files until the returned function is called. Of several limits, the lowest applies. A
+   * write beyond the limit stores the bytes that fit and fails with `ENOSPC`. Removing and truncating files frees
+   * space.
    */
   limitRoom(bytes: number): () => void {
     return this.#rooms.add(bytes)
@@ -131,15 +127,15 @@ export class SimDisk {
     if (strayed !== undefined) this.#folder.get(to.name)?.overwrite(to.position, strayed)
   }
 
-  /** Truncates a file durably, without the knowledge of the node. */
+  /** Truncates a file durably, without the node noticing. */
   cut(name: string, size: number): void {
     this.isDamaged = true
     this.#folder.get(name)?.cut(size)
   }
 
   /**
-   * Returns the durable byte at this share of all bytes, from 0 to 1, with files in order of name; `undefined` for an
-   * empty disk.
+   * Locates the byte at this fraction (0 to 1) of all durable bytes, with the files sorted by name. Returns `undefined`
+   * for an empty disk.
    */
   placeAt(share: number): Stretch | undefined {
     const sizes = this.names().map((name) => ({ name, bytes: this.#folder.get(name)?.durable().length ?? 0 }))
@@ -152,7 +148,7 @@ export class SimDisk {
     return undefined
   }
 
-  /** Sorted. */
+  /** The file names, sorted. */
   names(): readonly string[] {
     return [...this.#folder.keys()].sort()
   }
@@ -161,19 +157,18 @@ export class SimDisk {
     return this.#folder.get(name)
   }
 
-  /** For mounts: changes the visible file names. A power loss may undo the change until `syncNames`. */
+  /** Changes the visible file names. A power loss may undo the change until `syncNames` is called. */
   changeNames(change: NameChange): void {
     change(this.#folder)
     this.#unsyncedNames.push(change)
   }
 
-  /** For mounts. */
   syncNames(): void {
     this.#syncedFolder = new Map(this.#folder)
     this.#unsyncedNames = []
   }
 
-  /** For mounts: the failure of this operation, if it must fail. */
+  /** Returns the failure to inject into this operation, if any. */
   failure(verb: DiskVerb, name: string): DiskFailure | undefined {
     let first: DiskFailure | undefined
     if (this.#isCrashing) return undefined
@@ -184,12 +179,11 @@ export class SimDisk {
     return first
   }
 
-  /** For mounts. */
   get syncSlowerMs(): number {
     return Math.max(0, ...this.#slower.items)
   }
 
-  /** For mounts: the position up to which a file may be written now. */
+  /** The size to which the file can grow before the disk is full. */
   sizeMost(file: FileBytes): number {
     if (this.#rooms.items.length === 0) return Number.POSITIVE_INFINITY
     return file.usedBytes + Math.max(0, Math.min(...this.#rooms.items) - this.usedBytes)

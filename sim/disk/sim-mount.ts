@@ -1,6 +1,6 @@
 /**
- * The simulated disk as one process sees it: the ports `Disk` and `DiskFile`. Each operation waits for its turn and its
- * delay, asks the disk for a fault, and only then executes. After a crash no operation has any effect.
+ * Implements `Disk` and `DiskFile` for one process on a simulated disk. Each operation is queued and delayed, and then
+ * executes unless a fault makes it fail. After a crash no operation has any effect.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -145,7 +145,7 @@ class SimFile implements DiskFile {
   }
 
   write(position: number, chunks: readonly Uint8Array[], done: Done): void {
-    // The write reads its bytes only when it executes. So tests find a caller that changes the chunks before `done`.
+    // Read the chunks as late as possible, to expose callers that modify them before `done`.
     const apply = (): SystemError | undefined => {
       const failure = this.#failure('write')
       const length = bytesOf(chunks)

@@ -8,16 +8,16 @@ import type { SystemError } from '../../src/core/ports.ts'
 export type DiskVerb = 'list' | 'open' | 'remove' | 'rename' | 'syncFolder' | 'read' | 'write' | 'sync' | 'truncate'
 
 export interface DiskFailure extends SystemError {
-  /** For a write: the share of bytes that the disk still writes, 0 to 1. */
+  /** For a write: the fraction of its bytes that are written before the error, 0 to 1. */
   readonly writtenShare?: number | undefined
   /** For a sync: the disk reports success. */
   readonly isSilent?: boolean
 }
 
 /**
- * Asked just before an operation executes. A returned failure makes the operation fail without effect. There are two
- * exceptions: a short write stores some bytes, and a failed sync loses its unsynced data for good. `name` is the name
- * of the file, or empty for the folder.
+ * Called just before an operation executes. A returned failure makes the operation fail without effect, with two
+ * exceptions: a short write stores some bytes, and a failed sync loses its unsynced data permanently. `name` is the
+ * name of the file, or empty for the folder.
  */
 export type DiskFault = (verb: DiskVerb, name: string) => DiskFailure | undefined
 

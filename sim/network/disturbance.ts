@@ -1,22 +1,18 @@
 /**
- * Disturbances of the network, and their combined effect on a path. A single cut or hold applies to the whole path,
- * shares combine as independent probabilities, delays add up, and the lowest bandwidth applies. The order of the
- * disturbances does not matter.
+ * Network disturbances, and their combined effect on a path. Any one cut or hold blocks the path, probabilities combine
+ * independently, delays add up, and the lowest bandwidth applies. The order of the disturbances does not matter.
  */
 
 export interface Disturbance {
-  /** Whether it affects frames from one place to another. The network asks once for each pair. */
+  /** Whether it affects frames from one machine to another. Evaluated only once for each pair. */
   between(from: string, to: string): boolean
   /** All frames are lost silently, including those on their way when the cut begins. */
   readonly cut?: boolean
-  /** Both sides refuse new links for this reason, at once. Without it, dials through a cut time out. */
+  /** Both sides immediately refuse new links with this reason. Without it, dials across a cut time out. */
   readonly refusal?: string
-  /** Frames wait at their destination. They all arrive at once when no disturbance holds them any more. */
+  /** Frames are buffered at their destination, and delivered together when the last hold ends. */
   readonly hold?: boolean
-  /**
-   * Shares of frames, 0 to 1. `loss`: the frame never arrives. `duplicate`: it arrives twice, the second time within
-   * 500 ms.
-   */
+  /** Probabilities per frame, 0 to 1. `loss`: it never arrives. `duplicate`: it arrives again within 500 ms. */
   readonly loss?: number
   readonly duplicate?: number
   /**
@@ -36,15 +32,15 @@ export interface Disturbance {
 }
 
 /**
- * The combined effect of all disturbances on one direction between two places. With an empty `refusal` the other side
- * accepts links, and infinite `bytesPerSecond` mean no limit.
+ * The combined effect of all disturbances on one path. An empty `refusal` means that links are accepted, and an
+ * infinite `bytesPerSecond` means unlimited bandwidth.
  */
 export interface Conditions extends Required<Omit<Disturbance, 'between' | 'cut' | 'hold'>> {
   readonly isCut: boolean
   readonly isHeld: boolean
 }
 
-/** Compared by identity: only a path without any disturbance takes the fast way. */
+/** The conditions without any disturbance. The fast path recognizes this object by identity. */
 export const CALM: Conditions = {
   isCut: false,
   refusal: '',
@@ -67,8 +63,8 @@ export function conditionsOf(disturbances: readonly Disturbance[]): Conditions {
 }
 
 /**
- * Makes all conditions but `CALM`. Each frame reads them, and the engine compiles that code again for each other order
- * of their fields.
+ * Creates all conditions other than `CALM`, so that they share one object shape. They are read for every frame, and V8
+ * would recompile that code for each different order of fields.
  */
 export function disturbed(conditions: Conditions, disturbance: Omit<Disturbance, 'between'>): Conditions {
   return {

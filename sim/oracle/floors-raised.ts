@@ -1,8 +1,8 @@
 /**
  * Records every advance of a collection floor, together with the members that the node's log listed at that moment. A
- * value from an isolated run may outlive its delete only if the node that collected the tombstone did not know that
- * run, or collected it ahead of the stable time. Merged values are garbage-collected by writes, so those writes are
- * recorded too.
+ * value from an isolated run may survive its delete only if the node that collected the tombstone did not know that
+ * run, or did not wait for the stable time. Merged values are garbage-collected by writes, so those writes are recorded
+ * too.
  */
 
 import { type Entry, REMOVED, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
@@ -54,7 +54,7 @@ const SPARED_WITHIN = REPLICA_DEFAULTS.backlogSlackMs * HLC_PER_MS
 export class FloorsRaised {
   /** In chronological order. */
   readonly #raises: Raise[] = []
-  /** The rule `omit`: version of an expired value → the moments at which a node sent it as collected. */
+  /** Version of an expired value → each time that a responder left it out as if it were collected (the rule `omit`). */
   readonly #omissions = new Map<string, Omission[]>()
   /** Version of a write that removes a hidden entry or changes a marker → what its node knew. */
   readonly #sweeps = new Map<string, Knowledge>()
@@ -130,7 +130,10 @@ export class FloorsRaised {
     return omissions.some(({ seen, earlyFloor }) => !seen.covers(write) && seen.get(write.origin) < earlyFloor)
   }
 
-  /** Whether the node that removed a hidden entry or changed a marker by `sweep` knew neither `write` nor its run. */
+  /**
+   * Whether the author of `sweep`, a write that removed a hidden entry or changed a marker, knew neither `write` nor
+   * its run.
+   */
   isSweptWithout(sweep: Version, write: Version, isStray: boolean): boolean {
     const knowledge = this.#sweeps.get(versionKey(sweep))
     return knowledge !== undefined && isUnknownTo(knowledge, write, isStray)

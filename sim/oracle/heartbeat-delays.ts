@@ -24,7 +24,7 @@ interface Arrival {
   readonly delayMs: number
   /** The receiver's monotonic clock minus true time, ms. */
   readonly receiverOffsetMs: number
-  /** Whether the member itself has sent it. */
+  /** Whether the heartbeat came from its author instead of being relayed. */
   readonly isDirect: boolean
 }
 

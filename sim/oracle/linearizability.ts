@@ -13,7 +13,7 @@ export interface RegisterCall {
   readonly end: number | undefined
   /** Whether the call's result is possible if the register had this value. */
   fits(value: string): boolean
-  /** `undefined`: the call leaves the value as it is. */
+  /** The value that the call writes; `undefined` if it changes nothing. */
   readonly writes: string | undefined
 }
 

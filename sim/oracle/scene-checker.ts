@@ -23,7 +23,7 @@ export abstract class SceneChecker {
     return this.scene.ledger.exemptions.grant(exemption, applies)
   }
 
-  /** The error that ends the run with this finding. */
+  /** Creates the error that ends the run with this finding. */
   protected broken(finding: string): Violation {
     return new Violation(this, finding)
   }

@@ -95,7 +95,7 @@ class Process {
 }
 
 export class Shortages {
-  /** Key → the nodes that have removed its value ahead of a commit, or replaced it by garbage. */
+  /** Key → the nodes that removed its value, or replaced it with a collectable entry, before the exchange committed. */
   readonly removers: Map<string, Set<string>> = new Map()
   /** Key hash in the reconciliation sketch → a written key with that hash. */
   readonly #keyOfHash = new Map<number, string>()
@@ -107,7 +107,7 @@ export class Shortages {
   }
 
   stepped(replica: Replica, input: Input, effects: readonly Effect[]): void {
-    // A transfer that was short of memory still sends its successors after the limit has been lifted.
+    // A transfer that ran short of memory keeps substituting newer entries even after the limit has been lifted.
     const hasHadLimit = Number.isFinite(replica.memory.limits.smallest.bytes) || this.#processes.has(replica)
     if (!hasHadLimit) return
     const process = getOrInsert(this.#processes, replica, () => new Process(replica))

@@ -8,7 +8,7 @@ import type { Entry } from '../../src/core/model/entry.ts'
 import { TRACED_PREFIX } from '../history/operation.ts'
 import type { MadeOperation } from './value-ledger.ts'
 
-/** One addition or inserted member, as its element, a space, and the number that it adds. A member adds 0. */
+/** Identifies one addition or inserted member as `<element> <amount>`. The amount of a member is 0. */
 export type Part = string
 
 export function isTraced(key: string): boolean {

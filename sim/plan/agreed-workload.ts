@@ -1,4 +1,4 @@
-/** Draws random agreed reads and writes at all nodes. */
+/** Generates random agreed reads and writes at all nodes. */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { pauseMs } from '../faults/family/draw.ts'
@@ -11,7 +11,7 @@ interface AgreedWorkloadShape {
   readonly untilMs: number
   /** The mean time between two calls. */
   readonly everyMs: number
-  /** The calls use another key after this time, so that the history of each key stays short enough to judge. */
+  /** How long the calls use each key. Short histories keep the linearizability check fast. */
   readonly keyMs: number
 }
 

@@ -1,4 +1,4 @@
-/** The features of hearsay that the scenario `combined` switches on and off, as other seeds do with fault families. */
+/** The features that the scenario `combined` enables at random, as default runs do with fault families. */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 
@@ -18,7 +18,7 @@ export const FEATURES = [
 export type Feature = (typeof FEATURES)[number]
 
 const ON_SHARE = 0.5
-/** Eviction switches the limit on too, so both are drawn less often. */
+/** Eviction also enables the memory limit, so both get a lower probability. */
 const MEMORY_ON_SHARE = 0.4
 
 /** Switches each feature on or off independently, except that eviction needs a memory limit. */
@@ -30,7 +30,7 @@ export function drawFeatures(rng: Rng): readonly Feature[] {
   return FEATURES.filter((feature) => drawn.has(feature))
 }
 
-/** The counter of a run that is 1 if the feature was on. */
+/** The name of the counter that is 1 in a run with this feature. */
 export function featureCounter(feature: Feature): string {
   return `feature ${feature}`
 }

@@ -1,4 +1,6 @@
-/** Draws writes that fill a store and then keep it full, paced by the bytes that they put on a link between two nodes. */
+/**
+ * Generates writes that fill a store and then keep it full. They are paced by the replication traffic that they cause.
+ */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between } from '../faults/family/draw.ts'
@@ -10,13 +12,13 @@ const VALUE_BYTES = 600
 const DURABLE_VALUE_BYTES = 40
 /** In half of the caches the durable keys take a quarter of the limit, so that eviction must make room for their transfer. */
 const LONG_DURABLE_VALUE_BYTES = 1_200
-/** The memory of an entry beside its value. */
+/** The memory that an entry needs in addition to its value. */
 const ENTRY_BYTES = 80
-/** What a write puts on a link beside its value: its key and the header of its push. */
+/** The network overhead of a write: its key and the header of its push. */
 const PUSH_BYTES = 185
-/** The same for the eviction that a new key of a cache causes, on average. */
+/** The average traffic of the eviction that each new key in a cache causes. */
 const EVICTION_BYTES = 130
-/** The share of the limit that the values of a table take. Durable keys, maps and garbage come on top. */
+/** The fraction of the memory limit that a table's values use, excluding durable keys, maps and garbage. */
 const TABLE_SHARE = 0.8
 const FILL_EVERY_MS = 15
 
@@ -32,7 +34,7 @@ const TTL_MS = [1_000, 20_000] as const
 
 type Kind = 'plain' | 'durable' | 'hot' | 'expiring' | 'touch' | 'map' | 'delete'
 
-/** A kind is drawn as often as it is listed. Each seed has the basic kinds, and about half of the other groups. */
+/** Repetition gives a kind more weight. Each seed uses the basic kinds, and about half of the optional groups. */
 const BASIC_KINDS: readonly Kind[] = [...Array<Kind>(12).fill('plain'), 'durable']
 const OPTIONAL_KINDS: readonly (readonly Kind[])[] = [
   Array<Kind>(5).fill('hot'),
@@ -49,7 +51,7 @@ export class FullStoreWorkload {
   /** A cache gets new keys all the time. A table has a fixed set of keys. */
   readonly #isCache: boolean
   readonly #prefix: string
-  /** So many keys fill the store. */
+  /** The number of keys that fill the store. */
   readonly #capacity: number
   readonly #kinds: readonly Kind[]
   readonly #durableBytes: number
@@ -74,7 +76,7 @@ export class FullStoreWorkload {
     })
   }
 
-  /** The pushes of all clients together take about `bytesPerSecond`. */
+  /** Generates writes whose pushes use about `bytesPerSecond` in total. */
   steady(clients: readonly string[], fromMs: number, untilMs: number, bytesPerSecond: number): readonly Operation[] {
     const operations: Operation[] = []
     let atMs = fromMs
@@ -144,6 +146,6 @@ function put(caller: Caller, key: string, valueBytes: number = VALUE_BYTES): Ope
 
 function linkBytesOf(operation: Operation): number {
   if (operation.kind === 'put') return PUSH_BYTES + operation.value.length
-  // Each batch is a touch, which repeats the value.
+  // The only batches in this workload are touches, which send the value again.
   return operation.kind === 'batch' ? PUSH_BYTES + VALUE_BYTES : PUSH_BYTES
 }

@@ -2,7 +2,7 @@
 
 import { isOperation, type Plan, type Step } from './plan.ts'
 
-/** The fields in which faults state how long they, or their parts, last. */
+/** The fields of faults that contain durations. */
 const DURATIONS: ReadonlySet<string> = new Set(['forMs', 'everyMs', 'downMs', 'upMs'])
 
 /** The same steps, `pace` times as fast. */

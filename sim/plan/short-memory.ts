@@ -1,16 +1,18 @@
-/** The memory limits of a plan. They are a few kilobytes, so that a run of one minute meets every rule for a full store. */
+/** Adds memory limits of a few kilobytes to a plan, so that a one-minute run exercises every rule for a full store. */
 
 import { anyOf, between } from '../faults/family/draw.ts'
 import { World } from '../time/world.ts'
 import type { MemoryPlan, Plan } from './plan.ts'
 
-/** Share of seeds with a limit besides the budget, and share of these with eviction. */
+/**
+ * The fraction of seeds with a memory limit in addition to the backlog budget, and the fraction of those with eviction.
+ */
 const LIMITED_SHARE = 0.5
 const EVICTING_SHARE = 0.4
-/** The usual workload needs about 8 kB. */
+/** The default workload needs about 8 kB. */
 const LIMIT_BYTES = [4_000, 16_000] as const
 const KEEP_MS = [2_000, 5_000] as const
-/** The keys of the usual workload. */
+/** Matches the keys of the default workload. */
 const CACHE_PREFIX = 'k'
 
 /** Gives any plan a tiny backlog budget, and in some seeds tiny memory limits. A plan with limits of its own keeps them. */

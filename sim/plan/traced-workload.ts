@@ -1,6 +1,6 @@
 /**
- * Draws the operations on traced values, whose content reveals which changes it includes: clients change, read, scan and watch a
- * counter, a map, a ranking and a set, and move between nodes. I38 judges what they see.
+ * Generates the workload for traced values, whose content reveals which changes it includes. Clients change, read, scan
+ * and watch a counter, a map, a ranking and a set while they move between nodes. I38 checks what they see.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -12,10 +12,10 @@ const READ_EVERY_MS = 400
 /** The mean time between two moves of any client, and the longest time until its next read, ms. */
 const MOVE_EVERY_MS = 2_000
 const READ_AFTER_MOVE_MS = 500
-/** The clients are connected by then, ms. */
+/** Late enough for the clients to have connected. */
 const FIRST_WATCH_MS = 2_000
 const REMOVAL_SHARE = 0.15
-/** An element takes one addition for each bit of a safe integer. */
+/** Each addition to an element uses a different bit of a safe integer. */
 const ADDITIONS_MAX = 52
 const SCAN_LIMIT = 10
 
@@ -60,7 +60,7 @@ function drawTimes(rng: Rng, everyMs: number, untilMs: number): readonly number[
   return times
 }
 
-/** Returns a function that draws the next change. It never repeats an addition or a member. */
+/** Returns a generator of random changes, which never repeats an addition or a member. */
 function targetsFrom(rng: Rng): () => Target {
   const additions = COUNTS.map(() => 0)
   let members = 0

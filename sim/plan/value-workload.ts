@@ -1,4 +1,4 @@
-/** Draws the operations on merged values: a few counters, maps, sets and rankings, which all clients change. */
+/** Generates the operations on merged values: a few counters, maps, sets and rankings, which all clients change. */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, pauseMs } from '../faults/family/draw.ts'
@@ -7,11 +7,11 @@ import type { Operation, ValueOperation } from '../history/operation.ts'
 const COUNTERS = ['n0', 'n1'] as const
 const MAPS = ['h0', 'h1'] as const
 const FIELDS = ['fa', 'fb', 'fc'] as const
-/** Share of operations that take away what their node has seen. */
+/** The fraction of operations that reset a counter, remove a field or delete a value. */
 const RESETS = 0.12
 const NUMBER_MAX = 50
 
-/** The choice of one operation, with its number unless any will do. */
+/** An operation without its time and client. If `number` is omitted, a random one is used. */
 type Target = Pick<ValueOperation, 'how' | 'key' | 'element' | 'ttlMs'> & { readonly number?: number }
 
 /** `everyMs`: the mean time between two operations. */
@@ -31,7 +31,7 @@ export function drawValueOperations(
   return operations
 }
 
-/** Maps that end. Their entries must end together. */
+/** The maps that get an expiry. All entries of such a map must expire together. */
 const ENDING = ['e0', 'e1'] as const
 const ENDING_SHARE = 0.15
 
@@ -48,12 +48,12 @@ function drawCounterOrMap(rng: Rng): Target {
 }
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'] as const
-/** Shares of operations on the ranking and the set, and on the map that ends every few seconds. */
+/** The fractions of operations on the ranking and the set, and on the map that expires every few seconds. */
 const COLLECTION_SHARE = 0.25
 const BRIEF_SHARE = 0.15
 const BRIEF_SECONDS_MAX = 4
 
-/** Also changes a ranking, a set, and a map that ends often. */
+/** Extends `drawCounterOrMap` with a ranking, a set, and a map that expires often. */
 export function drawAnyTarget(rng: Rng): Target {
   const choice = rng()
   if (choice < COLLECTION_SHARE) {
@@ -94,7 +94,7 @@ export function drawLargeValue(rng: Rng, clients: readonly string[], untilMs: nu
   ]
 }
 
-/** The windows of two rate limits, ms. The long one is mostly still open when the nodes have settled. */
+/** The windows of two rate limits. The long one is usually still open when the nodes have converged. */
 const WINDOWS_MS = [3_000, 25_000] as const
 const LIMITED_EVERY_MS = 700
 

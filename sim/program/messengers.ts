@@ -1,4 +1,4 @@
-/** Clients publish messages and subscribe to them, and fail over between the nodes. I40 judges what they receive. */
+/** Clients publish and subscribe while they fail over between nodes. I40 checks what they receive. */
 
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'
@@ -26,7 +26,7 @@ export async function exchangeMessages(program: Program, forMs: number): Promise
   await Promise.all([...start(publish, PUBLISHERS), ...start(subscribe, SUBSCRIBERS)])
 }
 
-/** No run publishes one text twice. */
+/** Each message is unique within the run. */
 async function publish(program: Program, rng: Rng, client: Client<string>, untilMs: number): Promise<void> {
   for (let count = 1; program.now() < untilMs; count++) {
     try {

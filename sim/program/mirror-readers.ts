@@ -1,4 +1,4 @@
-/** Clients keep mirrors of the keys that the other workloads write, and fail over between the nodes. I39 judges them. */
+/** Clients mirror the keys of the other workloads while they fail over between nodes. I39 checks the mirrors. */
 
 import { string } from '../../src/client/codecs/codec.ts'
 import type { StatusChange } from '../../src/client/connection/connection.ts'

@@ -1,6 +1,5 @@
 /**
- * Runs a program together with a plan: the program holds real clients of the shipped code, and the simulated world
- * alternates with its turns.
+ * Runs a user's program together with a plan, by interleaving simulated events with the program's promise callbacks.
  */
 
 import { Violation } from '../history/violation.ts'
@@ -18,7 +17,7 @@ export type Workload = (cluster: Cluster) => Promise<void>
 
 interface ProgramRun {
   readonly result: RunResult
-  /** The program threw this. */
+  /** The error that the program threw, if any. */
   readonly error: unknown
   /** The clients that the program has connected. */
   readonly clients: readonly string[]
@@ -57,10 +56,7 @@ async function start(workload: Workload, program: Cluster): Promise<void> {
   await workload(program)
 }
 
-/**
- * Starts the program when all nodes serve, or after `READY_MS_MAX`. Then alternates the simulated world with the turns
- * of the program.
- */
+/** Starts the program once all nodes serve, or after `READY_MS_MAX`. Then alternates between simulation and program. */
 async function drive(
   simulation: Simulation,
   program: Program,

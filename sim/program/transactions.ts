@@ -1,4 +1,4 @@
-/** Gives a node several writes as one batch, in the way in which the Redis port runs `MULTI`. */
+/** Submits several writes to a node as one batch, as the Redis port does for `MULTI`. */
 
 import type { HearsayError } from '../../src/core/errors.ts'
 import type { Change } from '../../src/core/model/write-request.ts'

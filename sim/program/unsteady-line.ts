@@ -1,4 +1,4 @@
-/** The line of a client breaks or falls silent now and then. Faults of the plan seldom strike the clients of a program. */
+/** Randomly breaks or stalls a client's connection, since the plan's faults rarely affect the clients of a program. */
 
 import type { Client } from '../../src/client/client.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -9,7 +9,7 @@ const TROUBLE_EVERY_MS = 3_000
 /** The longest silences outlast the 8 s after which a client abandons its connection. */
 const SILENCE_MS_MAX = [1_000, 3_000, 12_000] as const
 
-/** Resolves at `untilMs`, a Unix time, when the line works again. */
+/** Resolves at the Unix time `untilMs`, with the client's network restored. */
 export async function disturbLine(program: Program, rng: Rng, client: Client<string>, untilMs: number): Promise<void> {
   const sleep = (ms: number): Promise<void> => program.sleep(Math.max(0, Math.min(ms, untilMs - program.now())))
   while (program.now() < untilMs) {

@@ -21,7 +21,9 @@ const DARK = `
   --value-1: #56b4e9; --value-2: #f08a3c; --value-3: #2fc796; --value-4: #dd8fc4; --value-5: #e5d34f;
   --lit: #2b2716;`
 
-/** The looks of the shapes in `page/drawing`. One class names the shape, and others its colour `--c` and its tone. */
+/**
+ * The classes for the shapes in `page/drawing`. One class selects the shape, and others its colour `--c` and emphasis.
+ */
 const SHEET = `
 .sheet { fill: none; }
 ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value-4', 'value-5'].map((name) => `.${name} { --c: var(--${name}); }`).join('\n')}

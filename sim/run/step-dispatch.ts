@@ -14,7 +14,7 @@ const CHECKERS_MAX = 32
 
 export class StepDispatch {
   readonly #stepped: Stepped[] = []
-  /** Kind → the mask of the checkers that handle it, with a bit for each place in `#stepped`. */
+  /** Kind → a bit mask of the checkers that handle it, by their index in `#stepped`. */
   readonly #byInput = new Map<string, number>()
   readonly #byEffect = new Map<string, number>()
   #everyStep = 0

@@ -1,6 +1,6 @@
 /**
- * Races that random faults seldom produce, since each needs a fault between two messages of one agreed call. The nodes p, q
- * and r are the voters, and x is a further node. The key has a value when a race begins, and times count from then, in ms.
+ * Races that random faults rarely produce, since each needs a fault between two messages of one agreed call. The nodes
+ * p, q and r are voters, and x is not. The key has a value when a race begins, and all times are ms from that moment.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -20,7 +20,7 @@ export interface Race {
   draw(cast: Cast): readonly Step[]
 }
 
-/** These lose a disk or take long, so a run has only one of them. */
+/** The `forMs` of races that lose a disk or are slow. It exceeds the length of a run, so they are not repeated. */
 const ONCE_MS = 60_000
 /** More keys than a simulated voter remembers. */
 const OTHER_KEYS = [101, 102, 103, 104, 105, 106, 107]
@@ -42,7 +42,7 @@ function stalledWrite(cast: Cast, node: string, atMs: number, heardMs: number, u
   return [call(cast, node, 'swap', atMs), hold(all, [node], atMs - 1, heardMs), hold([node], all, heardMs - 1, untilMs)]
 }
 
-/** In half of the races the voters forget the ranges of the key. */
+/** In half of the races, writes other keys so that the voters evict this key's timestamp ranges. */
 function otherWrites(cast: Cast, node: string, atMs: number): readonly Step[] {
   return cast.rng() < 0.5 ? [] : OTHER_KEYS.map((key) => call({ ...cast, key }, node, 'put', atMs))
 }
@@ -69,7 +69,7 @@ function lateGrants(cast: Cast): readonly Step[] {
   ]
 }
 
-/** The clock of x leaps while it waits for its grants: beyond the end of its range, and beyond the expiry of the value. */
+/** While x waits for its grants, its clock jumps past the end of its timestamp range or the expiry of the value. */
 function leapingClock(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   const leap = (node: string, atMs: number, offMs: number): Step => ({ kind: 'skew', atMs, forMs: 400, node, offMs })
@@ -83,7 +83,7 @@ function leapingClock(cast: Cast): readonly Step[] {
   ]
 }
 
-/** Two writes of one version are stalled. The older one appears first. */
+/** Two writes that expect the same version are stalled. The older one arrives first. */
 function twoStalledWrites(cast: Cast): readonly Step[] {
   const freeMs = ms(cast.rng, 2_200, 2_700)
   return [
@@ -106,7 +106,7 @@ function writeOfMinority(cast: Cast): readonly Step[] {
   ]
 }
 
-/** All nodes lose power while a write is on its way to their disks. Without syncs a node promises nothing about that. */
+/** All nodes lose power before a write is synced. With `fsync: 'never'` that could lose data, so they only crash. */
 function powerCut(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x, fsync } = cast
   const atMs = ms(rng, 110, 600)
@@ -118,7 +118,9 @@ function powerCut(cast: Cast): readonly Step[] {
   return [call(cast, anyOf(rng, [p, x]), 'swap', 100), ...cut]
 }
 
-/** x stamps a write by a fast clock, late in its range. Before the write appears, voters restart or lose a disk. */
+/**
+ * x has a fast clock and timestamps a write late in its range. Before the write arrives, voters restart or lose a disk.
+ */
 function forgottenRange(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   const heardMs = ms(rng, 500, 900)
@@ -132,7 +134,7 @@ function forgottenRange(cast: Cast): readonly Step[] {
   ]
 }
 
-/** Only q and r have a write, and q loses it. The link from r to q loses frames, so q may hear r before it has pulled. */
+/** Only q and r have a write, and q loses it. Their link is lossy, so r's reply may reach q before the write does. */
 function lostWrite(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   return [
@@ -146,7 +148,9 @@ function lostWrite(cast: Cast): readonly Step[] {
   ]
 }
 
-/** q confirms a write and loses it. r confirms it when q votes again. The slow clock of x lets it wait for that. */
+/**
+ * q confirms a write and then loses it. r confirms it only after q has recovered. A slow clock keeps x from timing out.
+ */
 function formerVote(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
   const freeMs = ms(rng, 3_500, 4_500)

@@ -1,7 +1,7 @@
 /**
- * Applications on all nodes make agreed calls under the usual faults. Most seeds run a race from `agreed-races.ts`. The
- * others have a busy key while a voter loses its disk or seat, contended locks with a ttl, or a cluster without voters.
- * At most one disk is lost or rolled back, which is what three voters tolerate.
+ * Applications on all nodes make agreed calls under the default faults. Most seeds run a race from `agreed-races.ts`.
+ * The others have a busy key while a voter loses its disk or seat, contended locks with a ttl, or a cluster without
+ * voters. At most one disk is lost or rolled back, which is what three voters tolerate.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -18,10 +18,10 @@ import { call, hold, RACES, type Race } from './agreed-races.ts'
 import type { StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 13_000
-/** The nodes are one cluster by then. Clusters that began apart each have voters of their own. */
+/** The cluster has formed by this time. Nodes that have not met yet would choose separate voters. */
 const FORMED_MS = 1_500
 const NAMED_MS = 2_000
-/** Random calls use another key after this time, so that the history of each stays short enough to judge. */
+/** How long random calls use each key. Short histories keep the linearizability check fast. */
 const KEY_MS = 4_000
 const PLAIN_WRITES = 9
 const FIRST_RACE_KEY = 50
@@ -29,9 +29,9 @@ const FIRST_RACE_KEY = 50
 const LOCK_MS = 1_000
 const ROUND_MS = 80
 const ROUND_SPREAD_MS = 6
-/** Share of races that run without the usual faults and delays, which often spoil their timing. */
+/** The fraction of races that run without the default faults and delays, which often spoil their timing. */
 const CALM_SHARE = 0.6
-/** The usual faults could lose further disks. */
+/** Excludes `oldImage`, which could lose more disks than the voters tolerate. */
 const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind !== 'oldImage')
 const TURNS = [...RACES, 'busy', 'busy', 'busy', 'unnamed', 'locks'] as const
 const WORKLOADS = { busy: busyKey, unnamed: noVoters, locks }
@@ -75,7 +75,9 @@ function busyKey(rng: Rng, cast: Cast): readonly Step[] {
   ]
 }
 
-/** In each round every node tries to take the lock, reads it, or frees it by its version. Other locks expire. */
+/**
+ * In each round every node tries to acquire the lock, reads it, or releases it conditionally. Unreleased locks expire.
+ */
 function locks(rng: Rng, cast: Cast): readonly Step[] {
   const steps: Step[] = [{ kind: 'voters', atMs: FORMED_MS, ...voters.draw(rng, cast) }]
   for (let roundMs = NAMED_MS; roundMs < LENGTH_MS / 2; roundMs += ROUND_MS) {
@@ -90,7 +92,7 @@ function locks(rng: Rng, cast: Cast): readonly Step[] {
   return steps
 }
 
-/** A put, a delete, or a touch that takes the expiry away. */
+/** A put, a delete, or a touch that removes the expiry. */
 function plainWrite(rng: Rng, { names }: Cast, count: number): Step {
   const atMs = Math.round(between(rng, NAMED_MS, LENGTH_MS))
   const change = {
@@ -100,7 +102,10 @@ function plainWrite(rng: Rng, { names }: Cast, count: number): Step {
   return { kind: 'batch', atMs, client: anyOf(rng, clientNames(names.length)), changes: [change] }
 }
 
-/** A node joins at the first calls, and n2 may not hear of it. Later n1 may lose its disk while it is cut off. */
+/**
+ * A node joins during the first agreed calls, possibly unnoticed by n2. Later n1 may lose its disk while it is
+ * isolated.
+ */
 function noVoters(rng: Rng, cast: Cast): readonly Step[] {
   const others = [...cast.names.slice(1), 'j1']
   const everybody = ['n1', ...others]

@@ -1,7 +1,7 @@
 /**
- * Nodes on vehicles: each is alone most of the time, and sometimes meets another one for some seconds. Many meetings end
- * in the middle of a pull, and the next one brings a node with other writes. Some nodes restart soon after a meeting.
- * Their logs then hold pieces of several pulls, of which some never completed.
+ * Models nodes on vehicles, which are mostly isolated and connect in pairs for a few seconds. Many meetings end in the
+ * middle of a pull, and the next peer has different writes. Some nodes restart soon after a meeting, and must recover
+ * from a log with pieces of several pulls, not all of them complete.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -15,12 +15,12 @@ import { planWith, type StoryFamily } from './scenario.ts'
 
 const NODES = 4
 const MEETINGS = 10
-/** All nodes meet once, so that they know each other, ms. */
+/** All nodes are connected for this long at the start, so that they know each other. */
 const BEFORE_MS = 2_500
 /** A node needs up to five seconds to notice that it can reach another one, ms. */
 const MEETING_MS = [3_000, 7_000] as const
 const RESTART_SHARE = 0.6
-/** A restart follows this long after the begin of a meeting, ms. */
+/** The range of delays from the start of a meeting to a restart. */
 const RESTART_AFTER_MS = [1_500, 9_000] as const
 /** Mean time between the operations of a client, ms. */
 const WRITE_EVERY_MS = 100

@@ -20,9 +20,9 @@ import { autoVotersCommand, drawCompetition, drawMoves } from './moving-voters.t
 import { PRESENT_LIMITS } from './present-limits.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
-/** The nodes are one cluster by then. Clusters that began apart each have voters and counts of their own. */
+/** The cluster has formed by this time. Nodes that have not met yet would have separate voters and counters. */
 const FORMED_MS = 2_000
-/** The voters exist by then, and faults and clients begin. */
+/** Faults and clients start at this time, after the voters have been chosen. */
 const BEGIN_MS = 3_500
 const BUSY_MS = 15_000
 const LENGTH_MS = BEGIN_MS + BUSY_MS
@@ -30,7 +30,7 @@ const PACE = 4
 const PLAIN_OPS_PER_SECOND = 25
 const MERGE_EVERY_MS = 150
 const AGREED_CALLS = { fromMs: BEGIN_MS, untilMs: LENGTH_MS, everyMs: 150, keyMs: 3_000 } as const
-/** The workloads of the features bring their own leases. */
+/** Leases are controlled by the feature of that name instead. */
 const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases')
 /** Plain values are padded to this length, so that they take most of the memory and an eviction frees some. */
 const VALUE_LENGTH = 150
@@ -65,7 +65,7 @@ export const combined: StoryFamily = {
   },
 }
 
-/** The faults and the plain calls of a usual run, compressed into the busy time. */
+/** The faults and plain calls of a default run, compressed into `BUSY_MS`. */
 function usualPlan(world: World, seed: number, features: readonly Feature[]): Plan {
   const nodes = anyOf(world.rng('nodes'), [3, 3, 4, 5])
   // Voters survive only one lost disk, and devices rely on acknowledged writes.

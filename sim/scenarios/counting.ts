@@ -1,6 +1,6 @@
 /**
- * Clients count, and change maps, sets and rankings, while the network splits and nodes crash, restart and lose their disks. Every number
- * must be right on all nodes in the end. Clients also read and watch such values, and move between nodes.
+ * Clients change counters, maps, sets and rankings during partitions, crashes and disk losses. They also read and watch
+ * these values, and move between nodes. At the end, every total must be correct on all nodes.
  */
 
 import { anyOf, between, pauseMs, shuffled } from '../faults/family/draw.ts'
@@ -29,12 +29,12 @@ const LOSING = 0.3
 const RESTARTING = 0.6
 const RESTART_EVERY_MS = 4_000
 const FORGET_AFTER_MS = 10_500
-/** The nodes are one cluster by then. Counts of clusters that began apart are not promised. */
+/** The cluster has formed by this time. The guarantees for counters do not cover clusters that started separately. */
 const FORMED_MS = 3_000
-/** One in so many seeds has the limits of real nodes for markers, and one in so many a value that exceeds them. */
+/** Every fifth seed uses the production threshold for markers, and every twentieth has a value that exceeds it. */
 const REAL_EVERY = 5
 const LARGE_EVERY = 20
-/** The usual pieces would need more than 30 s for the removals of a large value. */
+/** With the default piece size, pulling the removals of a large value would take more than 30 s. */
 const LARGE_PIECE_BYTES = 4_096
 
 export const counting: StoryFamily = {
@@ -78,7 +78,7 @@ export const counting: StoryFamily = {
     )
     const changes = withReconnects(new World(seed).rng('reconnects'), [...operations, ...limits, ...traced])
     const steps = [...later, ...more, ...changes, ...large].sort(byTime)
-    // Nodes that have forgotten each other, or have begun alone with an empty disk, meet at a seed. A core may lack one.
+    // Nodes that have forgotten each other or lost their disk reconnect through a seed address, which a core may lack.
     const core = isForgetting || isLosing ? { nodes: [], links: [] } : plan.core
     return { ...plan, ...(isForgetting && { forgetAfterMs: FORGET_AFTER_MS }), core, steps }
   },

@@ -1,6 +1,7 @@
 /**
- * Nodes are replaced by nodes with new names, and the cluster grows and shrinks, while nodes compete for a lease and make
- * agreed calls. Nobody names voters. No other fault strikes, so nothing excuses a lost lease or a long pause.
+ * Nodes are replaced by nodes with new names, and the cluster grows and shrinks, while nodes compete for a lease and
+ * make agreed calls. The voters are automatic. There are no other faults, so any lost lease or long pause is a
+ * violation.
  */
 
 import { TOGETHER_MS } from '../../src/core/election/base/election-ports.ts'
@@ -19,15 +20,15 @@ const FIRST_CALL_MS = 2_000
 const FIRST_CHANGE_MS = 4_000
 /** The time between the end of the last change and the end of the faults, in ms. */
 const QUIET_MS = 7_000
-/** A supervisor finds a new node ready after this time, ms. */
+/** How long the supervisor waits for a new node to become ready. */
 const READY_MS = 1_200
-/** Voters have noticed a crash and reacted to it after this time, ms. */
+/** How long the voters need to detect a crash and react to it. */
 const REPAIRED_MS = 4_500
-/** Calls use another key after this time, so that the history of each stays short enough to judge. */
+/** How long the calls use each key. Short histories keep the linearizability check fast. */
 const KEY_MS = 1_000
 const CALL_EVERY_MS = 60
 const NODES_MAX = 6
-/** It makes the cluster name its voters. */
+/** Triggers the choice of the first voters. */
 const FIRST_CALL: Step = {
   kind: 'agreedCall',
   atMs: FIRST_CALL_MS,
@@ -37,7 +38,7 @@ const FIRST_CALL: Step = {
   key: 0,
   value: 0,
 }
-/** The plans of some seeds, by the remainder of the seed. */
+/** Keyed by `seed % SPECIAL_EVERY`. */
 const SPECIAL_PLANS: Readonly<Record<number, (seed: number, rng: Rng) => Plan>> = {
   0: outage,
   3: scaleDown,
@@ -126,7 +127,7 @@ function calls(rng: Rng, names: readonly string[]): readonly Step[] {
   return steps
 }
 
-/** Draws the steps of a supervisor, which knows only which nodes run. */
+/** Generates the actions of a supervisor, which knows which nodes are running but not which are voters. */
 class Fleet {
   nowMs = FIRST_CHANGE_MS
   readonly steps: Step[] = []
@@ -193,7 +194,8 @@ class Fleet {
 
   #remove(names: readonly string[]): void {
     const spreadMs = anyOf(this.#rng, [0, 10, 300])
-    // A node with a disk that only stops may return, so it gives its seat to no node without one.
+    // Mixed clusters use `leave`: a voter with a disk that merely stops may return, so it never hands its seat to a
+    // diskless node.
     const how = this.#disks === 'some' ? 'leave' : anyOf(this.#rng, ['stop', 'stop', 'leave'] as const)
     for (const name of names) this.#removeBy(name, how, this.nowMs + Math.round(this.#rng() * spreadMs))
     this.nowMs += spreadMs + Math.round(between(this.#rng, READY_MS, 2 * READY_MS))

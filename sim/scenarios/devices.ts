@@ -1,6 +1,6 @@
 /**
- * Devices write offline, reload at any moment, lose or copy their disks, and come back with a token that allows less. Other
- * clients write meanwhile. In some seeds the nodes have faults too, and in others a lone server is wiped and restored.
+ * Devices write offline, reload at any moment, lose or copy their disks, and reconnect with fewer rights, while other
+ * clients write online. In some seeds the nodes have faults too, and in others a single server is wiped and restored.
  */
 
 import { Devices, type Servers } from '../devices/devices.ts'
@@ -31,7 +31,7 @@ export const devices: StoryFamily = {
   program: (cluster) => runDevices(cluster as Program, serversOf(cluster.seed), SECONDS * 1_000),
 }
 
-/** Throws the first finding of I31. */
+/** Runs the devices, and throws the first violation of I31. */
 export async function runDevices(program: Program, servers: Servers, forMs: number): Promise<void> {
   const [finding] = await new Devices(program, servers).run(forMs)
   if (finding !== undefined) throw new Violation(DEVICES_KEEP_CHANGES, finding)

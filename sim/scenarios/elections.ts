@@ -1,4 +1,4 @@
-/** Nodes compete for a lease in every seed, under the usual faults and with few other operations. */
+/** Nodes compete for a lease under the default faults, with few other operations. */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
@@ -17,14 +17,14 @@ const LOST_SHARE = 0.3
 const SET_BACK_SHARE = 0.4
 /** The number of rollbacks in such a seed. */
 const SET_BACK = 3
-/** Share of seeds in which operators replace voters, and how often. */
+/** The fraction of seeds in which operators replace voters, and the number of replacements in each. */
 const REPLACED_SHARE = 0.5
 const REPLACED = 3
-/** How often a node gets its answers late, and is then cut off. */
+/** The number of times per run that a node receives its votes late and is then isolated. */
 const LATE_ANSWERS = 4
 const LATE_MS = 1_500
 const CUT_MS = 3_000
-/** How often nearly all nodes restart within one lease time. */
+/** The number of times per run that nearly all nodes restart within the duration of one lease. */
 const RESTARTS = 4
 const RESTART_MS = 150
 /** The extra latency of syncs before a power failure, and how long it applies. */
@@ -44,7 +44,7 @@ export const elections: StoryFamily = {
     const drawn = familyOf('leases').draw(new World(seed).rng('leases'), { names, fsync: plan.fsync })
     const lost = lostPromises(new World(seed).rng('lost disk'), names)
     const rng = new World(seed).rng('elections')
-    // A voter that loses its disk while another seat changes hands leaves too few that know all promises.
+    // If one voter loses its disk while another is being replaced, too few voters remember all promises.
     const changes = lost.length > 0 ? [] : replacements(seed, names)
     const step = { kind: 'leases', atMs: BEGIN_MS, ...drawn, forMs: SECONDS * 1_000 - BEGIN_MS } as Step
     // An isolated node with a new disk cannot recover its promises.
@@ -130,7 +130,7 @@ function restarts(rng: Rng, names: readonly string[], fsync: Plan['fsync']): rea
   )
 }
 
-/** The other voters know what the node has promised. */
+/** Wipes or rolls back one node's disk, so that it must recover its promises from the other voters. */
 function lostPromises(rng: Rng, names: readonly string[]): readonly Step[] {
   const drawn = rng()
   const [node = '', ...others] = shuffled(rng, names)

@@ -1,4 +1,4 @@
-/** Devices, mirrors and messages need real clients with promises. A program runs them beside the steps of the plan. */
+/** Devices, mirrors and messages need asynchronous clients, so they run as a program alongside the plan. */
 
 import type { Feature } from '../plan/features.ts'
 import type { Plan } from '../plan/plan.ts'

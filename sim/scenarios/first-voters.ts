@@ -1,6 +1,6 @@
 /**
- * Situations in which a cluster could get a second list of first voters: it splits before it has voters, or nodes restart
- * without their memory of the voters and get calls before their previous peers have found them.
+ * Situations in which a cluster could choose its first voters twice: it is partitioned before it has voters, or nodes
+ * restart with no record of the voters and receive calls before their previous peers have reconnected.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -12,7 +12,7 @@ import { World } from '../time/world.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 24_000
-/** The nodes are one cluster by then. */
+/** The cluster has formed by this time. */
 const FORMED_MS = 2_500
 const SPLIT_MS = 4_000
 /** Each side has declared the other dead by then. */
@@ -20,7 +20,7 @@ const CALLS_MS = 15_000
 const KEY_MS = 2_000
 /** The first voters exist by then, and have granted the lease. */
 const NAMED_MS = 5_000
-/** The plans, by the remainder of the seed. */
+/** Consecutive seeds cycle through these plans. */
 const PLANS = [split, emptyRestart, lostVoterCutOff, emptyRestart, split, oldSingleVoter, emptyRestart, lateSeed]
 
 export const firstVoters: StoryFamily = {
@@ -32,7 +32,10 @@ export const firstVoters: StoryFamily = {
   },
 }
 
-/** Both sides may grow. At most one of them may name voters: a majority that lacks only members which knew all others. */
+/**
+ * Partitions a cluster without voters, and lets both sides grow. At most one side may choose voters: it needs a
+ * majority, and each unreachable member must have known all the others.
+ */
 function split(seed: number, rng: Rng): Plan {
   const nodes = anyOf(rng, [2, 3, 3, 4, 5])
   // Each side has a seed, so that new nodes can join it.
@@ -50,7 +53,10 @@ function split(seed: number, rng: Rng): Plan {
   return planWith({ seed, nodes, clients: 0, lengthMs: LENGTH_MS, steps })
 }
 
-/** All seeds restart empty, without a partition. They were down for so long that the other nodes dial them slowly. */
+/**
+ * All seed nodes restart with empty disks, after so long that the others' reconnect backoff is large. There is no
+ * partition.
+ */
 function emptyRestart(seed: number, rng: Rng): Plan {
   const nodes = anyOf(rng, [3, 3, 4, 5])
   const seedCount = anyOf(rng, [1, 1, 2, nodes - 1])
@@ -78,7 +84,7 @@ function emptyRestart(seed: number, rng: Rng): Plan {
   }
 }
 
-/** The voter n2 has restarted empty and waits for the only seed. That returns empty too, and n2 may find it first. */
+/** The voter n2 and then the only seed node restart with empty disks. n2 may reach that node before n3 does. */
 function lateSeed(seed: number, rng: Rng): Plan {
   const backMs = NAMED_MS + Math.round(between(rng, 7_000, 10_000))
   const lengthMs = backMs + 7_000
@@ -90,7 +96,10 @@ function lateSeed(seed: number, rng: Rng): Plan {
   return planWith({ seed, nodes: 3, seedCount: 1, voters: ['n2'], clients: 0, lengthMs, steps })
 }
 
-/** The single voter of the option loses its disk while it is cut off from nodes that may hold the longest lease. */
+/**
+ * The only configured voter loses its disk while it is cut off from nodes that may hold a lease of the maximum
+ * duration.
+ */
 function lostVoterCutOff(seed: number, rng: Rng): Plan {
   const cutMs = anyOf(rng, [20_000, 80_000])
   const lengthMs = NAMED_MS + cutMs + 2_000
@@ -104,7 +113,7 @@ function lostVoterCutOff(seed: number, rng: Rng): Plan {
       heldMs: 600_000,
       isStateless: true,
     },
-    // Otherwise the candidate at the voter itself would always be first.
+    // Otherwise the voter's own candidate would always win.
     { kind: 'pause', atMs: FORMED_MS - 10, forMs: 500, node: 'n2' },
     { kind: 'partition', atMs: NAMED_MS, forMs: cutMs, parts: [['n2'], ['n1', 'n3']] },
     { kind: 'emptyDisk', atMs: NAMED_MS + 100, forMs: 100, node: 'n2' },
@@ -112,7 +121,7 @@ function lostVoterCutOff(seed: number, rng: Rng): Plan {
   return planWith({ seed, nodes: 3, voters: ['n2'], clients: 0, lengthMs, steps })
 }
 
-/** The first node restarts from a copy of the time when it was alone and the single voter. The cluster has grown since. */
+/** The first node is restored from a backup in which it was the only member and voter. The cluster has grown since. */
 function oldSingleVoter(seed: number, rng: Rng): Plan {
   const ageMs = 5_000
   const forMs = ageMs + Math.round(between(rng, 3_000, 8_000))
@@ -126,7 +135,7 @@ function oldSingleVoter(seed: number, rng: Rng): Plan {
   return planWith({ seed, nodes: 1, clients: 0, lengthMs, steps })
 }
 
-/** With `voters`, each of these nodes names them whenever it knows none, as a program does that calls `setVoters`. */
+/** Each node in `voters` sets that list whenever it knows no voters, like an application that calls `setVoters`. */
 function competition(forMs: number, voters: readonly string[] = []): Step {
   return { kind: 'leases', atMs: FORMED_MS, forMs, voters, leaseMs: 30_000, heldMs: 30_000 }
 }

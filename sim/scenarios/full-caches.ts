@@ -1,7 +1,7 @@
 /**
- * A member must catch up with a full store over a narrow link, while clients keep writing. Even on an idle link a copy
- * takes longer than `backlogKeepMs`. Where the writes use more than half of the link, it also takes longer than they
- * need to replace the whole store.
+ * A member must catch up with a full store over a slow link, while clients keep writing. Even on an idle link, copying
+ * the store takes longer than `backlogKeepMs`. If the writes use more than half of the bandwidth, they replace the
+ * whole store before one copy completes.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -14,14 +14,14 @@ import { World } from '../time/world.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LIMIT_BYTES = 80_000
-/** As at a real node with the default limit. */
+/** The same ratio as in production with the default limit. */
 const CEILING_BYTES = 1.25 * LIMIT_BYTES
 const LINK_BYTES_PER_SECOND = 16_000
-/** Heartbeats and digests are negligible on a real link, so this tiny one gets their bytes on top. */
+/** Extra bandwidth for heartbeats and digests, which are negligible on a real link but not on this tiny one. */
 const UPKEEP_BYTES_PER_SECOND = 800
-/** The share of a link that the writes of all clients use together. */
+/** The fraction of the bandwidth that the writes of all clients use together. */
 const WRITE_SHARES = [0.1, 0.3, 0.5, 0.6, 0.7, 0.8] as const
-/** The same where the link is too slow. A transfer needs about a third less than the pushes of the same writes. */
+/** Overloads the link, even though a transfer needs about a third fewer bytes than pushes of the same writes. */
 const EXCESSIVE_WRITE_SHARE = 2
 const PIECE_BYTES = 1_024
 const KEEP_MS = 3_000
@@ -32,7 +32,10 @@ const ABSENT_AT_MS = 7_000
 /** Clients keep writing for this long after the member must have caught up. */
 const AFTER_MS = 4_000
 
-/** All rounds together take the time of one copy. The rest is for the headers of tiny pieces, and for comparing keys. */
+/**
+ * The traffic allowed for catching up, in copies of the store: one for the data of all rounds, and the rest for the
+ * headers of tiny pieces and for comparing keys.
+ */
 const COPIES_MAX = 1.5
 /** The time to reconnect, to compare digests, and to repeat a request. */
 const CONNECT_MS = 10_000
@@ -46,7 +49,7 @@ interface Story {
   readonly store: 'cache' | 'table'
 }
 
-/** The remainder of the seed selects the story. */
+/** Consecutive seeds cycle through these variants. */
 const STORIES: readonly [Story, ...Story[]] = [
   { absence: 'join', store: 'cache' },
   { absence: 'restart', store: 'cache' },
@@ -58,7 +61,7 @@ const STORIES: readonly [Story, ...Story[]] = [
   { absence: 'partition', store: 'table' },
 ]
 
-/** Consecutive seeds tell all stories with the first of these links, then with the second, and so on. */
+/** Consecutive seeds run all variants with the first kind of link, then with the second, and so on. */
 const LINKS = ['steady', 'interrupted', 'tooSlow', 'steady'] as const
 
 export const fullCaches: StoryFamily = {
@@ -114,7 +117,7 @@ function endOf({ atMs, forMs }: Fault): number {
   return atMs + forMs
 }
 
-/** Some seconds after the last node has arrived, it is cut off, or any node crashes. */
+/** A few seconds after the absent node arrives, either it is cut off again or a random node crashes. */
 function drawInterruption(rng: Rng, names: readonly string[], arrivalMs: number): Fault {
   const atMs = arrivalMs + Math.round(between(rng, 1_500, 7_000))
   return anyOf<Fault>(rng, [

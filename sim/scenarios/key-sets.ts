@@ -10,11 +10,11 @@ import type { Change } from '../../src/core/model/write-request.ts'
 import { PREFIX } from '../devices/device.ts'
 import type { Program } from '../program/program.ts'
 
-/** A set is larger than a slice of a simulated merge. Each round deletes one of its plain keys, and puts all others. */
+/** More keys than a simulated node merges in one slice. Each round deletes one of them and puts all others. */
 const PLAIN_KEYS = 20
 
 export interface KeySet {
-  /** The number of round numbers that a reader finds in a whole set. */
+  /** The number of values that `roundsIn` finds in a complete set. */
   readonly size: number
   /** `valueLength` applies to the plain keys. */
   write(round: number, valueLength: number): Promise<unknown>
@@ -45,7 +45,7 @@ export function mixedSet(program: Program, node: string, fields: number): KeySet
   return { size: PLAIN_KEYS + fields, write }
 }
 
-/** The round of each plain value, counter and field that a reader shows of this node's set. */
+/** Extracts the round number from each visible plain value, counter and field of this node's set. */
 export function roundsIn(shown: ReadonlyMap<string, string>, node: string): readonly number[] {
   const texts = [...shown].filter(([key]) => key.endsWith(node)).map(([, text]) => text)
   return texts.flatMap((text) =>

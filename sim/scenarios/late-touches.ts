@@ -1,7 +1,6 @@
 /**
- * Two clients touch one value at different nodes, and neither node has heard of the other's touch. The first one makes the
- * expiry short, and the second one long. So the value lives on, although a third node learns of the short expiry long
- * before it learns of the other touch.
+ * Two nodes touch one value concurrently. The earlier touch shortens its expiry and the later one extends it. The value
+ * must survive, although a third node receives the short expiry long before the extension.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -46,7 +45,7 @@ function roundOf(rng: Rng, key: string, atMs: number): Step[] {
   })
   return [
     { kind: 'put', atMs, client: clientAt(a), key, value: `v${atMs}` },
-    // B hears of the short expiry only after its own touch, and C hears of that touch last.
+    // B receives the short expiry only after its own touch, and C receives B's touch last.
     { kind: 'hold', atMs: shortenedMs - 5, forMs: prolongedMs - shortenedMs + 50, links: [[a, b]] },
     touch(a, shortenedMs, Math.round(between(rng, 10, 300))),
     { kind: 'hold', atMs: prolongedMs - 5, forMs: Math.round(between(rng, 1_500, 3_000)), links: [[b, c]] },

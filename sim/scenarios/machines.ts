@@ -93,7 +93,7 @@ export const large: Scenario = {
   ],
 }
 
-/** As on a developer's machine or in a container network. */
+/** Addresses are commonly reused on developers' machines and in container networks. */
 export const reusedAddress: Scenario = {
   name: 'reused-address',
   text: 'A node of another cluster with the same cluster name takes the address of a stopped member, first under another node name and then under the same one. The clusters stay apart, and the members return.',

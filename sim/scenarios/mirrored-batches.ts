@@ -1,6 +1,6 @@
 /**
- * Each node has a writer that replaces a whole set of keys with every batch or transaction. Mirrors, watches and devices follow these sets
- * over slow and unsteady lines, and must only ever show sets that one batch has written (I44).
+ * Each node has a writer that replaces a whole set of keys with every batch or transaction. Mirrors, watches and
+ * devices follow these sets over slow, unreliable connections, and must never show a mix of batches (I44).
  */
 
 import type { Client } from '../../src/client/client.ts'
@@ -19,9 +19,12 @@ import { type KeySet, mixedSet, plainSet, roundsIn } from './key-sets.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 16_000
-/** The nodes are one cluster by then. */
+/** The cluster has formed by this time. */
 const FORMED_MS = 2_000
-/** With the longest values, a batch needs two frames. Simulated peer links are too small for them, so they go to a lone node. */
+/**
+ * With the longest values a batch spans two frames. They would overflow simulated peer links, so they use a single
+ * node.
+ */
 const VALUE_LENGTHS = { cluster: [10, 100], lone: [10, 1_000, 3_000, 15_000] } as const
 /** A feed delays the events of a map with more than 256 fields. */
 const MAP_FIELDS = { cluster: [2, 5], lone: [5, 260] } as const
@@ -131,7 +134,7 @@ class MirroredBatches {
     }
   }
 
-  /** The page dies at any moment, and the next one may reach a node that is behind. */
+  /** Repeatedly kills the page at a random moment. The next page may connect to a lagging node. */
   async #useDevice(rng: Rng): Promise<void> {
     const program = this.#program
     const device = new Device('d1', program, { told() {}, heard() {}, sent() {}, arrived() {} })

@@ -1,6 +1,6 @@
 /**
- * Leases and agreed calls with automatic voters, which move all the time: nodes restart, crash, leave and return, and
- * operators fix the voters and free them again. Failures strike in the middle of reconfigurations, beside the usual faults.
+ * Leases and agreed calls while the voters keep changing: nodes restart, crash, leave and return, and operators switch
+ * between fixed and automatic voters. In addition to the default faults, failures interrupt the reconfigurations.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -16,11 +16,11 @@ import { World } from '../time/world.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 24_000
-/** The nodes are one cluster by then. Clusters that began apart each have voters of their own. */
+/** The cluster has formed by this time. Nodes that have not met yet would choose separate voters. */
 const FORMED_MS = 2_500
 /** The first voters exist by then. */
 const NAMED_MS = 5_000
-/** In one of this many seeds an operator names other voters while the former ones still move. */
+/** In one of this many seeds, an operator forces new voters while the old ones continue to reconfigure. */
 const AGAIN_EVERY = 20
 const KEY_MS = 1_500
 const MOVES = [
@@ -32,7 +32,7 @@ const MOVES = [
   'crash',
   'partition',
 ] as const
-/** The usual faults could lose further disks. */
+/** Excludes `oldImage`, which could lose more disks than the voters tolerate. */
 const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind !== 'oldImage')
 
 export const movingElections: StoryFamily = {
@@ -53,7 +53,7 @@ function withMovingVoters(seed: number, workload: (rng: Rng, cast: Cast) => read
   const nodes = anyOf(rng, turn === 'lostDisk' ? [4, 5] : [2, 3, 4, 4, 5, 5])
   const plan = drawPlan({ seed, nodes, seconds: LENGTH_MS / 1_000, opsPerSecond: 4, faults: FAULTS })
   const cast = { names: nodeNames(nodes), fsync: plan.fsync }
-  // With all the usual faults, a quorum would seldom be available for long.
+  // With all the default faults, a quorum would rarely be available for long.
   const share = anyOf(rng, [0, 0.1, 0.3, 1])
   const usual = plan.steps.filter(({ atMs }) => atMs >= NAMED_MS && rng() < share)
   const changes =
@@ -64,8 +64,8 @@ function withMovingVoters(seed: number, workload: (rng: Rng, cast: Cast) => read
 }
 
 /**
- * The voters are cut off, and an operator names others with `set --again`. Later the former voters move, and then the sides
- * meet. No node competes, since nothing is promised about leases across that command.
+ * The voters are cut off, and an operator replaces them with `set --again`. The old voters then reconfigure, and the
+ * partition heals. No node competes for a lease, since that command voids the guarantees for leases.
  */
 function namedAgain(seed: number): Plan {
   const rng = new World(seed).rng('named again')
@@ -82,11 +82,14 @@ function namedAgain(seed: number): Plan {
       ...restart,
     },
   ]
-  // The new voter is silent for 78 s.
+  // The new voter waits 78 s before it votes.
   return planWith({ seed, nodes: 5, clients: 0, lengthMs: 90_000, steps })
 }
 
-/** A single voter trusts its disk, so these runs keep three: no node shuts down cleanly, and no operator names just one. */
+/**
+ * A single voter cannot recover from a lost disk, so these runs omit the clean shutdowns and commands that could leave
+ * one.
+ */
 function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly Step[] {
   const kind = anyOf(rng, ['emptyDisk', 'oldImage'])
   const atMs = Math.round(between(rng, NAMED_MS, LENGTH_MS - 4_000))
@@ -95,12 +98,11 @@ function withLostDisk(rng: Rng, cast: Cast, usual: readonly Step[]): readonly St
   return [lost, ...[...usual, ...drawMoves(rng, cast, NAMED_MS, LENGTH_MS)].filter(keepsThree)]
 }
 
-/** An operator runs `voters auto`. */
 export function autoVotersCommand(atMs: number): Step {
   return { kind: 'voterCommand', atMs, forMs: 0, node: 'n1', voters: [] }
 }
 
-/** Events that make automatic voters move, and failures in the middle of those moves. */
+/** Generates events that trigger reconfigurations, and failures that interrupt them. */
 export function drawMoves(rng: Rng, cast: Cast, fromMs: number, untilMs: number): readonly Step[] {
   const steps: Step[] = []
   for (let atMs = fromMs; atMs < untilMs - 2_000; atMs += Math.round(between(rng, 600, 2_400))) {
@@ -138,7 +140,7 @@ function move(rng: Rng, cast: Cast, atMs: number): Step {
   }
 }
 
-/** All nodes compete for a lease. Other steps name the voters. */
+/** All nodes compete for a lease. Other steps set the voters. */
 export function drawCompetition(rng: Rng, atMs: number, forMs: number): Step {
   const leaseMs = Math.round(between(rng, 1_000, 3_000))
   const heldMs = anyOf(rng, [10, 100, 3_000])

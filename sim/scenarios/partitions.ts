@@ -1,4 +1,4 @@
-/** Scenarios in which the network is cut: for good, for a while, in one direction, or again and again. */
+/** Partition scenarios: permanent, temporary, one-way and flapping. */
 
 import type { Scenario } from './scenario.ts'
 
@@ -99,7 +99,7 @@ const EUROPE = ['n1', 'n2', 'c1', 'c2']
 const AMERICA = ['n3', 'n4', 'c3', 'c4']
 const ASIA = ['n5', 'n6', 'c5', 'c6']
 
-/** The nodes of the region count as dead elsewhere. */
+/** The partition lasts long enough for the other regions to declare these nodes dead. */
 export const regionCut: Scenario = {
   name: 'region-cut',
   text: 'Six nodes are in three regions, 40, 70 and 90 ms apart. One region is cut off for a minute, and its clients continue there. Afterwards both sides receive the writes that they missed.',

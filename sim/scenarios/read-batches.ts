@@ -1,6 +1,7 @@
 /**
- * Batches replace sets of keys while a real client reads all of them, with many concurrent `getMany` calls and a scan. Its
- * line is slow and breaks in the middle of replies, so it continues at nodes with other states. I43 judges the results.
+ * Batches replace sets of keys while a real client reads all of them, with many concurrent `getMany` calls and a scan.
+ * Its connection is slow and breaks in the middle of replies, so it fails over to nodes with different states. I43
+ * checks the results.
  */
 
 import type { Client } from '../../src/client/client.ts'
@@ -12,11 +13,11 @@ import type { Program } from '../program/program.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 const LENGTH_MS = 8_000
-/** The nodes are one cluster by then. */
+/** The cluster has formed by this time. */
 const FORMED_MS = 2_000
-/** The replies to one call take two frames. */
+/** Enough keys that the reply to one call spans two frames. */
 const KEYS = Array.from({ length: 75 }, (_, at) => `set/${at}`)
-/** Together they read more keys than a client has calls in flight. */
+/** Together, these callers read more keys than the client's limit on calls in flight. */
 const CALLERS = 14
 const LINE_BYTES_PER_SECOND = [100_000, 300_000] as const
 

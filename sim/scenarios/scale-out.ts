@@ -1,7 +1,7 @@
 /**
- * New instances of a service start one after the other, and each registers itself through its own node at once. One of
- * the old members is behind a slow network: it hears late of new members, and receives their first writes late. The
- * stable time must not pass these writes meanwhile.
+ * New instances of a service start one after another, and each immediately registers itself through its own node. One
+ * existing member has a slow network, so it learns of the new members and their first writes late. The stable time must
+ * not pass these writes in the meantime.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -17,7 +17,7 @@ const NEWCOMERS = 5
 /** Time before the first start, and between two starts, ms. */
 const BEFORE_MS = 4_000
 const BETWEEN_MS = [1_000, 4_500] as const
-/** A new node can take writes after this time, ms. */
+/** How long a new node needs before it accepts writes. */
 const READY_MS = [300, 700] as const
 /** Mean time between two writes of a client, ms. */
 const WRITE_EVERY_MS = 250

@@ -1,6 +1,6 @@
 /**
- * Sessions come and go while one member is away, and memory is short. Each seed tells one of seven stories, which
- * together need every rule of `src/core/memory`.
+ * Sessions are created and expire under memory pressure while one member is absent. Each seed runs one of seven
+ * variants, which together exercise every rule of `src/core/memory`.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -13,13 +13,13 @@ import { planWith, type StoryFamily } from './scenario.ts'
 
 const NODES = 3
 const BEGIN_MS = 2_500
-/** `n3` is away from then on, for this long. */
+/** The start and the duration of the absence of `n3`. */
 const AWAY_AT_MS = 8_000
 const AWAY_MS = [20_000, 26_000] as const
 /** Clients continue for this long after its return. */
 const AFTER_MS = 6_000
 const KEEP_MS = 3_000
-/** Long enough that a reconciliation meets expired values which it may omit. */
+/** Long enough that a reconciliation encounters expired values that it may omit. */
 const LONG_KEEP_MS = 9_000
 const LIMIT_BYTES = 40_000
 /** A value with its key and its share of the indexes takes about 270 bytes, so 148 fill a node. */
@@ -50,7 +50,10 @@ export const sessions: StoryFamily = {
   },
 }
 
-/** The backlog of sessions has a budget, which is ample in some seeds. A survivor restarts, or its clock jumps. */
+/**
+ * Sessions build up a backlog, which fits its budget in some seeds. A remaining node restarts, pauses or has a clock
+ * jump.
+ */
 const deadMember: Tell = (rng, backMs) => {
   const atMs = Math.round(between(rng, AWAY_AT_MS + 5_000, backMs - 8_000))
   const trouble = anyOf<Step>(rng, [
@@ -64,7 +67,7 @@ const deadMember: Tell = (rng, backMs) => {
   return { memory: { backlogBytesMax, backlogKeepMs: anyOf(rng, [KEEP_MS, LONG_KEEP_MS]) }, steps }
 }
 
-/** Both sides of a partition collect early. The smaller side prolongs values that expire on the other side. */
+/** Both sides of a partition collect garbage early. The smaller side renews values that expire on the other side. */
 const twoSites: Tell = (rng, backMs) => {
   const keys = Array.from({ length: 5 }, (_, at) => ({ key: `login/${at}`, ttlMs: 200_000 }))
   const touches: Step = { kind: 'batch', atMs: AWAY_AT_MS + 1_000, client: 'c3', changes: keys }
@@ -73,7 +76,7 @@ const twoSites: Tell = (rng, backMs) => {
   return { memory: { backlogBytesMax: 2_000 }, steps }
 }
 
-/** A nearly full store is overwritten, or expires and is filled with other keys. The return may break off. */
+/** A nearly full store is overwritten, or expires and is refilled. The returning node may crash while it catches up. */
 const rewrite: Tell = (rng, backMs) => {
   const count = Math.round(0.8 * FULL_KEYS)
   const isSameKeys = rng() < 0.5
@@ -85,7 +88,9 @@ const rewrite: Tell = (rng, backMs) => {
   return { memory: { limitsBytes: [LIMIT_BYTES, LIMIT_BYTES, LIMIT_BYTES] }, steps }
 }
 
-/** A client writes three times the limit of the smallest member. Some seeds evict, and the others refuse. */
+/**
+ * A client writes three times the smallest member's limit. Depending on the seed, nodes evict keys or refuse writes.
+ */
 const overflow: Tell = (rng, backMs) => {
   const steps = [...puts('c1', 'kept/', 20, BEGIN_MS), ...puts('c2', 'cache/', 3 * FULL_KEYS, BEGIN_MS + 1_000)]
   const evictPrefixes = rng() < 0.6 ? ['cache/'] : []
@@ -100,7 +105,7 @@ const bothFull: Tell = (_, backMs) => {
   return { memory, steps: [...fill('c1'), ...fill('c3'), partition(backMs)] }
 }
 
-/** All nodes fill their limit before they hear of each other's writes, so the pushes take them to their ceiling. */
+/** Each node reaches its limit before it receives the others' writes, which then push it up to its memory ceiling. */
 const allAtOnce: Tell = (_, backMs) => {
   const nodes = nodeNames(NODES)
   const slow: Step = { kind: 'slow', atMs: AWAY_AT_MS, forMs: 2_000, from: nodes, to: nodes, slowerMs: 400 }
@@ -113,8 +118,8 @@ const allAtOnce: Tell = (_, backMs) => {
 }
 
 /**
- * A cache of tiny values, pages and maps turns over during a partition. It must not cost the other keys a delete or a
- * touch, nor evict a lock. One batch is larger than the limit.
+ * A cache of tiny values, pages and maps is completely replaced during a partition. That must neither evict a lock, nor
+ * lose a delete or touch of a key outside the cache. One batch is larger than the memory limit.
  */
 const busyCache: Tell = (rng, backMs) => {
   const tooLarge = Array.from({ length: 80 }, (_, at) => ({ key: `bulk/${at}`, value: `${at}`.padEnd(400, '.') }))

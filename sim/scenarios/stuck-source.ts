@@ -9,7 +9,7 @@ const LENGTH_MS = 32_000
 const BYTES_PER_SECOND = 4_000
 const VALUE_BYTES = 300
 
-/** The seeds n1 and n2 take no more entries. */
+/** The seed nodes n1 and n2 have full disks, so they stop accepting entries. */
 const STUCK_SEEDS: readonly Step[] = ['n1', 'n2'].map((node) => ({
   kind: 'fullDisk',
   atMs: 2_000,
@@ -19,14 +19,14 @@ const STUCK_SEEDS: readonly Step[] = ['n1', 'n2'].map((node) => ({
 }))
 
 const STORIES: readonly (readonly Step[])[] = [
-  // Only n3 has the data. It has restarted since, so its heartbeats do not tell.
+  // Only n3 has the data. It has restarted since, so its heartbeats do not announce those writes.
   [
     ...STUCK_SEEDS,
     ...puts('c3', 4_000, 20, 50),
     { kind: 'crash', atMs: 5_500, forMs: 200, node: 'n3', isSilent: false },
     slow('n3'),
   ],
-  // n3 keeps writing, and the new node hears of it only through a stuck seed.
+  // n3 keeps writing, and the new node learns of that only through a seed node with a full disk.
   [
     ...STUCK_SEEDS,
     ...puts('c3', 4_000, 50, 500),

@@ -17,7 +17,7 @@ const STORIES: readonly { readonly memory: MemoryPlan; readonly faults: readonly
   { memory: FULL_CACHE, faults: [LOST_DISK, limit(0.55 * LIMIT_BYTES, false)] },
   // A member restarts with a mistyped limit.
   { memory: FULL_CACHE, faults: [limit(512, false)] },
-  // The smallest member is replaced by an equal one.
+  // The member with the smallest limit is replaced by a node with the same limit.
   { memory: { ...FULL_STORE, limitsBytes: [0, 0, LIMIT_BYTES] }, faults: [LOST_DISK, limit(LIMIT_BYTES, false)] },
   // A member without a limit is upgraded, and gets a default.
   { memory: { ...FULL_STORE, limitsBytes: [100 * LIMIT_BYTES] }, faults: [limit(1.5 * LIMIT_BYTES, true)] },

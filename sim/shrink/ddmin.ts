@@ -7,7 +7,7 @@
  * they are the complements. After a removal it continues at the same position instead of starting a new round.
  */
 
-/** The number of runs that remain. The test function lowers it. */
+/** The number of runs that remain. The predicate decrements it. */
 export interface Budget {
   readonly left: number
 }
@@ -36,7 +36,7 @@ export function ddminNonEmpty<T>(
   while (now.length > 1) {
     const after = withoutStretches(now, stretch, fails, budget)
     if (budget.left <= 0) return after
-    // Single items were tested against a longer list, so another round follows until nothing changes.
+    // A removal may make items that were already tested unnecessary, so repeat until nothing changes.
     if (stretch === 1 && after.length === now.length) return now
     now = after
     stretch = Math.max(1, Math.ceil(Math.min(stretch, now.length) / 2))

@@ -1,6 +1,6 @@
 /**
- * Round numbers to replace a number in a plan, and the search for the smallest that still works. Round numbers are
- * easier to read, and few of them need few runs.
+ * Searches for the smallest round number that can replace a number in a plan. Round numbers are easier to read, and
+ * there are few of them to try.
  */
 
 /** Returns 1, 2, 5, 10, 20, 50, … below `limit`. */
@@ -9,8 +9,7 @@ export function coarseNumbersBelow(limit: number): readonly number[] {
 }
 
 /**
- * Returns 1, 2, … 99, 100, 110, 120, … 990, 1000, 1100, … below `limit`: all numbers with at most two digits before the
- * zeros.
+ * Returns the integers below `limit` with at most two significant digits: 1, 2, … 99, 100, 110, … 990, 1000, 1100, …
  */
 export function fineNumbersBelow(limit: number): readonly number[] {
   const tens = Array.from({ length: 90 }, (_, i) => 10 + i)

@@ -1,6 +1,6 @@
 /**
- * Worker threads that serve one order after another. A new thread must load the code and V8 must optimize it, which
- * takes longer than several runs. Idle threads therefore wait for later orders, but do not keep the process alive.
+ * A pool of reusable worker threads. A new thread must load the code and V8 must optimize it, which takes longer than
+ * several runs. Idle threads are therefore kept for later requests, but do not keep the process alive.
  */
 
 import { once } from 'node:events'
@@ -20,8 +20,8 @@ export class ThreadPool<Order, Answer> {
   readonly #idle: Thread[] = []
 
   /**
-   * The module in `file` answers each message with one message. If orders leave memory behind, `ordersPerThreadMax`
-   * bounds it: a thread ends after so many.
+   * The module in `file` must answer each message with one message. A thread is replaced after `ordersPerThreadMax`
+   * requests, which bounds any memory that they leak.
    */
   constructor(file: URL, ordersPerThreadMax: number = Number.POSITIVE_INFINITY) {
     this.#file = file

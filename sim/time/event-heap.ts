@@ -14,7 +14,6 @@ export class EventHeap {
   readonly #heap: PlannedEvent[] = []
   #sequence = 0
 
-  /** Returns the next event. */
   peek(): PlannedEvent | undefined {
     return this.#heap[0]
   }
@@ -34,7 +33,6 @@ export class EventHeap {
     heap[at] = event
   }
 
-  /** Removes and returns the next event. */
   pop(): PlannedEvent | undefined {
     const heap = this.#heap
     const first = heap[0]

@@ -1,6 +1,6 @@
 /**
- * Gives the real event loop a turn. Programs of users run between two events of the simulated world, so virtual time
- * stops for them. Between two seeds of a soak the process can handle signals.
+ * Yields to the real event loop. This lets a user's program run between two simulated events, while virtual time stands
+ * still, and lets a soak test handle signals between two seeds.
  */
 
 // Read at load time, since test runners replace it later.

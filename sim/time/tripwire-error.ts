@@ -72,8 +72,8 @@ export function setTripwire(): () => void {
 }
 
 /**
- * Keeps the guards installed until the returned function is called. Installing them costs more than a turn of a
- * program, so a run that sets the tripwire often installs them only once.
+ * Keeps the guards installed until the returned function is called. Installing them is slower than a typical step of a
+ * user's program, so a run that sets the tripwire often installs them only once.
  */
 export function wireDoors(): () => void {
   if (holders++ === 0) unwire = wire()

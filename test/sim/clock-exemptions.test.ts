@@ -1,4 +1,4 @@
-/** The checkers of leases and of agreed values excuse a wrong clock only where it has decided the result. */
+/** The checkers of leases and agreed values grant an exemption for a wrong clock only if it affected the result. */
 
 import { describe, expect, it } from 'vitest'
 import type { AgreedCallFault } from '../../sim/faults/node/agreed-calls.ts'
@@ -9,7 +9,7 @@ import { planWith } from '../../sim/scenarios/scenario.ts'
 
 const VOTERS = ['n1', 'n2', 'n3']
 
-/** Whether the run needs the exemption. It must break no invariant. */
+/** Runs the steps, expects no violation, and returns whether the exemption was used. */
 function needs(exemption: Exemption, nodes: number, lengthMs: number, steps: readonly Step[], seed = 1): boolean {
   const { violation, counts } = runPlan(planWith({ seed, nodes, clients: 0, lengthMs, steps }))
   expect(violation).toBeUndefined()
@@ -17,7 +17,7 @@ function needs(exemption: Exemption, nodes: number, lengthMs: number, steps: rea
 }
 
 describe('a lease whose holder is cut off', () => {
-  /** Each node is cut off in turn, so the lease reaches n3 before its turn comes. */
+  /** Isolates the nodes one after another, so that n3 holds the lease by the time it is isolated. */
   function overlaps(holderRate: number, voterRate: number): boolean {
     const drift = (node: string, rate: number): Step => ({ kind: 'drift', atMs: 1_000, forMs: 30_000, node, rate })
     const cut = (node: string, at: number): Step => {

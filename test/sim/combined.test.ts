@@ -1,4 +1,4 @@
-/** The seeds of `combined` that the sweep runs bring all features together, and each feature changes its run. */
+/** The sweep's seeds of `combined` cover every pair of features, and each enabled feature affects its run. */
 
 import { describe, expect, it } from 'vitest'
 import { TARGETS } from '../../scripts/sweep/targets.ts'

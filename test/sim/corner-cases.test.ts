@@ -1,4 +1,4 @@
-/** The exemptions for lost and early collected deletes excuse only the writes that such a delete can affect. */
+/** The exemptions for deletes that were lost or collected early cover only the writes that such a delete can affect. */
 
 import { describe, expect, it } from 'vitest'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'

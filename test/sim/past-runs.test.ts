@@ -1,6 +1,6 @@
 /**
- * Shrunk runs that once broke an invariant, whose id begins each name. Each contains its whole plan, so it stays the
- * same when seeds start to generate different plans.
+ * Shrunk runs that once violated an invariant. Each name starts with the invariant's id. The whole plans are stored, so
+ * they are unaffected by changes to how seeds generate plans.
  */
 
 import { expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-/** A shortage of memory excuses an entry ahead of the version vector and its collection. Ample memory excuses neither. */
+/** A node may apply and collect an entry before its version vector covers it, but only after a memory shortage. */
 
 import { describe, expect, it } from 'vitest'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'

@@ -1,4 +1,4 @@
-/** The oracle finds a part of a batch inside the JSON of a merged value. */
+/** The oracle detects a partly applied batch in the JSON of a merged value. */
 
 import { beforeAll, expect, it } from 'vitest'
 import { tornInValues } from '../../sim/oracle/shown-batches.ts'

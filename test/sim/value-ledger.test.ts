@@ -6,7 +6,7 @@ import { tombstone } from '../../src/core/model/entry.ts'
 
 const ADDER = 'n1/1/7mz4fuhbsw/qnmdkkebr3'
 const REMOVER = 'n2/1/7mz4fuhbsw/abcdefghij'
-/** After the start of both runs, HLC. */
+/** A hybrid timestamp later than the start of both runs. */
 const TIME = 2 ** 52
 
 function operation(step: number, origin: string, fields: Partial<MadeOperation>): MadeOperation {

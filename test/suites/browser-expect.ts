@@ -8,5 +8,5 @@ chai.use(JestAsymmetricMatchers)
 
 export const expect: unknown = chai.expect
 
-/** Pages run the laws one by one, by name. */
+/** Does nothing, because a page runs each test by name instead of registering it. */
 export function test(): void {}

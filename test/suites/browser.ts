@@ -1,4 +1,4 @@
-/** A Chromium that starts little besides its page, and the waits of the tests that use it. */
+/** Starts a minimal Chromium for tests, and waits for content in its page. */
 
 import { Chromium, findChromium } from '../../scripts/chromium.ts'
 import { PATIENCE_MS } from './patience.ts'
@@ -6,7 +6,7 @@ import { PATIENCE_MS } from './patience.ts'
 const file = findChromium()
 export const HAS_CHROMIUM: boolean = file !== undefined
 
-/** The hidden pages of the address bar, and a new process for each page, cost a third of the time. */
+/** Disables the address bar's hidden pages and the separate process per page, which cost a third of the test time. */
 const FLAGS = [
   '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,BackForwardCache,RenderDocument',
   '--disable-site-isolation-trials',
@@ -14,7 +14,7 @@ const FLAGS = [
   '--disable-background-networking',
 ]
 
-/** Every host name leads to this machine. */
+/** The browser resolves every host name to 127.0.0.1. */
 export function startChromium(): Promise<Chromium> {
   return Chromium.start(file ?? '', 1_000, 800, ...FLAGS, '--host-resolver-rules=MAP * 127.0.0.1')
 }

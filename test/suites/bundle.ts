@@ -7,7 +7,7 @@ const ROOT = join(import.meta.dirname, '../..')
 
 type Names = Readonly<Record<string, string>>
 
-/** `alias` maps the name of a package to the file that replaces it, and `define` an expression to the code that does. */
+/** `alias` replaces packages with files, and `define` replaces expressions with code. */
 export async function bundle(file: string, alias: Names = {}, define: Names = {}): Promise<string> {
   const places = Object.entries(alias).map(([from, place]) => [from, join(ROOT, place)])
   const made = await rolldown({

@@ -1,6 +1,6 @@
 /**
- * Ends the nodes, programs and folders of a test, the latest first. Vitest cannot tell which of several concurrent tests
- * has started one, so those of `describeTogether` end with their suite.
+ * Cleans up a test's nodes, processes and folders in reverse order. Vitest cannot tell which of several concurrent
+ * tests created a resource, so within `describeTogether` the cleanup runs at the end of the suite.
  */
 
 import { mkdtempSync } from 'node:fs'
@@ -16,7 +16,7 @@ export function atEnd(cleanup: () => unknown): void {
   else ofSuite.unshift(cleanup)
 }
 
-/** For tests that mostly wait: they run at the same time. They use `atEnd`, and never `onTestFinished`. */
+/** Runs tests concurrently, which suits those that mostly wait. They must use `atEnd` instead of `onTestFinished`. */
 export function describeTogether(name: string, tests: () => void): void {
   describe(name, () => {
     beforeAll(() => {

@@ -12,8 +12,8 @@ if (!['quick', 'ci', 'full'].includes(DEPTH)) throw new Error(`TEST_DEPTH must b
 export const RUNS_SLOW_TESTS: boolean = DEPTH !== 'quick'
 
 /**
- * Chooses between the sample of a quick run and the full size. CI takes `ci`, by default the geometric mean of the two.
- * Set `ci` when you lower a sample, so that CI does not check less.
+ * Returns the sample size for the current `TEST_DEPTH`. `ci` defaults to the geometric mean of the other two sizes, so
+ * set it when you lower `sample`, or CI will check less.
  */
 export function depth(sample: number, full: number, { ci }: { readonly ci?: number } = {}): number {
   if (DEPTH === 'quick') return sample

@@ -14,11 +14,11 @@ export const NOWHERE = 'ws://127.0.0.1:1'
 interface Bench {
   readonly node: HearsayNode<unknown>
   readonly folder: string
-  /** Starts a program with a mirror of `notes/`. It runs until `end`. */
+  /** Opens an offline mirror of `notes/`, which stays open until `end`. */
   start(to: string | Client, more?: Partial<OfflineOptions>): OfflineMirror
-  /** The same, once the mirror has read its store. */
+  /** Like `start`, but waits until the mirror has loaded its local store. */
   device(to: string | Client, more?: Partial<OfflineOptions>): Promise<OfflineMirror>
-  /** Ends the programs, the earliest first. */
+  /** Closes the mirrors in the order in which they were opened. */
   end(): Promise<void>
 }
 

@@ -41,7 +41,7 @@ export class DocPage {
     )
   }
 
-  /** Returns the text of each section of the second level by its heading. */
+  /** Returns the text of each `##` section by its heading. */
   sections(): ReadonlyMap<string, string> {
     const parts = this.text.split(/^## /m).slice(1)
     return new Map(parts.map((part) => [part.slice(0, part.indexOf('\n')), part.slice(part.indexOf('\n')).trim()]))
@@ -66,7 +66,7 @@ export class DocPage {
   }
 }
 
-/** Returns all pages for users, and those beside the code. */
+/** Returns the pages of the manual, and the Markdown files in the source folders. */
 export function allPages(): readonly DocPage[] {
   const below = (folder: string): string[] =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file))

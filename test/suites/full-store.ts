@@ -7,7 +7,7 @@ import type { HearsayError } from '../../src/core/errors.ts'
 export const SMALL = { memoryBytesMax: 256 * 1024 } as const
 export const FILLER = 'filler/'
 
-/** Writes keys below `FILLER` until the store refuses one, and returns that refusal. */
+/** Writes keys with the prefix `FILLER` until the store refuses one, and returns the error. */
 export async function fill(store: Pick<Store<unknown>, 'put'>): Promise<HearsayError> {
   for (let index = 0; ; index++) {
     try {

@@ -18,7 +18,7 @@ export class MemoryNet implements Transport {
   readonly dialled: string[] = []
   /** While true, dials neither open nor fail. */
   deaf = false
-  /** False: the servers are of an earlier version, and read no tokens. */
+  /** Set to false to imitate older servers, which do not read tokens. */
   readsTokens = true
 
   constructor(timers: Timers) {

@@ -19,7 +19,7 @@ export async function startNode<V = unknown>(options: NodeOptions<V> = {}): Prom
   return node
 }
 
-/** Starts a node that never gets ready, and expects that a stop ends its wait. */
+/** Starts a node that never becomes ready. At the end of the test, checks that stopping it aborts its startup. */
 export function startWaitingNode(options: NodeOptions): void {
   const stop = new AbortController()
   const stopped = once(stop.signal, 'abort').then(() => {})
@@ -69,7 +69,7 @@ export async function listen(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** Polls until the result is truthy, because the outside world does not call back. */
+/** Polls until the result is truthy, for conditions that have no event to wait for. */
 export function eventually<T>(look: () => T | Promise<T>): Promise<T> {
   return vi.waitUntil(look, { timeout: PATIENCE_MS, interval: 5 })
 }

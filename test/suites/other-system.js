@@ -22,7 +22,7 @@ function systemError(code, syscall) {
   return Object.assign(new Error(`${code}: refused, ${syscall}`), { code, syscall })
 }
 
-/** Makes all three forms of a function of `node:fs` fail with EPERM if `isRefused` says so. */
+/** Makes the callback, sync and promise variants of a `node:fs` function fail with EPERM when `isRefused` is true. */
 function refuse(name, isRefused) {
   const promised = fs.promises[name]
   fs[name] = (...args) =>
@@ -52,7 +52,7 @@ function isOpen(path) {
   })
 }
 
-/** The path with the spelling of an existing entry that differs only in case. */
+/** Resolves the last part of the path case-insensitively. */
 function ignoringCase(path) {
   if (!real.existsSync(dirname(path))) return path
   const names = real.readdirSync(dirname(path))

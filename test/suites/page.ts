@@ -1,9 +1,9 @@
-/** The globals of a test page: the browser client, and a function that runs a law of the store suite by name. */
+/** The globals of a test page: the browser client, and a function that runs a test of the store suite by name. */
 
 import * as client from '../../src/client/index.browser.ts'
 import { storeLaws } from './store-suite.ts'
 
-/** Runs one law on an empty node. */
+/** The node at `url` must be empty. */
 async function runLaw(name: string, url: string): Promise<void> {
   const laws = storeLaws(async (codec) => client.connect(url, { codec }))
   const law = laws.find((one) => one.name === name)

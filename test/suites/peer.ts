@@ -1,4 +1,4 @@
-/** Another member of the cluster: the origin of its writes, and what a node reports of it. */
+/** Fixtures for a fake peer: its origin and its member report. */
 
 import type { MemberReport } from '../../src/core/protocol/report.ts'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Subprocess, type SubprocessOptions, type Transcript } from '../../scripts/subprocess.ts'
 import { atEnd } from './cleanup.ts'
 
-/** The bundled command line, as a package contains it. */
+/** The bundled CLI, as shipped in the package. */
 export const PROGRAM: string = join(import.meta.dirname, '../../dist/src/program/main.js')
 
 export function spawnProgram(program: string, args: readonly string[], options: SubprocessOptions = {}): Subprocess {

@@ -1,7 +1,6 @@
 /**
- * The host of a node without a disk, whose cluster has no other node now. It serves as soon as it exists. Tests can hold
- * back its answers, and give it peers and errors that such a node never has. It records the commands of operators, and
- * does not carry them out.
+ * A diskless single-node host for tests, which serves immediately. Tests can delay its replies, and inject peers and
+ * errors that such a node would never have. Operator commands are recorded instead of executed.
  */
 
 import { onTestFinished } from 'vitest'
@@ -35,11 +34,11 @@ export const REAL_TIME: HostTime = { ...universalClock, ...universalTimers, rng:
 export const FOUNDER = 'n0/1/0/aaaaaaaaaa'
 
 export class StandaloneHost extends Host {
-  /** While true, writes take effect, but neither they nor commands get an answer. */
+  /** While true, writes are applied, but the replies to writes and commands wait for `release`. */
   holdAnswers = false
   /** The idempotency keys of all writes that have taken effect. */
   readonly idempotencyKeys = new Set<string>()
-  /** Reports of members that the node has not met. */
+  /** Fake members that `members` also reports. */
   peers: readonly MemberReport[] = []
   /** Backups that have begun and were not closed. */
   backupsOpen = 0
@@ -107,7 +106,7 @@ export class StandaloneHost extends Host {
     return this.#hasLostDisk
   }
 
-  /** Ends all subscriptions, as a host does when its disk has failed for good. */
+  /** Ends all subscriptions, as a host does after a permanent disk failure. */
   loseDisk(error: HearsayError): void {
     this.#hasLostDisk = true
     this.reads.subscriptions.end(error)
@@ -133,7 +132,7 @@ export class StandaloneHost extends Host {
     this.#time.afterTurn(() => this.#answer(() => done(error, report)))
   }
 
-  /** Sends the answers that were held back, and holds back no more. */
+  /** Sends the delayed replies, and stops delaying new ones. */
   release(): void {
     this.holdAnswers = false
     for (const answer of this.#held.splice(0)) answer()
@@ -155,7 +154,7 @@ export class StandaloneHost extends Host {
     this.write([{ kind: 'delete', key }], () => {})
   }
 
-  /** Merges and shows entries of other nodes. */
+  /** Applies entries as if they came from other nodes, and notifies watchers. */
   merge(entries: readonly Entry[]): void {
     const { store, coverage } = this.replica
     const shown = entries.filter((entry) => store.apply(entry))
@@ -194,7 +193,6 @@ export class StandaloneHost extends Host {
     }
   }
 
-  /** The size of a backup, bytes. */
   get backupBytes(): number {
     const backup = super.backup()
     const all = backup.next(Number.MAX_SAFE_INTEGER)
@@ -202,7 +200,7 @@ export class StandaloneHost extends Host {
     return all?.length ?? 0
   }
 
-  /** Reports these fields in place of the true ones from now on. */
+  /** Overrides these fields in all later status reports. */
   pretend(fields: Partial<StatusReport>): void {
     this.status = () => ({ ...super.status(), ...fields })
   }

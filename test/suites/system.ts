@@ -48,7 +48,7 @@ export function itNeeds(...names: readonly NeedName[]): TestAPI {
   return skipping as TestAPI
 }
 
-/** Flags that give Node.js on Linux some traits of another system. On that system itself there are none. */
+/** Node.js flags that imitate another operating system on Linux. Empty when running on that system. */
 export function flagsLike(platform: 'win32' | 'darwin'): readonly string[] {
   if (platform === process.platform) return []
   return ['--import', new URL(`./other-system.js?${platform}`, import.meta.url).href]
@@ -59,7 +59,7 @@ export function itLike(platform: 'win32' | 'darwin'): TestAPI {
   return platform === process.platform ? it : itNeeds('linux')
 }
 
-/** Windows allows it only to administrators, and in developer mode. */
+/** On Windows, this requires administrator rights or developer mode. */
 function canCreateSymlinks(): boolean {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
   try {
@@ -72,7 +72,7 @@ function canCreateSymlinks(): boolean {
   }
 }
 
-/** NTFS does so since Windows 10. FAT, network shares and Wine keep the name until the file is closed. */
+/** True for NTFS since Windows 10. FAT, network shares and Wine keep the name until the file is closed. */
 function deletesOpenFiles(): boolean {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-test-'))
   const fd = openSync(join(folder, 'open'), 'w')

@@ -32,7 +32,7 @@ export class VirtualTime implements Timers, Clock, DiskClock {
     return this.nowMs
   }
 
-  /** The number of waiting timers, without those of hosts, which always have some. */
+  /** The number of pending timers, excluding those of hosts, which always have some. */
   get armed(): number {
     return [...this.#timers].filter(({ isOfHost }) => !isOfHost).length
   }
@@ -51,7 +51,7 @@ export class VirtualTime implements Timers, Clock, DiskClock {
     this.after(delayMs, call)
   }
 
-  /** Runs the next timer, whenever it is due, without promises. Returns false if there is none. */
+  /** Advances to the next timer and runs it, without running promise callbacks. Returns false if there is none. */
   step(): boolean {
     return this.#runNext(Number.POSITIVE_INFINITY)
   }
@@ -83,7 +83,7 @@ export class VirtualTime implements Timers, Clock, DiskClock {
     return this.#runNext(this.nowMs)
   }
 
-  /** Runs all timers that are due now, and those that they start for now. */
+  /** Runs all timers that are due now, including any zero-delay timers that they start. */
   async settle(): Promise<void> {
     await this.advance(0)
   }

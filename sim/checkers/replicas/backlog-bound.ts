@@ -25,7 +25,7 @@ import { SIM_EPOCH_MS } from '../../time/world.ts'
 const LATE_MS = 8_000
 /** Includes one extra second, because the store rounds the time at which it first had a key down to a second. */
 const SPARED_WITHIN = (REPLICA_DEFAULTS.backlogSlackMs + 1_000) * HLC_PER_MS
-/** The accounts of the backlog and of all memory differ by some bytes for each entry. */
+/** The accounting of the backlog and that of total memory differ by a few bytes per entry. */
 const ROUNDING_BYTES = 200
 /** During these faults a node may rightly consider old garbage recent, because a heartbeat or a clock is behind. */
 const DELAYS: ReadonlySet<string> = new Set('hold clog bandwidth slow exponentialDelay replay pause'.split(' '))
@@ -247,7 +247,7 @@ function usageOf(replica: Replica, scope: Scope): Usage {
   return scope === 'cache' ? { memoryBytes, backlogBytes } : usageOutsideCache(replica)
 }
 
-/** Reading all entries before each step would be too slow, so the living values of the cache count as unchanged. */
+/** Reading all entries before each step would be too slow, so assume that the cache's live values are unchanged. */
 function outsideCacheBefore(before: Before, outsideAfter: Usage, { store }: Replica): Usage {
   const livingBytes = store.memoryBytes - store.cacheGarbageBytes - outsideAfter.memoryBytes
   return {

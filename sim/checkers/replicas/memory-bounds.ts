@@ -34,7 +34,7 @@ const CACHE_FACTOR = 17 / 16
 const TURN_SLACK_BYTES = 3_000
 /** A node neither evicts nor refuses a small write below this share of its limit. */
 const NEARLY_FULL_SHARE = 0.9
-/** A node evicts no living value while the remains of deleted values take more than this share of its limit. */
+/** A node evicts no live value while the remains of deleted values use more than this fraction of its limit. */
 const REMAINS_SHARE = 1 / 4
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
@@ -235,7 +235,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     )
   }
 
-  /** The memory of one store with the largest entry that any node has of each key. */
+  /** The memory that one store would need for the largest entry of each key on any node. */
   #mergedBytes(): number {
     const sizes = new Map<string, number>()
     for (const { store } of this.#replicas.values())

@@ -104,7 +104,7 @@ interface Count {
   readonly writes: readonly ShardWrite[]
   /** The position of the addition in the count of its run. */
   readonly at: number
-  /** Whether the context of a shard names the addition. */
+  /** Whether the shard's causal context includes the addition. */
   isNamed(write: ShardWrite): boolean
 }
 

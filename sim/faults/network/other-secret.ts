@@ -1,6 +1,6 @@
 /**
- * A node gets a secret that no other node has. Its links end, and both sides refuse new ones until it has the secret of the
- * cluster again. Clients have tokens or another way in, and stay.
+ * Misconfigures a node with a secret that no other node has. Its peer links close, and both sides refuse new ones until
+ * the fault ends. Clients authenticate separately and stay connected.
  */
 
 import { REFUSED } from '../../../src/core/ports.ts'

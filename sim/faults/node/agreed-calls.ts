@@ -1,4 +1,4 @@
-/** A workload rather than a fault: an operator names voters, and applications make agreed calls. */
+/** A workload rather than a fault: an operator sets the voters, and applications make agreed calls. */
 
 import { valueVersionOf } from '../../../src/core/model/entry.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
@@ -40,14 +40,14 @@ export const voters: FaultFamily<VotersFault> = {
     }),
 }
 
-/** `swap` and `delete` expect the version that their node shows, and `create` expects no value. */
+/** `swap` and `delete` are conditional on the version that their node currently has, and `create` on a missing key. */
 const CALLS = ['read', 'swap', 'put', 'delete', 'create'] as const
 
 export interface AgreedCallFault extends FaultAt<'agreedCall'> {
   readonly how: (typeof CALLS)[number]
-  /** Follows `AGREED_PREFIX`. */
+  /** The key is `AGREED_PREFIX` followed by this number. */
   readonly key: number
-  /** No run writes one value twice. */
+  /** Unique within a run. */
   readonly value: number
   readonly ttlMs?: number
 }

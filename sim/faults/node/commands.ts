@@ -9,7 +9,7 @@ export interface ForgetFault extends FaultAt<'forget'> {
   readonly member: string
 }
 
-/** If the forgotten node still runs, it draws a new run. */
+/** If the forgotten node is still running, it continues under a new origin. */
 export const forget: FaultFamily<ForgetFault> = {
   kind: 'forget',
   text: 'an operator tells a node to forget a member, which may still run and return',
@@ -36,7 +36,7 @@ export interface SyncFault extends FaultAt<'sync'> {
   readonly peer: string
 }
 
-/** The command breaks nothing, and may fail if a link breaks. The operator receives an answer in both cases. */
+/** The command is harmless. It may fail if a link breaks, but must always be answered. */
 export const sync: FaultFamily<SyncFault> = {
   kind: 'sync',
   text: 'an operator tells a node to reconcile with a peer',
@@ -86,15 +86,15 @@ export const resetClock: FaultFamily<FaultAt<'resetClock'>> = {
 }
 
 export interface SeatFault extends FaultAt<'seat'> {
-  /** The seat, counted from 0; beyond the last one the count begins again. */
+  /** The index of the seat, modulo the number of voters. */
   readonly seat: number
-  /** The node that takes it; if it votes already, one that does not. */
+  /** The new voter. If this node is already a voter, a non-voter is chosen instead. */
   readonly node: string
 }
 
 const SEAT_MAX = 6
 
-/** The new voter learns from the others what the seat has promised. */
+/** The new voter recovers the promises made under this seat from the other voters. */
 export const seat: FaultFamily<SeatFault> = {
   kind: 'seat',
   text: 'an operator gives the seat of a voter to another node',

@@ -1,5 +1,5 @@
 /**
- * A workload rather than a fault: an operator names voters, and nodes compete for a lease continuously. Each holder
+ * A workload rather than a fault: an operator sets the voters, and nodes compete for a lease continuously. Each holder
  * increments a counter in the saved state, and either resigns after a while or keeps the lease until it is lost.
  */
 
@@ -15,17 +15,17 @@ import { repeat } from '../family/repeat.ts'
 
 export interface LeasesFault extends FaultStep {
   readonly kind: 'leases'
-  /** Empty: other steps of the plan name the voters. */
+  /** Empty if other steps of the plan set the voters. */
   readonly voters: readonly string[]
   readonly leaseMs: number
   /** Mean time for which a holder keeps the lease. */
   readonly heldMs: number
-  /** Holders save no count, so the lease may outlive all disks of its voters. */
+  /** Holders save no counter, so the plan may destroy the disks of all voters without losing saved state. */
   readonly isStateless?: boolean
 }
 
 export const LEASE_NAME = 'scheduler'
-/** A node without a candidate gets another one after this time, ms. */
+/** How often nodes without an active candidate start a new one. */
 const AGAIN_MS = 400
 /** Longest time between two saves, ms. */
 const SAVE_MS = 500
@@ -98,7 +98,7 @@ class Candidate {
     this.#handle = host.leases.compete(LEASE_NAME, leaseMs, (event) => this.#hear(event))
   }
 
-  /** A killed process resigns nothing, and a paused one does so later. */
+  /** Resigns the lease. A killed process cannot resign, and a paused one does so after it resumes. */
   stop(): void {
     if (this.isOver || this.#node.host !== this.host) return
     if (this.#node.isPaused) this.#world.schedule(AGAIN_MS, () => this.stop())
@@ -114,7 +114,7 @@ class Candidate {
       this.#count = Number(Buffer.from(event.state ?? []).toString() || '0')
       this.#world.schedule(this.#rng() * 2 * this.#heldMs, () => this.stop())
       if (this.#isStateless) return
-      // A save repeats the token to the voters and could hide a bug, so some holders skip it.
+      // Saving sends the fencing token to the voters again, which could mask a bug, so some holders delay it.
       if (this.#rng() < 0.5) this.#save()
       else this.#world.schedule(this.#rng() * SAVE_MS, () => this.#save())
     } else if (event.kind === 'saved') this.#world.schedule(this.#rng() * SAVE_MS, () => this.#save())

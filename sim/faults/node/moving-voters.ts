@@ -46,7 +46,7 @@ export const remove: FaultFamily<RemoveFault> = {
 }
 
 export interface VoterCommandFault extends FaultAt<'voterCommand'> {
-  /** The voters to name. Without any, the command is `voters auto`. */
+  /** The arguments of `voters set`, or empty for `voters auto`. */
   readonly voters: readonly string[]
   readonly isAgain?: boolean
 }
@@ -75,9 +75,11 @@ export const voterCommand: FaultFamily<VoterCommandFault> = {
   },
 }
 
-/** The messages of a reconfiguration in their order. `frozen` and `decided` are the phases of a configuration on its way. */
+/** The messages of a reconfiguration, in order. `frozen` and `decided` carry a configuration in that phase. */
 const MOMENTS = ['frozen', 'snapshotQuery', 'snapshot', 'install', 'installed', 'decided'] as const
-/** `cut` and `stall` affect all links of the node. `split` leaves the sender and the receiver together. */
+/**
+ * `cut` and `stall` affect all peer links of the victim. `split` isolates the sender and receiver from the other nodes.
+ */
 const BLOWS = ['crash', 'powerLoss', 'pause', 'cut', 'stall', 'split'] as const
 
 export interface InterruptFault extends FaultStep {
@@ -90,7 +92,7 @@ export interface InterruptFault extends FaultStep {
   readonly downMs: number
 }
 
-/** A reconfiguration takes milliseconds, so faults at random times practically never strike it. */
+/** A reconfiguration takes milliseconds, so faults at random times almost never interrupt one. */
 export const interrupt: FaultFamily<InterruptFault> = {
   kind: 'interrupt',
   text: 'a node fails or is cut off just when a certain message of a reconfiguration arrives',
@@ -152,7 +154,7 @@ function momentOf(message: ElectionMessage): string | undefined {
 function deal(blow: InterruptFault['blow'], victim: SimNode, other: SimNode, { network, nodes }: Stage): () => void {
   if (blow === 'pause') return victim.pause()
   if (blow === 'crash' || blow === 'powerLoss') {
-    // Without syncs a node promises nothing about a loss of power.
+    // With `fsync: 'never'`, no data is guaranteed to survive a power loss.
     const losesTail = blow === 'powerLoss' && victim.fsync !== 'never'
     const wasUp = victim.host !== undefined
     victim.crash(losesTail ? 'unsynced' : 'none', losesTail)

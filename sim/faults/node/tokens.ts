@@ -1,6 +1,6 @@
 /**
- * Clients have tokens of some seconds, and an operator replaces the secret again and again. So sessions end all the time,
- * and clients continue with new tokens. This breaks nothing.
+ * Clients use tokens that expire within seconds, and an operator keeps rotating the secret. Sessions therefore end
+ * frequently, and clients reconnect with new tokens. All guarantees still apply.
  */
 
 import { isClient } from '../../network/place.ts'
@@ -11,9 +11,9 @@ import { repeat } from '../family/repeat.ts'
 
 export interface TokensFault extends FaultStep {
   readonly kind: 'tokens'
-  /** Life of a token. */
+  /** The lifetime of a token. */
   readonly lifeMs: number
-  /** Time between two new secrets. */
+  /** The interval between rotations of the secret. */
   readonly everyMs: number
 }
 

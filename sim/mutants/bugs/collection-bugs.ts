@@ -1,4 +1,4 @@
-/** Bugs in garbage collection and expiry, and in what keeps collected deletes from being undone. */
+/** Bugs in garbage collection and expiry, and in the rules that keep deleted values from reappearing afterwards. */
 
 import type { Mutant } from './mutant.ts'
 

@@ -1,4 +1,4 @@
-/** Bugs in the mirror that devices write offline. Each breaks a rule of `src/offline/README.md`, or the feed behind it. */
+/** Bugs in offline devices. Each breaks a rule of `src/offline/README.md`, or the watch feed on which devices rely. */
 
 import type { Mutant } from './mutant.ts'
 

@@ -43,7 +43,8 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     find: 'sent[quorumSize - 1]',
     replace: 'sent[0]',
   },
-  // Its plan has clocks that drift, but at other nodes or times, or within the tolerance. They must not excuse the overlap.
+  // The stored plan includes clock drift that is unrelated to the overlapping leases, or within the tolerance. The
+  // checker must not grant an exemption for it.
   {
     ...LEASES,
     id: 'lease-ends-early-at-voter',

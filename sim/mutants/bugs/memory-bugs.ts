@@ -1,4 +1,4 @@
-/** Bugs of bounded memory. Each breaks a rule of `src/core/memory/README.md`. */
+/** Bugs in memory limits. Each breaks a rule of `src/core/memory/README.md`. */
 
 import type { Mutant } from './mutant.ts'
 

@@ -1,14 +1,14 @@
 /**
- * A mutant is a planted bug: one replacement in one file of the shipped code, and the checker that must find it. If a
- * second guard hides the bug, the mutant has further replacements. The patches apply to the compiled code, which has no
- * types, and are stored here as text, so that the sources do not know of them.
+ * A mutant is a planted bug: a text replacement in one file of the shipped code, and the checker that must detect it.
+ * If a second safeguard would mask the bug, further replacements disable it. The patches apply to the compiled
+ * JavaScript, so the sources need no hooks for them.
  */
 
 /** One replacement in one file. */
 export interface Patch {
   /** The source file, such as `src/core/replica.ts`. */
   readonly file: string
-  /** Must occur exactly once in the compiled file. Without types, and indented by four spaces. */
+  /** Must occur exactly once in the compiled file, which has no type annotations and is indented by four spaces. */
   readonly find: string
   readonly replace: string
 }
@@ -24,6 +24,6 @@ export interface Mutant extends Patch {
   readonly rule?: string
   /** Further replacements without which the bug has no effect. */
   readonly also?: readonly Patch[]
-  /** The scenario whose seeds reveal it; by default the usual runs. */
+  /** The scenario that exposes the bug. If omitted, default runs do. */
   readonly scenario?: string
 }

@@ -1,4 +1,4 @@
-/** A worker thread for the tests of the pool. It answers with its id, unless the order names a way to fail. */
+/** A worker thread for the pool's tests. It replies with its id, unless the request tells it to throw, exit or hang. */
 
 import { parentPort, threadId } from 'node:worker_threads'
 

@@ -11,7 +11,7 @@ import { eventMentions } from './words.ts'
 /** Hidden by default: these messages arrive every second and explain little. */
 const NOISE: ReadonlySet<string> = new Set(['gossip', 'rows', 'digest', 'inSync', 'probe', 'probeAck', 'ping', 'pong'])
 
-/** A lost frame ends after this time, ms, and after this share of its way. */
+/** A lost frame has no arrival time, so its arrow spans this duration and this fraction of the way to the receiver. */
 const LOST_MS = 9
 const LOST_SHARE = 0.62
 
@@ -37,7 +37,7 @@ export class Board {
   selected: RecordedEvent | undefined
   hovered: RecordedEvent | undefined
   momentMs: number
-  /** Draws the page. Code that changes the window or a filter of the board calls it. */
+  /** Redraws the page. Must be called after changing the time window or a filter. */
   changed: () => void = () => {}
 
   constructor(run: Recording) {
@@ -66,7 +66,7 @@ export class Board {
     this.changed()
   }
 
-  /** The place of an event in the picture, from its start to its end. Drawing, picking and selecting share it. */
+  /** The coordinates of an event's start and end, used for drawing, hit testing and selection. */
   segmentOf(event: RecordedEvent): Segment {
     const [x0, x1] = [this.scale.x(event.atMs), this.scale.x(endMs(event))]
     const y0 = this.lanes.yOf(event)
@@ -83,7 +83,7 @@ export class Board {
     return this.lanes.isClient(from) || this.lanes.isClient(to)
   }
 
-  /** The kinds of frames between nodes, the most frequent first, and those that explain little at the end. */
+  /** The kinds of frames between nodes, most frequent first, with those in `NOISE` at the end. */
   frameKinds(): readonly { readonly what: string; readonly count: number }[] {
     const counts = new Map<string, number>()
     for (const event of this.run.events)
@@ -100,7 +100,7 @@ export class Board {
     this.changed()
   }
 
-  /** Events of the highlighted key are visible in spite of the filters, as long as their lanes are. */
+  /** Events of the highlighted key bypass the filters, unless their lane is hidden. */
   #passes(event: RecordedEvent): boolean {
     switch (event.kind) {
       case 'frame':

@@ -31,7 +31,7 @@ interface Stretch {
 export const AXIS_PX = 33
 export const FAULT_ROW_PX = 20
 const FAULT_ROWS_MOST = 8
-/** The picture shortens longer texts; the card beside the pointer shows them in full. */
+/** Longer labels are truncated. The tooltip shows them in full. */
 export const FAULT_LETTERS_MOST = 44
 /** The assumed width of a letter, px. */
 export const LETTER_PX = 6.4
@@ -48,7 +48,7 @@ export class Lanes {
   height = 0
 
   readonly #run: Recording
-  /** Node → its place from the top, and the same for clients. */
+  /** Name → lane index, for nodes and for clients. */
   readonly #nodes: ReadonlyMap<string, number>
   readonly #clients: ReadonlyMap<string, number>
 
@@ -91,7 +91,7 @@ export class Lanes {
     return this.#nodes.has(name) || (this.withClients && this.#clients.has(name))
   }
 
-  /** The middle of a lane. Events of the whole run have no name, and stand above all lanes. */
+  /** The vertical centre of a lane. Events that belong to no node or client are drawn above all lanes. */
   y(name: string | undefined): number {
     const node = this.#nodes.get(name ?? '')
     if (node !== undefined) return this.firstNodeTop + (node + 0.5) * this.nodeGap
@@ -108,7 +108,7 @@ export class Lanes {
     return AXIS_PX + (row + 0.5) * FAULT_ROW_PX
   }
 
-  /** The height at which an event starts. */
+  /** The y coordinate at which an event starts. */
   yOf(event: RecordedEvent): number {
     if (event.kind === 'fault') return this.faultY(this.faults.find(({ fault }) => fault === event)?.row ?? 0)
     if (event.kind === 'note') return this.y(event.node) - (event.node === undefined ? 3 : 12)

@@ -1,4 +1,4 @@
-/** Explains the shapes, lines and bars of the picture, each with a sample in its own look. */
+/** The legend of the picture, with a sample of each shape, line and bar. */
 
 import type { JSX } from 'preact'
 import { FATE_WORDS } from '../board/words.ts'

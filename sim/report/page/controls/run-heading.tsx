@@ -50,7 +50,7 @@ function ReplayCommand({ command }: { readonly command: string }): JSX.Element {
       await navigator.clipboard.writeText(command)
       setCopied(true)
     } catch {
-      // The page may not access the clipboard. Users copy the selected text themselves.
+      // Without clipboard access, select the text so that the user can copy it.
       if (text.current !== null) getSelection()?.selectAllChildren(text.current)
     }
   }

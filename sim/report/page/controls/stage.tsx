@@ -68,7 +68,7 @@ function selectionOf(board: Board): Sheet {
   return sheet
 }
 
-/** Stands beside its event, on the side with more room. */
+/** A tooltip next to the event, on the side with more space. */
 function Card({ board, event }: { readonly board: Board; readonly event: RecordedEvent }): JSX.Element {
   const { lanes, scale } = board
   const { x1: x, y1: y } = board.segmentOf(event)

@@ -6,7 +6,7 @@ import type { Board } from '../board/board.ts'
 import { inSeconds } from '../board/words.ts'
 import { showViolation } from './gestures.ts'
 
-/** The most keys that the completion offers. */
+/** The maximum number of autocomplete suggestions. */
 const OFFERS_MOST = 40
 
 export function KeyField({ board }: { readonly board: Board }): JSX.Element {

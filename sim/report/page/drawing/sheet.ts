@@ -1,6 +1,7 @@
 /**
- * A drawing as SVG paths and labels. Each shape has a look, which is a list of classes in `style.ts`. All shapes of one
- * look form one path, so a drawing of any run has few elements. Labels never overlap; earlier labels take precedence.
+ * Collects SVG paths and labels. Each shape has a `look`, which is a list of CSS classes from `style.ts`. Shapes with
+ * the same look share one path, so even a large run needs few DOM elements. Labels never overlap; earlier ones take
+ * precedence.
  */
 
 import { LETTER_PX, type Segment } from '../board/lanes.ts'
@@ -17,7 +18,7 @@ interface Label {
 }
 
 export class Sheet {
-  /** Look → its shapes as path data. Looks lie on each other in the order of their first use. */
+  /** CSS classes → path data. Paths are painted in the order of their first use. */
   readonly paths: Map<string, Set<string>> = new Map()
   readonly labels: Label[] = []
 
@@ -36,7 +37,7 @@ export class Sheet {
   }
 }
 
-/** The width of a label with some space behind it, px. */
+/** The width of a label including trailing padding, px. */
 export function widthOf(text: string): number {
   return (text.length + 1) * LETTER_PX
 }
@@ -45,7 +46,7 @@ export function line({ x0, y0, x1, y1 }: Segment): string {
   return `M${x0} ${y0}L${x1} ${y1}`
 }
 
-/** A sharp vertical line. */
+/** A vertical line, aligned with the pixel grid. */
 export function upright(x: number, top: number, bottom: number): string {
   return `M${Math.round(x) + 0.5} ${top}V${bottom}`
 }
