@@ -38,7 +38,7 @@ describe('a lease whose holder is cut off', () => {
     return [1, 2, 3, 4].some((seed) => needs('leaseWithDriftingClock', 3, 15_000, steps, seed))
   }
 
-  it('has one holder while the clocks are 4.7 % wrong in opposite directions', () => {
+  it('has one holder while the clocks drift by 4.7 % in opposite directions', () => {
     expect(overlaps(0.953, 1.047)).toBe(false)
   })
 

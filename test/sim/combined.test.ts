@@ -39,7 +39,7 @@ describe('the seeds of the sweep', () => {
     expect(PLANS.map(isUsed)).toEqual(PLANS.map((plan) => isOn(plan, feature)))
   })
 
-  it('run a program exactly for devices, mirrors and messages', () => {
+  it('run a program exactly when devices, mirrors or messages are enabled', () => {
     const needsProgram = (plan: Plan): boolean =>
       isOn(plan, 'devices') || isOn(plan, 'mirrors') || isOn(plan, 'messages')
     expect(PLANS.map((plan) => programOf(undefined, plan) !== undefined)).toEqual(PLANS.map(needsProgram))

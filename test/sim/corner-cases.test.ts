@@ -26,16 +26,16 @@ describe('a lost disk', () => {
   const first = liveEntry('k', 10, ORIGIN, VALUE)
   const deletion = tombstone('k', 20, ORIGIN)
 
-  it('excuses a value whose delete was lost with it', () => {
+  it('allows a value to reappear if its delete was lost with the disk', () => {
     expect(ledgerOf([first, deletion], []).isCornerCase('k', first)).toBe(true)
   })
 
-  it('does not excuse a write that is newer than the lost delete', () => {
+  it('grants no exemption for a write that is newer than the lost delete', () => {
     const newer = liveEntry('k', 30, ORIGIN, VALUE)
     expect(ledgerOf([first, deletion], [newer]).isCornerCase('k', newer)).toBe(false)
   })
 
-  it('does not excuse other writes of a key if only a put was lost', () => {
+  it('grants no exemption for other writes of a key if only a put was lost', () => {
     expect(ledgerOf([first, liveEntry('k', 20, ORIGIN, VALUE)], []).isCornerCase('k', first)).toBe(false)
   })
 })

@@ -6,12 +6,12 @@ import { DeviceTruth } from '../../sim/devices/device-truth.ts'
 const FOR_EVER = Number.POSITIVE_INFINITY
 
 it.each([
-  ['was its own', [], FOR_EVER, 1],
-  ['was that of a copy of its disk', ['d1', 'd2'], FOR_EVER, 0],
-  ['was that of devices which it does not know', ['d2', 'd3'], FOR_EVER, 1],
-  ['would have ended meanwhile', [], 2_000, 0],
-  ['would still be there', [], 60_000, 1],
-] as const)('a device that changes a deleted value brings it back if the value %s', (_, copies, ttl, findings) => {
+  ['reported if the device wrote that value', [], FOR_EVER, 1],
+  ['exempt if a copy of the device also sent that value', ['d1', 'd2'], FOR_EVER, 0],
+  ['reported if only other devices shared that value', ['d2', 'd3'], FOR_EVER, 1],
+  ['exempt if that value would have expired by then', [], 2_000, 0],
+  ['reported if that value would not have expired yet', [], 60_000, 1],
+] as const)('a change to a deleted value is %s', (_, copies, ttl, findings) => {
   const truth = new DeviceTruth()
   const first = truth.wrote('a', 'd1', undefined, 0, ttl)
   truth.copied(first, copies)

@@ -59,7 +59,7 @@ describe('the README of the simulator', () => {
     expect(masked(stdout).split('\n').sort()).toEqual(masked(expected).split('\n').sort())
   })
 
-  it('names only existing flags', () => {
+  it('mentions only existing flags', () => {
     const flags = new Set([...README.matchAll(/ --([a-z]+)/g)].map(([, name = '']) => name))
     const known = [...Object.keys(sim.flags), 'help', 'words', 'update', 'times', 'brisk', 'every']
     expect([...flags].filter((flag) => !known.includes(flag))).toEqual([])

@@ -43,7 +43,7 @@ function totalAfter(removal: Partial<MadeOperation>): number | undefined {
   return ledger.expected('h', 'fa', () => true)
 }
 
-it('expects a removal to end exactly the additions that its node showed ahead of its version vector', () => {
+it('expects a removal to cover exactly the additions that were visible ahead of the version vector', () => {
   expect(totalAfter({ how: 'remove' })).toBe(9)
 })
 
