@@ -38,7 +38,7 @@ const WORKLOADS = { busy: busyKey, unnamed: noVoters, locks }
 
 export const agreed: StoryFamily = {
   name: 'agreed',
-  text: 'Programs at all nodes make agreed reads and writes under all usual faults, while messages stall and a voter loses its disk or its seat. The calls of each key fit one order.',
+  text: 'All nodes make agreed reads and writes under the default faults, while messages stall and a voter loses its disk or is replaced. The calls on each key are linearizable.',
   draw(seed) {
     const rng = new World(seed).rng('agreed')
     const turn = TURNS[seed % TURNS.length] ?? 'busy'

@@ -36,7 +36,7 @@ const DELAYS: DelayShape = {
 
 export const briefMeetings: StoryFamily = {
   name: 'brief-meetings',
-  text: 'Four nodes, as on vehicles, meet in pairs for some seconds and are alone otherwise. Many pulls break off, and nodes restart after meetings. A restarted node holds all that it had received completely, and nothing else.',
+  text: 'Four nodes, as on vehicles, connect in pairs for a few seconds and are otherwise isolated. Many pulls are interrupted, and nodes restart afterwards. A restarted node keeps all completed pulls, and nothing from incomplete ones.',
   draw(seed) {
     const world = new World(seed)
     const faults = drawFaults(world.rng('story'))

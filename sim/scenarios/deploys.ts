@@ -51,7 +51,7 @@ const SHORT_LENGTH_MS = 11_000
 
 export const deploys: StoryFamily = {
   name: 'deploys',
-  text: 'Nodes with and without disks are replaced by nodes with new names, and the cluster grows and shrinks. The voters follow, and no lease or agreed call notices. In some seeds several idle nodes stop together, or all nodes stop or lose power and two of three return.',
+  text: 'Nodes with and without disks are replaced by nodes with new names, and the cluster grows and shrinks. The voters follow the membership without disrupting leases or agreed calls. In some seeds several idle nodes stop together, or all nodes stop or lose power and two of three return.',
   draw(seed) {
     const rng = new World(seed).rng('deploys')
     const nodes = anyOf(rng, [1, 3, 3, 3, 4, 5])

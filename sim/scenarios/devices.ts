@@ -19,7 +19,7 @@ const CLOCK_FAULTS: readonly string[] = ['skew', 'clockJump', 'drift', 'frozenCl
 
 export const devices: StoryFamily = {
   name: 'devices',
-  text: 'Devices write without a connection, and reload at any moment. Each change arrives, or the application hears of it.',
+  text: 'Devices write offline and reload at any moment. Each change either reaches the cluster or is reported to the application.',
   draw(seed) {
     const faults = serversOf(seed) === 'faulty' ? FAULTS : []
     const nodes = serversOf(seed) === 'lone' ? 1 : NODES

@@ -32,7 +32,7 @@ export const lostTail: Scenario = {
 
 export const diskFull: Scenario = {
   name: 'disk-full',
-  text: 'The disk of one node is full for ten seconds. Meanwhile the node refuses writes and serves reads. It takes writes again as soon as the disk has space.',
+  text: 'The disk of one node is full for ten seconds. Meanwhile the node refuses writes and serves reads. It accepts writes again as soon as the disk has space.',
   nodes: 3,
   seconds: 25,
   faults: [{ kind: 'fullDisk', atMs: 5_000, forMs: 10_000, node: 'n2', leftBytes: 0 }],
@@ -40,7 +40,7 @@ export const diskFull: Scenario = {
 
 export const diskDead: Scenario = {
   name: 'disk-dead',
-  text: 'From some moment on the disk of one node fails every sync. The node tries to rewrite its log. When that fails too, the node is read-only until it gets a working disk.',
+  text: 'The disk of one node starts to fail every sync. The node tries to rewrite its log. When that fails too, the node is read-only until it gets a working disk.',
   nodes: 3,
   seconds: 25,
   faults: [{ kind: 'failedSync', atMs: 5_000, forMs: 20_000, node: 'n2', syncs: 1_000_000 }],

@@ -35,7 +35,7 @@ const RETURN_EVERY = 8
 
 export const elections: StoryFamily = {
   name: 'elections',
-  text: 'Nodes compete for a lease under all usual faults, while a disk is lost or goes back in time, or a voter is replaced while it restarts. One node holds it at a time, with a greater token than all before it, and finds what they have saved.',
+  text: 'Nodes compete for a lease under the default faults, while a disk is lost or rolled back, or a voter is replaced during its restart. The lease has one holder at a time, fencing tokens increase, and each holder sees the state that earlier holders saved.',
   draw(seed) {
     if (seed % RETURN_EVERY === 0) return replacedWhileReturning(seed)
     const nodes = 3 + (seed % 3)

@@ -25,7 +25,7 @@ const PLANS = [split, emptyRestart, lostVoterCutOff, emptyRestart, split, oldSin
 
 export const firstVoters: StoryFamily = {
   name: 'first-voters',
-  text: 'A cluster without voters splits and both sides get agreed calls, or its first nodes restart with empty or old disks and get calls at once. The voters come from an agreed call, a command or the option, and the cluster never has two lists of them.',
+  text: 'A cluster without voters is partitioned and both sides receive agreed calls, or its first nodes restart with empty or old disks and receive calls immediately. Whether the voters are chosen automatically, by a command or by the voters option, the cluster never has two lists of them.',
   draw(seed) {
     const draw = PLANS[seed % PLANS.length] ?? split
     return draw(seed, new World(seed).rng('first voters'))

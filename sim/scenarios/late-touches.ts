@@ -18,7 +18,7 @@ const LONG_MS = 60_000
 
 export const lateTouches: StoryFamily = {
   name: 'late-touches',
-  text: 'Two nodes touch one value, and their links are slow. One touch shortens the expiry, and the later one prolongs it. The value stays on all nodes.',
+  text: 'Two nodes touch one value over slow links. The earlier touch shortens its expiry, and the later one extends it. The value survives on all nodes.',
   draw(seed) {
     const rng = new World(seed).rng('story')
     const moves = nodeNames(NODES).map(

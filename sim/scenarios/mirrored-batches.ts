@@ -33,7 +33,7 @@ const LINE_BYTES_PER_SECOND = [100_000, 1_000_000, 10_000_000] as const
 
 export const mirroredBatches: StoryFamily = {
   name: 'mirrored-batches',
-  text: 'Mirrors, watches and devices follow batches through partitions, slow lines and reloads. None shows a part of a batch.',
+  text: 'Mirrors, watches and devices follow batches through partitions, slow connections and reloads. None shows a part of a batch.',
   draw: (seed) => planWith({ seed, nodes: 3, clients: 0, lengthMs: LENGTH_MS, steps: [] }),
   program: (cluster) => new MirroredBatches(cluster as Program, 'batches').run(),
 }

@@ -37,13 +37,13 @@ const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases' && kind 
 
 export const movingElections: StoryFamily = {
   name: 'moving-elections',
-  text: 'Nodes compete for a lease while automatic voters move, and nodes fail in the middle of that. The lease has one holder at a time, and keeps its state.',
+  text: 'Nodes compete for a lease while the automatic voters change and failures interrupt the reconfigurations. The lease has one holder at a time, and keeps its state.',
   draw: (seed) => (seed % AGAIN_EVERY === 0 ? namedAgain(seed) : withMovingVoters(seed, competition)),
 }
 
 export const movingAgreed: StoryFamily = {
   name: 'moving-agreed',
-  text: 'Programs make agreed calls while automatic voters move, and nodes fail in the middle of that. The calls of each key fit one order.',
+  text: 'Nodes make agreed calls while the automatic voters change and failures interrupt the reconfigurations. The calls on each key are linearizable.',
   draw: (seed) => withMovingVoters(seed, calls),
 }
 

@@ -22,7 +22,7 @@ export const splitBrain: Scenario = {
 
 export const startsAlone: Scenario = {
   name: 'starts-alone',
-  text: 'A new node reaches no other node for ten seconds, as with wrong seeds. It begins alone and takes writes, but is not ready before it has met the others. Then all nodes agree.',
+  text: 'A new node reaches no other node for ten seconds, as with wrong seed addresses. It starts alone and accepts writes, but is not ready until it has reached the others. Then all nodes converge.',
   nodes: 3,
   seconds: 20,
   faults: [{ kind: 'partition', atMs: 0, forMs: 10_000, parts: [['n1', 'n2'], ['n3']] }],
@@ -102,7 +102,7 @@ const ASIA = ['n5', 'n6', 'c5', 'c6']
 /** The partition lasts long enough for the other regions to declare these nodes dead. */
 export const regionCut: Scenario = {
   name: 'region-cut',
-  text: 'Six nodes are in three regions, 40, 70 and 90 ms apart. One region is cut off for a minute, and its clients continue there. Afterwards both sides receive the writes that they missed.',
+  text: 'Six nodes are in three regions, 40, 70 and 90 ms apart. One region is cut off for a minute, and keeps serving its clients. Afterwards both sides receive the writes that they missed.',
   nodes: 6,
   seconds: 80,
   delayMs: {

@@ -27,7 +27,7 @@ const KEYS = 20
 
 export const scaleOut: StoryFamily = {
   name: 'scale-out',
-  text: 'Five nodes join a cluster of three within seconds, and take writes at once. One of the old members is behind a slow network. No node collects a tombstone that the slow member may still need.',
+  text: 'Five nodes join a cluster of three within seconds, and accept writes immediately. One existing member has a slow network. No node collects a tombstone that the slow member may still need.',
   draw(seed) {
     const rng = new World(seed).rng('story')
     const names = nodeNames(MEMBERS)

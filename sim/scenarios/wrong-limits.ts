@@ -25,7 +25,7 @@ const STORIES: readonly { readonly memory: MemoryPlan; readonly faults: readonly
 
 export const wrongLimits: StoryFamily = {
   name: 'wrong-limits',
-  text: 'A node starts with a memory limit below the data. If the limit is a mistake, the node stops and its limit never applies. An equal replacement joins a full store, and an upgraded node raises its default.',
+  text: 'A node starts with a memory limit below the size of the data. If the limit is a mistake, the node stops before applying it. A replacement with an unchanged limit can join a full cluster, and an upgraded node raises its default limit.',
   draw(seed) {
     const { memory = FULL_STORE, faults = [] } = STORIES[seed % STORIES.length] ?? {}
     return planWith({ seed, nodes: 3, lengthMs: 14_000, memory, steps: [...puts('c1', 2_000, 60, 50), ...faults] })

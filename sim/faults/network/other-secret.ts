@@ -12,7 +12,7 @@ import { drawForMs } from '../family/lanes.ts'
 
 export const otherSecret: FaultFamily<FaultAt<'otherSecret'>> = {
   kind: 'otherSecret',
-  text: 'a node has another secret than the others, and all refuse its links',
+  text: 'a node has the wrong secret, so all other nodes refuse its links',
   fields: { node: A_NODE },
   draw: (rng, { names }) => ({ node: anyOf(rng, names), forMs: drawForMs(rng) }),
   words: ({ node }) => `${node} has another secret than the others`,

@@ -22,7 +22,7 @@ export interface VotersFault extends FaultStep {
 
 export const voters: FaultFamily<VotersFault> = {
   kind: 'voters',
-  text: 'an operator names voters, and tries again until the cluster has some',
+  text: 'an operator sets the voters, and retries until that succeeds',
   off: ONLY_AGREED,
   isOrder: true,
   fields: { nodes: NODES_THERE },

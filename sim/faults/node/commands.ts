@@ -68,7 +68,7 @@ export const sync: FaultFamily<SyncFault> = {
 /** Operators reset a clock after a wall clock ran far ahead and was corrected. */
 export const resetClock: FaultFamily<FaultAt<'resetClock'>> = {
   kind: 'resetClock',
-  text: 'an operator tells a node to follow its wall clock again',
+  text: 'an operator resets the hybrid clock of a node to its wall clock',
   off: ONLY_AWAY,
   strikesMax: 2,
   fields: { node: A_NODE },
@@ -97,7 +97,7 @@ const SEAT_MAX = 6
 /** The new voter recovers the promises made under this seat from the other voters. */
 export const seat: FaultFamily<SeatFault> = {
   kind: 'seat',
-  text: 'an operator gives the seat of a voter to another node',
+  text: 'an operator replaces a voter with another node',
   off: 'only the scenarios elections and agreed use it',
   isOrder: true,
   fields: { seat: aWhole(0, SEAT_MAX), node: A_NODE },

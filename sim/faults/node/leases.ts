@@ -32,7 +32,7 @@ const SAVE_MS = 500
 
 export const leases: FaultFamily<LeasesFault> = {
   kind: 'leases',
-  text: 'an operator names voters, and nodes compete for a lease',
+  text: 'an operator sets the voters, and nodes compete for a lease',
   isOrder: true,
   strikesMax: 1,
   fields: { voters: NODES_THERE, leaseMs: A_TIME, heldMs: A_TIME, isStateless: optional(A_FLAG) },

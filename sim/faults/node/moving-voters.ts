@@ -18,7 +18,7 @@ export interface RemoveFault extends FaultAt<'remove'> {
 
 export const remove: FaultFamily<RemoveFault> = {
   kind: 'remove',
-  text: 'a node stops, leaves or crashes, and is gone for good with its disk, as in a deploy; an operator forgets it later',
+  text: 'a node stops, leaves or crashes, and is removed with its disk, as in a deploy; an operator forgets it later',
   off: ONLY_MOVING,
   fields: { node: A_NODE, how: oneOf(['stop', 'leave', 'crash']) },
   draw: (rng, { names }) => ({
@@ -53,7 +53,7 @@ export interface VoterCommandFault extends FaultAt<'voterCommand'> {
 
 export const voterCommand: FaultFamily<VoterCommandFault> = {
   kind: 'voterCommand',
-  text: 'an operator fixes the voters, or lets them follow the membership',
+  text: 'an operator switches to fixed or automatic voters',
   off: ONLY_MOVING,
   isOrder: true,
   fields: { node: A_NODE, voters: NODES_THERE, isAgain: optional(A_FLAG) },

@@ -20,7 +20,7 @@ const SERVES_WITHIN_MS = 1_500
 export const reusedAddress: FaultFamily<ReusedAddressFault> = {
   kind: 'reusedAddress',
   text: 'a node of another cluster takes the address of a stopped node',
-  off: 'a seed address may lead to another cluster, and then joins the two: see the scenario reused-address',
+  off: 'reusing a seed address would merge the two clusters: see the scenario reused-address',
   fields: { node: A_NODE, hasSameName: A_FLAG },
   draw: (rng, { names }) => ({ node: anyOf(rng, names), hasSameName: rng() < 0.5, forMs: 10_000 }),
   words: ({ node, hasSameName }) =>

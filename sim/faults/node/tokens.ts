@@ -19,7 +19,7 @@ export interface TokensFault extends FaultStep {
 
 export const tokens: FaultFamily<TokensFault> = {
   kind: 'tokens',
-  text: 'clients have tokens of some seconds, and the secret changes, so their sessions end all the time',
+  text: 'tokens expire within seconds and the secret is rotated, so clients must keep reconnecting',
   isOrder: true,
   strikesMax: 1,
   fields: { lifeMs: A_TIME, everyMs: A_TIME },

@@ -54,7 +54,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
   {
     id: 'collected-without-members',
     checker: 'I12',
-    text: 'A node collects tombstones that its own disk holds, without regard to other members.',
+    text: 'A node collects tombstones as soon as they are on its own disk, without waiting for other members.',
     scenario: AWAY,
     file: 'src/core/membership/member-table.ts',
     find: `            if (heartbeat.viewHash !== own.viewHash)

@@ -38,7 +38,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-delete-loses',
     rule: 'laterWins',
-    text: 'A change of a value that somebody has deleted brings the value back.',
+    text: 'An offline change resurrects a value that another client has deleted.',
     file: 'src/offline/change.ts',
     find: "deleted: ['conflict', 'arrived']",
     replace: "deleted: ['send', 'arrived']",
@@ -126,7 +126,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-cursor-without-entries',
     rule: 'oneStep',
-    text: 'A device saves a cursor without the entries before it, so it misses a change for ever.',
+    text: 'A device saves a cursor without the entries before it, so it permanently misses a change.',
     file: 'src/offline/node-entries.ts',
     find: '[...this.#unsaved.values()]',
     replace: '[]',
@@ -150,7 +150,7 @@ const BUGS: readonly Omit<Mutant, 'checker' | 'scenario'>[] = [
   {
     id: 'device-all-or-nothing',
     rule: 'allowedGoesOn',
-    text: 'A device follows nothing once its token allows only a part of its prefix.',
+    text: 'A device stops syncing entirely when its token allows only a part of its prefix.',
     file: 'src/offline/node-watch.ts',
     find: 'readableBelow(prefix.prefix, link.token)',
     replace: '[]',

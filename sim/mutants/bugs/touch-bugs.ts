@@ -6,7 +6,7 @@ export const TOUCH_BUGS: readonly Mutant[] = [
   {
     id: 'touch-is-put',
     checker: 'I7',
-    text: 'A touch counts as a new write of its value, so it undoes a put or delete that its author had not seen.',
+    text: 'A touch acts as a new write of its value, so it undoes a concurrent put or delete.',
     file: 'src/core/model/entry.ts',
     find: 'const byValue = compareVersions(a.renews ?? a, b.renews ?? b);',
     replace: 'const byValue = compareVersions(a, b);',
