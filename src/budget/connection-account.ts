@@ -6,7 +6,7 @@
 import { Backlog } from './backlog.ts'
 import { SMALL_BYTES } from './budget-size.ts'
 import type { Ledger } from './ledger.ts'
-import { ProgressMeter, TICK_MS } from './progress-meter.ts'
+import { ProgressMeter, TICK_MS, TRICKLE_BYTES } from './progress-meter.ts'
 import type { WaitingRoom } from './waiting-room.ts'
 
 /** A connection gets no further replies above this many unsent bytes, or above this share of the budget. */
@@ -245,7 +245,7 @@ export class ConnectionAccount {
     const isBusy = this.isDelayed || this.#workingBytes > 0 || this.holder?.hasWaitingRequests === true
     // Replies that have not reached the socket may wait behind a write.
     const mustRead = this.#workingBytes > 0 ? this.wire.unsentBytes > 0 : this.#unsentBytes > 0
-    if (owedBytes <= SMALL_BYTES) this.progress.reset()
+    if (owedBytes <= TRICKLE_BYTES) this.progress.reset()
     else if (mustRead) this.progress.tick(this.wire.sentBytes, owedBytes)
     else if (isBusy) this.progress.reset()
     else this.progress.tick(this.wire.receivedBytes, owedBytes)

@@ -105,12 +105,21 @@ export class ConnectionBudget implements AccountOwner {
     this.changed(true)
   }
 
-  /** The rule `kernel`. `queuedBytes`: the contents of the kernel's buffers by inode. Returns how much it has freed. */
-  freeSocketBuffers(queuedBytes: ReadonlyMap<number | undefined, number>, missingBytes: number): number {
+  /**
+   * The rule `kernel`. `queuedBytes`: the contents of the kernel's buffers by inode. All clients together may keep
+   * `allowedBytes`, however much other sockets use. Returns how much it has freed.
+   */
+  freeSocketBuffers(
+    queuedBytes: ReadonlyMap<number | undefined, number>,
+    missingBytes: number,
+    allowedBytes: number,
+  ): number {
     const holders = [...this.#accounts].map((account) => ({ account, bytes: queuedBytes.get(account.wire.inode) ?? 0 }))
+    const clientBytes = holders.reduce((sum, { bytes }) => sum + bytes, 0)
+    const excessBytes = Math.min(missingBytes, clientBytes - allowedBytes)
     let freedBytes = 0
     for (const { account, bytes } of holders.sort((a, b) => b.bytes - a.bytes)) {
-      if (freedBytes >= missingBytes || bytes <= SMALL_BYTES) break
+      if (freedBytes >= excessBytes || bytes <= SMALL_BYTES) break
       this.disconnect(account, 'kernel')
       freedBytes += bytes
     }
@@ -184,9 +193,22 @@ export class ConnectionBudget implements AccountOwner {
       missingBytes -= account.heldBytes
       if (isInTheWay || (account.progress.isDead && this.ledger.isShort)) this.disconnect(account, 'stalled')
     }
+    this.#disconnectStalledCrowd()
     const isContended = holders.length > 1 || !this.waiting.isEmpty
     for (const account of slow) if (isContended && this.ledger.isCritical) this.disconnect(account, 'slow')
     this.changed(false)
+  }
+
+  /** A stalled client that holds little is harmless, unless so many do that no buffer space is left. */
+  #disconnectStalledCrowd(): void {
+    if (this.ledger.roomBytes >= 0) return
+    const crowd = [...this.#accounts].filter(
+      ({ progress, heldBytes }) => progress.isStalled && heldBytes <= SMALL_BYTES,
+    )
+    for (const account of crowd.sort((a, b) => b.heldBytes - a.heldBytes)) {
+      if (this.ledger.roomBytes >= 0) return
+      this.disconnect(account, 'stalled')
+    }
   }
 
   /** The rule `overflow`. */

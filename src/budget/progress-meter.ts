@@ -7,7 +7,7 @@ export const TICK_MS = 100
 /** A client is slow unless it transfers this share of its memory within `STALLED_MS`. */
 const PROGRESS_SHARE = 1 / 8
 /** A client is stalled unless it transfers this many bytes within `STALLED_MS`. */
-const TRICKLE_BYTES = 2_048
+export const TRICKLE_BYTES = 2_048
 export const STALLED_MS = 2_000
 /** A client that has transferred nothing at all for this time is dead. */
 export const DEAD_MS = 30_000

@@ -44,7 +44,10 @@ export class MemoryPressure {
   readonly #parts: PressureParts
   readonly #unitBytes: number
   #nextSocketSearchMs = Number.NEGATIVE_INFINITY
-  #peakBorrowedBytes = 0
+  /** What clients have borrowed, and the process has not returned to the system since. */
+  #unreturnedBytes = 0
+  /** The resident memory beside the entries, before clients began to borrow. */
+  #usualOverheadBytes = 0
   #lowered: { readonly fromBytes: number; readonly toBytes: number; readonly atMs: number } | undefined
 
   constructor(parts: PressureParts) {
@@ -57,17 +60,17 @@ export class MemoryPressure {
     const { availableBytes, host, garbage, sockets } = this.#parts
     const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
     const socketBytes = sockets.chargedBytes()
-    const freeBytes = this.#unusedBytes - socketBytes
+    const freeBytes = this.#freeBytesBeside(socketBytes)
     const limitBytes = Math.min(ownLimitBytes, memoryBounds(undefined, availableBytes).memoryBytesMax)
     const growthBytes = Math.max(0, footprintBytes(limitBytes, limitBytes) - usedBytes - transferBytes)
     const garbageBytesMax = Math.max(this.#unitBytes, GARBAGE_SHARE * (freeBytes - growthBytes))
     garbage.limitTo(garbageBytesMax, freeBytes < PAUSING_UNITS * this.#unitBytes)
-    if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(socketBytes, freeBytes, nowMs)
+    if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(freeBytes, nowMs)
   }
 
   /** Frees released chunks if the next one would bring the process close to its limit. It does not touch the host. */
   readonly makeRoomForChunk = (): void => {
-    const isShort = this.#unusedBytes - this.#unitBytes < PAUSING_UNITS * this.#unitBytes
+    const isShort = this.#freeBytesBeside(0) - this.#unitBytes < PAUSING_UNITS * this.#unitBytes
     if (isShort) this.#parts.garbage.limitTo(this.#unitBytes, true)
   }
 
@@ -75,50 +78,63 @@ export class MemoryPressure {
   rebalance(nowMs: number): void {
     const { availableBytes, host, budget } = this.#parts
     const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
-    const freeBytes = this.#unusedBytes
+    const freeBytes = this.#freeBytesBeside(0)
     const storeBytes = footprintBytes(usedBytes + transferBytes, ownLimitBytes)
-    this.#peakBorrowedBytes = Math.max(this.#peakBorrowedBytes, budget.ledger.borrowedBytes)
-    budget.offer(bytesForConnections(availableBytes, storeBytes), freeBytes < TIGHT_UNITS * this.#unitBytes)
-    const isCrowded = freeBytes < CROWDED_UNITS * this.#unitBytes
-    host.setCrowded(isCrowded)
+    const isTight = freeBytes < TIGHT_UNITS * this.#unitBytes
+    this.#trackBorrowing(usedBytes + transferBytes)
+    budget.offer(bytesForConnections(availableBytes, storeBytes), isTight)
+    host.setCrowded(freeBytes < CROWDED_UNITS * this.#unitBytes)
     // A limit that an operator has set meanwhile stays.
     if (this.#lowered?.toBytes !== ownLimitBytes) this.#lowered = undefined
     if (!host.isRunning) return
     if (this.#isCritical(freeBytes)) this.#lowerLimit(usedBytes, ownLimitBytes, nowMs)
-    else if (!isCrowded) this.#restoreLimit()
+    else if (!isTight) this.#restoreLimit()
   }
 
   /** Without a measurement the process counts as tight, which disconnects nobody. */
-  get #unusedBytes(): number {
+  #freeBytesBeside(socketBytes: number): number {
     const residentBytes = this.#parts.residentBytes()
-    return residentBytes === undefined ? PAUSING_UNITS * this.#unitBytes : this.#parts.availableBytes - residentBytes
+    if (residentBytes === undefined) return PAUSING_UNITS * this.#unitBytes
+    return this.#parts.availableBytes - residentBytes - socketBytes
+  }
+
+  /** Former clients are not blamed for memory that the process began to use after they had left. */
+  #trackBorrowing(entryBytes: number): void {
+    const residentBytes = this.#parts.residentBytes()
+    if (residentBytes === undefined) return
+    const { borrowedBytes } = this.#parts.budget.ledger
+    const overheadBytes = residentBytes - entryBytes
+    const retainedBytes = Math.min(this.#unreturnedBytes, overheadBytes - this.#usualOverheadBytes)
+    this.#unreturnedBytes = Math.max(borrowedBytes, retainedBytes)
+    const isUsual = this.#unreturnedBytes === 0 || overheadBytes < this.#usualOverheadBytes
+    if (isUsual) this.#usualOverheadBytes = overheadBytes
   }
 
   #isCritical(freeBytes: number): boolean {
     return freeBytes < CRITICAL_UNITS * this.#unitBytes
   }
 
-  #freeSockets(socketBytes: number, freeBytes: number, nowMs: number): void {
+  #freeSockets(freeBytes: number, nowMs: number): void {
     if (nowMs < this.#nextSocketSearchMs) return
     const { budget, sockets } = this.#parts
-    const missingBytes = Math.min(TIGHT_UNITS * this.#unitBytes - freeBytes, socketBytes - this.#unitBytes / 2)
-    const freedBytes = budget.freeSocketBuffers(sockets.queuedBytes(), missingBytes)
+    const missingBytes = TIGHT_UNITS * this.#unitBytes - freeBytes
+    const freedBytes = budget.freeSocketBuffers(sockets.queuedBytes(), missingBytes, this.#unitBytes / 2)
     if (freedBytes === 0) this.#nextSocketSearchMs = nowMs + SOCKET_SEARCH_PAUSE_MS
   }
 
   /**
-   * Lowers the limit, because `malloc` may retain the memory of closed connections. The reduction never exceeds the
-   * peak amount that connections have borrowed.
+   * Lowers the limit, because `malloc` may retain the memory of closed connections. The smallest limit applies to the
+   * whole cluster, so the reduction never exceeds what connections have borrowed and not returned.
    */
   #lowerLimit(usedBytes: number, limitBytes: number, nowMs: number): void {
     const { fromBytes = limitBytes, atMs = Number.NEGATIVE_INFINITY } = this.#lowered ?? {}
-    const toBytes = Math.ceil(Math.max(usedBytes, fromBytes - this.#peakBorrowedBytes, this.#unitBytes))
+    const toBytes = Math.ceil(Math.max(usedBytes, fromBytes - this.#unreturnedBytes, this.#unitBytes))
     if (toBytes >= limitBytes || nowMs - atMs < LOWERING_PAUSE_MS) return
     this.#lowered = { fromBytes, toBytes, atMs: nowMs }
     this.#parts.host.setMemoryLimit(toBytes)
     this.#parts.logger.warn(
       { memoryLimit: size(toBytes), configured: size(fromBytes) },
-      'Lowered the memory limit, because client connections have used up the memory of the process. Give it more memory, or restart it',
+      'Lowered the memory limit, because client connections have used up the memory of the process. The smallest limit applies to the whole cluster. Give this node more memory, or restart it',
     )
   }
 

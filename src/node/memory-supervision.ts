@@ -36,7 +36,10 @@ export function superviseMemory(host: Host, budget: ConnectionBudget, logger: Lo
   }
 }
 
-function watchPressure(pressure: MemoryPressure, budget: ConnectionBudget): () => void {
+export function watchPressure(
+  pressure: Pick<MemoryPressure, keyof MemoryPressure>,
+  budget: ConnectionBudget,
+): () => void {
   let dueMs = Number.NEGATIVE_INFINITY
   let formerBytes = 0
   let cancel = (): void => {}
@@ -45,16 +48,20 @@ function watchPressure(pressure: MemoryPressure, budget: ConnectionBudget): () =
     if (nowMs < dueMs) return
     // Disconnecting clients reports traffic too, which must not start another check.
     dueMs = Number.POSITIVE_INFINITY
-    pressure.relieve(nowMs)
-    dueMs = systemClock.monoMs() + BUSY_INTERVAL_MS
+    try {
+      pressure.relieve(nowMs)
+    } finally {
+      dueMs = systemClock.monoMs() + BUSY_INTERVAL_MS
+    }
   }
   const check = (): void => {
     const bytes = residentBytes() ?? formerBytes
     const isBusy = Math.abs(bytes - formerBytes) > BUSY_CHANGE_BYTES
     formerBytes = bytes
+    // Scheduled first, because an application may survive an exception, such as one from its logger.
+    cancel = systemTimers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
     relieveIfDue()
     pressure.rebalance(systemClock.monoMs())
-    cancel = systemTimers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
   }
   // One turn of the event loop can move hundreds of megabytes, so a timer alone would come too late.
   budget.onTraffic = relieveIfDue

@@ -272,3 +272,19 @@ describe('without buffer space', () => {
     expect(logged).toEqual([])
   })
 })
+
+describe('stalled clients that each hold little', () => {
+  it('make way for an upload when together they fill the budget', async () => {
+    const { time, crowd, connect } = setUp()
+    for (const client of crowd(1_170)) client.hold({ arrivingBytes: SMALL_BYTES }).account.admit()
+    await time.advance(STALLED_MS + 2 * TICK_MS)
+    expect(connect().hold({ arrivingBytes: MIB }).isCut).toBe(false)
+  })
+
+  it('stay while there is room', async () => {
+    const { time, crowd, logged } = setUp()
+    for (const client of crowd(600)) client.hold({ arrivingBytes: SMALL_BYTES })
+    await time.advance(DEAD_MS + 2 * TICK_MS)
+    expect(logged).toEqual([])
+  })
+})

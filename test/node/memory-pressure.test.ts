@@ -6,6 +6,8 @@ import { budgetSize, CONNECTION_BYTES, TLS_BYTES } from '../../src/budget/budget
 import type { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { MemoryPressure } from '../../src/node/memory-pressure.ts'
+import { watchPressure } from '../../src/node/memory-supervision.ts'
+import { systemClock } from '../../src/platform/clock.ts'
 import { memoryBounds } from '../../src/platform/memory.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
 
@@ -20,7 +22,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   const budget = new ConnectionBudget({ timers: new VirtualTime(), logger, size })
   const memory = { usedBytes: 0, transferBytes: 0, ownLimitBytes: limit * MIB }
   const queues = new Map<number, number>()
-  let residentBytes = 0
+  let residentBytes: number | undefined
   const setCrowded = vi.fn()
   let nowMs = 0
   const pressure = new MemoryPressure({
@@ -37,9 +39,9 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     budget,
     logger,
   })
-  const measure = (used: number, resident: number): void => {
+  const measure = (used: number, resident: number | undefined): void => {
     memory.usedBytes = used * MIB
-    residentBytes = resident * MIB
+    residentBytes = resident && resident * MIB
     nowMs += 10_000
     pressure.relieve(nowMs)
     pressure.rebalance(nowMs)
@@ -132,10 +134,11 @@ describe('clients', () => {
 })
 
 it.each([
+  [undefined, []],
   [400, []],
   [450, [2]],
   [500, [1, 2]],
-])('at %i resident MiB, full socket buffers disconnect the clients %j', (resident, expected) => {
+])('at %s resident MiB, full socket buffers disconnect the clients %j', (resident, expected) => {
   const { queues, measure, admit } = setUp()
   const clients = admit(3)
   queues
@@ -146,7 +149,50 @@ it.each([
   expect(clients.filter(({ isClosed }) => isClosed).map(({ wire }) => wire.inode)).toEqual(expected)
 })
 
+it('a client is not reset for the socket buffers of an application', () => {
+  const { budget, queues, measure, admit } = setUp()
+  admit(1)
+  queues.set(0, MIB).set(99, 100 * MIB)
+  measure(250, 400)
+  expect(budget.report.disconnected).toBe(0)
+})
+
+it('the checks continue after one has thrown', ({ onTestFinished }) => {
+  const { budget } = setUp()
+  const relieve = vi.fn()
+  let nowMs = 0
+  const clock = vi.spyOn(systemClock, 'monoMs').mockImplementation(() => nowMs)
+  onTestFinished(() => clock.mockRestore())
+  onTestFinished(watchPressure({ relieve, rebalance: ignore, makeRoomForChunk: ignore }, budget))
+  relieve.mockImplementationOnce(() => {
+    throw new Error('the logger failed')
+  })
+  nowMs += 1_000
+  expect(budget.onTraffic).toThrow('the logger failed')
+  nowMs += 1_000
+  budget.onTraffic?.()
+  expect(relieve).toHaveBeenLastCalledWith(nowMs)
+})
+
 describe('the memory limit', () => {
+  it.each([0, 30, 150])('falls only by the %i MiB that former clients have left behind', (retained) => {
+    const { memory, measure, admit } = setUp()
+    const clients = admit(5_000, TLS_CLIENT_BYTES)
+    measure(0, 300)
+    for (const client of clients) client.close()
+    measure(0, 70 + retained)
+    measure(100, 500)
+    expect(memory.ownLimitBytes).toBe((268 - retained) * MIB)
+  })
+
+  it('returns as soon as clients may borrow again', () => {
+    const { memory, measure, admit } = setUp()
+    admit(5_000, TLS_CLIENT_BYTES)
+    measure(200, 500)
+    measure(200, 460)
+    expect(memory.ownLimitBytes).toBe(268 * MIB)
+  })
+
   it('falls while the process keeps the memory of previous clients', () => {
     const { memory, measure, admit } = setUp()
     admit(5_000, TLS_CLIENT_BYTES)
