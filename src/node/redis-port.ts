@@ -7,6 +7,7 @@ import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
 import type { Host } from '../host/host.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
+import { residentBytes } from '../platform/memory.ts'
 import { programVersion } from '../platform/program-version.ts'
 import { prepareRespPort } from '../resp/resp-port.ts'
 import type { RespOptions } from '../resp/resp-shared.ts'
@@ -70,5 +71,5 @@ export async function openRedisPort(
 
 function usage(): ReturnType<RespOptions['usage']> {
   const { user, system } = process.cpuUsage()
-  return { residentBytes: process.memoryUsage.rss(), userSeconds: user / 1e6, systemSeconds: system / 1e6 }
+  return { residentBytes: residentBytes() ?? 0, userSeconds: user / 1e6, systemSeconds: system / 1e6 }
 }

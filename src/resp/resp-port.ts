@@ -21,7 +21,7 @@ type RespPortOptions = Pick<RespShared, 'api' | 'clock' | 'timers' | 'logger' | 
 }
 
 /** Starts a session for a new connection. */
-type OnConnection = (link: RespLink, account: ConnectionAccount) => LinkEvents
+type OnConnection = (link: RespLink, account: ConnectionAccount) => LinkEvents & Pick<RespSession, 'inputEnded'>
 
 /**
  * Starts responding to other nodes' requests for subscriber counts. A node with a Redis port also calls the returned
@@ -55,6 +55,7 @@ function createSessions(port: RespPortOptions, channels: Channels): OnConnection
       opened: () => {},
       frame: (bytes) => session.frame(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)),
       drained: () => session.resume(),
+      inputEnded: () => session.inputEnded(),
       closed: () => {
         all.delete(session)
         session.closed()

@@ -87,10 +87,7 @@ function growthBytesOf(commands: readonly Queued[]): number {
 
 export class RespSession implements Subscriber, Holder {
   readonly protocol = 'redis'
-  /**
-   * Reading ahead could reach the end of the stream, which would close the connection before the waiting commands have
-   * run.
-   */
+  /** Reading ahead could reach the end of the stream, after which the waiting commands have only a limited time. */
   readonly readsAhead = false
   readonly memory: CommandMemory
   readonly id: number
@@ -118,6 +115,7 @@ export class RespSession implements Subscriber, Holder {
   readonly #parser: RequestParser
   readonly #commands: ReadonlyMap<string, CommandDefinition>
   #isClosing = false
+  #hasInputEnded = false
   #isPaused = false
   /** The number of blocking commands that have not replied yet. */
   #blocks = 0
@@ -224,6 +222,12 @@ export class RespSession implements Subscriber, Holder {
     return this.arrivingBytes > this.shared.budget.frameBytesMax && !this.memory.fits(this.shared.api.valueBytesMax)
   }
 
+  /** The client sends nothing more, but may still read the replies, as `nc -N` does. */
+  inputEnded(): void {
+    this.#hasInputEnded = true
+    this.#run()
+  }
+
   closed(): void {
     this.#isClosing = true
     this.access.close()
@@ -240,6 +244,7 @@ export class RespSession implements Subscriber, Holder {
       if (!this.transaction.isOpen) this.#account.requestServed()
       if (this.#replies.bytes > BUFFER_BYTES) this.#replies.flush()
     }
+    if (this.#hasInputEnded && !this.hasWaitingRequests) this.#isClosing = true
     this.#parser.trim()
     this.writes.end()
     this.shared.counts.measure(undefined)
@@ -316,12 +321,11 @@ export class RespSession implements Subscriber, Holder {
   #runCommand(args: Args, isTooLong: boolean, oversizedBytes?: number): void {
     const [word] = args
     const isRepeated = word !== undefined && word === this.#latestWord
-    if (!isRepeated) {
-      this.#latestWord = word
-      this.#latestName = word?.toString('latin1').toLowerCase() ?? ''
-    }
-    const name = this.#latestName
+    const name = isRepeated ? this.#latestName : (word?.toString('latin1').toLowerCase() ?? '')
     const known = this.#commands.get(name)
+    // An unknown name may be as long as a value, and an idle client would retain it outside the budget.
+    this.#latestWord = known === undefined ? undefined : word
+    this.#latestName = known === undefined ? '' : name
     if (!isRepeated || known?.joins !== true || args.length !== Math.abs(known.arity)) this.writes.end()
     const { length } = this.writer
     const counts = known && this.shared.counts.of(name)

@@ -2,17 +2,22 @@
 
 import type { Socket } from 'node:net'
 
-/** How long a closing connection may take to send its remaining bytes. */
+/** After one side has finished sending, the other side has this long to finish too. */
 const END_GRACE_MS = 10_000
 
 export class TcpConnection {
   /** For logs. */
   readonly remote: string
   readonly #socket: Socket
+  #graceTimer: NodeJS.Timeout | undefined
 
   constructor(socket: Socket) {
     this.#socket = socket
     this.remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`
+    socket.on('end', () => this.#afterGrace(() => this.end()))
+    socket.on('finish', () => this.#afterGrace(() => this.cut()))
+    // The timer would retain the socket and its session, which the budget no longer counts.
+    socket.on('close', () => clearTimeout(this.#graceTimer))
   }
 
   send(bytes: Uint8Array): void {
@@ -22,11 +27,15 @@ export class TcpConnection {
   /** Closes the connection after sending the queued bytes. */
   end(): void {
     this.#socket.end()
-    setTimeout(() => this.cut(), END_GRACE_MS).unref()
   }
 
   /** Closes the connection immediately. */
   cut(): void {
     this.#socket.destroy()
+  }
+
+  #afterGrace(call: () => void): void {
+    clearTimeout(this.#graceTimer)
+    this.#graceTimer = setTimeout(call, END_GRACE_MS).unref()
   }
 }

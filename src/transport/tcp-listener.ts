@@ -13,11 +13,17 @@ import { UnidentifiedConnections } from './unidentified-connections.ts'
 
 /** The idle time before TCP keep-alive probes begin. They detect vanished clients and keep NAT entries alive. */
 const KEEP_ALIVE_MS = 60_000
+const SERVER_OPTIONS = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }
+
+interface TcpEvents extends LinkEvents {
+  /** The client has closed its sending side. The owner ends the connection after its last reply. */
+  inputEnded(): void
+}
 
 interface TcpListenOptions extends PortOptions {
-  /** Sent to a client that does not fit in the connection budget. */
+  /** Sent to a client that exceeds `connectionsMax` or the connection budget. */
   readonly refusal: string
-  onConnection(connection: TcpConnection, account: ConnectionAccount): LinkEvents
+  onConnection(connection: TcpConnection, account: ConnectionAccount): TcpEvents
 }
 
 /** Rejects with `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_UNAVAILABLE`. */
@@ -25,12 +31,13 @@ export async function listenTcp(options: TcpListenOptions): Promise<Listening> {
   const { logger, budget } = options
   const handshakes = new UnidentifiedConnections(logger, budget, true)
   const connections = new Set<TcpConnection>()
-  const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }, (socket) => {
+  const server = createServer(SERVER_OPTIONS, (socket) => {
     const connection = new TcpConnection(socket)
     const { account } = new MeteredSocket(socket, budget)
     socket.on('error', (error) => logger.debug({ remote: connection.remote, error }, 'A connection broke'))
     handshakes.identified(socket)
-    if (!account.admit()) {
+    const isAdmitted = connections.size < options.connectionsMax && account.admit()
+    if (!isAdmitted) {
       budget.noteRefusal()
       socket.end(options.refusal, () => socket.destroy())
       return
@@ -39,6 +46,7 @@ export async function listenTcp(options: TcpListenOptions): Promise<Listening> {
     connections.add(connection)
     socket.on('data', (chunk) => events.frame(chunk))
     socket.on('drain', () => events.drained())
+    socket.on('end', () => events.inputEnded())
     socket.on('close', () => {
       connections.delete(connection)
       events.closed('the connection has ended')
@@ -46,7 +54,6 @@ export async function listenTcp(options: TcpListenOptions): Promise<Listening> {
   })
   const tls = options.tls && new TlsPort(server, options.tls, logger, true)
   if (tls !== undefined) server.on('connection', (socket) => handshakes.add(socket))
-  server.maxConnections = options.connectionsMax
   return listen(server, options, () => {
     for (const connection of connections) connection.cut()
     tls?.endConnections()

@@ -8,6 +8,7 @@ import { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
 import { LocalReads } from '../../src/host/local-reads.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
+import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { encodeClientFrame } from '../../src/wire/client/codec.ts'
 import { WIRE_VERSION } from '../../src/wire/encoding/checked-fields.ts'
 import { VALUE_BYTES_LIMIT } from '../../src/wire/encoding/limits.ts'
@@ -184,3 +185,32 @@ it.runIf(RUNS_SLOW_TESTS)(
     expect(await peer.has('big')).toBe(true)
   },
 )
+
+it('idle Redis clients do not retain the names of unknown commands', async () => {
+  const { redisUrl } = await start()
+  const bufferBytes = (): number => {
+    collectGarbageNow()
+    return process.memoryUsage().arrayBuffers
+  }
+  const formerBytes = bufferBytes()
+  for (const _ of CROWD) {
+    const { ask } = await redisSocket(redisUrl)
+    await ask(`*1\r\n$${VALUE.length}\r\n${VALUE}\r\n`, '\r\n')
+  }
+  expect(bufferBytes() - formerBytes).toBeLessThan(5 * VALUE.length)
+})
+
+it('INFO is answered while clients have used up the file descriptors', async () => {
+  const { redisUrl } = await start()
+  atEnd(() => vi.restoreAllMocks())
+  vi.spyOn(process.memoryUsage, 'rss').mockImplementation(() => {
+    throw new Error('EMFILE')
+  })
+  expect(await redis(redisUrl).info('memory')).toContain('used_memory_rss:0')
+})
+
+it('a Redis client that has closed its sending side gets the replies that take time', async () => {
+  const { redisUrl } = await start()
+  const socket = stall(redisUrl, 'SET k v\r\nWAIT 1 50\r\n').end()
+  expect((await socket.toArray()).join('')).toBe('+OK\r\n:0\r\n')
+})
