@@ -15,7 +15,6 @@ import type { Codec } from '../codecs/codec.ts'
 import { type DecodeOptions, LEFT_OUT, reporterOf, undecodable } from '../codecs/value-decoder.ts'
 import { toTtl } from './batch-operations.ts'
 import type { Followed, Parts } from './byte-store.ts'
-import { refuseAgree } from './consistency-options.ts'
 import type {
   AddOptions,
   ElementMirrorOptions,
@@ -35,7 +34,7 @@ import type {
 export interface ValuesPort {
   parts(key: string, query: PartsQuery, options: ReadOptions | undefined): Promise<Parts>
   /** Only on embedded stores. */
-  partsNow(key: string, query: PartsQuery): Parts
+  partsNow(key: string, query: PartsQuery, options: object | undefined): Parts
   write(changes: readonly Change[], options: WriteOptions | undefined): Promise<readonly ChangeResult[]>
   watch<V>(followed: Followed<V>, options: ElementWatchOptions): Watch<V>
   mirror<V>(followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
@@ -102,8 +101,8 @@ export class CounterValue extends MergedValue implements EmbeddedCounter {
     return numberOf(await this.content('', options))
   }
 
-  getSync(): number {
-    return numberOf(this.elementsIn(this.port.partsNow(this.key, { element: '', limit: 1 })).get(''))
+  getSync(options?: object): number {
+    return numberOf(this.elementsIn(this.port.partsNow(this.key, { element: '', limit: 1 }, options)).get(''))
   }
 
   async set(value: number, { ttl, ...options }: AddOptions = {}): Promise<void> {
@@ -164,9 +163,9 @@ abstract class Collection<V> extends MergedValue {
       if (step.done) return step.value
   }
 
-  protected elementsNow(query: PartsQuery = ALL): Parts['elements'] {
+  protected elementsNow(options: object | undefined, query: PartsQuery = ALL): Parts['elements'] {
     const pages = this.#pages(query)
-    for (let step = pages.next(); ; step = pages.next(this.port.partsNow(this.key, step.value as PartsQuery)))
+    for (let step = pages.next(); ; step = pages.next(this.port.partsNow(this.key, step.value as PartsQuery, options)))
       if (step.done) return step.value
   }
 
@@ -229,8 +228,7 @@ export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
   }
 
   entriesSync(options?: DecodeOptions): Map<string, V> {
-    refuseAgree(options)
-    return this.#all(this.elementsNow(), options)
+    return this.#all(this.elementsNow(options), options)
   }
 
   #all(fields: Parts['elements'], options: DecodeOptions | undefined): Map<string, V> {
@@ -273,8 +271,8 @@ export class SetValue extends Collection<true> implements EmbeddedSet {
     return new Set((await this.elements(options)).keys())
   }
 
-  valuesSync(): Set<string> {
-    return new Set(this.elementsNow().keys())
+  valuesSync(options?: object): Set<string> {
+    return new Set(this.elementsNow(options).keys())
   }
 
   protected decode(): true {
@@ -309,8 +307,7 @@ export class RankingValue extends Collection<number> implements EmbeddedRanking 
   }
 
   topSync(options: TopOptions = {}): [member: string, score: number][] {
-    refuseAgree(options)
-    return topOf(this.elementsNow(queryOf(options)), options)
+    return topOf(this.elementsNow(options, queryOf(options)), options)
   }
 
   protected decode(_: string, content: Content): number {
