@@ -25,6 +25,7 @@ export class StepClock {
   #latest: Now
   /** The number of writes that have reused the latest reading. */
   #writes = 0
+  #isStopped = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -32,13 +33,27 @@ export class StepClock {
   }
 
   now(): Now {
+    if (this.#isStopped) return this.#latest
     this.#writes = 0
     this.#latest = new Instant(this.#clock.wallMs(), this.#clock.monoMs())
     return this.#latest
   }
 
+  /** Gives all steps and reads of `run` the same time. */
+  atOneInstant(run: () => void): void {
+    const wasStopped = this.#isStopped
+    this.now()
+    this.#isStopped = true
+    try {
+      run()
+    } finally {
+      this.#isStopped = wasStopped
+    }
+  }
+
   /** `isSameTurn` says whether the clock was last read in this turn. */
   ofWrite(isSameTurn: boolean): Now {
+    if (this.#isStopped) return this.#latest
     if (!isSameTurn || this.#writes++ >= WRITES_PER_READING) return this.now()
     return new Instant(this.#clock.wallMs(), this.#latest.monoMs)
   }

@@ -16,6 +16,7 @@ import type { Args } from './request-parser.ts'
 import { ALLOWED_LOCALLY, RespError } from './resp-error.ts'
 import type { CommandDefinition, Queued, RespSession } from './resp-session.ts'
 import { isSameValue, type Watched } from './transaction.ts'
+import { keyArgsOf } from './transaction-plan.ts'
 
 /** Commands whose write or reply depends on the value that they find. */
 const CONDITIONAL = ['getset', 'getdel', 'append', 'setrange', 'delex', 'delifeq', 'msetnx']
@@ -141,12 +142,6 @@ function onlyKeyOf({ keys }: RespSession, commands: readonly Queued[], watched: 
   const [key] = used
   if (key === undefined || used.size > 1) throw refusal(`and ${ONE_KEY_ONLY}, so all its commands must use one key`)
   return key
-}
-
-function keyArgsOf({ definition, args }: Queued): Args {
-  if (definition.keys === undefined) return []
-  const [first, last, step] = definition.keys
-  return args.slice(first, last < 0 ? undefined : last + 1).filter((_, index) => index % step === 0)
 }
 
 /** Throws if the key contains a merged value. The error message begins with `subject`. */

@@ -4,7 +4,7 @@
  * while many of its writes are waiting for the disk.
  */
 
-import type { Rights } from '../access/rights.ts'
+import { mayWrite, notAllowed, type Rights } from '../access/rights.ts'
 import { SMALL_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionAccount, Holder } from '../budget/connection-account.ts'
 import { MessageQueue } from '../budget/message-queue.ts'
@@ -27,6 +27,7 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
+import { planOf, writtenKeysOf } from './transaction-plan.ts'
 
 /** The session stops reading commands when more replies than this are waiting for writes. */
 const WAITING_MAX = 16_384
@@ -73,16 +74,6 @@ export interface Queued {
   readonly name: string
   readonly definition: CommandDefinition
   readonly args: Args
-}
-
-/** The approximate memory overhead in the store for each argument of a write. */
-const ARGUMENT_BYTES = 40
-
-/** Estimates the memory that these commands add to the store. */
-function growthBytesOf(commands: readonly Queued[]): number {
-  let bytes = 0
-  for (const { args } of commands) for (const arg of args.slice(1)) bytes += ARGUMENT_BYTES + arg.length
-  return bytes
 }
 
 export class RespSession implements Subscriber, Holder {
@@ -333,8 +324,10 @@ export class RespSession implements Subscriber, Holder {
     try {
       if (oversizedBytes !== undefined) throw valueTooLarge(oversizedBytes, this.shared.api.valueBytesMax)
       if (isTooLong) throw commandTooLarge()
-      // The replies of a transaction are buffered until it ends.
-      if (this.#replies.bytes > REPLY_BYTES_MAX) throw new RespError('ERR the replies are larger than 64 MiB')
+      // The replies of a transaction are buffered until it ends. Its writes must run even if its reads cannot.
+      const mustRun = this.isExecuting && known?.flags?.includes('readonly') !== true
+      if (!mustRun && this.#replies.bytes > REPLY_BYTES_MAX)
+        throw new RespError('ERR the replies are larger than 64 MiB')
       const definition = this.#checkCommand(name, known, args)
       if (!this.transaction.isOpen || definition.isImmediate === true) {
         isAccepted = true
@@ -444,10 +437,12 @@ export class RespSession implements Subscriber, Holder {
   /** Runs the commands of a transaction on this node, in one turn and without the voters. */
   executeHere(commands: readonly Queued[], incremented: ReadonlySet<string | undefined>): void {
     const { api } = this.shared
-    const growing = commands.filter(({ definition }) => definition.flags?.includes('denyoom'))
-    const refusal = growing.length > 0 ? api.refusalOfGrowth(growthBytesOf(growing)) : undefined
+    const written = writtenKeysOf(commands, this.keys)
+    const isAllowed = written.every((key) => mayWrite(this.rights, key))
+    const refusal = isAllowed ? api.refusalOfBatch(planOf(commands)) : notAllowed('writing one of these keys')
     if (refusal !== undefined) throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(refusal)}`)
     this.#incremented = incremented
+    this.transaction.batchKeys = api.reads.hasTimesAhead ? written : undefined
     try {
       this.writer.array(commands.length)
       api.reads.asOneBatch(() => {
@@ -457,6 +452,7 @@ export class RespSession implements Subscriber, Holder {
       })
     } finally {
       this.#incremented = undefined
+      this.transaction.batchKeys = undefined
     }
   }
 

@@ -27,6 +27,8 @@ export class Transaction {
   watchedBytes = 0
   /** Whether an earlier command of the running `EXEC` has written. Later writes continue its batch. */
   hasWritten = false
+  /** The option of this name for the writes of the running `EXEC`. */
+  batchKeys: readonly string[] | undefined
   #queue: Queue | undefined
 
   get queuedBytes(): number {

@@ -2,7 +2,8 @@
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WriteBatch } from '../../src/core/writes/write-batch.ts'
-import { startRedisNode } from '../suites/nodes.ts'
+import { systemClock } from '../../src/platform/clock.ts'
+import { eventually, startRedisNode } from '../suites/nodes.ts'
 import { redis } from './redis-socket.ts'
 
 const KEYS = Array.from({ length: 300 }, (_, at) => `cache/${at}`)
@@ -40,6 +41,27 @@ describe('one record holds all writes of', () => {
     const records = followRecords()
     await client.multi([...SETS.slice(0, 200), ...lines.map((line) => line.split(' ')), ...SETS.slice(200)]).exec()
     expect(records()).toEqual([KEYS.length])
+  })
+
+  it.each([
+    ['set future 1', 'set future 2'],
+    ['hset future field 1', 'hset future field 2'],
+    ['hset future field 1', 'del future'],
+  ])('a transaction after "%s" by a clock far ahead, with "%s"', async (first, second) => {
+    const early = await startRedisNode({ name: 'early' })
+    const clock = vi.spyOn(systemClock, 'wallMs').mockImplementation(() => Date.now() + 3_600_000)
+    await redis(early.redisUrl)
+      .multi([first.split(' ')])
+      .exec()
+    clock.mockRestore()
+    const node = await startRedisNode({ seeds: [early.url] })
+    await eventually(() => node.hasSync('future'))
+    const records = followRecords()
+    const middle = [second, 'incr n', 'incrby n 2'].map((line) => line.split(' '))
+    await redis(node.redisUrl)
+      .multi([...SETS.slice(0, 2), ...middle, ...SETS.slice(2, 4)])
+      .exec()
+    expect(records()).toEqual([4])
   })
 
   it('each transaction in a full cache', async () => {

@@ -4,6 +4,7 @@
  * therefore waits until every member has announced the feature. From then on, nodes refuse links to older versions.
  */
 
+import type { Refusal } from '../errors.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
 import type { Feature } from '../protocol/features.ts'
 import type { MemberTable } from './member-table.ts'
@@ -41,4 +42,13 @@ export class FeatureSupport {
     })
     return unsure.map(({ name }) => name)
   }
+}
+
+/** The error for the first touch or merged value, unless `oldMembers` is empty. */
+export function refusalOfFeature(feature: Feature, oldMembers: readonly string[]): Refusal | undefined {
+  if (oldMembers.length === 0) return undefined
+  const what = feature === 'touch' ? 'a touch' : 'the first merged value'
+  const reason = `${what} needs every member, and ${oldMembers[0]} has an older version or has not linked yet`
+  // After `ERR_NOT_READY`, clients would leave this node, and the next one would refuse the touch too.
+  return { code: 'ERR_UNREACHABLE', reason }
 }

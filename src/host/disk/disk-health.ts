@@ -108,6 +108,11 @@ export class DiskHealth {
     if (this.hasRoom) return undefined
     if (this.#room === 'reserve' && changes.every(({ kind }) => kind === 'delete' || kind === 'removeElement'))
       return undefined
+    return this.refusalOfValues
+  }
+
+  /** The error for a put or a touch while the disk has no room. */
+  get refusalOfValues(): HearsayError {
     return this.refusal ?? diskFull(false)
   }
 

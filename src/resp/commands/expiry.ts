@@ -40,12 +40,12 @@ function timeOf(toCount: ToCount): CommandDefinition {
 /** Converts the expiry of a value into a reply, by default that of `PTTL`. */
 export function expiryOf({ shared }: RespSession, entry: LiveEntry | undefined, toCount: ToCount = msLeft): number {
   if (entry === undefined) return NO_KEY
-  return entry.expiresAt === undefined ? NO_EXPIRY : toCount(entry.expiresAt, shared.clock.wallMs())
+  return entry.expiresAt === undefined ? NO_EXPIRY : toCount(entry.expiresAt, shared.api.reads.nowMs())
 }
 
 /** The remaining time to live in ms, or `undefined` if the value does not expire. */
 export function ttlLeft({ shared }: RespSession, { expiresAt }: LiveEntry): number | undefined {
-  return expiresAt === undefined ? undefined : Math.max(1, msLeft(expiresAt, shared.clock.wallMs()))
+  return expiresAt === undefined ? undefined : Math.max(1, msLeft(expiresAt, shared.api.reads.nowMs()))
 }
 
 /** The options with which a put keeps the expiry of the current value. Only an agreed write can keep it exactly. */
@@ -55,7 +55,7 @@ export function sameExpiry(session: RespSession, current: LiveEntry | undefined)
 
 function expiring(unit: string, name: string): CommandDefinition {
   return removing(-3, (session, args) => {
-    const nowMs = session.shared.clock.wallMs()
+    const nowMs = session.shared.api.reads.nowMs()
     const ttlMs = ttlOf(unit, integerAt(args, 2), name, nowMs)
     const isWanted = readCondition(args)
     const entry = session.keys.read(at(args, 1))
@@ -101,7 +101,7 @@ function getWithExpiry(session: RespSession, args: Args): void {
   const isTimed = isExpiryOption(option) && args.length === 4
   const isPersist = option === 'persist' && args.length === 3
   if (args.length > 2 && !isTimed && !isPersist) throw new RespError(SYNTAX)
-  const ttlMs = isTimed ? ttlAt(args, 3, option, 'getex', session.shared.clock.wallMs()) : undefined
+  const ttlMs = isTimed ? ttlAt(args, 3, option, 'getex', session.shared.api.reads.nowMs()) : undefined
   const entry = session.keys.readText(at(args, 1))
   if (entry === undefined) session.writer.null()
   else if (ttlMs === undefined && (!isPersist || entry.expiresAt === undefined)) session.writer.bulk(entry.value)

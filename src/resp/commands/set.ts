@@ -86,7 +86,7 @@ function readOptions({ shared }: RespSession, args: Args): Options {
     const option = optionAt(args, index)
     if (isExpiryOption(option) && index + 1 < args.length) {
       if (given.has('ttl')) throw new RespError(SYNTAX)
-      ttlMs = ttlAt(args, ++index, option, 'set', shared.clock.wallMs())
+      ttlMs = ttlAt(args, ++index, option, 'set', shared.api.reads.nowMs())
       given.add('ttl')
     } else if (['nx', 'xx', 'get', 'keepttl'].includes(option)) {
       given.add(option)

@@ -95,7 +95,7 @@ function settingFor(unit: string, name: string): CommandDefinition {
     flags: ['write', 'denyoom'],
     keys: ONE_KEY,
     run(session, args) {
-      const ttlMs = ttlAt(args, 2, unit, name, session.shared.clock.wallMs())
+      const ttlMs = ttlAt(args, 2, unit, name, session.shared.api.reads.nowMs())
       session.write([{ kind: 'put', key: session.keys.keyOf(at(args, 1)), value: copyOf(at(args, 3)), ttlMs }])
     },
   }
