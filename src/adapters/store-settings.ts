@@ -38,7 +38,8 @@ export function entryReaderOf(store: Pick<Store<unknown>, 'getEntry'>): StorePar
       if (error.code !== 'ERR_INVALID_VALUE') throw error
       return 'undecodable' as const
     })
-  return partsOf(store)?.getEntries ?? ((keys, options) => Promise.all(keys.map((key) => getEntry(key, options))))
+  const oneByOne: StoreParts['getEntries'] = (keys, options) => Promise.all(keys.map((key) => getEntry(key, options)))
+  return shortcutsFor(store, 'getEntry')?.getEntries ?? oneByOne
 }
 
 /** Returns a function that subscribes without the usual queue, which would drop part of a big burst of messages. */
@@ -56,9 +57,18 @@ export function subscriberOf(store: Pick<Store<Uint8Array>, 'subscribe'>): Store
     read().catch(fail)
     return () => void events.return()
   }
-  return partsOf(store)?.subscribe ?? throughQueue
+  return shortcutsFor(store, 'subscribe')?.subscribe ?? throughQueue
 }
 
-function partsOf(store: object): StoreParts | undefined {
-  return (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS]
+/**
+ * The internal calls that may replace a public method. There are none if the application has wrapped that method, for
+ * example in a proxy that decrypts values, because they would bypass the wrapper.
+ */
+export function shortcutsFor<V = unknown>(store: object, method: keyof Store): StoreParts<V> | undefined {
+  const isOriginal = Reflect.get(store, method) === Object.getPrototypeOf(store)?.[method]
+  return isOriginal ? partsOf<V>(store) : undefined
+}
+
+function partsOf<V = unknown>(store: object): StoreParts<V> | undefined {
+  return (store as { readonly [STORE_PARTS]?: StoreParts<V> })[STORE_PARTS]
 }
