@@ -1,6 +1,7 @@
 /**
  * Delivers published messages to any number of listeners, although a client has at most 256 subscriptions. The first
- * listeners get a subscription each, and so cause no traffic for other channels. All further ones share one subscription.
+ * listeners get a subscription each, and so cause no traffic for other channels. All further ones share one subscription,
+ * unless the token does not allow it.
  */
 
 import type { MessageSink } from '../client/store/byte-store.ts'
@@ -12,6 +13,11 @@ const OWN_SUBSCRIPTIONS_MAX = 16
 const RETRY_MS = 5_000
 
 type Subscribe = StoreParts['subscribe']
+
+interface ChannelSink extends MessageSink {
+  /** Messages are missed until the next `begun`. */
+  failed(error: HearsayError): void
+}
 
 export class ChannelRouter {
   readonly #subscribe: Subscribe
@@ -26,11 +32,24 @@ export class ChannelRouter {
   }
 
   /** Delivers the messages of `channels`, which all begin with `ownPrefix`. Returns a function that unsubscribes. */
-  listen(ownPrefix: string, channels: readonly string[], sink: MessageSink): () => void {
-    const prefix = this.#feeds.size < OWN_SUBSCRIPTIONS_MAX ? ownPrefix : this.#sharedPrefix
+  listen(ownPrefix: string, channels: readonly string[], sink: ChannelSink): () => void {
+    if (this.#feeds.size < OWN_SUBSCRIPTIONS_MAX) return this.#feedOf(ownPrefix).add(channels, sink)
+    const failed = (error: HearsayError): void => {
+      if (error.code === 'ERR_NOT_ALLOWED') {
+        stop()
+        stop = this.#feedOf(ownPrefix).add(channels, sink)
+      } else {
+        sink.failed(error)
+      }
+    }
+    let stop = this.#feedOf(this.#sharedPrefix).add(channels, { ...sink, failed })
+    return () => stop()
+  }
+
+  #feedOf(prefix: string): Feed {
     const feed = this.#feeds.get(prefix) ?? new Feed(this.#subscribe, prefix, () => this.#feeds.delete(prefix))
     this.#feeds.set(prefix, feed)
-    return feed.add(channels, sink)
+    return feed
   }
 }
 
@@ -39,8 +58,8 @@ class Feed {
   readonly #subscribe: Subscribe
   readonly #prefix: string
   readonly #onEmpty: () => void
-  readonly #sinks = new Set<MessageSink>()
-  readonly #sinksByChannel = new Map<string, Set<MessageSink>>()
+  readonly #sinks = new Set<ChannelSink>()
+  readonly #sinksByChannel = new Map<string, Set<ChannelSink>>()
   #isBegun = false
   /** Ends the subscription, or the wait for the next attempt. */
   #stop = (): void => {}
@@ -52,7 +71,7 @@ class Feed {
     this.#open()
   }
 
-  add(channels: readonly string[], sink: MessageSink): () => void {
+  add(channels: readonly string[], sink: ChannelSink): () => void {
     this.#sinks.add(sink)
     for (const channel of channels)
       this.#sinksByChannel.set(channel, new Set(this.#sinksByChannel.get(channel)).add(sink))
@@ -60,7 +79,7 @@ class Feed {
     return () => this.#remove(channels, sink)
   }
 
-  #remove(channels: readonly string[], sink: MessageSink): void {
+  #remove(channels: readonly string[], sink: ChannelSink): void {
     if (!this.#sinks.has(sink)) return
     this.#sinks.delete(sink)
     for (const channel of channels) {
@@ -96,7 +115,9 @@ class Feed {
   #retry(error: HearsayError): void {
     this.#isBegun = false
     if (error.code === 'ERR_CLOSED') return
-    process.emitWarning(error)
+    queueMicrotask(() => {
+      for (const sink of this.#sinks) sink.failed(error)
+    })
     const timer = setTimeout(() => this.#open(), RETRY_MS)
     this.#stop = () => clearTimeout(timer)
   }

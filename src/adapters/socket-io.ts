@@ -75,6 +75,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     this.#stopListening = router.listen(this.#channel, [this.#channel, this.#channel + this.uid], {
       begun: inCallerContext(() => this.#greet()),
       gap: inCallerContext(() => this.#recoverFromGap()),
+      failed: inCallerContext((error) => this.#report(`this server receives no messages: ${error}`, error)),
       push: inCallerContext((message) => this.#receive(message)),
     })
   }

@@ -107,15 +107,17 @@ export class StoredSessions {
 
   async list(): Promise<Saved[]> {
     const keysBelow = (prefix: string): Promise<string[]> => this.#store.keys({ ...this.#deadline, prefix }).toArray()
-    const [entries, ended, replaced] = await Promise.all([
+    const [entries, ended] = await Promise.all([
       this.#store.scan({ ...this.#deadline, prefix: LIVE }).toArray(),
       keysBelow(ENDED),
-      keysBelow(REPLACED),
     ])
+    const all = entries.filter(isSession).map(({ value }) => value)
+    // Only Fastify has generations, so the token of another server need not cover their markers.
+    const hasGenerations = all.some(({ session }) => generationOf(session) !== undefined)
+    const replaced = hasGenerations ? await keysBelow(REPLACED) : []
     const markers = new Set([...ended, ...replaced])
     const isHidden = ({ id, session }: Saved): boolean =>
       markers.has(ENDED + this.#keyOf(id)) || markers.has(this.#replacedKey(id, generationOf(session) ?? id))
-    const all = entries.filter(isSession).map(({ value }) => value)
     return all.filter((saved) => !isHidden(saved))
   }
 

@@ -309,3 +309,11 @@ describe('compareAndSet', () => {
     expect(await two.length()).toBe(0)
   })
 })
+
+it('lists the sessions of Express with a token for only live/ and ended/', async () => {
+  const node = await startNode({ secret: 'S'.repeat(40) })
+  const token = await node.token({ name: 'web', ttl: 600_000, write: ['session/live/', 'session/ended/'] })
+  const sessions = open(startClient(node.url, { token }))
+  await sessions.set('id', sessionOf('ada'))
+  expect(await sessions.length()).toBe(1)
+})

@@ -11,7 +11,7 @@ import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
 import { atEnd } from '../suites/cleanup.ts'
-import { listen, startClient, startCluster } from '../suites/nodes.ts'
+import { listen, startClient, startCluster, startNode } from '../suites/nodes.ts'
 
 let node: HearsayNode<unknown>
 let client: Store<unknown>
@@ -132,6 +132,22 @@ describe('hearsay/socket.io', () => {
     await expect.poll(() => one.server.of('/customer-299').adapter.serverCount()).toBe(2)
     for (const name of names) one.server.of(name).serverSideEmit('news')
     await expect.poll(() => heard).toEqual(names)
+  })
+
+  it('serves many namespaces with a token that covers only those', async () => {
+    const guarded = await startNode({ secret: 'S'.repeat(40) })
+    const token = await guarded.token({ name: 'shop', ttl: 600_000, write: ['socket.io/#', 'socket.io/shop-'] })
+    const [one, two] = [await serve(guarded), await serve(startClient(guarded.url, { token }))]
+    for (let index = 1; index <= 20; index++) for (const { server } of [one, two]) server.of(`/shop-${index}`)
+    await expect.poll(() => two.server.of('/shop-20').adapter.serverCount()).toBe(2)
+  })
+
+  it('emits an error if it cannot subscribe', async () => {
+    await Promise.all(Array.from({ length: 256 }, () => client.subscribe('other').ready))
+    const adapter = createAdapter(client)(new Server().of('/'))
+    atEnd(() => adapter.close())
+    const [error] = await once(adapter, 'error')
+    expect(error.cause.code).toBe('ERR_OVERLOADED')
   })
 
   it('calls acknowledgements in the async context of their emit', async () => {
