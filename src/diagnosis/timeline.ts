@@ -50,7 +50,7 @@ function factsOf({ about }: EventReport): string {
     .filter(([name, fact]) => !DETAILS.has(name) && fact !== '')
     .map(([name, fact]) => {
       if (name === 'lost') return count(Number(fact), 'lost update')
-      return ['member', 'peer', 'holder', 'reason'].includes(name) ? String(fact) : `${name} ${fact}`
+      return ['member', 'peer', 'holder', 'reason', 'why'].includes(name) ? String(fact) : `${name} ${fact}`
     })
     .join(', ')
 }

@@ -20,3 +20,8 @@ it('merges the reports of one event from several nodes, and orders events by tim
     [90_000, dead, 'n3', ['n1']],
   ])
 })
+
+it('shows a reason without the name of its field', () => {
+  const events = [event(1_000, 'A member was forgotten', { member: 'n3', why: 'it has stopped' })]
+  expect(timelineOf([{ name: 'n1', events }])[0]?.about).toBe('n3, it has stopped')
+})

@@ -15,6 +15,8 @@ const SHOW_EVERY_MS = 250
  * of each key, so an open dashboard costs a busy cluster little.
  */
 const READ_MAX = 250
+/** The rate is the mean of this many intervals. With only one, a slow but steady writer would often show as 0. */
+const RATE_INTERVALS = 8
 
 interface LatestChanges {
   /** The newest first. */
@@ -54,10 +56,12 @@ export function useChanges(prefix: string, isPaused: boolean): LatestChanges {
   }, [client, prefix])
   useEffect(() => {
     let sinceMs = performance.now()
+    let rates: readonly number[] = []
     const timer = setInterval(() => {
       const { current } = waiting
       const nowMs = performance.now()
-      const perSecond = Math.round((current.count * 1_000) / (nowMs - sinceMs))
+      rates = [...rates, (current.count * 1_000) / (nowMs - sinceMs)].slice(-RATE_INTERVALS)
+      const perSecond = Math.round(rates.reduce((sum, each) => sum + each) / rates.length)
       setRate(`${current.count < READ_MAX ? '' : 'more than '}${perSecond.toLocaleString('en-US')}`)
       sinceMs = nowMs
       current.count = 0
