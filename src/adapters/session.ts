@@ -61,9 +61,12 @@ export class SessionStore extends ExpressStore {
     this.#sessions = new StoredSessions(own, { deadline: this.#breaker.deadline, ttlMs, touchAfterMs })
   }
 
-  /** Finds a session of a type that the caller declares, as applications of Fastify do. */
-  override get<Session = SessionData>(id: string, done: SessionCallback<Session | null>): void
   /** Finds a session, or `null`. */
+  override get(id: string, done: SessionCallback<SessionData | null>): void
+  /** Finds a session of a type that the caller declares, as applications of Fastify do. */
+  // biome-ignore lint/suspicious/noExplicitAny: with a type parameter, a mock of this method could not return a session.
+  override get(id: string, done: SessionCallback<any>): void
+  /** Repeats the first signature, because `promisify` uses the last one. */
   override get(id: string, done: SessionCallback<SessionData | null>): void
   override get(id: string, done: SessionCallback<SessionData | null>): void {
     this.#answer(done, async () => {

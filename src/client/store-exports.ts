@@ -55,6 +55,7 @@ export type {
   ReadOptions,
   Scan,
   ScanOptions,
+  SnapshotMirror,
   Store,
   StoreEntry,
   SubscribeOptions,

@@ -190,7 +190,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   /** Adds a listener for one of the `ProviderEvents`, and returns it. */
   override on<Name extends EventName>(name: Name, listener: ProviderListener<Name>): ProviderListener<Name>
   /** Accepts a listener that declares other parameters, such as the `resolve` of a `Promise<void>`. */
-  override on<Listener extends CallableFunction>(name: string, listener: Listener): Listener
+  override on<Name extends EventName>(name: Name, listener: CallableFunction): CallableFunction
   override on(name: string, listener: CallableFunction): CallableFunction {
     return super.on(name, listener)
   }
@@ -198,7 +198,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   /** Adds a listener for the next event of this name. */
   override once<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
   /** Accepts a listener that declares other parameters. */
-  override once(name: string, listener: CallableFunction): void
+  override once<Name extends EventName>(name: Name, listener: CallableFunction): void
   override once(name: string, listener: CallableFunction): void {
     super.once(name, listener)
   }
@@ -206,7 +206,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   /** Removes a listener. */
   override off<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
   /** Accepts a listener that declares other parameters. */
-  override off(name: string, listener: CallableFunction): void
+  override off<Name extends EventName>(name: Name, listener: CallableFunction): void
   override off(name: string, listener: CallableFunction): void {
     super.off(name, listener)
   }

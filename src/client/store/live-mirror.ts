@@ -15,7 +15,7 @@ import { closedError } from '../calls/call-options.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
-import type { Mirror } from './store.ts'
+import type { SnapshotMirror } from './store.ts'
 import { isCursor } from './watch-stream.ts'
 
 /** Default of `bytesMax`. */
@@ -36,7 +36,7 @@ export interface MirrorOwner {
   pushAhead(key: string | undefined): void
 }
 
-export class LiveMirror<V> extends Map<string, V> implements Mirror<V>, WatchSink {
+export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, WatchSink {
   readonly ready: Promise<this>
   readonly closed: Promise<HearsayError>
   readonly #followed: Followed<V>

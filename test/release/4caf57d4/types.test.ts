@@ -3,7 +3,7 @@
  * when it builds the tests. `../surface.test.ts` checks that no export is missing.
  */
 
-import { expectTypeOf, it } from 'vitest'
+import { assertType, expect, expectTypeOf, it } from 'vitest'
 import type * as keyv from '../../../src/adapters/keyv.ts'
 import type * as level from '../../../src/adapters/level.ts'
 import type * as rateLimit from '../../../src/adapters/rate-limit.ts'
@@ -57,4 +57,31 @@ it('accepts all options and error codes of the release', () => {
   expectTypeOf<released.offlineEntry.OfflineOptions<V>>().toExtend<offline.OfflineOptions<V>>()
   expectTypeOf<released.sessionEntry.SessionStoreOptions>().toExtend<session.SessionStoreOptions>()
   expectTypeOf<released.nodeEntry.ErrorCode>().toExtend<node.ErrorCode>()
+})
+
+/** An object that a program has built itself, with only the members that the release had. */
+type Mock<Present, Released> = Pick<Present, keyof Released & keyof Present>
+
+it('requires no new member from the mocks, wrappers and settings of a program', () => {
+  expectTypeOf<Mock<client.Mirror, released.clientEntry.Mirror>>().toExtend<client.Mirror>()
+  expectTypeOf<Mock<client.Client, released.clientEntry.Client>>().toExtend<client.Client>()
+  expectTypeOf<Mock<client.Admin, released.clientEntry.Admin>>().toExtend<client.Admin>()
+  expectTypeOf<Mock<node.HearsayNode, released.nodeEntry.HearsayNode>>().toExtend<node.HearsayNode>()
+  expectTypeOf<released.nodeEntry.NodeSettings>().toExtend<node.NodeSettings>()
+  expectTypeOf<() => client.Mirror>().toExtend<client.Store['mirror']>()
+  expectTypeOf<() => client.Mirror>().toExtend<client.MergedMap['mirror']>()
+})
+
+it('infers the parameters of a mock for a method that has gained overloads', () => {
+  assertType<client.Store['mirror']>((_options) => expect.unreachable())
+  assertType<client.Store['watch']>((_options) => expect.unreachable())
+  assertType<session.SessionStore['get']>((_id, done) => done(null, { cookie: { originalMaxAge: null } }))
+  assertType<yjs.HearsayProvider['on']>((_name, _listener) => expect.unreachable())
+  assertType<yjs.HearsayProvider['once']>((_name, _listener) => {})
+  assertType<yjs.HearsayProvider['off']>((_name, _listener) => {})
+})
+
+it('adds no event type to a watch with untyped options', () => {
+  const watch = (kv: client.Store<V>) => kv.watch(JSON.parse('{}'))
+  expectTypeOf(watch).returns.toExtend<released.clientEntry.Watch<V>>()
 })
