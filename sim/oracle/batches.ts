@@ -25,7 +25,7 @@ export class Batches {
   readonly keys: Set<string> = new Set()
   /** Node → the writes of its latest call, which a transaction may continue. */
   readonly #latest = new Map<string, Entry[]>()
-  /** Version of a write → the writes of its batch in order, with those of merged values, but without touches. */
+  /** Version of a write → the writes of its batch in order, including writes to merged values but excluding touches. */
   readonly #byVersion = new Map<string, readonly Entry[]>()
 
   constructor(truth: Truth) {

@@ -4,54 +4,60 @@
  */
 
 const TEXTS = {
-  deleteOnLostDisks: 'an older value shows, because every disk with its delete was lost',
-  writeOfUnknownRun: 'a value outlives a delete, whose tombstone was collected by a node that did not know its author',
-  touchOfUnknownRun: 'a value expires despite a touch, at a node that did not know the author of the touch',
+  deleteOnLostDisks: 'a deleted value reappears, because every disk that stored the delete was lost',
+  writeOfUnknownRun:
+    'a value survives a delete, because the node that collected the tombstone did not know the author of the value',
+  touchOfUnknownRun: 'a value expires despite a touch, because a node did not know the author of the touch',
   writeOfLaggingMember:
-    'a value outlives a delete, whose tombstone a node above its budget collected before the value arrived',
-  touchOfLaggingMember: 'a value expires despite a touch, at a node above its budget that did not have to spare it',
-  appliedAheadOfCommit: 'a node at its memory limit shows a change of a transfer before its version vector covers it',
+    'a value survives a delete, because a node above its backlog budget collected the tombstone before the value arrived',
+  touchOfLaggingMember:
+    'a value expires despite a touch, because a node above its backlog budget collected it before the touch arrived',
+  appliedAheadOfCommit: 'a node at its memory limit applies a transferred change before its version vector covers it',
   garbageAwaitsConfirmation:
     'a node above its budget keeps garbage below the stable time, because a touch may still be under way',
   garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',
   garbageBehindDelay: 'a node above its budget keeps old garbage, because heartbeats were late or a node was paused',
   garbageBehindWrongClock: 'a node above its budget keeps old garbage, because a clock was wrong meanwhile',
-  floorByClockAhead: 'an early floor is ahead of real time, by no more than a wrong clock has been ahead',
+  floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock was ahead',
   admissionDuringMerge:
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
-  dataOfBothSides: 'a node exceeds its bound for transfers, because separated nodes have accepted more data together',
+  dataOfBothSides:
+    'a node exceeds its memory bound for transfers, because it merges the data that both sides of a partition accepted',
   limitNotYetRepeated: 'a node does not apply the limit of a member, because the announcement may have been lost',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
   writeOfRunningNode: 'a node leaves with a write that no other disk holds yet, because its author is still syncing it',
   unsyncedWrite: 'an acknowledged write is missing, because its process ended before the next sync of the interval',
-  shutdownWithoutPeer: 'a node shuts down with the only copy of a write, because no peer took it within the time limit',
-  handOverToCrashedNode: 'a node shuts down with the only copy of a write, because the peer that took it has crashed',
+  shutdownWithoutPeer:
+    'a node shuts down with the only copy of a write, because no peer confirmed it within the time limit',
+  handOverToCrashedNode:
+    'a node shuts down with the only copy of a write, because the peer that confirmed it has crashed',
   logOfFailingDisk: 'a log exceeds its size limit, because its disk is damaged or may have failed a checkpoint',
   deathAfterDisturbance: 'a running node is declared dead, because a process or the network was disturbed just before',
-  comparisonWithClockAhead: 'idle nodes compare their entries, because values have expired only by a clock far ahead',
-  upkeepWhileIdle: 'idle nodes exchange more than usual, because they still fold or remove entries of merged values',
+  comparisonWithClockAhead:
+    'idle nodes compare their entries, because values have expired only on a node whose clock is far ahead',
+  upkeepWhileIdle:
+    'idle nodes exchange more than usual, because they are still compacting or removing entries of merged values',
   coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',
-  answerOfStoppedProcess: 'a stale read is not judged, because the process that answered has stopped since',
+  answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
   delayHiddenByWrongClock:
     'the staleness is too low by the delay of the fastest heartbeat, because a clock is or was wrong',
   writeUnknownToAuthor:
-    'a node does not account for a write under its own name, because a replaced disk or a duplicate node has it',
+    'a node is unaware of a write made under its name, because its disk was replaced or a duplicate node made the write',
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
-  floorAfterBootClock:
-    'an early floor is ahead of real time, because the nodes follow a clock that was ahead at a restart',
+  floorAfterBootClock: 'a node collects garbage too soon, because the nodes follow a clock that was ahead at a restart',
   leaseWithDriftingClock:
     'two nodes may hold a lease together, because the clocks of a holder and a voter drifted apart during it',
   votersWithLostDisks: 'leases and agreed reads need not recover, because too many promises of voters were lost',
   voterAwaitsLostMajority: 'voters keep asking each other in an idle cluster, because most of them lost their promises',
   agreedReadWithClockAhead: 'the last agreed read of a key fails, because a clock is far ahead',
   votersReplacedByOperator:
-    'a list of voters is not judged, because an operator has given one of its seats to another node',
+    'a list of voters is not checked, because an operator has given one of its seats to another node',
   votersNamedApart:
-    'nodes know different first voters, in a run whose operators named them and that has no agreed call',
+    'nodes disagree about the first voters, because operators named different ones in a run without agreed calls',
   waitForFirstVoters: 'an agreed call or a candidate waits long or fails, because the cluster has no voters yet',
   agreedCallAfterCrash: 'an agreed call waits long or fails during a deploy, because a node has just crashed',
   agreedCallAtStoppingNode: 'an agreed call is refused during a deploy, because its node is stopping or leaving',
@@ -59,24 +65,29 @@ const TEXTS = {
     'an agreed call finds a value expired early, because the fastest clock has passed its expiry',
   writeBackAfterInterruption:
     'an agreed call gives a value a new version, because a call was interrupted or a voter has restarted or moved',
-  conditionOnRewrittenValue: 'a failed condition on a version is not judged, because its value has a second version',
+  conditionOnRewrittenValue:
+    'a failed condition on a version is not checked, because the value was written back under a second version',
   deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
   deletedCountShows:
-    'a count that a marker has deleted shows again, because its run went on counting and no node has reset it yet',
+    'a count that a marker has deleted reappears, because its run kept counting and no node has reset it yet',
   memberInsertedTwice:
     'a removed member returns, because two nodes have each applied an attempt of its retried insertion',
-  versionOfMergedValue: 'a merged value shows a lower version at a node that has the higher one, whose entry has ended',
+  versionOfMergedValue:
+    'the version of a merged value goes backwards, because its latest entry has expired or was removed',
   expiryBeforeClockReset: 'a value counts as expired before its time, at a node whose clock an operator has set back',
   expiriesInOneMs:
     'the markers decide the order of two expiries, because clients asked for both in the same millisecond',
   evictedElement: 'an element lacks its earlier changes, because a node has evicted its value from a cache',
   contestedExpiry: 'one of several totals is accepted, because an element may or may not have expired',
-  expiryOfForgottenMember: 'an element outlives its value, because the expiry marker went without a forgotten member',
-  markerAheadOfClocks: 'a marker of a merged value stays, because a clock far ahead has stamped a write of that value',
-  mirrorAtNodeBehind: 'a mirror goes back, because its client has accepted the state of a node that is behind',
-  messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk takes no writes',
-  unsavedDeviceChange: 'a change of a device is not judged, because its page or disk was lost before it was saved',
-  failedDeviceDisk: 'the conflicts of a device are not judged, because its disk has failed',
+  expiryOfForgottenMember:
+    'an element outlives its value, because the expiry marker was removed without waiting for a forgotten member',
+  markerAheadOfClocks:
+    'a marker of a merged value is not removed, because a write of that value has a timestamp far in the future',
+  mirrorAtNodeBehind:
+    'a mirror reverts to an older state, because its client has accepted the state of a node that is behind',
+  messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
+  unsavedDeviceChange: 'a change of a device is not checked, because its page or disk was lost before it was saved',
+  failedDeviceDisk: 'the conflicts of a device are not checked, because its disk has failed',
 } as const
 
 export type Exemption = keyof typeof TEXTS

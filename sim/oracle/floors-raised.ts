@@ -28,7 +28,10 @@ interface Knowledge {
 
 interface Raise extends Knowledge {
   readonly floor: number
-  /** `early`: the node did not wait for the stable time. `short`: for lack of memory it spared no keys either. */
+  /**
+   * `early`: the node did not wait for the stable time. `short`: like `early`, but memory was so short that the rule
+   * `spare` did not apply.
+   */
   readonly kind: 'stable' | 'early' | 'short'
   /** Set if the node collected garbage only in its cache, which grants no exemption for other keys. */
   readonly cachePrefixes: readonly string[] | undefined
@@ -121,8 +124,9 @@ export class FloorsRaised {
   }
 
   /**
-   * Whether a node collected `death` early, without having seen the older `write` of its key. A node that omits it in a
-   * reconciliation makes its peer collect it, which is allowed if the author of the write lags.
+   * Whether a node collected `death` early, without having seen the older `write` of its key. Omitting `death` from a
+   * reconciliation counts too, because the peer then treats it as collected. That is allowed if the author of `write`
+   * lags.
    */
   isCollectedAheadOf(write: Version, death: Death, collectableAt: number): boolean {
     if (this.#earlyRaisesWithout(write, death, collectableAt).length > 0) return true
@@ -140,8 +144,8 @@ export class FloorsRaised {
   }
 
   /**
-   * Whether a node collected everything that `deletion` had deleted before it had seen `write`, sparing no keys under
-   * the rule `short`.
+   * Whether a node that had not yet seen `write` collected all garbage of `deletion`, because the rule `short` let it
+   * spare no keys.
    */
   isGivenUpBefore(deletion: Death, write: Version): boolean {
     return this.#earlyRaisesWithout(write, deletion, deletion.time).some(({ kind }) => kind === 'short')

@@ -19,7 +19,7 @@ const OTHER_KEYS_FACTOR = 1.125
 /** The maximum overhead of an entry beyond its key and value. */
 const ENTRY_BYTES_MAX = 150
 
-/** The latest step with too little memory for the keys of the cache, and for other keys. */
+/** The latest step at which memory was short, tracked separately for cache keys and for other keys. */
 class LatestShortage {
   cache = -1
   other = -1

@@ -1,7 +1,7 @@
 /**
  * The reference model of merged values. It records each operation that a node applied, and which writes the node had
- * seen at the time. The expected number in an element is its latest content, unless that was removed, plus all
- * additions that no reset had seen.
+ * seen at the time. An element's content is the number that a client has set. Its expected total is the latest content
+ * (unless removed), plus all additions that no reset had seen.
  */
 
 import { compareVersions, type Entry, type Version } from '../../src/core/model/entry.ts'
@@ -41,7 +41,10 @@ export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'ele
   readonly slowestClockMs: number
   /** The slowest wall clock of those nodes. Unlike hybrid clocks, wall clocks do not follow the timestamps of peers. */
   readonly slowestWallMs: number
-  /** The clock of its own node, Unix ms. The timestamp is later if it replaces an entry that is far ahead. */
+  /**
+   * The clock of its own node, Unix ms. The write gets a later timestamp than this if it replaces an entry from the
+   * future.
+   */
   readonly clockMs: number
   /** For `expire`, the entries of the elements that were visible before the operation. */
   readonly found: readonly Entry[]
@@ -120,7 +123,8 @@ export class ValueLedger {
 
   /**
    * The number that a node must report for the element if it covers these writes, or `undefined` if the element must be
-   * absent. `outlived` is the version of a content that may have survived a newer delete that had not seen it.
+   * absent. If the content may have survived a concurrent delete with a newer version, `outlived` is the version of
+   * that content.
    */
   expected(key: string, element: string, covers: Covers, outlived?: Version): number | undefined {
     const added = this.countedAdditions(key, element, covers)
@@ -197,7 +201,10 @@ function contentWriteOf({ key, writes, marker, version }: MadeOperation, element
   return writes.get(elementKeyOf(key, element)) ?? marker ?? version
 }
 
-/** Whether the node that applied `reset` had seen `write`, with which `change` incremented or set an element. */
+/**
+ * Whether the node that applied `reset` had seen `change`. `write` is the version of the shard or content that `change`
+ * wrote.
+ */
 export function hasSeen(reset: MadeOperation, change: MadeOperation, write: Version): boolean {
   if (isSeen(reset.seen, write)) return true
   const isMarked = reset.element === '' && reset.marker !== undefined

@@ -19,7 +19,7 @@ interface Span {
 
 export class WipedWrites {
   readonly #spans = new Map<OriginId, readonly Span[]>()
-  /** The lost writes of all replacements, even if their disk came back. */
+  /** All writes that were ever lost by replacing a disk, even if that disk later came back. */
   readonly #ever = new Map<OriginId, readonly Span[]>()
   /** Writes that the version vector of salvaged entries claims, although only forgotten nodes stored them. */
   readonly #disowned: { readonly spans: Map<OriginId, readonly Span[]>; readonly readable: ReadonlySet<string> }[] = []
@@ -49,8 +49,9 @@ export class WipedWrites {
   }
 
   /**
-   * Records that a node that had forgotten all other members merged a version vector covering all writes so far.
-   * Entries that it could read after the damaged part of its log do not count as lost.
+   * Records that a node merged the version vector `by` of its salvaged entries. Writes that `by` covers count as lost
+   * if no vector in `members` covers them. Entries that the node could read after the damaged part of its log do not
+   * count as lost.
    */
   claimed(by: Seen, members: readonly Seen[], readable: ReadonlySet<string>): void {
     const spans = new Map<OriginId, readonly Span[]>()

@@ -29,7 +29,7 @@ const KEEP_MS = 3_000
 const FILL_AT_MS = 2_500
 const NARROW_AT_MS = 5_000
 const ABSENT_AT_MS = 7_000
-/** Clients keep writing for this long after the member must have caught up. */
+/** Clients keep writing for this long after the member's deadline for catching up. */
 const AFTER_MS = 4_000
 
 /**

@@ -13,8 +13,8 @@ import { askAnyNode, settingsOf } from './store-settings.ts'
 /** Long enough for the restart of a node, and for the switch away from a frozen one. */
 const SILENCE_MS_DEFAULT = 3_000
 /**
- * The interval between probes while calls wait. Silence is counted in intervals, so a pause of this process adds only
- * one.
+ * The interval between probes while calls wait. Silence is counted in intervals, so a pause of this process counts as
+ * one interval however long it lasts.
  */
 const PROBE_MS = 250
 /** A short `timeout` gets shorter intervals: a healthy node must have time to answer before the last one ends. */

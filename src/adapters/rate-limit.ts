@@ -24,7 +24,7 @@ const COUNTER_SPARE_BYTES = 24
  * so this is no longer than the resolution of the `Retry-After` header.
  */
 const REUSE_MS = 1_000
-/** The number of remembered windows. One more makes the store forget them all, which costs each client one read. */
+/** The maximum number of cached windows. When it is exceeded the cache is cleared, which costs each client one read. */
 const WINDOWS_MAX = 10_000
 
 /** The window of a client, as of its latest hit on this server. */
@@ -83,7 +83,8 @@ export class RateLimitStore {
 
   /**
    * Counts a hit. The first one opens the window. If the client loses its node during the call, and the next node cannot tell
-   * whether the hit was counted, the result is the total that this node has. So a failover fails no request, and counts none twice.
+   * whether the hit was counted, the result is the total that this node has. A failover therefore never causes a
+   * request to fail or to be counted twice.
    */
   increment(key: string): Promise<ClientHits> {
     return this.#run(key, async (name) => {
@@ -126,7 +127,8 @@ export class RateLimitStore {
     const { deadline } = this.#breaker
     // A store usually serves the calls in their order, so one round trip is enough for both.
     const [sum, first] = await Promise.all([added, this.#store.getEntry(name, deadline).catch(ignoreLaggingNode)])
-    // The read may have failed after a failover, or have come first because a node that has just started defers writes.
+    // Read again if the first read failed after a failover, or overtook the addition. It can overtake because a node
+    // that has just started defers writes.
     const entry = first?.expiresAt === undefined ? await this.#store.getEntry(name, deadline) : first
     const hits = entry && hitsOf(entry)
     const totalHits = sum ?? Math.max(1, hits?.totalHits ?? 0)

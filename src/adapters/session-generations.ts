@@ -24,7 +24,8 @@ async function save(sessions: StoredSessions, id: string, expected: string, give
   for (let attempts = 0; ; attempts++) {
     const found = await sessions.find(id)
     if (found.kind !== 'live' || !hasGeneration(found.session, id, expected)) throw sessionGone()
-    // Fastify saves after every request. The copy of one that has only read may be outdated, and must not undo a change.
+    // Fastify saves after every request. If the request only read the session, its copy may be outdated, and must not
+    // overwrite a newer change.
     const session = wasOnlyRead(given) ? { ...found.session, cookie: given.cookie } : given
     // Unlike a put, a renewal cannot overwrite a change on another node.
     if (contentOf(found.session) === contentOf(session)) {

@@ -152,8 +152,8 @@ export class ChangeSender {
     const newest = isNewer(entries.get(key), base) ? entries.get(key) : entry
     const isStable = this.#isFresh && !this.#hasFailed && this.#watch.error === undefined && !isNewer(newest, entry)
     const verdict = verdictOn(newest, hasBase, isStable)
-    // If the base predates the connection and a node that has caught up still lacks it, it is lost and will never
-    // arrive.
+    // Once the node has caught up, it has all surviving writes from before this connection. If the base is that old and
+    // still missing, it is lost and will never arrive.
     const connectedMs = time.nowMs - this.#node.ageMs
     const mayCome = !this.#isFresh || unixMsFromHlc(base?.time ?? 0) > connectedMs
     if (verdict === 'wait' && this.#isPatient && mayCome) return { kind: 'stuck' }

@@ -95,7 +95,7 @@ export class Conflicts {
     try {
       return compareBytes(mine, theirs) === 0 || compareBytes(normalize(mine), normalize(theirs)) === 0
     } catch {
-      // The resulting conflict reports the decoding error.
+      // Treat the values as different. That causes a conflict, which reports the decoding error.
       return false
     }
   }

@@ -10,7 +10,7 @@ import { collectGarbageNow, requestGarbageCollection } from './garbage-collector
 const HEAP_SHARE = 1 / 4
 /** A larger heap is only collected incrementally, because the pause would be too long. */
 const PAUSED_HEAP_BYTES_MAX = 128 * 2 ** 20
-/** V8 collects by itself after this growth. */
+/** V8 starts a collection by itself once buffers have grown by this much. */
 const ENGINE_GARBAGE_BYTES = 64 * 2 ** 20
 
 interface Usage {
@@ -45,8 +45,8 @@ export class BufferGarbage {
   }
 
   /**
-   * Collects if buffers have grown by more than `bytesMax`. `isUrgent`: the process has no room for what it would allocate
-   * during an incremental collection, nor for a heap that doubles.
+   * Collects if buffers have grown by more than `bytesMax`. `isUrgent`: memory is so short that the process can neither
+   * keep allocating during an incremental collection, nor let its heap double.
    */
   limitTo(bytesMax: number, isUrgent: boolean): void {
     if (bytesMax >= ENGINE_GARBAGE_BYTES && !isUrgent) return

@@ -143,7 +143,7 @@ export function openFile(
     fs.fstat(fd, (error, stats) => {
       if (error) return fs.close(fd, () => done(error, undefined))
       const areWritesSynced = (flags & SYNCED_WRITES) !== 0
-      /** The synced writes do not cover earlier content and truncation; those need an `fdatasync`. */
+      /** `O_DSYNC` syncs only new writes. Earlier content and truncations still need an `fdatasync`. */
       let isUnsynced = true
       let checkedMs = performance.now()
       const sync = (done: Done): void => {

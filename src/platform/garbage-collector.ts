@@ -16,7 +16,7 @@ export function requestGarbageCollection(): void {
   try {
     allocatePages(BALLAST_BYTES)
   } catch (error) {
-    // V8 has collected all garbage before it gives up an allocation.
+    // A failed allocation serves the purpose too, because V8 collects all garbage before it throws.
     if (!(error instanceof RangeError)) throw error
   }
 }

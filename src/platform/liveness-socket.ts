@@ -16,7 +16,7 @@ const NOT_LISTENING_CODES: ReadonlySet<string | undefined> = new Set(['ECONNREFU
 
 /**
  * Listens on the socket `name` in the folder, and returns a function that stops it. The caller removes the file. Rejects
- * if the disk is full; has no effect where sockets are impossible.
+ * if the disk is full; has no effect where such sockets are unsupported.
  */
 export async function openLivenessSocket(folder: string, name: string): Promise<() => void> {
   if (!IS_LINUX) return () => undefined

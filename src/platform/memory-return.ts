@@ -11,7 +11,10 @@ const CHECK_INTERVAL_MS = 5_000
 /** A drop in usage triggers collections only if it reaches both this size and this fraction of the peak. */
 const DROP_BYTES_MIN = 16 * 2 ** 20
 const DROP_SHARE_MIN = 1 / 8
-/** Which checks after a drop request a collection. The store may need a while to empty its chunks. */
+/**
+ * A collection is requested at these checks, counted from the drop in usage. The store may need a while to empty its
+ * chunks.
+ */
 const REQUESTING_CHECKS: readonly number[] = [0, 1, 6]
 
 /** Requests garbage collections after each large drop of `usedBytes`, until the returned function is called. */

@@ -17,8 +17,8 @@ const READABLE_CHARS_MAX = 32
 const HASH_CHARS = 32
 
 /**
- * Returns the path of the subfolder for `name`, which may not exist yet. `name` has no path separators, and never ends
- * like a substitute. Throws `ERR_FOLDER_UNUSABLE` or `ERR_DISK_FULL`.
+ * Returns the path of the subfolder for `name`, which may not exist yet. `name` must not contain path separators, or
+ * end in the hash suffix of a substitute. Throws `ERR_FOLDER_UNUSABLE` or `ERR_DISK_FULL`.
  */
 export function claimSubfolder(parent: string, name: string): string {
   const folder = resolve(parent)

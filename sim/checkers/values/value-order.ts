@@ -1,8 +1,8 @@
 /**
- * I38: reads of a merged value are monotonic. An addition or member that an observer has seen stays visible until a
- * removal that had seen it, and never reappears afterwards. There are three kinds of observers: a session across all
- * its nodes, which also knows its own changes and its events; the watches of a session; and all readers of one process.
- * A session starts afresh after `ERR_BEHIND`.
+ * I38: reads of a merged value are monotonic. An addition or member that an observer has seen stays visible until it is
+ * removed by a node that had seen it, and never reappears afterwards. There are three kinds of observers: a session
+ * across all its nodes, which also knows its own changes and its events; the watches of a session; and all readers of
+ * one process. A session starts afresh after `ERR_BEHIND`.
  *
  * Only the values of `oracle/traced-values.ts` are checked. I10 checks that a watch reaches the latest state.
  */

@@ -2,8 +2,9 @@
  * Decides whether this node may trust its clock for timestamps. Each heartbeat carries its sender's wall clock. A node
  * refuses writes while its time differs by more than the limit from the clocks of most members, including its own.
  *
- * The hybrid clock stays ahead after the wall clock was briefly ahead. Writes are then refused as well, since peers
- * would ignore their timestamps. Two nodes cannot determine which of their clocks is wrong, so both continue.
+ * If the wall clock jumps ahead and is then corrected, the hybrid clock stays ahead. Writes are then refused as well,
+ * since peers would ignore their timestamps. Two nodes cannot determine which of their clocks is wrong, so both
+ * continue.
  *
  * If the wall clock is set back and no majority contradicts this node's timestamps, the hybrid clock stalls until the
  * wall clock has caught up. The node then accepts writes, but no value expires.

@@ -36,7 +36,8 @@ export class ElementIndex {
 
   /**
    * Makes the row `next` represent the element that `row` belongs to, or removes the element if `next` is −1.
-   * With `isLikelyThere`, it first looks under the previous score, which may avoid the search by name.
+   * `isLikelyThere` hints that `next` is already indexed. It is then first looked up by its previous score, which may
+   * avoid the search by name.
    */
   place(row: number, next: number, score: number, isLikelyThere: boolean): void {
     const isThere = isLikelyThere && next >= 0 && this.byScore.find(next, this.scoreAt(next)) >= 0
@@ -64,7 +65,10 @@ export class ElementIndex {
   /** Compares the name of the element in a row with `name`. */
   readonly compareWith = (row: number, name: string): number => compareKeys(this.nameAt(row), name)
 
-  /** Whether the row is an element's entry rather than a shard. Callers rely on its call of `locateKey`. */
+  /**
+   * Whether the row is an element's entry rather than a shard. Callers rely on a side effect: `locateKey` points
+   * `#records` at the key of this row.
+   */
   #isEntry(row: number): boolean {
     if (row < 0) return false
     this.#records.locateKey(row)
