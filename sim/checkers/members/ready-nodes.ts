@@ -51,7 +51,7 @@ export class ReadyNodes {
       if (known?.origin !== peer.origin || this.#scene.duplicatedNames.has(other.name)) continue
       // The rule `exhausted`: nodes that lack the memory for each other's data would wait for ever.
       const haveBothRestarted = node.starts > 1 && other.starts > 1
-      if (haveBothRestarted && replica.memory.lacksRoomToCatchUp) continue
+      if (haveBothRestarted && replica.memory.lacksRoomFor(other.name)) continue
       const early = replica.linked.has(other.name) ? (atStart.get(peer)?.writes ?? []) : []
       const due = [...early, ...this.#olderWritesOf(peer, replica)]
       const lacked = due.find(([origin, time]) => replica.coverage.versionVector.get(origin) < time)

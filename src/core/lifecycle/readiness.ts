@@ -10,6 +10,7 @@ import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
+import type { FirstCopy } from './first-copy.ts'
 
 /** A starting node normally links to a running member within this time. */
 export const MEET_MS = 1_000
@@ -30,6 +31,7 @@ export class Readiness {
   readonly #context: ReplicaContext
   readonly #antiEntropy: AntiEntropy
   readonly #memory: MemoryGuard
+  readonly #firstCopy: FirstCopy
   /** Member → the run that this node's log knew at the start. */
   readonly #loggedRuns = new Map<string, string>()
   /** The members with whose latest announced write this node has caught up at least once in this round. */
@@ -43,10 +45,11 @@ export class Readiness {
   #roundMsMax = FIRST_ROUND_MS_MAX
   #nextPullMs = 0
 
-  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard) {
+  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard, firstCopy: FirstCopy) {
     this.#context = context
     this.#antiEntropy = antiEntropy
     this.#memory = memory
+    this.#firstCopy = firstCopy
   }
 
   /** Called once the log has been replayed. */
@@ -73,8 +76,11 @@ export class Readiness {
 
   /** No process listens at this address, so the node need not wait for its member. */
   dialRefused(address: string, nowMs: number): void {
-    for (const { name, heartbeat } of this.#context.membership.members.values())
-      if (heartbeat.address === address) this.#linkDeadlinesMs.set(name, nowMs)
+    for (const { name, heartbeat } of this.#context.membership.members.values()) {
+      if (heartbeat.address !== address) continue
+      this.#linkDeadlinesMs.set(name, nowMs)
+      if (name === this.#firstCopy.source) this.#firstCopy.abandon()
+    }
   }
 
   /** Updates `awaited` and pulls from these members. Visits all members, so it is not called in every step. */
@@ -123,15 +129,16 @@ export class Readiness {
   /** The rule `exhausted`. */
   #isExhaustedAfterFullRestart(awaited: readonly string[]): boolean {
     const { membership, run } = this.#context
-    if (run.isJoining || !this.#memory.lacksRoomToCatchUp) return false
+    if (run.isJoining) return false
     return awaited.every((name) => {
+      if (!this.#memory.lacksRoomFor(name)) return false
       const loggedRun = this.#loggedRuns.get(name)
       return loggedRun !== undefined && loggedRun !== membership.members.get(name)?.heartbeat.origin
     })
   }
 
   #isAwaited(member: Member, nowMs: number): boolean {
-    const { linked, membership } = this.#context
+    const { linked, membership, options } = this.#context
     const { name, status, heartbeat } = member
     if (heartbeat.joining || status === 'left') return false
     // The rule `announced`.
@@ -139,6 +146,8 @@ export class Readiness {
     if (this.#antiEntropy.compared.has(name)) return false
     // The rule `peers`.
     if (linked.has(name)) return true
+    // The rule `reach`: without the rest of its first copy, the node is as empty as one that has met no member.
+    if (name === this.#firstCopy.source && nowMs - this.#startedMs < options.readyAloneAfterMs) return true
     return membership.topology.wants(name) && nowMs < this.#linkDeadlineMs(member)
   }
 

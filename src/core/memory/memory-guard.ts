@@ -21,7 +21,7 @@ export const TRANSFER_SHARE: number = 1 / 4
 const SNAPSHOT_SHARE_MIN = 1 / 16
 /** The minimum interval between log messages about a change of state. */
 const LOGGED_EVERY_MS = 10_000
-/** An abandoned transfer is retried well within this time, unless its peer is gone. */
+/** How long an abandoned transfer counts if its peer is gone. A linked peer may wait longer for its next turn. */
 const ABANDONED_FOR_MS = 60_000
 
 const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
@@ -70,6 +70,12 @@ export class MemoryGuard {
   /** Abandoning a transfer frees its memory, so a node can be below its ceiling and still unable to catch up. */
   get lacksRoomToCatchUp(): boolean {
     return this.isExhausted || this.#abandonedMs.size > 0
+  }
+
+  /** The same for one member. Without a link, its data could only arrive through the others. */
+  lacksRoomFor(peer: string): boolean {
+    if (!this.#context.linked.has(peer)) return this.lacksRoomToCatchUp
+    return this.isExhausted || this.#abandonedMs.has(peer)
   }
 
   noteAbandoned(peer: string, nowMs: number): void {
@@ -151,7 +157,8 @@ export class MemoryGuard {
     const fullness = (store.memoryBytes + this.transfers.usedBytes) / this.limits.smallest.bytes
     store.records.deadShareMax = deadShareMaxAt(fullness, this.isCrowded)
     this.#admission.tick(monoMs)
-    for (const [peer, atMs] of this.#abandonedMs) if (monoMs - atMs > ABANDONED_FOR_MS) this.#abandonedMs.delete(peer)
+    for (const [peer, atMs] of this.#abandonedMs)
+      if (!this.#context.linked.has(peer) && monoMs - atMs > ABANDONED_FOR_MS) this.#abandonedMs.delete(peer)
     if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return
     this.#loggedState = this.#state
     this.#loggedMs = monoMs

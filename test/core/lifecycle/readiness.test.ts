@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
-import { fill, restarted } from '../memory/short-memory.ts'
+import { fill, keysOf, put, restarted } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 function isReady({ readyCount, replica }: ReplicaBench): boolean {
@@ -69,6 +69,52 @@ describe('a node that has copied from a stuck member', () => {
   })
 })
 
+describe('new nodes that are cut off during their first copy', () => {
+  function interrupted(): Record<'source' | 'other' | 'x' | 'y', ReplicaBench> {
+    const replica = { pieceBytesMax: 50, pieceWindow: 1 }
+    const [source, other] = cluster(['source', 'other'] as const, { replica })
+    source.writeAll(keysOf('k', 40).map((key) => put(key, 30)))
+    source.sent = []
+    const options = { wallMs: source.wallMs, replica: { ...replica, hasSeeds: true } }
+    const x = ReplicaBench.ready('x', options)
+    const y = ReplicaBench.ready('y', options)
+    linkAll(source, x, y)
+    for (let round = 0; round < 8; round++) {
+      for (const node of [x, y]) node.advance(100)
+      deliverOnce(source, x, y)
+    }
+    for (const node of [x, y]) unlinkAll(source, node)
+    return { source, other, x, y }
+  }
+
+  it('do not serve an empty store during a brief interruption', () => {
+    const { x, y } = interrupted()
+    runHeartbeats(3, x, y)
+    expect(x.readyCount).toBe(0)
+  })
+
+  it('keep awaiting the source, although they have compared with each other', () => {
+    const { x, y } = interrupted()
+    runHeartbeats(30, x, y)
+    for (const { replica } of [x, y]) expect(replica.awaitedMembers).toEqual(['source'])
+  })
+
+  it.each(['source', 'other'] as const)('become ready through the member `%s`', (name) => {
+    const { x, y, [name]: member } = interrupted()
+    runHeartbeats(30, x, y, member)
+    linkAll(member, x)
+    runHeartbeats(10, x, y, member)
+    expect(isReady(x)).toBe(true)
+  })
+
+  it('stop waiting for a source that has exited', () => {
+    const { x, y } = interrupted()
+    x.step({ kind: 'dialRefused', address: 'ws://source' })
+    runHeartbeats(30, x, y)
+    expect(isReady(x)).toBe(true)
+  })
+})
+
 describe('a returning node', () => {
   it('is ready after a second if it is cut off', () => {
     const [a] = cluster(['a', 'b'] as const)
@@ -131,6 +177,33 @@ describe.each([
     runHeartbeats(10, again, b)
     expect(again.replica.awaitedMembers).toEqual(['b'])
   })
+})
+
+it('three restarted nodes become ready if each lacks the memory for both others', () => {
+  const replica = { memoryBytesMax: 50_000, memoryCeilingBytes: 75_000, pieceBytesMax: 4_000 }
+  const nodes = cluster(['a', 'b', 'c'] as const, { replica })
+  unlinkAll(...nodes)
+  for (const node of nodes) fill(node, node.name)
+  const again = nodes.map((node) => restarted(node, node.records))
+  linkAll(...again)
+  runHeartbeats(20, ...again)
+  expect(again.filter(isReady)).toHaveLength(3)
+})
+
+it('a returning node that lacks the memory for one member still awaits another whose data fits', () => {
+  const replica = { memoryBytesMax: 50_000, memoryCeilingBytes: 75_000, pieceBytesMax: 4_000 }
+  const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica })
+  unlinkAll(a, b, c)
+  fill(a, 'a')
+  fill(b, 'b')
+  c.write('k', 'v')
+  const returning = restarted(a, a.records)
+  const large = restarted(b, b.records)
+  linkAll(returning, large)
+  linkAll(returning, restarted(c, c.records))
+  runHeartbeats(30, returning, large)
+  expect(returning.replica.memory.report.state).toBe('exhausted')
+  expect(returning.replica.awaitedMembers).toContain('c')
 })
 
 it('a ready node that falls behind stays ready, and reports the member that it lags until it has caught up', () => {
