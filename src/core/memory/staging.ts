@@ -63,7 +63,7 @@ export class Staging implements UnfinishedExchange {
   goesAhead({ key }: Entry, shortage: Shortage): boolean {
     // A marker waits for the commit in any case, as do some of the entries that it hides.
     if (this.#room.fitsTwice(key, shortage) || isMarker(key)) return false
-    // Once merged, a new key competes for eviction by its age, so two caches that reconnect both keep the newest keys.
+    // Once merged, a new key competes for eviction by its age, so two caches that reconnect evict the same keys.
     // A new element waits, since eviction would delete a merged value of which only a part has arrived.
     const isEvictable = this.#room.isCached(key) && !isHiddenKey(key)
     return isEvictable || this.#context.state.store.held(key)?.kind === 'live'
