@@ -6,7 +6,7 @@
  * |---|---|
  * | `live/ID` | the session, as JSON |
  * | `ended/ID` | the marker of a logout |
- * | `replaced/["ID","GENERATION"]` | the marker of a generation that `@fastify/session` has replaced |
+ * | `ended/["ID","GENERATION"]` | the marker of a generation that `@fastify/session` has replaced |
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
@@ -20,7 +20,6 @@ import { entryReaderOf } from './store-settings.ts'
 
 const LIVE = 'live/'
 const ENDED = 'ended/'
-const REPLACED = 'replaced/'
 export const DAY_MS = 86_400_000
 /** How long a change waits until all members have it. */
 const REPLICATION_WAIT_MS = 500
@@ -106,16 +105,12 @@ export class StoredSessions {
   }
 
   async list(): Promise<Saved[]> {
-    const keysBelow = (prefix: string): Promise<string[]> => this.#store.keys({ ...this.#deadline, prefix }).toArray()
     const [entries, ended] = await Promise.all([
       this.#store.scan({ ...this.#deadline, prefix: LIVE }).toArray(),
-      keysBelow(ENDED),
+      this.#store.keys({ ...this.#deadline, prefix: ENDED }).toArray(),
     ])
     const all = entries.filter(isSession).map(({ value }) => value)
-    // Only Fastify has generations, so the token of another server need not cover their markers.
-    const hasGenerations = all.some(({ session }) => generationOf(session) !== undefined)
-    const replaced = hasGenerations ? await keysBelow(REPLACED) : []
-    const markers = new Set([...ended, ...replaced])
+    const markers = new Set(ended)
     const isHidden = ({ id, session }: Saved): boolean =>
       markers.has(ENDED + this.#keyOf(id)) || markers.has(this.#replacedKey(id, generationOf(session) ?? id))
     return all.filter((saved) => !isHidden(saved))
@@ -212,7 +207,7 @@ export class StoredSessions {
   }
 
   #replacedKey(id: string, generation: string): string {
-    return fitKey(this.#store, REPLACED + JSON.stringify([id, generation]), REPLACED)
+    return fitKey(this.#store, ENDED + JSON.stringify([id, generation]), ENDED)
   }
 
   #ttlOf(session: Session | undefined): number {

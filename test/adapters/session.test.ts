@@ -261,6 +261,15 @@ describe('compareAndSet', () => {
     expect(await open(b).get('id')).toEqual(generation('new'))
   })
 
+  it('regenerates a session with a token for only live/ and ended/', async () => {
+    const node = await startNode({ secret: 'S'.repeat(40) })
+    const token = await node.token({ name: 'web', ttl: 600_000, write: ['session/live/', 'session/ended/'] })
+    const sessions = open(startClient(node.url, { token }))
+    await sessions.set('id', generation('old'))
+    await sessions.compareAndSet('id', 'old', generation('new'))
+    expect(await sessions.get('id')).toEqual(generation('new'))
+  })
+
   it('saves a change after a renewal', async () => {
     const sessions = open(client)
     await sessions.set('id', generation('old'))
@@ -304,7 +313,7 @@ describe('compareAndSet', () => {
     await one.compareAndSet('id', 'old', generation('new'))
     await two.compareAndSet('id', 'old', generation('old', 'late'))
     await client.admin.fault([])
-    await until('the marker arrives', async () => (await b.count('session/replaced/')) === 1)
+    await until('the marker arrives', async () => (await b.count('session/ended/')) === 1)
     expect(await two.get('id')).toBeNull()
     expect(await two.length()).toBe(0)
   })
