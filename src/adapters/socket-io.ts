@@ -20,11 +20,11 @@ import {
 import { inCallerContext } from '../client/calls/caller-context.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import type { ByteMessage } from '../client/store/byte-store.ts'
-import { msgpack } from '../client/store/msgpack-codec.ts'
 import type { Store } from '../client/store/store.ts'
 import { ChannelRouter } from './channel-router.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
+import { decode, encode } from './socket-io-message.ts'
 import { subscriberOf } from './store-settings.ts'
 
 export type { OutageOptions }
@@ -174,34 +174,4 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
       process.emitWarning(`socket.io: dropped a message on ${channel}, which no server has sent: ${error}`)
     }
   }
-}
-
-/** Marks bytes in JSON, as socket.io does between server and browser. */
-interface Placeholder {
-  readonly _placeholder: true
-  readonly num: number
-}
-
-/** Encodes a message as socket.io does for browsers: JSON, followed by its binary attachments. */
-function encode(message: ClusterMessage | ClusterResponse): Uint8Array {
-  const attachments: Uint8Array[] = []
-  const text = JSON.stringify(message, function (this: Record<string, unknown>, name, value: unknown) {
-    // Read the original field, because a `Buffer` has already been converted by its `toJSON` in `value`.
-    const attachment = toBytes(this[name])
-    return attachment ? ({ _placeholder: true, num: attachments.push(attachment) - 1 } satisfies Placeholder) : value
-  })
-  return msgpack.encode([text, ...attachments])
-}
-
-function decode(payload: Uint8Array): ClusterMessage {
-  const [text, ...attachments] = msgpack.decode(payload) as [string, ...Uint8Array[]]
-  if (attachments.length === 0) return JSON.parse(text)
-  return JSON.parse(text, (_, value: Placeholder | null) =>
-    value?._placeholder === true ? Buffer.from(attachments[value.num] ?? []) : value,
-  )
-}
-
-function toBytes(value: unknown): Uint8Array | undefined {
-  if (value instanceof ArrayBuffer) return new Uint8Array(value)
-  return ArrayBuffer.isView(value) ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength) : undefined
 }

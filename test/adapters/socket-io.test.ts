@@ -7,6 +7,7 @@ import { Server } from 'socket.io'
 import { Manager, type Socket } from 'socket.io-client'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { createAdapter } from '../../src/adapters/socket-io.ts'
+import { msgpack } from '../../src/client/store/msgpack-codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
@@ -67,6 +68,24 @@ describe('hearsay/socket.io', () => {
       await until('both messages arrive', () => heard.length === 2)
       expect(heard).toEqual(expect.arrayContaining(expected))
     }
+  })
+
+  it('drops messages that lack the fields of their type, with a warning for each', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    atEnd(() => warn.mockRestore())
+    const one = await serve(node)
+    const { heard } = await one.join()
+    const typesWithData = [3, 4, 5, 6, 7, 8, 9, 10, 11, 12]
+    const wrongData = [undefined, null, { opts: { rooms: 1 }, packet: 1, sockets: [null] }]
+    const wrong = [
+      null,
+      ...typesWithData.flatMap((type) => wrongData.map((data) => ({ uid: 'x', nsp: '/', type, data }))),
+    ]
+    const data = { opts: { rooms: [], except: [] }, packet: { type: 2, data: ['last'] } }
+    for (const message of [...wrong, { uid: 'x', nsp: '/', type: 3, data }])
+      await node.sub('socket.io', msgpack).publish('/#', [JSON.stringify(message)])
+    await until('the valid message arrives', () => heard.length > 0)
+    expect(warn).toHaveBeenCalledTimes(wrong.length)
   })
 
   it('reaches a room on all servers, and no other room or namespace', async () => {

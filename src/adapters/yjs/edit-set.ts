@@ -8,6 +8,8 @@ import { IdRanges } from './id-ranges.ts'
 
 type DeleteSet = ReturnType<typeof Y.createDeleteSet>
 
+const EMPTY_STATE_VECTOR: Uint8Array = Uint8Array.of(0)
+
 export class EditSet {
   readonly inserted: IdRanges
   readonly deleted: IdRanges
@@ -20,6 +22,9 @@ export class EditSet {
   /** Throws if the bytes are not an update. */
   static ofUpdate(update: Uint8Array): EditSet {
     const { structs, ds } = Y.decodeUpdate(update)
+    // Yjs ignores trailing bytes, so it reads the start of a V2 update as a V1 update without insertions.
+    const hasUnreadBytes = structs.length === 0 && Y.diffUpdate(update, EMPTY_STATE_VECTOR).length < update.length
+    if (hasUnreadBytes) throw new RangeError('the update is not in the V1 format')
     const inserted = new IdRanges()
     for (const struct of structs) {
       const { client, clock } = struct.id

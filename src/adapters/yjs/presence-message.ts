@@ -39,6 +39,7 @@ export function decodeMessage(message: Uint8Array): PresenceMessage {
       const byte = message[offset] ?? 0
       offset++
       integer += (byte % 128) * weight
+      if (!Number.isSafeInteger(integer)) throw new RangeError('a number of the message is too large')
       if (byte < 128) return integer
     }
     throw new RangeError('the message ends inside a number')
@@ -47,8 +48,11 @@ export function decodeMessage(message: Uint8Array): PresenceMessage {
   const client = readInteger()
   const clock = readInteger()
   const stateBytes = readInteger()
-  // Validate the JSON here. A later failure would be blamed on the application's listeners.
-  JSON.parse(new TextDecoder().decode(message.subarray(offset, offset + stateBytes)))
+  if (offset + stateBytes > message.length) throw new RangeError('the message ends inside the state')
+  // Validate as strictly as y-protocols. A later failure would be blamed on the application's listeners.
+  JSON.parse(
+    new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(message.subarray(offset, offset + stateBytes)),
+  )
   const units = message[offset + stateBytes]
   return { client, clock, intervalMs: units === undefined ? undefined : units * INTERVAL_UNIT_MS }
 }

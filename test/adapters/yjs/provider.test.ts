@@ -469,6 +469,30 @@ describeTogether('the Yjs provider', () => {
     expect(await read(store)).toBe(`${MANY}!`)
   })
 
+  it('reports an update in the V2 format, and keeps it out of compactions', async () => {
+    const { store } = await startStore()
+    await putAll(store, updatesOf(MANY))
+    await store.put('#v2.0.1', Y.convertUpdateFormatV1ToV2(updatesOf('y')[0]!))
+    const ada = await open(store)
+    await ada.type('!')
+    await eventually(async () => (await store.count()) < 5)
+    expect(ada.errors).toEqual(['ERR_INVALID_VALUE'])
+    expect(await store.has('#v2.0.1')).toBe(true)
+  })
+
+  it.each([
+    ['a wrong length', [1, 9, 1, 99, 123, 125]],
+    ['invalid UTF-8', [1, 9, 1, 3, 34, 255, 34]],
+    ['a byte order mark', [1, 9, 1, 5, 239, 187, 191, 123, 125]],
+    ['a huge number', [1, ...Array(9).fill(255), 1, 1, 2, 123, 125]],
+  ])('does not blame a listener for an awareness message with %s', async (_, message) => {
+    const { store } = await startStore()
+    const ada = await open(store)
+    await store.publish('#', Uint8Array.from(message))
+    await eventually(() => ada.errors.length > 0)
+    expect(ada.errors).toEqual(['ERR_INVALID_VALUE'])
+  })
+
   it('lets a token read without a write, and reports what a token may not do', async () => {
     const node = await startNode({ secret: 'S'.repeat(40) })
     await putAll(node.sub('text/', bytes), updatesOf(MANY))
