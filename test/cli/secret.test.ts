@@ -13,6 +13,7 @@ import { checkCertificates, checkSecrets } from '../../src/diagnosis/access.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { envName, flagName } from '../../src/node/setting-names.ts'
 import { newFolder } from '../platform/folders.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 import { itNeeds } from '../suites/system.ts'
 import { type Ended, ends, run, start, startNode, VERBS } from './command.ts'
 
@@ -35,6 +36,19 @@ it('`hearsay secret` makes a new one each time', async () => {
   )
   expect(new Set(ids).size).toBe(2)
   expect(made[0]?.stdout.trim().length).toBe(43)
+})
+
+it.runIf(RUNS_SLOW_TESTS)('a running command follows a rotation of its secret file', async () => {
+  const path = secretFile(S)
+  const node = await startNode({ secretFile: path })
+  const watch = start(['watch', 'motd', '--url', node.url, '--secret-file', path])
+  await watch.stdout.until(/ready\n/)
+  writeFileSync(path, T)
+  await expect.poll(() => JSON.stringify(node.status()), { timeout: 30_000 }).toContain(new Secret(T).id)
+  await node.put('motd', 'rotated')
+  await Promise.race([watch.stdout.until(/rotated/), watch.ended])
+  watch.stop()
+  expect((await watch.ended).stdout).toContain('rotated')
 })
 
 it('no verb takes a secret as a flag, and the error names the variable and not the value', async () => {
