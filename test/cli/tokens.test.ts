@@ -3,6 +3,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { issueToken } from '../../src/access/delegation.ts'
 import { readSecrets } from '../../src/access/secret.ts'
+import { claimsOf } from '../../src/access/token.ts'
 import { checkSecretFiles } from '../../src/cli/doctor/machine.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { type Ended, ends, run, start, startNode } from './command.ts'
@@ -45,6 +46,22 @@ describe('`hearsay token`', () => {
     expect(await cli('status', token)).toMatchObject(refused)
     expect(await cli('get carts/1', {})).toMatchObject(refused)
     expect(await cli('get carts/1', { HEARSAY_TOKEN: await made("--name other --read ''") })).toMatchObject(refused)
+  })
+
+  it('lasts an hour if HEARSAY_TTL is too long for a token, but refuses such a --ttl', async () => {
+    const env = { ...OPERATOR, HEARSAY_TTL: '500d' }
+    const ended = await cli('token --name shop --status', env)
+    expect(ended).toEqual(ends(0, 'HEARSAY_TTL'))
+    const { beginMs, endMs } = claimsOf(ended.stdout)!
+    expect(endMs - beginMs).toBeCloseTo(3_600_000)
+    expect(await cli('token --name shop --status --ttl 500d', env)).toEqual(ends(2, '--ttl'))
+  })
+
+  it('stops an import at the line that it may not write', async () => {
+    const env = { HEARSAY_TOKEN: await made("--cluster prod --name copy --write ''") }
+    const stdin = '{"key":"a","value":1}\n{"key":"hearsay/revoked/shop","value":1}\n{"key":"z","value":1}\n'
+    expect(await run(['import', '--url', node.url], { env, stdin })).toEqual(ends(5, 'to skip line 2'))
+    expect(await node.get('a')).toBe(1)
   })
 
   it('needs no additional right to watch its prefix', async () => {

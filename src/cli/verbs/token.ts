@@ -6,10 +6,10 @@
 import { issueToken } from '../../access/delegation.ts'
 import { readSecrets } from '../../access/secret.ts'
 import { claimsOf } from '../../access/token.ts'
+import { toMs } from '../../client/calls/time-span.ts'
 import type { TokenOptions } from '../../client/store/store.ts'
 import { CLUSTER_DEFAULT } from '../../core/model/cluster-name.ts'
 import { moment } from '../../diagnosis/words.ts'
-import { spanUpTo } from '../command/flags.ts'
 import { givenSecrets } from '../command/remote-flags.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
@@ -53,7 +53,7 @@ export const token: Verb = defineVerb({
       type: 'string',
       default: '1h',
       describe: 'lifetime of the token, with a unit: 10m, 2h, 90d; at most 400d',
-      parse: spanUpTo(LONGEST_MS),
+      parse: toLifetimeMs,
     },
     ...CLIENT_FLAGS,
   },
@@ -67,6 +67,7 @@ export const token: Verb = defineVerb({
     if (name === undefined) throw usage('set --name to the holder of the token')
     if (read.length + write.length === 0 && !status && !admin)
       throw usage('a token needs a right: set --read, --write, --status or --admin')
+    if (ttl === undefined) io.warn('HEARSAY_TTL is above the 400 days that a token can last, so this one lasts an hour')
     const rights: TokenOptions = { name, read, write, status, admin, ttl }
     const secrets = givenSecrets(args)
     const made =
@@ -82,3 +83,9 @@ export const token: Verb = defineVerb({
     if (io.stderr.isTerminal && !args.json) io.tell(`for cluster ${plain(cluster)}, until ${moment(endMs)}`)
   },
 })
+
+/** `put` reads `HEARSAY_TTL` too. If no token can last that long, it is meant for values, and the result is `undefined`. */
+function toLifetimeMs(text: string, label: string): number | undefined {
+  const isForValues = label === 'HEARSAY_TTL' && toMs(label, text, Number.MAX_SAFE_INTEGER) > LONGEST_MS
+  return isForValues ? undefined : toMs(label, text, LONGEST_MS)
+}
