@@ -6,6 +6,10 @@ const BYTES_MAX: number = 64 * 1024 * 1024
 /** The memory overhead of a key in a `Set`. */
 const KEY_OVERHEAD_BYTES = 64
 
+export function bytesInSet(key: string): number {
+  return KEY_OVERHEAD_BYTES + 2 * key.length
+}
+
 export class RepeatedKeys {
   readonly #keys = new Set<string>()
   #bytes = 0
@@ -18,7 +22,7 @@ export class RepeatedKeys {
       this.#first ??= `${JSON.stringify(key)} in line ${line}`
     } else if (this.#bytes < BYTES_MAX) {
       this.#keys.add(key)
-      this.#bytes += KEY_OVERHEAD_BYTES + 2 * key.length
+      this.#bytes += bytesInSet(key)
     }
   }
 
