@@ -3,12 +3,14 @@
  */
 
 import { mayRead, mayReadRange, notAllowed, type Rights } from '../access/rights.ts'
+import { BUDGET_BYTES_MIN } from '../budget/budget-size.ts'
 import { toConflicts, toWithinMs } from '../client/admin.ts'
 import { entryLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import { prefixRange } from '../core/model/key-range.ts'
 import type { ClusterViews } from '../diagnosis/cluster-views.ts'
 import { diagnose } from '../diagnosis/diagnosis.ts'
 import { timelineOf } from '../diagnosis/timeline.ts'
+import type { HostApi } from '../host/host-api.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import { checkStatusRight } from './http-access.ts'
 import { SAFE_HEADERS } from './http-error.ts'
@@ -20,6 +22,9 @@ export type Views = Pick<ClusterViews, 'look' | 'histories' | 'conflicts'>
 
 /** By default, the events of a day. */
 const WITHIN_MS = 86_400_000
+const MERGED_VALUE_BYTES = 256 * 1024
+/** A larger reservation could displace other clients. */
+const RESERVED_BYTES_MAX = BUDGET_BYTES_MIN / 4
 
 export async function answerView(
   path: ViewPath,
@@ -30,6 +35,20 @@ export async function answerView(
   const jsonOf = { '/nodes': nodesJson, '/history': historyJson, '/conflicts': conflictsJson }[path]
   const body = `${await jsonOf(query, rights, views)}\n`
   return { status: 200, contentType: 'application/json', headers: SAFE_HEADERS, body }
+}
+
+/** Estimates the memory of the values that `/nodes` gathers from all members, as bytes and as text, from the local one. */
+export function gatheredBytesOf(
+  { query }: HttpRequest,
+  rights: Rights,
+  api: Pick<HostApi, 'reads' | 'members'>,
+): number {
+  const key = query.get('key')
+  if (key === null || !mayRead(rights, key)) return 0
+  // The size of a merged value is unknown without reading all of it.
+  const isPlain = api.reads.isReadable([key]) && api.reads.type(key) === 'plain'
+  const valueBytes = isPlain ? (api.reads.get(key)?.value?.length ?? 0) : MERGED_VALUE_BYTES
+  return Math.min(2 * valueBytes * api.members().length, RESERVED_BYTES_MAX)
 }
 
 /** The reports of each node about itself and its peers, and the faults that they show. */

@@ -32,6 +32,8 @@ export interface HttpRequest {
    * body.
    */
   releaseBody(): void
+  /** Waits until the budget has this much memory for building the response. Rejects with `ERR_CLOSED` if the client leaves. */
+  reserve(bytes: number): Promise<void>
 }
 
 export interface HttpAnswer {
@@ -99,6 +101,7 @@ export function answerHttp(
       awaitsBody = false
       return bodyOf(message, bytesMax, connection)
     },
+    reserve: (bytes) => reserveFor(message.socket, connection, bytes),
     releaseBody: () => {
       connection.workingBytes = 0
       connection.account.update()
@@ -130,6 +133,19 @@ export function answerHttp(
   else if (method === 'GET' || method === 'HEAD') send(UPGRADE_REQUIRED)
   else if (method === 'OPTIONS') response.writeHead(204, { allow: ALLOW }).end()
   else response.writeHead(405, { allow: ALLOW, connection: 'close' }).end()
+}
+
+function reserveFor(socket: Socket, connection: HttpConnection, bytes: number): Promise<void> {
+  if (bytes <= PROMPT_ANSWER_BYTES || connection.workingBytes > 0) return Promise.resolve()
+  return new Promise((resolve, reject) => {
+    const closed = (): void => reject(new HearsayError('ERR_CLOSED', 'the client has disconnected'))
+    socket.once('close', closed)
+    connection.reserve(bytes, () => {
+      socket.off('close', closed)
+      resolve()
+    })
+    connection.account.resume()
+  })
 }
 
 function isWhole(body: HttpAnswer['body']): body is string | Uint8Array {
@@ -166,8 +182,9 @@ function sendAnswer(
     return
   }
   let isClosed = false
+  const hangUp = (): void => void socket.end()
   const close = (): void => {
-    socket.off('close', close)
+    socket.off('close', close).off('end', hangUp)
     streams.delete(socket)
     if (!isClosed) answer.closed?.()
     isClosed = true
@@ -178,6 +195,9 @@ function sendAnswer(
     return
   }
   socket.once('close', close)
+  // A client that has left looks like one that has only finished sending, and an idle stream would not find out.
+  if (answer.isEndless && socket.readableEnded) hangUp()
+  else if (answer.isEndless) socket.once('end', hangUp)
   streams.set(socket, () => abortResponse(answer, message, response, 0))
   connection.standingBytes = STREAM_BYTES
   sendPieces(body, response, socket, connection)

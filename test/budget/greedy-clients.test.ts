@@ -6,6 +6,7 @@ import { WebSocket } from 'ws'
 import { BUDGET_BYTES_MIN } from '../../src/budget/budget-size.ts'
 import { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
+import { ClusterViews } from '../../src/diagnosis/cluster-views.ts'
 import { LocalReads } from '../../src/host/local-reads.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
@@ -109,6 +110,21 @@ it.runIf(RUNS_SLOW_TESTS).each(Object.entries(STALLS))('clients with %s make way
   expect(await node.metric('connection_memory_bytes')).toBeLessThanOrEqual(BUDGET_BYTES_MIN)
   const lengths = await Promise.all(Object.values(ROUND_TRIPS).map((roundTrip) => roundTrip(node, VALUE)))
   expect(new Set(lengths)).toEqual(new Set([VALUE.length]))
+})
+
+it('a crowd gathers no more values from the members than fit into the budget', async () => {
+  const { http, metric } = await start()
+  let release = (): void => {}
+  const released = new Promise<[]>((resolve) => {
+    release = () => resolve([])
+  })
+  const look = vi.spyOn(ClusterViews.prototype, 'look').mockReturnValue(released)
+  atEnd(() => look.mockRestore())
+  const responses = CROWD.map(() => fetch(`${http}/nodes?key=big`))
+  await eventually(async () => (await metric('connection_memory_bytes')) > 4 * VALUE.length)
+  expect(look.mock.calls.length * VALUE.length).toBeLessThan(BUDGET_BYTES_MIN)
+  release()
+  for (const response of responses) expect((await response).status).toBe(200)
 })
 
 it('a small memory limit does not limit the clients on a large machine', async () => {
