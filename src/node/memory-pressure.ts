@@ -32,7 +32,7 @@ export interface PressureParts {
     readonly memory: Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
     readonly isRunning: boolean
     setCrowded(isCrowded: boolean): void
-    setMemoryLimit(bytes: number): void
+    setMemoryLimit(bytes: number, options: { readonly isTemporary: true }): void
   }
   readonly budget: ConnectionBudget
   readonly garbage: Pick<BufferGarbage, 'limitTo'>
@@ -131,7 +131,7 @@ export class MemoryPressure {
     const toBytes = Math.ceil(Math.max(usedBytes, fromBytes - this.#unreturnedBytes, this.#unitBytes))
     if (toBytes >= limitBytes || nowMs - atMs < LOWERING_PAUSE_MS) return
     this.#lowered = { fromBytes, toBytes, atMs: nowMs }
-    this.#parts.host.setMemoryLimit(toBytes)
+    this.#parts.host.setMemoryLimit(toBytes, { isTemporary: true })
     this.#parts.logger.warn(
       { memoryLimit: size(toBytes), configured: size(fromBytes) },
       'Lowered the memory limit, because client connections have used up the memory of the process. The smallest limit applies to the whole cluster. Give this node more memory, or restart it',
@@ -142,7 +142,7 @@ export class MemoryPressure {
     if (this.#lowered === undefined) return
     const { fromBytes } = this.#lowered
     this.#lowered = undefined
-    this.#parts.host.setMemoryLimit(fromBytes)
+    this.#parts.host.setMemoryLimit(fromBytes, { isTemporary: true })
     this.#parts.logger.info({ memoryLimit: size(fromBytes) }, 'The configured memory limit applies again')
   }
 }

@@ -27,7 +27,8 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
-import { planOf, writtenKeysOf } from './transaction-plan.ts'
+import { checkLimits } from './transaction-limits.ts'
+import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
 
 /** The session stops reading commands when more replies than this are waiting for writes. */
 const WAITING_MAX = 16_384
@@ -37,6 +38,8 @@ const WRITING_BYTES_MAX = 4 * 1024 * 1024
 const WAITING_COMMAND_BYTES = 128
 /** The maximum size of the replies of one transaction, or of those queued after a pending write. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024
+/** Commands with short replies, which belong to the effect of a transaction although they write no key. */
+const ACCOMPANIES_WRITES = /^(select|s?publish)$/
 /** How much of an unknown command, and of its arguments, is quoted in the error. */
 const SHOWN_CHARS_MAX = 128
 
@@ -324,11 +327,8 @@ export class RespSession implements Subscriber, Holder {
     try {
       if (oversizedBytes !== undefined) throw valueTooLarge(oversizedBytes, this.shared.api.valueBytesMax)
       if (isTooLong) throw commandTooLarge()
-      // The replies of a transaction are buffered until it ends. Its writes must run even if its reads cannot.
-      const mustRun = this.isExecuting && known?.flags?.includes('readonly') !== true
-      if (!mustRun && this.#replies.bytes > REPLY_BYTES_MAX)
-        throw new RespError('ERR the replies are larger than 64 MiB')
       const definition = this.#checkCommand(name, known, args)
+      this.#checkUnsentReplies(name, definition, args)
       if (!this.transaction.isOpen || definition.isImmediate === true) {
         isAccepted = true
         this.shared.counts.measure(counts)
@@ -354,6 +354,16 @@ export class RespSession implements Subscriber, Holder {
       }
     }
     this.memory.end(this.isBlocked)
+  }
+
+  /** The replies of a transaction are buffered until it ends. Its writes must run even if its reads cannot. */
+  #checkUnsentReplies(name: string, definition: CommandDefinition, args: Args): void {
+    if (this.isExecuting) {
+      if (isWrite({ name, definition, args }) || ACCOMPANIES_WRITES.test(name)) return
+      // Short replies between writes never fill a buffer, so the writer does not check them.
+      this.memory.checkReply(this.#replies.bytes - this.#earlierBytes, 0)
+    }
+    if (this.#replies.bytes > REPLY_BYTES_MAX) throw new RespError('ERR the replies are larger than 64 MiB')
   }
 
   #postpone(args: Args): void {
@@ -437,10 +447,14 @@ export class RespSession implements Subscriber, Holder {
   /** Runs the commands of a transaction on this node, in one turn and without the voters. */
   executeHere(commands: readonly Queued[], incremented: ReadonlySet<string | undefined>): void {
     const { api } = this.shared
-    const written = writtenKeysOf(commands, this.keys)
-    const isAllowed = written.every((key) => mayWrite(this.rights, key))
-    const refusal = isAllowed ? api.refusalOfBatch(planOf(commands)) : notAllowed('writing one of these keys')
-    if (refusal !== undefined) throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(refusal)}`)
+    const writes = writesOf(commands, this.keys)
+    const written = writes.flatMap(({ keys }) => keys)
+    try {
+      if (!written.every((key) => mayWrite(this.rights, key))) throw notAllowed('writing one of these keys')
+      this.#checkWrites(writes)
+    } catch (cause) {
+      throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(cause)}`, { cause })
+    }
     this.#incremented = incremented
     this.transaction.batchKeys = api.reads.hasTimesAhead ? written : undefined
     try {
@@ -454,6 +468,16 @@ export class RespSession implements Subscriber, Holder {
       this.#incremented = undefined
       this.transaction.batchKeys = undefined
     }
+  }
+
+  /** Throws if the node might refuse one of the writes of a transaction, or lacks the memory to make them in one turn. */
+  #checkWrites(writes: readonly PlannedWrite[]): void {
+    const { api, budget } = this.shared
+    for (const write of writes) checkLimits(write, api)
+    const refusal = api.refusalOfBatch(planOf(writes, api.reads))
+    if (refusal !== undefined) throw refusal
+    const repeatedBytes = repeatedBytesOf(writes, api.reads)
+    if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
   }
 
   /** Runs a command of a transaction on the draft. Its error becomes its reply. */

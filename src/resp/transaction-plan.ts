@@ -4,7 +4,8 @@
  */
 
 import type { Feature } from '../core/protocol/features.ts'
-import type { BatchPlan } from '../host/host-api.ts'
+import { CollectionEntry } from '../core/values/visible-entries.ts'
+import type { BatchPlan, HostReads } from '../host/host-api.ts'
 import { DATABASES } from './databases.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
@@ -19,19 +20,91 @@ interface Command {
   }
 }
 
+/** A command that may write. */
+export interface PlannedWrite extends Command {
+  /** The selected database, and the one that the command writes to. They differ only for `COPY`. */
+  readonly source: Keyspace
+  readonly target: Keyspace
+  /** The keys of the store that it may write. */
+  readonly keys: readonly string[]
+}
+
+type Reads = Pick<HostReads, 'get'>
+
 /** The approximate memory overhead in the store for each argument of a write. */
 const ARGUMENT_BYTES = 40
 const CHANGES_EXPIRY = /^(p?expire(at)?|persist|getex)$/
 /** Among the commands that add data, those for counters, hashes, sets and sorted sets, and the scripts. */
 const WRITES_MERGED_VALUE = /^(incr|decr|h|z|sadd|smove|eval)|store$/
+const COPIES_VALUE = /^(copy|rename)/
+/** Beside the changes of an expiry, the commands that log an existing value again or reply with it. */
+const REPEATS_VALUE = /^(copy|rename|append|setrange|getset|getdel|eval)/
 
-export function planOf(commands: readonly Command[]): BatchPlan {
-  const growing = commands.filter(({ definition }) => definition.flags?.includes('denyoom'))
-  const touches = commands.some(({ name }) => CHANGES_EXPIRY.test(name))
+export function planOf(writes: readonly PlannedWrite[], reads: Reads): BatchPlan {
+  const growing = writes.filter(mayGrow)
+  const created = new Set(growing.flatMap(({ keys }) => keys))
+  const touches = writes.some((write) => mayTouch(write, created, reads))
   const features: Feature[] = []
   if (growing.some(({ name }) => WRITES_MERGED_VALUE.test(name))) features.push('values')
   if (touches) features.push('touch')
   return { growthBytes: growthBytesOf(growing), writesValues: growing.length > 0 || touches, features }
+}
+
+export function mayGrow({ definition }: Command): boolean {
+  return definition.flags?.includes('denyoom') === true
+}
+
+/** Whether the command may change an expiry, rather than delete its value or find nothing to change. */
+function mayTouch({ name, args, keys: [key] }: PlannedWrite, created: ReadonlySet<string>, reads: Reads): boolean {
+  if (key === undefined || !CHANGES_EXPIRY.test(name)) return false
+  const deletes = Number(String(args[2])) <= 0
+  if (deletes) return false
+  if (created.has(key)) return true
+  const entry = reads.get(key)
+  if (entry?.kind !== 'live') return false
+  return name !== 'persist' || entry.expiresAt !== undefined
+}
+
+/**
+ * Estimates the size of the strings that the commands log again or reply with. A short command, such as `EXPIRE`, costs
+ * as much as its value each time.
+ */
+export function repeatedBytesOf(writes: readonly PlannedWrite[], reads: Reads): number {
+  if (!writes.some(repeatsValue)) return 0
+  const writtenBytes = new Map<string, number>()
+  const bytesAt = (key: string): number => Math.max(writtenBytes.get(key) ?? 0, storedBytesAt(key, reads))
+  let sum = 0
+  for (const write of writes) {
+    const key = repeatsValue(write) ? sourceKeyOf(write) : undefined
+    const formerBytes = key === undefined ? 0 : bytesAt(key)
+    sum += formerBytes
+    for (const [index, written] of write.keys.entries())
+      writtenBytes.set(written, Math.max(writtenBytes.get(written) ?? 0, bytesAfter(write, index, formerBytes)))
+  }
+  return sum
+}
+
+function repeatsValue({ name, args }: Command): boolean {
+  if (name === 'set') return args.slice(3).some((option) => String(option).toLowerCase() === 'get')
+  return CHANGES_EXPIRY.test(name) || REPEATS_VALUE.test(name)
+}
+
+function sourceKeyOf({ name, args, source, keys }: PlannedWrite): string | undefined {
+  return COPIES_VALUE.test(name) ? source.find(args[1] as Buffer) : keys[0]
+}
+
+function storedBytesAt(key: string, reads: Reads): number {
+  const entry = reads.get(key)
+  return entry?.kind !== 'live' || entry instanceof CollectionEntry ? 0 : entry.value.length
+}
+
+/** The size of the string that a command may leave at its key number `index`. */
+function bytesAfter({ name, args }: Command, index: number, formerBytes: number): number {
+  const lengthAt = (position: number): number => args[position]?.length ?? 0
+  if (name === 'append') return formerBytes + lengthAt(2)
+  if (name === 'setrange') return (Number(String(args[2])) || 0) + lengthAt(3)
+  if (/^p?setex$/.test(name)) return lengthAt(3)
+  return /^(m|get)?set(nx)?$/.test(name) ? lengthAt(2 + 2 * index) : formerBytes
 }
 
 function growthBytesOf(commands: readonly Command[]): number {
@@ -40,23 +113,30 @@ function growthBytesOf(commands: readonly Command[]): number {
   return bytes
 }
 
-/** The keys of the store that the commands may write. `initial` is the database in which the transaction begins. */
-export function writtenKeysOf(commands: readonly Command[], initial: Keyspace): readonly string[] {
+/** `GETEX` without an option only reads. */
+export function isWrite({ name, args, definition }: Command): boolean {
+  return name === 'getex' ? args.length > 2 : definition.flags?.includes('write') === true
+}
+
+/** The commands that may write. `initial` is the database in which the transaction begins. */
+export function writesOf(commands: readonly Command[], initial: Keyspace): readonly PlannedWrite[] {
   let selected = initial
   return commands.flatMap((command) => {
     const { name, args, definition } = command
     if (name === 'select') selected = databaseNamed(args[1], selected)
-    if (!definition.flags?.includes('write')) return []
+    if (!isWrite(command)) return []
     const target = name === 'copy' ? targetOfCopy(args, selected) : selected
-    return writtenArgsOf(command).flatMap((arg) => target.find(arg) ?? [])
+    const keys = writtenArgsOf(command).flatMap((arg) => target.find(arg) ?? [])
+    return { name, args, definition, source: selected, target, keys }
   })
 }
 
-function writtenArgsOf(command: Command): Args {
+export function writtenArgsOf(command: Command): Args {
   const { name, args } = command
   if (name === 'copy') return args.slice(2, 3)
   if (name.endsWith('store')) return args.slice(1, 2)
   if (name.startsWith('eval')) return args.slice(3, 3 + Number(String(args[2])))
+  if (name === 'zmpop') return args.slice(2, 2 + Number(String(args[1])))
   return keyArgsOf(command)
 }
 

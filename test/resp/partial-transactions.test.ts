@@ -39,6 +39,10 @@ describe('a transaction on a full disk', () => {
     expect(await client.get('old')).toBe('1')
   })
 
+  it.each(['getex other', 'expire missing 9', 'expire other 0', 'persist other'])('can still run %s', async (line) => {
+    expect(await execute(await fillDisk(), 'del old', line)).not.toContainEqual(expect.any(Error))
+  })
+
   it('can still read and delete', async () => {
     expect(await execute(await fillDisk(), 'get old', 'del old')).toEqual(['1', 1])
   })
@@ -53,16 +57,19 @@ describe('a transaction with a token', () => {
     return client
   }
 
-  it.each(['set foreign 1', 'mset own/a 1 foreign 1', 'select 1;set own/a 1', 'copy own/a own/b db 1'])(
-    'deletes nothing if the token forbids %s',
-    async (lines) => {
-      const client = await logIn()
-      await expect(execute(client, 'del own/old', ...lines.split(';'))).rejects.toThrow(/^EXECABORT .* NOPERM/)
-      expect(await client.get('own/old')).toBe('1')
-    },
-  )
+  it.each([
+    'set foreign 1',
+    'zmpop 1 foreign min',
+    'mset own/a 1 foreign 1',
+    'select 1;set own/a 1',
+    'copy own/a own/b db 1',
+  ])('deletes nothing if the token forbids %s', async (lines) => {
+    const client = await logIn()
+    await expect(execute(client, 'del own/old', ...lines.split(';'))).rejects.toThrow(/^EXECABORT .* NOPERM/)
+    expect(await client.get('own/old')).toBe('1')
+  })
 
-  it.each(['get foreign', 'sunionstore own/a foreign', 'copy foreign a db 2', 'select 2;set a 1'])(
+  it.each(['get foreign', 'getex foreign', 'sunionstore own/a foreign', 'copy foreign a db 2', 'select 2;set a 1'])(
     'needs no further rights for %s',
     async (lines) => {
       expect(await execute(await logIn(), ...lines.split(';'))).not.toContainEqual(expect.any(Error))
@@ -86,12 +93,50 @@ describe('a transaction while a member has not linked', () => {
   })
 })
 
+describe('a transaction beyond a limit', () => {
+  const LARGE = 'x'.repeat(1_000_000)
+  const LONG = 'x'.repeat(2_000)
+
+  it.each([
+    ['an empty key', 'set  1'],
+    ['a key of another database', 'mset a 1 @db/1/a 1'],
+    ['a long field', `hset new ${LONG} 1`],
+    ['a long member', `sadd new a ${LONG}`],
+    ['a long scored member', `zadd new ch 1 ${LONG}`],
+    ['a large value', `set new ${'x'.repeat(2 ** 20 + 1)}`],
+    ['a large MSET', `mset ${[...'abcde'].map((key) => `${key} ${LARGE}`).join(' ')}`],
+  ])('deletes nothing if it contains %s', async (_, line) => {
+    const client = await connectWithValues()
+    await expect(execute(client, 'del old', line)).rejects.toThrow(/^EXECABORT/)
+    expect(await client.get('old')).toBe('1')
+  })
+
+  it.each(['getex stored ex 9', 'expire stored 9', 'expire new 9'])(
+    'is aborted if %s is repeated too often',
+    async (line) => {
+      const client = redis((await startRedisNode({ memoryBytesMax: 2 ** 24 })).redisUrl)
+      await client.set('stored', LARGE)
+      const lines = [`set new ${LARGE}`, ...new Array<string>(100).fill(line)]
+      await expect(execute(client, ...lines)).rejects.toThrow(/^EXECABORT .* too much memory/)
+    },
+  )
+
+  it('refuses short replies between writes once they have used up the budget', async () => {
+    const client = redis((await startRedisNode({ memoryBytesMax: 2 ** 24 })).redisUrl)
+    await client.set('stored', 'x'.repeat(50_000))
+    const replies = await execute(client, ...new Array<string[]>(800).fill(['getex stored', 'incr count']).flat())
+    expect(replies.at(-2)).toBeInstanceOf(Error)
+    expect(replies.at(-1)).toBe(800)
+  })
+})
+
 describe('a transaction', () => {
   it('sees no time pass, so that the counter of a rate limit keeps its expiry', async () => {
     const client = await connectWithValues()
-    let nowMs = systemClock.wallMs()
+    // The expiry of a counter is rounded to an even millisecond.
+    let nowMs = 2 * Math.ceil(systemClock.wallMs() / 2)
     vi.spyOn(systemClock, 'wallMs').mockImplementation(() => (nowMs += 10))
-    expect(await execute(client, 'set hits 0 px 5 nx', 'incr hits', 'pttl hits')).toEqual(['OK', 1, 5])
+    expect(await execute(client, 'set hits 0 px 6 nx', 'incr hits', 'pttl hits')).toEqual(['OK', 1, 6])
   })
 
   it.runIf(RUNS_SLOW_TESTS)('completes its writes after its replies have grown too large', async () => {

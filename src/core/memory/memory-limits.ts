@@ -36,6 +36,8 @@ export class MemoryLimits {
   #heldBackBytes: number | undefined
   /** Whether `raise` has replaced the default limit. */
   #isRaised = false
+  /** The limit that a temporary one has replaced. */
+  #lastingBytes: number | undefined
   #loggedOwn: OwnNote = { bytes: 0, isRaised: false }
   /** The latest announcement of each other node. It applies only while its run is the member's current one. */
   readonly #announced = new Map<string, MemoryLimit>()
@@ -106,6 +108,13 @@ export class MemoryLimits {
   /** An operator sets the limit of a running node, and it applies immediately. */
   setOwn(bytes: number): void {
     this.#isRaised = false
+    this.#lastingBytes = undefined
+    this.#announce(bytes)
+  }
+
+  /** The node adapts its limit to memory pressure. The log keeps the previous one, on which the next start depends. */
+  setTemporary(bytes: number): void {
+    this.#lastingBytes ??= this.ownBytes
     this.#announce(bytes)
   }
 
@@ -170,8 +179,8 @@ export class MemoryLimits {
 
   #logOwn(): void {
     const { run, effects } = this.#context
-    const bytes = this.ownBytes
-    const applies = bytes === this.#appliedOwnBytes && !run.isJoining
+    const bytes = this.#lastingBytes ?? this.ownBytes
+    const applies = this.ownBytes === this.#appliedOwnBytes && !run.isJoining
     const isLogged = bytes === this.#loggedOwn.bytes && this.#isRaised === this.#loggedOwn.isRaised
     if (!applies || isLogged) return
     this.#loggedOwn = { bytes, isRaised: this.#isRaised }

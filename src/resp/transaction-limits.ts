@@ -1,0 +1,42 @@
+/**
+ * Checks the writes of a transaction against the limits for keys, names and sizes, before the first one runs. Redis has
+ * no such limits, so its clients do not expect them to fail a single command.
+ */
+
+import { type CollectionType, checkElement } from '../core/model/hidden-key.ts'
+import type { Change } from '../core/model/write-request.ts'
+import type { HostApi } from '../host/host-api.ts'
+import { elementOf } from './keyspace.ts'
+import type { Args } from './request-parser.ts'
+import { mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
+import { checkChangeCount } from './write-parts.ts'
+
+/** Throws the error with which a command that adds data would fail. */
+export function checkLimits(write: PlannedWrite, api: Pick<HostApi, 'checkLimits'>): void {
+  if (!mayGrow(write)) return
+  const { name, args, target, keys } = write
+  const keyArgs = writtenArgsOf(write)
+  const hasInvalidKey = keys.length < keyArgs.length
+  if (hasInvalidKey) for (const arg of keyArgs) target.keyOf(arg)
+  if (name.startsWith('mset')) api.checkLimits(putsOf(write))
+  const added = addedElementsOf(write)
+  if (added === undefined) return
+  checkChangeCount(added.names.length)
+  const key = target.keyOf(args[1] as Buffer, true)
+  for (const element of added.names) checkElement(key, elementOf(added.type, element))
+}
+
+/** If a key is repeated, its last value wins. */
+function putsOf({ args, keys }: PlannedWrite): readonly Change[] {
+  const values = new Map(keys.map((key, index) => [key, args[2 + 2 * index]]))
+  return Array.from(values, ([key, value = Buffer.alloc(0)]) => ({ kind: 'put', key, value }))
+}
+
+function addedElementsOf({ name, args }: PlannedWrite): { type: CollectionType; names: Args } | undefined {
+  const rest = args.slice(2)
+  if (name === 'sadd') return { type: 'set', names: rest }
+  if (name.startsWith('h')) return { type: 'map', names: rest.filter((_, index) => index % 2 === 0) }
+  if (name !== 'zadd' && name !== 'zincrby') return undefined
+  // Options may precede the pairs of score and member.
+  return { type: 'ranking', names: rest.reverse().filter((_, index) => index % 2 === 0) }
+}
