@@ -10,11 +10,12 @@ import { isatty } from 'node:tty'
 import { until } from '../io/poll.ts'
 import { isInForeground } from '../terminal/foreground.ts'
 import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
+import { hasOnlyZombies } from './zombies.ts'
 
 /** How long the remaining processes may take to exit after the main one, before they are killed. */
 const LEFTOVER_MS = 10_000
-/** How long to wait for killed processes to be reaped. In a container they may remain zombies forever. */
-const REAP_WAIT_MS = 1_000
+/** How long to wait for killed processes to exit. */
+const KILL_WAIT_MS = 1_000
 /**
  * The signals that are forwarded. Many programs reload their settings on some of them, whereas Node.js would exit or
  * open a debugger.
@@ -125,11 +126,19 @@ export class CommandGroup implements RunningCommand {
   }
 
   async #endLeftovers(): Promise<void> {
+    if (await this.#haveAllExited()) return
     // Do not repeat a signal, because many programs skip their clean shutdown on the second one.
-    if (!this.signal(this.#stopSignal === undefined ? 'SIGTERM' : 0)) return
-    if (this.#stopSignal === undefined) this.#onLeftovers()
-    await until(LEFTOVER_MS, () => !this.signal(0) || this.#stopSignal === 'SIGKILL')
-    if (this.signal('SIGKILL')) await until(REAP_WAIT_MS, () => !this.signal(0))
+    if (this.#stopSignal === undefined) {
+      this.signal('SIGTERM')
+      this.#onLeftovers()
+    }
+    await until(LEFTOVER_MS, () => this.#stopSignal === 'SIGKILL' || this.#haveAllExited())
+    if (this.signal('SIGKILL')) await until(KILL_WAIT_MS, () => this.#haveAllExited())
+  }
+
+  async #haveAllExited(): Promise<boolean> {
+    if (this.#id === undefined || !this.signal(0)) return true
+    return hasOnlyZombies(this.#id)
   }
 }
 
