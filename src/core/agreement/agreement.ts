@@ -186,13 +186,14 @@ export class Agreement {
     this.#voter.tick(now)
     const { election } = this.#parts
     const lacksQuorum = this.#coordinators.size > 0 && election.quorumReport(now)?.exists === false
+    const isStuck = lacksQuorum || election.isDiskFull
     for (const coordinator of this.#coordinators.values()) {
       this.#active.add(coordinator)
       const { calls } = coordinator
       // A call that has written cannot safely be retried on another node.
       const isMovable = (call: Call): boolean => call.canMove === true && !calls.hasWritten(call)
       const mustMove = (call: Call): boolean =>
-        lacksQuorum && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && isMovable(call)
+        isStuck && now.monoMs - call.arrivedMs >= MOVE_AFTER_MS && isMovable(call)
       const late = [...calls.waiting].filter((call) => now.monoMs >= call.untilMs || mustMove(call))
       if (late.length === 0) continue
       if (election.hasVoters) calls.refuse(late, { code: 'ERR_NO_MAJORITY', reason: election.timeoutReason(now) })

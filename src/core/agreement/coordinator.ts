@@ -236,7 +236,8 @@ export class Coordinator {
     // The rule `kept`: no late write can replace the value, so it keeps its version.
     const canKeep = settled.length >= election.quorumSize
     // The rule `lagging`: these voters have compared their open ranges with an older value than this one.
-    const lagging = [...covered.values()].filter((grant) => grant.isOpen && isOlderThan(grant, held))
+    const outdated = [...covered].filter(([, grant]) => grant.isOpen && isOlderThan(grant, held))
+    const lagging = outdated.filter(([voter]) => election.canStoreWrites(voter, now))
     if (canKeep) this.#confirm(phase, now, agreeing)
     else if (settled.length + lagging.length >= election.quorumSize) this.#replicateAndRetry(phase, held, now)
     else this.#writeBack(phase, now)

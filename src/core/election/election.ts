@@ -221,7 +221,7 @@ export class Election {
     if (!names.includes(self)) return undefined
     if (this.#standings.mode.isAutomatic) {
       const reason = `the voter ${self} cannot hand over its seat, because too few of the voters ${names.join(', ')} are available`
-      return this.#quorum(now).exists ? undefined : { code: 'ERR_NO_MAJORITY', reason }
+      return this.#quorum(now).mayReconfigure ? undefined : { code: 'ERR_NO_MAJORITY', reason }
     }
     const others = names.filter((node) => node !== self && statusOf(node) !== undefined)
     const advice = `give its seat to another member first, with \`hearsay voters replace ${self} MEMBER\`, or let the voters follow the members with \`hearsay voters auto\``
@@ -252,6 +252,20 @@ export class Election {
   /** Called when the log has permanently stopped accepting records. */
   diskFailed(): void {
     this.#standings.hasDiskFailed = true
+  }
+
+  /** On a full disk a node drops the writes of its peers, so it can neither confirm nor read agreed writes. */
+  get isDiskFull(): boolean {
+    return this.#standings.isDiskFull
+  }
+
+  set isDiskFull(isFull: boolean) {
+    this.#standings.isDiskFull = isFull
+  }
+
+  /** False while the node reports that its disk is full or has failed. */
+  canStoreWrites(name: string, now: Now): boolean {
+    return this.#standings.of(name, now).vote !== 'failed'
   }
 
   /** Applies a log record. Called before `start`. */

@@ -243,7 +243,7 @@ export interface Installed extends Ballot {
 
 /**
  * Whether a node can vote. `recovering`: it is asking the other voters for the promises of its seat. `silent`: it is
- * waiting for the leases of previous voters to expire. `failed`: its disk has failed permanently.
+ * waiting for the leases of previous voters to expire. `failed`: its disk is full, or has failed permanently.
  */
 export type VoteState = 'ready' | 'recovering' | 'silent' | 'failed'
 

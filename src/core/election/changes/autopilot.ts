@@ -86,8 +86,8 @@ export class Autopilot {
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? now.monoMs) : undefined
     if (this.#dueSinceMs === undefined || this.#isRunning || now.monoMs < this.#retryMs) return
     const quorum = new Quorum(this.#ports, standings, now)
-    const position = quorum.voters('ready').indexOf(this.#ports.self)
-    if (quorum.exists && now.monoMs >= this.#dueSinceMs + position * STAGGER_MS) this.#start(now)
+    const position = [...quorum.voters('ready'), ...quorum.voters('failed')].indexOf(this.#ports.self)
+    if (quorum.mayReconfigure && now.monoMs >= this.#dueSinceMs + position * STAGGER_MS) this.#start(now)
   }
 
   /** How long a change must have been wanted before it is due, ms; `undefined` if none is wanted. */
@@ -160,10 +160,10 @@ export class Autopilot {
     for (const name of outcome.silent) this.#excluded.set(name, monoMs + EXCLUDED_MS)
   }
 
-  /** Recovering voters are included, since they can vote as soon as this node has answered them. */
+  /** Recovering voters are included, since they can vote as soon as this node has answered them. So are those whose disk may only be full. */
   #canHandOver(now: Now): boolean {
     const { voters, standings, ownSeat } = this.#ports
-    const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering')
+    const reachable = new Quorum(this.#ports, standings, now).voters('ready', 'recovering', 'failed')
     if (reachable.length < voters.quorumSize) return false
     return ownSeat.voter?.isFrozen === true || this.#choose(now)?.isUrgent === true
   }

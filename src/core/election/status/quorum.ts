@@ -28,6 +28,11 @@ export class Quorum {
     return this.voters('ready').length >= this.#ports.voters.quorumSize
   }
 
+  /** A `failed` voter whose disk is merely full can still log a reconfiguration, in the reserved space. */
+  get mayReconfigure(): boolean {
+    return this.voters('ready', 'failed').length >= this.#ports.voters.quorumSize
+  }
+
   voters(...states: readonly Availability[]): readonly string[] {
     return [...this.#byVoter].filter(([, state]) => states.includes(state)).map(([voter]) => voter)
   }
@@ -40,9 +45,10 @@ export class Quorum {
 
   /** The error message for a call that did not reach a quorum in time. */
   get timeoutReason(): string {
-    const causes = this.exists
-      ? ['a quorum is available, so the key is contended, or the network or their disks are slow']
-      : [...this.#causes(), ...this.#advice()]
+    const otherCause = this.#standings.isDiskFull
+      ? 'the disk of this node is full, so it cannot fetch their writes'
+      : 'a quorum is available, so the key is contended, or the network or their disks are slow'
+    const causes = this.exists ? [otherCause] : [...this.#causes(), ...this.#advice()]
     return `no majority of the voters ${this.#ports.voters.names.join(', ')} agreed in time: ${causes.join('; ')}`
   }
 
@@ -51,7 +57,7 @@ export class Quorum {
       unreachable: (names) => `this node has no link to ${names}`,
       recovering: (names) => `${names} must first learn from the other voters which votes a restart may have lost`,
       silent: (names) => `${names} were named again, and vote 78 s after that`,
-      failed: (names) => `the disk of ${names} has failed`,
+      failed: (names) => `the disk of ${names} has failed or is full`,
     }
     for (const [state, text] of Object.entries(texts)) {
       const names = this.voters(state as Availability)

@@ -27,6 +27,7 @@ export class Standings {
   /** When `departure` last changed, monotonic ms. */
   departedMs = 0
   hasDiskFailed = false
+  isDiskFull = false
   readonly mode: KnownMode
   readonly #ports: ElectionPorts
   readonly #ownSeat: OwnSeat
@@ -130,7 +131,7 @@ export class Standings {
   }
 
   #ownVote({ monoMs }: Now): VoteState {
-    if (this.hasDiskFailed) return 'failed'
+    if (this.hasDiskFailed || this.isDiskFull) return 'failed'
     if (this.#ownSeat.awaited !== undefined) return 'recovering'
     return this.#ownSeat.voter?.isSilent(monoMs) === true ? 'silent' : 'ready'
   }

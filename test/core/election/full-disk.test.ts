@@ -1,0 +1,72 @@
+/** A voter with a full disk drops the writes of its peers, so nobody may rely on it for agreed calls. */
+
+import { describe, expect, it } from 'vitest'
+import { DiskHealth } from '../../../src/host/disk/disk-health.ts'
+import { cluster } from '../clusters.ts'
+import { linkAll, ReplicaBench } from '../replica-bench.ts'
+import { run } from './run-nodes.ts'
+
+const ignore = (): void => {}
+const put = (text: string) => ({ kind: 'put', key: 'k', value: Buffer.from(text), ttlMs: undefined }) as const
+const votersOf = ({ replica }: ReplicaBench) => replica.election.seats.holders.map(({ node }) => node).toSorted()
+const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election.quorumReport({ wallMs, monoMs })
+
+/** A cluster with automatic voters, which has made an agreed write since the disk of its first node filled up. */
+function withFullDisk<Names extends readonly string[]>(names: Names) {
+  const nodes = cluster(names)
+  const [full, other] = nodes as readonly ReplicaBench[] as [ReplicaBench, ReplicaBench]
+  other.agree('k', put('old'))
+  run(2_000, ...nodes)
+  const disk = new DiskHealth({ debug: ignore, info: ignore, warn: ignore, error: ignore }, ignore)
+  disk.roomChanged('reserve')
+  const step = full.step.bind(full)
+  full.step = (input) => {
+    if (input.kind === 'tick') step({ ...input, isDiskFull: !disk.hasRoom })
+    else step(disk.withoutUnstorableEntries(input, false))
+  }
+  if (nodes.length > 2) other.agree('k', put('new'))
+  run(2_000, ...nodes)
+  return { nodes, disk }
+}
+
+describe('a voter with a full disk', () => {
+  it('is unavailable until it has space again', () => {
+    const { nodes, disk } = withFullDisk(['a', 'b', 'c'] as const)
+    expect(quorumOf(nodes[1])?.available).toEqual(['b', 'c'])
+    disk.roomChanged('ample')
+    run(500, ...nodes)
+    expect(quorumOf(nodes[1])?.available).toEqual(['a', 'b', 'c'])
+  })
+
+  it('is replaced by another member', () => {
+    const { nodes } = withFullDisk(['a', 'b', 'c', 'd'] as const)
+    run(11_000, ...nodes)
+    expect(votersOf(nodes[1])).toEqual(['b', 'c', 'd'])
+  })
+
+  it('hands over its seat if it is the only voter', () => {
+    const { nodes } = withFullDisk(['a', 'b'] as const)
+    run(11_000, ...nodes)
+    expect(votersOf(nodes[1])).toEqual(['b'])
+  })
+
+  it('does not block agreed reads after another voter has restarted', () => {
+    const [a, b, old] = withFullDisk(['a', 'b', 'c'] as const).nodes
+    for (const peer of [a, b]) peer.unlink(old)
+    const c = new ReplicaBench('c', { log: old.records, wallMs: old.wallMs })
+    c.sync()
+    linkAll(a, b, c)
+    run(5_000, a, b, c)
+    const read = b.agree('k')
+    run(3_000, a, b, c)
+    expect(b.agreed.has(read)).toBe(true)
+  })
+
+  it('lets a client move an agreed read that it cannot serve', () => {
+    const { nodes } = withFullDisk(['a', 'b', 'c'] as const)
+    const op = 1_000
+    nodes[0].step({ kind: 'agree', op, key: 'k', changes: [], withinMs: 10_000, canMove: true })
+    run(2_000, ...nodes)
+    expect(nodes[0].reasons.get(op)).toContain('the disk of this node is full')
+  })
+})
