@@ -271,6 +271,13 @@ describe('a checkpoint that begins during a pull', () => {
     expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
   })
 
+  it('estimates the size of its staged and stored entries as the replica does', () => {
+    const [node] = pulling()
+    const reader = new Reader(node)
+    reader.read()
+    expect(reader.checkpoint.entryBytes).toBe(node.replica.checkpointBytes)
+  })
+
   it('counts staged entries as live only until their pull is abandoned', () => {
     const [joiner, source] = joining()
     expect(joiner.replica.checkpointBytes).toBeGreaterThan(300)

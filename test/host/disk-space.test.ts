@@ -1,0 +1,38 @@
+/** The files of a host stay within the documented space: twice its data, and one segment. */
+
+import { expect, it } from 'vitest'
+import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
+import { DiskStage, put } from './disk-stage.ts'
+
+const SEGMENT_BYTES = 100_000
+const VALUE = 'x'.repeat(1_000)
+
+it('a checkpoint that begins while a pull is merged stays within the documented space', async () => {
+  const stage = new DiskStage()
+  const disk = stage.disk()
+  const replica = { ...REPLICA_DEFAULTS, sliceEntriesMax: 1, pieceBytesMax: 4_000 }
+  const options = { segmentBytesMax: SEGMENT_BYTES, replica }
+  const peer = stage.host('a', undefined, [], options).host
+  const stopped = stage.host('b', disk.mount(), ['a'], options).host
+  await stage.time.advance(3_000)
+  stopped.close(() => {})
+  await stage.time.advance(3_000)
+  for (let n = 0; n < 400; n++) put(peer, `k${n}`, VALUE)
+
+  const { host } = stage.host('b', disk.mount(), ['a'], options)
+  let peakBytes = 0
+  disk.onOperation(() => {
+    peakBytes = Math.max(peakBytes, disk.usedBytes)
+    return undefined
+  })
+  while (!host.reads.isApplying) await stage.time.advance(1)
+  while (!host.isWritingCheckpoint) {
+    put(peer, 'overwritten', VALUE)
+    await stage.time.advance(1)
+  }
+  expect(host.reads.isApplying).toBe(true)
+  await stage.time.advance(3_000)
+
+  expect(host.checkpointsWritten).toBe(1)
+  expect(peakBytes).toBeLessThan(2 * host.replica.checkpointBytes + SEGMENT_BYTES)
+})
