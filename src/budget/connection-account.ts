@@ -130,6 +130,10 @@ export class ConnectionAccount {
     return this.#standingBytes + this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
   }
 
+  get transferredBytes(): number {
+    return this.wire.receivedBytes + this.wire.sentBytes
+  }
+
   get unsentBytesHigh(): number {
     const ledger = this.#ledger
     if (!ledger.isShort) return Math.min(UNSENT_BYTES_HIGH, UNSENT_SHARE_HIGH * ledger.size.bytes)

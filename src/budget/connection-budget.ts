@@ -173,7 +173,7 @@ export class ConnectionBudget implements AccountOwner {
   #disconnectQuietest(fixedBytes: number): void {
     const keptBytes = this.ledger.admittedBytes - fixedBytes
     const admitted = [...this.#accounts].filter(({ isAdmitted }) => isAdmitted)
-    const ranked = admitted.map((account) => ({ account, bytes: account.wire.receivedBytes + account.wire.sentBytes }))
+    const ranked = admitted.map((account) => ({ account, bytes: account.transferredBytes }))
     for (const { account } of ranked.sort((a, b) => a.bytes - b.bytes)) {
       if (this.ledger.admittedBytes <= keptBytes) return
       this.disconnect(account, 'spare')

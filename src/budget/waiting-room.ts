@@ -24,7 +24,14 @@ const BURST_SHARE = 1 / 4
 /** What a connection waits for: space for a reply of this size, or permission to read the rest of a request. */
 type Wish = number | 'request'
 
+/** The rule `rotation`: the order in which waiters are chosen. */
+const ROTATION = ['oldest', 'newest', 'established'] as const
+/** A connection is established once it has transferred this much, which is more than the reads before a first grant. */
+const ESTABLISHED_BYTES = GRANT_BYTES / 4
+
 export interface Waiter {
+  /** The traffic of the connection so far, in both directions. */
+  readonly transferredBytes: number
   resume(): void
 }
 
@@ -40,9 +47,11 @@ export class WaitingRoom {
   readonly #yielded = new Set<Waiter>()
   /** The connections that wait to send a reply, the oldest first. */
   readonly #readers = new Set<Waiter>()
+  /** The established connections in `#queue`, the oldest first. */
+  readonly #established = new Set<Waiter>()
   /** The waiter that is currently being resumed. */
   #called: Waiter | undefined
-  #isTurnOfNewest = false
+  #rotationIndex = 0
   #burstBytes = 0
 
   constructor(ledger: Ledger, resumeSoon: (waiter: Waiter) => void) {
@@ -126,13 +135,13 @@ export class WaitingRoom {
     this.#dequeue(waiter)
   }
 
-  /** Resumes waiters while there is room, by the rule `both ends`. */
+  /** Resumes waiters while there is room, by the rule `rotation`. */
   call(): void {
     this.#burstBytes = 0
     for (let left = this.#queue.length; left > 0 && !this.#isBurstOver; left--) {
       const waiter = this.#next
       if (waiter === undefined) return
-      this.#isTurnOfNewest = !this.#isTurnOfNewest
+      this.#rotationIndex = (this.#rotationIndex + 1) % ROTATION.length
       this.#dequeue(waiter)
       this.#called = waiter
       waiter.resume()
@@ -142,10 +151,17 @@ export class WaitingRoom {
 
   /** The waiter that may proceed now. Requests that wait for backlogs must not block the delivery of those backlogs. */
   get #next(): Waiter | undefined {
-    const inTurn = this.#queue.at(this.#isTurnOfNewest ? -1 : 0)
+    const inTurn = this.#nextInRotation
     if (inTurn === undefined || this.#mayProceed(inTurn)) return inTurn
     const reader = this.#ledger.flowingBytes > 0 ? oldestOf(this.#readers) : undefined
     return reader !== undefined && this.#mayProceed(reader) ? reader : undefined
+  }
+
+  get #nextInRotation(): Waiter | undefined {
+    const choice = ROTATION[this.#rotationIndex]
+    if (choice === 'oldest') return this.#queue[0]
+    const established = choice === 'established' ? oldestOf(this.#established) : undefined
+    return established ?? this.#queue.at(-1)
   }
 
   #mayProceed(waiter: Waiter): boolean {
@@ -170,6 +186,7 @@ export class WaitingRoom {
   #enqueue(waiter: Waiter, wish: Wish): void {
     if (!this.#wishes.has(waiter)) this.#queue.push(waiter)
     this.#wishes.set(waiter, wish)
+    if (waiter.transferredBytes >= ESTABLISHED_BYTES) this.#established.add(waiter)
     if (wish === 'request') this.#readers.delete(waiter)
     else this.#readers.add(waiter)
   }
@@ -177,6 +194,7 @@ export class WaitingRoom {
   #dequeue(waiter: Waiter): void {
     if (!this.#wishes.has(waiter)) return
     this.#wishes.delete(waiter)
+    this.#established.delete(waiter)
     this.#readers.delete(waiter)
     this.#queue.splice(this.#queue.indexOf(waiter), 1)
   }

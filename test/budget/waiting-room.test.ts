@@ -1,0 +1,37 @@
+/** The rule `rotation`: a crowd of new clients does not make another client wait for all of its uploads. */
+
+import { expect, it } from 'vitest'
+import { budgetSize } from '../../src/budget/budget-size.ts'
+import { Ledger } from '../../src/budget/ledger.ts'
+import { WaitingRoom } from '../../src/budget/waiting-room.ts'
+
+const CROWD = 200
+const FIRST_READ_BYTES = 65_536
+
+/** Queues an upload for each amount of earlier traffic, and returns their positions in the order in which they proceed. */
+function orderOf(traffic: readonly number[]): number[] {
+  const ledger = new Ledger(budgetSize())
+  const room = new WaitingRoom(ledger, () => {})
+  const order: number[] = []
+  const earlier = []
+  while (room.isEmpty) {
+    const waiter = { transferredBytes: 0, resume() {} }
+    earlier.push(waiter)
+    room.askToRead(waiter, FIRST_READ_BYTES)
+  }
+  for (const [position, transferredBytes] of traffic.entries())
+    room.askToRead({ transferredBytes, resume: () => order.push(position) }, FIRST_READ_BYTES)
+  for (const waiter of earlier) room.leave(waiter)
+  room.call()
+  return order
+}
+
+it.each([0, 50, 100, 150, 199])('serves an established client at position %i of a crowd within one rotation', (at) => {
+  const traffic = Array.from({ length: CROWD }, (_, position) => (position === at ? 1e6 : FIRST_READ_BYTES))
+  expect(orderOf(traffic).slice(0, 3)).toContain(at)
+})
+
+it.each([0, 199])('serves a new client at position %i of established ones within one rotation', (at) => {
+  const traffic = Array.from({ length: CROWD }, (_, position) => (position === at ? FIRST_READ_BYTES : 1e6))
+  expect(orderOf(traffic).slice(0, 3)).toContain(at)
+})
