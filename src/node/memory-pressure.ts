@@ -35,7 +35,7 @@ export interface PressureParts {
     setMemoryLimit(bytes: number, options: { readonly isTemporary: true }): void
   }
   readonly budget: ConnectionBudget
-  readonly garbage: Pick<BufferGarbage, 'limitTo'>
+  readonly garbage: Pick<BufferGarbage, 'limitTo' | 'freeReleasedChunks'>
   readonly sockets: SocketBuffers
   readonly logger: Pick<Logger, 'info' | 'warn'>
 }
@@ -71,7 +71,7 @@ export class MemoryPressure {
   /** Frees released chunks if the next one would bring the process close to its limit. It does not touch the host. */
   readonly makeRoomForChunk = (): void => {
     const isShort = this.#freeBytesBeside(0) - this.#unitBytes < PAUSING_UNITS * this.#unitBytes
-    if (isShort) this.#parts.garbage.limitTo(this.#unitBytes, true)
+    if (isShort) this.#parts.garbage.freeReleasedChunks()
   }
 
   /** Divides the memory between the store and the clients. */

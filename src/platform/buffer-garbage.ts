@@ -58,7 +58,17 @@ export class BufferGarbage {
     const allowedBytes = Math.max(bytesMax, HEAP_SHARE * heapBytes)
     const haveBuffersGrown = bufferBytes - this.#baseline.bufferBytes > allowedBytes
     const hasHeapGrown = isUrgent && heapBytes - this.#baseline.heapBytes > bytesMax + allowedBytes
-    if (!haveBuffersGrown && !hasHeapGrown) return
+    if (haveBuffersGrown || hasHeapGrown) this.#collect(isUrgent, heapBytes)
+  }
+
+  /** Collects even if buffers have not grown, because a chunk that the store releases is part of the baseline. */
+  freeReleasedChunks(): void {
+    const { heapBytes } = this.#engine.usage()
+    if (heapBytes <= PAUSED_HEAP_BYTES_MAX) this.#collect(true, heapBytes)
+    else this.limitTo(0, true)
+  }
+
+  #collect(isUrgent: boolean, heapBytes: number): void {
     if (isUrgent && heapBytes <= PAUSED_HEAP_BYTES_MAX) this.#engine.collectNow()
     else this.#engine.requestCollection()
     this.#baseline = this.#engine.usage()

@@ -34,7 +34,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
       setCrowded,
       setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
     },
-    garbage: { limitTo: ignore },
+    garbage: { limitTo: ignore, freeReleasedChunks: ignore },
     sockets: { chargedBytes: () => [...queues.values()].reduce((a, b) => a + b, 0), queuedBytes: () => queues },
     budget,
     logger,

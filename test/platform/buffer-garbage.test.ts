@@ -1,7 +1,7 @@
 /** A process in a small container collects unused buffers before V8 would, and does not grow with each burst of them. */
 
 import { execFileSync } from 'node:child_process'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { BufferGarbage } from '../../src/platform/buffer-garbage.ts'
 
 const MIB = 2 ** 20
@@ -51,6 +51,16 @@ it('pauses only a nearly full process with a small heap', () => {
   expect(run({ isUrgent: true }).pauses).toBe(6)
   expect(run({}).pauses).toBe(0)
   expect(run({ isUrgent: true, heap: 200 }).pauses).toBe(0)
+})
+
+it.each([
+  [20, 1],
+  [200, 0],
+])('beside a heap of %i MiB, pauses %i times for chunks that were released without any growth', (heap, pauses) => {
+  const collectNow = vi.fn()
+  const usage = () => ({ bufferBytes: 100 * MIB, heapBytes: heap * MIB })
+  new BufferGarbage({ usage, collectNow, requestCollection() {} }).freeReleasedChunks()
+  expect(collectNow).toHaveBeenCalledTimes(pauses)
 })
 
 it('leaves the heap to V8 unless the process is nearly full', () => {

@@ -162,7 +162,8 @@ export class FrameWriter {
   #ensureCapacity(bytes: number): void {
     const needed = this.#at + bytes
     if (needed <= this.#bytes.length) return
-    const wider = new Uint8Array(Math.max(needed, 2 * this.#bytes.length))
+    // Without spare bytes, the short fields after a long value would double a buffer that the frame then retains.
+    const wider = new Uint8Array(Math.max(needed + CAPACITY_MIN, 2 * this.#bytes.length))
     wider.set(this.#bytes.subarray(0, this.#at))
     this.#bytes = wider
   }
