@@ -11,6 +11,18 @@ import type { ServeOptions } from '../../served-node.ts'
 
 const V1_FILES = { limit: 'memory.limit_in_bytes', swap: 'memory.swappiness', events: 'memory.oom_control' }
 const V2_FILES = { limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' }
+/**
+ * Joins the group `$0`, and runs Node.js from a copy at `$1`. The kernel charges a file to the group that first caches
+ * it, so the shared executable would cost the node nothing, unlike the one in a container image.
+ */
+const ENTER_SCRIPT = `set -e
+echo $$ > "$0/cgroup.procs"
+copy=$1
+[ -e "$copy" ] || cp "$2" "$copy"
+# Some builds find their libraries relative to the executable.
+export LD_LIBRARY_PATH="$(dirname "$2")/../lib"
+shift 2
+exec "$copy" "$@"`
 const REMOVE_ATTEMPTS = 100
 const REMOVE_PAUSE_MS = 50
 
@@ -48,9 +60,10 @@ function createCgroup(scope: Scope, name: string, bytes: number): Container {
   scope.defer(() => removeCgroup(folder))
   writeFileSync(join(folder, files.limit), `${bytes}`, { flag: 'r+' })
   if (existsSync(join(folder, files.swap))) writeFileSync(join(folder, files.swap), '0')
+  const executable = join(scope.folder('container'), 'node')
   return {
     isEnforced: true,
-    options: { inside: ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', folder] },
+    options: { inside: ['sh', '-c', ENTER_SCRIPT, folder, executable] },
     kills: () => Number(/^oom_kill (\d+)$/m.exec(readFileSync(join(folder, files.events), 'utf8'))?.[1] ?? 0),
   }
 }

@@ -44,13 +44,18 @@ export class SoakLoad {
   /** Checks that had to wait, because deleted values had come back on some nodes only. */
   repairs = 0
   readonly #clients: readonly Client<string>[]
+  /** The checks have their own connections, so that they do not queue behind the batches of the load. */
+  readonly #readers: readonly Client<string>[]
   readonly #rng: Rng
   readonly #tallies = Array.from({ length: COUNTERS }, () => new Tally())
   #stopSessions = async (): Promise<void> => {}
   #stopChecked = async (): Promise<void> => {}
 
   constructor(scope: Scope, urls: readonly string[], seed: number) {
-    this.#clients = urls.map((url) => scope.keep(connect(url, { codec: string, discover: false, timeout: CALL_MS })))
+    const clientOf = (url: string): Client<string> =>
+      scope.keep(connect(url, { codec: string, discover: false, timeout: CALL_MS }))
+    this.#clients = urls.map(clientOf)
+    this.#readers = urls.map(clientOf)
     this.serving = new Set(urls.keys())
     this.#rng = seededRng(seed + 1)
     this.records = new RecordLedger(this.#rng, CALL_MS)
@@ -82,7 +87,7 @@ export class SoakLoad {
 
   /** Throws if a node has lost or revived anything. Each node must have all writes of records and counters. */
   async check(): Promise<void> {
-    const readViews = (): Promise<ReadonlyMap<string, string>[]> => Promise.all(this.#clients.map(recordsOf))
+    const readViews = (): Promise<ReadonlyMap<string, string>[]> => Promise.all(this.#readers.map(recordsOf))
     const repairedByMs = machineMs() + REPAIR_MS_MAX
     let views = await readViews()
     if (this.records.isBeingRepaired(views)) this.repairs++
@@ -90,8 +95,8 @@ export class SoakLoad {
       await sleep(1_000)
       views = await readViews()
     }
-    await this.records.check(views, this.anyNode()[0])
-    for (const [node, client] of this.#clients.entries()) {
+    await this.records.check(views, this.#readers[this.anyNode()[1]] as Client<string>)
+    for (const [node, client] of this.#readers.entries()) {
       for (const [at, tally] of this.#tallies.entries())
         tally.check(`counter ${at} of n${node + 1}`, await client.counter(`counter/${at}`).get())
       let pages = 0
