@@ -28,11 +28,11 @@ export function decode(payload: Uint8Array): ClusterMessage {
   const message = parse(payload)
   if (!isObject(message) || typeof message.uid !== 'string') throw new TypeError('the message has no sender')
   const data = isObject(message.data) ? message.data : {}
-  if (!isDataOf(message.type, data)) throw new TypeError(`the data does not match the message type ${message.type}`)
+  if (!matchesType(message.type, data)) throw new TypeError(`the data does not match the message type ${message.type}`)
   return message as ClusterMessage
 }
 
-function isDataOf(type: unknown, data: Record<string, unknown>): boolean {
+function matchesType(type: unknown, data: Record<string, unknown>): boolean {
   switch (type) {
     case MessageType.BROADCAST:
       return isSelection(data.opts) && isObject(data.packet) && Array.isArray(data.packet.data)

@@ -114,7 +114,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     ack(...(await this.#ask(emit).catch((error: unknown) => [error, []])))
   }
 
-  /** socket.io serves the clients of this server only after this call, so it does not wait for the node. */
+  /** Does not wait for the node, because socket.io delivers to local clients only after this call resolves. */
   protected override async doPublish(message: ClusterMessage): Promise<string> {
     void this.#send(this.#channel, message)
     // An offset would let clients request missed messages, but messages are not stored.
@@ -126,8 +126,8 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   }
 
   /**
-   * During an outage, socket.io forgets the other servers and returns only local results. The read makes it fail
-   * instead.
+   * During an outage, socket.io forgets the other servers and returns only local results. An additional read from the
+   * store makes the call fail instead.
    */
   async #ask<T>(question: () => Promise<T>): Promise<T> {
     const { deadline } = this.#breaker

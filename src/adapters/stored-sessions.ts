@@ -154,7 +154,10 @@ export class StoredSessions {
     await this.#store.put(key, saved, { ...options, ifVersion: found.version }).catch(ignore('ERR_VERSION_CHANGED'))
   }
 
-  /** A full store may refuse a marker that replaces no session, but a logout must still delete its session. */
+  /**
+   * A logout must delete its session even if the store is full. Such a store may refuse a marker if no session is
+   * deleted in exchange.
+   */
   async end(sessions: readonly { readonly id: string; readonly session: Session | undefined }[]): Promise<void> {
     const operations = sessions.flatMap(({ id, session }): BatchOperation[] => [
       this.#marker(ENDED + this.#keyOf(id), session),
@@ -192,7 +195,9 @@ export class StoredSessions {
     }
   }
 
-  /** A marker outlives a session that another node saves within a day, as the other side of a partition may do. */
+  /**
+   * The other side of a partition may save the session again. The marker outlives any copy that is saved within a day.
+   */
   #marker(key: string, session: Session | undefined): BatchOperation {
     const lifetimeMs = Math.max(Math.ceil(session?.cookie.originalMaxAge ?? 0), this.#ttlOf(session))
     return { type: 'put', key, value: true, ttl: lifetimeMs + DAY_MS }
