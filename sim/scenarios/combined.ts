@@ -1,12 +1,12 @@
 /**
  * Each seed switches features on at random, and runs their workloads together: on the same nodes, within the same memory
- * limit, and under the dense faults of `brisk`. `present-limits.ts` lists the combinations that are left out.
+ * limit, and under the dense faults of `brisk`.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between } from '../faults/family/draw.ts'
 import type { Cast } from '../faults/family/fault-family.ts'
-import { voters } from '../faults/node/agreed-calls.ts'
+import { AGREED_PREFIX, voters } from '../faults/node/agreed-calls.ts'
 import type { PlannedChange } from '../history/operation.ts'
 import { drawAgreedCalls } from '../plan/agreed-workload.ts'
 import { drawFeatures, type Feature } from '../plan/features.ts'
@@ -17,7 +17,6 @@ import { drawAnyTarget, drawValueOperations } from '../plan/value-workload.ts'
 import { World } from '../time/world.ts'
 import { forDevices } from './devices.ts'
 import { autoVotersCommand, drawCompetition, drawMoves } from './moving-voters.ts'
-import { PRESENT_LIMITS } from './present-limits.ts'
 import { planWith, type StoryFamily } from './scenario.ts'
 
 /** The cluster has formed by this time. Nodes that have not met yet would have separate voters and counters. */
@@ -36,6 +35,8 @@ const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases')
 const VALUE_LENGTH = 150
 /** The plain keys need about 8 kB, and all other features together about as much. */
 const LIMIT_BYTES = [5_000, 14_000] as const
+/** The merged values are outside the cache, because I30 and I38 could not check them as closely if they were evicted. */
+const CACHE_PREFIXES = ['k', AGREED_PREFIX]
 const KEEP_MS = [2_000, 5_000] as const
 /** Share of seeds with a limit in which any backlog exceeds the budget. */
 const TINY_BUDGET_SHARE = 0.3
@@ -98,14 +99,17 @@ function mergingSteps(rng: Rng, clients: number): readonly Step[] {
   return drawValueOperations(rng, clientNames(clients), BUSY_MS, MERGE_EVERY_MS, drawAnyTarget).map(delayed)
 }
 
+/**
+ * The nodes have no ceiling. The data outside the cache can reach twice these tiny limits, and exhausted nodes do not
+ * converge. The scenarios `full-caches` and `sessions` cover the ceiling.
+ */
 function drawMemory(rng: Rng, nodes: number, features: readonly Feature[]): MemoryPlan {
   const smallestBytes = between(rng, ...LIMIT_BYTES)
   return {
     limitsBytes: Array.from({ length: nodes }, () => Math.round(smallestBytes * anyOf(rng, [1, 1, 1.5]))),
     ...(rng() < TINY_BUDGET_SHARE && { backlogBytesMax: 1 }),
     backlogKeepMs: Math.round(between(rng, ...KEEP_MS)),
-    evictPrefixes: features.includes('eviction') ? PRESENT_LIMITS.evictPrefixes : [],
-    ...PRESENT_LIMITS.ceiling,
+    evictPrefixes: features.includes('eviction') ? CACHE_PREFIXES : [],
   }
 }
 
