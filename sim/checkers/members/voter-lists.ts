@@ -54,7 +54,10 @@ export class VoterLists extends SceneChecker implements Checker {
   isWaiting(): boolean {
     // While all nodes restart, none of them shows whether the voters still have to move.
     const isUnknown = this.#lists.size > 0 && !this.scene.nodes.some(({ isServing }) => isServing)
-    return isUnknown || this.#findMismatch() !== undefined
+    // A node that is still leaving will change the voters, and again when it returns.
+    const isLeaving = [...this.scene.history.openCommands].some(({ kind }) => kind === 'leave')
+    const willChange = this.#lists.size > 0 && isLeaving
+    return isUnknown || willChange || this.#findMismatch() !== undefined
   }
 
   finish(): void {
