@@ -178,6 +178,11 @@ export class Election {
     return this.hasVoters ? this.#quorum(now).report : undefined
   }
 
+  /** Why this node cannot obtain a lease, if it knows a reason. Unlike agreed writes, leases work on full disks. */
+  leaseTrouble(now: Now): string | undefined {
+    return this.hasVoters && !this.#quorum(now).mayVote ? this.timeoutReason(now) : undefined
+  }
+
   /** The error message for a call that did not reach a quorum in time. */
   timeoutReason(now: Now): string {
     return this.#quorum(now).timeoutReason
@@ -221,7 +226,7 @@ export class Election {
     if (!names.includes(self)) return undefined
     if (this.#standings.mode.isAutomatic) {
       const reason = `the voter ${self} cannot hand over its seat, because too few of the voters ${names.join(', ')} are available`
-      return this.#quorum(now).mayReconfigure ? undefined : { code: 'ERR_NO_MAJORITY', reason }
+      return this.#quorum(now).mayVote ? undefined : { code: 'ERR_NO_MAJORITY', reason }
     }
     const others = names.filter((node) => node !== self && statusOf(node) !== undefined)
     const advice = `give its seat to another member first, with \`hearsay voters replace ${self} MEMBER\`, or let the voters follow the members with \`hearsay voters auto\``

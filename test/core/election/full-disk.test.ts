@@ -11,19 +11,24 @@ const put = (text: string) => ({ kind: 'put', key: 'k', value: Buffer.from(text)
 const votersOf = ({ replica }: ReplicaBench) => replica.election.seats.holders.map(({ node }) => node).toSorted()
 const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election.quorumReport({ wallMs, monoMs })
 
+function fillDisk(node: ReplicaBench): DiskHealth {
+  const disk = new DiskHealth({ debug: ignore, info: ignore, warn: ignore, error: ignore }, ignore)
+  disk.roomChanged('reserve')
+  const step = node.step.bind(node)
+  node.step = (input) => {
+    if (input.kind === 'tick') step({ ...input, isDiskFull: !disk.hasRoom })
+    else step(disk.withoutUnstorableEntries(input, false))
+  }
+  return disk
+}
+
 /** A cluster with automatic voters, which has made an agreed write since the disk of its first node filled up. */
 function withFullDisk<Names extends readonly string[]>(names: Names) {
   const nodes = cluster(names)
   const [full, other] = nodes as readonly ReplicaBench[] as [ReplicaBench, ReplicaBench]
   other.agree('k', put('old'))
   run(2_000, ...nodes)
-  const disk = new DiskHealth({ debug: ignore, info: ignore, warn: ignore, error: ignore }, ignore)
-  disk.roomChanged('reserve')
-  const step = full.step.bind(full)
-  full.step = (input) => {
-    if (input.kind === 'tick') step({ ...input, isDiskFull: !disk.hasRoom })
-    else step(disk.withoutUnstorableEntries(input, false))
-  }
+  const disk = fillDisk(full)
   if (nodes.length > 2) other.agree('k', put('new'))
   run(2_000, ...nodes)
   return { nodes, disk }
@@ -68,5 +73,23 @@ describe('a voter with a full disk', () => {
     nodes[0].step({ kind: 'agree', op, key: 'k', changes: [], withinMs: 10_000, canMove: true })
     run(2_000, ...nodes)
     expect(nodes[0].reasons.get(op)).toContain('the disk of this node is full')
+  })
+})
+
+describe('two of three voters with full disks', () => {
+  function healthyVoterAfter(ms: number): ReplicaBench {
+    const { nodes } = withFullDisk(['a', 'b', 'c'] as const)
+    fillDisk(nodes[1])
+    run(ms, ...nodes)
+    return nodes[2]
+  }
+
+  it('keep their seats', () => {
+    expect(votersOf(healthyVoterAfter(15_000))).toEqual(['a', 'b', 'c'])
+  })
+
+  it('are no reason to turn away the candidates for a lease', () => {
+    const { replica, wallMs, monoMs } = healthyVoterAfter(2_000)
+    expect(replica.election.leaseTrouble({ wallMs, monoMs })).toBeUndefined()
   })
 })

@@ -87,7 +87,15 @@ export class Autopilot {
     if (this.#dueSinceMs === undefined || this.#isRunning || now.monoMs < this.#retryMs) return
     const quorum = new Quorum(this.#ports, standings, now)
     const position = [...quorum.voters('ready'), ...quorum.voters('failed')].indexOf(this.#ports.self)
-    if (quorum.mayReconfigure && now.monoMs >= this.#dueSinceMs + position * STAGGER_MS) this.#start(now)
+    if (!quorum.mayVote || now.monoMs < this.#dueSinceMs + position * STAGGER_MS) return
+    // Full disks may get space again, whereas a single voter tolerates no failure.
+    if (quorum.exists || !this.#wouldShrinkWithoutNeed(configuration, now)) this.#start(now)
+  }
+
+  #wouldShrinkWithoutNeed({ phase }: Configuration, now: Now): boolean {
+    const choice = phase.kind === 'open' ? this.#choose(now) : undefined
+    if (choice === undefined || choice.isUrgent) return false
+    return choice.nodes.length < this.#ports.voters.names.length
   }
 
   /** How long a change must have been wanted before it is due, ms; `undefined` if none is wanted. */

@@ -28,8 +28,8 @@ export class Quorum {
     return this.voters('ready').length >= this.#ports.voters.quorumSize
   }
 
-  /** A `failed` voter whose disk is merely full can still log a reconfiguration, in the reserved space. */
-  get mayReconfigure(): boolean {
+  /** A `failed` voter whose disk is merely full can still log its votes for leases and reconfigurations, in the reserved space. */
+  get mayVote(): boolean {
     return this.voters('ready', 'failed').length >= this.#ports.voters.quorumSize
   }
 
