@@ -5,6 +5,7 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Version } from '../model/entry.ts'
+import { birthOf } from '../model/origin.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
 
 interface Unfinished {
@@ -42,8 +43,11 @@ export class FirstCopy {
   }
 
   #isFinished({ version, established }: Unfinished): boolean {
-    const isCovered = this.#context.state.coverage.versionVector.covers(version)
-    return isCovered || established.some((name) => this.#antiEntropy.compared.has(name))
+    const { versionVector } = this.#context.state.coverage
+    if (versionVector.covers(version)) return true
+    // A member that started alone after its own copy was cut off has never heard from the author.
+    const knowsAuthor = versionVector.get(version.origin) > birthOf(version.origin)
+    return knowsAuthor && established.some((name) => this.#antiEntropy.compared.has(name))
   }
 
   #inProgress(): Unfinished | undefined {

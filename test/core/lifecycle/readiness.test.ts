@@ -107,6 +107,26 @@ describe('new nodes that are cut off during their first copy', () => {
     expect(isReady(x)).toBe(true)
   })
 
+  it('do not replace the source for a later node whose copy is cut off too', () => {
+    const { source, x, y } = interrupted()
+    runHeartbeats(30, source, x, y)
+    const replica = { pieceBytesMax: 50, pieceWindow: 1, hasSeeds: true }
+    const later = ReplicaBench.ready('later', { wallMs: source.wallMs, replica })
+    linkAll(later, x)
+    x.advance(100)
+    deliverOnce(later, x)
+    unlinkAll(later, x)
+    linkAll(source, later)
+    for (let round = 0; round < 8; round++) {
+      later.advance(100)
+      deliverOnce(source, later)
+    }
+    unlinkAll(source, later)
+    linkAll(later, x)
+    runHeartbeats(30, later, x)
+    expect(later.replica.awaitedMembers).toEqual(['source'])
+  })
+
   it('stop waiting for a source that has exited', () => {
     const { x, y } = interrupted()
     x.step({ kind: 'dialRefused', address: 'ws://source' })
