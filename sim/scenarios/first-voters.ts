@@ -54,7 +54,7 @@ function split(seed: number, rng: Rng): Plan {
 }
 
 /**
- * All seed nodes restart with empty disks, after so long that the others' reconnect backoff is large. There is no
+ * All seed nodes restart with empty disks, once the reconnect backoff of the others has grown large. There is no
  * partition.
  */
 function emptyRestart(seed: number, rng: Rng): Plan {

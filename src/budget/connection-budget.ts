@@ -199,7 +199,7 @@ export class ConnectionBudget implements AccountOwner {
     this.changed(false)
   }
 
-  /** A stalled client that holds little is harmless, unless so many do that no buffer space is left. */
+  /** A stalled client that holds little is harmless, unless such clients together use all buffer space. */
   #disconnectStalledCrowd(): void {
     if (this.ledger.roomBytes >= 0) return
     const crowd = [...this.#accounts].filter(
