@@ -16,6 +16,7 @@ import {
   ClusterAdapterWithHeartbeat,
   type ClusterMessage,
   type ClusterResponse,
+  MessageType,
 } from 'socket.io-adapter'
 import { inCallerContext } from '../client/calls/caller-context.ts'
 import { bytes } from '../client/codecs/codec.ts'
@@ -91,6 +92,29 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     await this.#lastPublished
   }
 
+  // The base class serves local sockets only after an `await`. By then the caller may have changed the payload or the
+  // members of a room, so the next four methods publish their message themselves, and act immediately.
+
+  override async broadcast(packet: unknown, options: BroadcastOptions): Promise<void> {
+    this.#forward(MessageType.BROADCAST, options, { packet })
+    return super.broadcast(packet, asLocal(options))
+  }
+
+  override async addSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#forward(MessageType.SOCKETS_JOIN, options, { rooms })
+    return super.addSockets(asLocal(options), rooms)
+  }
+
+  override async delSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#forward(MessageType.SOCKETS_LEAVE, options, { rooms })
+    return super.delSockets(asLocal(options), rooms)
+  }
+
+  override async disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void> {
+    this.#forward(MessageType.DISCONNECT_SOCKETS, options, { close })
+    return super.disconnectSockets(asLocal(options), close)
+  }
+
   override broadcastWithAck(
     packet: unknown,
     options: BroadcastOptions,
@@ -114,7 +138,6 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     ack(...(await this.#ask(emit).catch((error: unknown) => [error, []])))
   }
 
-  /** Does not wait for the node, because socket.io delivers to local clients only after this call resolves. */
   protected override async doPublish(message: ClusterMessage): Promise<string> {
     void this.#send(this.#channel, message)
     // An offset would let clients request missed messages, but messages are not stored.
@@ -123,6 +146,13 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
 
   protected override doPublishResponse(requester: string, response: ClusterResponse): Promise<void> {
     return this.#send(this.#channel + requester, response)
+  }
+
+  /** Sends an operation on the selected sockets to the other servers, unless it is local. */
+  #forward(type: MessageType, { rooms, except, flags }: BroadcastOptions, fields: object): void {
+    if (flags?.local) return
+    const opts = { rooms: [...rooms], except: [...(except ?? [])], flags }
+    this.publish({ type, data: { ...fields, opts } } as ClusterMessage)
   }
 
   /**
@@ -174,4 +204,8 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
       process.emitWarning(`socket.io: dropped a message on ${channel}, which no server has sent: ${error}`)
     }
   }
+}
+
+function asLocal(options: BroadcastOptions): BroadcastOptions {
+  return { ...options, flags: { ...options.flags, local: true } }
 }

@@ -54,6 +54,34 @@ async function servePair(): Promise<[Served, Served]> {
 }
 
 describe('hearsay/socket.io', () => {
+  it('broadcasts a payload as it was at the call', async () => {
+    const { server, join } = await serve(node)
+    const { heard } = await join()
+    const moves = [1, 2]
+    server.emit('moves', moves)
+    moves.length = 0
+    await until('the message arrives', () => heard.length > 0)
+    expect(heard).toEqual([['moves', [1, 2]]])
+  })
+
+  it('applies broadcasts, direct messages and changes of rooms in the order of their calls', async () => {
+    const { server, join } = await serve(node)
+    const { socket, heard } = await join()
+    const [served] = await server.local.fetchSockets()
+    server.to('red').emit('too early')
+    served?.join('red')
+    server.to('red').emit('first')
+    served?.emit('second')
+    server.socketsLeave('red')
+    server.to('red').emit('too late')
+    server.socketsJoin('blue')
+    server.to('blue').emit('third')
+    server.disconnectSockets()
+    server.emit('disconnected')
+    await once(socket as never, 'disconnect')
+    expect(heard.map(String)).toEqual(['first', 'second', 'third'])
+  })
+
   it('broadcasts JSON and binary data to the browsers of all servers', async () => {
     const [one, two] = await servePair()
     const [near, far] = [await one.join(), await two.join()]
