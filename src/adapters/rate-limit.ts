@@ -9,11 +9,13 @@
  */
 
 import { json } from '../client/codecs/codec.ts'
+import { nearestTtl } from '../client/store/batch-operations.ts'
 import type { Store } from '../client/store/store.ts'
 import type { HearsayError } from '../core/errors.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
 import { settingsOf } from './store-settings.ts'
+import { UnsentWrites } from './unsent-writes.ts'
 
 /** The default `timeout` with `passOnStoreError`. A request that will be allowed anyway gains little by waiting. */
 const PASSING_TIMEOUT_MS = 1_000
@@ -32,6 +34,12 @@ interface KnownWindow {
   readonly endMs: number
   readonly reuseUntilMs: number
   totalHits: number
+}
+
+/** Concurrent decrements of one counter. They share a read, so that together they undo no more hits than it has. */
+interface Refund {
+  hits: number
+  readonly done: Promise<void>
 }
 
 /** The hits of one client in its current window. */
@@ -60,6 +68,9 @@ export class RateLimitStore {
   #windowMs = 60_000
   /** By the key of the counter. */
   readonly #windows = new Map<string, KnownWindow>()
+  /** The refunds whose read is pending, by the key of the counter. */
+  readonly #refunds = new Map<string, Refund>()
+  readonly #unsent = new UnsentWrites()
 
   /** With `passOnStoreError`, calls wait 1,000 ms unless the adapter or its client has a `timeout`. */
   constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', { timeout }: OutageOptions = {}) {
@@ -71,13 +82,13 @@ export class RateLimitStore {
 
   /** Called by express-rate-limit with the limiter's options. */
   init(options: { readonly windowMs: number; readonly passOnStoreError?: boolean }): void {
-    this.#windowMs = options.windowMs
+    this.#windowMs = nearestTtl(options.windowMs)
     if (options.passOnStoreError) this.#breaker = new CircuitBreaker(this.#store, this.#timeoutMs, PASSING_TIMEOUT_MS)
   }
 
   /** Returns the hits of a client, or `undefined` if no window is open. */
   async get(key: string): Promise<ClientHits | undefined> {
-    const entry = await this.#run(key, (name) => this.#store.getEntry(name, this.#breaker.deadline))
+    const entry = await this.#runAfterRefunds(key, (name) => this.#store.getEntry(name, this.#breaker.deadline))
     return entry && hitsOf(entry)
   }
 
@@ -87,7 +98,7 @@ export class RateLimitStore {
    * request to fail or to be counted twice.
    */
   increment(key: string): Promise<ClientHits> {
-    return this.#run(key, async (name) => {
+    return this.#runAfterRefunds(key, async (name) => {
       const options = { ...this.#breaker.deadline, ttl: this.#windowMs }
       const added = this.#store.counter(name).add(1, options).catch(ignoreUnknownOutcome)
       const known = this.#windows.get(name)
@@ -105,21 +116,33 @@ export class RateLimitStore {
    * would leave a rejection unhandled, which terminates the process.
    */
   async decrement(key: string): Promise<void> {
-    await this.#run(key, async (name) => {
-      const { deadline } = this.#breaker
-      const hits = this.#store.counter(name)
-      // If the window ends between the two calls, `add` creates a new counter, which must not survive into the next
-      // window.
-      if ((await hits.get(deadline)) > 0) await hits.add(-1, { ...deadline, ttl: 1 })
+    await this.#run(key, (name) => {
+      const refund = this.#refunds.get(name) ?? this.#beginRefund(name)
+      refund.hits++
+      return refund.done
     }).catch((error: unknown) => process.emitWarning(`hearsay/rate-limit: could not decrement a hit count: ${error}`))
   }
 
   /** Forgets the hits of a client that this node has seen. */
   async resetKey(key: string): Promise<void> {
-    await this.#run(key, (name) => {
+    await this.#runAfterRefunds(key, (name) => {
       this.#windows.delete(name)
       return this.#store.delete(name, this.#breaker.deadline)
     })
+  }
+
+  #beginRefund(name: string): Refund {
+    const { deadline } = this.#breaker
+    const counter = this.#store.counter(name)
+    const read = this.#unsent.after(name, () => counter.get(deadline)).finally(() => this.#refunds.delete(name))
+    const subtract = async (totalHits: number): Promise<void> => {
+      const hits = Math.min(refund.hits, totalHits)
+      // If the window has ended since the read, `add` creates a new counter, which must not survive into the next window.
+      if (hits > 0) await counter.add(-hits, { ...deadline, ttl: 1 })
+    }
+    const refund: Refund = { hits: 0, done: this.#unsent.add(name, read, subtract) }
+    this.#refunds.set(name, refund)
+    return refund
   }
 
   /** Reads the window of a hit. `added` resolves with the total after that hit, or with `undefined` if that is unknown. */
@@ -139,6 +162,11 @@ export class RateLimitStore {
   #remember(name: string, endMs: number, totalHits: number): void {
     if (this.#windows.size >= WINDOWS_MAX) this.#windows.clear()
     this.#windows.set(name, { endMs, reuseUntilMs: Math.min(endMs, Date.now() + REUSE_MS), totalHits })
+  }
+
+  /** express-rate-limit decrements after it has responded, so the client's next hit must wait for that. */
+  #runAfterRefunds<T>(key: unknown, call: (name: string) => Promise<T>): Promise<T> {
+    return this.#run(key, (name) => this.#unsent.after(name, () => call(name)))
   }
 
   /** A `keyGenerator` in JavaScript may return a number, or `undefined` for a missing header. */

@@ -17,7 +17,8 @@ import { invalidArgument } from '../core/errors.ts'
 import { inParts } from './bulk.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { compareAndSet } from './session-generations.ts'
-import { DAY_MS, type Lifetime, StoredSessions } from './stored-sessions.ts'
+import { DAY_MS, type Lifetime, StoredSessions, updateCookieExpiry } from './stored-sessions.ts'
+import { UnsentWrites } from './unsent-writes.ts'
 
 /** A browser follows a redirect before express-session has saved the login. A read waits this long for it. */
 const LOGIN_MS = 100
@@ -47,6 +48,7 @@ export class SessionStore extends ExpressStore {
   readonly #breaker: CircuitBreaker
   /** The stored lifetime of each session object that a request has loaded, so that `touch` need not read it again. */
   readonly #lifetimes = new WeakMap<SessionData, Lifetime>()
+  readonly #unsent = new UnsentWrites()
   #hasWarned = false
 
   /** Throws `ERR_INVALID_ARGUMENT` for wrong options. */
@@ -70,15 +72,14 @@ export class SessionStore extends ExpressStore {
   override get(id: string, done: SessionCallback<SessionData | null>): void
   override get(id: string, done: SessionCallback<SessionData | null>): void {
     this.#answer(done, async () => {
-      let found = await this.#sessions.find(id)
+      let found = await this.#unsent.after(id, () => this.#sessions.find(id))
       if (found.kind === 'missing') {
         await new Promise((resolve) => setRealTimeout(resolve, LOGIN_MS))
         found = await this.#sessions.find(id)
       }
       if (found.kind !== 'live') return null
       const { session, lifetime } = found
-      // A touch updates only the key's expiry, so the one in the stored cookie may be outdated.
-      if (session.cookie.expires) Object.assign(session.cookie, { expires: new Date(lifetime.expiresAt).toJSON() })
+      updateCookieExpiry(session, lifetime.expiresAt)
       this.#lifetimes.set(session, lifetime)
       return session
     })
@@ -98,10 +99,11 @@ export class SessionStore extends ExpressStore {
   /** Saves a session until its cookie expires. Drops a session whose id was destroyed, and warns of it once. */
   override set(id: string, session: SessionData, done?: SessionCallback): void {
     this.#lifetimes.delete(session)
-    this.#answer(done, async () => {
-      if (await this.#sessions.isEnded(id)) this.#warnOfDestroyedId()
+    const save = async (isEnded: boolean): Promise<void> => {
+      if (isEnded) this.#warnOfDestroyedId()
       else await this.#sessions.save(id, session)
-    })
+    }
+    this.#answer(done, () => this.#unsent.add(id, this.#sessions.isEnded(id), save))
   }
 
   /**
@@ -131,10 +133,9 @@ export class SessionStore extends ExpressStore {
 
   /** Ends a session on all nodes. Its id cannot be used again. */
   override destroy(id: string, done?: SessionCallback): void {
-    this.#answer(done, async () => {
-      const found = await this.#sessions.find(id)
-      await this.#sessions.end([{ id, session: found.session }])
-    })
+    this.#answer(done, () =>
+      this.#unsent.add(id, this.#sessions.find(id), ({ session }) => this.#sessions.end([{ id, session }])),
+    )
   }
 
   /** Finds all sessions, by their ids. */

@@ -10,6 +10,7 @@
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { nearestTtl } from '../client/store/batch-operations.ts'
 import type { BatchOperation, Store, StoreEntry } from '../client/store/store.ts'
 import type { StoreParts } from '../client/store/store-parts.ts'
 import type { HearsayError } from '../core/errors.ts'
@@ -109,7 +110,9 @@ export class StoredSessions {
       this.#store.scan({ ...this.#deadline, prefix: LIVE }).toArray(),
       this.#store.keys({ ...this.#deadline, prefix: ENDED }).toArray(),
     ])
-    const all = entries.filter(isSession).map(({ value }) => value)
+    const stored = entries.filter(isSession)
+    for (const { value, expiresAt } of stored) updateCookieExpiry(value.session, expiresAt ?? 0)
+    const all = stored.map(({ value }) => value)
     const markers = new Set(ended)
     const isHidden = ({ id, session }: Saved): boolean =>
       markers.has(ENDED + this.#keyOf(id)) || markers.has(this.#replacedKey(id, generationOf(session) ?? id))
@@ -199,8 +202,8 @@ export class StoredSessions {
    * The other side of a partition may save the session again. The marker outlives any copy that is saved within a day.
    */
   #marker(key: string, session: Session | undefined): BatchOperation {
-    const lifetimeMs = Math.max(Math.ceil(session?.cookie.originalMaxAge ?? 0), this.#ttlOf(session))
-    return { type: 'put', key, value: true, ttl: lifetimeMs + DAY_MS }
+    const lifetimeMs = Math.max(session?.cookie.originalMaxAge ?? 0, this.#ttlOf(session))
+    return { type: 'put', key, value: true, ttl: nearestTtl(lifetimeMs + DAY_MS) }
   }
 
   #has(key: string): Promise<boolean> {
@@ -217,13 +220,18 @@ export class StoredSessions {
 
   #ttlOf(session: Session | undefined): number {
     const expires = session?.cookie?.expires
-    return expires ? Math.max(1, new Date(expires).getTime() - Date.now()) : this.#ttlMs
+    return nearestTtl(expires ? new Date(expires).getTime() - Date.now() : this.#ttlMs)
   }
 }
 
 /** `regenerate` of `@fastify/session` keeps the id, and changes this field. Other sessions do not have it. */
 export function generationOf(session: Session): string | undefined {
   return (session as { __fastifySessionMetadata?: { generation?: string } }).__fastifySessionMetadata?.generation
+}
+
+/** A touch updates only the key's expiry, so the one in the stored cookie may be outdated. */
+export function updateCookieExpiry({ cookie }: Session, expiresAt: number): void {
+  if (cookie.expires) Object.assign(cookie, { expires: new Date(expiresAt).toJSON() })
 }
 
 /** A shorter `maxAge` is ignored, because it may come from a slow request that began before the change. */

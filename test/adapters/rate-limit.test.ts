@@ -31,6 +31,30 @@ async function serve(...limiters: readonly ReturnType<typeof rateLimit>[]): Prom
 }
 
 describe('hearsay/rate-limit', () => {
+  it('counts a hit after an earlier decrement that is not awaited', async () => {
+    const store = new RateLimitStore(client)
+    await store.increment('ada')
+    const [, { totalHits }] = await Promise.all([store.decrement('ada'), store.increment('ada')])
+    expect(totalHits).toBe(1)
+  })
+
+  it.each([
+    { hits: 1, left: 0 },
+    { hits: 5, left: 2 },
+  ])('leaves $left of $hits hits after three concurrent decrements', async ({ hits, left }) => {
+    const store = new RateLimitStore(client)
+    for (let hit = 0; hit < hits; hit++) await store.increment('ada')
+    await Promise.all([store.decrement('ada'), store.decrement('ada'), store.decrement('ada')])
+    expect((await store.get('ada'))?.totalHits).toBe(left)
+  })
+
+  it.each([60_000.5, '60000', Number.POSITIVE_INFINITY])('accepts the window %o', async (windowMs) => {
+    const store = new RateLimitStore(client)
+    store.init({ windowMs: windowMs as number })
+    await store.increment('ada')
+    expect((await store.increment('ada')).totalHits).toBe(2)
+  })
+
   it('allows as many requests as the limit, whichever servers receive them', async () => {
     const stores = [nodes[0]!, client].map((store) => new RateLimitStore(store, 'shared/'))
     const options = { windowMs: 60_000, limit: 5, legacyHeaders: false, standardHeaders: 'draft-6' as const }

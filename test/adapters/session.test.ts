@@ -59,6 +59,35 @@ function sessionOf(user: string, expires: Date | null = null): SessionData {
 }
 
 describe('hearsay/session', () => {
+  it('shows a save that is not awaited to the next read', async () => {
+    const sessions = open(client)
+    await sessions.set('id', sessionOf('ada'))
+    const [, found] = await Promise.all([sessions.set('id', sessionOf('eve')), sessions.get('id')])
+    expect(found).toMatchObject({ user: 'eve' })
+  })
+
+  it('shows a logout that is not awaited to the next read', async () => {
+    const sessions = open(client)
+    await sessions.set('id', sessionOf('ada'))
+    const [, found] = await Promise.all([sessions.destroy('id'), sessions.get('id')])
+    expect(found).toBeNull()
+  })
+
+  it('lists a session with its renewed expiry', async () => {
+    const sessions = open(client)
+    await sessions.set('id', sessionOf('ada', new Date('2200-01-01')))
+    await sessions.touch('id', sessionOf('ada', new Date('2300-01-01')))
+    expect(await sessions.all()).toEqual({ id: await sessions.get('id') })
+  })
+
+  it('saves and ends a session that expires at the latest possible date', async () => {
+    const sessions = open(client)
+    await sessions.set('id', sessionOf('ada', new Date(8.64e15)))
+    expect(await sessions.length()).toBe(1)
+    await sessions.destroy('id')
+    expect(await sessions.length()).toBe(0)
+  })
+
   it('lets a user log out of a store that has reached its memory limit', async () => {
     const full = await startNode(SMALL)
     const sessions = open(full)
