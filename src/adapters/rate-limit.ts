@@ -154,7 +154,8 @@ export class RateLimitStore {
     // that has just started defers writes.
     const entry = first?.expiresAt === undefined ? await this.#store.getEntry(name, deadline) : first
     const hits = entry && hitsOf(entry)
-    const totalHits = sum ?? Math.max(1, hits?.totalHits ?? 0)
+    // The counter can be negative if one server undid hits that another one was resetting.
+    const totalHits = Math.max(1, sum ?? hits?.totalHits ?? 0)
     if (entry?.expiresAt !== undefined) this.#remember(name, entry.expiresAt, totalHits)
     return { totalHits, resetTime: hits?.resetTime }
   }

@@ -31,6 +31,11 @@ async function serve(...limiters: readonly ReturnType<typeof rateLimit>[]): Prom
 }
 
 describe('hearsay/rate-limit', () => {
+  it('reports at least one hit although the counter is negative', async () => {
+    await client.counter('rate-limit/ada').add(-3, { ttl: 60_000 })
+    expect((await new RateLimitStore(client).increment('ada')).totalHits).toBe(1)
+  })
+
   it('counts a hit after an earlier decrement that is not awaited', async () => {
     const store = new RateLimitStore(client)
     await store.increment('ada')
