@@ -13,6 +13,7 @@ import { Store as ExpressStore } from 'express-session'
 import { checkOptionNames, isWhole } from '../client/calls/call-options.ts'
 import { json } from '../client/codecs/codec.ts'
 import type { Store } from '../client/store/store.ts'
+import type { FoundEntry } from '../client/store/store-parts.ts'
 import { invalidArgument } from '../core/errors.ts'
 import { inParts } from './bulk.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
@@ -99,11 +100,11 @@ export class SessionStore extends ExpressStore {
   /** Saves a session until its cookie expires. Drops a session whose id was destroyed, and warns of it once. */
   override set(id: string, session: SessionData, done?: SessionCallback): void {
     this.#lifetimes.delete(session)
-    const save = async (isEnded: boolean): Promise<void> => {
-      if (isEnded) this.#warnOfDestroyedId()
-      else await this.#sessions.save(id, session)
+    const save = async ([former, marker]: FoundEntry[]): Promise<void> => {
+      if (marker !== undefined) this.#warnOfDestroyedId()
+      else await this.#sessions.overwrite(id, session, former)
     }
-    this.#answer(done, () => this.#unsent.add(id, this.#sessions.isEnded(id), save))
+    this.#answer(done, () => this.#unsent.add(id, this.#sessions.read(id), save))
   }
 
   /**

@@ -10,9 +10,10 @@
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { withAckWait } from '../client/store/ack-wait.ts'
 import { nearestTtl } from '../client/store/batch-operations.ts'
 import type { BatchOperation, Store, StoreEntry } from '../client/store/store.ts'
-import type { StoreParts } from '../client/store/store-parts.ts'
+import type { FoundEntry, StoreParts } from '../client/store/store-parts.ts'
 import type { HearsayError } from '../core/errors.ts'
 import type { Version } from '../core/model/entry.ts'
 import type { Ack } from '../core/model/write-request.ts'
@@ -85,8 +86,7 @@ export class StoredSessions {
    * again.
    */
   async find(id: string): Promise<Lookup> {
-    const key = this.#keyOf(id)
-    const [entry, marker] = await this.#getEntries([LIVE + key, ENDED + key], this.#deadline)
+    const [entry, marker] = await this.read(id)
     if (typeof entry !== 'object' || !isSession(entry)) {
       if (entry !== undefined)
         process.emitWarning('hearsay/session: a stored value is not a session, and is treated as missing')
@@ -101,8 +101,10 @@ export class StoredSessions {
     return { kind: 'live', session, version: entry.version, lifetime }
   }
 
-  isEnded(id: string): Promise<boolean> {
-    return this.#has(ENDED + this.#keyOf(id))
+  /** Returns the entry of a session, followed by the marker of its logout. */
+  read(id: string): Promise<FoundEntry[]> {
+    const key = this.#keyOf(id)
+    return this.#getEntries([LIVE + key, ENDED + key], this.#deadline)
   }
 
   async list(): Promise<Saved[]> {
@@ -119,11 +121,25 @@ export class StoredSessions {
     return all.filter((saved) => !isHidden(saved))
   }
 
-  /** Resolves with `false`, and writes nothing, if the stored session no longer has the version `ifVersion`. */
-  async save(id: string, session: Session, ifVersion?: Version): Promise<boolean> {
-    const key = LIVE + this.#keyOf(id)
+  /**
+   * Saves a session, whatever is stored. If a crash leaves the outcome unknown, the write is repeated only while the
+   * session is still `former`. Otherwise it could undo what later requests have added to the first attempt.
+   */
+  async overwrite(id: string, session: Session, former: FoundEntry): Promise<void> {
     try {
-      await this.#writeReplicated([{ type: 'put', key, value: { id, session }, ttl: this.#ttlOf(session), ifVersion }])
+      await this.#writeOnce([this.#put(id, session)])
+    } catch (error) {
+      if (!isOutcomeUnknown(error)) throw error
+      const [current] = await this.read(id)
+      const isSuperseded = current !== undefined && textOf(current) !== textOf(former)
+      if (!isSuperseded) await this.#writeOnce([this.#put(id, session)])
+    }
+  }
+
+  /** Resolves with `false`, and writes nothing, if the stored session no longer has the version `ifVersion`. */
+  async save(id: string, session: Session, ifVersion: Version): Promise<boolean> {
+    try {
+      await this.#writeRepeatable([this.#put(id, session, ifVersion)])
       return true
     } catch (error) {
       if (!hasCode(error, 'ERR_VERSION_CHANGED')) throw error
@@ -167,12 +183,12 @@ export class StoredSessions {
       { type: 'del', key: LIVE + this.#keyOf(id) },
     ])
     try {
-      await this.#writeReplicated(operations)
+      await this.#writeRepeatable(operations)
     } catch (error) {
       if (!hasCode(error, 'ERR_MEMORY_FULL')) throw error
-      await this.#writeReplicated(operations.filter(({ type }) => type === 'del'))
+      await this.#writeRepeatable(operations.filter(({ type }) => type === 'del'))
       const markers = operations.filter(({ type }) => type === 'put')
-      await this.#writeReplicated(markers).catch(ignore('ERR_MEMORY_FULL'))
+      await this.#writeRepeatable(markers).catch(ignore('ERR_MEMORY_FULL'))
     }
   }
 
@@ -182,20 +198,32 @@ export class StoredSessions {
    */
   async markReplaced(id: string, former: Session): Promise<void> {
     const key = this.#replacedKey(id, generationOf(former) ?? id)
-    await this.#writeReplicated([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
+    await this.#writeRepeatable([this.#marker(key, former)]).catch(ignore('ERR_MEMORY_FULL'))
+  }
+
+  /** For logouts and conditional writes, which do no harm if they are applied twice. */
+  async #writeRepeatable(operations: readonly BatchOperation[]): Promise<void> {
+    try {
+      await this.#writeOnce(operations)
+    } catch (error) {
+      if (!isOutcomeUnknown(error)) throw error
+      await this.#writeOnce(operations)
+    }
   }
 
   /** Writes, and waits a short time for all members, because the next request may reach any of them. */
-  async #writeReplicated(operations: readonly BatchOperation[]): Promise<void> {
+  async #writeOnce(operations: readonly BatchOperation[]): Promise<void> {
     const ack = performance.now() < this.#absence.untilMs ? this.#absence.acks : 'all'
     try {
-      await this.#store.batch(operations, { ack, timeout: REPLICATION_WAIT_MS })
+      await this.#store.batch(operations, withAckWait({ ...this.#deadline, ack }, REPLICATION_WAIT_MS))
     } catch (error) {
-      if ((error as HearsayError).code === 'ERR_VERSION_CHANGED') throw error
-      // No node accepted the write in that short time, so retry with the normal timeout.
-      if (!hasCode(error, 'ERR_NOT_ACKNOWLEDGED')) await this.#store.batch(operations, this.#deadline)
-      else this.#absence = { acks: error.acks || 1, untilMs: performance.now() + ABSENCE_MS }
+      if (!hasCode(error, 'ERR_NOT_ACKNOWLEDGED')) throw error
+      this.#absence = { acks: error.acks || 1, untilMs: performance.now() + ABSENCE_MS }
     }
+  }
+
+  #put(id: string, session: Session, ifVersion?: Version): BatchOperation {
+    return { type: 'put', key: LIVE + this.#keyOf(id), value: { id, session }, ttl: this.#ttlOf(session), ifVersion }
   }
 
   /**
@@ -241,6 +269,14 @@ function hasLongerMaxAge({ cookie }: Session, stored: Lifetime): boolean {
 
 function isSession(entry: StoreEntry<unknown>): entry is StoreEntry<Saved> {
   return Boolean((entry.value as Saved | null)?.session?.cookie)
+}
+
+function textOf(entry: FoundEntry): string | undefined {
+  return typeof entry === 'object' ? JSON.stringify(entry.value) : entry
+}
+
+function isOutcomeUnknown(error: unknown): boolean {
+  return hasCode(error, 'ERR_UNREACHABLE') && error.maybeApplied
 }
 
 function ignore(code: HearsayError['code']): (error: unknown) => undefined {
