@@ -23,7 +23,7 @@ RUN ln -s /opt/hearsay/dist/src/program/main.js /usr/local/bin/hearsay \
   && install -d -o 1000 -g 1000 /data
 # A number, because Kubernetes cannot tell from a name that the user is not root.
 USER 1000:1000
-# The data folder lies within the volume, because `hearsay restore` needs an empty one, without lost+found.
+# The data folder lies within the volume, so that a backup can be restored next to it.
 ENV HEARSAY_DATA_DIR=/data/hearsay
 ENV HEARSAY_LISTEN=:7070
 VOLUME /data

@@ -160,9 +160,9 @@ describe('hearsay backup', () => {
     if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
-  it('writes the bytes to standard output and messages to standard error', async () => {
+  it.each(['-', '/dev/stdout'])('writes the bytes to %s and messages to standard error', async (target) => {
     const dataDir = await stoppedFolder()
-    const program = start(['backup', dataDir, '-'])
+    const program = start(['backup', dataDir, target])
     expect(await program.ended).toEqual(ends(0, /^backed up .* to standard output: [\d,]+ bytes\n$/))
     const file = join(newFolder(), 'a.backup')
     writeFileSync(file, program.stdout.bytes)
