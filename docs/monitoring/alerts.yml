@@ -60,12 +60,13 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} loses the quorum if one more voter fails'
           description: Start the missing voter, or replace it. `hearsay doctor` shows how.
+      # A node that restarts while a member is absent has no bound on its staleness.
       - alert: HearsayStale
-        expr: label_replace(hearsay_staleness_seconds > 60, "node", "$1", "exported_node", "(.+)")
+        expr: label_replace(hearsay_staleness_seconds > 60 or ((hearsay_keys + Inf) unless hearsay_staleness_seconds), "node", "$1", "exported_node", "(.+)")
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'Reads at node {{ $labels.node }} may be {{ $value | humanizeDuration }} old'
+          summary: 'Reads at node {{ $labels.node }} may be {{ if lt $value 1e12 }}{{ $value | humanizeDuration }}{{ else }}arbitrarily{{ end }} old'
           description: The node has not heard from a member. `hearsay members` shows which one.
       - alert: HearsaySlowWrites
         expr: label_replace(histogram_quantile(0.99, sum by (job, node, exported_node, le) (rate(hearsay_write_duration_seconds_bucket[5m]))) > 1, "node", "$1", "exported_node", "(.+)")

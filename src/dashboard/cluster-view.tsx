@@ -33,9 +33,10 @@ export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.E
   if (answer === undefined) return <p class="quiet">{failure?.message ?? 'Querying all nodes…'}</p>
   const all = answer.nodes.toSorted(byName)
   const nodes = all.filter((node): node is Answering => node.status !== undefined && node.members !== undefined)
+  const hasProblem = failure !== undefined || answer.findings.some(({ verdict }) => verdict === 'fail')
   return (
     <>
-      <Headline all={answer.nodes} nodes={nodes} />
+      <Headline all={answer.nodes} nodes={nodes} hasProblem={hasProblem} />
       {failure !== undefined && (
         <p role="alert" class="notice fail">
           {failure.message} This is the last state that it reported.
@@ -55,13 +56,14 @@ export function ClusterView({ answer, failure }: Answered<ClusterAnswer>): JSX.E
   )
 }
 
-function Headline({ all, nodes }: Answers): JSX.Element {
+function Headline({ all, nodes, hasProblem }: Answers & { readonly hasProblem: boolean }): JSX.Element {
   // A node that starts knows no members yet.
   const sides = sidesOf(nodes.filter(({ members }) => members.length > 0))
   const silent = all.filter(({ status }) => status === undefined).map(({ name }) => name)
   const isPartitioned = sides.length > 1
+  const needsAttention = hasProblem || isPartitioned || silent.length > 0
   return (
-    <section class={`headline ${isPartitioned || silent.length > 0 ? 'warn' : 'ok'}`}>
+    <section class={`headline ${needsAttention ? 'warn' : 'ok'}`}>
       <div role="status">
         <h2>{sidesSentence(sides)}</h2>
       </div>

@@ -63,6 +63,24 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     expect((await until('main', /greeting/)).match(/"(left|right)"/g)?.sort()).toEqual(['"left"', '"right"'])
   })
 
+  it('warns in the headline while a health check fails', async () => {
+    const full = await startNode(SMALL)
+    await fill(full)
+    await browser.open(full.url.replace('ws:', 'http:'))
+    await until('.headline.warn', /only active node/)
+  })
+
+  it('reports a server that hangs', async () => {
+    await open()
+    await until('.headline', /connected/)
+    await browser.evaluate(`{
+      const { setTimeout } = window
+      window.setTimeout = (run, ms) => setTimeout(run, ms / 10)
+      window.fetch = () => new Promise(() => {})
+    }`)
+    await until('main', /last state that it reported/)
+  })
+
   it('keeps the text of an edit when another client changes the key, and replaces nothing unseen', async () => {
     await a.put('conf', 1)
     await open('#/keys?in=&key=conf')

@@ -159,6 +159,7 @@ it.skipIf(!hasPromtool)('the alerts name the node, also where Prometheus has a l
   const folder = newFolder()
   const alerts = [
     'HearsayHeap',
+    'HearsayStale',
     'HearsaySlowWrites',
     'HearsayMemoryHigh',
     'HearsayMemoryFull',
@@ -169,6 +170,7 @@ it.skipIf(!hasPromtool)('the alerts name the node, also where Prometheus has a l
   const tests = [{ node: 'n1' }, renamed].map((labels) => ({
     interval: '1m',
     input_series: [
+      ['hearsay_keys', '5x20'],
       ['hearsay_heap_used_ratio', '0.9x20'],
       ['hearsay_memory_used_bytes', '100x20'],
       ['hearsay_memory_limit_bytes', '100x20'],

@@ -9,7 +9,7 @@ import { type AccessOptions, NodeAccess } from '../../src/node/node-access.ts'
 import { newFolder } from '../platform/folders.ts'
 import { itNeeds } from '../suites/system.ts'
 import { VirtualTime } from '../suites/virtual-time.ts'
-import { LOCALHOST, OTHER } from '../transport/certificates.ts'
+import { INTERMEDIATE, LOCALHOST, OTHER } from '../transport/certificates.ts'
 
 const S = 'S'.repeat(40)
 const T = 'T'.repeat(40)
@@ -133,4 +133,11 @@ it('accepts a renewed certificate only together with its key', async () => {
   fixture.write('key', OTHER.key)
   await fixture.change()
   expect(access.certificate?.pem).toContain(OTHER.cert)
+})
+
+it('reports the earliest expiry of a certificate chain', async () => {
+  const fixture = new Fixture()
+  const tlsCert = fixture.write('cert', `${LOCALHOST.cert}\n${INTERMEDIATE}`)
+  const access = await fixture.open({ tlsCert, tlsKey: fixture.write('key', LOCALHOST.key) })
+  expect(new Date(access.certificateEndMs ?? 0).getUTCFullYear()).toBe(2026)
 })

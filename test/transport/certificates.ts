@@ -1,4 +1,4 @@
-/** Two self-signed certificates with their keys, for tests only: of localhost until 2126, and of another name. */
+/** Certificates for tests only. Those of localhost and of another name are self-signed, and valid until 2126. */
 
 export const LOCALHOST = {
   cert: `-----BEGIN CERTIFICATE-----
@@ -37,3 +37,15 @@ boNe61UGmQuAvGTYhQofe+OjVuWhRANCAAQFENZpUzHGaQqiZeApD6P5SnBub1Ip
 1aBBlocUfs9TXX6+pSFrbiEMuwkhOtyV7cZMk9934LeoiRoFk80OoGWB
 -----END PRIVATE KEY-----`,
 } as const
+
+/** An intermediate certificate that expires in 2026. */
+export const INTERMEDIATE = `-----BEGIN CERTIFICATE-----
+MIIBbjCCARSgAwIBAgIUcJPBpV4uq+ig0RKUtDVyJKcDmZowCgYIKoZIzj0EAwIw
+DTELMAkGA1UEAwwCY2EwHhcNMjYxMjI4MjAxNTEwWhcNMjYxMjMwMjAxNTEwWjAM
+MQowCAYDVQQDDAFpMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE8KbiZ9bNysRO
+ACPLDF93bNLkwiRIwQV5MpguojR1zG7vyX97lSJLlvaXG69YAkC3s/15B4J+Te4V
+CU9+lRYuBqNTMFEwHQYDVR0OBBYEFKBBcVaozYQMY17Fr1tJd+XK4wOrMB8GA1Ud
+IwQYMBaAFAV8SvG6Nq5MG8VEipvatf0IfJZGMA8GA1UdEwEB/wQFMAMBAf8wCgYI
+KoZIzj0EAwIDSAAwRQIhAIdo4TVIKkp52wpWwt6dMKc2/fTH4nhtv75orZcfU/Mb
+AiBe+Tt+xKGIkqvJ/LKiNeWwgZcEhPuB2CPOzvAJK+Ydxw==
+-----END CERTIFICATE-----`

@@ -40,6 +40,10 @@ export interface Answered<T> {
   readonly failure?: { readonly status?: number; readonly message: string } | undefined
 }
 
+const NOT_RESPONDING: Answered<never>['failure'] = { message: 'The server of this page is not responding.' }
+/** After this time, a poll is reported as unanswered. It keeps waiting, because the network may only be slow. */
+const OVERDUE_MS = 8_000
+
 export async function call<T>(path: string, token: string | undefined, body?: object): Promise<Answered<T>> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
   if (body !== undefined) headers['content-type'] = 'application/json'
@@ -48,7 +52,7 @@ export async function call<T>(path: string, token: string | undefined, body?: ob
   const servers = SETTINGS.controls === undefined ? [pageUrl()] : [SETTINGS.controls, pageUrl()]
   let response: Response | undefined
   for (const server of servers) response ??= await fetch(new URL(path, server), request).catch(() => undefined)
-  if (response === undefined) return { failure: { message: 'The server of this page is not responding.' } }
+  if (response === undefined) return { failure: NOT_RESPONDING }
   const { status } = response
   const answer: unknown = await response.json().catch(() => undefined)
   if (response.ok && answer !== undefined) return { answer: answer as T }
@@ -81,7 +85,9 @@ export function usePolled<T>(path: string | undefined, token: string | undefined
     let timer: ReturnType<typeof setTimeout> | undefined
     const poll = async (): Promise<void> => {
       if (document.visibilityState === 'visible') {
+        timer = setTimeout(() => setState(({ answer }) => ({ answer, failure: NOT_RESPONDING })), OVERDUE_MS)
         const { answer, failure } = await call<T>(path, token)
+        clearTimeout(timer)
         if (!isCancelled) setState((former) => ({ answer: answer ?? former.answer, failure }))
       }
       if (!isCancelled) timer = setTimeout(poll, everyMs)
