@@ -132,6 +132,8 @@ export const DROPPED: string = `${REFUSED}the secret of this link is no longer v
 export interface Transport {
   /** Starts to connect. `opened` or `closed` follows. `hasToken`: the caller would like to send a token. */
   dial(address: string, events: LinkEvents, hasToken?: boolean): Link
+  /** The number of machines to which the address resolved at its latest dial. Successive dials rotate through them. */
+  machinesAt?(address: string): number
 }
 
 /** The log levels. `fields` are machine-readable facts; `text` is a sentence that an operator understands at 3 a.m. */

@@ -16,19 +16,36 @@ type LookUpAll = (
 /** The number of names whose rotation is remembered. Beyond that, all names start again at their first address. */
 const NAMES_MAX = 1_000
 
+interface RotatingLookup extends LookupFunction {
+  /** The number of machines in the latest answer for this name. A machine may have an address of each IP version. */
+  machinesAt(name: string): number
+}
+
 /** Use this as the `lookup` option of a connection. */
-export function rotatingDnsLookup(lookUpAll: LookUpAll = lookup): LookupFunction {
-  const rotations = new Map<string, number>()
-  return (name, options, done) => {
-    lookUpAll(name, { ...options, all: true }, (error, addresses) => {
-      const rotation = rotations.get(name) ?? 0
-      if (rotations.size >= NAMES_MAX) rotations.clear()
-      if (addresses?.length > 1) rotations.set(name, rotation + 1)
-      const at = addresses?.length > 1 ? rotation % addresses.length : 0
-      const [first, ...others] = [...(addresses?.slice(at) ?? []), ...(addresses?.slice(0, at) ?? [])]
+export function rotatingDnsLookup(lookUpAll: LookUpAll = lookup): RotatingLookup {
+  const latest = new Map<string, readonly LookupAddress[]>()
+  const lookUp: LookupFunction = (name, options, done) => {
+    lookUpAll(name, { ...options, all: true }, (error, found) => {
+      const addresses = rotate(latest.get(name) ?? [], found ?? [])
+      if (latest.size >= NAMES_MAX) latest.clear()
+      if (error === null) latest.set(name, addresses)
+      const [first] = addresses
       if (error !== null || first === undefined) done(error, '')
-      else if (options.all) done(null, [first, ...others])
+      else if (options.all) done(null, [...addresses])
       else done(null, first.address, first.family)
     })
   }
+  const machinesAt = (name: string): number => {
+    const addresses = latest.get(name) ?? []
+    const ipv4Count = addresses.filter(({ family }) => family === 4).length
+    return Math.max(ipv4Count, addresses.length - ipv4Count)
+  }
+  return Object.assign(lookUp, { machinesAt })
+}
+
+/** Continues the previous order, because a DNS server may shuffle or rotate its answers too. New addresses come first. */
+function rotate(previous: readonly LookupAddress[], found: readonly LookupAddress[]): readonly LookupAddress[] {
+  const ranks = new Map(previous.map(({ address }, index) => [address, index === 0 ? previous.length : index]))
+  const rankOf = ({ address }: LookupAddress): number => ranks.get(address) ?? 0
+  return found.toSorted((a, b) => rankOf(a) - rankOf(b))
 }

@@ -1,11 +1,13 @@
 /**
  * The copy that a joining node has begun to receive. It proves that the cluster has data, so if the link breaks, the node
- * must not mistake its empty store, or that of another new node, for the state of the cluster.
+ * must not mistake its empty store, or that of another new node, for the state of the cluster. Before the first piece, and
+ * after a restart, that proof is missing, so a node without data assumes that an unfamiliar member has some.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import type { Member } from '../membership/member-table.ts'
 import type { Version } from '../model/entry.ts'
-import { birthOf } from '../model/origin.ts'
+import { birthOf, nameOf } from '../model/origin.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
 
 interface Unfinished {
@@ -19,7 +21,10 @@ interface Unfinished {
 export class FirstCopy {
   readonly #context: ReplicaContext
   readonly #antiEntropy: AntiEntropy
+  /** The members whose addresses have refused a connection. */
+  readonly #exited = new Set<string>()
   #unfinished: Unfinished | undefined
+  #startedEmpty = false
 
   constructor(context: ReplicaContext, antiEntropy: AntiEntropy) {
     this.#context = context
@@ -31,15 +36,38 @@ export class FirstCopy {
     return this.#unfinished?.source
   }
 
+  /** Whether the node started empty, and has not received any write of another node since. */
+  get isMissing(): boolean {
+    if (!this.#startedEmpty) return false
+    const { state, options } = this.#context
+    for (const [author] of state.coverage.latestWrites) if (nameOf(author) !== options.name) return false
+    return true
+  }
+
+  /** Whether this member may have the data that the node has not copied yet. */
+  isExpectedFrom({ name, heartbeat: { origin } }: Member): boolean {
+    if (name === this.source) return true
+    if (!this.isMissing || this.#exited.has(name)) return false
+    // A completed copy advances the version vector for its source, even in a cluster without data.
+    return this.#context.state.coverage.versionVector.get(origin) <= birthOf(origin)
+  }
+
+  /** Called once the log has been replayed. */
+  start(): void {
+    const { state, options } = this.#context
+    this.#startedEmpty = options.hasSeeds && state.coverage.latestWrites.size === 0
+  }
+
   /** Called after each step until the node is ready. */
   update(): void {
     if (this.#unfinished !== undefined && this.#isFinished(this.#unfinished)) this.#unfinished = undefined
     if (this.#context.run.isJoining) this.#unfinished ??= this.#inProgress()
   }
 
-  /** The source no longer runs, so waiting would not save its data. */
-  abandon(): void {
-    this.#unfinished = undefined
+  /** The member no longer runs, so waiting would not save its data. */
+  abandon(name: string): void {
+    this.#exited.add(name)
+    if (name === this.source) this.#unfinished = undefined
   }
 
   #isFinished({ version, established }: Unfinished): boolean {

@@ -54,6 +54,7 @@ export class Readiness {
 
   /** Called once the log has been replayed. */
   start(nowMs: number): void {
+    this.#firstCopy.start()
     this.#startedMs = nowMs
     this.#roundStartedMs = nowMs
     for (const { name, heartbeat } of this.#context.membership.members.values())
@@ -79,7 +80,7 @@ export class Readiness {
     for (const { name, heartbeat } of this.#context.membership.members.values()) {
       if (heartbeat.address !== address) continue
       this.#linkDeadlinesMs.set(name, nowMs)
-      if (name === this.#firstCopy.source) this.#firstCopy.abandon()
+      this.#firstCopy.abandon(name)
     }
   }
 
@@ -147,7 +148,7 @@ export class Readiness {
     // The rule `peers`.
     if (linked.has(name)) return true
     // The rule `reach`: without the rest of its first copy, the node is as empty as one that has met no member.
-    if (name === this.#firstCopy.source && nowMs - this.#startedMs < options.readyAloneAfterMs) return true
+    if (this.#firstCopy.isExpectedFrom(member) && nowMs - this.#startedMs < options.readyAloneAfterMs) return true
     return membership.topology.wants(name) && nowMs < this.#linkDeadlineMs(member)
   }
 

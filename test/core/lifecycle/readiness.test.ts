@@ -96,7 +96,7 @@ describe('new nodes that are cut off during their first copy', () => {
   it('keep awaiting the source, although they have compared with each other', () => {
     const { x, y } = interrupted()
     runHeartbeats(30, x, y)
-    for (const { replica } of [x, y]) expect(replica.awaitedMembers).toEqual(['source'])
+    for (const { replica } of [x, y]) expect(replica.awaitedMembers).toEqual(['other', 'source'])
   })
 
   it.each(['source', 'other'] as const)('become ready through the member `%s`', (name) => {
@@ -124,14 +124,76 @@ describe('new nodes that are cut off during their first copy', () => {
     unlinkAll(source, later)
     linkAll(later, x)
     runHeartbeats(30, later, x)
-    expect(later.replica.awaitedMembers).toEqual(['source'])
+    expect(later.replica.awaitedMembers).toEqual(['other', 'source'])
   })
 
-  it('stop waiting for a source that has exited', () => {
+  it.each([0, 30])('keep awaiting the source if they restart after %i heartbeats', (heartbeats) => {
+    const { x, y } = interrupted()
+    runHeartbeats(heartbeats, x, y)
+    const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: { hasSeeds: true }, log: x.records })
+    again.step({ kind: 'seedIsSelf' })
+    runHeartbeats(30, again)
+    expect(again.replica.awaitedMembers).toContain('source')
+  })
+
+  it('keep awaiting a source that has not sent a piece yet', () => {
+    const { source } = interrupted()
+    const early = ReplicaBench.ready('early', { wallMs: source.wallMs, replica: { hasSeeds: true } })
+    early.step({ kind: 'seedIsSelf' })
+    linkAll(source, early)
+    unlinkAll(source, early)
+    runHeartbeats(30, early)
+    expect(early.replica.awaitedMembers).toEqual(['source'])
+  })
+
+  it('stop waiting for each member that has exited', () => {
     const { x, y } = interrupted()
     x.step({ kind: 'dialRefused', address: 'ws://source' })
     runHeartbeats(30, x, y)
+    expect(x.replica.awaitedMembers).toEqual(['other'])
+    x.step({ kind: 'dialRefused', address: 'ws://other' })
+    runHeartbeats(3, x, y)
     expect(isReady(x)).toBe(true)
+  })
+})
+
+describe('new nodes that reach each other first', () => {
+  function newPair(): readonly [ReplicaBench, ReplicaBench] {
+    const x = ReplicaBench.ready('x', { replica: { hasSeeds: true } })
+    const y = ReplicaBench.ready('y', { replica: { hasSeeds: true } })
+    linkAll(x, y)
+    return [x, y]
+  }
+
+  const awaitsMember = ({ replica, wallMs, monoMs }: ReplicaBench): boolean => replica.awaitsMember({ wallMs, monoMs })
+
+  it.each([
+    ['found no cluster while a seed has untried addresses', 20, true],
+    ['found a cluster before their timeout, however many addresses remain', 30, false],
+  ])('%s', (_, ticks, isJoining) => {
+    const [x] = newPair()
+    for (let tick = 0; tick < ticks; tick++) {
+      x.step({ kind: 'seedUnexplored' })
+      x.advance(100)
+    }
+    expect(x.replica.isJoining).toBe(isJoining)
+  })
+
+  it('are not ready until the other cluster at their seeds has stopped', () => {
+    const pair = newPair()
+    for (const node of pair) node.step({ kind: 'seedIsForeign' })
+    runHeartbeats(10, ...pair)
+    expect(pair.filter(awaitsMember)).toHaveLength(2)
+    runHeartbeats(130, ...pair)
+    expect(pair.filter(awaitsMember)).toHaveLength(0)
+  })
+
+  it('do not await each other after a restart, although the cluster has no data', () => {
+    const [x, y] = newPair()
+    runHeartbeats(5, x, y)
+    const again = ReplicaBench.ready('y', { wallMs: y.wallMs, replica: { hasSeeds: true }, log: y.records })
+    runHeartbeats(3, again)
+    expect(isReady(again)).toBe(true)
   })
 })
 
