@@ -22,7 +22,9 @@ type Compete = Extract<Request, { readonly kind: 'compete' }>
 
 interface Candidate {
   readonly handle: LeaseHandle
-  readonly events: { readonly number: number; readonly event: LeaseEvent | HearsayError }[]
+  /** The events that the client has not confirmed yet. Each may contain a saved state. */
+  events: { readonly number: number; readonly event: LeaseEvent | HearsayError }[]
+  eventCount: number
   readonly leaseMs: number
   /** Monotonic ms. */
   readonly beganMs: number
@@ -71,6 +73,7 @@ export class SessionLeases {
       candidate = {
         handle,
         events: [],
+        eventCount: 0,
         leaseMs: leaseMs ?? LEASE_MS_MIN,
         beganMs: this.#options.clock.monoMs(),
         isHolder: false,
@@ -82,6 +85,7 @@ export class SessionLeases {
     candidate.cancelWait()
     candidate.cancelWait = this.#options.timers.after(withinMs, () => this.#answer(lease, true))
     candidate.asked = { id, seen }
+    candidate.events = candidate.events.filter(({ number }) => number > seen)
     this.#answer(lease, false)
   }
 
@@ -121,7 +125,8 @@ export class SessionLeases {
   #heard(lease: number, event: LeaseEvent | HearsayError): void {
     const candidate = this.#candidates.get(lease)
     if (candidate === undefined) return
-    candidate.events.push({ number: (candidate.events.at(-1)?.number ?? 0) + 1, event })
+    candidate.eventCount++
+    candidate.events.push({ number: candidate.eventCount, event })
     if (candidate.events.length > EVENTS_MAX) candidate.events.shift()
     this.#answer(lease, false)
   }

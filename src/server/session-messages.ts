@@ -22,12 +22,15 @@ interface SessionMessagesOptions {
 
 interface Subscription {
   hasGap: boolean
+  readonly prefixBytes: number
   readonly stop: () => void
 }
 
 export class SessionMessages {
   /** Whether the client has asked for the serial numbers of messages. Older clients cannot read them. */
   sendsSerials = false
+  /** The memory of the prefixes of all subscriptions. */
+  prefixBytes = 0
   readonly #options: SessionMessagesOptions
   readonly #subscriptions = new Map<number, Subscription>()
   readonly #queue: MessageQueue
@@ -47,6 +50,7 @@ export class SessionMessages {
     const { messages } = this.#options
     const subscription: Subscription = {
       hasGap: false,
+      prefixBytes: 2 * prefix.length,
       stop: messages.subscribe(prefix, (message, serial) => {
         if (this.#queue.isFull) subscription.hasGap = true
         else this.#send(id, subscription, message, this.sendsSerials ? serial : undefined)
@@ -54,6 +58,7 @@ export class SessionMessages {
     }
     this.end(id)
     this.#subscriptions.set(id, subscription)
+    this.prefixBytes += subscription.prefixBytes
     this.#send(id, subscription)
   }
 
@@ -65,7 +70,10 @@ export class SessionMessages {
   }
 
   end(id: number): void {
-    this.#subscriptions.get(id)?.stop()
+    const subscription = this.#subscriptions.get(id)
+    if (subscription === undefined) return
+    subscription.stop()
+    this.prefixBytes -= subscription.prefixBytes
     this.#subscriptions.delete(id)
   }
 
