@@ -15,14 +15,14 @@ import { answerKey, KEY_PATH } from './http-keys.ts'
 import { answerList } from './http-list.ts'
 import { answerMemory, MEMORY_PATH } from './http-memory.ts'
 import { type DashboardPage, pageAnswer, wantsPage } from './http-page.ts'
-import { answerView, gatheredBytesOf, VIEW_PATHS, type ViewPath, type Views } from './http-views.ts'
+import { type HttpViews, VIEW_PATHS, type ViewPath } from './http-views.ts'
 import { answerWatch, brokenWatch, WATCH_PATH } from './http-watch.ts'
 
 interface HttpRoutesOptions extends HttpAccessOptions {
   readonly store: Store<Uint8Array>
   /** Returns the same store, with watches that respect this reader's backpressure. */
   storeFor(reader: StreamReader): Store<Uint8Array>
-  readonly views: Views
+  readonly views: HttpViews
   /** The dashboard page, if the node has one. */
   page(): DashboardPage | undefined
   readonly pageSettings: DashboardSettings | undefined
@@ -95,8 +95,7 @@ async function serve(
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
     if (route === 'watch') return answerWatch(request, client, options.storeFor(request.connection), options.timers)
     if (route === 'memory') return await answerMemory(request, client.rights, api)
-    if (route === '/nodes') await request.reserve(gatheredBytesOf(request, client.rights, api))
-    if (route !== 'metrics') return await answerView(route, request, client.rights, views)
+    if (route !== 'metrics') return await views.answer(route, request, client.rights)
     checkStatusRight(client.rights)
     const { contentType, text } = exposeMetrics(metered, request.headers.accept)
     return { status: 200, contentType, headers: SAFE_HEADERS, body: text }

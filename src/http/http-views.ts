@@ -3,60 +3,125 @@
  */
 
 import { mayRead, mayReadRange, notAllowed, type Rights } from '../access/rights.ts'
-import { BUDGET_BYTES_MIN } from '../budget/budget-size.ts'
+import { SMALL_BYTES } from '../budget/budget-size.ts'
 import { toConflicts, toWithinMs } from '../client/admin.ts'
 import { entryLine, jsonLine, valueMember } from '../client/store/entry-json.ts'
 import { prefixRange } from '../core/model/key-range.ts'
+import type { Timers } from '../core/ports.ts'
 import type { ClusterViews } from '../diagnosis/cluster-views.ts'
 import { diagnose } from '../diagnosis/diagnosis.ts'
 import { timelineOf } from '../diagnosis/timeline.ts'
-import type { HostApi } from '../host/host-api.ts'
+import type { HostReads } from '../host/host-api.ts'
+import { CONFLICTS_BYTES_MAX } from '../server/admin-requests.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import { checkStatusRight } from './http-access.ts'
 import { SAFE_HEADERS } from './http-error.ts'
 import { checkQuery } from './http-keys.ts'
+import { type Gathering, ViewQueue } from './view-queue.ts'
 
 export const VIEW_PATHS = ['/nodes', '/history', '/conflicts'] as const
 export type ViewPath = (typeof VIEW_PATHS)[number]
-export type Views = Pick<ClusterViews, 'look' | 'histories' | 'conflicts'>
+type Views = Pick<ClusterViews, 'look' | 'histories' | 'conflicts'>
 
 /** By default, the events of a day. */
 const WITHIN_MS = 86_400_000
-const MERGED_VALUE_BYTES = 256 * 1024
-/** A larger reservation could displace other clients. */
-const RESERVED_BYTES_MAX = BUDGET_BYTES_MIN / 4
+/** Generous estimates for the report of one member. */
+const STATUS_BYTES = 128 * 1024
+const HISTORY_BYTES = 256 * 1024
+const CONFLICT_BYTES = 4 * 1024
+const MERGED_VALUE_BYTES = 1024 * 1024
 
-export async function answerView(
-  path: ViewPath,
-  { query }: HttpRequest,
-  rights: Rights,
-  views: Views,
-): Promise<HttpAnswer> {
-  const jsonOf = { '/nodes': nodesJson, '/history': historyJson, '/conflicts': conflictsJson }[path]
-  const body = `${await jsonOf(query, rights, views)}\n`
-  return { status: 200, contentType: 'application/json', headers: SAFE_HEADERS, body }
-}
+export class HttpViews {
+  readonly #queue = new ViewQueue()
+  readonly #views: Views
+  readonly #timers: Pick<Timers, 'afterTurn'>
+  readonly #reads: HostReads | undefined
 
-/** Estimates the memory of the values that `/nodes` gathers from all members, as bytes and as text, from the local one. */
-export function gatheredBytesOf(
-  { query }: HttpRequest,
-  rights: Rights,
-  api: Pick<HostApi, 'reads' | 'members'>,
-): number {
-  const key = query.get('key')
-  if (key === null || !mayRead(rights, key)) return 0
-  // The size of a merged value is unknown without reading all of it.
-  const isPlain = api.reads.isReadable([key]) && api.reads.type(key) === 'plain'
-  const valueBytes = isPlain ? (api.reads.get(key)?.value?.length ?? 0) : MERGED_VALUE_BYTES
-  return Math.min(2 * valueBytes * api.members().length, RESERVED_BYTES_MAX)
+  /** `reads`: the local store, if the server has one. */
+  constructor(views: Views, timers: Pick<Timers, 'afterTurn'>, reads?: HostReads) {
+    this.#views = views
+    this.#timers = timers
+    this.#reads = reads
+  }
+
+  /** Many clients may share the body, so it is charged once, as a backlog, and sent in small pieces. */
+  async answer(path: ViewPath, { query, connection }: HttpRequest, rights: Rights): Promise<HttpAnswer> {
+    const { account } = connection
+    const body = await this.#queue.gather(this.#gatheringOf(path, query, rights), account)
+    account.backlog.add(body, body.length)
+    account.update()
+    return {
+      status: 200,
+      contentType: 'application/json',
+      headers: { ...SAFE_HEADERS, 'content-length': String(body.length) },
+      body: this.#piecesOf(body),
+      closed: () => {
+        account.backlog.remove(body, body.length)
+        account.update()
+      },
+    }
+  }
+
+  /** One piece a turn, so that a large response does not block other clients. */
+  async *#piecesOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < body.length; at += SMALL_BYTES) {
+      if (at > 0) await new Promise<void>((resolve) => this.#timers.afterTurn(resolve))
+      yield body.subarray(at, at + SMALL_BYTES)
+    }
+  }
+
+  #gatheringOf(path: ViewPath, query: URLSearchParams, rights: Rights): Gathering {
+    if (path === '/nodes') return this.#nodes(query, rights)
+    return path === '/history' ? this.#history(query, rights) : this.#conflicts(query, rights)
+  }
+
+  #nodes(query: URLSearchParams, rights: Rights): Gathering {
+    checkQuery(query, ['key'])
+    const key = query.get('key') ?? undefined
+    checkStatusRight(rights)
+    if (key !== undefined && !mayRead(rights, key)) throw notAllowed('reading this key')
+    return {
+      id: JSON.stringify(['nodes', key]),
+      memberBytes: STATUS_BYTES + this.#valueBytesOf(key),
+      json: () => nodesJson(this.#views, key),
+    }
+  }
+
+  #history(query: URLSearchParams, rights: Rights): Gathering {
+    checkQuery(query, ['withinMs'])
+    checkStatusRight(rights)
+    const withinMs = toWithinMs({ withinMs: Number(query.get('withinMs') ?? WITHIN_MS) })
+    return {
+      id: JSON.stringify(['history', withinMs]),
+      memberBytes: HISTORY_BYTES,
+      json: () => historyJson(this.#views, withinMs),
+    }
+  }
+
+  #conflicts(query: URLSearchParams, rights: Rights): Gathering {
+    checkQuery(query, ['prefix', 'limit'])
+    const limit = query.get('limit')
+    const asked = toConflicts({ prefix: query.get('prefix') ?? '', ...(limit !== null && { limit: Number(limit) }) })
+    if (!mayReadRange(rights, prefixRange(asked.prefix))) throw notAllowed('reading these keys')
+    return {
+      id: JSON.stringify(['conflicts', asked]),
+      memberBytes: Math.min(STATUS_BYTES + CONFLICT_BYTES * asked.limit, CONFLICTS_BYTES_MAX),
+      json: async () => JSON.stringify(await this.#views.conflicts(asked)),
+    }
+  }
+
+  /** Estimates the value of a member from the local one. */
+  #valueBytesOf(key: string | undefined): number {
+    const reads = this.#reads
+    if (key === undefined || reads === undefined) return 0
+    // The size of a merged value is unknown without reading all of it.
+    if (!reads.isReadable([key]) || reads.isMerged(key)) return MERGED_VALUE_BYTES
+    return reads.get(key)?.value?.length ?? 0
+  }
 }
 
 /** The reports of each node about itself and its peers, and the faults that they show. */
-async function nodesJson(query: URLSearchParams, rights: Rights, views: Views): Promise<string> {
-  checkQuery(query, ['key'])
-  const key = query.get('key') ?? undefined
-  checkStatusRight(rights)
-  if (key !== undefined && !mayRead(rights, key)) throw notAllowed('reading this key')
+async function nodesJson(views: Views, key: string | undefined): Promise<string> {
   const all = await views.look(key)
   const nodes = all.map((view) => {
     const { name, url } = view
@@ -73,20 +138,8 @@ async function nodesJson(query: URLSearchParams, rights: Rights, views: Views): 
 }
 
 /** The events of all nodes, and their recent metric samples. */
-async function historyJson(query: URLSearchParams, rights: Rights, views: Views): Promise<string> {
-  checkQuery(query, ['withinMs'])
-  checkStatusRight(rights)
-  const withinMs = toWithinMs({ withinMs: Number(query.get('withinMs') ?? WITHIN_MS) })
+async function historyJson(views: Views, withinMs: number): Promise<string> {
   const histories = await views.histories(withinMs)
   const nodes = histories.map(({ name, samples }) => ({ name, samples }))
   return JSON.stringify({ nodes, events: timelineOf(histories) })
-}
-
-/** The lost updates that any node has detected. Often only a single node detects a given conflict. */
-async function conflictsJson(query: URLSearchParams, rights: Rights, views: Views): Promise<string> {
-  checkQuery(query, ['prefix', 'limit'])
-  const limit = query.get('limit')
-  const asked = toConflicts({ prefix: query.get('prefix') ?? '', ...(limit !== null && { limit: Number(limit) }) })
-  if (!mayReadRange(rights, prefixRange(asked.prefix))) throw notAllowed('reading these keys')
-  return JSON.stringify(await views.conflicts(asked))
 }

@@ -16,6 +16,7 @@ import type { Host } from '../host/host.ts'
 import { READ_METHODS, SAFE_HEADERS, wrongMethod } from '../http/http-error.ts'
 import type { DashboardPage } from '../http/http-page.ts'
 import { httpRoutes } from '../http/http-routes.ts'
+import { HttpViews } from '../http/http-views.ts'
 import type { MeteredNode } from '../metrics/metrics-registry.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
 import { createSessions } from '../server/session.ts'
@@ -85,7 +86,7 @@ export class NodePort {
       ...common,
       store: embeddedStore(host, bytes, async () => {}),
       storeFor: (reader) => embeddedStore(host, bytes, async () => {}, { reader }),
-      views,
+      views: new HttpViews(views, systemTimers, host.reads),
       page: dashboardFiles,
       pageSettings: dashboard,
       metered: meteredNode(host, this.#budget),

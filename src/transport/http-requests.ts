@@ -32,8 +32,6 @@ export interface HttpRequest {
    * body.
    */
   releaseBody(): void
-  /** Waits until the budget has this much memory for building the response. Rejects with `ERR_CLOSED` if the client leaves. */
-  reserve(bytes: number): Promise<void>
 }
 
 export interface HttpAnswer {
@@ -41,7 +39,7 @@ export interface HttpAnswer {
   readonly contentType: string
   readonly headers?: Readonly<Record<string, string>>
   /** An iterable is streamed. If it throws, the connection is aborted. */
-  readonly body: string | Uint8Array | AsyncIterable<string>
+  readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>
   /**
    * Whether the stream lasts until the client or the node goes away. Such a client reconnects, as an `EventSource`
    * does.
@@ -101,7 +99,6 @@ export function answerHttp(
       awaitsBody = false
       return bodyOf(message, bytesMax, connection)
     },
-    reserve: (bytes) => reserveFor(message.socket, connection, bytes),
     releaseBody: () => {
       connection.workingBytes = 0
       connection.account.update()
@@ -133,19 +130,6 @@ export function answerHttp(
   else if (method === 'GET' || method === 'HEAD') send(UPGRADE_REQUIRED)
   else if (method === 'OPTIONS') response.writeHead(204, { allow: ALLOW }).end()
   else response.writeHead(405, { allow: ALLOW, connection: 'close' }).end()
-}
-
-function reserveFor(socket: Socket, connection: HttpConnection, bytes: number): Promise<void> {
-  if (bytes <= PROMPT_ANSWER_BYTES || connection.workingBytes > 0) return Promise.resolve()
-  return new Promise((resolve, reject) => {
-    const closed = (): void => reject(new HearsayError('ERR_CLOSED', 'the client has disconnected'))
-    socket.once('close', closed)
-    connection.reserve(bytes, () => {
-      socket.off('close', closed)
-      resolve()
-    })
-    connection.account.resume()
-  })
 }
 
 function isWhole(body: HttpAnswer['body']): body is string | Uint8Array {
@@ -241,17 +225,17 @@ function abortResponse(
 }
 
 async function sendPieces(
-  pieces: AsyncIterable<string>,
+  pieces: AsyncIterable<string | Uint8Array>,
   response: ServerResponse,
   socket: Socket,
   reader: StreamReader,
 ): Promise<void> {
   const iterator = pieces[Symbol.asyncIterator]()
   // Not a `for await`, which would keep the last piece in memory while a watch is idle.
-  const write = ({ done, value }: IteratorResult<string>): boolean => {
+  const write = ({ done, value }: IteratorResult<string | Uint8Array>): boolean => {
     if (done === true || socket.destroyed || response.writableEnded) return false
     // A queued string would be in memory twice, once as text and once encoded.
-    response.write(Buffer.from(value))
+    response.write(typeof value === 'string' ? Buffer.from(value) : value)
     reader.onWritten?.()
     reader.account.update()
     return true

@@ -8,6 +8,7 @@ import { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
 import { ClusterViews } from '../../src/diagnosis/cluster-views.ts'
 import { LocalReads } from '../../src/host/local-reads.ts'
+import { HttpViews } from '../../src/http/http-views.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { encodeClientFrame } from '../../src/wire/client/codec.ts'
@@ -112,19 +113,28 @@ it.runIf(RUNS_SLOW_TESTS).each(Object.entries(STALLS))('clients with %s make way
   expect(new Set(lengths)).toEqual(new Set([VALUE.length]))
 })
 
-it('a crowd gathers no more values from the members than fit into the budget', async () => {
-  const { http, metric } = await start()
-  let release = (): void => {}
-  const released = new Promise<[]>((resolve) => {
-    release = () => resolve([])
+it.each([
+  ['/nodes?key=big', 'look'],
+  ['/history', 'histories'],
+  ['/conflicts', 'conflicts'],
+] as const)('a crowd that asks for %s shares its queries of the members', async (path, method) => {
+  const { http } = await start()
+  const answer = vi.spyOn(HttpViews.prototype, 'answer')
+  const query = vi.spyOn(ClusterViews.prototype, method).mockImplementation(async (): Promise<never[]> => {
+    await eventually(() => answer.mock.calls.length === CROWD.length)
+    return []
   })
-  const look = vi.spyOn(ClusterViews.prototype, 'look').mockReturnValue(released)
-  atEnd(() => look.mockRestore())
-  const responses = CROWD.map(() => fetch(`${http}/nodes?key=big`))
-  await eventually(async () => (await metric('connection_memory_bytes')) > 4 * VALUE.length)
-  expect(look.mock.calls.length * VALUE.length).toBeLessThan(BUDGET_BYTES_MIN)
-  release()
-  for (const response of responses) expect((await response).status).toBe(200)
+  atEnd(() => vi.restoreAllMocks())
+  for (const response of await Promise.all(CROWD.map(() => fetch(http + path)))) expect(response.status).toBe(200)
+  expect(query).toHaveBeenCalledTimes(2)
+})
+
+it('a crowd of agreed reads of a large value disconnects nobody', async () => {
+  const { url, metric } = await start({ voters: ['a'] })
+  const clients = CROWD.map(() => startClient(url, { codec: bytes, timeout: 60_000 }))
+  await Promise.all(clients.map((client) => client.has('big', { agree: true })))
+  await Promise.all(clients.map((client) => client.get('big', { agree: true })))
+  expect(await metric('clients_disconnected_total')).toBe(0)
 })
 
 it('a small memory limit does not limit the clients on a large machine', async () => {

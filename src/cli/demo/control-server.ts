@@ -15,7 +15,7 @@ import { parseJson } from '../../core/model/json-text.ts'
 import type { Logger } from '../../core/ports.ts'
 import { ClusterViews } from '../../diagnosis/cluster-views.ts'
 import { errorAnswer, SAFE_HEADERS, wrongMethod } from '../../http/http-error.ts'
-import { answerView, VIEW_PATHS } from '../../http/http-views.ts'
+import { HttpViews, VIEW_PATHS } from '../../http/http-views.ts'
 import type { HttpAnswer, HttpRequest } from '../../transport/http-requests.ts'
 import { listenWs } from '../../transport/ws-listener.ts'
 import { usage } from '../command/verb.ts'
@@ -42,6 +42,7 @@ const SILENT: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error:
 export async function openControls(cluster: LocalCluster): Promise<() => Promise<void>> {
   const { nodes, controls } = dashboardOf(cluster.places)
   const views = new ClusterViews({ connect, timers: universalTimers, cluster: '', nodes: () => nodes })
+  const httpViews = new HttpViews(views, universalTimers)
   const { hostname, port } = new URL(controls)
   const listening = await listenWs({
     ...LIMITS,
@@ -50,7 +51,7 @@ export async function openControls(cluster: LocalCluster): Promise<() => Promise
     connectionsMax: CONNECTIONS_MAX,
     budget: new ConnectionBudget({ timers: universalTimers, logger: SILENT }),
     onLink: () => undefined,
-    onHttp: (request) => answer(request, cluster, views),
+    onHttp: (request) => answer(request, cluster, httpViews),
     logger: SILENT,
   })
   return () => {
@@ -59,7 +60,7 @@ export async function openControls(cluster: LocalCluster): Promise<() => Promise
   }
 }
 
-async function answer(request: HttpRequest, cluster: LocalCluster, views: ClusterViews): Promise<HttpAnswer> {
+async function answer(request: HttpRequest, cluster: LocalCluster, views: HttpViews): Promise<HttpAnswer> {
   const { method, headers, link } = request
   const { host = '', origin = `http://${host}` } = headers
   const refusal = refusalOfPage(link.page ?? { origin, host }, LOCAL_PAGES)
@@ -75,10 +76,10 @@ async function answer(request: HttpRequest, cluster: LocalCluster, views: Cluste
   return { ...found, headers: { ...found.headers, ...toPage } }
 }
 
-async function answerPage(request: HttpRequest, cluster: LocalCluster, views: ClusterViews): Promise<HttpAnswer> {
+async function answerPage(request: HttpRequest, cluster: LocalCluster, views: HttpViews): Promise<HttpAnswer> {
   const { method, path } = request
   const view = VIEW_PATHS.find((each) => each === path)
-  if (view !== undefined) return answerView(view, request, ALL_RIGHTS, views)
+  if (view !== undefined) return views.answer(view, request, ALL_RIGHTS)
   if (path === TEXT_PATH) return method === 'GET' ? textPage(cluster) : wrongMethod(request, 'GET')
   if (path !== CONTROL_PATH) return errorAnswer(usage(`nothing is at ${path}`), 404)
   return method === 'POST' ? answerAction(request, cluster) : wrongMethod(request, 'POST')
