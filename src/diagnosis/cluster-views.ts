@@ -115,7 +115,11 @@ export class ClusterViews {
     const answers = await Promise.all(asked)
     this.#cancelIdle()
     if (!this.#isClosed) this.#cancelIdle = this.#options.timers.after(IDLE_MS, () => this.#closeExcept(new Set()))
-    return answers.flat()
+    const results = answers.flat()
+    // An empty result would claim that there is nothing to report.
+    if (results.length === 0 && nodes.length > 0)
+      throw new HearsayError('ERR_UNREACHABLE', 'no node has answered the query')
+    return results
   }
 
   #clientOf(url: string): Client<Uint8Array> {

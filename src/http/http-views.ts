@@ -32,13 +32,14 @@ const CONFLICT_BYTES = 4 * 1024
 const MERGED_VALUE_BYTES = 1024 * 1024
 
 export class HttpViews {
-  readonly #queue = new ViewQueue()
+  readonly #queue: ViewQueue
   readonly #views: Views
   readonly #timers: Pick<Timers, 'afterTurn'>
   readonly #reads: HostReads | undefined
 
   /** `reads`: the local store, if the server has one. */
-  constructor(views: Views, timers: Pick<Timers, 'afterTurn'>, reads?: HostReads) {
+  constructor(views: Views, timers: Pick<Timers, 'after' | 'afterTurn'>, reads?: HostReads) {
+    this.#queue = new ViewQueue(timers)
     this.#views = views
     this.#timers = timers
     this.#reads = reads
@@ -47,8 +48,10 @@ export class HttpViews {
   /** Many clients may share the body, so it is charged once, as a backlog, and sent in small pieces. */
   async answer(path: ViewPath, { query, connection }: HttpRequest, rights: Rights): Promise<HttpAnswer> {
     const { account } = connection
-    const body = await this.#queue.gather(this.#gatheringOf(path, query, rights), account)
+    const { body, release } = await this.#queue.gather(this.#gatheringOf(path, query, rights), account)
     account.backlog.add(body, body.length)
+    // The budget measures how fast a client reads only while it has unsent bytes.
+    connection.preparedBytes = Math.min(body.length, SMALL_BYTES)
     account.update()
     return {
       status: 200,
@@ -56,6 +59,7 @@ export class HttpViews {
       headers: { ...SAFE_HEADERS, 'content-length': String(body.length) },
       body: this.#piecesOf(body),
       closed: () => {
+        release()
         account.backlog.remove(body, body.length)
         account.update()
       },

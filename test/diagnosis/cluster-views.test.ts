@@ -29,3 +29,13 @@ it('a node is not mistaken for the member that previously had its address', asyn
   expect(present).toMatchObject({ name, inspection: { status: { name } } })
   views.close()
 })
+
+it('a query that no node answers fails, instead of reporting no conflicts', async () => {
+  const { time, connect: connectVirtually } = virtual()
+  const nodes = [{ name: 'gone', url: A }]
+  const views = new ClusterViews({ connect: connectVirtually, timers: time, cluster: '', nodes: () => nodes })
+  const outcome = views.conflicts({ prefix: '', limit: 1 }).catch((error: unknown) => error)
+  await time.settle()
+  expect(await outcome).toMatchObject({ code: 'ERR_UNREACHABLE' })
+  views.close()
+})
