@@ -51,6 +51,12 @@ export class TransferRoom {
     return Math.max(0, this.usedBytes - FREE_SHARE * this.#limits.smallest.bytes)
   }
 
+  /** Whether this node's cache is shrinking to make room for the entries that the node receives. */
+  get isEvictingForStaged(): boolean {
+    const isCharged = this.#parts.stagedBytes() > FREE_SHARE * this.#limits.smallest.bytes
+    return isCharged && this.shortage !== 'none' && this.#parts.reclaimableBytes() > 0
+  }
+
   get shortage(): Shortage {
     const limit = this.#limits.smallest.bytes
     const excessBytes = this.#context.state.store.memoryBytes + this.usedBytes - limit

@@ -24,7 +24,7 @@ export interface PullSnapshotOptions {
 interface OriginCursor {
   readonly origin: OriginId
   readUpTo: number
-  readonly lastTime: number
+  lastTime: number
 }
 
 /** The entries of one `take`. */
@@ -105,11 +105,12 @@ export class PullSnapshot implements Snapshot {
   /**
    * Reads more entries, ending with the one that reaches `bytesMax`. No key is returned twice. The values are views.
    */
-  take(bytesMax: number): readonly Entry[] {
+  take(bytesMax: number, first: 'oldest' | 'newest' = 'oldest'): readonly Entry[] {
     const batch = new Batch(bytesMax)
     // The rule `copiesFirst`.
     this.#takeCopies(batch)
     this.#takeSuccessors(batch)
+    if (first === 'newest') this.#takeNewest(batch)
     while (!batch.isFull && this.#unfinished.size > 0) this.#advanceOldestCursor(batch)
     return batch.entries
   }
@@ -136,6 +137,27 @@ export class PullSnapshot implements Snapshot {
       const successor = this.#records.entryAt(row)
       if (successor.time > this.#seen.get(successor.origin)) batch.add(successor)
     }
+  }
+
+  /** Reads backwards from the end of the origin with the newest unread entry. */
+  #takeNewest(batch: Batch): void {
+    const unread = this.#cursors.filter(({ readUpTo, lastTime }) => readUpTo < lastTime)
+    if (unread.length === 0) return
+    const cursor = unread.reduce((newest, other) => (other.lastTime > newest.lastTime ? other : newest))
+    let previousTime = Number.POSITIVE_INFINITY
+    let lastUnreadTime = cursor.readUpTo
+    this.#index.walkDownFrom(cursor.origin, cursor.lastTime, (row) => {
+      const time = this.#records.timeAt(row)
+      if (time <= cursor.readUpTo) return false
+      if (batch.isFull && time < previousTime) {
+        lastUnreadTime = time
+        return false
+      }
+      previousTime = time
+      if (!this.#lateRows.has(row)) batch.add(this.#records.entryAt(row))
+      return true
+    })
+    cursor.lastTime = lastUnreadTime
   }
 
   #advanceOldestCursor(batch: Batch): void {

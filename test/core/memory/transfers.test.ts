@@ -150,3 +150,22 @@ describe('a member that catches up for 10 s', () => {
     for (const { replica } of nodes) expect(replica.slowLinks.reports).toEqual([])
   })
 })
+
+it.each([
+  ['pull', 0.8],
+  ['reconciliation', 0.7],
+])('leaves two full caches of different hashes mostly full after a %s', (exchange, shareMin) => {
+  const [a, b] = separated([], CACHE)
+  const value = new Uint8Array(500)
+  for (const node of [a, b]) {
+    for (const key of keysOf(`cache/${node.name}`, 100))
+      node.writeAll(keysOf('f', 3).map((element) => ({ kind: 'putElement', key, element, value })))
+    const { state } = node.replica
+    if (exchange === 'reconciliation') state.adoptFloor(state.clock.last)
+  }
+  const countBefore = liveKeysOf(a).length
+  catchUp(a, b)
+  runHeartbeats(5, a, b)
+  expect(liveKeysOf(a)).toEqual(liveKeysOf(b))
+  expect(liveKeysOf(a).length / countBefore).toBeGreaterThan(shareMin)
+})

@@ -10,7 +10,8 @@ import { aStoreStep, heldOf, newStore, SteppedStore } from './stepped-store.ts'
 const [ORIGIN = ''] = ORIGINS
 const NOTHING_SEEN = { get: () => -1 }
 const someSteps = fc.array(aStoreStep, { maxLength: 40, size: 'max' })
-const someReads = fc.array(fc.array(aStoreStep, { maxLength: 8 }), { maxLength: 10 })
+const anEnd = fc.constantFrom('oldest' as const, 'newest' as const)
+const someReads = fc.array(fc.tuple(fc.array(aStoreStep, { maxLength: 8 }), anEnd), { maxLength: 10 })
 const byKey = (a: Entry, b: Entry): number => compareKeys(a.key, b.key)
 
 /** Reads one entry after each group of steps, and the rest at the end. */
@@ -22,14 +23,14 @@ function checkReads(mayCopy: boolean, check: (read: Entry[], held: Entry[]) => v
       const held = heldOf(bench.store).toSorted(byKey)
       const snapshot = bench.store.takePullSnapshot({ seen: NOTHING_SEEN, mayCopy: () => mayCopy })
       const read: Entry[] = []
-      for (const steps of groups) {
+      for (const [steps, first] of groups) {
         for (const step of steps) bench.step(step)
-        read.push(...snapshot.take(1))
+        read.push(...snapshot.take(1, first))
       }
       while (!snapshot.isDone) read.push(...snapshot.take(1))
       check(read.sort(byKey), held)
     }),
-    { numRuns: 300 },
+    { numRuns: 600 },
   )
 }
 

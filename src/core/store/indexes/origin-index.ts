@@ -74,6 +74,13 @@ export class OriginIndex {
     rows?.walk(rows.seekAbove(time), false, visit)
   }
 
+  /** Visits the rows of an author's entries up to `time`, newest first, until `visit` returns false. */
+  walkDownFrom(origin: OriginId, time: number, visit: (row: number) => boolean): void {
+    const rows = this.#entriesByOrigin.get(origin)
+    const count = rows?.rankAt(rows.seekAbove(time)) ?? 0
+    if (count > 0) rows?.walk(rows.seekRank(count - 1), true, visit)
+  }
+
   /** The origins of all stored entries. */
   get origins(): Iterable<OriginId> {
     return this.#entriesByOrigin.keys()
