@@ -11,7 +11,18 @@ import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import type { PlainChange, Written } from '../core/model/write-request.ts'
 import { TTL_MS_MAX } from '../wire/encoding/limits.ts'
 import { type StoredAttempt, storeAttempt } from './attempt.ts'
-import { type Change, inSendOrder, isNewer, judge, rebased, SMALL_BYTES_MAX, withSent } from './change.ts'
+import {
+  type Change,
+  deletesMakingRoom,
+  inSendOrder,
+  inStages,
+  isNewer,
+  judge,
+  type KeyedChanges,
+  rebased,
+  SMALL_BYTES_MAX,
+  withSent,
+} from './change.ts'
 import type { ConnectedNode } from './connected-node.ts'
 import type { NodeWatch } from './node-watch.ts'
 import { conflictOf } from './storage/store-lines.ts'
@@ -34,6 +45,8 @@ const REFUSALS: readonly ErrorCode[] = [
   'ERR_INVALID_VALUE',
   'ERR_INVALID_ARGUMENT',
 ]
+/** With these errors, a node still accepts deletes. */
+const SHORTAGES: readonly ErrorCode[] = ['ERR_MEMORY_FULL', 'ERR_DISK_FULL']
 
 interface Write {
   readonly kind: 'write'
@@ -98,9 +111,14 @@ export class ChangeSender {
     return sent.length > 0 || author !== this.#node.device.store.author || monoMs < this.#node.sinceMs
   }
 
+  #dueChanges(): KeyedChanges {
+    const { store, isKeeper } = this.#node.device
+    return inSendOrder([...store.changes].filter(([key]) => store.isDue(key, isKeeper())))
+  }
+
   async #round(): Promise<Outcome> {
-    const { store, isKeeper, link, time } = this.#node.device
-    const due = [...store.changes].filter(([key]) => store.isDue(key, isKeeper()))
+    const { entries, faults } = this.#node.device
+    const due = this.#dueChanges()
     if (due.length === 0) return 'done'
     // The rule `freshNode`: a node that has just returned would let an old change overwrite a newer write.
     const lacksWrites = !this.#isFresh && due.some(([, change]) => this.#isLate(change))
@@ -111,8 +129,16 @@ export class ChangeSender {
       })
     const { state, error } = this.#watch
     if (this.#isPatient && (lacksWrites || (state === 'waiting' && error === undefined))) return 'waiting'
+    const progress = await this.#send(due)
+    const lacksRoom = faults.send !== undefined && SHORTAGES.includes(faults.send.code)
+    if (progress === 'moved' || !lacksRoom) return progress
+    return this.#send(deletesMakingRoom(this.#dueChanges(), (key) => entries.get(key)?.value?.length ?? 0))
+  }
+
+  /** Sends as many of these changes as fit into a round. */
+  async #send(changes: KeyedChanges): Promise<Progress> {
     let bytes = 0
-    const round = inSendOrder(due).filter(([, { value }], i) => {
+    const round = changes.filter(([, { value }], i) => {
       bytes += value?.length ?? 0
       return i === 0 || (i < ROUND_CHANGES_MAX && bytes <= SMALL_BYTES_MAX)
     })
@@ -122,6 +148,19 @@ export class ChangeSender {
       ),
     )
     const writes = plans.filter((plan) => plan.kind === 'write')
+    let hasMoved = plans.some(({ kind }) => kind === 'moved')
+    for (const stage of inStages(writes)) {
+      const results = await this.#writeTogether(stage)
+      hasMoved ||= results.includes('moved')
+      // The rule `inOrder`: later stages may depend on the write that has failed.
+      if (results.includes('stuck')) break
+    }
+    void this.#node.device.store.save()
+    return hasMoved ? 'moved' : 'stuck'
+  }
+
+  async #writeTogether(writes: readonly Write[]): Promise<readonly Progress[]> {
+    const { store, link, time } = this.#node.device
     let untilMs = time.nowMs + FLIGHT_MS + 2 * link.roundTripMs
     const attempts = writes.map((write) => {
       untilMs += (write.change.value?.length ?? 0) / FLIGHT_BYTES_PER_MS
@@ -131,9 +170,7 @@ export class ChangeSender {
     })
     // Save the attempts first, so that the device recognizes its own writes after a reload. Send even if saving fails.
     await store.save()
-    const moves = await Promise.all(attempts.map((attempt) => attempt()))
-    void store.save()
-    return [...plans.map(({ kind }) => kind), ...moves].includes('moved') ? 'moved' : 'stuck'
+    return Promise.all(attempts.map((attempt) => attempt()))
   }
 
   async #plan(key: string, change: Change): Promise<Plan> {

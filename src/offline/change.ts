@@ -144,15 +144,61 @@ export function rebased(change: Change, entry: Entry | undefined): Change {
   return { ...change, base: baseOf(entry), sent: [] }
 }
 
+export type KeyedChanges = readonly (readonly [key: string, change: Change])[]
+
+/**
+ * A change may depend on earlier changes of a lower rank: an update may add a reference to a new key, and a delete may
+ * rely on an update that removed the reference to its key.
+ */
+const RANKS = { create: 0, update: 1, delete: 2, large: 3 } as const
+
+function rankOf({ value, base }: Change): number {
+  if (value === undefined) return RANKS.delete
+  return base?.isGone === false ? RANKS.update : RANKS.create
+}
+
 /**
  * The rule `inOrder`. A key that was changed several times has no single position in the order. If there is one, new
  * keys are sent first and deletes last, so that no value refers to a missing key.
  */
-export function inSendOrder(changes: readonly (readonly [string, Change])[]): readonly (readonly [string, Change])[] {
+export function inSendOrder(changes: KeyedChanges): KeyedChanges {
   const hasRepeats = changes.some(([, { isRepeated }]) => isRepeated)
-  const rankOf = ({ value, base }: Change): number => {
-    if (Number(value?.length) > SMALL_BYTES_MAX) return 3
-    return !hasRepeats ? 0 : value === undefined ? 2 : Number(base?.isGone === false)
+  const placeOf = (change: Change): number => {
+    if (Number(change.value?.length) > SMALL_BYTES_MAX) return RANKS.large
+    return hasRepeats ? rankOf(change) : 0
   }
-  return [...changes].sort(([, a], [, b]) => rankOf(a) - rankOf(b) || a.order - b.order)
+  return [...changes].sort(([, a], [, b]) => placeOf(a) - placeOf(b) || a.order - b.order)
+}
+
+/**
+ * Splits ordered writes into groups that can be in flight together. A full node refuses a new key, but may accept the
+ * update or delete behind it, so a new group begins wherever the rank rises.
+ */
+export function inStages<T extends { readonly change: Change }>(writes: readonly T[]): readonly (readonly T[])[] {
+  const stages: T[][] = []
+  let previousRank = Number.NEGATIVE_INFINITY
+  for (const write of writes) {
+    const rank = rankOf(write.change)
+    if (rank > previousRank) stages.push([])
+    stages.at(-1)?.push(write)
+    previousRank = rank
+  }
+  return stages
+}
+
+/**
+ * The deletes that may overtake new keys to make room for them. They never overtake an update, and must free more than
+ * the new values need: otherwise a rename would only remove the cluster's copy of its value.
+ */
+export function deletesMakingRoom(ordered: KeyedChanges, storedBytesOf: (key: string) => number): KeyedChanges {
+  const deletes: [string, Change][] = []
+  let gainedBytes = 0
+  let count = 0
+  for (const [key, change] of ordered) {
+    if (rankOf(change) === RANKS.update) break
+    if (change.value === undefined) deletes.push([key, change])
+    gainedBytes += storedBytesOf(key) - (change.value?.length ?? 0)
+    if (gainedBytes > 0) count = deletes.length
+  }
+  return deletes.slice(0, count)
 }
