@@ -85,3 +85,15 @@ it('adds no event type to a watch with untyped options', () => {
   const watch = (kv: client.Store<V>) => kv.watch(JSON.parse('{}'))
   expectTypeOf(watch).returns.toExtend<released.clientEntry.Watch<V>>()
 })
+
+it('accepts any mirror in a variable whose type is inferred from a store', () => {
+  const ofStore = (kv: client.Store<V>) => kv.mirror()
+  const ofMap = (map: client.MergedMap<V>) => map.mirror()
+  expectTypeOf<client.Mirror<V>>().toExtend<ReturnType<typeof ofStore>>()
+  expectTypeOf<client.Mirror<V>>().toExtend<ReturnType<typeof ofMap>>()
+})
+
+it('mirrors a union of stores with different value types', () => {
+  const mirror = (kv: client.Store<string> | client.Store<number>) => kv.mirror()
+  expectTypeOf(mirror).returns.toExtend<client.Mirror>()
+})
