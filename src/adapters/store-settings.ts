@@ -65,8 +65,10 @@ export function subscriberOf(store: Pick<Store<Uint8Array>, 'subscribe'>): Store
  * example in a proxy that decrypts values, because they would bypass the wrapper.
  */
 export function shortcutsFor<V = unknown>(store: object, method: keyof Store): StoreParts<V> | undefined {
-  const isOriginal = Reflect.get(store, method) === Object.getPrototypeOf(store)?.[method]
-  return isOriginal ? partsOf<V>(store) : undefined
+  const parts = partsOf<V>(store)
+  // The store may come from another copy of the package, of a version that does not list its originals.
+  const isOriginal = Reflect.get(store, method) === parts?.originals?.[method]?.value
+  return isOriginal ? parts : undefined
 }
 
 function partsOf<V = unknown>(store: object): StoreParts<V> | undefined {

@@ -29,6 +29,11 @@ describe.each<[string, (store: Store, methods: object) => object]>([
   ['a plain object', (_, methods) => methods],
   ['a store with replaced methods', Object.assign],
   [
+    'a store with overrides on its prototype',
+    (store, methods) => Object.setPrototypeOf(store, Object.setPrototypeOf(methods, Object.getPrototypeOf(store))),
+  ],
+  ['an object that inherits from a store', (store, methods) => Object.setPrototypeOf(methods, store)],
+  [
     'a proxy',
     (store, methods) => new Proxy(store, { get: (_, name) => Reflect.get(name in methods ? methods : store, name) }),
   ],

@@ -13,6 +13,8 @@ export interface StoreParts<V = unknown> {
   /** The prefix of the store's keys on the nodes. */
   readonly prefix: string
   readonly bytes: Pick<ByteStore, 'cover' | 'timeoutMs' | 'timeoutSource'>
+  /** The public methods as they were before an application could replace them on the prototype. */
+  readonly originals: PropertyDescriptorMap
   /** As `getMany`, but an embedded node accepts any number of keys. */
   getValues(keys: readonly string[], options?: CallOptions): Promise<(V | undefined)[]>
   /** As `getMany`, without transferring the values. */
