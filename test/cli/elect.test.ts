@@ -3,7 +3,7 @@
  * lease.
  */
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
@@ -52,6 +52,29 @@ it('fails after --timeout, and refuses a lease whose state belongs to another pr
   await lease.release()
   expect(await line('--once-in', '1h')).toEqual(ends(5, 'use another name'))
   expect(await line()).toMatchObject({ code: 0 })
+})
+
+it.runIf(RUNS_SLOW_TESTS)('warns that a cron job may run again if its node has stopped during the job', async () => {
+  const node = await startVoter()
+  const file = join(scratchFolder(), 'running')
+  const job = `fs.writeFileSync(process.argv[1], '')
+    setInterval(() => fs.existsSync(process.argv[1]) || process.exit(), 20)`
+  const ended = run([
+    'elect',
+    'job',
+    '--once-in',
+    '1h',
+    '--lease',
+    '60s',
+    '--url',
+    node.url,
+    '--',
+    ...script(job, file),
+  ])
+  await expect.poll(() => existsSync(file)).toBe(true)
+  await node.close()
+  rmSync(file)
+  expect((await ended).stderr).toContain('another machine may run job again')
 })
 
 // This test sets the clock of the process, so it runs alone.

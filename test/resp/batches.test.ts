@@ -75,3 +75,10 @@ describe('one record holds all writes of', () => {
     expect(records()).toEqual(new Array(rounds).fill(80))
   })
 })
+
+it('keeps the rest of a transaction if the result of an APPEND is too long, as Redis does', async () => {
+  const client = redis((await startRedisNode({ valueBytesMax: VALUE.length, respAllow: ['local'] })).redisUrl)
+  const replies = await client.multi().set('log', VALUE).append('log', 'x').set('after', '1').exec()
+  expect(replies?.[1]?.[0]?.message).toContain('string exceeds maximum allowed size')
+  expect(await client.mget('log', 'after')).toEqual([VALUE, '1'])
+})
