@@ -30,14 +30,14 @@ export function toMergedType(field: unknown): MergedType | undefined {
 
 /**
  * Reads a merged value as JSON properties, such as `"value":{"milk":2}`. Resolves with `undefined` if the key no longer
- * has a value of this type.
+ * has a value of this type. `elements` saves the read if the caller already has them.
  */
 export async function mergedMember(
   client: Client<Uint8Array>,
-  read: ValueRead,
+  read: ValueRead & { readonly elements?: Elements | undefined },
   codec: CodecName,
 ): Promise<string | undefined> {
-  const elements = await elementsAt(client, read)
+  const elements = read.elements ?? (await elementsAt(client, read))
   if (elements.size === 0) return undefined
   return read.type === 'map' ? mapMember(elements, codec) : `"value":${shownJson(read.type, elements)}`
 }

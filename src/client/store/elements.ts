@@ -46,6 +46,8 @@ export async function readElements(store: Store<Uint8Array>, { key, type, signal
 const BATCH_CHANGES_MAX = 10_000
 /** The size of the keys and values that a node accepts in one batch. A single change may exceed it. */
 const BATCH_BYTES_MAX: number = 4 * 1024 * 1024
+/** A value must not expire while its remaining batches are written. */
+const PARTIAL_TTL_MS_MIN = 3_600_000
 
 /**
  * Returns the batches that replace the key's value with these elements. They must be written sequentially, because the
@@ -61,8 +63,20 @@ export function replacement(
     const by = typeof content === 'number' && typeOf(element) !== 'ranking' ? content : undefined
     return { type: 'put', key, value: by === undefined ? RAW_CONTENT.encode(content) : NO_BYTES, element, by }
   })
-  const expiry: readonly BatchTouch[] = ttl === undefined ? [] : [{ type: 'touch', key, ttl }]
-  return inBatches([{ type: 'del', key, ifVersion }, ...puts, ...expiry])
+  const operations: readonly Operation[] = [{ type: 'del', key, ifVersion }, ...puts]
+  if (ttl === undefined) return inBatches(operations)
+  const expiry: BatchTouch = { type: 'touch', key, ttl }
+  const batches = inBatches([...operations, expiry])
+  if (batches.length === 1) return batches
+  // The first elements get an expiry too, or an interruption would leave them forever. Halving their batch makes
+  // room for the touch, which nodes count with the size of the previous plain value.
+  const [first = []] = batches
+  const count = Math.max(2, Math.ceil(first.length / 2))
+  const earlyExpiry: BatchTouch = { ...expiry, ttl: Math.max(ttl, PARTIAL_TTL_MS_MIN) }
+  return [
+    ...inBatches([...operations.slice(0, count), earlyExpiry]),
+    ...inBatches([...operations.slice(count), expiry]),
+  ]
 }
 
 function inBatches(operations: readonly Operation[]): readonly (readonly Operation[])[] {

@@ -1,14 +1,12 @@
 /** Reads one value for a client: its type, and some of its elements. */
 
 import type { ValueType } from '../model/hidden-key.ts'
+import type { MergedType } from '../model/page-entry.ts'
 import { type Content, contentOf } from './counter.ts'
 import { collectionOf, type Value } from './value.ts'
 import { bytesOf } from './value-json.ts'
 
-export type { Content }
-
-/** The public names of the types of merged values. */
-export type MergedType = 'counter' | 'map' | 'set' | 'ranking'
+export type { Content, MergedType }
 
 /** Selects one element, or a page of elements. */
 export interface PartsQuery {

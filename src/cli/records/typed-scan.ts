@@ -1,0 +1,67 @@
+/** Reads the entries of a range for an export, so that plain and merged values come from the same snapshot. */
+
+import { toRange } from '../../client/calls/range-options.ts'
+import type { Client } from '../../client/client.ts'
+import { partsOf } from '../../client/client-parts.ts'
+import type { Elements } from '../../client/store/elements.ts'
+import type { ScanOptions } from '../../client/store/store.ts'
+import { HearsayError } from '../../core/errors.ts'
+import { toElement } from '../../core/model/hidden-key.ts'
+import { rangeBehind } from '../../core/model/key-range.ts'
+import type { MergedType, PageEntry } from '../../core/model/page-entry.ts'
+import { decodeElementList } from '../../wire/client/element-list.ts'
+import { TYPED_SCAN } from '../../wire/peer/hello-features.ts'
+import { mergedKeys, scanToEnd, withTypes } from './key-pages.ts'
+
+const PAGE_ENTRIES = 1_000
+
+type Range = Omit<ScanOptions, 'limit' | 'reverse'>
+
+export interface ScannedEntry {
+  readonly key: string
+  readonly value: Uint8Array
+  readonly expiresAt?: number | undefined
+  /** `undefined` for a plain value. */
+  readonly type?: MergedType | undefined
+  /** The elements of a map, set or ranking, unless they must be read separately. */
+  readonly elements?: Elements | undefined
+  /** Whether `value` may be the JSON of a merged value that was deleted before its type was read. */
+  readonly hasLostType?: boolean
+}
+
+/** If the node drops the snapshot, the scan continues after the last key with a later one. */
+export async function* typedScan(client: Client<Uint8Array>, options: Range): AsyncIterableIterator<ScannedEntry> {
+  const { signal } = options
+  let rest = toRange(options)
+  for (;;) {
+    const pages = partsOf(client).bytes.scan(rest, { reverse: false, wantValues: true, wantTypes: true, signal })
+    try {
+      for (;;) {
+        const { entries, more } = await pages.next(PAGE_ENTRIES)
+        yield* entries.map(toScanned)
+        if (!more) return
+        rest = rangeBehind(rest, entries.at(-1)?.key ?? '', false)
+      }
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error
+      if (error.cause === TYPED_SCAN) return yield* scanOlderNode(client, { ...rest, signal })
+      if (error.code !== 'ERR_VIEW_LOST') throw error
+    } finally {
+      pages.close()
+    }
+  }
+}
+
+function toScanned({ key, value = new Uint8Array(0), expiresAt, mergedType: type }: PageEntry): ScannedEntry {
+  const entry = { key, value, expiresAt, type }
+  if (type === undefined || type === 'counter' || value.length === 0) return entry
+  const elements = Array.from(decodeElementList(value), ([name, content]) => [toElement(type, name), content] as const)
+  return { ...entry, elements: new Map(elements) }
+}
+
+/** An older node reports types only outside the snapshot, so they are read both before and during the scan. */
+async function* scanOlderNode(client: Client<Uint8Array>, range: Range): AsyncIterableIterator<ScannedEntry> {
+  const mergedBefore = await mergedKeys(client, range)
+  for await (const entry of withTypes(client, range, scanToEnd(client, range)))
+    yield { ...entry, hasLostType: entry.type === undefined && mergedBefore.has(entry.key) }
+}
