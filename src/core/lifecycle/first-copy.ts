@@ -7,7 +7,7 @@
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Member } from '../membership/member-table.ts'
 import type { Version } from '../model/entry.ts'
-import { birthOf, nameOf } from '../model/origin.ts'
+import { birthOf, type OriginId } from '../model/origin.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
 
 interface Unfinished {
@@ -23,6 +23,8 @@ export class FirstCopy {
   readonly #antiEntropy: AntiEntropy
   /** The members whose addresses have refused a connection. */
   readonly #exited = new Set<string>()
+  /** The runs of this process. The writes of earlier runs under the same name can only have come from a member. */
+  readonly #ownRuns = new Set<OriginId>()
   #unfinished: Unfinished | undefined
   #startedEmpty = false
 
@@ -36,11 +38,11 @@ export class FirstCopy {
     return this.#unfinished?.source
   }
 
-  /** Whether the node started empty, and has not received any write of another node since. */
+  /** Whether the node started empty, and has not received any write from another node since. */
   get isMissing(): boolean {
     if (!this.#startedEmpty) return false
-    const { state, options } = this.#context
-    for (const [author] of state.coverage.latestWrites) if (nameOf(author) !== options.name) return false
+    const { latestWrites } = this.#context.state.coverage
+    for (const [author] of latestWrites) if (!this.#ownRuns.has(author)) return false
     return true
   }
 
@@ -60,6 +62,7 @@ export class FirstCopy {
 
   /** Called after each step until the node is ready. */
   update(): void {
+    this.#ownRuns.add(this.#context.run.origin)
     if (this.#unfinished !== undefined && this.#isFinished(this.#unfinished)) this.#unfinished = undefined
     if (this.#context.run.isJoining) this.#unfinished ??= this.#inProgress()
   }

@@ -197,6 +197,26 @@ describe('new nodes that reach each other first', () => {
   })
 })
 
+describe('a node with a new disk, one of whose seeds belongs to another cluster', () => {
+  it.each([
+    ['is ready once it has copied the writes of its former run', 'former', false],
+    ['does not become ready through a write of its own', 'replaced', true],
+  ] as const)('%s', (_, writer, isWaiting) => {
+    const [former, peer] = cluster(['a', 'b'] as const)
+    if (writer === 'former') former.write('k', 'v')
+    runHeartbeats(2, former, peer)
+    unlinkAll(former, peer)
+    const replaced = ReplicaBench.ready('a', { wallMs: peer.wallMs, replica: { hasSeeds: true } })
+    replaced.step({ kind: 'seedIsForeign' })
+    linkAll(replaced, peer)
+    runHeartbeats(10, replaced, peer)
+    if (writer === 'replaced') replaced.write('k', 'v')
+    runHeartbeats(2, replaced, peer)
+    expect(replaced.read('k')).toBe('v')
+    expect(replaced.replica.awaitsMember({ wallMs: replaced.wallMs, monoMs: replaced.monoMs })).toBe(isWaiting)
+  })
+})
+
 describe('a returning node', () => {
   it('is ready after a second if it is cut off', () => {
     const [a] = cluster(['a', 'b'] as const)
