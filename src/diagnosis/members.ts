@@ -116,10 +116,6 @@ export function checkDisks(inspections: readonly NodeInspection[]): readonly Fin
 function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Finding | undefined {
   const found = findingsOf('disk')
   if (refusal !== undefined) return undefined
-  if (state === 'recovering' || state === 'joining') {
-    const what = state === 'recovering' ? 'reading its log' : 'copying entries from other members'
-    return found('warn', `${name} is still ${what}`, '`hearsay status` shows its progress')
-  }
   if (state === 'read-only' || disk === 'failed') {
     const advice = 'its log shows the reason; start it with a working disk'
     return found('fail', `${name} is read-only because its disk has failed`, advice)
@@ -127,6 +123,10 @@ function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Fin
   if (disk === 'full') {
     const advice = 'free some space; the node then continues by itself'
     return found('fail', `${name} refuses writes because its disk is full`, advice)
+  }
+  if (state === 'recovering' || state === 'joining') {
+    const what = state === 'recovering' ? 'reading its log' : 'copying entries from other members'
+    return found('warn', `${name} is still ${what}`, '`hearsay status` shows its progress')
   }
   if (disk === 'slow') {
     const advice = 'its log shows the reason: a slow disk, or too many open files'

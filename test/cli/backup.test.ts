@@ -223,6 +223,8 @@ describe('hearsay backup', () => {
     // The other node may have seen deletes of the quarantined entries, and it is away.
     const again = await startNode(options)
     await missing(again.url)
+    const exported = await run(['export', '--url', again.url])
+    expect(exported.stderr).toContain('has not yet restored 29 entries')
   })
 })
 

@@ -17,6 +17,7 @@ it('a node is not ready until it has compared with every member, and says so mea
 
   expect(await probe()).toBe(503)
   expect(await backup()).toContain('may be incomplete, because new is behind other')
+  expect((await run(['export', '--url', node.url])).stderr).toContain('may be incomplete, because new is behind other')
   expect((await run(['status', '--url', node.url])).stdout).toContain('still catching up with other')
   expect((await run(['doctor', '--url', node.url])).stdout).toContain('new is not ready')
 
