@@ -10,6 +10,7 @@
  */
 
 import {
+  Adapter,
   type BroadcastOptions,
   type ClusterAdapter,
   type ClusterAdapterOptions,
@@ -32,6 +33,8 @@ export type { OutageOptions }
 
 /** How long a closing adapter waits for a connection in order to notify the other servers. */
 const GOODBYE_MS = 1_000
+/** The methods of socket.io's default adapter, which act only on the sockets of this server. */
+const local = Adapter.prototype
 
 /**
  * Returns the `adapter` option for a socket.io server: `new Server({ adapter: createAdapter(node) })`. Servers
@@ -57,7 +60,10 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   readonly #store: Store<Uint8Array>
   readonly #breaker: CircuitBreaker
   readonly #channel: string
-  readonly #stopListening: () => void
+  readonly #router: ChannelRouter
+  /** The calls that are waiting for answers from other servers. */
+  readonly #questions = new Set<Promise<unknown>>()
+  #stopListening: (() => void) | undefined
   #isClosed = false
   #hasWarned = false
   #lastPublished: Promise<unknown> = Promise.resolve()
@@ -71,48 +77,53 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   ) {
     super(namespace, options)
     this.#store = store
+    this.#router = router
     this.#breaker = breaker
     this.#channel = fitKey(store, `${namespace.name}#`, '/', this.uid.length)
-    this.#stopListening = router.listen(this.#channel, [this.#channel, this.#channel + this.uid], {
-      begun: inCallerContext(() => this.#greet()),
-      gap: inCallerContext(() => this.#recoverFromGap()),
-      failed: inCallerContext((error) => this.#report(`this server receives no messages: ${error}`, error)),
-      push: inCallerContext((message) => this.#receive(message)),
-    })
+    this.#listen()
   }
 
   /** socket.io calls this only since 4.8.2, so the constructor does the work. */
   override init(): void {}
 
-  /** Resolves when the other servers have been notified, so that the store can be closed. */
+  /**
+   * Resolves when the other servers have been notified, so that the store can be closed. The adapter stays usable,
+   * because listeners of `disconnect` may run later: with `cleanupEmptyChildNamespaces`, the last one always does.
+   */
   override async close(): Promise<void> {
     this.#isClosed = true
     super.close()
-    this.#stopListening()
+    this.#stopListeningIfDone()
+    await Promise.allSettled(this.#questions)
     await this.#lastPublished
   }
 
   // The base class serves local sockets only after an `await`. By then the caller may have changed the payload or the
-  // members of a room, so the next four methods publish their message themselves, and act immediately.
+  // members of a room, so the next four methods publish their message themselves, and act immediately. They are not
+  // `async`: socket.io ignores their promises, so a payload that cannot be encoded would terminate the process.
 
-  override async broadcast(packet: unknown, options: BroadcastOptions): Promise<void> {
+  override broadcast(packet: unknown, options: BroadcastOptions): Promise<void> {
     this.#forward(MessageType.BROADCAST, options, { packet })
-    return super.broadcast(packet, asLocal(options))
+    local.broadcast.call(this, packet, options)
+    return Promise.resolve()
   }
 
-  override async addSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
+  override addSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
     this.#forward(MessageType.SOCKETS_JOIN, options, { rooms })
-    return super.addSockets(asLocal(options), rooms)
+    local.addSockets.call(this, options, rooms)
+    return Promise.resolve()
   }
 
-  override async delSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
+  override delSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
     this.#forward(MessageType.SOCKETS_LEAVE, options, { rooms })
-    return super.delSockets(asLocal(options), rooms)
+    local.delSockets.call(this, options, rooms)
+    return Promise.resolve()
   }
 
-  override async disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void> {
+  override disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void> {
     this.#forward(MessageType.DISCONNECT_SOCKETS, options, { close })
-    return super.disconnectSockets(asLocal(options), close)
+    local.disconnectSockets.call(this, options, close)
+    return Promise.resolve()
   }
 
   override broadcastWithAck(
@@ -148,6 +159,22 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     return this.#send(this.#channel + requester, response)
   }
 
+  #listen(): void {
+    this.#stopListening ??= this.#router.listen(this.#channel, [this.#channel, this.#channel + this.uid], {
+      begun: inCallerContext(() => this.#greet()),
+      gap: inCallerContext(() => this.#recoverFromGap()),
+      failed: inCallerContext((error) => this.#report(`this server receives no messages: ${error}`, error)),
+      push: inCallerContext((message) => this.#receive(message)),
+    })
+  }
+
+  /** A closed adapter listens only while it expects answers. */
+  #stopListeningIfDone(): void {
+    if (!this.#isClosed || this.#questions.size > 0) return
+    this.#stopListening?.()
+    this.#stopListening = undefined
+  }
+
   /** Sends an operation on the selected sockets to the other servers, unless it is local. */
   #forward(type: MessageType, { rooms, except, flags }: BroadcastOptions, fields: object): void {
     if (flags?.local) return
@@ -161,7 +188,16 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
    */
   async #ask<T>(question: () => Promise<T>): Promise<T> {
     const { deadline } = this.#breaker
-    return (await this.#breaker.run(() => Promise.all([question(), this.#store.has(this.#channel, deadline)])))[0]
+    this.#listen()
+    const asked = this.#breaker.run(() => Promise.all([question(), this.#store.has(this.#channel, deadline)]))
+    this.#questions.add(asked)
+    try {
+      const [answer] = await asked
+      return answer
+    } finally {
+      this.#questions.delete(asked)
+      this.#stopListeningIfDone()
+    }
   }
 
   /** During an outage a message still waits in the client, because the node may return before its deadline. */
@@ -170,6 +206,8 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
       const deadline = this.#isClosed ? { timeout: GOODBYE_MS } : this.#breaker.deadline
       const published = this.#store.publish(channel, encode(message), deadline)
       this.#lastPublished = published.catch(() => {})
+      // Any message makes the other servers count this one again, and wait for its answers.
+      if (this.#isClosed && message.type !== MessageType.ADAPTER_CLOSE) super.close()
       await this.#breaker.run(() => published)
       this.#hasWarned = false
     } catch (error) {
@@ -204,8 +242,4 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
       process.emitWarning(`socket.io: dropped a message on ${channel}, which no server has sent: ${error}`)
     }
   }
-}
-
-function asLocal(options: BroadcastOptions): BroadcastOptions {
-  return { ...options, flags: { ...options.flags, local: true } }
 }

@@ -218,6 +218,37 @@ describe('hearsay/socket.io', () => {
     expect(await one.server.fetchSockets()).toEqual([])
   })
 
+  it('throws from `emit` if the payload cannot be encoded, as the default adapter does', async () => {
+    const { server } = await serve(node)
+    server.of('/').adapter.on('error', () => {})
+    expect(() => server.emit('row', { id: 1n })).toThrow(/BigInt/)
+  })
+
+  it('does not wait for a server that has broadcast after it closed', async () => {
+    const [one, two] = await servePair()
+    const { heard } = await one.join()
+    await two.server.of('/').adapter.close()
+    two.server.emit('left')
+    await until('the message arrives', () => heard.length > 0)
+    expect(await one.server.fetchSockets()).toHaveLength(1)
+  })
+
+  it('answers a question that is pending when it closes', async () => {
+    const [one, two] = await servePair()
+    await one.join()
+    const sockets = two.server.fetchSockets()
+    await two.server.of('/').adapter.close()
+    await client.close()
+    expect(await sockets).toHaveLength(1)
+  })
+
+  it('answers a question after it has closed', async () => {
+    const [one, two] = await servePair()
+    await one.join()
+    await two.server.of('/').adapter.close()
+    expect(await two.server.fetchSockets()).toHaveLength(1)
+  })
+
   it('keeps working when a socket has data that cannot be sent', async () => {
     const [one, two] = await servePair()
     const { socket } = await two.join()
