@@ -34,7 +34,7 @@ async function save(sessions: StoredSessions, id: string, expected: string, give
     }
     // Other saves succeeded during this call. The result is the same as if one of them had overwritten this one.
     if (attempts === SAVE_ATTEMPTS_MAX) return
-    const isSaved = await sessions.save(id, session, found.version)
+    const isSaved = await sessions.save(id, session, found.lifetime.version)
     if (isSaved) return
   }
 }
@@ -44,7 +44,7 @@ async function regenerate(sessions: StoredSessions, id: string, expected: string
   for (let attempts = 0; attempts < REGENERATION_ATTEMPTS_MAX; attempts++) {
     if (found.kind !== 'live' || !hasGeneration(found.session, id, expected)) throw sessionGone()
     const former = found.session
-    await sessions.save(id, session, found.version)
+    await sessions.save(id, session, found.lifetime.version)
     found = await sessions.find(id)
     const hasWon = found.kind === 'live' && generationOf(found.session) === generationOf(session)
     if (hasWon) return sessions.markReplaced(id, former)

@@ -100,11 +100,15 @@ export class SessionStore extends ExpressStore {
   /** Saves a session until its cookie expires. Drops a session whose id was destroyed, and warns of it once. */
   override set(id: string, session: SessionData, done?: SessionCallback): void {
     this.#lifetimes.delete(session)
-    const save = async ([former, marker]: FoundEntry[]): Promise<void> => {
-      if (marker !== undefined) this.#warnOfDestroyedId()
-      else await this.#sessions.overwrite(id, session, former)
-    }
-    this.#answer(done, () => this.#unsent.add(id, this.#sessions.read(id), save))
+    this.#answer(done, async () => {
+      // The caller may change the object before the read has finished.
+      const copy = json.decode<SessionData>(json.encode(session))
+      const save = async ([former, marker]: FoundEntry[]): Promise<void> => {
+        if (marker !== undefined) this.#warnOfDestroyedId()
+        else await this.#sessions.overwrite(id, copy, former)
+      }
+      await this.#unsent.add(id, this.#sessions.read(id), save)
+    })
   }
 
   /**
@@ -134,9 +138,7 @@ export class SessionStore extends ExpressStore {
 
   /** Ends a session on all nodes. Its id cannot be used again. */
   override destroy(id: string, done?: SessionCallback): void {
-    this.#answer(done, () =>
-      this.#unsent.add(id, this.#sessions.find(id), ({ session }) => this.#sessions.end([{ id, session }])),
-    )
+    this.#answer(done, () => this.#unsent.add(id, this.#sessions.find(id), (found) => this.#sessions.endOne(id, found)))
   }
 
   /** Finds all sessions, by their ids. */

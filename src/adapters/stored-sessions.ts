@@ -43,6 +43,7 @@ interface Saved {
 
 /** What a renewal needs to know about the stored session. */
 export interface Lifetime {
+  readonly version: Version
   readonly expiresAt: number
   readonly maxAgeMs: number
 }
@@ -50,7 +51,6 @@ export interface Lifetime {
 interface LiveSession {
   readonly kind: 'live'
   readonly session: Session
-  readonly version: Version
   readonly lifetime: Lifetime
 }
 
@@ -97,8 +97,12 @@ export class StoredSessions {
     const generation = generationOf(session)
     const isReplaced = generation !== undefined && (await this.#has(this.#replacedKey(id, generation)))
     if (isReplaced) return { kind: 'ended', session }
-    const lifetime = { expiresAt: entry.expiresAt ?? 0, maxAgeMs: session.cookie.originalMaxAge ?? 0 }
-    return { kind: 'live', session, version: entry.version, lifetime }
+    const lifetime = {
+      version: entry.version,
+      expiresAt: entry.expiresAt ?? 0,
+      maxAgeMs: session.cookie.originalMaxAge ?? 0,
+    }
+    return { kind: 'live', session, lifetime }
   }
 
   /** Returns the entry of a session, followed by the marker of its logout. */
@@ -156,10 +160,24 @@ export class StoredSessions {
 
   /** Stores the cookie's expiry, and its `maxAge` if that has grown. `loaded` is the lifetime that the request read. */
   async renew(id: string, session: Session, loaded: Lifetime): Promise<void> {
+    try {
+      await this.#extend(id, session, loaded, loaded.version)
+    } catch (error) {
+      if (!hasCode(error, 'ERR_VERSION_CHANGED')) throw error
+      const found = await this.find(id)
+      if (found.kind !== 'live') return
+      // A slow request must not undo the `maxAge` that a parallel one has saved, for example for "remember me".
+      const isOutdated = Math.abs(found.lifetime.maxAgeMs - loaded.maxAgeMs) > DRIFT_MS
+      if (!isOutdated || hasLongerMaxAge(session, loaded)) await this.#extend(id, session, loaded)
+    }
+  }
+
+  async #extend(id: string, session: Session, loaded: Lifetime, ifVersion?: Version): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
     // A cluster refuses its first touch while a member is away.
-    const isTouched = (await this.#store.touch(key, options).catch(ignore('ERR_UNREACHABLE'))) !== undefined
+    const touched = await this.#store.touch(key, { ...options, ifVersion }).catch(ignore('ERR_UNREACHABLE'))
+    const isTouched = touched !== undefined
     // A put may replace a change that this node has not seen yet, so it is the last resort.
     const needsPut = (stored: Lifetime): boolean => {
       const expiresSoon = !isTouched && stored.expiresAt - Date.now() <= options.ttl / 2
@@ -170,7 +188,16 @@ export class StoredSessions {
     if (found.kind !== 'live' || !needsPut(found.lifetime)) return
     const saved: Saved = { id, session: { ...found.session, cookie: session.cookie } }
     // If another write has come first, it has set the expiry too.
-    await this.#store.put(key, saved, { ...options, ifVersion: found.version }).catch(ignore('ERR_VERSION_CHANGED'))
+    await this.#store
+      .put(key, saved, { ...options, ifVersion: found.lifetime.version })
+      .catch(ignore('ERR_VERSION_CHANGED'))
+  }
+
+  /** A repeated logout keeps the first marker, because the session that determined its lifetime is gone. */
+  endOne(id: string, { kind, session }: Lookup): Promise<void> {
+    const isRepeated = kind === 'ended' && session === undefined
+    if (isRepeated) return this.#writeRepeatable([{ type: 'del', key: LIVE + this.#keyOf(id) }])
+    return this.end([{ id, session }])
   }
 
   /**

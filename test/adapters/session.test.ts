@@ -73,6 +73,22 @@ describe('hearsay/session', () => {
     expect(found).toBeNull()
   })
 
+  it('saves a session as it was at the call', async () => {
+    const sessions = open(client)
+    const reused = sessionOf('ada')
+    await Promise.all([sessions.set('first', reused), sessions.set('second', Object.assign(reused, { user: 'eve' }))])
+    expect(await sessions.get('first')).toMatchObject({ user: 'ada' })
+  })
+
+  it('keeps the marker for the lifetime of the session if a logout is repeated', async () => {
+    const sessions = open(client)
+    const expires = new Date('2200-01-01')
+    await sessions.set('id', sessionOf('ada', expires))
+    await sessions.destroy('id')
+    await sessions.destroy('id')
+    expect((await client.getEntry('session/ended/id'))?.expiresAt).toBeGreaterThan(expires.getTime())
+  })
+
   it('lists a session with its renewed expiry', async () => {
     const sessions = open(client)
     await sessions.set('id', sessionOf('ada', new Date('2200-01-01')))
@@ -238,6 +254,21 @@ describe('the renewal of a session', () => {
     await sessions.touch('id', inHours(10))
     const { expiresAt = 0 } = (await a.getEntry('session/live/id')) ?? {}
     expect((expiresAt - Date.now()) / HOUR_MS).toBeCloseTo(hours.expected, 1)
+  })
+
+  it.each([
+    ['keeps the expiry of a parallel save that increased `maxAge`', 100, false],
+    ['keeps the expiry of a parallel save that decreased `maxAge`', 1, false],
+    ['renews a session after a parallel save with the same `maxAge`', 10, true],
+  ])('%s', async (_, savedHours, isRenewed) => {
+    const sessions = open(client)
+    const lasting = (hours: number, expires: string) =>
+      ({ cookie: { originalMaxAge: hours * HOUR_MS, expires: new Date(expires) } }) as SessionData
+    await sessions.set('id', lasting(10, '2300-06-01'))
+    const slow = (await sessions.get('id')) as SessionData
+    await sessions.set('id', lasting(savedHours, '2200-06-01'))
+    await sessions.touch('id', slow)
+    expect((await sessions.get('id'))?.cookie.expires).toMatch(isRenewed ? /^2300/ : /^2200/)
   })
 
   it('stores a longer `maxAge` of a loaded session despite `touchAfter`', async () => {
