@@ -39,6 +39,7 @@ export interface MirrorOwner {
 export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, WatchSink {
   readonly ready: Promise<this>
   readonly closed: Promise<HearsayError>
+  declare readonly ageMs: number
   readonly #followed: Followed<V>
   readonly #bytesMax: number
   readonly #owner: MirrorOwner
@@ -73,6 +74,8 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     // Unlike fields, these properties do not show when a mirror is printed or compared.
     for (const name of DETACHABLE)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true })
+    // Vue reads properties through a proxy, which cannot access private fields.
+    Object.defineProperty(this, 'ageMs', { get: () => this.#ageMs, configurable: true })
   }
 
   get hasRoom(): boolean {
@@ -83,7 +86,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     return true
   }
 
-  get ageMs(): number {
+  get #ageMs(): number {
     return this.#isOver ? Number.POSITIVE_INFINITY : this.#owner.ageMs()
   }
 

@@ -4,6 +4,12 @@ import { describe, expect, it } from 'vitest'
 import type { SnapshotMirror } from '../../../src/client/store/store.ts'
 import { startNode } from '../../suites/nodes.ts'
 
+it('reports the age of a mirror through a proxy, as in the reactive state of Vue', async () => {
+  const node = await startNode()
+  const mirror = await node.mirror('flags/').ready
+  expect(new Proxy(mirror, {}).ageMs).toBe(0)
+})
+
 describe('the snapshot of a mirror', () => {
   it('stays the same object until a value changes, and is never modified', async () => {
     const node = await startNode()
