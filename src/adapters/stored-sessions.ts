@@ -135,8 +135,11 @@ export class StoredSessions {
     } catch (error) {
       if (!isOutcomeUnknown(error)) throw error
       const [current] = await this.read(id)
-      const isSuperseded = current !== undefined && textOf(current) !== textOf(former)
-      if (!isSuperseded) await this.#writeOnce([this.#put(id, session)])
+      const isLost = current === undefined || textOf(current) === textOf(former)
+      if (isLost) return this.#writeOnce([this.#put(id, session)])
+      // If another save is stored, it may have come before or after this one, so the outcome remains unknown.
+      const isStored = textOf(current) === JSON.stringify({ id, session })
+      if (!isStored) throw error
     }
   }
 

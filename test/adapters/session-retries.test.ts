@@ -55,13 +55,22 @@ describe('after a write with an unknown outcome', () => {
     expect(await load()).toBeNull()
   })
 
-  it('the change of a later request is kept', async () => {
+  it('the change of another request is kept, and the save fails', async () => {
     const { batch, save, load } = await withSession()
     batch.mockImplementationOnce(async () => {
       await save('milk and eggs')
       throw unknown
     })
-    await save('milk')
+    await expect(save('milk')).rejects.toMatchObject({ maybeApplied: true })
     expect(await load()).toMatchObject({ cart: 'milk and eggs' })
+  })
+
+  it('a save that was applied succeeds', async () => {
+    const { batch, save } = await withSession()
+    batch.mockImplementationOnce(async () => {
+      await save('milk')
+      throw unknown
+    })
+    await expect(save('milk')).resolves.toBeUndefined()
   })
 })
