@@ -7,8 +7,6 @@ import type { Ledger } from './ledger.ts'
 const CLIENTS_SHARE = 1 / 2
 const HANDSHAKES_SHARE = 3 / 8
 const SOCKETS_SHARE = 5 / 8
-/** No further client may borrow if less than this share of the budget is left for buffers. */
-const BUFFERS_SHARE_MIN = 1 / 4
 /**
  * Clients are admitted up to the first fraction of the spare memory, and disconnected above the second. The gap keeps
  * small changes in the size of the store from disconnecting them.
@@ -64,8 +62,8 @@ export class ClientLimit {
   }
 
   admit(fixedBytes: number): boolean {
-    const { admittedBytes, capacityBytes, size } = this.#ledger
-    const mayBorrow = !this.#isTight && capacityBytes >= BUFFERS_SHARE_MIN * size.bytes
+    const { admittedBytes, lacksCapacity } = this.#ledger
+    const mayBorrow = !this.#isTight && !lacksCapacity
     const fits = admittedBytes + fixedBytes <= this.#bytesWith(mayBorrow ? ADMITTED_SHARE : 0)
     if (!fits || this.count >= CLIENTS_MAX) return false
     this.#charge(1, fixedBytes)

@@ -130,6 +130,11 @@ export class ConnectionAccount {
     return this.#standingBytes + this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
   }
 
+  /** Whether the session has more than a few watches, subscriptions or watched keys. */
+  get hasLargeStanding(): boolean {
+    return (this.holder?.standingBytes ?? 0) > SMALL_BYTES
+  }
+
   get transferredBytes(): number {
     return this.wire.receivedBytes + this.wire.sentBytes
   }

@@ -239,10 +239,13 @@ export class ConnectionBudget implements AccountOwner {
    * Ranks connections for closing. Transfers in progress are closed last, or none of many concurrent large requests
    * would finish.
    */
-  #blameOf({ progress, heldBytes, isSlow, isParked }: ConnectionAccount): number {
-    if (progress.isStalled) return 4
-    if (isSlow) return 3
-    if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 2
+  #blameOf(account: ConnectionAccount): number {
+    const { progress, heldBytes, isSlow, isParked } = account
+    if (progress.isStalled) return 5
+    if (isSlow) return 4
+    if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 3
+    // Subscriptions never drain, so they would otherwise keep every large request out for good.
+    if (this.ledger.lacksCapacity && account.hasLargeStanding) return 2
     return isParked ? 1 : 0
   }
 

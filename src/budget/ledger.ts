@@ -9,6 +9,8 @@ const ROOM_SHARE = 3 / 4
 const CRITICAL_SHARE = 7 / 8
 /** Outgoing memory below this fraction counts as drained, because waiting for it would free too little. */
 const DRAINED_SHARE = 1 / 16
+/** The share of the budget that standing memory should leave for buffers. */
+const CAPACITY_SHARE_MIN = 1 / 4
 
 export class Ledger {
   size: BudgetSize
@@ -56,6 +58,11 @@ export class Ledger {
 
   get isCritical(): boolean {
     return this.#bytesBelow(CRITICAL_SHARE) < 0
+  }
+
+  /** Whether standing memory leaves too little of the budget for buffers. */
+  get lacksCapacity(): boolean {
+    return this.capacityBytes < CAPACITY_SHARE_MIN * this.size.bytes
   }
 
   /** The memory of backlogs that will be free soon. */

@@ -29,6 +29,8 @@ export class CommandMemory {
   readonly #shared: Pick<RespShared, 'api' | 'budget'>
   #heapBytes = 0
   #allowedBytes = 0
+  /** The arguments of the commands that have returned, but not replied yet. */
+  #keptBytes = 0
   /** The items of a reply that is built in slices. */
   #items: ReplyWriter | undefined
 
@@ -38,7 +40,21 @@ export class CommandMemory {
   }
 
   get bytes(): number {
-    return this.#heapBytes + (this.#items?.length ?? 0)
+    return this.#heapBytes + this.#keptBytes + (this.#items?.length ?? 0)
+  }
+
+  /** Charges the arguments of a command that must wait, or throws. Returns the function that ends the charge. */
+  keep(bytes: number): () => void {
+    this.mustFit(bytes, 'the waiting commands need')
+    this.#keptBytes += bytes
+    return () => {
+      this.#keptBytes -= bytes
+    }
+  }
+
+  /** Frees a reply that will not be sent. */
+  dropItems(): void {
+    this.#items = undefined
   }
 
   /** A writer for the items of a reply that is built in slices. It throws when there is no memory for more. */
@@ -90,6 +106,6 @@ export class CommandMemory {
     this.isRepeatable = false
     this.#heapBytes = 0
     this.#allowedBytes = 0
-    if (!isBlocked) this.#items = undefined
+    if (!isBlocked) this.dropItems()
   }
 }

@@ -1,6 +1,7 @@
 /**
  * The patterns of `SCAN MATCH`, `KEYS` and `PSUBSCRIBE`: `*`, `?`, `[a-c]`, `[^a]`, and backslash escapes. After a
- * mismatch, the matcher backtracks only to the last star, so no pattern takes exponential time.
+ * mismatch, the matcher backtracks only to the last star, so no pattern takes exponential time. It reads the text of
+ * the pattern directly, because subscriptions keep their patterns, and a compiled one would be many times as large.
  */
 
 import { RespError } from './resp-error.ts'
@@ -14,81 +15,88 @@ export interface Glob {
   matches(text: string): boolean
 }
 
-/** A test for one character, or `undefined` for a star. */
-type Part = ((char: string) => boolean) | undefined
+/** The characters before the first wildcard. */
+const LITERAL_START = /^(?:\\.|[^*?[])*/su
+const ESCAPE = /\\(.)/gsu
 
 /** Throws if the pattern is too long. */
 export function parseGlob(pattern: string): Glob {
   if (pattern.length > PATTERN_CHARS_MAX)
     throw new RespError(`ERR a pattern has at most ${PATTERN_CHARS_MAX} characters`)
-  const chars = [...pattern]
-  const parts: Part[] = []
-  let prefix = ''
-  let isLiteral = true
-  for (let at = 0; at < chars.length; at++) {
-    const char = chars[at] ?? ''
-    if (char === '*' || char === '?' || char === '[') isLiteral = false
-    if (char === '*') {
-      if (parts.length === 0 || parts.at(-1) !== undefined) parts.push(undefined)
-    } else if (char === '?') parts.push(() => true)
-    else if (char === '[') {
-      const end = endOfClass(chars, at + 1)
-      parts.push(classOf(chars.slice(at + 1, end)))
-      at = end
-    } else {
-      const plain = char === '\\' && at + 1 < chars.length ? (chars[++at] ?? '') : char
-      if (isLiteral) prefix += plain
-      parts.push((other) => other === plain)
-    }
-  }
-  const isPrefix = parts.length === [...prefix].length + 1 && parts.at(-1) === undefined
-  return { prefix, matches: (text) => text.startsWith(prefix) && (isPrefix || fits([...text], parts)) }
+  const literal = LITERAL_START.exec(pattern)?.[0] ?? ''
+  const prefix = literal.split(ESCAPE).join('')
+  const rest = pattern.slice(literal.length)
+  const isPrefix = rest === '*'
+  return { prefix, matches: (text) => text.startsWith(prefix) && (isPrefix || fits(text.slice(prefix.length), rest)) }
 }
 
-function fits(chars: readonly string[], parts: readonly Part[]): boolean {
+function fits(text: string, pattern: string): boolean {
   let [at, part] = [0, 0]
   /** The backtracking point: the positions after the last star, in the pattern and in the text. */
   let [afterStar, from] = [-1, 0]
-  while (at < chars.length) {
-    const test = parts[part]
-    if (part < parts.length && test === undefined) {
+  while (at < text.length) {
+    if (pattern[part] === '*') {
       part++
       afterStar = part
       from = at
-    } else if (test?.(chars[at] ?? '') === true) {
-      part++
-      at++
+    } else if (accepts(pattern, part, codeAt(text, at))) {
+      part = endOfPart(pattern, part)
+      at = endOfChar(text, at)
     } else if (afterStar === -1) return false
     else {
-      from++
+      from = endOfChar(text, from)
       part = afterStar
       at = from
     }
   }
-  return parts.slice(part).every((rest) => rest === undefined)
+  while (pattern[part] === '*') part++
+  return part >= pattern.length
+}
+
+/** Whether the part of the pattern that begins at `at` matches this code point. */
+function accepts(pattern: string, at: number, code: number): boolean {
+  if (pattern[at] === '?') return true
+  if (pattern[at] === '[') return isInClass(pattern.slice(at + 1, endOfClass(pattern, at + 1)), code)
+  return codeAt(pattern, skipEscape(pattern, at)) === code
+}
+
+function endOfPart(pattern: string, at: number): number {
+  return pattern[at] === '[' ? endOfClass(pattern, at + 1) + 1 : endOfChar(pattern, skipEscape(pattern, at))
 }
 
 /** Index of the bracket that ends a class, or the end of the pattern. */
-function endOfClass(chars: readonly string[], from: number): number {
-  for (let at = from; at < chars.length; at++) {
-    if (chars[at] === '\\') at++
-    else if (chars[at] === ']') return at
+function endOfClass(pattern: string, from: number): number {
+  for (let at = from; at < pattern.length; at++) {
+    if (pattern[at] === '\\') at++
+    else if (pattern[at] === ']') return at
   }
-  return chars.length
+  return pattern.length
 }
 
-function classOf(content: readonly string[]): (char: string) => boolean {
+function isInClass(content: string, code: number): boolean {
   const isNot = content[0] === '^'
-  const ranges: (readonly [from: string, to: string])[] = []
-  for (let at = isNot ? 1 : 0; at < content.length; at++) {
-    if (content[at] === '\\' && at + 1 < content.length) at++
-    const from = content[at] ?? ''
-    const to = content[at + 1] === '-' ? content[at + 2] : undefined
-    if (to === undefined) ranges.push([from, from])
-    else {
-      ranges.push(from <= to ? [from, to] : [to, from])
-      at += 2
-    }
+  for (let at = isNot ? 1 : 0; at < content.length; at = endOfChar(content, at)) {
+    at = skipEscape(content, at)
+    const from = codeAt(content, at)
+    const next = endOfChar(content, at)
+    const isRange = content[next] === '-' && next + 1 < content.length
+    if (isRange) at = next + 1
+    const to = codeAt(content, at)
+    if (Math.min(from, to) <= code && code <= Math.max(from, to)) return !isNot
   }
-  return (char) => ranges.some(([from, to]) => from <= char && char <= to) !== isNot
+  return isNot
+}
+
+/** A final backslash is an ordinary character. */
+function skipEscape(pattern: string, at: number): number {
+  return pattern[at] === '\\' && at + 1 < pattern.length ? at + 1 : at
+}
+
+/** Returns −1 after the end of the text. */
+function codeAt(text: string, at: number): number {
+  return text.codePointAt(at) ?? -1
+}
+
+function endOfChar(text: string, at: number): number {
+  return at + (codeAt(text, at) > 0xffff ? 2 : 1)
 }

@@ -11,6 +11,9 @@ import { failure, type Reply } from './reply-writer.ts'
 import type { RespSession } from './resp-session.ts'
 import type { RespShared } from './resp-shared.ts'
 
+/** Each command may copy the value, so a round ends once its commands have seen this much. The rest get the next one. */
+const ROUND_BYTES_MAX = 4 * 1024 * 1024
+
 type Decide = (held: LiveEntry | undefined) => Step
 
 interface Waiting {
@@ -34,6 +37,7 @@ export function agreeInNextRound(session: RespSession, key: string, decide: Deci
     first.reply(session.writer)
     return
   }
+  session.memory.dropItems()
   const byKey = nextRounds.get(shared) ?? new Map<string, Waiting[]>()
   nextRounds.set(shared, byKey)
   const command = { decide, end: session.block() }
@@ -47,6 +51,7 @@ function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string
   byKey.set(key, next)
   const end = (replies: readonly Reply[]): void => {
     for (const [index, reply] of replies.entries()) commands[index]?.end(reply)
+    next.unshift(...commands.slice(replies.length))
     if (next.length === 0) byKey.delete(key)
     else runRound(shared, byKey, key, next)
   }
@@ -61,16 +66,21 @@ function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string
   )
 }
 
+/** Returns the replies of as many commands as fit into the round. */
 function decideAll(commands: readonly Waiting[], draft: Draft): Decision & { readonly replies: readonly Reply[] } {
-  const steps = commands.map(({ decide }): Step => {
+  const steps: Step[] = []
+  let bytes = 0
+  for (const { decide } of commands) {
+    if (bytes >= ROUND_BYTES_MAX) break
+    bytes += draft.entry?.value.length ?? 0
     try {
       const step = decide(draft.entry)
       if (step.change !== undefined) draft.apply(step.change)
-      return step
+      steps.push(step)
     } catch (error) {
-      return { reply: failure(error) }
+      steps.push({ reply: failure(error) })
     }
-  })
+  }
   const isRejected = steps.every((step) => step.isRejected === true)
   return { change: draft.change, isRejected, replies: steps.map(({ reply }) => reply) }
 }

@@ -114,6 +114,8 @@ export class RespSession implements Subscriber, Holder {
   /** The number of blocking commands that have not replied yet. */
   #blocks = 0
   #isRunning = false
+  /** The memory of the running command's arguments. For `EXEC`, this includes the queued commands. */
+  #argumentBytes = 0
   /** The size of the replies that were still unsent when the running command began. */
   #earlierBytes = 0
   /** A read that will be retried when the budget has capacity for its reply, and the size of its arguments. */
@@ -192,8 +194,9 @@ export class RespSession implements Subscriber, Holder {
 
   get workingBytes(): number {
     const commands = this.#replies.waiting + this.writes.joinedCommands
-    const commandBytes = this.#account.isClosed ? 0 : WAITING_COMMAND_BYTES * commands + this.memory.bytes
-    return this.writes.waitingBytes + commandBytes
+    const commandBytes = this.#account.isClosed ? 0 : WAITING_COMMAND_BYTES * commands
+    // Writes and blocked commands continue after their client has gone.
+    return this.writes.waitingBytes + this.memory.bytes + commandBytes
   }
 
   get unsentBytes(): number {
@@ -335,6 +338,7 @@ export class RespSession implements Subscriber, Holder {
         this.writes.runningCounts = counts
         if (counts !== undefined) counts.calls++
         this.memory.isRepeatable = !this.isExecuting && definition.flags?.includes('readonly') === true
+        this.#argumentBytes = sizeOfArgs(args) + this.transaction.queuedBytes
         definition.run(this, args)
       } else {
         if (this.#isRequestTooLarge())
@@ -367,8 +371,7 @@ export class RespSession implements Subscriber, Holder {
   }
 
   #postpone(args: Args): void {
-    const bytes = args.reduce((sum, { length }) => sum + length + WAITING_COMMAND_BYTES, 0)
-    this.#postponed = { parsed: { args, isTooLong: false }, bytes }
+    this.#postponed = { parsed: { args, isTooLong: false }, bytes: sizeOfArgs(args) }
     this.#isPaused = true
   }
 
@@ -548,13 +551,17 @@ export class RespSession implements Subscriber, Holder {
 
   /**
    * Reserves a slot for one reply, and returns the function that fills it. If the reply throws, the error is sent
-   * instead.
+   * instead. Throws if the budget has no room for the command to wait.
    */
   later(): (reply: Reply) => void {
+    const release = this.memory.keep(this.#argumentBytes)
     const { version, isMuted } = this.writer
     const slot: ReplySlot = { bytes: undefined, isMuted }
     this.#replies.place(slot)
-    return (reply) => this.#fill(slot, version, reply)
+    return (reply) => {
+      release()
+      this.#fill(slot, version, reply)
+    }
   }
 
   /** Fills a slot with a reply. If the reply throws, each of the slot's commands gets the error. */
@@ -592,6 +599,12 @@ export class RespSession implements Subscriber, Holder {
     if (this.draft === undefined) this.writes.write(changes, reply)
     else this.draft.write(changes, reply)
   }
+}
+
+function sizeOfArgs(args: Args): number {
+  let bytes = 0
+  for (const { length } of args) bytes += length + WAITING_COMMAND_BYTES
+  return bytes
 }
 
 /** Uses the exact wording of Redis, because libraries compare the text. */

@@ -1,6 +1,7 @@
 /** `MULTI`, `EXEC` and `WATCH` of one client. */
 
 import { type EntryHead, type LiveEntry, withoutValue } from '../core/model/entry.ts'
+import { ValueSlab } from '../core/store/table/value-slab.ts'
 import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
 import { SizeRefusal } from './size-refusal.ts'
@@ -30,6 +31,8 @@ export class Transaction {
   /** The option of this name for the writes of the running `EXEC`. */
   batchKeys: readonly string[] | undefined
   #queue: Queue | undefined
+  /** In the pool of `Buffer`, each queued argument could retain 8 KiB of other clients' garbage. */
+  #slab: ValueSlab | undefined
 
   get queuedBytes(): number {
     return this.#queue?.bytes ?? 0
@@ -56,12 +59,18 @@ export class Transaction {
   add(args: Args): void {
     if (this.#queue === undefined || this.#queue.isBroken) return
     // Copy the arguments, which are views of the socket's read buffer.
-    const copies = args.map((arg) => Buffer.from(arg))
+    const copies = args.map((arg) => this.#copy(arg))
     this.#queue.bytes += copies.reduce((sum, { length }) => sum + length + WORD_BYTES, 0)
     if (this.#queue.bytes > QUEUED_BYTES_MAX) {
       throw new SizeRefusal('ERR the transaction is too large: more than 64 MiB wait for EXEC')
     }
     this.#queue.commands.push(copies)
+  }
+
+  #copy(arg: Buffer): Buffer {
+    this.#slab ??= new ValueSlab()
+    const { buffer, byteOffset, length } = this.#slab.copy(arg)
+    return Buffer.from(buffer, byteOffset, length)
   }
 
   /** Ends the transaction, and returns its commands with the watched keys. */

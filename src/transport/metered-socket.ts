@@ -13,6 +13,7 @@ import { CONNECTION_BYTES, TLS_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionAccount, Wire } from '../budget/connection-account.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { hostAndPort } from './link-url.ts'
+import { detachQueuedWrites } from './queued-writes.ts'
 import { RECORD_BYTES, splitWrites } from './split-writes.ts'
 
 /** The memory overhead of one queued buffer. It exceeds the payload if a client sends or receives tiny chunks. */
@@ -63,6 +64,7 @@ export class MeteredSocket implements Wire {
     this.account = budget.open(this)
     socket.on('drain', () => this.account.update())
     socket.on('close', () => this.account.close())
+    detachQueuedWrites(socket, () => this.#isBlocked)
     if (this.#isEncrypted) splitWrites(socket, () => this.#choosePartBytes(budget))
     if (socket.destroyed) this.account.close()
   }
@@ -83,6 +85,10 @@ export class MeteredSocket implements Wire {
 
   get #tcpSocket(): Socket & Internals {
     return this.#socket._parent ?? this.#socket
+  }
+
+  get #isBlocked(): boolean {
+    return this.#socket.writableLength > 0 && this.#tcpSocket._handle?.writeQueueSize !== 0
   }
 
   get arrivingBytes(): number {

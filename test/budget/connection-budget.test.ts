@@ -65,6 +65,15 @@ function setUp(limitBytes = 128 * MIB) {
 }
 
 describe('the budget', () => {
+  it('makes room for an upload when subscriptions have used it up', () => {
+    const { connect, crowd } = setUp()
+    for (const { session, account } of crowd(128)) {
+      session.standingBytes = BUDGET_BYTES / 128
+      account.update()
+    }
+    expect(connect().hold({ arrivingBytes: MIB }).isCut).toBe(false)
+  })
+
   it('is never exceeded, and is empty when all connections have closed', () => {
     const step = fc.tuple(
       fc.nat(19),

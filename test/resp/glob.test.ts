@@ -7,6 +7,9 @@ describe('a pattern', () => {
   it.each([
     ['*', '', true],
     ['a*', 'abc', true],
+    ['*a?[😀-😎]', 'a😀😁', true],
+    ['?\\', 'a\\', true],
+    ['[ab', 'b', true],
     ['a*', 'ba', false],
     ['h?llo', 'hällo', true],
     ['h?llo', 'hllo', false],

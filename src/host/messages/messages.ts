@@ -71,8 +71,7 @@ export class Messages {
     const { valueBytesMax } = this.#api
     if (payload.length > valueBytesMax)
       throw new HearsayError('ERR_VALUE_TOO_LARGE', `a message has at most ${valueBytesMax} bytes`)
-    // In the queue of a slow subscriber, the payload would keep a whole slab of written values alive.
-    this.publish({ channel, payload: detachedValue(payload), isShard: false })
+    this.publish({ channel, payload, isShard: false })
   }
 
   /** Sends a message to the subscribers of all nodes, and returns the number of local ones. */
@@ -95,8 +94,10 @@ export class Messages {
   }
 
   #deliver(message: Message, serial: Serial): number {
+    // In the queue of a slow subscriber, the payload would retain the whole frame or pooled buffer that contains it.
+    const detached = { ...message, payload: detachedValue(message.payload) }
     let count = 0
-    for (const listener of [...this.#listeners]) count += listener(message, serial)
+    for (const listener of [...this.#listeners]) count += listener(detached, serial)
     return count
   }
 }

@@ -4,8 +4,6 @@ import type { ChannelKind, Channels, Subscriber } from './channels.ts'
 
 /** The memory overhead of a subscription, excluding its name. */
 const SUBSCRIPTION_BYTES = 300
-/** The memory per character of a name. A parsed pattern needs more than its text. */
-const CHAR_BYTES: Readonly<Record<ChannelKind, number>> = { channel: 2, shard: 2, pattern: 32 }
 
 export class Subscriptions {
   /** The approximate memory used by these subscriptions. */
@@ -56,5 +54,7 @@ export class Subscriptions {
 }
 
 export function sizeOf(kind: ChannelKind, name: string): number {
-  return SUBSCRIPTION_BYTES + CHAR_BYTES[kind] * name.length
+  const bytes = SUBSCRIPTION_BYTES + 2 * name.length
+  // A pattern also has a matcher, with a copy of its prefix.
+  return kind === 'pattern' ? 2 * bytes : bytes
 }

@@ -1,0 +1,114 @@
+/** Compares what Redis clients make a real node retain with what its budget charges for them. */
+
+import { Writable } from 'node:stream'
+import { describe, expect, it, vi } from 'vitest'
+import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
+import { MessageQueue } from '../../src/budget/message-queue.ts'
+import { LASTING_SLAB_BYTES } from '../../src/core/store/table/value-slab.ts'
+import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
+import { parseGlob } from '../../src/resp/glob.ts'
+import { Channels } from '../../src/resp/pubsub/channels.ts'
+import { KeyNotices } from '../../src/resp/pubsub/key-notices.ts'
+import { sizeOf } from '../../src/resp/pubsub/subscriptions.ts'
+import { Transaction } from '../../src/resp/transaction.ts'
+import { detachQueuedWrites } from '../../src/transport/queued-writes.ts'
+import { redis } from '../resp/redis-socket.ts'
+import { atEnd } from '../suites/cleanup.ts'
+import { eventually, startRedisNode } from '../suites/nodes.ts'
+
+const VALUE = 'v'.repeat(1_000_000)
+
+async function start() {
+  atEnd(() => vi.restoreAllMocks())
+  const open = vi.spyOn(ConnectionBudget.prototype, 'open')
+  const { redisUrl } = await startRedisNode()
+  const client = redis(redisUrl)
+  await client.ping()
+  const budget = open.mock.contexts[0] as ConnectionBudget
+  return { redisUrl, client, budget }
+}
+
+function heapBytes(): number {
+  collectGarbageNow()
+  return process.memoryUsage().heapUsed
+}
+
+it.each(['ab', '\\a', '[]', '??'])('a pattern of %j needs no more memory than its subscription is charged', (part) => {
+  const patterns = Array.from({ length: 1_000 }, (_, at) => `${at}${part.repeat(1_000)}`)
+  const formerBytes = heapBytes()
+  const globs = patterns.map(parseGlob)
+  expect((heapBytes() - formerBytes) / globs.length).toBeLessThan(sizeOf('pattern', part.repeat(1_000)))
+})
+
+describe('the arguments of a waiting command', () => {
+  it('are charged even after its client has gone', async () => {
+    const { client, budget } = await start()
+    const write = vi.spyOn(KeyNotices.prototype, 'write').mockImplementation(() => {})
+    client.getset('k', VALUE).catch(() => {})
+    await eventually(() => write.mock.calls.length > 0)
+    client.stream.resetAndDestroy()
+    await eventually(() => budget.clients.count === 0)
+    expect(budget.ledger.workingBytes).toBeGreaterThan(VALUE.length)
+  })
+
+  it('are charged if later commands need not wait', async () => {
+    const { client, budget } = await start()
+    const count = vi.spyOn(Channels.prototype, 'count').mockImplementation(() => {})
+    client.pubsub('NUMSUB', 'c'.repeat(900)).catch(() => {})
+    await eventually(() => count.mock.calls.length > 0)
+    expect(budget.ledger.workingBytes).toBeGreaterThan(900)
+  })
+
+  it('are released with the reply', async () => {
+    const { client, budget } = await start()
+    await client.getset('k', VALUE)
+    expect(budget.ledger.workingBytes).toBe(0)
+  })
+})
+
+describe('concurrent appends to a large value', () => {
+  async function appendConcurrently() {
+    const { client, redisUrl } = await start()
+    await client.set('k', VALUE)
+    const clients = Array.from({ length: 20 }, () => redis(redisUrl))
+    await Promise.all(clients.map((one) => one.ping()))
+    const write = vi.spyOn(KeyNotices.prototype, 'write')
+    const lengths = await Promise.all(clients.map((one) => one.append('k', 'v')))
+    return { lengths, rounds: write.mock.calls.length }
+  }
+
+  it('do not all copy it in the same round', async () => {
+    const { rounds } = await appendConcurrently()
+    expect(rounds).toBeGreaterThanOrEqual(4)
+  })
+
+  it('are each applied once', async () => {
+    const { lengths } = await appendConcurrently()
+    expect(lengths.toSorted()).toEqual(lengths.map((_, at) => VALUE.length + at + 1))
+  })
+})
+
+describe('a pooled buffer is not retained by', () => {
+  it('a queued command', () => {
+    const transaction = new Transaction()
+    transaction.begin()
+    transaction.add([Buffer.from('ping')])
+    expect(transaction.queued[0]?.[0]?.buffer.byteLength).toBeLessThanOrEqual(LASTING_SLAB_BYTES)
+  })
+
+  it('a queued message', async () => {
+    const { client, redisUrl } = await start()
+    const offer = vi.spyOn(MessageQueue.prototype, 'offer')
+    await redis(redisUrl).subscribe('c')
+    await client.publish('c', 'hello')
+    expect(offer.mock.lastCall?.[1].buffer.byteLength).toBeLessThanOrEqual(LASTING_SLAB_BYTES)
+  })
+
+  it('a write to a blocked socket', () => {
+    const write = vi.fn<(chunk: Buffer) => void>()
+    const socket = new Writable({ write })
+    detachQueuedWrites(socket, () => true)
+    socket.write(Buffer.from('hello'))
+    expect(write.mock.lastCall?.[0].buffer.byteLength).toBe('hello'.length)
+  })
+})
