@@ -51,6 +51,7 @@ export class ConnectionBudget implements AccountOwner {
   readonly #options: Required<ConnectionBudgetOptions>
   readonly #accounts = new Set<ConnectionAccount>()
   readonly #toResume = new Set<Waiter>()
+  #offeredBytes = Number.POSITIVE_INFINITY
   #changes = 0
   #disconnected = 0
   #refused = 0
@@ -80,6 +81,11 @@ export class ConnectionBudget implements AccountOwner {
     return Math.floor(this.ledger.size.bytes / 2)
   }
 
+  /** The memory that one request may use for the duration of a turn: the budget, or what the data leaves free. */
+  get turnBytesMax(): number {
+    return Math.max(this.ledger.size.bytes + this.ledger.size.loanBytes, this.#offeredBytes)
+  }
+
   /** Call this when the memory limit has changed. */
   resize(): void {
     this.ledger.size = this.#options.size()
@@ -100,6 +106,7 @@ export class ConnectionBudget implements AccountOwner {
    * process is nevertheless close to its limit, so no further client may borrow.
    */
   offer(totalBytes: number, isTight: boolean): void {
+    this.#offeredBytes = totalBytes
     this.clients.offer(totalBytes, isTight)
     if (this.clients.excessBytes > 0) this.#disconnectQuietest(this.clients.excessBytes)
     this.changed(true)

@@ -27,8 +27,9 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
-import { checkLimits } from './transaction-limits.ts'
+import { checkLimits, countAddedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
+import { checkRoomForElements } from './write-parts.ts'
 
 /** The session stops reading commands when more replies than this are waiting for writes. */
 const WAITING_MAX = 16_384
@@ -477,6 +478,7 @@ export class RespSession implements Subscriber, Holder {
   #checkWrites(writes: readonly PlannedWrite[]): void {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
+    checkRoomForElements(countAddedElements(writes), budget)
     const refusal = api.refusalOfBatch(planOf(writes, api.reads))
     if (refusal !== undefined) throw refusal
     const repeatedBytes = repeatedBytesOf(writes, api.reads)

@@ -26,6 +26,11 @@ export function checkLimits(write: PlannedWrite, api: Pick<HostApi, 'checkLimits
   for (const element of added.names) checkElement(key, elementOf(added.type, element))
 }
 
+/** Counts the elements in the arguments of the commands. */
+export function countAddedElements(writes: readonly PlannedWrite[]): number {
+  return writes.filter(mayGrow).reduce((sum, write) => sum + (addedElementsOf(write)?.names.length ?? 0), 0)
+}
+
 /** If a key is repeated, its last value wins. */
 function putsOf({ args, keys }: PlannedWrite): readonly Change[] {
   const values = new Map(keys.map((key, index) => [key, args[2 + 2 * index]]))

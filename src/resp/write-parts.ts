@@ -3,6 +3,7 @@
  * so everything is validated first. Otherwise `RENAME` could delete a value that it had copied only partly.
  */
 
+import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { checkElement } from '../core/model/hidden-key.ts'
 import { type Change, changeSize } from '../core/model/write-request.ts'
 import { SizeRefusal } from './size-refusal.ts'
@@ -19,11 +20,21 @@ export const COMMAND_CHANGES_MAX = 250_000
 const COMMAND_MIB_MAX = 48
 const TOO_LARGE = `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`
 
+/** The heap that an element needs on its way into the store. */
+const ELEMENT_HEAP_BYTES = 512
+
 const sizeOf = (change: Change): number => changeSize(change) + ('element' in change ? change.element.length : 0)
 
 /** Throws for too many elements, before a command spends memory on reading them. */
 export function checkChangeCount(elements: number): void {
   if (elements > COMMAND_CHANGES_MAX) throw new SizeRefusal(TOO_LARGE)
+}
+
+/** Throws unless the process has the memory to add so many elements in one turn. */
+export function checkRoomForElements(elements: number, budget: Pick<ConnectionBudget, 'turnBytesMax'>): void {
+  const elementsMax = Math.floor(budget.turnBytesMax / ELEMENT_HEAP_BYTES)
+  if (elements > elementsMax)
+    throw new SizeRefusal(`ERR this node has the memory to add only ${elementsMax} elements at once: add them in parts`)
 }
 
 /** Returns the parts, or `undefined` if the changes are not to be split. Throws if the node would refuse a part. */

@@ -112,3 +112,23 @@ describe('a pooled buffer is not retained by', () => {
     expect(write.mock.lastCall?.[0].buffer.byteLength).toBe('hello'.length)
   })
 })
+
+describe('more elements than the process has room for', () => {
+  const MEMBERS = Array.from({ length: 10_001 }, (_, at) => at)
+
+  async function startCrowded() {
+    const { client, budget } = await start()
+    vi.spyOn(budget, 'turnBytesMax', 'get').mockReturnValue(1_000_000)
+    return client
+  }
+
+  it('are refused in a command', async () => {
+    const client = await startCrowded()
+    await expect(client.sadd('s', MEMBERS)).rejects.toThrow(/add them in parts/)
+  })
+
+  it('abort a whole transaction', async () => {
+    const client = await startCrowded()
+    await expect(client.multi().del('s').sadd('s', MEMBERS).exec()).rejects.toThrow(/^EXECABORT .* add them in parts/)
+  })
+})

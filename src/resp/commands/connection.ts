@@ -183,7 +183,11 @@ const VERBS: Readonly<Record<string, (session: RespSession, args: Args) => void>
   list(client) {
     // Seeing the addresses of other clients requires the same right as seeing the members.
     const shown = client.access.seesStatus ? [...client.all] : [client]
-    client.writer.verbatim(shown.map((each) => `${describe(each)}\n`).join(''))
+    const lines = shown.map((each) => `${describe(each)}\n`)
+    // A name may be as long as a value, and the text is copied twice before the writer checks its size.
+    const bytes = lines.reduce((sum, { length }) => sum + length, 0)
+    client.memory.checkReply(0, bytes)
+    client.writer.verbatim(lines.join(''))
   },
   reply(session, args) {
     const mode = optionAt(args, 2)
