@@ -184,6 +184,11 @@ export class RespSession implements Subscriber, Holder {
     return this.#blocks > 0
   }
 
+  /** Whether replies can no longer reach the client. */
+  get isDisconnected(): boolean {
+    return this.#account.isClosed
+  }
+
   get standingBytes(): number {
     const nameBytes = this.name.length + this.library.name.length + this.library.version.length
     return nameBytes + this.subscriptions.bytes + this.transaction.watchedBytes

@@ -7,6 +7,7 @@ import { MessageQueue } from '../../src/budget/message-queue.ts'
 import { LASTING_SLAB_BYTES } from '../../src/core/store/table/value-slab.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { parseGlob } from '../../src/resp/glob.ts'
+import { Keyspace } from '../../src/resp/keyspace.ts'
 import { Channels } from '../../src/resp/pubsub/channels.ts'
 import { KeyNotices } from '../../src/resp/pubsub/key-notices.ts'
 import { sizeOf } from '../../src/resp/pubsub/subscriptions.ts'
@@ -64,6 +65,15 @@ describe('the arguments of a waiting command', () => {
     await client.getset('k', VALUE)
     expect(budget.ledger.workingBytes).toBe(0)
   })
+})
+
+it('KEYS stops and frees its reply when its client has gone', async () => {
+  const { client, budget } = await start()
+  const endlessPages = vi.spyOn(Keyspace.prototype, 'page').mockReturnValue({ entries: [], last: 'k' })
+  client.keys('*').catch(() => {})
+  await eventually(() => endlessPages.mock.calls.length > 0)
+  client.stream.resetAndDestroy()
+  await eventually(() => budget.ledger.workingBytes === 0)
 })
 
 describe('concurrent appends to a large value', () => {

@@ -166,7 +166,8 @@ export function inSlices(session: RespSession, scope: ReadScope, visitSlice: () 
   const end = session.block()
   const slice = (): void => {
     try {
-      if (visitSlice()) reads.whenReadable(scope, slice)
+      if (session.isDisconnected) end(() => {})
+      else if (visitSlice()) reads.whenReadable(scope, slice)
       else end(reply)
     } catch (error) {
       end(failure(error))
