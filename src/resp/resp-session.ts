@@ -347,7 +347,8 @@ export class RespSession implements Subscriber, Holder {
         this.#argumentBytes = sizeOfArgs(args) + this.transaction.queuedBytes
         definition.run(this, args)
       } else {
-        if (this.#isRequestTooLarge())
+        const exceedsHeap = this.transaction.executionBytes > this.shared.budget.turnBytesMax
+        if (exceedsHeap || this.#isRequestTooLarge())
           throw new SizeRefusal('ERR the transaction is too large for the memory of this node')
         this.transaction.add(args)
         this.writer.simple('QUEUED')

@@ -10,6 +10,8 @@ import { SizeRefusal } from './size-refusal.ts'
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 /** The approximate memory overhead of a queued argument. */
 const WORD_BYTES = 100
+/** The heap that `EXEC` needs to plan, run and answer one command. */
+const COMMAND_HEAP_BYTES = 1_536
 
 interface Queue {
   readonly commands: Args[]
@@ -36,6 +38,11 @@ export class Transaction {
 
   get queuedBytes(): number {
     return this.#queue?.bytes ?? 0
+  }
+
+  /** The estimated heap that `EXEC` will need. */
+  get executionBytes(): number {
+    return COMMAND_HEAP_BYTES * this.queued.length
   }
 
   get isOpen(): boolean {

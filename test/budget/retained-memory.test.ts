@@ -142,3 +142,10 @@ describe('more elements than the process has room for', () => {
     await expect(client.multi().del('s').sadd('s', MEMBERS).exec()).rejects.toThrow(/^EXECABORT .* add them in parts/)
   })
 })
+
+it('a transaction with more commands than the process has room for is aborted', async () => {
+  const { client, budget } = await start()
+  vi.spyOn(budget, 'turnBytesMax', 'get').mockReturnValue(100_000)
+  const commands = Array.from({ length: 100 }, () => ['set', 'k', 'v'])
+  await expect(client.multi(commands).exec()).rejects.toThrow(/^EXECABORT/)
+})
