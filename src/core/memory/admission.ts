@@ -22,8 +22,6 @@ const RESERVE_SHARE = 1 / 16
 const RESERVE_RENEWED_MS = 60_000
 /** A larger entry under `hearsay/` counts as ordinary data. */
 const CLUSTER_ENTRY_BYTES_MAX = 4_096
-/** The longest text of a number. */
-const NUMBER_BYTES_MAX = 25
 /** The memory overhead of an entry, of an expiry or a delete, and of a shard. */
 const ENTRY_BYTES = 70
 const EXPIRY_BYTES = 50
@@ -156,12 +154,8 @@ export class Admission {
         // The first addition of this run to a counter that exists.
         return { kind: change.element === '' && isMerged ? 'reserve' : 'data', bytes }
       }
-      case 'put': {
-        const growth = this.#growthOfPut(change, store.held(key))
-        // A counter may consist only of shards, so that setting it needs a new entry.
-        const maySetCounter = isMerged && change.value.length <= NUMBER_BYTES_MAX
-        return growth.kind === 'data' && maySetCounter ? { kind: 'reserve', bytes } : growth
-      }
+      case 'put':
+        return this.#growthOfPut(change, store.held(key))
       case 'putElement':
         return this.#growthOfPut(change, store.held(elementKeyOf(key, change.element)))
     }

@@ -362,11 +362,3 @@ describe('the rule `ceiling`', () => {
     expect(heldKeysOf(b)).toEqual(['a0040'])
   })
 })
-
-it('lets a full node reset a counter that has only been added to', () => {
-  const a = ReplicaBench.ready('a', LIMITED)
-  a.writeAll([{ kind: 'add', key: 'hits', element: '', by: 501 }])
-  fill(a)
-  expect(refusalOf(a, put('hits', 1_000))).toBe(FULL)
-  expect(refusalOf(a, { kind: 'put', key: 'hits', value: Buffer.from('0') })).toBeUndefined()
-})
