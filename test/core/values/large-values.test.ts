@@ -6,7 +6,7 @@ import { freshIndex } from '../../../sim/oracle/fresh-index.ts'
 import { isMarkerKey } from '../../../src/core/model/hidden-key.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { scoreOf } from '../../../src/core/values/counter.ts'
+import { contentOf, scoreOf } from '../../../src/core/values/counter.ts'
 import { expiryOf, winningExpiry } from '../../../src/core/values/expiry-order.ts'
 import { collectionOf, type Value } from '../../../src/core/values/value.ts'
 import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
@@ -378,4 +378,28 @@ describe('a delete marker', () => {
     runHeartbeats(5, a, b, c)
     for (const node of [a, b, c]) expect(membersOf(node.value(key))).toEqual([['x', 2]])
   })
+})
+
+it('queues one recount per shard while the clock is wrong, and applies it afterwards', () => {
+  const [a, b, c] = cluster(['a', 'b', 'c'] as const, { replica: { smallValueEntriesMax: 0 } })
+  b.writeAll([add('x', 100)])
+  runHeartbeats(2, a, b, c)
+  isolate(b, a, c)
+  isolate(c, a)
+  a.writeAll([DELETE])
+  b.writeAll([add('x')])
+  linkAll(b, c)
+  runHeartbeats(1, b, c)
+  a.wallMs -= 3_600_000
+  linkAll(a, b, c)
+  a.advance(1_200)
+  runHeartbeats(2, a, b, c)
+  for (let count = 0; count < 20; count++) {
+    b.writeAll([add('x')])
+    deliverAll(a, b, c)
+  }
+  expect(a.replica.values.indexes.arrived.size).toBe(1)
+  a.wallMs += 3_600_000
+  runHeartbeats(5, a, b, c)
+  expect(contentOf(b.replica.values.at(key).element('zx'))).toBe(21)
 })

@@ -11,6 +11,7 @@ import type { Entry } from '../../model/entry.ts'
 import { hiddenPrefixOf, isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
+import { isDeleted } from '../markers.ts'
 import type { Value } from '../value.ts'
 import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
 import { ListedValue } from './listed-value.ts'
@@ -31,8 +32,8 @@ export interface ArrivedShard {
 
 export class ValueIndexes {
   readonly families: Families
-  /** `Upkeep` drains this list after the pull or push that delivered the shards. */
-  arrived: ArrivedShard[] = []
+  /** `Upkeep` drains these shards after the pull or push that delivered them, or once the node may write again. */
+  readonly arrived: Map<string, ArrivedShard> = new Map()
   /** The memory used by living entries that markers hide. Read-only for other classes. */
   hiddenBytes = 0
   /** The part of `hiddenBytes` that belongs to cache keys. */
@@ -114,9 +115,20 @@ export class ValueIndexes {
     const hasMarkers = (this.families.indexedOf(key)?.markers.length ?? 0) > 0
     if (!hasMarkers) return []
     const prefix = hiddenPrefixOf(key)
-    const own = this.arrived.filter((shard) => shard.key.startsWith(prefix))
-    if (own.length > 0) this.arrived = this.arrived.filter((shard) => !shard.key.startsWith(prefix))
+    const own = [...this.arrived.values()].filter((shard) => shard.key.startsWith(prefix))
+    for (const shard of own) this.arrived.delete(shard.key)
     return own
+  }
+
+  /** Removes up to `max` shards from `arrived`, and returns them. */
+  takeArrived(max: number): readonly ArrivedShard[] {
+    const taken: ArrivedShard[] = []
+    for (const shard of this.arrived.values()) {
+      if (taken.length >= max) break
+      this.arrived.delete(shard.key)
+      taken.push(shard)
+    }
+    return taken
   }
 
   /** Applies the store's recent changes to the indexes. */
@@ -163,7 +175,10 @@ export class ValueIndexes {
     if (index === undefined || isMarker) return
     index.update(row, key, isRenewed ? 'renewed' : 'changed')
     const mayRecount = index.markers.deleted.size > 0 && isShardKey(key)
-    if (mayRecount) this.arrived.push({ key, former })
+    if (!mayRecount) return
+    // A recount needs only the latest hidden state of a shard, however often the shard changes meanwhile.
+    const wasHidden = former?.kind === 'live' && isDeleted(index.markers, former)
+    if (wasHidden || !this.arrived.has(key)) this.arrived.set(key, { key, former })
   }
 
   /** Returns the index of a family, replacing it if it is outdated, or `undefined` if the family needs none yet. */

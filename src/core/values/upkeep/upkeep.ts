@@ -123,7 +123,7 @@ export class Upkeep implements RowObserver {
 
   /** Does the work that belongs to a step with this input. Returns whether background work should follow. */
   step(input: Input['kind'], now: Now): boolean {
-    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.arrived.splice(0, this.#pace.entriesMax), now)
+    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.takeArrived(this.#pace.entriesMax), now)
     if (input === 'tick') this.#tick(now)
     if (input === 'backgroundWork' && this.#isBusy) this.#runSlices(now)
     const hasChanges = this.#families.changedRows.size > 0
@@ -138,7 +138,7 @@ export class Upkeep implements RowObserver {
   }
 
   get #hasRecounts(): boolean {
-    return this.#ports.values.indexes.arrived.length > 0
+    return this.#ports.values.indexes.arrived.size > 0
   }
 
   get #isInRound(): boolean {
