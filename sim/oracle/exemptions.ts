@@ -68,9 +68,10 @@ const TEXTS = {
     'an agreed call gives a value a new version, because a call was interrupted or a voter has restarted or moved',
   conditionOnRewrittenValue:
     'a failed condition on a version is not checked, because the value was written back under a second version',
-  deletedCountStays: 'a deleted count remains, because a crash, a lost disk or a lack of memory prevented its reset',
+  deletedCountStays:
+    'a deleted count remains, because a crash, a lost disk, a wrong clock or a lack of memory prevented its reset',
   deletedCountShows:
-    'a count that a marker has deleted reappears, because its run kept counting and no node has reset it yet',
+    'a deleted count reappears, because a marker has not seen its latest shard and no node has reset it again yet',
   memberInsertedTwice:
     'a removed member returns, because two nodes have each applied an attempt of its retried insertion',
   versionOfMergedValue:

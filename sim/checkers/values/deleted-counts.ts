@@ -2,7 +2,8 @@
  * Part of I30: the documented exception to the rule `recount`. If a run keeps adding to a shard that a delete marker
  * hides, the deleting node must reset the deleted part of the count. That part may remain only if the node could not do
  * so: it lost its disk, it crashed between logging the shard and logging the reset, it has not been in contact with the
- * run yet, or a node that was short of memory removed the hidden shard before the new one arrived.
+ * run yet, it still refuses writes because of its clock, or a node that was short of memory removed the hidden shard
+ * before the new one arrived.
  */
 
 import { type Entry, isRemoval, valueVersionOf } from '../../../src/core/model/entry.ts'
@@ -72,7 +73,10 @@ export class DeletedCounts {
     const { ledger } = this.#scene
     const node = nameOf(deletion.version.origin)
     const later = continuedShards(ledger, deletion, addition)
-    if (this.#orphaned.has(deletion) || !among.some(({ name }) => name === node)) return later.length > 0
+    const deleter = among.find(({ name }) => name === node)
+    const clockState = deleter?.host?.replica.clockSkewDetector.state ?? 'ok'
+    const mustWait = deleter === undefined || clockState !== 'ok'
+    if (this.#orphaned.has(deletion) || mustWait) return later.length > 0
     if (later.some((one) => this.#isGivenUpBefore(deletion, one))) return true
     const { writes, isNamed } = countOf(ledger, addition)
     const resets = writes.filter((one) => !isSeen(deletion.seen, one) && isNamed(one) && !isCompaction(one))

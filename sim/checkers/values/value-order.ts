@@ -183,8 +183,19 @@ export class ValueOrder extends SceneChecker implements Checker {
     return attempts.some((one) => {
       const markers = this.#removalsOf(one).filter(({ marker }) => marker !== undefined)
       const isContinued = one.how === 'add' && markers.some((marker) => continuedShards(ledger, marker, one).length > 0)
-      return this.isExempt('deletedCountShows', isContinued) || ledger.isCornerCase(placeOf(one), one.version)
+      const awaitsRecount = isContinued || this.#hasHiddenReset(one)
+      return this.isExempt('deletedCountShows', awaitsRecount) || ledger.isCornerCase(placeOf(one), one.version)
     })
+  }
+
+  /** Whether a delete marker hides the reset of this addition, but not the addition. The rule `recount` repeats the reset. */
+  #hasHiddenReset(addition: MadeOperation): boolean {
+    if (addition.how !== 'add') return false
+    const resets = this.#removalsOf(addition).filter(({ marker }) => marker === undefined)
+    return this.scene.valueLedger
+      .of(addition.key, '')
+      .filter(({ marker, seen }) => marker !== undefined && !isSeen(seen, addition.version))
+      .some(({ seen }) => resets.some((reset) => isSeen(seen, reset.version)))
   }
 }
 
