@@ -62,7 +62,7 @@ export class RangeVoter {
       return
     }
     clock.observe(begin ?? 0, now.wallMs)
-    this.shortenFutureRanges(now)
+    if (this.#ranges.latestEnd > limit + RANGE_UNLOGGED_MAX) this.#ranges.limit(this.#latestPlausibleEnd(now))
     const held = store.held(key)
     const openUntil = this.#ranges.openUntil(key)
     // A late write overrides a touch of an older value, so compare with the value's version, not the touch's.
@@ -75,17 +75,6 @@ export class RangeVoter {
     // A hybrid clock that has followed a faster one stalls until real time catches up, so advance it explicitly.
     if (now.monoMs >= untilMs) clock.observe(end, now.wallMs)
     this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: Math.floor(now.monoMs - sinceMs) })
-  }
-
-  /**
-   * Shortens the ranges from a clock that ran far ahead. They still block all keys for `maxClockSkewMs`, so an idle voter
-   * does this too, or that pause would only begin with the next call.
-   */
-  shortenFutureRanges(now: Now): void {
-    const isFarAhead = this.#ranges.latestEnd > this.#ports.node.state.clock.limit(now.wallMs) + RANGE_UNLOGGED_MAX
-    if (!isFarAhead) return
-    const isGranting = this.#timestamp(now) !== undefined && this.#ports.election.mayGrant
-    if (isGranting) this.#ranges.limit(this.#latestPlausibleEnd(now))
   }
 
   /** The latest end of a range that the wall clocks of a quorum would allow. An unreachable voter may have any clock. */

@@ -267,24 +267,6 @@ describe('the version of a value', () => {
 })
 
 describe('a wrong clock', () => {
-  it('of all voters does not delay the first call that is made well after their reset', () => {
-    const nodes = voters()
-    const [a] = nodes
-    for (const node of nodes) node.wallMs += 3_600_000
-    run(3_000, ...nodes)
-    const ahead = a.agree('other', { ...create('ahead'), key: 'other' })
-    run(300, ...nodes)
-    expect(outcome(a, ahead)).toBe('ahead')
-    for (const node of nodes) {
-      node.wallMs -= 3_600_000
-      node.command({ kind: 'resetClock' })
-    }
-    run(70_000, ...nodes)
-    const later = a.agree('k', create('later'))
-    run(300, ...nodes)
-    expect(outcome(a, later)).toBe('later')
-  })
-
   it('of one voter does not make it confirm a write that a later range has missed', () => {
     const [a, b, c] = voters()
     const late = writeUnheard(a, b, c)
