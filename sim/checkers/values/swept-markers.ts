@@ -84,7 +84,10 @@ export class SweptMarkers {
   /** Whether a clock that was ahead wrote the value, and true time is not yet `SWEPT_MS` past that write. */
   #isStampedAhead(value: Value): boolean {
     const { world, ledger } = this.#scene
-    const isRecent = changedMsOf(value) > SIM_EPOCH_MS + world.nowMs - SWEPT_MS
+    // The version of the value leaves out hidden entries and their removals.
+    const writes = [...ledger.keys].filter((key) => key.startsWith(value.prefix)).flatMap((key) => ledger.writesOf(key))
+    const latestMs = Math.max(changedMsOf(value), ...writes.map(({ time }) => unixMsFromHlc(time)))
+    const isRecent = latestMs > SIM_EPOCH_MS + world.nowMs - SWEPT_MS
     const hasClockJumped = this.#scene.nodes.some(({ clock }) => clock.aheadMostMs > SWEPT_MS)
     return ledger.exemptions.grant('markerAheadOfClocks', isRecent && hasClockJumped)
   }
