@@ -171,7 +171,8 @@ export class StoredSessions {
       if (found.kind !== 'live') return
       // A slow request must not undo the `maxAge` that a parallel one has saved, for example for "remember me".
       const isOutdated = Math.abs(found.lifetime.maxAgeMs - loaded.maxAgeMs) > DRIFT_MS
-      if (!isOutdated || hasLongerMaxAge(session, loaded)) await this.#extend(id, session, loaded)
+      const isLongest = hasLongerMaxAge(session, loaded) && hasLongerMaxAge(session, found.lifetime)
+      if (!isOutdated || isLongest) await this.#extend(id, session, loaded)
     }
   }
 
