@@ -27,7 +27,7 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
-import { checkLimits, countAddedElements } from './transaction-limits.ts'
+import { checkLimits, countCopiedElements, countNamedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
 import { checkRoomForElements } from './write-parts.ts'
 
@@ -123,6 +123,8 @@ export class RespSession implements Subscriber, Holder {
   #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
+  /** While a transaction runs: the elements in its arguments, and those that it has reserved so far. */
+  #changedElements = 0
   /** Caches the decoded name of the previous command. The parser returns the same object if the name is repeated. */
   #latestWord: Buffer | undefined
   #latestName = ''
@@ -484,11 +486,19 @@ export class RespSession implements Subscriber, Holder {
   #checkWrites(writes: readonly PlannedWrite[]): void {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
-    checkRoomForElements(countAddedElements(writes), budget)
+    this.#changedElements = countNamedElements(writes)
+    checkRoomForElements(this.#changedElements + countCopiedElements(writes, api.reads), budget)
     const refusal = api.refusalOfBatch(planOf(writes, api.reads))
     if (refusal !== undefined) throw refusal
     const repeatedBytes = repeatedBytesOf(writes, api.reads)
     if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
+  }
+
+  /** Throws unless this turn has room to change so many more elements, which the command has found in the store. */
+  reserveChanges(elements: number): void {
+    const total = elements + (this.isExecuting ? this.#changedElements : 0)
+    checkRoomForElements(total, this.shared.budget)
+    this.#changedElements = total
   }
 
   /** Runs a command of a transaction on the draft. Its error becomes its reply. */

@@ -5,11 +5,13 @@
 
 import { type CollectionType, checkElement } from '../core/model/hidden-key.ts'
 import type { Change } from '../core/model/write-request.ts'
-import type { HostApi } from '../host/host-api.ts'
+import type { HostApi, HostReads } from '../host/host-api.ts'
 import { elementOf } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
-import { mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
+import { COPIES_VALUE, mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
 import { checkChangeCount } from './write-parts.ts'
+
+const REMOVES_ELEMENTS = /^(hdel|srem|zrem)$/
 
 /** Throws the error with which a command that adds data would fail. */
 export function checkLimits(write: PlannedWrite, api: Pick<HostApi, 'checkLimits'>): void {
@@ -27,8 +29,31 @@ export function checkLimits(write: PlannedWrite, api: Pick<HostApi, 'checkLimits
 }
 
 /** Counts the elements in the arguments of the commands. */
-export function countAddedElements(writes: readonly PlannedWrite[]): number {
-  return writes.filter(mayGrow).reduce((sum, write) => sum + (addedElementsOf(write)?.names.length ?? 0), 0)
+export function countNamedElements(writes: readonly PlannedWrite[]): number {
+  return writes.reduce((sum, write) => sum + countAdded(write) + countRemoved(write), 0)
+}
+
+function countAdded(write: PlannedWrite): number {
+  return mayGrow(write) ? (addedElementsOf(write)?.names.length ?? 0) : 0
+}
+
+function countRemoved({ name, args }: PlannedWrite): number {
+  return REMOVES_ELEMENTS.test(name) ? args.length - 2 : 0
+}
+
+/** Estimates the elements that `COPY` and `RENAME` will rewrite, including those that earlier commands add. */
+export function countCopiedElements(writes: readonly PlannedWrite[], reads: Pick<HostReads, 'collection'>): number {
+  if (!writes.some(({ name }) => COPIES_VALUE.test(name))) return 0
+  const added = new Map<string, number>()
+  const sizeAt = (key: string): number => (reads.collection(key)?.size ?? 0) + (added.get(key) ?? 0)
+  let sum = 0
+  for (const write of writes) {
+    const source = COPIES_VALUE.test(write.name) ? write.source.find(write.args[1] as Buffer) : undefined
+    if (source !== undefined) sum += sizeAt(source)
+    const target = write.keys.at(-1)
+    if (target !== undefined) added.set(target, (added.get(target) ?? 0) + countAdded(write))
+  }
+  return sum
 }
 
 /** If a key is repeated, its last value wins. */

@@ -36,7 +36,7 @@ const ARGUMENT_BYTES = 40
 const CHANGES_EXPIRY = /^(p?expire(at)?|persist|getex)$/
 /** Among the commands that add data, those for counters, hashes, sets and sorted sets, and the scripts. */
 const WRITES_MERGED_VALUE = /^(incr|decr|h|z|sadd|smove|eval)|store$/
-const COPIES_VALUE = /^(copy|rename)/
+export const COPIES_VALUE: RegExp = /^(copy|rename)/
 /** Beside the changes of an expiry, the commands that log an existing value again or reply with it. */
 const REPEATS_VALUE = /^(copy|rename|append|setrange|getset|getdel|eval)/
 

@@ -20,7 +20,7 @@ export const COMMAND_CHANGES_MAX = 250_000
 const COMMAND_MIB_MAX = 48
 const TOO_LARGE = `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`
 
-/** The heap that an element needs on its way into the store. */
+/** The heap that the addition or removal of an element needs. */
 const ELEMENT_HEAP_BYTES = 512
 
 const sizeOf = (change: Change): number => changeSize(change) + ('element' in change ? change.element.length : 0)
@@ -30,11 +30,13 @@ export function checkChangeCount(elements: number): void {
   if (elements > COMMAND_CHANGES_MAX) throw new SizeRefusal(TOO_LARGE)
 }
 
-/** Throws unless the process has the memory to add so many elements in one turn. */
+/** Throws unless the process has the memory to add or remove so many elements in one turn. */
 export function checkRoomForElements(elements: number, budget: Pick<ConnectionBudget, 'turnBytesMax'>): void {
   const elementsMax = Math.floor(budget.turnBytesMax / ELEMENT_HEAP_BYTES)
   if (elements > elementsMax)
-    throw new SizeRefusal(`ERR this node has the memory to add only ${elementsMax} elements at once: add them in parts`)
+    throw new SizeRefusal(
+      `ERR this node has the memory to change only ${elementsMax} elements at once: change them in parts`,
+    )
 }
 
 /** Returns the parts, or `undefined` if the changes are not to be split. Throws if the node would refuse a part. */

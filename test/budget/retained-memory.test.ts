@@ -19,10 +19,10 @@ import { eventually, startRedisNode } from '../suites/nodes.ts'
 
 const VALUE = 'v'.repeat(1_000_000)
 
-async function start() {
+async function start(options?: Parameters<typeof startRedisNode>[0]) {
   atEnd(() => vi.restoreAllMocks())
   const open = vi.spyOn(ConnectionBudget.prototype, 'open')
-  const { redisUrl } = await startRedisNode()
+  const { redisUrl } = await startRedisNode(options)
   const client = redis(redisUrl)
   await client.ping()
   const budget = open.mock.contexts[0] as ConnectionBudget
@@ -127,19 +127,50 @@ describe('more elements than the process has room for', () => {
   const MEMBERS = Array.from({ length: 10_001 }, (_, at) => at)
 
   async function startCrowded() {
-    const { client, budget } = await start()
+    const { client, budget } = await start({ respAllow: ['local'] })
     vi.spyOn(budget, 'turnBytesMax', 'get').mockReturnValue(1_000_000)
     return client
   }
 
   it('are refused in a command', async () => {
     const client = await startCrowded()
-    await expect(client.sadd('s', MEMBERS)).rejects.toThrow(/add them in parts/)
+    await expect(client.sadd('s', MEMBERS)).rejects.toThrow(/change them in parts/)
+  })
+
+  it('are refused in a removal', async () => {
+    const client = await startCrowded()
+    await expect(client.srem('s', MEMBERS)).rejects.toThrow(/change them in parts/)
+  })
+
+  it('abort a transaction that removes them', async () => {
+    const client = await startCrowded()
+    await expect(client.multi().srem('s', MEMBERS).exec()).rejects.toThrow(/^EXECABORT/)
+  })
+
+  it('abort a transaction that copies them', async () => {
+    const client = await startCrowded()
+    await client.sadd('s', MEMBERS.slice(0, 1_000))
+    await expect(client.multi().copy('s', 'a').copy('s', 'b').exec()).rejects.toThrow(/^EXECABORT/)
+  })
+
+  it('abort a transaction that adds and renames them', async () => {
+    const client = await startCrowded()
+    const transaction = client.multi().sadd('s', MEMBERS.slice(0, 1_000)).rename('s', 'a')
+    await expect(transaction.exec()).rejects.toThrow(/^EXECABORT/)
+  })
+
+  it('are refused once the stored results of a transaction add up to them', async () => {
+    const client = await startCrowded()
+    await client.sadd('s', MEMBERS.slice(0, 1_000))
+    const replies = await client.multi().sunionstore('a', 's').sunionstore('b', 's').exec()
+    expect(replies?.map(([error, size]) => error?.message ?? size)).toEqual([1_000, expect.stringMatching(/in parts/)])
   })
 
   it('abort a whole transaction', async () => {
     const client = await startCrowded()
-    await expect(client.multi().del('s').sadd('s', MEMBERS).exec()).rejects.toThrow(/^EXECABORT .* add them in parts/)
+    await expect(client.multi().del('s').sadd('s', MEMBERS).exec()).rejects.toThrow(
+      /^EXECABORT .* change them in parts/,
+    )
   })
 })
 

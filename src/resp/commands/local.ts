@@ -41,6 +41,7 @@ function copyTo(session: RespSession, entry: LiveEntry, key: string): readonly C
   const found = session.shared.api.reads.collection(entry.key)
   if (found === undefined) return [{ kind: 'put', key, value: entry.value, ttlMs }]
   checkChangeCount(found.size)
+  session.reserveChanges(found.size)
   const puts = found.byName(0, found.size).map(([name, content]): Change => {
     const element = toElement(found.type, name)
     // A number is copied as an increment, because converting it to text may lose digits.
