@@ -68,6 +68,8 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
     await fill(full)
     await browser.open(full.url.replace('ws:', 'http:'))
     await until('.headline.warn', /only active node/)
+    // The page would keep reconnecting after its node has closed.
+    await open()
   })
 
   it('reports a server that hangs', async () => {
