@@ -1,6 +1,6 @@
 /** Measures the memory used inside and outside the cache, independently of the product's own accounting. */
 
-import { type Entry, entrySize } from '../../src/core/model/entry.ts'
+import { collectableFrom, type Entry, entrySize } from '../../src/core/model/entry.ts'
 import { shownKeyOf } from '../../src/core/model/hidden-key.ts'
 import type { Replica } from '../../src/core/replica.ts'
 
@@ -27,6 +27,17 @@ export function bytesOutsideCache({ store, options }: Replica): number {
     bytes -= entrySize(entry) + extraKeyBytes + (isLasting ? LASTING_BYTES : ENDING_BYTES)
   }
   return bytes
+}
+
+/** The HLC from which the first garbage of the cache may be collected. Values that have yet to expire do not count. */
+export function oldestCacheGarbageOf({ store, options }: Replica): number {
+  let oldest = Number.POSITIVE_INFINITY
+  for (let row = 0; row < store.records.rowsEnd; row++) {
+    if (store.stateOf(row) !== 'ended') continue
+    const entry = store.records.entryAt(row)
+    if (isCached(options.evictPrefixes, entry)) oldest = Math.min(oldest, collectableFrom(entry))
+  }
+  return oldest
 }
 
 export function usageOutsideCache(replica: Replica): Usage {

@@ -14,7 +14,7 @@ import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
 import type { Call } from '../../history/history.ts'
-import { bytesOutsideCache, isCached } from '../../oracle/cache-usage.ts'
+import { bytesOutsideCache, isCached, oldestCacheGarbageOf } from '../../oracle/cache-usage.ts'
 import { type Checker, type Handles, isMerged, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation } from '../../plan/plan.ts'
@@ -163,8 +163,8 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const bytes = bytesOutsideCache(replica) + writtenBytesOf(input)
     if (bytes >= NEARLY_FULL_SHARE * limitBytes || bytes + transferBytes >= TRANSFER_FACTOR * limitBytes) return
     // The rule `clocks` forbids a floor in the future, even if such garbage fills the node.
-    const { cacheGarbageBytes, oldestCollectableOfCache } = replica.store
-    const aheadMs = unixMsFromHlc(oldestCollectableOfCache) - SIM_EPOCH_MS - this.scene.world.nowMs
+    const { cacheGarbageBytes } = replica.store
+    const aheadMs = unixMsFromHlc(oldestCacheGarbageOf(replica)) - SIM_EPOCH_MS - this.scene.world.nowMs
     const isFarAhead = cacheGarbageBytes > 0 && aheadMs > replica.options.maxClockSkewMs / 2
     const fillsNode = cacheGarbageBytes > limitBytes / 4 || bytes + cacheGarbageBytes >= NEARLY_FULL_SHARE * limitBytes
     if (this.isExempt('garbageBehindWrongClock', isFarAhead && fillsNode)) return
