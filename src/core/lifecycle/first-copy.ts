@@ -23,8 +23,8 @@ export class FirstCopy {
   readonly #antiEntropy: AntiEntropy
   /** The members whose addresses have refused a connection. */
   readonly #exited = new Set<string>()
-  /** The runs of this process, and of the nodes that joined along with it. Their writes are no sign of a copy. */
-  readonly #newRuns = new Set<OriginId>()
+  /** The runs of this process. The writes of earlier runs under the same name can only have come from a member. */
+  readonly #ownRuns = new Set<OriginId>()
   #unfinished: Unfinished | undefined
   #startedEmpty = false
 
@@ -38,11 +38,11 @@ export class FirstCopy {
     return this.#unfinished?.source
   }
 
-  /** Whether the node started empty, and has not received any write of an established node since. */
+  /** Whether the node started empty, and has not received any write from another node since. */
   get isMissing(): boolean {
     if (!this.#startedEmpty) return false
     const { latestWrites } = this.#context.state.coverage
-    for (const [author] of latestWrites) if (!this.#newRuns.has(author)) return false
+    for (const [author] of latestWrites) if (!this.#ownRuns.has(author)) return false
     return true
   }
 
@@ -62,7 +62,7 @@ export class FirstCopy {
 
   /** Called after each step until the node is ready. */
   update(): void {
-    if (this.isMissing) this.#noteNewRuns()
+    this.#ownRuns.add(this.#context.run.origin)
     if (this.#unfinished !== undefined && this.#isFinished(this.#unfinished)) this.#unfinished = undefined
     if (this.#context.run.isJoining) this.#unfinished ??= this.#inProgress()
   }
@@ -71,12 +71,6 @@ export class FirstCopy {
   abandon(name: string): void {
     this.#exited.add(name)
     if (name === this.source) this.#unfinished = undefined
-  }
-
-  #noteNewRuns(): void {
-    const { run, membership } = this.#context
-    this.#newRuns.add(run.origin)
-    for (const { heartbeat } of membership.members.values()) if (heartbeat.joining) this.#newRuns.add(heartbeat.origin)
   }
 
   #isFinished({ version, established }: Unfinished): boolean {

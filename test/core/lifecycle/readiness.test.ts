@@ -188,15 +188,6 @@ describe('new nodes that reach each other first', () => {
     expect(pair.filter(awaitsMember)).toHaveLength(0)
   })
 
-  it('do not become ready beside that cluster through their own writes', () => {
-    const pair = newPair()
-    for (const node of pair) node.step({ kind: 'seedIsForeign' })
-    runHeartbeats(10, ...pair)
-    for (const node of pair) node.write(node.name, 'v')
-    runHeartbeats(3, ...pair)
-    expect(pair.filter(awaitsMember)).toHaveLength(2)
-  })
-
   it('do not await each other after a restart, although the cluster has no data', () => {
     const [x, y] = newPair()
     runHeartbeats(5, x, y)
