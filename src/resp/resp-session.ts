@@ -494,7 +494,7 @@ export class RespSession implements Subscriber, Holder {
     if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
   }
 
-  /** Throws unless this turn has room to change so many more elements, which the command has found in the store. */
+  /** Throws unless this turn has room to change the given number of additional elements. */
   reserveChanges(elements: number): void {
     const total = elements + (this.isExecuting ? this.#changedElements : 0)
     checkRoomForElements(total, this.shared.budget)

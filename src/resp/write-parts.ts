@@ -30,7 +30,7 @@ export function checkChangeCount(elements: number): void {
   if (elements > COMMAND_CHANGES_MAX) throw new SizeRefusal(TOO_LARGE)
 }
 
-/** Throws unless the process has the memory to add or remove so many elements in one turn. */
+/** Throws unless the process has the memory to add or remove the given number of elements in one turn. */
 export function checkRoomForElements(elements: number, budget: Pick<ConnectionBudget, 'turnBytesMax'>): void {
   const elementsMax = Math.floor(budget.turnBytesMax / ELEMENT_HEAP_BYTES)
   if (elements > elementsMax)
