@@ -251,7 +251,7 @@ export class ConnectionBudget implements AccountOwner {
     if (progress.isStalled) return 5
     if (isSlow) return 4
     if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 3
-    // Subscriptions never drain, so they would otherwise keep every large request out for good.
+    // Subscriptions never drain, so they would otherwise block all large requests indefinitely.
     if (this.ledger.lacksCapacity && account.hasLargeStanding) return 2
     return isParked ? 1 : 0
   }
