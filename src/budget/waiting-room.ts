@@ -25,7 +25,7 @@ const BURST_SHARE = 1 / 4
 type Wish = number | 'request'
 
 /** The rule `rotation`: the order in which waiters are chosen. */
-const ROTATION = ['oldest', 'newest', 'established'] as const
+const ROTATION = ['oldest', 'newcomer', 'established', 'reader'] as const
 /** A connection is established once it has transferred this much, which is more than the reads before a first grant. */
 const ESTABLISHED_BYTES = GRANT_BYTES / 4
 
@@ -38,8 +38,7 @@ export interface Waiter {
 export class WaitingRoom {
   readonly #ledger: Ledger
   readonly #resumeSoon: (waiter: Waiter) => void
-  /** The oldest first. */
-  readonly #queue: Waiter[] = []
+  /** All waiters, the oldest first. */
   readonly #wishes = new Map<Waiter, Wish>()
   /** The oldest first. */
   readonly #granted = new Set<Waiter>()
@@ -47,8 +46,10 @@ export class WaitingRoom {
   readonly #yielded = new Set<Waiter>()
   /** The connections that wait to send a reply, the oldest first. */
   readonly #readers = new Set<Waiter>()
-  /** The established connections in `#queue`, the oldest first. */
+  /** The waiters that were established when they began to wait, the oldest first. */
   readonly #established = new Set<Waiter>()
+  /** The other waiters, the oldest first. */
+  readonly #newcomers: Waiter[] = []
   /** The waiter that is currently being resumed. */
   #called: Waiter | undefined
   #rotationIndex = 0
@@ -60,7 +61,7 @@ export class WaitingRoom {
   }
 
   get isEmpty(): boolean {
-    return this.#queue.length === 0
+    return this.#wishes.size === 0
   }
 
   has(waiter: Waiter): boolean {
@@ -138,7 +139,7 @@ export class WaitingRoom {
   /** Resumes waiters while there is room, by the rule `rotation`. */
   call(): void {
     this.#burstBytes = 0
-    for (let left = this.#queue.length; left > 0 && !this.#isBurstOver; left--) {
+    for (let left = this.#wishes.size; left > 0 && !this.#isBurstOver; left--) {
       const waiter = this.#next
       if (waiter === undefined) return
       this.#rotationIndex = (this.#rotationIndex + 1) % ROTATION.length
@@ -149,19 +150,27 @@ export class WaitingRoom {
     }
   }
 
-  /** The waiter that may proceed now. Requests that wait for backlogs must not block the delivery of those backlogs. */
+  /** The waiter that may proceed now. */
   get #next(): Waiter | undefined {
-    const inTurn = this.#nextInRotation
+    const inTurn = this.#nextInRotation ?? oldestOf(this.#wishes)
     if (inTurn === undefined || this.#mayProceed(inTurn)) return inTurn
-    const reader = this.#ledger.flowingBytes > 0 ? oldestOf(this.#readers) : undefined
+    // The rule `overtake`.
+    const mayOvertake = this.#ledger.flowingBytes > 0 || this.#isShareOfGrantsUsed
+    const reader = mayOvertake ? oldestOf(this.#readers) : undefined
     return reader !== undefined && this.#mayProceed(reader) ? reader : undefined
   }
 
   get #nextInRotation(): Waiter | undefined {
-    const choice = ROTATION[this.#rotationIndex]
-    if (choice === 'oldest') return this.#queue[0]
-    const established = choice === 'established' ? oldestOf(this.#established) : undefined
-    return established ?? this.#queue.at(-1)
+    switch (ROTATION[this.#rotationIndex]) {
+      case 'newcomer':
+        return this.#newcomers.at(-1)
+      case 'established':
+        return oldestOf(this.#established) ?? this.#newcomers.at(-1)
+      case 'reader':
+        return oldestOf(this.#readers) ?? oldestOf(this.#established)
+      default:
+        return oldestOf(this.#wishes)
+    }
   }
 
   #mayProceed(waiter: Waiter): boolean {
@@ -184,9 +193,11 @@ export class WaitingRoom {
   }
 
   #enqueue(waiter: Waiter, wish: Wish): void {
-    if (!this.#wishes.has(waiter)) this.#queue.push(waiter)
+    if (!this.#wishes.has(waiter)) {
+      if (waiter.transferredBytes >= ESTABLISHED_BYTES) this.#established.add(waiter)
+      else this.#newcomers.push(waiter)
+    }
     this.#wishes.set(waiter, wish)
-    if (waiter.transferredBytes >= ESTABLISHED_BYTES) this.#established.add(waiter)
     if (wish === 'request') this.#readers.delete(waiter)
     else this.#readers.add(waiter)
   }
@@ -194,25 +205,29 @@ export class WaitingRoom {
   #dequeue(waiter: Waiter): void {
     if (!this.#wishes.has(waiter)) return
     this.#wishes.delete(waiter)
-    this.#established.delete(waiter)
     this.#readers.delete(waiter)
-    this.#queue.splice(this.#queue.indexOf(waiter), 1)
+    if (this.#established.has(waiter)) this.#established.delete(waiter)
+    else this.#newcomers.splice(this.#newcomers.indexOf(waiter), 1)
   }
 
   /** The rule `room`. */
   #hasRoomFor(wish: Wish): boolean {
-    const { roomBytes, workingBytes, lingeringBytes, flowingBytes, isDrained, isDrainedWithBacklogs, size } =
-      this.#ledger
+    const { roomBytes, isDrained, isDrainedWithBacklogs } = this.#ledger
     const grants = this.#granted.size
     const grantedBytes = grants * GRANT_BYTES
     if (wish !== 'request') return wish + grantedBytes <= roomBytes || (isDrained && grants === 0)
-    // The rules `lingering` and `pace`.
-    const busyBytes = grantedBytes + workingBytes - lingeringBytes + (this.isEmpty ? 0 : flowingBytes)
-    const fits = busyBytes < GRANTS_SHARE * size.bytes && grantedBytes + GRANT_BYTES <= roomBytes
+    const fits = !this.#isShareOfGrantsUsed && grantedBytes + GRANT_BYTES <= roomBytes
     return fits || (isDrainedWithBacklogs && grants < GRANTS_MIN)
+  }
+
+  /** The rules `lingering` and `pace`. */
+  get #isShareOfGrantsUsed(): boolean {
+    const { workingBytes, lingeringBytes, flowingBytes, size } = this.#ledger
+    const uploadBytes = this.#granted.size * GRANT_BYTES + workingBytes - lingeringBytes
+    return uploadBytes + (this.isEmpty ? 0 : flowingBytes) >= GRANTS_SHARE * size.bytes
   }
 }
 
-function oldestOf(waiters: ReadonlySet<Waiter>): Waiter | undefined {
-  return waiters.values().next().value
+function oldestOf(waiters: ReadonlySet<Waiter> | ReadonlyMap<Waiter, Wish>): Waiter | undefined {
+  return waiters.keys().next().value
 }

@@ -1,4 +1,4 @@
-/** The rule `rotation`: a crowd of new clients does not make another client wait for all of its uploads. */
+/** The rules `rotation` and `overtake`: a crowd of new clients does not make another client wait for all its uploads. */
 
 import { expect, it } from 'vitest'
 import { budgetSize } from '../../src/budget/budget-size.ts'
@@ -31,7 +31,36 @@ it.each([0, 50, 100, 150, 199])('serves an established client at position %i of 
   expect(orderOf(traffic).slice(0, 3)).toContain(at)
 })
 
-it.each([0, 199])('serves a new client at position %i of established ones within one rotation', (at) => {
+it.each([0, 100, 199])('serves a new client at position %i of established ones within one rotation', (at) => {
   const traffic = Array.from({ length: CROWD }, (_, position) => (position === at ? FIRST_READ_BYTES : 1e6))
   expect(orderOf(traffic).slice(0, 3)).toContain(at)
+})
+
+/** Queues a crowd of uploads, and in their middle a new client that waits for the page of a scan. */
+function readerInCrowd(ledger: Ledger) {
+  const room = new WaitingRoom(ledger, () => {})
+  const order: string[] = []
+  for (let at = 0; at < CROWD; at++) {
+    if (at === CROWD / 2) room.ask({ transferredBytes: 0, resume: () => order.push('reader') }, 256 * 1024)
+    room.askToRead({ transferredBytes: 0, resume: () => order.push('upload') }, FIRST_READ_BYTES)
+  }
+  return { room, order }
+}
+
+it('serves a reader in the middle of a crowd of uploads within one rotation', () => {
+  const ledger = new Ledger(budgetSize())
+  ledger.outgoingBytes = ledger.size.bytes
+  const { room, order } = readerInCrowd(ledger)
+  ledger.outgoingBytes = 0
+  room.call()
+  expect(order.slice(0, 4)).toContain('reader')
+})
+
+it('lets a reply pass the uploads that wait for a slow disk', () => {
+  const ledger = new Ledger(budgetSize())
+  ledger.workingBytes = ledger.size.bytes / 4
+  ledger.outgoingBytes = ledger.workingBytes
+  const { room, order } = readerInCrowd(ledger)
+  room.call()
+  expect(order).toEqual(['reader'])
 })
