@@ -5,6 +5,7 @@
  */
 
 import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
+import { shownKeyOf } from '../model/hidden-key.ts'
 import type { KeyRange } from '../model/key-range.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
@@ -16,6 +17,14 @@ import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 /** The entries of one slice are in memory twice until it is merged, so a slice ends at this size. */
 const SLICE_BYTES_MAX = 2 ** 20
+/** A merged value with up to this many staged entries and removals is never split between two slices. */
+const WHOLE_VALUE_ENTRIES_MAX = 512
+
+/** What the store merges in one step: first the removals, then the entries. */
+interface Slice {
+  readonly removals: Entry[]
+  readonly entries: Entry[]
+}
 
 /** A pull or reconciliation that is not committed yet. */
 export interface UnfinishedExchange {
@@ -95,7 +104,43 @@ export class StagedEntries {
     return this.#table.size + this.removals.size === 0
   }
 
-  /** The next slice of at most `max` entries, or all that are left if `max` is `Infinity`. */
+  /**
+   * The next `max` removals and entries, and the rest of the last merged value among them. Watchers would otherwise see a
+   * state that no node ever had, such as a deleted count whose marker is already gone.
+   */
+  takeSlice(max: number): Slice {
+    const hasMergedValues = !this.#families.isEmpty || !this.removals.families.isEmpty
+    if (!hasMergedValues || !Number.isFinite(max)) return this.#takeInOrder(max)
+    const slice: Slice = { removals: [], entries: [] }
+    const bytesBefore = this.diskBytes
+    while (slice.removals.length + slice.entries.length < max && bytesBefore - this.diskBytes < SLICE_BYTES_MAX) {
+      const { removals, entries } = this.#takeInOrder(1)
+      const next = removals[0] ?? entries[0]
+      if (next === undefined) break
+      slice.removals.push(...removals)
+      slice.entries.push(...entries)
+      this.#completeValue(shownKeyOf(next.key), slice)
+    }
+    return slice
+  }
+
+  #takeInOrder(max: number): Slice {
+    const removals = this.removals.take(max)
+    return { removals, entries: this.take(max - removals.length) }
+  }
+
+  #completeValue(owner: string, slice: Slice): void {
+    const count = this.hiddenCountOf(owner)
+    if (count === 0 || count > WHOLE_VALUE_ENTRIES_MAX) return
+    for (const key of [owner, ...this.takeHiddenKeysOf(owner, count)]) {
+      const removal = this.removals.takeKey(key)
+      const entry = this.takeKey(key)
+      if (removal !== undefined) slice.removals.push(removal)
+      if (entry !== undefined) slice.entries.push(entry)
+    }
+  }
+
+  /** The next `max` entries, or all that are left if `max` is `Infinity`. */
   take(max: number): Entry[] {
     const bytesMax = Number.isFinite(max) ? SLICE_BYTES_MAX : max
     const bytesBefore = this.diskBytes

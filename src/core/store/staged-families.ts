@@ -18,10 +18,15 @@ export class StagedFamilies {
   /** For each listed row: the row before it, and the length of the list up to it. */
   readonly #previousRows = new RowNumbers(Uint32Array)
   readonly #lengths = new RowNumbers(Uint32Array)
+  #listCount = 0
 
   constructor(seed: KeySeed, records: EntryRecords) {
     this.#seed = seed
     this.#records = records
+  }
+
+  get isEmpty(): boolean {
+    return this.#listCount === 0
   }
 
   /** Call this for each new row of the table. */
@@ -31,6 +36,7 @@ export class StagedFamilies {
     const head = this.#heads.rowAt(hash, 0)
     if (head < 0) {
       this.#heads.add(hash, row)
+      this.#listCount++
       this.#lengths.set(row, 1)
       return
     }
@@ -57,8 +63,11 @@ export class StagedFamilies {
       if (this.#records.isUsed(row)) keys.push(this.#records.keyAt(row))
       row = this.#previousRows.get(row)
     }
-    if (length <= max) this.#heads.remove(hash, head)
-    else this.#heads.replace(hash, head, row)
+    if (length > max) this.#heads.replace(hash, head, row)
+    else {
+      this.#heads.remove(hash, head)
+      this.#listCount--
+    }
     return keys.reverse()
   }
 
