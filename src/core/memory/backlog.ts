@@ -115,12 +115,12 @@ export class Backlog {
     const passedMs = monoMs - this.#monoMs
     this.#monoMs = monoMs
     const members = [...membership.members.values()]
-    const heard = members.filter(({ heartbeat, heardMs }) => heartbeat.sequence > 0 && monoMs - heardMs < HEARD_MS)
+    const clocks = this.#heardClocks()
     const former = this.#latest
     // The rule `clocks`: this node's clock may be ahead, so the time is capped by its peers, or else by the monotonic
     // clock.
     const byOwnCount = former === undefined ? [] : [former.time + Math.round(passedMs * HLC_PER_MS)]
-    const limits = heard.length > 0 ? heard.map(({ heartbeat }) => heartbeat.closedTime) : byOwnCount
+    const limits = clocks.length > 0 ? clocks : byOwnCount
     // The rule `keep`: a pause does not count, since the writes of members could not arrive meanwhile.
     const runMs = former === undefined ? 0 : former.runMs + Math.min(passedMs, PAUSE_MS)
     const cuts = members.map(({ heartbeat: { origin } }): Cut => [origin, state.coverage.versionVector.get(origin)])
@@ -128,6 +128,13 @@ export class Backlog {
     const sinceSampleMs = runMs - (this.#samples.at(-1)?.runMs ?? Number.NEGATIVE_INFINITY)
     if (sinceSampleMs >= options.backlogKeepMs / SAMPLES_MAX) this.#samples.push(this.#latest)
     while ((this.#samples[1]?.runMs ?? runMs) <= runMs - options.backlogKeepMs) this.#samples.shift()
+  }
+
+  /** The hybrid clocks of the members that were heard shortly before the latest sample, or since. */
+  #heardClocks(): number[] {
+    return [...this.#context.membership.members.values()]
+      .filter(({ heartbeat, heardMs }) => heartbeat.sequence > 0 && this.#monoMs - heardMs < HEARD_MS)
+      .map(({ heartbeat }) => heartbeat.closedTime)
   }
 
   /** The rule `short`: whether the backlog no longer fits beside the data. */
@@ -227,7 +234,8 @@ export class Backlog {
     const others = this.#cuts().filter(([run]) => nameOf(run) !== peer)
     const cuts = others.map(([run, time]) => Math.max(time, seen.get(run)))
     const present = cuts.filter((cut) => cut >= earlyFloor)
-    const floor = Math.min(this.#latest.time, ...present) - this.#slack
+    // The rule `clocks`: the peer may have arrived after the latest sample.
+    const floor = Math.min(this.#latest.time, ...this.#heardClocks(), ...present) - this.#slack
     const omission = { floor, cuts: cuts.filter((cut) => cut < earlyFloor), slack: this.#slack }
     return (entry) =>
       entry.expiresAt !== undefined && isDue(omission, collectableFrom(entry), state.store.heldSince(entry.key))
