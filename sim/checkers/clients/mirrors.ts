@@ -146,16 +146,17 @@ export class Mirrors extends SceneChecker implements Checker {
     state.receivedBytes = client.traffic.receivedBytes
     const inSyncMs = this.scene.world.nowMs - mirror.ageMs
     const source = this.#connections.findLast(({ client, openedMs }) => client === state.name && openedMs < inSyncMs)
-    // The new node need not have the changes of the previous one.
-    if (source?.host !== state.source?.host) state.missedSinceMs.clear()
+    // The new node need not have the changes of the previous one. The same node may have undone them, which cannot be
+    // determined if it has stopped since.
+    const isUnverifiable = source !== state.source && !isReadable(source)
+    if (source?.host !== state.source?.host || isUnverifiable) state.missedSinceMs.clear()
     state.source = source
   }
 
   #compareWithNode(state: MirrorState): void {
     const { source, mirror, prefix, missedSinceMs } = state
     const { world, ledger, valueLedger, phase } = this.scene
-    if (source?.host === undefined || source.host !== source.node.host) return
-    if (!source.node.isServing || source.node.isPaused) return
+    if (source?.host === undefined || !isReadable(source)) return
     for (const key of new Set([...ledger.keys, ...valueLedger.keys, ...mirror.keys()])) {
       if (!key.startsWith(prefix) || isHiddenKey(key)) continue
       // Reading a merged value steps the replica, which would influence the run while faults are being injected.
@@ -180,6 +181,13 @@ export class Mirrors extends SceneChecker implements Checker {
       )
     }
   }
+}
+
+/** Whether the process behind this connection still answers reads. */
+function isReadable(connection: Connection | undefined): boolean {
+  if (connection === undefined) return false
+  const { host, node } = connection
+  return host === node.host && node.isServing && !node.isPaused
 }
 
 function textOf(entry: Entry | undefined): string | undefined {

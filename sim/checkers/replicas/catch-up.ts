@@ -20,8 +20,8 @@ import { isOperation, type Plan } from '../../plan/plan.ts'
 const LAG_MS_MAX = 3_000
 /** The share of the memory limit that the manual allows for transfers. */
 const TRANSFER_SHARE = 1 / 4
-/** While there is a cache to evict, the store and the transfers stay below this multiple of the limit. */
-const WITH_CACHE_FACTOR = 9 / 8
+/** Up to this multiple of the limit, a transfer keeps two versions of a key. A cache evicts to stay below it. */
+const TWO_VERSIONS_FACTOR = 9 / 8
 /** Tolerance: a node checks its transfers only once per tick, and has a window of pieces in flight. */
 const ONE_MORE_BYTES = 8_000
 /** The maximum overhead of an entry beyond its key and value. */
@@ -103,11 +103,13 @@ export class CatchUp extends SceneChecker implements Checker {
    * writes that it does not cover yet, so the rest is used for sending.
    */
   #checkSenderMemory({ name }: SimNode, replica: Replica): void {
-    const { transferBytes, limitBytes = Number.POSITIVE_INFINITY } = replica.memory.report
+    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY } = replica.memory.report
     // A node joins with a pull, whose responder sends its copies of overwritten entries first. They accumulate only if
     // the link is slower than the writes.
     const servesFastPull = this.#isSteady && this.scene.nodes.some(({ host }) => host?.replica.isJoining)
-    const allowedBytes = (servesFastPull ? 0 : TRANSFER_SHARE * limitBytes) + ONE_MORE_BYTES
+    // Then they may also use what the store leaves free, up to the bound of the rule `successor`.
+    const freeBytes = this.#isTooSlow ? TWO_VERSIONS_FACTOR * limitBytes - usedBytes : 0
+    const allowedBytes = (servesFastPull ? 0 : Math.max(TRANSFER_SHARE * limitBytes, freeBytes)) + ONE_MORE_BYTES
     if (transferBytes <= allowedBytes) return
     const paidBytes = servesFastPull ? 0 : bytesPaidByCache(replica)
     const senderBytes = transferBytes - this.#uncoveredBytes(replica) - paidBytes
@@ -118,7 +120,7 @@ export class CatchUp extends SceneChecker implements Checker {
   /** The cache must shrink during a transfer, or else the keys outside it could no longer change atomically. */
   #checkCacheMakesRoom({ name }: SimNode, { memory, store }: Replica): void {
     const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY, evictPrefixes } = memory.report
-    if (store.isApplying || usedBytes + transferBytes <= WITH_CACHE_FACTOR * limitBytes) return
+    if (store.isApplying || usedBytes + transferBytes <= TWO_VERSIONS_FACTOR * limitBytes) return
     const cached = [...store.all()].filter(({ key }) => isCacheKey(evictPrefixes, key))
     const cachedBytes = cached.reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
     if (cachedBytes > TRANSFER_SHARE * limitBytes)

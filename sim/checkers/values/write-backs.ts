@@ -39,7 +39,10 @@ export class WriteBacks {
   }
 
   received(voter: string, message: AgreementMessage): void {
-    if (message.kind === 'release') this.#unfinished.delete(`${voter} ${message.attempt}`)
+    const id = `${voter} ${message.attempt}`
+    if (message.kind === 'release') this.#unfinished.delete(id)
+    // If the release has overtaken the request, the range stays open.
+    if (message.kind === 'ask' && message.begin !== undefined) this.#unfinished.set(id, message.begin + RANGE_LENGTH)
   }
 
   /** Called when a node restarts or receives a seat, and so no longer knows which earlier ranges were finished. */

@@ -1,0 +1,23 @@
+/**
+ * Seeds of scenarios that once violated an invariant. Unlike the plans in `past-runs.test.ts`, they can include programs,
+ * but a change to how plans are drawn gives them other faults.
+ */
+
+import { expect, it } from 'vitest'
+import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
+import { runSeed } from '../../sim/soak/soak.ts'
+import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+
+const SEEDS: readonly [title: string, scenario: string | undefined, seed: number, shortMemory?: true][] = [
+  ['I7: a reconciliation omits no value that has not expired by the clock of a new member', 'combined', 87000236],
+  ['I32: a range stays open if its release overtakes its request', 'combined', 86000297],
+  ['I38: a watch sees no deleted count while a reconciliation is merged', 'counting', 86000058],
+  ['I39: a node stops right after a mirror has caught up with it', 'combined', 87000038],
+]
+
+for (const [title, scenario, seed, shortMemory] of SEEDS) {
+  it.runIf(RUNS_SLOW_TESTS)(title, async () => {
+    const { violation } = await runSeed({ ...SWARM_DEFAULTS, scenario, shortMemory }, seed)
+    expect(violation).toBeUndefined()
+  })
+}
