@@ -11,6 +11,7 @@ import { brisk } from '../sim/scenarios/brisk.ts'
 import { type SeedReport, soak } from '../sim/soak/soak.ts'
 import { SoakTally } from '../sim/soak/soak-tally.ts'
 import { say } from './part.ts'
+import { SavedResults } from './sweep/saved-results.ts'
 import { TARGETS, type Target } from './sweep/targets.ts'
 import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './sweep/verdict.ts'
 
@@ -21,6 +22,7 @@ const argv = yargs(hideBin(process.argv))
   .option('times', { type: 'number', default: 1, describe: 'run this many times the usual number of seeds' })
   .option('brisk-times', { type: 'number', describe: 'the same for the scenario brisk; by default as --times' })
   .option('jobs', { type: 'number', default: availableParallelism(), describe: 'number of threads' })
+  .option('results', { type: 'string', describe: 'save passed seeds in this folder, and skip those that it has' })
   .option('counts', { type: 'boolean', default: false, describe: 'print the mean of every counter' })
   .strict()
   .parseSync()
@@ -36,8 +38,11 @@ async function sweep(target: Target): Promise<void> {
   const replayOf = (seed: number): string => `npm run sim -- replay ${seed}${flag}`
   const isBrisk = scenario === brisk.name
   const tally = new SoakTally()
+  const results = argv.results === undefined ? undefined : new SavedResults(argv.results, target)
   const startedMs = performance.now()
   const report = (one: SeedReport): boolean => {
+    results?.save(one)
+    if (one.violation !== undefined) say(`${one.violation.id} is broken: ${replayOf(one.seed)}`)
     tally.add(one)
     total.add(one)
     if (!isBrisk) fullRuns.add(one)
@@ -45,12 +50,14 @@ async function sweep(target: Target): Promise<void> {
     return true
   }
   const seeds = target.seeds * (isBrisk ? (argv.briskTimes ?? argv.times) : argv.times)
-  await soak({ shape: { ...SWARM_DEFAULTS, scenario, shortMemory }, from: argv.from, seeds, jobs: argv.jobs, report })
+  const shape = { ...SWARM_DEFAULTS, scenario, shortMemory }
+  await soak({ shape, from: argv.from, seeds, jobs: argv.jobs, saved: (seed) => results?.find(seed), report })
   const seconds = Math.round((performance.now() - startedMs) / 1_000)
   const meanOf = (name: string): string => `${name} ${((tally.counts[name] ?? 0) / tally.ran).toFixed(1)}`
   const means = Object.keys(argv.counts ? tally.counts : target.reaches).map(meanOf)
   const name = `${scenario ?? 'random'}${shortMemory ? ' with short memory' : ''}`
-  say(`${name}: ${seeds} seeds, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`)
+  const resumed = results === undefined ? '' : ` (${results.found} from earlier sweeps)`
+  say(`${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`)
   for (const { seed, violation } of tally.failed)
     failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)
   failures.push(...missedCounters(target, tally))

@@ -1,11 +1,15 @@
 /** The sweep covers every scenario, and notices runs that have stopped testing what they are meant to. */
 
-import { expect, it } from 'vitest'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { SavedResults } from '../../scripts/sweep/saved-results.ts'
 import { TARGETS } from '../../scripts/sweep/targets.ts'
 import { grownExemptions, missedCounters, missedFaults } from '../../scripts/sweep/verdict.ts'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { SCENARIOS, STORY_FAMILIES } from '../../sim/scenarios/index.ts'
-import { runSeed } from '../../sim/soak/soak.ts'
+import { runSeed, soak } from '../../sim/soak/soak.ts'
 import { SoakTally } from '../../sim/soak/soak-tally.ts'
 
 it('has a target for the random runs and for every scenario that nodes survive', () => {
@@ -35,4 +39,20 @@ it('reports an exemption that too many runs need', async () => {
   const report = await runSeed({ ...SWARM_DEFAULTS, seconds: 0, scenario: undefined }, 1)
   tally.add({ ...report, counts: { 'exempt: deletedCountStays': 1 } })
   expect(grownExemptions(tally)).toEqual(['1 runs needed the exemption deletedCountStays, and the limit is 0'])
+})
+
+it('resumes with the saved seeds that have passed, and repeats one that has failed', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-sweep-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const shape = { ...SWARM_DEFAULTS, scenario: 'agreed' }
+  const results = new SavedResults(folder, { scenario: 'agreed', seeds: 2, reaches: {} })
+  const [first, second] = [await runSeed(shape, 1), await runSeed(shape, 2)]
+  results.save(first)
+  results.save({ ...second, violation: { id: 'I0', rule: 'no node stops', finding: 'n1 has stopped' } })
+
+  const reports: object[] = []
+  const saved = (seed: number) => results.find(seed)
+  await soak({ shape, from: 1, seeds: 2, jobs: 1, saved, report: (one) => reports.push(one) > 0 })
+  expect(results.found).toBe(1)
+  expect(reports).toEqual([first, second])
 })
