@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
+import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { DiskStage, put } from './disk-stage.ts'
 
 const SEGMENT_BYTES = 100_000
@@ -36,3 +37,33 @@ it('a checkpoint that begins while a pull is merged stays within the documented 
   expect(host.checkpointsWritten).toBe(1)
   expect(peakBytes).toBeLessThan(2 * host.replica.checkpointBytes + SEGMENT_BYTES)
 })
+
+it.each([0.3, 0.5, 0.6, 0.95])(
+  'a node that is %f full and returns after every key has changed needs at most 2.5 times its memory limit',
+  async (share) => {
+    const stage = new DiskStage()
+    const disk = stage.disk()
+    const memoryBytesMax = 2_000_000
+    const replica = { ...REPLICA_DEFAULTS, memoryBytesMax, pieceBytesMax: 4_000 }
+    // The queue of the log has the same share of the limit as in a container of 384 MiB.
+    const limits = { ...HOST_DEFAULTS, logQueueBytesMax: (16 / 179) * memoryBytesMax }
+    const options = { segmentBytesMax: SEGMENT_BYTES, limits, replica }
+    const peer = stage.host('a', undefined, [], options).host
+    const keys = Array.from({ length: (share * memoryBytesMax) / 1_100 }, (_, n) => `k${n}`)
+    let peakBytes = 0
+    disk.onOperation(() => {
+      peakBytes = Math.max(peakBytes, disk.usedBytes)
+      return undefined
+    })
+    await stage.time.advance(1_000)
+    for (const letter of 'abcd') {
+      for (const key of keys) put(peer, key, letter.repeat(VALUE.length))
+      const { host } = stage.host('b', disk.mount(), ['a'], options)
+      await stage.time.advance(10_000)
+      expect(keys.filter((key) => host.reads.get(key)?.value?.[0] !== letter.charCodeAt(0))).toEqual([])
+      host.close(() => {})
+      await stage.time.advance(3_000)
+    }
+    expect(peakBytes).toBeLessThan(2.5 * memoryBytesMax + SEGMENT_BYTES)
+  },
+)
