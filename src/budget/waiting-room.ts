@@ -142,7 +142,8 @@ export class WaitingRoom {
     for (let left = this.#wishes.size; left > 0 && !this.#isBurstOver; left--) {
       const waiter = this.#next
       if (waiter === undefined) return
-      this.#rotationIndex = (this.#rotationIndex + 1) % ROTATION.length
+      // A reply that overtakes must not cost the blocked waiter its turn.
+      if (waiter === this.#inTurn) this.#rotationIndex = (this.#rotationIndex + 1) % ROTATION.length
       this.#dequeue(waiter)
       this.#called = waiter
       waiter.resume()
@@ -152,7 +153,7 @@ export class WaitingRoom {
 
   /** The waiter that may proceed now. */
   get #next(): Waiter | undefined {
-    const inTurn = this.#nextInRotation ?? oldestOf(this.#wishes)
+    const inTurn = this.#inTurn
     if (inTurn === undefined || this.#mayProceed(inTurn)) return inTurn
     // The rule `overtake`.
     const mayOvertake = this.#ledger.flowingBytes > 0 || this.#isShareOfGrantsUsed
@@ -160,7 +161,11 @@ export class WaitingRoom {
     return reader !== undefined && this.#mayProceed(reader) ? reader : undefined
   }
 
-  get #nextInRotation(): Waiter | undefined {
+  get #inTurn(): Waiter | undefined {
+    return this.#preferred ?? oldestOf(this.#wishes)
+  }
+
+  get #preferred(): Waiter | undefined {
     switch (ROTATION[this.#rotationIndex]) {
       case 'newcomer':
         return this.#newcomers.at(-1)

@@ -42,7 +42,7 @@ function readerInCrowd(ledger: Ledger) {
   const order: string[] = []
   for (let at = 0; at < CROWD; at++) {
     if (at === CROWD / 2) room.ask({ transferredBytes: 0, resume: () => order.push('reader') }, 256 * 1024)
-    room.askToRead({ transferredBytes: 0, resume: () => order.push('upload') }, FIRST_READ_BYTES)
+    room.askToRead({ transferredBytes: 0, resume: () => order.push(`upload ${at}`) }, FIRST_READ_BYTES)
   }
   return { room, order }
 }
@@ -63,4 +63,16 @@ it('lets a reply pass the uploads that wait for a slow disk', () => {
   const { room, order } = readerInCrowd(ledger)
   room.call()
   expect(order).toEqual(['reader'])
+})
+
+it('keeps the turn of an upload that a reply has passed', () => {
+  const ledger = new Ledger(budgetSize())
+  ledger.workingBytes = ledger.size.bytes / 4
+  ledger.outgoingBytes = ledger.workingBytes
+  const { room, order } = readerInCrowd(ledger)
+  room.call()
+  ledger.workingBytes = 0
+  ledger.outgoingBytes = 0
+  room.call()
+  expect(order.slice(0, 2)).toEqual(['reader', 'upload 0'])
 })
