@@ -99,7 +99,7 @@ export class PullSnapshot implements Snapshot {
       return
     }
     this.#replacedRows.delete(row)
-    this.#copyRows.push(this.#copies.add(entry))
+    if (this.#isUnseen(entry)) this.#copyRows.push(this.#copies.add(entry))
   }
 
   /**
@@ -113,6 +113,11 @@ export class PullSnapshot implements Snapshot {
     if (first === 'newest') this.#takeNewest(batch)
     while (!batch.isFull && this.#unfinished.size > 0) this.#advanceOldestCursor(batch)
     return batch.entries
+  }
+
+  /** A successor may be a write that the reader already has. */
+  #isUnseen({ origin, time }: EntryHead): boolean {
+    return time > this.#seen.get(origin)
   }
 
   #isAheadOfCursor(entry: EntryHead | undefined): boolean {
@@ -135,7 +140,7 @@ export class PullSnapshot implements Snapshot {
     while (!batch.isFull && this.#replacedRows.size > 0) {
       row = this.#replacedRows.takeFrom(row)
       const successor = this.#records.entryAt(row)
-      if (successor.time > this.#seen.get(successor.origin)) batch.add(successor)
+      if (this.#isUnseen(successor)) batch.add(successor)
     }
   }
 
