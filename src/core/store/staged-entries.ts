@@ -17,7 +17,7 @@ import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 /** The entries of one slice are in memory twice until it is merged, so a slice ends at this size. */
 const SLICE_BYTES_MAX = 2 ** 20
-/** A merged value with up to this many staged entries and removals is never split between two slices. */
+/** A merged value is split between slices only if it has more staged entries and removals, or exceeds `SLICE_BYTES_MAX`. */
 const WHOLE_VALUE_ENTRIES_MAX = 512
 
 /** What the store merges in one step: first the removals, then the entries. */
@@ -105,7 +105,7 @@ export class StagedEntries {
   }
 
   /**
-   * The next `max` removals and entries, and the rest of the last merged value among them. Watchers would otherwise see a
+   * About `max` removals and entries, with each small merged value among them complete. Watchers would otherwise see a
    * state that no node ever had, such as a deleted count whose marker is already gone.
    */
   takeSlice(max: number): Slice {
@@ -132,6 +132,7 @@ export class StagedEntries {
   #completeValue(owner: string, slice: Slice): void {
     const count = this.hiddenCountOf(owner)
     if (count === 0 || count > WHOLE_VALUE_ENTRIES_MAX) return
+    if (this.#families.isLargerThan(owner, SLICE_BYTES_MAX)) return
     for (const key of [owner, ...this.takeHiddenKeysOf(owner, count)]) {
       const removal = this.removals.takeKey(key)
       const entry = this.takeKey(key)
@@ -140,7 +141,7 @@ export class StagedEntries {
     }
   }
 
-  /** The next `max` entries, or all that are left if `max` is `Infinity`. */
+  /** The next slice of at most `max` entries, or all that are left if `max` is `Infinity`. */
   take(max: number): Entry[] {
     const bytesMax = Number.isFinite(max) ? SLICE_BYTES_MAX : max
     const bytesBefore = this.diskBytes

@@ -11,10 +11,10 @@ const ORIGIN = 'n1/1/rs/abcdefghij'
 const ELEMENTS = ['', 'fa', 'fb', 'fc']
 const KEYS = ['a', 'b', 'c', 'd', 'e'].flatMap((key) => ELEMENTS.map((element) => elementKeyOf(key, element)))
 
-function slicesOf(removed: readonly string[], written: readonly string[], max: number): string[][] {
+function slicesOf(removed: readonly string[], written: readonly string[], max: number, valueBytes = 1): string[][] {
   const staged = new StagedEntries(seedOf('test'))
   for (const key of removed) staged.removals.push(tombstone(key, 1, ORIGIN))
-  for (const key of written) staged.push(liveEntry(key, 2, ORIGIN, Buffer.from('v')))
+  for (const key of written) staged.push(liveEntry(key, 2, ORIGIN, Buffer.alloc(valueBytes)))
   const slices = []
   while (!staged.isDrained) {
     const { removals, entries } = staged.takeSlice(max)
@@ -39,4 +39,10 @@ it('delivers every change once, and all changes of a small merged value in one s
 it('splits a large merged value, so that it does not block the event loop', () => {
   const fields = Array.from({ length: 2_000 }, (_, n) => elementKeyOf('map', `f${n}`))
   expect(slicesOf([], fields, 500).map(({ length }) => length)).toEqual([500, 500, 500, 500])
+})
+
+it('splits a merged value with few but large fields, so that it is not in memory twice', () => {
+  const fields = Array.from({ length: 40 }, (_, n) => elementKeyOf('map', `f${n}`))
+  const lengths = slicesOf([], fields, 500, 256 * 1024).map(({ length }) => length)
+  expect(Math.max(...lengths)).toBeLessThanOrEqual(8)
 })
