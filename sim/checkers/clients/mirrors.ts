@@ -148,8 +148,10 @@ export class Mirrors extends SceneChecker implements Checker {
     const source = this.#connections.findLast(({ client, openedMs }) => client === state.name && openedMs < inSyncMs)
     // The new node need not have the changes of the previous one. The same node may have undone them, which cannot be
     // determined if it has stopped since.
+    if (source?.host !== state.source?.host) state.missedSinceMs.clear()
     const isUnverifiable = source !== state.source && !isReadable(source)
-    if (source?.host !== state.source?.host || isUnverifiable) state.missedSinceMs.clear()
+    if (state.missedSinceMs.size > 0 && this.isExempt('answerOfStoppedProcess', isUnverifiable))
+      state.missedSinceMs.clear()
     state.source = source
   }
 

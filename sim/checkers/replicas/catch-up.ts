@@ -108,7 +108,8 @@ export class CatchUp extends SceneChecker implements Checker {
     // the link is slower than the writes.
     const servesFastPull = this.#isSteady && this.scene.nodes.some(({ host }) => host?.replica.isJoining)
     // Then they may also use what the store leaves free, up to the bound of the rule `successor`.
-    const freeBytes = this.#isTooSlow ? TWO_VERSIONS_FACTOR * limitBytes - usedBytes : 0
+    const mayFillStore = this.#isTooSlow && replica.options.evictPrefixes.length === 0
+    const freeBytes = mayFillStore ? TWO_VERSIONS_FACTOR * limitBytes - usedBytes : 0
     const allowedBytes = (servesFastPull ? 0 : Math.max(TRANSFER_SHARE * limitBytes, freeBytes)) + ONE_MORE_BYTES
     if (transferBytes <= allowedBytes) return
     const paidBytes = servesFastPull ? 0 : bytesPaidByCache(replica)

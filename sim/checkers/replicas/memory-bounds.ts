@@ -165,7 +165,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     // The rule `clocks` forbids a floor in the future, even if such garbage fills the node.
     const { cacheGarbageBytes } = replica.store
     const aheadMs = unixMsFromHlc(oldestCacheGarbageOf(replica)) - SIM_EPOCH_MS - this.scene.world.nowMs
-    const isFarAhead = cacheGarbageBytes > 0 && aheadMs > replica.options.maxClockSkewMs / 2
+    const isFarAhead = Number.isFinite(aheadMs) && aheadMs > replica.options.maxClockSkewMs / 2
     const fillsNode = cacheGarbageBytes > limitBytes / 4 || bytes + cacheGarbageBytes >= NEARLY_FULL_SHARE * limitBytes
     if (this.isExempt('garbageBehindWrongClock', isFarAhead && fillsNode)) return
     throw this.broken(`${name} refuses a write with ${bytes} bytes outside its cache; its limit is ${limitBytes}`)

@@ -2,7 +2,7 @@
  * Part of I30: the documented exception to the rule `recount`. If a run keeps adding to a shard that a delete marker
  * hides, the deleting node must reset the deleted part of the count. That part may remain only if the node could not do
  * so: it lost its disk, it crashed between logging the shard and logging the reset, it has not been in contact with the
- * run yet, it still refuses writes because of its clock, or a node that was short of memory removed the hidden shard
+ * run yet, it still considers its clock to be wrong, or a node that was short of memory removed the hidden shard
  * before the new one arrived.
  */
 
