@@ -11,7 +11,7 @@ import { brisk } from '../sim/scenarios/brisk.ts'
 import { type SeedReport, soak } from '../sim/soak/soak.ts'
 import { SoakTally } from '../sim/soak/soak-tally.ts'
 import { say } from './part.ts'
-import { SavedResults } from './sweep/saved-results.ts'
+import { currentBuild, SavedResults } from './sweep/saved-results.ts'
 import { TARGETS, type Target } from './sweep/targets.ts'
 import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './sweep/verdict.ts'
 
@@ -27,6 +27,7 @@ const argv = yargs(hideBin(process.argv))
   .strict()
   .parseSync()
 
+const build = currentBuild()
 const total = new SoakTally()
 /** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
 const fullRuns = new SoakTally()
@@ -38,7 +39,7 @@ async function sweep(target: Target): Promise<void> {
   const replayOf = (seed: number): string => `npm run sim -- replay ${seed}${flag}`
   const isBrisk = scenario === brisk.name
   const tally = new SoakTally()
-  const results = argv.results === undefined ? undefined : new SavedResults(argv.results, target)
+  const results = argv.results === undefined ? undefined : new SavedResults(argv.results, target, build)
   const startedMs = performance.now()
   const report = (one: SeedReport): boolean => {
     results?.save(one)
@@ -56,7 +57,10 @@ async function sweep(target: Target): Promise<void> {
   const meanOf = (name: string): string => `${name} ${((tally.counts[name] ?? 0) / tally.ran).toFixed(1)}`
   const means = Object.keys(argv.counts ? tally.counts : target.reaches).map(meanOf)
   const name = `${scenario ?? 'random'}${shortMemory ? ' with short memory' : ''}`
-  const resumed = results === undefined ? '' : ` (${results.found} from earlier sweeps)`
+  const resumed =
+    results === undefined
+      ? ''
+      : ` (${results.found} saved earlier, ${results.foundOfOtherBuilds} of them by other builds)`
   say(`${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`)
   for (const { seed, violation } of tally.failed)
     failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)

@@ -45,14 +45,17 @@ it('resumes with the saved seeds that have passed, and repeats one that has fail
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-sweep-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const shape = { ...SWARM_DEFAULTS, scenario: 'agreed' }
-  const results = new SavedResults(folder, { scenario: 'agreed', seeds: 2, reaches: {} })
+  const target = { scenario: 'agreed', seeds: 2, reaches: {} }
+  const earlier = new SavedResults(folder, target, 'old build')
+  const results = new SavedResults(folder, target, 'new build')
   const [first, second] = [await runSeed(shape, 1), await runSeed(shape, 2)]
-  results.save(first)
-  results.save({ ...second, violation: { id: 'I0', rule: 'no node stops', finding: 'n1 has stopped' } })
+  earlier.save(first)
+  earlier.save({ ...second, violation: { id: 'I0', rule: 'no node stops', finding: 'n1 has stopped' } })
 
   const reports: object[] = []
   const saved = (seed: number) => results.find(seed)
   await soak({ shape, from: 1, seeds: 2, jobs: 1, saved, report: (one) => reports.push(one) > 0 })
   expect(results.found).toBe(1)
+  expect(results.foundOfOtherBuilds).toBe(1)
   expect(reports).toEqual([first, second])
 })
