@@ -5,7 +5,7 @@
 
 import { CLOCK_DRIFT_MAX } from '../../src/core/membership/heartbeat-ages.ts'
 import type { OriginId } from '../../src/core/model/origin.ts'
-import type { Heartbeat } from '../../src/core/protocol/message.ts'
+import type { Heartbeat, Message } from '../../src/core/protocol/message.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 
@@ -40,6 +40,13 @@ export class HeartbeatDelays {
     const { heartbeat } = host.replica
     const own = getOrInsert(this.#departures, heartbeat.origin, () => new Map())
     if (!own.has(heartbeat.sequence)) own.set(heartbeat.sequence, { atMs: nowMs, senderOffsetMs: clock.offMs })
+  }
+
+  /** False for a push that only repeats the latest heartbeat of its sender, which most messages are. */
+  mayBringHeartbeat({ host }: SimNode, { heartbeat, body }: Message): boolean {
+    if (body.kind !== 'push' || host === undefined) return true
+    const latest = this.#arrivals.get(host)?.get(heartbeat.origin)?.at(-1)
+    return latest?.departure !== this.#departures.get(heartbeat.origin)?.get(heartbeat.sequence)
   }
 
   /** Records the heartbeats of the node's members that are new after a message of the peer `from`. */

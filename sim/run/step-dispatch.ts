@@ -32,8 +32,8 @@ export class StepDispatch {
   }
 
   step(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
-    const inputKind = input.kind === 'message' ? input.message.body.kind : input.kind
-    let mask = this.#everyStep | (this.#byInput.get(inputKind) ?? 0)
+    let mask = this.#everyStep | (this.#byInput.get(input.kind) ?? 0)
+    if (input.kind === 'message') mask |= this.#byInput.get(input.message.body.kind) ?? 0
     for (const effect of effects) {
       mask |= this.#byEffect.get(effect.kind) ?? 0
       if (effect.kind === 'append') mask |= this.#byEffect.get(effect.record.kind) ?? 0

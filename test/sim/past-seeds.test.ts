@@ -12,6 +12,7 @@ const SEEDS: readonly [title: string, scenario: string | undefined, seed: number
   ['I7: a reconciliation omits no value that has not expired by the clock of a new member', 'combined', 87000236],
   ['I17: a pull omits a successor that the requester has, also if it is replaced again', 'full-caches', 88000047],
   ['I32: a range stays open if its release overtakes its request', 'combined', 86000297],
+  ['I37: a probe delivers a lost heartbeat late, after its clock was set forward', 'brisk', 88000508],
   ['I38: a watch sees no deleted count while a reconciliation is merged', 'counting', 86000058],
   ['I39: a node stops right after a mirror has caught up with it', 'combined', 87000038],
 ]

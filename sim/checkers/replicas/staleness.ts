@@ -23,7 +23,7 @@ export class Staleness extends SceneChecker implements Checker {
   readonly id = 'I37'
   readonly rule =
     'a node has every write that a member accepted longer ago than the staleness that it reports, and that staleness is small once all faults are over'
-  readonly handles: Handles = { inputs: ['tick', 'gossip', 'linkUp'], effects: ['write', 'gossip'] }
+  readonly handles: Handles = { inputs: ['tick', 'message', 'linkUp'], effects: ['write', 'gossip'] }
   readonly #delays = new HeartbeatDelays()
   /** Write → the true time at which its author logged it, ms. */
   readonly #acceptedMs = new WeakMap<Entry, number>()
@@ -37,7 +37,8 @@ export class Staleness extends SceneChecker implements Checker {
     const { ledger, world } = this.scene
     this.#hasClockErred ||= node.clock.offMs !== 0
     this.#delays.noteOwn(node, world.nowMs)
-    if (input.kind === 'message') this.#delays.noteReceived(node, input.from, world.nowMs)
+    const hasHeartbeat = input.kind === 'message' && this.#delays.mayBringHeartbeat(node, input.message)
+    if (hasHeartbeat) this.#delays.noteReceived(node, input.from, world.nowMs)
     if (input.kind === 'linkUp') this.#delays.noteReceived(node, input.peer, world.nowMs)
     for (const effect of effects) {
       if (effect.kind !== 'append' || effect.record.kind !== 'write') continue
@@ -47,9 +48,9 @@ export class Staleness extends SceneChecker implements Checker {
         if (write !== undefined) this.#acceptedMs.set(write, world.nowMs)
       }
     }
-    // Check after each message, since a heartbeat lowers the bound and the next message may already hide an error.
+    // Check after each heartbeat, since it lowers the bound and the next message may already hide an error.
     const replica = node.host?.replica
-    if (input.kind === 'message' && node.isServing && replica !== undefined) this.#checkBound(node, replica, now)
+    if (hasHeartbeat && node.isServing && replica !== undefined) this.#checkBound(node, replica, now)
   }
 
   sample(): void {
