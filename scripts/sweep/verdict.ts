@@ -19,7 +19,8 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   contestedExpiry: 0.12,
   // Four of five runs of `full-caches` need it, which are 3 % of all runs.
   appliedAheadOfCommit: 0.085,
-  refusalAfterWrongClock: 0.05,
+  // The faults leave a clock far ahead in one of nine brisk runs, and a release has four times their usual share.
+  refusalAfterWrongClock: 0.065,
   failedDeviceDisk: 0.05,
   unsavedDeviceChange: 0.04,
   writeOfUnknownRun: 0.04,
@@ -28,6 +29,8 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   shutdownWithoutPeer: 0.035,
   upkeepWhileIdle: 0.035,
   diskOfDuplicate: 0.03,
+  // The plans contain that command: a fifth of the runs of `elections` need it, and a few of `agreed`.
+  votersReplacedByOperator: 0.03,
 }
 const RARE_EXEMPT_SHARE_MAX = 0.02
 
