@@ -13,6 +13,7 @@ import { startLanes } from '../../lanes.ts'
 import { machineMs } from '../../machine-clock.ts'
 import type { Scope } from '../../scope.ts'
 import { contentsOf } from '../../served-node.ts'
+import { until } from '../../until.ts'
 import { Tally } from '../upgrade/tally.ts'
 import { RECORD_PREFIX, RecordLedger } from './record-ledger.ts'
 
@@ -31,6 +32,7 @@ const CHECKED_LANES = 4
 const CHECKED_REST_MS = 160
 const CALL_MS = 10_000
 const BARRIER_MS = 30_000
+const DRAINED_MS_MAX = 120_000
 /** A deleted value that came back on some nodes only must be gone again after this time. */
 const REPAIR_MS_MAX = 60_000
 
@@ -81,8 +83,14 @@ export class SoakLoad {
   }
 
   /** Resolves when no write of a record or a counter is under way. */
-  stopChecked(): Promise<void> {
-    return this.#stopChecked()
+  async stopChecked(): Promise<void> {
+    await this.#stopChecked()
+    // A write that has timed out may still wait in its connection. A later write on that connection is applied after it.
+    const drain = (client: Client<string>, node: number): Promise<unknown> =>
+      until(`n${node + 1} has served the earlier writes`, DRAINED_MS_MAX, () =>
+        this.succeeds(client.put(`barrier/${node}`, '', { timeout: BARRIER_MS })),
+      )
+    await Promise.all(this.#clients.map(drain))
   }
 
   /** Throws if a node has lost or revived anything. Each node must have all writes of records and counters. */
