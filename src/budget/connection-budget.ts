@@ -194,10 +194,11 @@ export class ConnectionBudget implements AccountOwner {
     const holders = [...this.#accounts].filter(({ heldBytes }) => heldBytes > SMALL_BYTES)
     const slow = holders.filter(({ isSlow }) => isSlow).sort((a, b) => b.heldBytes - a.heldBytes)
     const stalled = slow.filter(({ progress }) => progress.isStalled)
-    let missingBytes = Math.max(holders.length > 1 ? -this.ledger.roomBytes : 0, this.waiting.missingBytes)
+    const missingBytes = Math.max(holders.length > 1 ? -this.ledger.roomBytes : 0, this.waiting.missingBytes)
+    // A disconnect frees less than the client holds if other clients wait for the same values.
+    const usedBytesMax = this.ledger.usedBytes - missingBytes
     for (const account of stalled) {
-      const isInTheWay = missingBytes > 0
-      missingBytes -= account.heldBytes
+      const isInTheWay = this.ledger.usedBytes > usedBytesMax
       if (isInTheWay || (account.progress.isDead && this.ledger.isShort)) this.disconnect(account, 'stalled')
     }
     this.#disconnectStalledCrowd()

@@ -233,6 +233,23 @@ describe('without buffer space', () => {
     expect(mayReply).toBe(true)
   })
 
+  it('enough stalled subscribers are disconnected at once, although they share their messages', async () => {
+    const { time, connect, crowd } = setUp()
+    const message = {}
+    for (const client of crowd(200)) {
+      client.account.backlog.add(message, 4 * MIB)
+      client.hold({ unsentBytes: MIB / 10 })
+    }
+    const { account, session } = connect()
+    let mayReply = account.mayReply(MIB)
+    expect(mayReply).toBe(false)
+    session.resume = () => {
+      mayReply = account.mayReply(MIB)
+    }
+    await time.advance(STALLED_MS + 2 * TICK_MS)
+    expect(mayReply).toBe(true)
+  })
+
   it('backlogs that have used up the room still reach clients that read', () => {
     const { time, crowd } = setUp()
     let delivered = 0
