@@ -103,6 +103,8 @@ export class SoakLoad {
       await sleep(1_000)
       views = await readViews()
     }
+    if (this.records.isBeingRepaired(views))
+      throw new Error(`a deleted value has come back on some nodes only, and is still there after ${REPAIR_MS_MAX} ms`)
     await this.records.check(views, this.#readers[this.anyNode()[1]] as Client<string>)
     for (const [node, client] of this.#readers.entries()) {
       for (const [at, tally] of this.#tallies.entries())

@@ -1,5 +1,6 @@
 /** Prints the figures of a soak, and judges those that only the whole run can show. */
 
+import { queueLimits } from '../../../src/node/container-fit.ts'
 import { quantile } from '../../bench/rounds.ts'
 import type { Counts } from '../../chaos/counts.ts'
 import type { Say } from '../../part.ts'
@@ -86,8 +87,9 @@ export function judge(soak: Soak): void {
   if (failures.length > 0) throw new Error(failures.join('; '))
 }
 
+/** The bound of the manual, with the writes in flight. */
 function diskBytesMax({ samples }: Soak): number {
-  return 2 * samples.peakCountedBytes + SEGMENT_BYTES
+  return 2 * samples.peakCountedBytes + SEGMENT_BYTES + queueLimits(CONTAINER_BYTES).logQueueBytesMax
 }
 
 function restingThirds({ restingBytes }: Soak): readonly [firstBytes: number, lastBytes: number] {
