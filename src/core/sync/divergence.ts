@@ -11,6 +11,8 @@ const PAUSE_MAX_MS = 600_000
 interface PeerDivergence {
   /** The latest digest differed. */
   differed: boolean
+  /** Digests have asked for a reconciliation that has not ended yet. */
+  isSuspected: boolean
   pauseMs: number
   notBeforeMs: number
 }
@@ -28,13 +30,14 @@ export class Divergence {
     let divergence = this.#byPeer.get(peer)
     if (divergence === undefined) {
       if (!differs) return false
-      divergence = { differed: false, pauseMs: PAUSE_MIN_MS, notBeforeMs: nowMs }
+      divergence = { differed: false, isSuspected: false, pauseMs: PAUSE_MIN_MS, notBeforeMs: nowMs }
       this.#byPeer.set(peer, divergence)
     }
     const isTwice = differs && divergence.differed && nowMs >= divergence.notBeforeMs
     if (differs && !isTwice && nowMs >= divergence.notBeforeMs) this.#diverged.add(peer)
     else this.#diverged.delete(peer)
     divergence.differed = differs && !isTwice
+    divergence.isSuspected ||= isTwice
     if (isTwice) divergence.notBeforeMs = nowMs + divergence.pauseMs
     return isTwice
   }
@@ -54,6 +57,9 @@ export class Divergence {
   compared(peer: string, isDamaged: boolean, nowMs: number): void {
     const divergence = this.#byPeer.get(peer)
     if (divergence === undefined) return
+    // The rounds of a member that catches up are no false alarms, and may themselves leave a difference to repair.
+    if (!divergence.isSuspected && !isDamaged) return
+    divergence.isSuspected = false
     divergence.pauseMs = isDamaged ? PAUSE_MIN_MS : Math.min(2 * divergence.pauseMs, PAUSE_MAX_MS)
     divergence.notBeforeMs = isDamaged ? nowMs : nowMs + divergence.pauseMs
   }
