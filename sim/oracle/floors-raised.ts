@@ -164,6 +164,16 @@ export class FloorsRaised {
     })
   }
 
+  /**
+   * The same for a cached value that a full node has merged ahead of a commit. It may collect that value before its
+   * version vector covers it.
+   */
+  isCollectedUncovered(touch: Version, former: Entry, collectableAt: number): boolean {
+    return this.#raises
+      .filter(({ kind, cachePrefixes = [] }) => kind === 'short' && isCached(cachePrefixes, former))
+      .some(({ floor, seen }) => floor >= collectableAt && !seen.covers(touch))
+  }
+
   #earlyRaisesWithout(write: Version, death: Death, collectableAt: number): readonly Raise[] {
     const early = this.#raises.filter(({ kind }) => kind !== 'stable')
     return early.filter((raise) => hasCollected(raise, death, collectableAt) && !raise.seen.covers(write))
