@@ -3,6 +3,7 @@
  * checks it between this version and each release, in both directions. Both print a Markdown table, and need Linux.
  */
 
+import { availableParallelism } from 'node:os'
 import { inLanes } from '../lanes.ts'
 import { messageOf, type Say } from '../part.ts'
 import type { Scope } from '../scope.ts'
@@ -16,8 +17,8 @@ const LIMIT_BYTES = 24 * MIB
 const WRITE_SHARES = [0.1, 0.5, 0.8] as const
 /** Releases do not catch up under heavy writes, so they get a light load. */
 const MIXED_LOAD = { flags: [], isCache: false, dataBytes: 6 * MIB, writeShare: 0.2 } as const
-/** Trials mostly wait for their links, so several run at once. */
-const LANES = 3
+/** A trial needs up to one core. With less, the processor would limit it instead of its link. */
+const LANES = Math.max(1, Math.min(3, availableParallelism() - 1))
 
 interface Row {
   readonly labels: readonly string[]
