@@ -165,13 +165,13 @@ export class FloorsRaised {
   }
 
   /**
-   * The same for a cached value that a full node has merged ahead of a commit. It may collect that value before its
-   * version vector covers it.
+   * Whether a full node collected the cached entry `death` before it had seen `write`. Use it only for an entry that was
+   * merged ahead of a commit, which a node may collect before its version vector covers it.
    */
-  isCollectedUncovered(touch: Version, former: Entry, collectableAt: number): boolean {
+  isCollectedUncovered(write: Version, death: Death, collectableAt: number): boolean {
     return this.#raises
-      .filter(({ kind, cachePrefixes = [] }) => kind === 'short' && isCached(cachePrefixes, former))
-      .some(({ floor, seen }) => floor >= collectableAt && !seen.covers(touch))
+      .filter(({ kind, cachePrefixes = [] }) => kind === 'short' && isCached(cachePrefixes, death))
+      .some(({ floor, seen }) => floor >= collectableAt && !seen.covers(write))
   }
 
   #earlyRaisesWithout(write: Version, death: Death, collectableAt: number): readonly Raise[] {

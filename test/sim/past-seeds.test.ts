@@ -9,6 +9,7 @@ import { runSeed } from '../../sim/soak/soak.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
 const SEEDS: readonly [title: string, scenario: string | undefined, seed: number, shortMemory?: true][] = [
+  ['I2: a full cache collects a tombstone of a transfer before an older value arrives', 'combined', 89000003],
   ['I7: a reconciliation omits no value that has not expired by the clock of a new member', 'combined', 87000236],
   ['I7: a full cache collects an expired value of a transfer before its touch arrives', 'full-caches', 89000226],
   ['I17: a pull omits a successor that the requester has, also if it is replaced again', 'full-caches', 88000047],
