@@ -48,9 +48,9 @@ export class Staleness extends SceneChecker implements Checker {
         if (write !== undefined) this.#acceptedMs.set(write, world.nowMs)
       }
     }
-    // Check after each heartbeat, since it lowers the bound and the next message may already hide an error.
+    // Check after each message, since a heartbeat lowers the bound and the next message may already hide an error.
     const replica = node.host?.replica
-    if (hasHeartbeat && node.isServing && replica !== undefined) this.#checkBound(node, replica, now)
+    if (input.kind === 'message' && node.isServing && replica !== undefined) this.#checkBound(node, replica, now)
   }
 
   sample(): void {
