@@ -42,7 +42,7 @@ export class HeartbeatDelays {
     if (!own.has(heartbeat.sequence)) own.set(heartbeat.sequence, { atMs: nowMs, senderOffsetMs: clock.offMs })
   }
 
-  /** False for a push that only repeats the latest heartbeat of its sender, which most messages are. */
+  /** Returns false for the most frequent message: a push that repeats the latest heartbeat of its sender. */
   mayBringHeartbeat({ host }: SimNode, { heartbeat, body }: Message): boolean {
     if (body.kind !== 'push' || host === undefined) return true
     const latest = this.#arrivals.get(host)?.get(heartbeat.origin)?.at(-1)

@@ -8,7 +8,7 @@ import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { runSeed } from '../../sim/soak/soak.ts'
 import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
 
-const SEEDS: readonly [title: string, scenario: string | undefined, seed: number, shortMemory?: true][] = [
+const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
   ['I2: a full cache collects a tombstone of a transfer before an older value arrives', 'combined', 89000003],
   ['I7: a reconciliation omits no value that has not expired by the clock of a new member', 'combined', 87000236],
   ['I7: a full cache collects an expired value of a transfer before its touch arrives', 'full-caches', 89000226],
@@ -19,9 +19,9 @@ const SEEDS: readonly [title: string, scenario: string | undefined, seed: number
   ['I39: a node stops right after a mirror has caught up with it', 'combined', 87000038],
 ]
 
-for (const [title, scenario, seed, shortMemory] of SEEDS) {
+for (const [title, scenario, seed] of SEEDS) {
   it.runIf(RUNS_SLOW_TESTS)(title, async () => {
-    const { violation } = await runSeed({ ...SWARM_DEFAULTS, scenario, shortMemory }, seed)
+    const { violation } = await runSeed({ ...SWARM_DEFAULTS, scenario }, seed)
     expect(violation).toBeUndefined()
   })
 }

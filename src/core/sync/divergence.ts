@@ -57,7 +57,7 @@ export class Divergence {
   compared(peer: string, isDamaged: boolean, nowMs: number): void {
     const divergence = this.#byPeer.get(peer)
     if (divergence === undefined) return
-    // The rounds of a member that catches up are no false alarms, and may themselves leave a difference to repair.
+    // The rounds of a member that catches up are not false alarms, and may themselves leave a difference to repair.
     if (!divergence.isSuspected && !isDamaged) return
     divergence.isSuspected = false
     divergence.pauseMs = isDamaged ? PAUSE_MIN_MS : Math.min(2 * divergence.pauseMs, PAUSE_MAX_MS)
