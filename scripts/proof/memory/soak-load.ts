@@ -33,8 +33,8 @@ const CHECKED_REST_MS = 160
 const CALL_MS = 10_000
 const BARRIER_MS = 30_000
 const DRAINED_MS_MAX = 120_000
-/** A deleted value that came back on some nodes only must be gone again after this time. */
-const REPAIR_MS_MAX = 60_000
+/** A slow repair fails the soak at its end, and a stuck one after this time. */
+const REPAIR_STUCK_MS = 600_000
 
 export class SoakLoad {
   /** The nodes that get new calls. */
@@ -43,8 +43,8 @@ export class SoakLoad {
   readonly records: RecordLedger
   sessions = 0
   increments = 0
-  /** Checks that had to wait, because deleted values had come back on some nodes only. */
-  repairs = 0
+  /** How long the checks waited that found deleted values on some nodes only. */
+  readonly repairsMs: number[] = []
   readonly #clients: readonly Client<string>[]
   /** The checks have their own connections, so that they do not queue behind the batches of the load. */
   readonly #readers: readonly Client<string>[]
@@ -95,16 +95,7 @@ export class SoakLoad {
 
   /** Throws if a node has lost or revived anything. Each node must have all writes of records and counters. */
   async check(): Promise<void> {
-    const readViews = (): Promise<ReadonlyMap<string, string>[]> => Promise.all(this.#readers.map(recordsOf))
-    const repairedByMs = machineMs() + REPAIR_MS_MAX
-    let views = await readViews()
-    if (this.records.isBeingRepaired(views)) this.repairs++
-    while (this.records.isBeingRepaired(views) && machineMs() < repairedByMs) {
-      await sleep(1_000)
-      views = await readViews()
-    }
-    if (this.records.isBeingRepaired(views))
-      throw new Error(`a deleted value has come back on some nodes only, and is still there after ${REPAIR_MS_MAX} ms`)
+    const views = await this.#repairedViews()
     await this.records.check(views, this.#readers[this.anyNode()[1]] as Client<string>)
     for (const [node, client] of this.#readers.entries()) {
       for (const [at, tally] of this.#tallies.entries())
@@ -113,6 +104,21 @@ export class SoakLoad {
       for await (const entries of client.admin.scanEntries({ prefix: 'page/' })) pages += entries.length
       if (pages !== PAGES) throw new Error(`n${node + 1} has ${pages} of ${PAGES} pages`)
     }
+  }
+
+  /** The records of each node, once no deleted value is left that has come back on some nodes only. */
+  async #repairedViews(): Promise<ReadonlyMap<string, string>[]> {
+    const readViews = (): Promise<ReadonlyMap<string, string>[]> => Promise.all(this.#readers.map(recordsOf))
+    const startMs = machineMs()
+    let views = await readViews()
+    if (!this.records.isBeingRepaired(views)) return views
+    await until('the nodes agree about the deleted values that came back', REPAIR_STUCK_MS, async () => {
+      await sleep(1_000)
+      views = await readViews()
+      return !this.records.isBeingRepaired(views)
+    })
+    this.repairsMs.push(machineMs() - startMs)
+    return views
   }
 
   /** Whether a new write of each node, and therefore all its earlier ones, reaches the disks of all nodes in time. */

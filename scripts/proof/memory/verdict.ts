@@ -18,6 +18,8 @@ export const CONTAINER_BYTES: number = 384 * MIB
 /** The default of `segmentBytesMax`. */
 const SEGMENT_BYTES = 64 * MIB
 const CATCH_UP_MS_MAX = 120_000
+/** A deleted value that came back on some nodes only must be gone again after this time. */
+const REPAIR_MS_MAX = 60_000
 /** Resident memory at rest varies by this much with the garbage collection of V8 and the dead space in the store. */
 const RISE_BYTES_MAX = 48 * MIB
 
@@ -51,7 +53,8 @@ export function report(say: Say, soak: Soak): void {
   say(`demanding clients: ${visits}`)
   say(`${samples.total('floorsRaisedEarly')} early collections, ${samples.total('deepPullsCommitted')} reconciliations`)
   say(`${load.records.excused} deleted values came back within the documented exception`)
-  say(`after ${load.repairs} faults such values were on some nodes only, until anti-entropy removed them`)
+  if (load.repairsMs.length > 0)
+    say(`such values were on some nodes only for ${load.repairsMs.map(inSeconds).join(', ')}`)
   say(`entries: median ${inMiB(dataBytes)}, ${Math.round((100 * dataBytes) / CONTAINER_BYTES)} % of the container`)
   say(`peak of entries and transfers: ${inMiB(samples.peakCountedBytes)}`)
   say(`peak resident memory: ${samples.peakBytes.map(inMiB).join(', ')}`)
@@ -74,6 +77,7 @@ export function judge(soak: Soak): void {
     [refused === 0, `${refused} writes were refused, although the cache may be evicted`],
     [overloaded === 0, `${overloaded} calls were refused by an overloaded node`],
     [Math.max(...catchUpsMs) <= CATCH_UP_MS_MAX, `a return took more than ${inSeconds(CATCH_UP_MS_MAX)}`],
+    [Math.max(...load.repairsMs) <= REPAIR_MS_MAX, `a repair took more than ${inSeconds(REPAIR_MS_MAX)}`],
     [Math.max(...samples.peakBytes) <= CONTAINER_BYTES, 'the resident memory of a node exceeded its container'],
     [lastBytes - firstBytes <= RISE_BYTES_MAX, 'resident memory does not stay level'],
     [Math.max(...samples.peakDiskBytes) <= diskBytesMax(soak), 'a log exceeded its documented disk space'],
