@@ -23,8 +23,9 @@ import { SIM_EPOCH_MS } from '../../time/world.ts'
  * How late a collection may be: a node samples its clock once per heartbeat, and uses a peer's clock for three more.
  */
 const LATE_MS = 8_000
+const SLACK = REPLICA_DEFAULTS.backlogSlackMs * HLC_PER_MS
 /** Includes one extra second, because the store rounds the time at which it first had a key down to a second. */
-const SPARED_WITHIN = (REPLICA_DEFAULTS.backlogSlackMs + 1_000) * HLC_PER_MS
+const SPARED_WITHIN = SLACK + 1_000 * HLC_PER_MS
 /** The accounting of the backlog and that of total memory differ by a few bytes per entry. */
 const ROUNDING_BYTES = 200
 /** During these faults a node may rightly consider old garbage recent, because a heartbeat or a clock is behind. */
@@ -59,9 +60,7 @@ interface Excess {
   readonly sinceMs: number
   /** The garbage at its beginning. */
   readonly garbage: readonly Entry[]
-  /**
-   * Two timestamps per member and sample: up to where the node had the member's writes, and the member had all writes.
-   */
+  /** The times since which the rule `spare` may have considered a member to be lagging, at any sample. */
   readonly cuts: Set<number>
   wasShort: boolean
   wasSalvaging: boolean
@@ -195,8 +194,11 @@ export class BacklogBound extends SceneChecker implements Checker {
       return { sinceMs: nowMs, garbage, cuts: new Set(), wasShort: true, wasSalvaging: false }
     }
     const excess = getOrInsert(this.#excesses[scope], replica, begin)
-    for (const { heartbeat } of members.values())
-      excess.cuts.add(coverage.versionVector.get(heartbeat.origin)).add(heartbeat.localStableTime)
+    for (const { heartbeat } of members.values()) {
+      const written = coverage.versionVector.get(heartbeat.origin)
+      excess.cuts.add(written).add(heartbeat.localStableTime)
+      if (store.touchedCount > 0) excess.cuts.add(written - SLACK)
+    }
     excess.wasShort &&= this.#isShort(replica, usage)
     excess.wasSalvaging ||= replica.salvagedEntries.isPending
     if (nowMs - excess.sinceMs < this.#keepMs + LATE_MS) return

@@ -236,7 +236,8 @@ export class Backlog {
     const present = cuts.filter((cut) => cut >= earlyFloor)
     // The rule `clocks`: the peer may have arrived after the latest sample.
     const floor = Math.min(this.#latest.time, ...this.#heardClocks(), ...present) - this.#slack
-    const omission = { floor, cuts: cuts.filter((cut) => cut < earlyFloor), slack: this.#slack }
+    const absent = cuts.filter((cut) => cut < earlyFloor)
+    const omission = { floor, cuts: this.#withRacingTouches(absent), slack: this.#slack }
     return (entry) =>
       entry.expiresAt !== undefined && isDue(omission, collectableFrom(entry), state.store.heldSince(entry.key))
   }
@@ -256,7 +257,17 @@ export class Backlog {
   #laggingSince(): number[] {
     const members = [...this.#context.membership.members.values()]
     const received = members.map(({ heartbeat }) => heartbeat.localStableTime).filter((time) => time >= 0)
-    return [...new Set([...this.#cuts().map(([, time]) => time), ...received])]
+    const written = this.#cuts().map(([, time]) => time)
+    return [...new Set([...this.#withRacingTouches(written), ...received])]
+  }
+
+  /**
+   * Adds an earlier time for each cut, so that values which expired just before it are spared too. The member may have
+   * extended such a value, because the touch that shortened it had not arrived yet.
+   */
+  #withRacingTouches(cuts: readonly number[]): readonly number[] {
+    if (this.#context.state.store.touchedCount === 0) return cuts
+    return cuts.flatMap((cut) => [Math.max(0, cut - this.#slack), cut])
   }
 
   /** Uses the runs as of `backlogKeepMs` ago, so that the writes of a member's previous run have time to arrive. */

@@ -198,6 +198,25 @@ describe('the rule `spare`', () => {
     expect([a, b, c].map((node) => node.read('session'))).toEqual(['x', 'x', 'x'])
   })
 
+  it('keeps a value that a second absent member has extended before it heard of a shorter expiry', () => {
+    const [a, b, c] = absentMember()
+    a.writeAll([put('session', 1, 600_000)])
+    runHeartbeats(2, a, b)
+    a.write('session', undefined, 100)
+    for (const node of [a, b]) node.advance(1_200)
+    a.sent = []
+    deliverOnce(a, b)
+    for (const node of [a, b]) node.sent = []
+    isolate(b, a)
+    b.write('session', undefined, 600_000)
+    runAlone(2 * KEEP_HEARTBEATS, a)
+    expect(heldKeysOf(a)).toContain('session')
+    bringBack(b, a)
+    bringBack(c, a, b)
+    runHeartbeats(4, a, b, c)
+    expect([a, b, c].map((node) => node.read('session'))).toEqual(['x', 'x', 'x'])
+  })
+
   it('ends when the member is back, and the memory returns to 0', () => {
     const [a, b, c] = absentMember()
     a.write('known')
