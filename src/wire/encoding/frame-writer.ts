@@ -25,8 +25,11 @@ export type Packable =
   | ((writer: FrameWriter) => void)
 
 const CAPACITY_MIN = 1024
-/** Frames up to this size are copied out, so that the buffer can be reused. A longer frame takes ownership of it. */
-const COPIED_BYTES_MAX: number = 256 * 1024
+/**
+ * Up to this size, frames are copied out and the buffer is reused. A longer frame takes ownership of the buffer.
+ * This leaves room for full pages and pushes, which end shortly after 256 KiB and would fill only half of their buffer.
+ */
+const REUSED_BYTES_MAX: number = 768 * 1024
 /** Up to this length, a loop writes a text faster than the encoder of the runtime. */
 const SHORT_CHARS_MAX = 64
 
@@ -57,10 +60,9 @@ export class FrameWriter {
   take(): Uint8Array {
     const end = this.#at
     this.#at = 0
-    if (end <= COPIED_BYTES_MAX) return this.#slab.copy(this.#bytes, 0, end)
-    const frame = this.#bytes.subarray(0, end)
-    this.#bytes = new Uint8Array(CAPACITY_MIN)
-    return frame
+    const bytes = this.#bytes
+    if (bytes.length > REUSED_BYTES_MAX) this.#bytes = new Uint8Array(CAPACITY_MIN)
+    return end > REUSED_BYTES_MAX ? bytes.subarray(0, end) : this.#slab.copy(bytes, 0, end)
   }
 
   write(value: Packable): void {
