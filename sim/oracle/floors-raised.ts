@@ -27,6 +27,7 @@ interface Knowledge {
 }
 
 interface Raise extends Knowledge {
+  readonly node: string
   readonly floor: number
   /**
    * `early`: the node did not wait for the stable time. `short`: like `early`, but memory was so short that the rule
@@ -75,7 +76,7 @@ export class FloorsRaised {
     const isShort = usedBytes > SHORT_SHARE * replica.memory.limits.smallest.bytes
     const earlyKind = isShort ? 'short' : 'early'
     const kind = record.kind === 'floor' ? 'stable' : earlyKind
-    this.#raises.push({ ...knowledgeOf(members, replica), floor: record.floor, kind, cachePrefixes })
+    this.#raises.push({ ...knowledgeOf(members, replica), node, floor: record.floor, kind, cachePrefixes })
   }
 
   #recordSweeps(entries: readonly WrittenEntry[], members: Knowledge['members'], replica: Replica): void {
@@ -153,23 +154,27 @@ export class FloorsRaised {
 
   /**
    * Whether a node collected the value `former` early, before it had seen `touch`, and was not required to spare it.
-   * That is so if the value was written after the author of the touch fell silent, if the author's run has been
-   * replaced, or if memory was short.
+   * That is so if the value was written after the author of the touch fell silent, if another touch had ended it long
+   * before that, if the author's run has been replaced, or if memory was short.
    */
   isCollectedUntouched(touch: Version, former: Entry, collectableAt: number): boolean {
     return this.#earlyRaisesWithout(touch, former, collectableAt).some(({ kind, seen, members }) => {
       const isCurrentRun = members.get(nameOf(touch.origin)) === touch.origin
-      const isKnownToAuthor = valueVersionOf(former).time <= seen.get(touch.origin) + SPARED_WITHIN
-      return kind === 'short' || !isCurrentRun || !isKnownToAuthor
+      const cut = seen.get(touch.origin)
+      const isKnownToAuthor = valueVersionOf(former).time <= cut + SPARED_WITHIN
+      const isShortenedLongBefore = former.renews !== undefined && collectableAt <= cut - SPARED_WITHIN
+      const mustBeSpared = isCurrentRun && isKnownToAuthor && !isShortenedLongBefore
+      return kind === 'short' || !mustBeSpared
     })
   }
 
   /**
-   * Whether a full node collected the cached entry `death` before it had seen `write`. Use it only for an entry that was
-   * merged ahead of a commit, which a node may collect before its version vector covers it.
+   * Whether one of `nodes` was full, and collected the cached entry `death` before it had seen `write`. These nodes have
+   * merged the entry ahead of a commit, so they may collect it before their version vectors cover it.
    */
-  isCollectedUncovered(write: Version, death: Death, collectableAt: number): boolean {
+  isCollectedUncovered(write: Version, death: Death, collectableAt: number, nodes: ReadonlySet<string>): boolean {
     return this.#raises
+      .filter(({ node }) => nodes.has(node))
       .filter(({ kind, cachePrefixes = [] }) => kind === 'short' && isCached(cachePrefixes, death))
       .some(({ floor, seen }) => floor >= collectableAt && !seen.covers(write))
   }

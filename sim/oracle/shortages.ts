@@ -94,16 +94,38 @@ class Process {
   }
 }
 
+/** A responder has collected the successor of an entry in its snapshot, and so reported the key as absent. */
+interface Absence {
+  /** The version vector of the snapshot. */
+  readonly seen: VersionVector
+  readonly floor: number
+}
+
 export class Shortages {
   /** Key → the nodes that removed its value, or replaced it with a collectable entry, before the exchange committed. */
   readonly removers: Map<string, Set<string>> = new Map()
   /** Key hash in the reconciliation sketch → a written key with that hash. */
   readonly #keyOfHash = new Map<number, string>()
-  readonly #ahead = new Set<string>()
+  /** Version → the nodes that have merged it ahead of a commit. */
+  readonly #ahead = new Map<string, Set<string>>()
+  readonly #absences = new Map<string, Absence[]>()
   readonly #processes = new WeakMap<Replica, Process>()
 
   excuses(version: Version): boolean {
     return this.#ahead.has(versionKey(version))
+  }
+
+  nodesAheadWith(version: Version): ReadonlySet<string> | undefined {
+    return this.#ahead.get(versionKey(version))
+  }
+
+  /**
+   * Whether a responder collected `death` during an exchange whose snapshot lacked the older `write`. The requester then
+   * keeps that write until its next reconciliation.
+   */
+  isCollectedDuringExchange(write: Version, death: Entry): boolean {
+    const lacksBoth = ({ seen }: Absence): boolean => !seen.covers(write) && !seen.covers(death)
+    return this.#absences.get(death.key)?.some((one) => lacksBoth(one) && collectableFrom(death) <= one.floor) === true
   }
 
   stepped(replica: Replica, input: Input, effects: readonly Effect[]): void {
@@ -138,11 +160,15 @@ export class Shortages {
     if (body.kind === 'piece' || request?.kind !== 'entriesRequest') return
     const answered = request.keyHashes.slice(0, body.answered).flatMap((k) => this.#keyOfHash.get(k) ?? [])
     const absent = answered.filter((key) => !body.entries.some((entry) => entry.key === key))
-    for (const key of absent.filter(wasShortFor)) this.#recordRemoval(peers, key)
+    for (const key of absent.filter(wasShortFor)) {
+      this.#recordRemoval(peers, key)
+      getOrInsert(this.#absences, key, () => []).push({ seen: served.seen, floor: body.floor })
+    }
   }
 
   #recordAppliedAhead(nodes: readonly string[], entry: Entry): void {
-    this.#ahead.add(versionKey(entry)).add(versionKey(valueVersionOf(entry)))
+    for (const version of [entry, valueVersionOf(entry)])
+      for (const node of nodes) getOrInsert(this.#ahead, versionKey(version), () => new Set()).add(node)
     if (Number.isFinite(collectableFrom(entry))) this.#recordRemoval(nodes, entry.key)
   }
 

@@ -25,6 +25,8 @@ export class SweptMarkers {
   readonly #removalsMs = new Map<string, number>()
   /** The keys that have had markers ever since the end of the run. */
   readonly #awaited = new Set<string>()
+  /** Awaited key → the latest timestamp of that value that was seen to lie in the future, Unix ms. */
+  readonly #futureWritesMs = new Map<string, number>()
   #settledMs = 0
   #finishedMs = 0
 
@@ -54,6 +56,7 @@ export class SweptMarkers {
         if (replica.values.families.endedRowOf(key) >= 0) this.#removalsMs.set(key, world.nowMs)
     for (const key of this.#awaited) {
       const marked = this.#markedAt(key)
+      for (const { value } of marked) this.#recordFutureWrite(value)
       const overdue = marked.find(({ node, value }) => this.#isOverdue(node, value))
       const isExempt = overdue !== undefined && this.#isStampedAhead(overdue.value)
       if (overdue !== undefined && !isExempt)
@@ -83,13 +86,18 @@ export class SweptMarkers {
 
   /** Whether a clock that was ahead wrote the value, and true time is not yet `SWEPT_MS` past that write. */
   #isStampedAhead(value: Value): boolean {
+    const { world, ledger, nodes } = this.#scene
+    const isRecent = (this.#futureWritesMs.get(value.key) ?? 0) > SIM_EPOCH_MS + world.nowMs - SWEPT_MS
+    const hasClockJumped = nodes.some(({ clock }) => clock.aheadMostMs > SWEPT_MS)
+    return ledger.exemptions.grant('markerAheadOfClocks', isRecent && hasClockJumped)
+  }
+
+  #recordFutureWrite(value: Value): void {
     const { world, ledger } = this.#scene
     // The version of the value leaves out hidden entries and their removals.
     const writes = [...ledger.keys].filter((key) => key.startsWith(value.prefix)).flatMap((key) => ledger.writesOf(key))
     const latestMs = Math.max(changedMsOf(value), ...writes.map(({ time }) => unixMsFromHlc(time)))
-    const isRecent = latestMs > SIM_EPOCH_MS + world.nowMs - SWEPT_MS
-    const hasClockJumped = this.#scene.nodes.some(({ clock }) => clock.aheadMostMs > SWEPT_MS)
-    return ledger.exemptions.grant('markerAheadOfClocks', isRecent && hasClockJumped)
+    if (latestMs > SIM_EPOCH_MS + world.nowMs) this.#futureWritesMs.set(value.key, latestMs)
   }
 }
 

@@ -155,8 +155,8 @@ const BUGS: readonly Mutant[] = [
     checker: 'I34',
     text: 'Garbage in the cache makes a node collect the garbage of other keys early too.',
     file: BACKLOG,
-    find: 'this.#overdue(this.#outsideCache)',
-    replace: 'this.#overdue(this.#context.state.store)',
+    find: 'this.#overdue(this.#outsideCache,',
+    replace: 'this.#overdue(this.#context.state.store,',
   },
   {
     id: 'cache-floor-drops-all',
@@ -285,8 +285,8 @@ const BUGS: readonly Mutant[] = [
     checker: 'I7',
     text: 'A node collects an expired value that an absent member has renewed.',
     file: BACKLOG,
-    find: 'isShort ? [] : this.#laggingSince()',
-    replace: '[]',
+    find: 'return isShort ?',
+    replace: 'return true ?',
   },
   {
     id: 'spared-when-full',
@@ -294,8 +294,8 @@ const BUGS: readonly Mutant[] = [
     checker: 'I34',
     text: 'A full node refuses writes instead of collecting the keys that it spares for a dead member.',
     file: BACKLOG,
-    find: 'isShort ? [] : this.#laggingSince()',
-    replace: 'this.#laggingSince()',
+    find: 'return isShort ?',
+    replace: 'return false ?',
   },
   {
     id: 'unconfirmed-when-full',

@@ -148,7 +148,7 @@ export class Backlog {
    * collects the garbage between those two times early.
    */
   earlyCollection(stableFloor: number | undefined): Collection | undefined {
-    const overdue = this.overdueGarbage()
+    const overdue = this.overdueGarbage(this.#lookBackOfEntries)
     if (overdue === undefined) return undefined
     const awaited = this.#isShort(this.#outsideCache) ? stableFloor : this.#context.stableTime()
     return overdue.floor > (awaited ?? 0) ? overdue : undefined
@@ -156,7 +156,7 @@ export class Backlog {
 
   /** The same for the garbage of the cache alone. */
   earlyCacheCollection(): Collection | undefined {
-    const overdue = this.overdueCacheGarbage()
+    const overdue = this.overdueCacheGarbage(this.#lookBackOfEntries)
     if (overdue === undefined || this.#isShort(this.#context.state.store)) return overdue
     return overdue.floor > (this.#context.stableTime() ?? 0) ? overdue : undefined
   }
@@ -189,18 +189,18 @@ export class Backlog {
   /**
    * The garbage that has been kept long enough; `undefined` while the backlog outside the cache is within the budget.
    */
-  overdueGarbage(): Collection | undefined {
-    return this.#overdue(this.#outsideCache)
+  overdueGarbage(lookBack: number = this.#slack): Collection | undefined {
+    return this.#overdue(this.#outsideCache, lookBack)
   }
 
   /** The garbage of the cache that has waited for long enough; `undefined` while the whole backlog is within the budget. */
-  overdueCacheGarbage(): Collection | undefined {
+  overdueCacheGarbage(lookBack: number = this.#slack): Collection | undefined {
     const { state, options } = this.#context
-    const overdue = options.evictPrefixes.length === 0 ? undefined : this.#overdue(state.store)
+    const overdue = options.evictPrefixes.length === 0 ? undefined : this.#overdue(state.store, lookBack)
     return overdue && { ...overdue, cachePrefixes: options.evictPrefixes }
   }
 
-  #overdue(usage: Usage): Collection | undefined {
+  #overdue(usage: Usage, lookBack: number): Collection | undefined {
     const { options, salvagedEntries } = this.#context
     const [oldest] = this.#samples
     if (usage.backlogBytes <= this.#budgetOf(usage) || oldest === undefined || this.#latest === undefined)
@@ -211,8 +211,7 @@ export class Backlog {
     const isShort = this.#isShort(usage)
     // Salvaged entries may still turn out to be older values of the keys that are deleted here.
     if (salvagedEntries.isPending && !isShort) return undefined
-    const cuts = isShort ? [] : this.#laggingSince()
-    return { floor, cuts: cuts.filter((cut) => cut < floor), slack: this.#slack }
+    return isShort ? { floor, cuts: [], slack: this.#slack } : this.#sparingCollection(floor, lookBack)
   }
 
   /**
@@ -237,7 +236,7 @@ export class Backlog {
     // The rule `clocks`: the peer may have arrived after the latest sample.
     const floor = Math.min(this.#latest.time, ...this.#heardClocks(), ...present) - this.#slack
     const absent = cuts.filter((cut) => cut < earlyFloor)
-    const omission = { floor, cuts: this.#withRacingTouches(absent), slack: this.#slack }
+    const omission = { floor, cuts: [...absent, ...earlierBy(this.#lookBackOfEntries, absent)], slack: this.#slack }
     return (entry) =>
       entry.expiresAt !== undefined && isDue(omission, collectableFrom(entry), state.store.heldSince(entry.key))
   }
@@ -257,17 +256,25 @@ export class Backlog {
   #laggingSince(): number[] {
     const members = [...this.#context.membership.members.values()]
     const received = members.map(({ heartbeat }) => heartbeat.localStableTime).filter((time) => time >= 0)
-    const written = this.#cuts().map(([, time]) => time)
-    return [...new Set([...this.#withRacingTouches(written), ...received])]
+    return [...new Set([...this.#cuts().map(([, time]) => time), ...received])]
   }
 
   /**
-   * Adds an earlier time for each cut, so that values which expired just before it are spared too. The member may have
-   * extended such a value, because the touch that shortened it had not arrived yet.
+   * The rule `spare` also covers values that expired up to `lookBack` before a cut. The member may have extended such a
+   * value, because the touch that shortened it had not arrived yet.
    */
-  #withRacingTouches(cuts: readonly number[]): readonly number[] {
-    if (this.#context.state.store.touchedCount === 0) return cuts
-    return cuts.flatMap((cut) => [Math.max(0, cut - this.#slack), cut])
+  #sparingCollection(floorMax: number, lookBack: number): Collection {
+    const written = this.#cuts().map(([, time]) => time)
+    // A healthy member lowers the floor instead of adding a cut, since every change of a cut revisits all spared keys.
+    const healthy = written.filter((cut) => cut >= floorMax)
+    const floor = Math.min(floorMax, ...earlierBy(lookBack, healthy))
+    const cuts = new Set([...this.#laggingSince(), ...earlierBy(lookBack, written)])
+    return { floor, cuts: [...cuts].filter((cut) => cut < floor), slack: this.#slack }
+  }
+
+  /** The store collects single entries, which need no look-back unless one of them has been touched. */
+  get #lookBackOfEntries(): number {
+    return this.#context.state.store.touchedCount > 0 ? this.#slack : 0
   }
 
   /** Uses the runs as of `backlogKeepMs` ago, so that the writes of a member's previous run have time to arrive. */
@@ -275,4 +282,8 @@ export class Backlog {
     const { versionVector } = this.#context.state.coverage
     return (this.#samples[0]?.cuts ?? []).map(([run, time]) => [run, Math.max(time, versionVector.get(run))])
   }
+}
+
+function earlierBy(span: number, times: readonly number[]): number[] {
+  return times.map((time) => Math.max(0, time - span))
 }

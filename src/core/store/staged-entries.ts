@@ -17,7 +17,7 @@ import { type Cursor, EntryTable } from './table/entry-table.ts'
 
 /** The entries of one slice are in memory twice until it is merged, so a slice ends at this size. */
 const SLICE_BYTES_MAX = 2 ** 20
-/** A merged value is split between slices only if it has more staged entries and removals, or exceeds `SLICE_BYTES_MAX`. */
+/** A merged value is split between slices only if it has more staged entries and removals than this, or exceeds `SLICE_BYTES_MAX`. */
 const WHOLE_VALUE_ENTRIES_MAX = 512
 
 /** What the store merges in one step: first the removals, then the entries. */

@@ -10,6 +10,7 @@ import {
   checkpointOf,
   clusterWith,
   heldKeysOf,
+  isolateAfterOneWayHeartbeat,
   KEEP_HEARTBEATS,
   keysOf,
   put,
@@ -203,11 +204,7 @@ describe('the rule `spare`', () => {
     a.writeAll([put('session', 1, 600_000)])
     runHeartbeats(2, a, b)
     a.write('session', undefined, 100)
-    for (const node of [a, b]) node.advance(1_200)
-    a.sent = []
-    deliverOnce(a, b)
-    for (const node of [a, b]) node.sent = []
-    isolate(b, a)
+    isolateAfterOneWayHeartbeat(b, a)
     b.write('session', undefined, 600_000)
     runAlone(2 * KEEP_HEARTBEATS, a)
     expect(heldKeysOf(a)).toContain('session')
@@ -215,6 +212,18 @@ describe('the rule `spare`', () => {
     bringBack(c, a, b)
     runHeartbeats(4, a, b, c)
     expect([a, b, c].map((node) => node.read('session'))).toEqual(['x', 'x', 'x'])
+  })
+
+  it('has no moving cut for a healthy member, even if `backlogKeepMs` is shorter than the slack', () => {
+    const [a, b] = absentMember({ backlogKeepMs: 3_000, backlogSlackMs: 5_000 })
+    a.write('known')
+    const cutsLater = () => {
+      runHeartbeats(KEEP_HEARTBEATS, a, b)
+      return a.replica.memory.backlog.overdueGarbage()?.cuts
+    }
+    const cuts = cutsLater()
+    expect(cuts?.length).toBeGreaterThan(0)
+    expect(cutsLater()).toEqual(cuts)
   })
 
   it('ends when the member is back, and the memory returns to 0', () => {

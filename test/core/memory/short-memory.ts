@@ -6,7 +6,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { ReplicaOptions } from '../../../src/core/protocol/options.ts'
 import { cluster, isolate } from '../clusters.ts'
-import { deliverAll, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 /** Any garbage is above the budget. Such a node keeps it for four heartbeats of the bench. */
 export const TINY_BACKLOG = { backlogBytesMax: 1, backlogKeepMs: 4_800, backlogSlackMs: 2_000 } as const
@@ -61,6 +61,15 @@ export function absentMember(
   isolate(c, a, b)
   runHeartbeats(SLACK_HEARTBEATS, a, b)
   return [a, b, c]
+}
+
+/** `node` misses what `other` has just written, sends it one more heartbeat, and is then cut off. */
+export function isolateAfterOneWayHeartbeat(node: ReplicaBench, other: ReplicaBench): void {
+  for (const bench of [node, other]) bench.advance(1_200)
+  other.sent = []
+  deliverOnce(other, node)
+  for (const bench of [node, other]) bench.sent = []
+  isolate(node, other)
 }
 
 /** Links the absent node again, once its clock has caught up. */

@@ -4,8 +4,8 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
 import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
-import { cluster, contentHash } from '../clusters.ts'
-import { absentMember, bringBack, KEEP_HEARTBEATS } from '../memory/short-memory.ts'
+import { cluster, contentHash, runAlone } from '../clusters.ts'
+import { absentMember, bringBack, isolateAfterOneWayHeartbeat, KEEP_HEARTBEATS } from '../memory/short-memory.ts'
 import { linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const NO_BYTES = new Uint8Array(0)
@@ -82,6 +82,20 @@ describe('the upkeep above the backlog budget', () => {
     c.change({ kind: 'touch', key: 'set', ttlMs: 600_000 })
     runHeartbeats(5 * KEEP_HEARTBEATS, a, b)
     expect(a.value('set').size).toBe(0)
+    bringBack(c, a, b)
+    runHeartbeats(10, a, b, c)
+    expect([a, b, c].map((node) => node.value('set').count('set'))).toEqual([LARGE, LARGE, LARGE])
+  })
+
+  it('spares a set that a second absent member has extended before it heard of a shorter expiry', () => {
+    const [a, b, c] = absentMember()
+    a.change(...members('set', ''), remove('known'))
+    runHeartbeats(2, a, b)
+    a.change({ kind: 'touch', key: 'set', ttlMs: 100 })
+    isolateAfterOneWayHeartbeat(b, a)
+    b.change({ kind: 'touch', key: 'set', ttlMs: 600_000 })
+    runAlone(5 * KEEP_HEARTBEATS, a)
+    bringBack(b, a)
     bringBack(c, a, b)
     runHeartbeats(10, a, b, c)
     expect([a, b, c].map((node) => node.value('set').count('set'))).toEqual([LARGE, LARGE, LARGE])
