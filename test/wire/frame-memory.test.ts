@@ -19,3 +19,10 @@ it('does not hand a large buffer to the short frame after a discarded one', () =
   writer.write(new Uint8Array(9_000_000))
   expect(packFrame(['short'], writer).buffer.byteLength).toBeLessThanOrEqual(1024)
 })
+
+it('holds no spare bytes behind a frame that just outgrows the reused buffer', () => {
+  const writer = new FrameWriter()
+  packFrame([new Uint8Array(760 * 1024)], writer)
+  const frame = packFrame([new Uint8Array(770 * 1024)], writer)
+  expect(frame.buffer.byteLength).toBeLessThan(1.01 * frame.length)
+})

@@ -25,11 +25,10 @@ export type Packable =
   | ((writer: FrameWriter) => void)
 
 const CAPACITY_MIN = 1024
-/**
- * Up to this size, frames are copied out and the buffer is reused. A longer frame takes ownership of the buffer.
- * This leaves room for full pages and pushes, which end shortly after 256 KiB and would fill only half of their buffer.
- */
+/** The largest buffer that is reused. It is well above a full page or push, which ends shortly after 256 KiB. */
 const REUSED_BYTES_MAX: number = 768 * 1024
+/** Queues count the length of a frame, so a frame takes over a larger buffer only if it fills this share of it. */
+const FILLED_SHARE_MIN = 7 / 8
 /** Up to this length, a loop writes a text faster than the encoder of the runtime. */
 const SHORT_CHARS_MAX = 64
 
@@ -61,8 +60,11 @@ export class FrameWriter {
     const end = this.#at
     this.#at = 0
     const bytes = this.#bytes
-    if (bytes.length > REUSED_BYTES_MAX) this.#bytes = new Uint8Array(CAPACITY_MIN)
-    return end > REUSED_BYTES_MAX ? bytes.subarray(0, end) : this.#slab.copy(bytes, 0, end)
+    if (bytes.length > REUSED_BYTES_MAX) {
+      this.#bytes = new Uint8Array(CAPACITY_MIN)
+      if (end >= FILLED_SHARE_MIN * bytes.length) return bytes.subarray(0, end)
+    }
+    return this.#slab.copy(bytes, 0, end)
   }
 
   write(value: Packable): void {
