@@ -9,7 +9,7 @@ import type { ConnectionAccount } from '../budget/connection-account.ts'
 import { invariant } from '../core/errors.ts'
 import { type Entry, entrySize } from '../core/model/entry.ts'
 import type { Progress, WatchCursor } from '../core/state/watch-cursors.ts'
-import { CollectionEntry, queuedEntry, withValue } from '../core/values/visible-entries.ts'
+import { CollectionEntry, measuredSize, queuedEntry, withValue } from '../core/values/visible-entries.ts'
 
 /** Maximum entries in one call of the sink. */
 export const FEED_ENTRIES_MAX = 1_000
@@ -37,6 +37,13 @@ interface Group {
   readonly header: GroupHeader
   entries: readonly Entry[]
   isCharged: boolean
+}
+
+interface Part {
+  readonly entries: readonly Entry[]
+  /** The last of them as it was queued. A collection may have changed its size since. */
+  readonly lastQueued: Entry | undefined
+  readonly isLast: boolean
 }
 
 export class FeedQueue {
@@ -83,7 +90,7 @@ export class FeedQueue {
     const sealed = this.#groups[0]?.entries
     const [first] = sealed ?? this.#waiting.values()
     const bytes = sealed === undefined ? this.#waitingBytes : totalSize(sealed.slice(0, FEED_ENTRIES_MAX))
-    return Math.max(first === undefined ? 0 : entrySize(first), Math.min(bytes, FEED_BYTES_MAX))
+    return Math.max(first === undefined ? 0 : measuredSize(first), Math.min(bytes, FEED_BYTES_MAX))
   }
 
   addChange(entry: Entry): void {
@@ -110,15 +117,16 @@ export class FeedQueue {
   }
 
   /** Dequeues the first entries of the next group, and removes the group once it is empty. */
-  takePart(bytesMax: number): { readonly entries: readonly Entry[]; readonly isLast: boolean } {
+  takePart(bytesMax: number): Part {
     const [group] = this.#groups
     invariant(group !== undefined, 'a part is taken from a group')
     const entries = firstPart(group.entries, bytesMax)
     if (this.#charged.size > 0) for (const entry of group.entries.slice(0, entries.length)) this.#discharge(entry)
+    const lastQueued = group.entries[entries.length - 1]
     const isLast = entries.length === group.entries.length
     if (isLast) this.#groups.shift()
     else group.entries = group.entries.slice(entries.length)
-    return { entries, isLast }
+    return { entries, lastQueued, isLast }
   }
 
   /** Charges the account for the groups that remain, and for those of these changes that still wait. */
@@ -181,6 +189,16 @@ function heldSize(entry: Entry): number {
 
 export function totalSize(entries: readonly Entry[]): number {
   return entries.reduce((bytes, entry) => bytes + heldSize(entry), 0)
+}
+
+/** Builds the JSON of collections, but stops at `bytesMax`. */
+export function isLargerThan(entries: readonly Entry[], bytesMax: number): boolean {
+  let bytes = 0
+  for (const entry of entries) {
+    bytes += measuredSize(entry)
+    if (bytes > bytesMax) return true
+  }
+  return false
 }
 
 /** The first entries, as many as one call of the sink may carry. A large entry does not delay those before it. */

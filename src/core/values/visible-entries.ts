@@ -6,6 +6,7 @@
 import {
   compareVersions,
   type Entry,
+  entrySize,
   type LiveEntry,
   liveEntry,
   removalEvent,
@@ -23,6 +24,7 @@ import type { ReplicaState } from '../state/replica-state.ts'
 import type { Store } from '../store/store.ts'
 import { detachedEntry } from '../store/table/detached-values.ts'
 import { contentOf } from './counter.ts'
+import { JsonCache } from './json-cache.ts'
 import type { MergedValues } from './merged-values.ts'
 import { type MergedType, mergedTypeOf } from './reading.ts'
 import { collectionOf, type Value } from './value.ts'
@@ -30,7 +32,7 @@ import { bytesOf, jsonOf } from './value-json.ts'
 
 type Visit = (entry: Entry) => boolean
 
-/** A map, set or ranking as an entry. Its JSON is built lazily, so read `value` before the next write. */
+/** A map, set or ranking as an entry. Its JSON is built lazily and may be built again, so read `value` before the next write. */
 export class CollectionEntry implements LiveEntry {
   readonly kind = 'live'
   readonly key: string
@@ -41,21 +43,33 @@ export class CollectionEntry implements LiveEntry {
   readonly renews = undefined
   /** The number of its elements. */
   readonly size: number
-  #value: Uint8Array | (() => Uint8Array)
+  readonly #makeJson: () => Uint8Array
+  readonly #cache: JsonCache
+  #measuredBytes: number | undefined
 
-  constructor({ key, time, origin, expiresAt }: Entry, size: number, makeJson: () => Uint8Array) {
+  constructor({ key, time, origin, expiresAt }: Entry, size: number, makeJson: () => Uint8Array, cache: JsonCache) {
     this.key = key
     this.time = time
     this.origin = origin
     this.expiresAt = expiresAt
     this.size = size
-    this.#value = makeJson
+    this.#makeJson = makeJson
+    this.#cache = cache
   }
 
   get value(): Uint8Array {
-    if (typeof this.#value === 'function') this.#value = this.#value()
-    return this.#value
+    return this.#cache.get(this, this.#makeJson)
   }
+
+  get measuredBytes(): number {
+    this.#measuredBytes ??= entrySize(this)
+    return this.#measuredBytes
+  }
+}
+
+/** Like `entrySize`, but a collection is measured only once, so later calls are cheap and give the same result. */
+export function measuredSize(entry: Entry): number {
+  return entry instanceof CollectionEntry ? entry.measuredBytes : entrySize(entry)
 }
 
 /** Returns an entry that later writes do not affect. Its value is empty unless `wantValue` is set. */
@@ -75,6 +89,7 @@ export class VisibleEntries {
   readonly #state: ReplicaState
   readonly #store: Store
   readonly #values: MergedValues
+  readonly #jsonCache = new JsonCache()
 
   constructor(state: ReplicaState, values: MergedValues) {
     this.#state = state
@@ -111,8 +126,10 @@ export class VisibleEntries {
     if (version === undefined) return undefined
     const head = tombstone(key, version.time, version.origin, 0, type && value.expiry.expiresAt)
     if (type === undefined) return head
-    if (type !== 'plain')
-      return new CollectionEntry(head, value.count(type), () => jsonOf(type, collectionOf(this.#values.at(key))))
+    if (type !== 'plain') {
+      const makeJson = (): Uint8Array => jsonOf(type, collectionOf(this.#values.at(key)))
+      return new CollectionEntry(head, value.count(type), makeJson, this.#jsonCache)
+    }
     return liveEntry(key, head.time, head.origin, bytesOf(contentOf(value.element('')) ?? 0), 0, head.expiresAt)
   }
 
