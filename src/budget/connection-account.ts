@@ -106,6 +106,15 @@ export class ConnectionAccount {
     return this.#ledger.isShort
   }
 
+  get hasRoomForOverdueWrites(): boolean {
+    return this.#ledger.hasRoomForOverdueWrites
+  }
+
+  /** Also works after `close`, because such writes outlive their connection. */
+  countOverdueWrites(change: number): void {
+    this.#ledger.overdueWrites += change
+  }
+
   /** Whether the connection is being resumed because its wait for room is over. */
   get isCalled(): boolean {
     return this.#owner.waiting.isCalled(this)

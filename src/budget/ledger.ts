@@ -11,6 +11,8 @@ const CRITICAL_SHARE = 7 / 8
 const DRAINED_SHARE = 1 / 16
 /** The share of the budget that standing memory should leave for buffers. */
 const CAPACITY_SHARE_MIN = 1 / 4
+/** One overdue write is allowed for this much of the budget. It takes about a quarter of that in the heap. */
+const BUDGET_BYTES_PER_OVERDUE_WRITE = 2_048
 
 export class Ledger {
   size: BudgetSize
@@ -32,6 +34,8 @@ export class Ledger {
   lentBytes = 0
   /** What the rule `spare` adds to the size of the budget. */
   borrowedBytes = 0
+  /** The writes that have waited for other members for so long that they are no longer charged. */
+  overdueWrites = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
   readonly #shared = new Map<object, { readonly bytes: number; holders: number }>()
 
@@ -41,6 +45,10 @@ export class Ledger {
 
   get usedBytes(): number {
     return this.standingBytes + this.arrivingBytes + this.outgoingBytes + this.backlogBytes
+  }
+
+  get hasRoomForOverdueWrites(): boolean {
+    return this.overdueWrites < this.size.bytes / BUDGET_BYTES_PER_OVERDUE_WRITE
   }
 
   /** Negative above the budget. */

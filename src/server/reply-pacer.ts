@@ -68,6 +68,12 @@ export class ReplyPacer {
     this.drain()
   }
 
+  clear(): void {
+    this.#queue = []
+    this.queuedBytes = 0
+    this.#sentBytesOfFirst = 0
+  }
+
   /** Handles the acknowledgement of the oldest piece. A client's first acknowledgement only enables pacing. */
   acknowledged(): void {
     this.isOn = true

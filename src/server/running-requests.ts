@@ -10,6 +10,8 @@ export const LOGGED_AFTER_MS = 1_000
 export interface RunningRequest {
   readonly id: number
   bytes: number
+  /** It still waits for other members, and is counted instead of charged. */
+  isOverdue: boolean
 }
 
 export class RunningRequests {
@@ -26,9 +28,13 @@ export class RunningRequests {
     this.#timers = timers
   }
 
+  get mayAwaitMembers(): boolean {
+    return this.#account.hasRoomForOverdueWrites
+  }
+
   /** A request that `awaitsMembers` is charged only for a while, or an absent member would use up the budget. */
   begin(id: number, bytes: number, awaitsMembers = false): RunningRequest {
-    const request = { id, bytes }
+    const request = { id, bytes, isOverdue: false }
     this.#add(bytes)
     if (!awaitsMembers) return request
     this.#replicating.add(request)
@@ -41,6 +47,8 @@ export class RunningRequests {
   end(request: RunningRequest): void {
     this.#add(-request.bytes)
     request.bytes = 0
+    if (request.isOverdue) this.#account.countOverdueWrites(-1)
+    request.isOverdue = false
     if (this.#replicating.size === 0) return
     this.#replicating.delete(request)
     if (this.#replicating.size > 0) return
@@ -49,7 +57,11 @@ export class RunningRequests {
   }
 
   #endReplicating(): void {
-    for (const request of this.#replicating) this.end(request)
+    for (const request of this.#replicating) {
+      this.end(request)
+      request.isOverdue = true
+      this.#account.countOverdueWrites(1)
+    }
   }
 
   /** Updates the account only after a change of `SMALL_BYTES`, or when the total reaches 0. */

@@ -3,9 +3,13 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { SMALL_BYTES } from '../../src/budget/budget-size.ts'
 import { ConnectionAccount } from '../../src/budget/connection-account.ts'
+import { HearsayError } from '../../src/core/errors.ts'
+import { LOGGED_AFTER_MS } from '../../src/server/running-requests.ts'
+import { WRITES_IN_FLIGHT_MAX } from '../../src/server/session.ts'
 import type { Request } from '../../src/wire/client/messages.ts'
 import { PEER_ORIGIN } from '../suites/peer.ts'
-import { dial, HELLO, put } from './raw-client.ts'
+import { BUDGET_BYTES } from '../suites/session-server.ts'
+import { aNode, dial, HELLO, put } from './raw-client.ts'
 
 const LONG_KEY = 'k'.repeat(1_000)
 
@@ -55,6 +59,37 @@ it('the keys of a getMany are charged until its last reply', async () => {
   expect(account.holder?.arrivingBytes).toBeGreaterThan(LONG_KEY.length)
   await makeRoom()
   expect(account.holder?.arrivingBytes).toBe(0)
+})
+
+it('a closed session drops the replies that it has not sent', async () => {
+  const { request, account, makeRoom, link, time } = await start()
+  await makeRoom()
+  const gets = Array.from({ length: 20 }, (_, n): Request => ({ kind: 'get', id: 2 + n, key: 'big', wantValue: true }))
+  await request({ kind: 'pace', id: 1 }, ...gets)
+  const session = account.holder
+  expect(session?.unsentBytes).toBeGreaterThan(SMALL_BYTES)
+  link.close('gone')
+  await time.settle()
+  expect(session?.unsentBytes).toBe(0)
+})
+
+it('writes that wait long for other members are limited over all clients, even after these have gone', async () => {
+  const node = aNode()
+  const write = vi.spyOn(node.host, 'write').mockImplementation(() => {})
+  const writes = Array.from({ length: WRITES_IN_FLIGHT_MAX }, (_, n): Request => ({ ...put(1 + n, 'k'), ack: 'all' }))
+  const visit = async (...requests: Request[]) => {
+    const { request, replies, link } = await dial(node)
+    await request(HELLO, ...requests)
+    link.close('gone')
+    await node.time.advance(LOGGED_AFTER_MS)
+    return replies().find(({ kind }) => kind === 'error')
+  }
+  const clientsMax = BUDGET_BYTES / 2_048 / writes.length
+  for (let client = 0; client < clientsMax; client++) expect(await visit(...writes)).toBeUndefined()
+  expect(await visit(...writes)).toMatchObject({ code: 'ERR_OVERLOADED' })
+  expect(await visit(put(1, 'k'))).toBeUndefined()
+  for (const [, done, , ticket] of write.mock.calls) done(new HearsayError('ERR_TIMEOUT', 'late'), undefined, ticket)
+  expect(await visit(...writes)).toBeUndefined()
 })
 
 describe('an agreed read whose result finds no room', () => {

@@ -11,6 +11,9 @@ import type { Input, Now } from '../protocol/step.ts'
 import type { Effects } from './effects.ts'
 import type { ReplicaState } from './replica-state.ts'
 
+/** Limits the missing writes of all calls together, since a call outlives the connection of its client. */
+export const AWAITED_WRITES_MAX = 65_536
+
 interface WaitingCall {
   readonly op: number
   /** The writes that have not arrived yet. `settle` removes them from the end. */
@@ -22,6 +25,7 @@ export class CausalWaits {
   readonly #state: ReplicaState
   readonly #effects: Effects
   #calls: WaitingCall[] = []
+  #awaitedWrites = 0
 
   constructor(state: ReplicaState, effects: Effects) {
     this.#state = state
@@ -35,13 +39,19 @@ export class CausalWaits {
   begin({ op, seen, withinMs, aheadMsMax }: Extract<Input, { kind: 'awaitCoverage' }>, now: Now): void {
     const { clock, coverage } = this.#state
     const limit = clock.limitFor(aheadMsMax, now.wallMs)
-    const ahead = seen.find(([origin, time]) => time > limit && !coverage.versionVector.covers({ origin, time }))
+    const missing = seen.filter(([origin, time]) => !coverage.versionVector.covers({ origin, time }))
+    const ahead = missing.find(([, time]) => time > limit)
     for (const [, time] of seen) clock.observe(time, now.wallMs, limit)
     if (ahead !== undefined) {
       this.#effects.refuse(op, 'ERR_BEHIND', `writes of ${nameOf(ahead[0])} are too far ahead of this node's clock`)
       return
     }
-    this.#calls.push({ op, missing: [...seen], untilMs: now.monoMs + Math.min(withinMs, WAIT_MS_MAX) })
+    if (this.#awaitedWrites + missing.length > AWAITED_WRITES_MAX) {
+      this.#effects.refuse(op, 'ERR_OVERLOADED', 'too many calls are waiting for the writes of other nodes')
+      return
+    }
+    this.#awaitedWrites += missing.length
+    this.#calls.push({ op, missing, untilMs: now.monoMs + Math.min(withinMs, WAIT_MS_MAX) })
   }
 
   /** Replies to the calls whose writes have arrived or whose deadline has passed. Call it when the vector changes. */
@@ -58,5 +68,6 @@ export class CausalWaits {
       else this.#effects.refuse(op, 'ERR_BEHIND', `this node does not have all writes of ${nameOf(last[0])} yet`)
       return false
     })
+    this.#awaitedWrites = this.#calls.reduce((sum, { missing }) => sum + missing.length, 0)
   }
 }
