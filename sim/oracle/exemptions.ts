@@ -87,6 +87,7 @@ const TEXTS = {
     'a marker of a merged value is not removed, because a write of that value has a timestamp far in the future',
   mirrorAtNodeBehind:
     'a mirror reverts to an older state, because its client has accepted the state of a node that is behind',
+  mirrorBehindSlowLink: 'a mirror lags by more than its age, because its link is slower than the changes',
   messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
   unsavedDeviceChange: 'a change of a device is not checked, because its page or disk was lost before it was saved',
   failedDeviceDisk: 'the conflicts of a device are not checked, because its disk has failed',

@@ -16,7 +16,12 @@ const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
   ['I32: a range stays open if its release overtakes its request', 'combined', 86000297],
   ['I37: a probe delivers a lost heartbeat late, after its clock was set forward', 'brisk', 88000508],
   ['I38: a watch sees no deleted count while a reconciliation is merged', 'counting', 86000058],
-  ['I39: a node stops right after a mirror has caught up with it', 'combined', 87000038],
+  [
+    'I7, I39: a tombstone is collected during an exchange, and a node stops right after a mirror has caught up',
+    'combined',
+    87000038,
+  ],
+  ['I39: changes wait on a link of 234 bytes per second', 'combined', 90000020],
 ]
 
 for (const [title, scenario, seed] of SEEDS) {
