@@ -52,7 +52,7 @@ it.each([
   reader.sizes.clear()
   const formerBytes = bufferBytes()
   await changeAll('fshort', 100)
-  expect(bufferBytes() - formerBytes).toBeLessThan(2 * JSON_CACHE_BYTES_MAX)
+  expect(bufferBytes() - formerBytes).toBeLessThan(1.25 * JSON_CACHE_BYTES_MAX)
   reader.isReading = true
   feed.resume()
   expect([...reader.sizes.values()].filter((size) => size > FIELD_BYTES + 100)).toHaveLength(MAPS)

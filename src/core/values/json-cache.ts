@@ -1,9 +1,9 @@
 /**
- * The most recently built JSON of maps, sets and rankings, so that all watchers of one change share the work. The entries
+ * The most recently built JSON of maps, sets and rankings, so that the watchers of a change can share the work. The entries
  * do not keep it themselves, because one that waits for a slow client is charged only for its key.
  */
 
-export const JSON_CACHE_BYTES_MAX: number = 4 * 1024 * 1024
+export const JSON_CACHE_BYTES_MAX: number = 8 * 1024 * 1024
 
 export class JsonCache {
   #byEntry = new WeakMap<object, Uint8Array>()
