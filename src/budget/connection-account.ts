@@ -111,8 +111,8 @@ export class ConnectionAccount {
   }
 
   /** Also works after `close`, because such writes outlive their connection. */
-  countOverdueWrites(change: number): void {
-    this.#ledger.overdueWrites += change
+  addOverdueBytes(bytes: number): void {
+    this.#ledger.overdueBytes += bytes
   }
 
   /** Whether the connection is being resumed because its wait for room is over. */

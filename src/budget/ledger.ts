@@ -11,8 +11,10 @@ const CRITICAL_SHARE = 7 / 8
 const DRAINED_SHARE = 1 / 16
 /** The share of the budget that standing memory should leave for buffers. */
 const CAPACITY_SHARE_MIN = 1 / 4
-/** One overdue write is allowed for this much of the budget. It takes about a quarter of that in the heap. */
-const BUDGET_BYTES_PER_OVERDUE_WRITE = 2_048
+/** The limit of `overdueBytes`, relative to the budget. */
+const OVERDUE_SHARE = 1 / 4
+/** An estimate of what the host keeps of a write that waits for other members. */
+export const OVERDUE_WRITE_BYTES = 512
 
 export class Ledger {
   size: BudgetSize
@@ -34,8 +36,8 @@ export class Ledger {
   lentBytes = 0
   /** What the rule `spare` adds to the size of the budget. */
   borrowedBytes = 0
-  /** The writes that have waited for other members for so long that they are no longer charged. */
-  overdueWrites = 0
+  /** The writes that have waited for other members for so long that they are not part of `usedBytes`. */
+  overdueBytes = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
   readonly #shared = new Map<object, { readonly bytes: number; holders: number }>()
 
@@ -48,7 +50,7 @@ export class Ledger {
   }
 
   get hasRoomForOverdueWrites(): boolean {
-    return this.overdueWrites < this.size.bytes / BUDGET_BYTES_PER_OVERDUE_WRITE
+    return this.overdueBytes < OVERDUE_SHARE * this.size.bytes
   }
 
   /** Negative above the budget. */

@@ -42,13 +42,15 @@ export async function answerKey(
   client: Pick<Admitted, 'rights'>,
   store: KeyStore,
   { valueBytesMax, reads }: Pick<HostApi, 'valueBytesMax' | 'reads'>,
-  timers: Pick<Timers, 'after'>,
+  timers: Pick<Timers, 'after' | 'afterTurn'>,
 ): Promise<HttpAnswer> {
   const key = keyOf(request.path)
   const { method, query, headers } = request
   const typeAt: TypeAt = (at) => reads.mergedType(at)
   const part = ['field', 'member'].find((name) => query.has(name))
-  if (!reads.isReadable([key])) await new Promise<void>((resolve) => reads.whenReadable([key], resolve))
+  // Each waiting request continues in its own turn. Otherwise all would copy the value before the first is charged for it.
+  if (!reads.isReadable([key]))
+    await new Promise<void>((resolve) => reads.whenReadable([key], () => timers.afterTurn(resolve)))
   switch (method) {
     case 'GET':
     case 'HEAD': {

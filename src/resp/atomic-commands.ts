@@ -51,6 +51,7 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
   // Copy the arguments, which are views of the socket's read buffer.
   const args = given.map((arg) => Buffer.from(arg))
   const key = session.keys.keyOf(args[1] as Buffer)
+  session.awaitRoom(session.shared.api.reads.valueBytes(key))
   agreeInNextRound(session, key, (held) => {
     const step = onDraft(session, key, held, () => run(session, args))
     // Checked after the command, so that a hash, set or sorted set gets the command's own `WRONGTYPE` error.

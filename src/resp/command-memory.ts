@@ -45,7 +45,7 @@ export class CommandMemory {
 
   /** Charges the arguments of a command that must wait, or throws. Returns the function that ends the charge. */
   keep(bytes: number): () => void {
-    this.mustFit(bytes, 'the waiting commands need')
+    this.mustFit(Math.max(bytes, this.#items?.length ?? 0), 'the waiting commands need')
     this.#keptBytes += bytes
     return () => {
       this.#keptBytes -= bytes

@@ -5,6 +5,7 @@
  */
 
 import type { LiveEntry } from '../core/model/entry.ts'
+import { changeSize } from '../core/model/write-request.ts'
 import { type Decision, type Step, settle } from './agreed-steps.ts'
 import { Draft } from './draft.ts'
 import { failure, type Reply } from './reply-writer.ts'
@@ -37,13 +38,17 @@ export function agreeInNextRound(session: RespSession, key: string, decide: Deci
     first.reply(session.writer)
     return
   }
-  session.memory.dropItems()
   const byKey = nextRounds.get(shared) ?? new Map<string, Waiting[]>()
   nextRounds.set(shared, byKey)
-  const command = { decide, end: session.block() }
   const next = byKey.get(key)
-  if (next === undefined) runRound(shared, byKey, key, [command])
-  else next.push(command)
+  if (next === undefined) {
+    // The round will build the same reply and change again, so they are charged from now on.
+    const end = session.block(first.change && changeSize(first.change))
+    runRound(shared, byKey, key, [{ decide, end }])
+  } else {
+    session.memory.dropItems()
+    next.push({ decide, end: session.block() })
+  }
 }
 
 function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string, commands: readonly Waiting[]): void {

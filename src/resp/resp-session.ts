@@ -96,6 +96,7 @@ export class RespSession implements Subscriber, Holder {
   readonly writes: SessionWrites
   /** All clients of the port, for `CLIENT LIST`. */
   readonly all: ReadonlySet<RespSession>
+  readonly closeListeners: Set<() => void> = new Set()
   name = ''
   library = { name: '', version: '' }
   /** False if the client's initial `SELECT` failed. It must not then use database 0 by mistake. */
@@ -119,7 +120,7 @@ export class RespSession implements Subscriber, Holder {
   #argumentBytes = 0
   /** The size of the replies that were still unsent when the running command began. */
   #earlierBytes = 0
-  /** A read that will be retried when the budget has capacity for its reply, and the size of its arguments. */
+  /** A command that will be retried when the budget has capacity for its reply, and the size of its arguments. */
   #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
@@ -237,6 +238,7 @@ export class RespSession implements Subscriber, Holder {
     this.#isClosing = true
     this.access.close()
     this.subscriptions.keep(() => false)
+    for (const listener of this.closeListeners) listener()
   }
 
   #run(): void {
@@ -251,6 +253,7 @@ export class RespSession implements Subscriber, Holder {
     }
     if (this.#hasInputEnded && !this.hasWaitingRequests) this.#isClosing = true
     this.#parser.trim()
+    this.keys.forgetLatestArg()
     this.writes.end()
     this.shared.counts.measure(undefined)
     this.#replies.flush()
@@ -569,10 +572,10 @@ export class RespSession implements Subscriber, Holder {
 
   /**
    * Reserves a slot for one reply, and returns the function that fills it. If the reply throws, the error is sent
-   * instead. Throws if the budget has no room for the command to wait.
+   * instead. Throws if the budget has no room for the command to wait, with its arguments or `bytesMin` if that is more.
    */
-  later(): (reply: Reply) => void {
-    const release = this.memory.keep(this.#argumentBytes)
+  later(bytesMin = 0): (reply: Reply) => void {
+    const release = this.memory.keep(Math.max(this.#argumentBytes, bytesMin))
     const { version, isMuted } = this.writer
     const slot: ReplySlot = { bytes: undefined, isMuted }
     this.#replies.place(slot)
@@ -601,8 +604,8 @@ export class RespSession implements Subscriber, Holder {
   }
 
   /** Like `later`, but also suspends the client's further commands until the slot is filled. */
-  block(): (reply: Reply) => void {
-    const fill = this.later()
+  block(bytesMin = 0): (reply: Reply) => void {
+    const fill = this.later(bytesMin)
     this.#blocks++
     return (reply) => {
       fill(reply)
@@ -616,6 +619,32 @@ export class RespSession implements Subscriber, Holder {
   write(changes: readonly Change[], reply?: WriteReply): void {
     if (this.draft === undefined) this.writes.write(changes, reply)
     else this.draft.write(changes, reply)
+  }
+
+  /**
+   * Like `write`, for a command that also holds `bytes` of stored data until it is answered. The command may be retried,
+   * so it must have had no effect yet.
+   */
+  writeHolding(bytes: number, change: Change, reply: WriteReply): void {
+    if (this.draft !== undefined) {
+      this.draft.write([change], reply)
+      return
+    }
+    this.awaitRoom(bytes)
+    this.writes.write([change], reply, bytes)
+  }
+
+  writeAndReturn(change: Change, value: Uint8Array | undefined): void {
+    this.writeHolding(value?.length ?? 0, change, (writer) => writer.bulk(value))
+  }
+
+  /**
+   * Abandons the running command, and retries it when the budget has this much room. A command of a transaction cannot
+   * wait, and one with large arguments would itself occupy the room.
+   */
+  awaitRoom(bytes: number): void {
+    const mayWait = !this.isExecuting && this.#argumentBytes <= SMALL_BYTES
+    if (mayWait && !this.#account.hasRoomFor(bytes)) throw RETRY_LATER
   }
 }
 

@@ -56,10 +56,11 @@ export class SessionWrites {
   }
 
   /** Writes immediately, without batching. The default reply is `OK`. */
-  write(changes: readonly Change[], reply: WriteReply = replyOk): void {
+  write(changes: readonly Change[], reply: WriteReply = replyOk, heldBytes = 0): void {
     const { keys, replies } = this.#options
     const slot = new WriteSlot(replies.writer, reply)
     slot.counts = this.runningCounts
+    slot.size += heldBytes
     for (const change of changes) slot.size += changeSize(change)
     // The callback runs after this turn, when the slot has been placed. A synchronous refusal throws before it is
     // placed.

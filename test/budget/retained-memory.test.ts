@@ -1,10 +1,13 @@
 /** Compares what Redis clients make a real node retain with what its budget charges for them. */
 
 import { Writable } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
+import { OVERDUE_WRITE_BYTES } from '../../src/budget/ledger.ts'
 import { MessageQueue } from '../../src/budget/message-queue.ts'
 import { LASTING_SLAB_BYTES } from '../../src/core/store/table/value-slab.ts'
+import { Host } from '../../src/host/host.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { parseGlob } from '../../src/resp/glob.ts'
 import { Keyspace } from '../../src/resp/keyspace.ts'
@@ -67,6 +70,54 @@ describe('the arguments of a waiting command', () => {
   })
 })
 
+it.each([['getex', 'ex', '100'], ['getdel'], ['append', 'v'], ['expire', '100']])(
+  'a waiting %s is charged for the stored value',
+  async (name, ...args) => {
+    const { client, budget } = await start()
+    await client.set('k', VALUE)
+    const write = vi.spyOn(KeyNotices.prototype, 'write').mockImplementation(() => {})
+    client.call(name, 'k', ...args).catch(() => {})
+    await eventually(() => write.mock.calls.length > 0)
+    expect(budget.ledger.workingBytes).toBeGreaterThan(VALUE.length)
+  },
+)
+
+it.each([['getex', 'ex', '100'], ['getdel']])(
+  'concurrent %s commands beyond the budget take turns',
+  async (name, ...args) => {
+    const { client, redisUrl } = await start({ connectionBytesMax: 32 * 2 ** 20 })
+    const clients = Array.from({ length: 50 }, () => redis(redisUrl))
+    for (const at of clients.keys()) await client.set(`k${at}`, VALUE)
+    const values = await Promise.all(clients.map((one, at) => one.call(name, `k${at}`, ...args)))
+    expect(values.filter((value) => value === VALUE).length).toBe(clients.length)
+  },
+)
+
+it('WAIT lets go of a client that has gone, and counts as overdue until the node answers', async () => {
+  const { client, budget } = await start()
+  const write = vi.spyOn(Host.prototype, 'write').mockImplementation(() => {})
+  client.wait(1, 0).catch(() => {})
+  await eventually(() => write.mock.calls.length > 0)
+  client.stream.resetAndDestroy()
+  await eventually(() => budget.clients.count === 0)
+  expect(budget.ledger).toMatchObject({ workingBytes: 0, overdueBytes: OVERDUE_WRITE_BYTES })
+  write.mock.calls[0]?.[1](undefined, undefined, undefined)
+  expect(budget.ledger.overdueBytes).toBe(0)
+})
+
+it('an idle client does not keep the buffer in which its last key arrived', async () => {
+  const { redisUrl } = await start()
+  const clients = Array.from({ length: 3 }, () => redis(redisUrl))
+  const keyOf = vi.spyOn(Keyspace.prototype, 'keyOf')
+  for (const one of clients) await one.mset('large', VALUE, 'last', 'v')
+  const args = keyOf.mock.calls.filter(([arg]) => String(arg) === 'last').map(([arg]) => new WeakRef(arg))
+  keyOf.mockClear()
+  await setImmediate()
+  collectGarbageNow()
+  expect(args.length).toBeGreaterThan(0)
+  expect(args.filter((arg) => arg.deref() !== undefined)).toHaveLength(0)
+})
+
 it('KEYS stops and frees its reply when its client has gone', async () => {
   const { client, budget } = await start()
   const endlessPages = vi.spyOn(Keyspace.prototype, 'page').mockReturnValue({ entries: [], last: 'k' })
@@ -112,6 +163,16 @@ describe('a pooled buffer is not retained by', () => {
     await redis(redisUrl).subscribe('c')
     await client.publish('c', 'hello')
     expect(offer.mock.lastCall?.[1].buffer.byteLength).toBeLessThanOrEqual(LASTING_SLAB_BYTES)
+  })
+
+  it('a queued keyspace notification', async () => {
+    const { client, redisUrl } = await start()
+    const offer = vi.spyOn(MessageQueue.prototype, 'offer')
+    await client.config('SET', 'notify-keyspace-events', 'KEA')
+    await redis(redisUrl).psubscribe('__key*')
+    await client.set('k', 'v')
+    const sizes = offer.mock.calls.map(([, payload]) => payload.buffer.byteLength)
+    expect(sizes).toEqual([LASTING_SLAB_BYTES, LASTING_SLAB_BYTES])
   })
 
   it('a write to a blocked socket', () => {

@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { SMALL_BYTES } from '../../src/budget/budget-size.ts'
 import { ConnectionAccount } from '../../src/budget/connection-account.ts'
+import { OVERDUE_WRITE_BYTES } from '../../src/budget/ledger.ts'
 import { HearsayError } from '../../src/core/errors.ts'
 import { LOGGED_AFTER_MS } from '../../src/server/running-requests.ts'
 import { WRITES_IN_FLIGHT_MAX } from '../../src/server/session.ts'
@@ -61,6 +62,15 @@ it('the keys of a getMany are charged until its last reply', async () => {
   expect(account.holder?.arrivingBytes).toBe(0)
 })
 
+it('a touch waits for room for its value, and is charged for it', async () => {
+  const { request, account, makeRoom, host } = await start()
+  const write = vi.spyOn(host, 'write').mockImplementation(() => {})
+  await request({ kind: 'write', id: 2, changes: [{ kind: 'touch', key: 'big', ttlMs: 1_000 }] })
+  expect(write).not.toHaveBeenCalled()
+  await makeRoom()
+  expect(account.holder?.workingBytes).toBeGreaterThan(2 * SMALL_BYTES)
+})
+
 it('a closed session drops the replies that it has not sent', async () => {
   const { request, account, makeRoom, link, time } = await start()
   await makeRoom()
@@ -73,23 +83,43 @@ it('a closed session drops the replies that it has not sent', async () => {
   expect(session?.unsentBytes).toBe(0)
 })
 
-it('writes that wait long for other members are limited over all clients, even after these have gone', async () => {
-  const node = aNode()
-  const write = vi.spyOn(node.host, 'write').mockImplementation(() => {})
-  const writes = Array.from({ length: WRITES_IN_FLIGHT_MAX }, (_, n): Request => ({ ...put(1 + n, 'k'), ack: 'all' }))
-  const visit = async (...requests: Request[]) => {
-    const { request, replies, link } = await dial(node)
-    await request(HELLO, ...requests)
-    link.close('gone')
-    await node.time.advance(LOGGED_AFTER_MS)
-    return replies().find(({ kind }) => kind === 'error')
+describe('writes that wait for other members', () => {
+  const WRITES = Array.from({ length: WRITES_IN_FLIGHT_MAX }, (_, n): Request => ({ ...put(1 + n, 'k'), ack: 'all' }))
+  const CLIENTS_MAX = BUDGET_BYTES / 4 / OVERDUE_WRITE_BYTES / WRITES.length
+
+  async function startClients() {
+    const node = aNode()
+    const write = vi.spyOn(node.host, 'write').mockImplementation(() => {})
+    const clients = await Promise.all(Array.from({ length: CLIENTS_MAX }, () => dial(node)))
+    for (const { request } of clients) await request(HELLO, ...WRITES)
+    const refusalOf = async (ack: 1 | 'all') => {
+      const { request, replies } = await dial(node)
+      await request(HELLO, { ...put(1, 'k'), ack })
+      return replies().find((reply) => reply.kind === 'error')?.code
+    }
+    const failAll = (): void => {
+      const error = new HearsayError('ERR_TIMEOUT', 'late')
+      for (const [, done, , ticket] of write.mock.calls) done(error, undefined, ticket)
+    }
+    return { time: node.time, clients, refusalOf, failAll }
   }
-  const clientsMax = BUDGET_BYTES / 2_048 / writes.length
-  for (let client = 0; client < clientsMax; client++) expect(await visit(...writes)).toBeUndefined()
-  expect(await visit(...writes)).toMatchObject({ code: 'ERR_OVERLOADED' })
-  expect(await visit(put(1, 'k'))).toBeUndefined()
-  for (const [, done, , ticket] of write.mock.calls) done(new HearsayError('ERR_TIMEOUT', 'late'), undefined, ticket)
-  expect(await visit(...writes)).toBeUndefined()
+
+  it('are limited over all clients once they are overdue, without affecting other writes', async () => {
+    const { time, refusalOf } = await startClients()
+    await time.advance(LOGGED_AFTER_MS)
+    expect(await refusalOf('all')).toBeUndefined()
+    await time.advance(LOGGED_AFTER_MS)
+    expect(await refusalOf('all')).toBe('ERR_OVERLOADED')
+    expect(await refusalOf(1)).toBeUndefined()
+  })
+
+  it('still count after their clients have gone, until they are answered', async () => {
+    const { clients, refusalOf, failAll } = await startClients()
+    for (const { link } of clients) link.close('gone')
+    expect(await refusalOf('all')).toBe('ERR_OVERLOADED')
+    failAll()
+    expect(await refusalOf('all')).toBeUndefined()
+  })
 })
 
 describe('an agreed read whose result finds no room', () => {

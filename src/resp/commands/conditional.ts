@@ -56,7 +56,7 @@ function createAll(session: RespSession, args: Args): void {
 function getAndDelete(session: RespSession, args: Args): void {
   const entry = session.keys.readText(at(args, 1))
   if (entry === undefined) session.writer.null()
-  else session.write([{ kind: 'delete', key: entry.key }], (writer) => writer.bulk(entry.value))
+  else session.writeAndReturn({ kind: 'delete', key: entry.key }, entry.value)
 }
 
 function deleteCompared(session: RespSession, args: Args): void {

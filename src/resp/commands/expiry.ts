@@ -92,8 +92,9 @@ function renewal(key: string, ttlMs: number | undefined): Change {
 }
 
 function touch(session: RespSession, change: Change): void {
+  const loggedBytes = change.kind === 'touch' ? session.shared.api.reads.valueBytes(change.key) : 0
   // The version has time 0 if there was no value to touch.
-  session.write([change], (writer, { version }) => writer.integer(version.time > 0 ? 1 : 0))
+  session.writeHolding(loggedBytes, change, (writer, { version }) => writer.integer(version.time > 0 ? 1 : 0))
 }
 
 function getWithExpiry(session: RespSession, args: Args): void {
@@ -105,7 +106,7 @@ function getWithExpiry(session: RespSession, args: Args): void {
   const entry = session.keys.readText(at(args, 1))
   if (entry === undefined) session.writer.null()
   else if (ttlMs === undefined && (!isPersist || entry.expiresAt === undefined)) session.writer.bulk(entry.value)
-  else session.write([renewal(entry.key, ttlMs)], (writer) => writer.bulk(entry.value))
+  else session.writeAndReturn(renewal(entry.key, ttlMs), entry.value)
 }
 
 /** For each option, its unit in ms, and whether its number is an absolute time. */

@@ -1,16 +1,15 @@
 /** Commands about the server, which clients send when they connect, and which administration tools use. */
 
-import { WAIT_MS_MAX } from '../../core/model/write-request.ts'
-import type { WriteDone } from '../../host/host-api.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { config } from './config.ts'
 import { unknownSubcommand } from './connection.ts'
-import { at, integerAt, optionAt } from './definition.ts'
+import { at, optionAt } from './definition.ts'
 import { bytesOf } from './elements.ts'
 import { info } from './server-report.ts'
+import { waitForNodes } from './wait.ts'
 
 /** The approximate memory overhead of an entry, excluding its key and value. */
 const ENTRY_BYTES = 100
@@ -35,21 +34,6 @@ export function serverCommands(commands: () => ReadonlyMap<string, CommandDefini
     readwrite: { arity: 1, run: noCluster },
     cluster: { arity: -2, run: noCluster },
   }
-}
-
-/** `WAIT`: waits until this node's writes are durable, and therefore visible, on the given number of other nodes. */
-function waitForNodes(session: RespSession, args: Args): void {
-  const [count, timeoutMs] = [integerAt(args, 1), integerAt(args, 2)]
-  if (timeoutMs < 0) throw new RespError('ERR timeout is negative')
-  const end = session.block()
-  const reply: WriteDone = (error, written) =>
-    end((writer) => {
-      if (error !== undefined) throw error
-      writer.integer(Math.max(0, (written?.acks ?? 1) - 1))
-    })
-  const withinMs = count <= 0 ? 0 : timeoutMs || WAIT_MS_MAX
-  // `ack` includes this node, whereas `WAIT` counts only the others.
-  session.shared.api.write([], reply, { ack: Math.max(1, count) + 1, withinMs })
 }
 
 function replyNothing({ writer }: RespSession, args: Args, name: string): void {

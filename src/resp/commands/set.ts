@@ -61,7 +61,7 @@ function setWith(session: RespSession, args: Args, options: Options): void {
   if (isNew && !returnsOld)
     create(session, args, change, (reply, isCreated) => (isCreated ? reply.simple('OK') : reply.null()))
   else if (!returnsOld) session.write([change])
-  else session.write([change], (reply) => reply.bulk(old))
+  else session.writeAndReturn(change, old)
 }
 
 /** Parses `IFEQ` or `IFNE` and its value. Returns `undefined` if another option is at this position. */

@@ -11,6 +11,7 @@ import { RESERVED_PREFIX } from '../../core/model/key.ts'
 import { prefixRange } from '../../core/model/key-range.ts'
 import { isEntryEvent } from '../../core/model/watch-event.ts'
 import type { Change, WriteRequestOptions } from '../../core/model/write-request.ts'
+import { detachedValue } from '../../core/store/table/detached-values.ts'
 import type { HostApi, WriteDone } from '../../host/host-api.ts'
 import { locate } from '../databases.ts'
 import { RespError } from '../resp-error.ts'
@@ -126,9 +127,14 @@ export class KeyNotices {
     const located = locate(key.slice(this.#prefix.length))
     if (located === undefined) return
     const { database, short } = located
-    if (this.#letters.has('K')) this.#channels.deliver(`__keyspace@${database}__:${short}`, Buffer.from(name))
-    if (this.#letters.has('E')) this.#channels.deliver(`__keyevent@${database}__:${name}`, Buffer.from(short))
+    if (this.#letters.has('K')) this.#channels.deliver(`__keyspace@${database}__:${short}`, payloadOf(name))
+    if (this.#letters.has('E')) this.#channels.deliver(`__keyevent@${database}__:${name}`, payloadOf(short))
   }
+}
+
+/** A notice may wait long for a subscriber, so it must not keep a pooled buffer alive. */
+function payloadOf(text: string): Uint8Array {
+  return detachedValue(Buffer.from(text))
 }
 
 /** `wasMissing` is true if the write came through this port, and the key had no value before. */

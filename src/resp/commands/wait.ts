@@ -1,0 +1,53 @@
+/** `WAIT`: waits until this node's writes are durable, and therefore visible, on the given number of other nodes. */
+
+import { type Ledger, OVERDUE_WRITE_BYTES } from '../../budget/ledger.ts'
+import { WAIT_MS_MAX } from '../../core/model/write-request.ts'
+import type { WriteDone } from '../../host/host-api.ts'
+import type { Reply } from '../reply-writer.ts'
+import type { Args } from '../request-parser.ts'
+import { RespError } from '../resp-error.ts'
+import type { RespSession } from '../resp-session.ts'
+import { integerAt } from './definition.ts'
+
+export function waitForNodes(session: RespSession, args: Args): void {
+  const { api, budget } = session.shared
+  const [count, timeoutMs] = [integerAt(args, 1), integerAt(args, 2)]
+  if (timeoutMs < 0) throw new RespError('ERR timeout is negative')
+  if (!budget.ledger.hasRoomForOverdueWrites) throw new RespError('ERR too many calls are waiting for other nodes')
+  const wait = new Wait(budget.ledger, session)
+  const withinMs = count <= 0 ? 0 : timeoutMs || WAIT_MS_MAX
+  // `ack` includes this node, whereas `WAIT` counts only the others.
+  api.write([], wait.answer, { ack: Math.max(1, count) + 1, withinMs })
+}
+
+/** The host keeps this for up to `WAIT_MS_MAX`, so it lets go of a session whose client has gone. */
+class Wait {
+  readonly #ledger: Ledger
+  #client: { readonly session: RespSession; end(reply: Reply): void } | undefined
+
+  constructor(ledger: Ledger, session: RespSession) {
+    this.#ledger = ledger
+    this.#client = { session, end: session.block() }
+    session.closeListeners.add(this.#abandon)
+  }
+
+  readonly answer: WriteDone = (error, written) => {
+    if (this.#client === undefined) this.#ledger.overdueBytes -= OVERDUE_WRITE_BYTES
+    this.#end((writer) => {
+      if (error !== undefined) throw error
+      writer.integer(Math.max(0, (written?.acks ?? 1) - 1))
+    })
+  }
+
+  readonly #abandon = (): void => {
+    this.#ledger.overdueBytes += OVERDUE_WRITE_BYTES
+    this.#end(() => {})
+  }
+
+  #end(reply: Reply): void {
+    const client = this.#client
+    this.#client = undefined
+    client?.session.closeListeners.delete(this.#abandon)
+    client?.end(reply)
+  }
+}
