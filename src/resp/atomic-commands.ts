@@ -43,6 +43,8 @@ function hasConditionalOption({ name, args }: Queued): boolean {
 
 /** Runs a command that reads and writes the string at its first argument. Later commands of the client wait. */
 export function runAtomically(session: RespSession, given: Args, run: CommandDefinition['run']): void {
+  const found = session.draft === undefined ? session.keys.find(given[1] as Buffer) : undefined
+  if (found !== undefined) session.awaitRoom(session.shared.api.reads.valueBytes(found))
   if (session.draft !== undefined || session.shared.options.allowsLocal) {
     run(session, given)
     return
@@ -51,7 +53,6 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
   // Copy the arguments, which are views of the socket's read buffer.
   const args = given.map((arg) => Buffer.from(arg))
   const key = session.keys.keyOf(args[1] as Buffer)
-  session.awaitRoom(session.shared.api.reads.valueBytes(key))
   agreeInNextRound(session, key, (held) => {
     const step = onDraft(session, key, held, () => run(session, args))
     // Checked after the command, so that a hash, set or sorted set gets the command's own `WRONGTYPE` error.

@@ -45,7 +45,9 @@ export class CommandMemory {
 
   /** Charges the arguments of a command that must wait, or throws. Returns the function that ends the charge. */
   keep(bytes: number): () => void {
-    this.mustFit(Math.max(bytes, this.#items?.length ?? 0), 'the waiting commands need')
+    // The items are charged already.
+    const isSmall = bytes + (this.#items?.length ?? 0) <= SMALL_BYTES
+    if (!isSmall && !this.fits(bytes)) throw this.#refusal('the waiting commands need', '')
     this.#keptBytes += bytes
     return () => {
       this.#keptBytes -= bytes
@@ -96,9 +98,12 @@ export class CommandMemory {
 
   /** Throws unless `bytes` fit. The error message begins with `subject` and ends with `advice`. */
   mustFit(bytes: number, subject: string, advice = ''): void {
-    if (bytes <= SMALL_BYTES || this.fits(bytes)) return
+    if (bytes > SMALL_BYTES && !this.fits(bytes)) throw this.#refusal(subject, advice)
+  }
+
+  #refusal(subject: string, advice: string): RespError {
     const budget = `${Math.round(this.#shared.budget.ledger.size.bytes / 2 ** 20)} MiB`
-    throw new RespError(`ERR ${subject} too much memory: all connections together may use ${budget}${advice}`)
+    return new RespError(`ERR ${subject} too much memory: all connections together may use ${budget}${advice}`)
   }
 
   /** Called when the command returns. A blocked command keeps its items, because it is still building its reply. */

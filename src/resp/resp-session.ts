@@ -384,6 +384,8 @@ export class RespSession implements Subscriber, Holder {
 
   #postpone(args: Args): void {
     this.#postponed = { parsed: { args, isTooLong: false }, bytes: sizeOfArgs(args) }
+    // `CLIENT REPLY SKIP` must apply to the retry.
+    if (this.writer.isMuted && this.silence === 'none') this.silence = 'next'
     this.#isPaused = true
   }
 

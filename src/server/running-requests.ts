@@ -2,7 +2,7 @@
  * The memory of the requests of one session that the host has not answered yet.
  *
  * A write that waits for other members is charged only for a while, or an absent member would use up the budget. After
- * the same time again, or when its client has gone, it is *overdue*. Overdue writes have a limit of their own.
+ * the same time again it is *overdue*. Overdue writes have a limit of their own, and outlive their connection.
  */
 
 import { CONNECTION_BYTES, SMALL_BYTES } from '../budget/budget-size.ts'
@@ -55,8 +55,7 @@ export class RunningRequests {
 
   close(): void {
     this.#isClosed = true
-    this.#stopTimer()
-    for (const request of this.#replicating) this.#markOverdue(request)
+    if (this.#replicating.size > 0) this.#startTimer()
     this.#reportOverdue()
   }
 

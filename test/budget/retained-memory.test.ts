@@ -1,8 +1,11 @@
 /** Compares what Redis clients make a real node retain with what its budget charges for them. */
 
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
 import { Writable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
+import { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { OVERDUE_WRITE_BYTES } from '../../src/budget/ledger.ts'
 import { MessageQueue } from '../../src/budget/message-queue.ts'
@@ -92,6 +95,22 @@ it.each([['getex', 'ex', '100'], ['getdel']])(
     expect(values.filter((value) => value === VALUE).length).toBe(clients.length)
   },
 )
+
+it('CLIENT REPLY SKIP applies to a command that had to wait for room', async () => {
+  const { client, redisUrl } = await start()
+  await client.set('k', VALUE)
+  const hasRoomFor = vi.spyOn(ConnectionAccount.prototype, 'hasRoomFor')
+  hasRoomFor.mockImplementation((bytes) => bytes < VALUE.length)
+  const socket = createConnection(Number(new URL(redisUrl).port), '127.0.0.1')
+  atEnd(() => socket.destroy())
+  socket.write('CLIENT REPLY SKIP\r\nEXPIRE k 60\r\nPING\r\n')
+  const refusedAt = (): number => hasRoomFor.mock.results.findIndex(({ value }) => value === false)
+  await eventually(() => refusedAt() >= 0)
+  const account = hasRoomFor.mock.contexts[refusedAt()] as ConnectionAccount
+  hasRoomFor.mockRestore()
+  account.resume()
+  expect(String(await once(socket, 'data'))).toBe('+PONG\r\n')
+})
 
 it('WAIT lets go of a client that has gone, and counts as overdue until the node answers', async () => {
   const { client, budget } = await start()

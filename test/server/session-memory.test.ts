@@ -113,9 +113,21 @@ describe('writes that wait for other members', () => {
     expect(await refusalOf(1)).toBeUndefined()
   })
 
+  it('are soon discharged after their client has gone, however small they are', async () => {
+    const { request, account, host, link, time } = await start()
+    vi.spyOn(host, 'write').mockImplementation(() => {})
+    await request({ ...put(2, 'k'), ack: 'all' })
+    link.close('gone')
+    await time.settle()
+    expect(account.holder?.workingBytes).toBeGreaterThan(0)
+    await time.advance(LOGGED_AFTER_MS)
+    expect(account.holder?.workingBytes).toBe(0)
+  })
+
   it('still count after their clients have gone, until they are answered', async () => {
-    const { clients, refusalOf, failAll } = await startClients()
+    const { time, clients, refusalOf, failAll } = await startClients()
     for (const { link } of clients) link.close('gone')
+    await time.advance(2 * LOGGED_AFTER_MS)
     expect(await refusalOf('all')).toBe('ERR_OVERLOADED')
     failAll()
     expect(await refusalOf('all')).toBeUndefined()

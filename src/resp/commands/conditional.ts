@@ -101,5 +101,6 @@ function setRange(session: RespSession, args: Args): void {
 function replace(session: RespSession, arg: Buffer, current: LiveEntry | undefined, value: Uint8Array): void {
   const key = session.keys.keyOf(arg)
   const put: Put = { kind: 'put', key, value: new Uint8Array(value), ...sameExpiry(session, current) }
-  session.write([put], (writer) => writer.integer(value.length))
+  const { length } = value
+  session.write([put], (writer) => writer.integer(length))
 }

@@ -13,7 +13,8 @@ export function waitForNodes(session: RespSession, args: Args): void {
   const { api, budget } = session.shared
   const [count, timeoutMs] = [integerAt(args, 1), integerAt(args, 2)]
   if (timeoutMs < 0) throw new RespError('ERR timeout is negative')
-  if (!budget.ledger.hasRoomForOverdueWrites) throw new RespError('ERR too many calls are waiting for other nodes')
+  if (count > 0 && !budget.ledger.hasRoomForOverdueWrites)
+    throw new RespError('ERR too many calls are waiting for other nodes')
   const wait = new Wait(budget.ledger, session)
   const withinMs = count <= 0 ? 0 : timeoutMs || WAIT_MS_MAX
   // `ack` includes this node, whereas `WAIT` counts only the others.
