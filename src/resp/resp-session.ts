@@ -10,6 +10,7 @@ import type { ConnectionAccount, Holder } from '../budget/connection-account.ts'
 import { MessageQueue } from '../budget/message-queue.ts'
 import { invariant } from '../core/errors.ts'
 import type { Change } from '../core/model/write-request.ts'
+import { detachedValue } from '../core/store/table/detached-values.ts'
 import type { WriteReply } from './command-batch.ts'
 import { CommandMemory, RETRY_LATER } from './command-memory.ts'
 import { scopeOf } from './command-scope.ts'
@@ -637,7 +638,8 @@ export class RespSession implements Subscriber, Holder {
   }
 
   writeAndReturn(change: Change, value: Uint8Array | undefined): void {
-    this.writeHolding(value?.length ?? 0, change, (writer) => writer.bulk(value))
+    const copy = value && detachedValue(value)
+    this.writeHolding(copy?.length ?? 0, change, (writer) => writer.bulk(copy))
   }
 
   /**

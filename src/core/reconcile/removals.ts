@@ -9,7 +9,6 @@ import type { Shortage } from '../memory/transfer-room.ts'
 import { collectableFrom, type Entry, encodedSize } from '../model/entry.ts'
 import { batchesOf } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
-import { removalOf } from '../store/staged-removals.ts'
 
 export class Removals {
   /**
@@ -27,13 +26,16 @@ export class Removals {
     this.floor = floor
   }
 
-  take(values: readonly Entry[], shortage: Shortage, now: Now): void {
+  take(all: readonly Entry[], shortage: Shortage, now: Now): void {
+    const { store } = this.#context.state
     // Between healthy members only garbage differs. Removing it immediately is invisible to readers, and avoids a
     // record type that older versions cannot read.
-    const isGarbage = (value: Entry): boolean =>
-      collectableFrom(value) <= this.floor && this.#context.state.store.isLapsed(value)
-    const removals = values.filter((value) => !isGarbage(value)).map(removalOf)
-    this.#removeAhead(values.filter(isGarbage).map(removalOf), now)
+    const isGarbage = ({ key }: Entry): boolean => {
+      const value = store.held(key)
+      return value !== undefined && collectableFrom(value) <= this.floor && store.isLapsed(value)
+    }
+    const removals = all.filter((removal) => !isGarbage(removal))
+    this.#removeAhead(all.filter(isGarbage), now)
     const goesAhead = (removal: Entry): boolean => this.#staging.goesAhead(removal, shortage)
     this.#stage(removals.filter((removal) => !goesAhead(removal)))
     if (shortage !== 'none') this.#removeAhead([...removals, ...this.#nextStaged(shortage)].filter(goesAhead), now)

@@ -20,7 +20,7 @@ import { completedVector, VersionVector } from '../model/version-vector.ts'
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
-import { isRemovedBy } from '../store/staged-removals.ts'
+import { isRemovedBy, removalOf } from '../store/staged-removals.ts'
 import type { SnapshotEntries, StoreSnapshot } from '../store/store-snapshot.ts'
 import { RowSet } from '../store/table/row-set.ts'
 import { Removals } from './removals.ts'
@@ -42,6 +42,7 @@ export interface ResolutionOptions {
 
 /** The changes that one answer causes. */
 interface Changes {
+  /** Removals instead of the values, which would retain the chunks that the store releases meanwhile. */
   readonly removed: Entry[]
   /** Touches that the version vector already covers, so that only damage explains why the node lacks them. */
   readonly repaired: Entry[]
@@ -131,7 +132,7 @@ export class Resolution {
         const own = records.entryAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
         const isStaged = isRemovedBy(this.staging.entries.removals.get(own.key), own)
-        if (own.kind === 'live' && !isAnswered && !isStaged) removed.push(own)
+        if (own.kind === 'live' && !isAnswered && !isStaged) removed.push(removalOf(own))
       }
     }
     this.counts.removed += removed.length
@@ -171,7 +172,7 @@ export class Resolution {
     if (isRemoteKept && !this.#seenBefore.covers(remote)) changes.staged.push(remote)
     // The commit replaces a value only with a greater entry. Any other loser needs an explicit removal.
     const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
-    if (!isReplaced) changes.removed.push(own)
+    if (!isReplaced) changes.removed.push(removalOf(own))
   }
 
   /** The rule `omit`: the entry is treated as if it had been merged and then immediately collected. */
@@ -181,7 +182,7 @@ export class Resolution {
     if (isHeld) return
     this.raiseFloor(collectableFrom(expired))
     const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
-    if (own?.kind === 'live' && resolved !== own) changes.removed.push(own)
+    if (own?.kind === 'live' && resolved !== own) changes.removed.push(removalOf(own))
   }
 
   /** A floor in the future would make every pull unsafe until then. */

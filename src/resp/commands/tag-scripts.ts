@@ -5,7 +5,6 @@
  */
 
 import type { Change } from '../../core/model/write-request.ts'
-import { detachedValue } from '../../core/store/table/detached-values.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
@@ -20,7 +19,7 @@ export function deleteTagged(session: RespSession, arg: Buffer): void {
   const value = Buffer.from(session.keys.readText(arg)?.value ?? '')
   const hasTags = value.length > HEAD_BYTES && value[0] === 0x9d && value[5] === 0 && value[9] === 0x5f
   const tags = value.subarray(HEAD_BYTES, HEAD_BYTES + (hasTags ? value.readUIntBE(HEAD_BYTES - 3, 3) : 0))
-  session.writeAndReturn({ kind: 'delete', key: session.keys.keyOf(arg) }, detachedValue(tags))
+  session.writeAndReturn({ kind: 'delete', key: session.keys.keyOf(arg) }, tags)
 }
 
 /**

@@ -1,0 +1,82 @@
+/** Removing many values in one step makes a full store rewrite its chunks. The step must not keep the old ones alive. */
+
+import { expect, it, onTestFinished } from 'vitest'
+import type { Change } from '../../../src/core/model/write-request.ts'
+import { largeChunkBytes, largeChunkListeners } from '../../../src/core/store/table/chunks.ts'
+import { collectGarbageNow } from '../../../src/platform/garbage-collector.ts'
+import { cluster } from '../clusters.ts'
+import { deliverAll, linkAll, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { keysOf, put } from './short-memory.ts'
+
+const KEYS = keysOf('cache/', 1_500)
+const REMOVED = KEYS.filter((_, at) => at % 3 === 0)
+const VALUE = put('', 40_000)
+const DATA_BYTES = KEYS.length * 40_000
+
+function bufferBytes(): number {
+  collectGarbageNow()
+  return process.memoryUsage().external
+}
+
+/** The most that buffers have grown during the work, measured whenever a store is about to allocate a chunk. */
+function growthDuring(work: () => void): number {
+  const formerBytes = bufferBytes()
+  const sizes: number[] = []
+  const measure = (): void => void sizes.push(bufferBytes())
+  largeChunkListeners.add(measure)
+  onTestFinished(() => void largeChunkListeners.delete(measure))
+  work()
+  expect(sizes.length).toBeGreaterThan(2)
+  return Math.max(...sizes) - formerBytes
+}
+
+it.each([
+  ['at its commit', 1.2],
+  ['ahead of its commit', 0.85],
+])('a reconciliation that removes values %s retains no released chunks', (_, limitShare) => {
+  const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: 2 * DATA_BYTES } })
+  for (const key of KEYS) a.writeAll([{ ...VALUE, key }])
+  runHeartbeats(2, a, b)
+  unlinkAll(a, b)
+  a.writeAll(REMOVED.map((key) => ({ kind: 'delete', key })))
+  for (const key of REMOVED) a.replica.store.clear(key)
+  a.replica.state.adoptFloor(a.replica.state.clock.last)
+  b.step({ kind: 'setMemoryLimit', bytes: limitShare * DATA_BYTES })
+  b.replica.memory.isCrowded = true
+  b.advance(100)
+  const growthBytes = growthDuring(() => {
+    linkAll(a, b)
+    deliverAll(a, b)
+  })
+  expect(b.replica.store.liveCount).toBe(KEYS.length - REMOVED.length)
+  expect(growthBytes).toBeLessThan(2 * largeChunkBytes(DATA_BYTES))
+})
+
+const fieldOf = (name: string) => ({ key: 'map', element: `f${name}` })
+const smallMapOf = (key: string) => ({ key, element: 'fa' })
+const value = new Uint8Array(40_000)
+
+it.each<[string, (key: string) => Change, (key: string) => Change]>([
+  ['deletes values', (key) => ({ ...VALUE, key }), (key) => ({ kind: 'delete', key })],
+  ['shortens values', (key) => ({ ...VALUE, key }), (key) => put(key, 1)],
+  [
+    'deletes small maps',
+    (key) => ({ kind: 'putElement', ...smallMapOf(key), value }),
+    (key) => ({ kind: 'delete', key }),
+  ],
+  [
+    'deletes fields',
+    (key) => ({ kind: 'putElement', ...fieldOf(key), value }),
+    (key) => ({ kind: 'removeElement', ...fieldOf(key) }),
+  ],
+])('a batch that %s retains no released chunks', (_, create, remove) => {
+  const [a] = cluster(['a'] as const, { replica: { memoryBytesMax: 1.2 * DATA_BYTES } })
+  for (const key of KEYS) a.writeAll([create(key)])
+  a.replica.memory.isCrowded = true
+  a.advance(100)
+  const growthBytes = growthDuring(() => {
+    a.writeAll(REMOVED.map(remove))
+    runHeartbeats(8, a)
+  })
+  expect(growthBytes).toBeLessThan(2 * largeChunkBytes(DATA_BYTES))
+})
