@@ -7,6 +7,7 @@
 import { invariant } from '../core/errors.ts'
 import { type LiveEntry, liveEntry } from '../core/model/entry.ts'
 import type { Change, Delete, Put } from '../core/model/write-request.ts'
+import { detachedValue } from '../core/store/table/detached-values.ts'
 import type { WriteReply } from './command-batch.ts'
 import { ReplyWriter } from './reply-writer.ts'
 
@@ -58,7 +59,7 @@ export class Draft {
       this.#put(change.value, change)
     } else {
       invariant(change.kind === 'touch' && this.#entry !== undefined, 'a draft holds a plain value')
-      this.#put(this.#entry.value, change)
+      this.#put(detachedValue(this.#entry.value), change)
     }
   }
 

@@ -638,8 +638,9 @@ export class RespSession implements Subscriber, Holder {
   }
 
   writeAndReturn(change: Change, value: Uint8Array | undefined): void {
-    const copy = value && detachedValue(value)
-    this.writeHolding(copy?.length ?? 0, change, (writer) => writer.bulk(copy))
+    // A draft replies at once.
+    const kept = value === undefined || this.draft !== undefined ? value : detachedValue(value)
+    this.writeHolding(kept?.length ?? 0, change, (writer) => writer.bulk(kept))
   }
 
   /**

@@ -92,9 +92,9 @@ function renewal(key: string, ttlMs: number | undefined): Change {
 }
 
 function touch(session: RespSession, change: Change): void {
-  const loggedBytes = change.kind === 'touch' ? session.shared.api.reads.valueBytes(change.key) : 0
+  const copiedBytes = change.kind === 'touch' ? session.shared.api.reads.valueBytes(change.key) : 0
   // The version has time 0 if there was no value to touch.
-  session.writeHolding(loggedBytes, change, (writer, { version }) => writer.integer(version.time > 0 ? 1 : 0))
+  session.writeHolding(copiedBytes, change, (writer, { version }) => writer.integer(version.time > 0 ? 1 : 0))
 }
 
 function getWithExpiry(session: RespSession, args: Args): void {

@@ -6,6 +6,7 @@
 import type { LiveEntry } from '../../core/model/entry.ts'
 import { toElement } from '../../core/model/hidden-key.ts'
 import type { Change } from '../../core/model/write-request.ts'
+import { detachedValue } from '../../core/store/table/detached-values.ts'
 import type { Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
@@ -39,7 +40,7 @@ function renaming(replaces: boolean, reply: Reply): CommandDefinition {
 function copyTo(session: RespSession, entry: LiveEntry, key: string): readonly Change[] {
   const ttlMs = ttlLeft(session, entry)
   const found = session.shared.api.reads.collection(entry.key)
-  if (found === undefined) return [{ kind: 'put', key, value: entry.value, ttlMs }]
+  if (found === undefined) return [{ kind: 'put', key, value: detachedValue(entry.value), ttlMs }]
   checkChangeCount(found.size)
   session.reserveChanges(found.size)
   const puts = found.byName(0, found.size).map(([name, content]): Change => {

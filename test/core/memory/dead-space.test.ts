@@ -75,6 +75,16 @@ describe('released chunks', () => {
     expect(a.replica.memory.report.transferBytes).toBe(0)
   })
 
+  it('are not kept by the markers of a large value', () => {
+    const node = ReplicaBench.ready('a')
+    const value = new Uint8Array(100)
+    node.change(...keysOf('f', 300).map((element) => ({ kind: 'putElement', key: 'map', element, value }) as const))
+    node.change({ kind: 'touch', key: 'map', ttlMs: 600_000 })
+    const [marker] = node.value('map').markers.entries
+    expect(marker).toBeDefined()
+    expect(chunksOf(node).some(({ buffer }) => buffer === marker?.value.buffer)).toBe(false)
+  })
+
   it('are not kept by a checkpoint that waits for the disk', async () => {
     const node = ReplicaBench.ready('a')
     const keys = keysOf('k', 2_000)

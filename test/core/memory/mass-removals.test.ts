@@ -72,6 +72,8 @@ it.each<[string, (key: string) => Change, (key: string) => Change]>([
 ])('a batch that %s retains no released chunks', (_, create, remove) => {
   const [a] = cluster(['a'] as const, { replica: { memoryBytesMax: 1.2 * DATA_BYTES } })
   for (const key of KEYS) a.writeAll([create(key)])
+  // An expiry gives the large map a marker, so that its changes are tracked.
+  a.writeAll([{ kind: 'touch', key: 'map', ttlMs: 600_000 }])
   a.replica.memory.isCrowded = true
   a.advance(100)
   const growthBytes = growthDuring(() => {

@@ -9,11 +9,12 @@
 
 import { invariant } from '../../errors.ts'
 import type { Entry } from '../../model/entry.ts'
-import { isMarkerKey, ownerOf } from '../../model/hidden-key.ts'
+import { isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
 import { compareRows } from '../../store/indexes/key-sort.ts'
 import { SortedRows } from '../../store/indexes/sorted-rows.ts'
 import type { RowObserver, RowState } from '../../store/row-observer.ts'
 import type { Store } from '../../store/store.ts'
+import { detachedEntry } from '../../store/table/detached-values.ts'
 import type { EntryRecords } from '../../store/table/entry-records.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import { RowSet } from '../../store/table/row-set.ts'
@@ -52,7 +53,7 @@ export interface FamilyChange {
   readonly family: IndexedFamily
   readonly row: number
   readonly key: string
-  /** The entry that the row had before, if the family has a marker. */
+  /** The entry that the row had before, if it is a shard and the family has a marker. */
   readonly former: Entry | undefined
   /** Only the content of a living entry has changed, and the family has no markers. */
   readonly isRenewed: boolean
@@ -263,7 +264,8 @@ export class Families implements RowObserver {
     const records = this.#records
     const key = records.keyAt(row)
     const livingBefore = family.rows.size + family.markers.length
-    const former = was === 'empty' || family.markers.length === 0 ? undefined : this.#previousEntry
+    const mayRecount = was !== 'empty' && family.markers.length > 0 && isShardKey(key)
+    const former = mayRecount && this.#previousEntry !== undefined ? detachedEntry(this.#previousEntry) : undefined
     this.#previousEntry = undefined
     this.#changes?.push({ family, row, key, former, isRenewed: isRenewed && family.markers.length === 0 })
     family.latestAt = Math.max(family.latestAt, records.timeAt(row))

@@ -11,6 +11,7 @@ import type { OriginId } from '../../model/origin.ts'
 import { compareRows, compareRowWith } from '../../store/indexes/key-sort.ts'
 import { SortedRows } from '../../store/indexes/sorted-rows.ts'
 import type { Store } from '../../store/store.ts'
+import { detachedEntry } from '../../store/table/detached-values.ts'
 import { keyBytesOf } from '../../store/table/key-bytes.ts'
 import type { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Collection } from '../collection.ts'
@@ -319,7 +320,7 @@ export class ValueIndex implements Value {
 
   #readMarkers(): Markers {
     const rows = this.#sources.families.indexedOf(this.key)?.markers ?? []
-    const entries = rows.map((row) => this.#store.records.entryAt(row) as LiveEntry)
+    const entries = rows.map((row) => detachedEntry(this.#store.records.entryAt(row)) as LiveEntry)
     return readMarkers(entries, this.#nowMs)
   }
 }
