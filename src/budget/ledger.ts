@@ -36,7 +36,7 @@ export class Ledger {
   lentBytes = 0
   /** What the rule `spare` adds to the size of the budget. */
   borrowedBytes = 0
-  /** The writes that have waited for other members for so long that they are not part of `usedBytes`. */
+  /** Estimated memory of writes whose acknowledgements are overdue. It is excluded from `usedBytes`. */
   overdueBytes = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
   readonly #shared = new Map<object, { readonly bytes: number; holders: number }>()

@@ -1,6 +1,6 @@
 /**
  * Accounts for the memory of a Redis client's running command. A reply cannot be paged, and its size becomes known only
- * as it is written. If the budget currently lacks the capacity, a read is abandoned and retried later. If the reply is
+ * as it is written. If the budget currently lacks the capacity, the command is abandoned and retried. If the reply is
  * too large for the budget, the command fails.
  */
 

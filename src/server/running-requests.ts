@@ -1,8 +1,8 @@
 /**
  * The memory of the requests of one session that the host has not answered yet.
  *
- * A write that waits for other members is charged only for a while, or an absent member would use up the budget. After
- * the same time again it is *overdue*. Overdue writes have a limit of their own, and outlive their connection.
+ * A write that waits for other members is charged only for a while, or an absent member would use up the budget. If it
+ * is still unanswered a second later, it is *overdue*. Overdue writes have a limit of their own, and outlive their connection.
  */
 
 import { CONNECTION_BYTES, SMALL_BYTES } from '../budget/budget-size.ts'

@@ -21,7 +21,7 @@ export function waitForNodes(session: RespSession, args: Args): void {
   api.write([], wait.answer, { ack: Math.max(1, count) + 1, withinMs })
 }
 
-/** The host keeps this for up to `WAIT_MS_MAX`, so it lets go of a session whose client has gone. */
+/** A pending `WAIT`. The host may retain it for `WAIT_MS_MAX`, so it drops its reference to the session on disconnect. */
 class Wait {
   readonly #ledger: Ledger
   #client: { readonly session: RespSession; end(reply: Reply): void } | undefined
