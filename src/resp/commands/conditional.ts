@@ -101,6 +101,7 @@ function setRange(session: RespSession, args: Args): void {
 function replace(session: RespSession, arg: Buffer, current: LiveEntry | undefined, value: Uint8Array): void {
   const key = session.keys.keyOf(arg)
   const put: Put = { kind: 'put', key, value: new Uint8Array(value), ...sameExpiry(session, current) }
+  // The reply captures only the length, so that the buffer can be freed.
   const { length } = value
   session.write([put], (writer) => writer.integer(length))
 }

@@ -1,6 +1,6 @@
 /**
  * A value that is read from the store is a view, which retains a whole chunk of up to 32 MiB. Code that keeps a value
- * beyond the current turn, or keeps many while it changes the store, must detach them first.
+ * beyond the current turn, or while it changes many entries, must detach it first.
  */
 
 import { type Entry, withValue } from '../../model/entry.ts'
