@@ -26,7 +26,7 @@ const DNS_CACHE_MS_MAX = 90_000
 const DNS_ADDRESS = /^\w+:\/\/[^/:[]+\.[a-z]/i
 
 export class Readiness {
-  /** The members that keep this node from being ready, as of the latest `check`. */
+  /** The members that keep this node from being ready, as of the latest `updateAwaited`. */
   awaited: readonly string[] = []
   readonly #context: ReplicaContext
   readonly #antiEntropy: AntiEntropy
@@ -86,7 +86,7 @@ export class Readiness {
 
   /** Updates `awaited` and pulls from these members. Visits all members, so it is not called in every step. */
   check(now: Now): void {
-    this.awaited = this.#findAwaited(now.monoMs)
+    this.updateAwaited(now.monoMs)
     // The rule `recent`.
     const isOutdated = now.monoMs - this.#roundStartedMs > this.#roundMsMax
     if (this.awaited.length === 0 && isOutdated) this.#startNextRound(now.monoMs)
@@ -112,10 +112,11 @@ export class Readiness {
     this.#current.clear()
     this.#roundStartedMs = nowMs
     this.#nextPullMs = nowMs
-    this.awaited = this.#findAwaited(nowMs)
+    this.updateAwaited(nowMs)
   }
 
-  #findAwaited(nowMs: number): readonly string[] {
+  /** Unlike `check`, this starts neither a round nor a pull. */
+  updateAwaited(nowMs: number): void {
     const { membership, state } = this.#context
     const awaited: string[] = []
     for (const member of membership.members.values()) {
@@ -124,7 +125,7 @@ export class Readiness {
       if (hasLastWrite && heartbeat.sequence > 0) this.#current.add(name)
       if (this.#isAwaited(member, nowMs)) awaited.push(name)
     }
-    return this.#isExhaustedAfterFullRestart(awaited) ? [] : awaited.sort()
+    this.awaited = this.#isExhaustedAfterFullRestart(awaited) ? [] : awaited.sort()
   }
 
   /** The rule `exhausted`. */

@@ -215,6 +215,20 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
     expect(replaced.read('k')).toBe('v')
     expect(replaced.replica.awaitsMember({ wallMs: replaced.wallMs, monoMs: replaced.monoMs })).toBe(isWaiting)
   })
+
+  it('stops awaiting a member that it reaches after it has begun to serve', () => {
+    const [early, late] = cluster(['early', 'late'] as const)
+    const joiner = ReplicaBench.ready('joiner', { wallMs: early.wallMs, replica: { hasSeeds: true } })
+    joiner.step({ kind: 'seedIsForeign' })
+    linkAll(joiner, early)
+    runHeartbeats(3, joiner, early, late)
+    expect(joiner.readyCount).toBe(1)
+    expect(joiner.replica.awaitedMembers).toEqual(['late'])
+    linkAll(joiner, late)
+    runHeartbeats(3, joiner, early, late)
+    expect(joiner.replica.awaitedMembers).toEqual([])
+    expect(joiner.replica.awaitsMember({ wallMs: joiner.wallMs, monoMs: joiner.monoMs })).toBe(true)
+  })
 })
 
 describe('a returning node', () => {
