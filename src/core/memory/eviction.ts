@@ -33,8 +33,8 @@ const TARGET_SHARE = 0.93
 /** The rule `recent`: garbage that linked members may not have received yet can take the node to this share. */
 const RECENT_SHARE = 17 / 16
 /**
- * Nothing can be evicted while a pull is being merged. Once clients have added this share of the limit, the node
- * finishes the merge immediately.
+ * Nothing can be evicted while a pull is being merged. Writes therefore advance the merge, so that it ends before
+ * clients have added this share of the limit.
  */
 const UNPAID_SHARE_MAX = 1 / 32
 /** To keep pace, a step may visit one row per this many added bytes. Freeing 70 bytes takes up to five visits. */
@@ -46,7 +46,6 @@ interface Parts {
   readonly collector: GarbageCollector
   readonly writes: { writeOwn(read: () => readonly EntryChange[], now: Now): void; endTurn(): void }
   mayWrite(isForClient: boolean): boolean
-  endApplying(now: Now): void
 }
 
 export class Eviction {
@@ -61,7 +60,7 @@ export class Eviction {
   #isStuck = false
   /** `#usedBytes` after the previous `settle`. */
   #previousBytes = Number.POSITIVE_INFINITY
-  /** The bytes that clients have added while a pull was being merged. */
+  /** The bytes that clients have added to a full cache while a pull was being merged. */
   #unpaidBytes = 0
 
   constructor(context: ReplicaContext, parts: Parts) {
@@ -83,6 +82,13 @@ export class Eviction {
     return this.#isStuck ? 0 : this.cacheBytes
   }
 
+  /** Whether the merge of a pull has fallen behind the writes whose evictions it delays. */
+  get isMergeOverdue(): boolean {
+    const { committed } = this.#context.state.store
+    if (committed === undefined || this.#unpaidBytes === 0) return false
+    return committed.memoryBytes > this.#limitBytes - this.#unpaidBytes / UNPAID_SHARE_MAX
+  }
+
   /** Eviction usually waits for the end of the turn, unless its writes have already filled the node. */
   beforeWrite(now: Now): void {
     if (this.#context.options.evictPrefixes.length > 0 && this.#isAbove(FULL_SHARE)) this.settle('write', now)
@@ -94,15 +100,16 @@ export class Eviction {
     if (options.evictPrefixes.length === 0) return
     const isForClient = input === 'write' || input === 'turn'
     const addedBytes = Math.max(0, this.#usedBytes - this.#previousBytes)
+    const owedBytes = Math.max(addedBytes, this.#unpaidBytes)
     if (!state.store.isApplying) this.#unpaidBytes = 0
-    else if (isForClient && this.#isAbove(WRITER_SHARE)) this.#unpaidBytes += addedBytes
-    if (this.#unpaidBytes > UNPAID_SHARE_MAX * this.#limitBytes) this.#parts.endApplying(now)
+    else if (isForClient)
+      this.#unpaidBytes += Math.min(addedBytes, Math.max(0, this.#usedBytes - FULL_SHARE * this.#limitBytes))
     this.#isStuck &&= this.#isAbove(1)
     if (this.#isAbove(TARGET_SHARE) && !state.store.isApplying && this.#parts.mayWrite(isForClient)) {
       const backgroundShare = input === 'tick' ? IDLE_SHARE : FULL_SHARE
       this.#isEvicting ||= this.#excessBytes(isForClient ? WRITER_SHARE : backgroundShare) > 0
       const isBackground = input === 'tick' || input === 'backgroundWork'
-      if (addedBytes > 0 || isBackground) this.#freeMemory(Math.max(addedBytes, this.#unpaidBytes), now)
+      if (owedBytes > 0 || isBackground) this.#freeMemory(owedBytes, now)
     }
     this.#isEvicting &&= this.#excessBytes(TARGET_SHARE) > 0
     this.#previousBytes = this.#usedBytes

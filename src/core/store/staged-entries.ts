@@ -89,6 +89,46 @@ export class StagedEntries {
     return removed.concat(this.#families.take(key, max - removed.length))
   }
 
+  /** Whether the value at this key has an entry, or internal entries or removals, left to merge. */
+  affects(key: string): boolean {
+    return this.hiddenCountOf(key) > 0 || this.get(key) !== undefined
+  }
+
+  /** Whether the remaining entries of the values at these keys are small enough to be merged in one step. */
+  fitsOneSlice(keys: readonly string[]): boolean {
+    let bytes = 0
+    for (const key of keys) {
+      bytes += this.#valueBytesOf(key) + this.#families.bytesOf(key, SLICE_BYTES_MAX)
+      if (bytes > SLICE_BYTES_MAX) return false
+    }
+    return true
+  }
+
+  /** The keys for one slice of these values, with at most `hiddenMax` internal ones. The caller must merge them. */
+  takeSliceKeysOf(owners: readonly string[], hiddenMax: number): string[] {
+    const shown: string[] = []
+    const hidden: string[] = []
+    let bytesLeft = SLICE_BYTES_MAX
+    let hiddenLeft = hiddenMax
+    for (const owner of owners) {
+      if (bytesLeft <= 0) break
+      shown.push(owner)
+      bytesLeft -= this.#valueBytesOf(owner)
+      for (; hiddenLeft > 0 && bytesLeft > 0 && this.hiddenCountOf(owner) > 0; hiddenLeft--) {
+        const [key] = this.takeHiddenKeysOf(owner, 1)
+        if (key === undefined) continue
+        hidden.push(key)
+        bytesLeft -= this.#valueBytesOf(key)
+      }
+    }
+    // The lists return the latest arrival first.
+    return shown.concat(hidden.reverse())
+  }
+
+  #valueBytesOf(key: string): number {
+    return this.get(key)?.value?.length ?? 0
+  }
+
   /**
    * The keys of the plain and merged values in this range that have entries or removals left. The caller must merge them,
    * because a second call with the same object skips the search.
@@ -132,7 +172,7 @@ export class StagedEntries {
   #completeValue(owner: string, slice: Slice): void {
     const count = this.hiddenCountOf(owner)
     if (count === 0 || count > WHOLE_VALUE_ENTRIES_MAX) return
-    if (this.#families.isLargerThan(owner, SLICE_BYTES_MAX)) return
+    if (this.#families.bytesOf(owner, SLICE_BYTES_MAX) > SLICE_BYTES_MAX) return
     for (const key of [owner, ...this.takeHiddenKeysOf(owner, count)]) {
       const removal = this.removals.takeKey(key)
       const entry = this.takeKey(key)

@@ -51,15 +51,15 @@ export class StagedFamilies {
     return head < 0 ? 0 : this.#lengths.get(head)
   }
 
-  /** Whether the value's entries that are still in the table exceed this size. */
-  isLargerThan(owner: string, bytesMax: number): boolean {
+  /** The size of the value's entries that are still in the table. The count stops once it exceeds `bytesMax`. */
+  bytesOf(owner: string, bytesMax: number): number {
     let row = this.#heads.rowAt(this.#hashOf(owner), 0)
     let bytes = 0
     for (let left = row < 0 ? 0 : this.#lengths.get(row); left > 0 && bytes <= bytesMax; left--) {
       if (this.#records.isUsed(row)) bytes += this.#records.valueLengthAt(row)
       row = this.#previousRows.get(row)
     }
-    return bytes > bytesMax
+    return bytes
   }
 
   /** Removes up to `max` rows from the value's list, and returns the keys of those that the table still has. */

@@ -54,18 +54,23 @@ export class ReadPreparation {
     return committed.hiddenCountOf(key) > 0 || values.families.has(key)
   }
 
-  /** Merges the committed entries of these keys ahead of all others, but at most `max` internal entries. */
-  mergeAhead(keys: readonly string[], now: Now, max: number = Number.POSITIVE_INFINITY): void {
-    const { state, notify } = this.#ports
-    const { committed } = state.store
+  /** Merges the committed entries of these keys ahead of all others. */
+  mergeAhead(keys: readonly string[], now: Now): void {
+    const { committed } = this.#ports.state.store
     if (committed === undefined) return
-    const due = keys.map((key) => ({ key }))
-    let left = max
-    for (const owner of keys) {
-      const count = Math.min(left, committed.hiddenCountOf(owner))
-      for (const key of committed.takeHiddenKeysOf(owner, count)) due.push({ key })
-      left -= count
-    }
+    const hiddenKeys = keys.flatMap((owner) => committed.takeHiddenKeysOf(owner, Number.POSITIVE_INFINITY))
+    this.#merge(keys.concat(hiddenKeys), now)
+  }
+
+  /** Does one slice of `mergeAhead`. */
+  mergeSliceOf(keys: readonly string[], now: Now): void {
+    const { state, sliceEntriesMax } = this.#ports
+    this.#merge(state.store.committed?.takeSliceKeysOf(keys, sliceEntriesMax) ?? [], now)
+  }
+
+  #merge(storedKeys: readonly string[], now: Now): void {
+    const { state, notify } = this.#ports
+    const due = storedKeys.map((key) => ({ key }))
     notify(state.mergeCommittedOf(due, now))
   }
 
@@ -82,9 +87,9 @@ export class ReadPreparation {
   }
 
   #advanceKeys(keys: readonly string[], now: Now): void {
-    const { values, sliceEntriesMax } = this.#ports
+    const { values } = this.#ports
     const unindexed = keys.find((key) => values.indexes.isPreparing(key))
-    if (unindexed === undefined) this.mergeAhead(keys, now, sliceEntriesMax)
+    if (unindexed === undefined) this.mergeSliceOf(keys, now)
     else values.indexes.build(unindexed)
   }
 }

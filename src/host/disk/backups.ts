@@ -174,7 +174,7 @@ class OpenBackup implements Backup {
   get #isOverrun(): boolean {
     const crowdingBytes = this.#loggedBytes - LOGGED_RATIO_MAX * this.#stateBytes
     const { waitingBytesMax, isApplying } = this.#options
-    // Freezing would finish the merge in one step, so it waits for the merge as long as the queue allows.
+    // Freezing would finish the merge in one turn, so it waits for the merge as long as the queue allows.
     if (isApplying()) return this.#waitingBytes > MERGING_QUEUE_FACTOR * waitingBytesMax
     return Math.max(this.#waitingBytes, crowdingBytes) > waitingBytesMax
   }

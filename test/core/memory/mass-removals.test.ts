@@ -1,9 +1,9 @@
 /** Removing many values in one step makes a full store rewrite its chunks. The step must not keep the old ones alive. */
 
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { largeChunkBytes, largeChunkListeners } from '../../../src/core/store/table/chunks.ts'
-import { collectGarbageNow } from '../../../src/platform/garbage-collector.ts'
+import { largeChunkBytes } from '../../../src/core/store/table/chunks.ts'
+import { growthDuring } from '../../suites/chunk-growth.ts'
 import { cluster } from '../clusters.ts'
 import { deliverAll, linkAll, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { keysOf, put } from './short-memory.ts'
@@ -12,23 +12,6 @@ const KEYS = keysOf('cache/', 1_500)
 const REMOVED = KEYS.filter((_, at) => at % 3 === 0)
 const VALUE = put('', 40_000)
 const DATA_BYTES = KEYS.length * 40_000
-
-function bufferBytes(): number {
-  collectGarbageNow()
-  return process.memoryUsage().external
-}
-
-/** The most that buffers have grown during the work, measured whenever a store is about to allocate a chunk. */
-function growthDuring(work: () => void): number {
-  const formerBytes = bufferBytes()
-  const sizes: number[] = []
-  const measure = (): void => void sizes.push(bufferBytes())
-  largeChunkListeners.add(measure)
-  onTestFinished(() => void largeChunkListeners.delete(measure))
-  work()
-  expect(sizes.length).toBeGreaterThan(2)
-  return Math.max(...sizes) - formerBytes
-}
 
 it.each([
   ['at its commit', 1.2],

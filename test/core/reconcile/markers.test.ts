@@ -50,7 +50,7 @@ it.each([
   do {
     // Only the requester reconciles.
     responder.sent = responder.sent.filter(({ message }) => message.body.kind !== 'pull')
-    if (replica.store.isApplying) requester.step({ kind: 'endApplying' })
+    while (replica.store.isApplying) requester.step({ kind: 'mergeSlice' })
     expect(requester.value('map').count('map')).toBe(0)
   } while (deliverOnce(responder, requester))
   expect(replica.counters.deepPullsCommitted).toBeGreaterThan(0)
