@@ -25,7 +25,7 @@ export class UrgentMerges {
   prepareFor(input: Input, now: Now): void {
     const { committed } = this.#ports.replica().store
     const keys = keysOf(input)
-    if (committed === undefined || committed.fitsOneSlice(keys)) return
+    if (committed === undefined || committed.fitsOneStep(keys)) return
     for (const key of keys) this.#mergeWhile(({ store }) => store.committed?.affects(key) === true, now, key)
   }
 

@@ -1,6 +1,6 @@
 /** Calls on a node that has committed a large pull, and still merges it. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { string } from '../../src/client/codecs/codec.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
@@ -81,6 +81,14 @@ describe('while a node merges a large pull', () => {
     await time.result(new Promise<void>((resolve) => host.reads.whenReadable(['map'], resolve)))
     expect(host.reads.collection('map')?.size).toBe(5 * SLICE)
     expect(host.reads.isApplying).toBe(true)
+  })
+
+  it('a value with many tiny elements is merged in slices, even for a reader that cannot wait', async () => {
+    const { host, pull } = await partitioned([add('counter', 1)])
+    await pull(fields(5_000))
+    const notify = vi.spyOn(host.reads, 'notify')
+    expect(host.reads.collection('map')?.size).toBe(5_000)
+    expect(Math.max(...notify.mock.calls.map(([entries]) => entries.length))).toBeLessThan(1_000)
   })
 
   it('many waiting scans cost one slice per turn together', async () => {

@@ -19,6 +19,8 @@ import { type Cursor, EntryTable } from './table/entry-table.ts'
 const SLICE_BYTES_MAX = 2 ** 20
 /** A merged value is split between slices only if it has more staged entries and removals than this, or exceeds `SLICE_BYTES_MAX`. */
 const WHOLE_VALUE_ENTRIES_MAX = 512
+/** Even an empty entry becomes several objects while it is merged, so a step is also limited to this many. */
+const STEP_ENTRIES_MAX = 4_096
 
 /** What the store merges in one step: first the removals, then the entries. */
 interface Slice {
@@ -89,40 +91,51 @@ export class StagedEntries {
     return removed.concat(this.#families.take(key, max - removed.length))
   }
 
-  /** Whether the value at this key has an entry, or internal entries or removals, left to merge. */
+  /** Whether the value at this key has entries or removals left to merge. */
   affects(key: string): boolean {
-    return this.hiddenCountOf(key) > 0 || this.get(key) !== undefined
+    return this.hiddenCountOf(key) > 0 || this.get(key) !== undefined || this.removals.get(key) !== undefined
   }
 
   /** Whether the remaining entries of the values at these keys are small enough to be merged in one step. */
-  fitsOneSlice(keys: readonly string[]): boolean {
+  fitsOneStep(keys: readonly string[]): boolean {
     let bytes = 0
-    for (const key of keys) {
+    let count = 0
+    for (const key of new Set(keys)) {
+      if (!this.affects(key)) continue
+      count += 1 + this.hiddenCountOf(key)
+      if (count > STEP_ENTRIES_MAX) return false
       bytes += this.#valueBytesOf(key) + this.#families.bytesOf(key, SLICE_BYTES_MAX)
       if (bytes > SLICE_BYTES_MAX) return false
     }
     return true
   }
 
-  /** The keys for one slice of these values, with at most `hiddenMax` internal ones. The caller must merge them. */
+  /** The keys for one slice of these values, with about `hiddenMax` internal ones. The caller must merge them. */
   takeSliceKeysOf(owners: readonly string[], hiddenMax: number): string[] {
-    const shown: string[] = []
-    const hidden: string[] = []
-    let bytesLeft = SLICE_BYTES_MAX
-    let hiddenLeft = hiddenMax
+    const keys: string[] = []
+    let bytes = 0
+    let hiddenCount = 0
+    const isFull = (): boolean => bytes >= SLICE_BYTES_MAX || hiddenCount >= hiddenMax
     for (const owner of owners) {
-      if (bytesLeft <= 0) break
-      shown.push(owner)
-      bytesLeft -= this.#valueBytesOf(owner)
-      for (; hiddenLeft > 0 && bytesLeft > 0 && this.hiddenCountOf(owner) > 0; hiddenLeft--) {
-        const [key] = this.takeHiddenKeysOf(owner, 1)
-        if (key === undefined) continue
-        hidden.push(key)
-        bytesLeft -= this.#valueBytesOf(key)
-      }
+      if (isFull()) break
+      const countAtOnce = this.#isSmall(owner) ? this.hiddenCountOf(owner) : 1
+      keys.push(owner)
+      bytes += this.#valueBytesOf(owner)
+      do {
+        for (const key of this.takeHiddenKeysOf(owner, countAtOnce)) {
+          keys.push(key)
+          bytes += this.#valueBytesOf(key)
+        }
+        hiddenCount += countAtOnce
+      } while (!isFull() && this.hiddenCountOf(owner) > 0)
     }
-    // The lists return the latest arrival first.
-    return shown.concat(hidden.reverse())
+    return keys
+  }
+
+  /** Whether the rest of this merged value belongs in a single slice. */
+  #isSmall(owner: string): boolean {
+    if (this.hiddenCountOf(owner) > WHOLE_VALUE_ENTRIES_MAX) return false
+    return this.#families.bytesOf(owner, SLICE_BYTES_MAX) <= SLICE_BYTES_MAX
   }
 
   #valueBytesOf(key: string): number {
@@ -171,8 +184,7 @@ export class StagedEntries {
 
   #completeValue(owner: string, slice: Slice): void {
     const count = this.hiddenCountOf(owner)
-    if (count === 0 || count > WHOLE_VALUE_ENTRIES_MAX) return
-    if (this.#families.bytesOf(owner, SLICE_BYTES_MAX) > SLICE_BYTES_MAX) return
+    if (count === 0 || !this.#isSmall(owner)) return
     for (const key of [owner, ...this.takeHiddenKeysOf(owner, count)]) {
       const removal = this.removals.takeKey(key)
       const entry = this.takeKey(key)
