@@ -1,5 +1,7 @@
 /** A full store as programs, HTTP clients and operators see it. */
 
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { Logger } from '../../src/core/ports.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
@@ -168,6 +170,20 @@ describe('a starting node', () => {
     await expect(startNode({ dataDir })).rejects.toThrow(/the 32 MiB .* up to 30.5 MiB, so give the node \d+ MiB/)
     container.mockRestore()
     expect(await (await startNode({ dataDir })).count()).toBe(32)
+  })
+
+  it('stops likewise if the records after damage in its log outgrow the container', async () => {
+    const dataDir = newFolder()
+    const large = await startNode({ dataDir })
+    for (let page = 0; page < 32; page++) await large.put(`pages/${page}`, 'x'.repeat(1_000_000))
+    await large.close()
+    const segment = join(dataDir, '00000001.log')
+    writeFileSync(segment, readFileSync(segment).fill(7, 500_000, 500_100))
+    const container = vi.spyOn(process, 'constrainedMemory').mockReturnValue(32 * 2 ** 20)
+    onTestFinished(() => container.mockRestore())
+    await expect(startNode({ dataDir })).rejects.toThrow(/up to 59.\d MiB, so give the node \d+ MiB/)
+    container.mockRestore()
+    expect(await (await startNode({ dataDir })).count()).toBe(31)
   })
 
   it('logs its memory limit', async () => {

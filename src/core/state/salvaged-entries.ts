@@ -10,9 +10,9 @@
 
 import { compareVersions, type Entry, encodedSize, renewedEntry, type WrittenEntry } from '../model/entry.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
-import type { VersionVector } from '../model/version-vector.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
 import type { Heartbeat } from '../protocol/message.ts'
+import { type Covering, SalvageBuffer } from './salvage-buffer.ts'
 
 /** The maximum number of entries in one log record. */
 const BATCH_MAX = 1_000
@@ -34,7 +34,7 @@ export class SalvagedEntries {
   isPending = false
   /** All members have answered. The remaining entries are sorted and are being merged. */
   isApplying = false
-  #entries: WrittenEntry[] = []
+  readonly buffer: SalvageBuffer = new SalvageBuffer()
   /** Entries already merged. */
   #mergedCount = 0
   readonly #progress = new Map<string, PullProgress>()
@@ -43,24 +43,29 @@ export class SalvagedEntries {
 
   /** The number of salvaged entries, those of other members with damaged logs included. */
   get count(): number {
-    return this.#entries.length
+    return this.buffer.entries.length
   }
 
   /** The entries to send to other members. Touches are omitted, since the receiver may not have their values. */
   toSend(): readonly Entry[] {
     // An entry may appear both in a checkpoint and in the log after it.
     const sent = new Map<string, Entry>()
-    for (const entry of this.#entries) if (entry.kind !== 'renewal') sent.set(versionKey(entry), entry)
+    for (const entry of this.buffer.entries) if (entry.kind !== 'renewal') sent.set(versionKey(entry), entry)
     return [...sent.values()]
   }
 
-  add(record: LogRecord): void {
+  /** Skips the entries that `known` covers, such as those that an earlier start has restored. */
+  add(record: LogRecord, known: Covering): void {
     if ('versionVector' in record) for (const [origin] of record.versionVector) this.origins.add(origin)
     // In a checkpoint, a tombstone directly before an entry with the same key only records since when the key has
     // existed. Skip it, because it could displace a real write with the same version.
-    if (record.kind === 'held') this.#add(record.entries.filter(({ key }, at) => key !== record.entries[at + 1]?.key))
+    if (record.kind === 'held')
+      this.#add(
+        record.entries.filter(({ key }, at) => key !== record.entries[at + 1]?.key),
+        known,
+      )
     // This includes staged entries, since their commit record may be lost.
-    else if ('entries' in record) this.#add(record.entries)
+    else if ('entries' in record) this.#add(record.entries, known)
   }
 
   /** Adds entries that were staged before the damage. */
@@ -89,7 +94,7 @@ export class SalvagedEntries {
     if (!this.isPending) return
     this.#progress.set(member, { run, isPulled: false })
     // The member may have sent these before, or received them from this node.
-    const known = new Set(this.#entries.map(versionKey))
+    const known = new Set(this.buffer.entries.map(versionKey))
     this.#add(entries.filter((entry) => !known.has(versionKey(entry))))
   }
 
@@ -100,8 +105,8 @@ export class SalvagedEntries {
   }
 
   /** Drops entries that the version vector covers. */
-  drop(versionVector: Pick<VersionVector, 'covers'>): void {
-    if (this.#entries.length > 0) this.#entries = this.#entries.filter((entry) => !versionVector.covers(entry))
+  drop(versionVector: Covering): void {
+    this.buffer.keepOnly((entry) => !versionVector.covers(entry))
   }
 
   /**
@@ -109,11 +114,11 @@ export class SalvagedEntries {
    * order, so that the version vector is correct after each batch. A touch is omitted if its value is neither in `held`
    * nor in the batch.
    */
-  take(versionVector: Pick<VersionVector, 'covers'>, held: (key: string) => Entry | undefined): readonly Entry[] {
+  take(versionVector: Covering, held: (key: string) => Entry | undefined): readonly Entry[] {
     if (!this.isApplying) this.#sort(versionVector)
     const batch: Entry[] = []
     for (let bytes = 0; batch.length < BATCH_MAX && bytes < BATCH_BYTES_MAX; bytes += encodedSize(batch.at(-1))) {
-      const written = this.#entries[this.#mergedCount]
+      const written = this.buffer.entries[this.#mergedCount]
       if (written === undefined) break
       this.#mergedCount++
       const { key } = written
@@ -128,22 +133,22 @@ export class SalvagedEntries {
     this.isPending = false
     this.isApplying = false
     this.#progress.clear()
-    this.#entries = []
+    this.buffer.keepOnly(() => false)
     return batch
   }
 
-  #add(entries: Iterable<WrittenEntry>): void {
+  #add(entries: Iterable<WrittenEntry>, known?: Covering): void {
     for (const entry of entries) {
-      this.#entries.push(entry)
+      if (known?.covers(entry) !== true) this.buffer.add(entry)
       this.origins.add(entry.origin)
     }
   }
 
-  #sort(versionVector: Pick<VersionVector, 'covers'>): void {
+  #sort(versionVector: Covering): void {
     this.isApplying = true
     this.drop(versionVector)
-    const sorted = this.#entries.sort(compareVersions)
-    this.#entries = sorted.filter((entry, at) => at === 0 || compareVersions(entry, sorted[at - 1] ?? entry) !== 0)
+    const sorted = this.buffer.entries.sort(compareVersions)
+    this.buffer.keepOnly((entry, at) => at === 0 || compareVersions(entry, sorted[at - 1] ?? entry) !== 0)
     this.#mergedCount = 0
   }
 }

@@ -12,10 +12,15 @@ const FULL_VECTOR_MAX = 64
 /** The maximum number of origins in a version vector, including past runs. Such a vector still fits into a message. */
 const ORIGINS_KNOWN_MAX = 200_000
 
+/** A damaged peer may keep declining to send its salvaged entries. After this many requests, an ordinary pull gets a turn. */
+const SALVAGE_REQUESTS_MAX = 3
+
 export class PullClaims {
   readonly #context: ReplicaContext
   /** The peers whose version vector differs from this node's for past runs. */
   readonly #needFullVector = new Set<string>()
+  /** Peer → the number of consecutive pulls that have asked for its salvaged entries. */
+  readonly #salvageRequests = new Map<string, number>()
 
   constructor(context: ReplicaContext) {
     this.#context = context
@@ -28,6 +33,7 @@ export class PullClaims {
 
   forgetPeer(peer: string): void {
     this.#needFullVector.delete(peer)
+    this.#salvageRequests.delete(peer)
   }
 
   forPull(peer: string): PullClaim {
@@ -35,7 +41,13 @@ export class PullClaims {
     const heartbeat = membership.members.get(peer)?.heartbeat
     const isSalvage =
       !run.isJoining && heartbeat !== undefined && salvagedEntries.nextPullScope(heartbeat) === 'salvaged'
-    return isSalvage ? { versionVector: [], restHash: undefined, scope: 'salvaged' } : this.forReconciliation(peer)
+    const requests = this.#salvageRequests.get(peer) ?? 0
+    if (!isSalvage || requests >= SALVAGE_REQUESTS_MAX) {
+      this.#salvageRequests.delete(peer)
+      return this.forReconciliation(peer)
+    }
+    this.#salvageRequests.set(peer, requests + 1)
+    return { versionVector: [], restHash: undefined, scope: 'salvaged' }
   }
 
   forReconciliation(peer: string): PullClaim {

@@ -45,17 +45,26 @@ export class ReplayGuard {
   /** Why the node cannot start; `undefined` if the whole log was replayed. */
   get error(): HearsayError | undefined {
     if (!this.#hasEnded || this.#memory === undefined) return undefined
-    const { replayedBytes } = this.#replica.state
-    const formerLimitBytes = this.#replica.memory.limits.loggedOwn.bytes
-    const sumBytes = replayedBytes + this.#skippedBytes
-    const dataBytes = formerLimitBytes > replayedBytes ? Math.min(sumBytes, formerLimitBytes) : sumBytes
+    const dataBytes = this.#neededBytes
     const problem = `the data does not fit in the ${size(this.#memory.availableBytes)} of this container or machine`
     const need = `it takes up to ${size(dataBytes)}, so give the node ${size(this.#memory.neededFor(dataBytes))} of memory`
     return new HearsayError('ERR_MEMORY_FULL', `${problem}: ${need}. No data was lost`)
   }
 
+  get #neededBytes(): number {
+    const sumBytes = this.#usedBytes + this.#skippedBytes
+    // Salvaged entries stay in memory until the store has them all.
+    if (this.#replica.salvagedEntries.count > 0) return 2 * sumBytes
+    const formerLimitBytes = this.#replica.memory.limits.loggedOwn.bytes
+    return formerLimitBytes > this.#usedBytes ? Math.min(sumBytes, formerLimitBytes) : sumBytes
+  }
+
+  get #usedBytes(): number {
+    return this.#replica.state.replayedBytes + this.#replica.salvagedEntries.buffer.memoryBytes
+  }
+
   #hasRoom(): boolean {
-    this.#hasEnded ||= this.#memory?.isOutgrownBy(this.#replica.state.replayedBytes) === true
+    this.#hasEnded ||= this.#memory?.isOutgrownBy(this.#usedBytes) === true
     return !this.#hasEnded
   }
 }
