@@ -52,8 +52,8 @@ const WHOLE_MAX = 64
 /** Runs whose last write is at least this long before the cursor are only hashed. One hour, in HLC units. */
 export const OLD_RUNS: number = 3_600_000 * 4_096
 /**
- * The maximum number of writes to examine for one watcher. More would block the event loop, and sending the whole state
- * would be as cheap.
+ * The maximum number of writes, and of expiries, to examine for one watcher. More would block the event loop and take
+ * too much memory, and sending the whole state would be as cheap.
  */
 const CHANGES_MAX = 32_768
 
@@ -136,7 +136,11 @@ export class WatchCursors {
       changes.set(entry.key, isExpired(entry, nowMs) ? removalEvent(entry, entry.expiresAt) : shownEntry(entry))
     }
     for (const entry of fresh) take(entry)
-    for (const entry of store.lapsedAfter(cursorMs)) take(entry)
+    let expiries = 0
+    for (const entry of store.lapsedAfter(cursorMs)) {
+      if (++expiries > CHANGES_MAX) return 'lost'
+      take(entry)
+    }
     return this.#visible([...changes.values()]).toSorted((a, b) => compareKeys(a.key, b.key))
   }
 

@@ -104,8 +104,7 @@ class Watcher {
   #compare(): void {
     for (const key of KEYS) {
       const value = this.#visible.get(key)?.value
-      expect(key).toEqual(key)
-      expect(value && Buffer.from(value).toString()).toEqual(this.#node.read(key))
+      expect(value && Buffer.from(value).toString(), key).toEqual(this.#node.read(key))
     }
   }
 }
@@ -146,6 +145,21 @@ describe('a cursor', () => {
     ])
     expect(b.replica.watchCursors.changesSince(cursor, { gte: 'o', lt: 'p' })).toHaveLength(1)
     expect(b.replica.watchCursors.changesSince(cursorOf(b), {})).toEqual([])
+  })
+
+  it.each([
+    { expiries: 32_768, result: 32_768 },
+    { expiries: 32_769, result: 'lost' },
+  ])('gives $result after $expiries expiries', ({ expiries, result }) => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    // The absent member prevents the collection of the expired values.
+    unlinkAll(a, b)
+    for (let n = 0; n < expiries; n++) a.write(`session/${n}`, 'v', 1_000)
+    const cursor = cursorOf(a)
+    runAlone(3, a)
+    a.runBackgroundWork()
+    const changes = a.replica.watchCursors.changesSince(cursor, {})
+    expect(typeof changes === 'string' ? changes : changes.length).toBe(result)
   })
 
   it('reports an earlier expiry that was caused by a touch which its node had not received', () => {
