@@ -70,8 +70,13 @@ export class CommandMemory {
 
   /** Reserves memory for loading `count` more elements, or throws. */
   reserveElements(count: number): void {
-    this.checkReply(this.#heapBytes, count * ELEMENT_HEAP_BYTES)
-    this.#heapBytes += count * ELEMENT_HEAP_BYTES
+    this.reserveHeap(count * ELEMENT_HEAP_BYTES)
+  }
+
+  /** Reserves memory until the command returns, or throws. */
+  reserveHeap(bytes: number): void {
+    this.checkReply(this.#heapBytes, bytes)
+    this.#heapBytes += bytes
   }
 
   /** Throws unless a reply of `writtenBytes` may grow by `bytes`. A single value may have to wait, but is never refused. */

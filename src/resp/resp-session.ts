@@ -28,7 +28,7 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
-import { checkLimits, countCopiedElements, countNamedElements } from './transaction-limits.ts'
+import { checkLimits, weighCopiedElements, weighNamedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
 import { checkRoomForElements } from './write-parts.ts'
 
@@ -125,8 +125,8 @@ export class RespSession implements Subscriber, Holder {
   #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
-  /** While a transaction runs: the elements in its arguments, and those that it has reserved so far. */
-  #changedElements = 0
+  /** While a transaction runs: the weight of the elements in its arguments, and of those that it has reserved so far. */
+  #changedWeight = 0
   /** Caches the decoded name of the previous command. The parser returns the same object if the name is repeated. */
   #latestWord: Buffer | undefined
   #latestName = ''
@@ -492,19 +492,24 @@ export class RespSession implements Subscriber, Holder {
   #checkWrites(writes: readonly PlannedWrite[]): void {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
-    this.#changedElements = countNamedElements(writes)
-    checkRoomForElements(this.#changedElements + countCopiedElements(writes, api.reads), budget)
+    this.#changedWeight = weighNamedElements(writes)
+    let weight = this.#changedWeight
+    checkRoomForElements(weight, budget)
+    for (const copied of weighCopiedElements(writes, api.reads)) {
+      weight += copied
+      checkRoomForElements(weight, budget)
+    }
     const refusal = api.refusalOfBatch(planOf(writes, api.reads))
     if (refusal !== undefined) throw refusal
     const repeatedBytes = repeatedBytesOf(writes, api.reads)
     if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
   }
 
-  /** Throws unless this turn has room to change the given number of additional elements. */
-  reserveChanges(elements: number): void {
-    const total = elements + (this.isExecuting ? this.#changedElements : 0)
+  /** Throws unless this turn has room to change additional elements of this total weight. */
+  reserveChanges(weight: number): void {
+    const total = weight + (this.isExecuting ? this.#changedWeight : 0)
     checkRoomForElements(total, this.shared.budget)
-    this.#changedElements = total
+    this.#changedWeight = total
   }
 
   /** Runs a command of a transaction on the draft. Its error becomes its reply. */

@@ -9,7 +9,7 @@ import type { HostApi, HostReads } from '../host/host-api.ts'
 import { elementOf } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
 import { COPIES_VALUE, mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
-import { checkChangeCount } from './write-parts.ts'
+import { checkChangeCount, elementWeight } from './write-parts.ts'
 
 const REMOVES_ELEMENTS = /^(hdel|srem|zrem)$/
 
@@ -28,32 +28,42 @@ export function checkLimits(write: PlannedWrite, api: Pick<HostApi, 'checkLimits
   for (const element of added.names) checkElement(key, elementOf(added.type, element))
 }
 
-/** Counts the elements in the arguments of the commands. */
-export function countNamedElements(writes: readonly PlannedWrite[]): number {
-  return writes.reduce((sum, write) => sum + countAdded(write) + countRemoved(write), 0)
-}
-
-function countAdded(write: PlannedWrite): number {
-  return mayGrow(write) ? (addedElementsOf(write)?.names.length ?? 0) : 0
-}
-
-function countRemoved({ name, args }: PlannedWrite): number {
-  return REMOVES_ELEMENTS.test(name) ? args.length - 2 : 0
-}
-
-/** Estimates the elements that `COPY` and `RENAME` will rewrite, including those that earlier commands add. */
-export function countCopiedElements(writes: readonly PlannedWrite[], reads: Pick<HostReads, 'collection'>): number {
-  if (!writes.some(({ name }) => COPIES_VALUE.test(name))) return 0
-  const added = new Map<string, number>()
-  const sizeAt = (key: string): number => (reads.collection(key)?.size ?? 0) + (added.get(key) ?? 0)
-  let sum = 0
+/** The total weight of the elements in the arguments of the commands. */
+export function weighNamedElements(writes: readonly PlannedWrite[]): number {
+  let weight = 0
   for (const write of writes) {
-    const source = COPIES_VALUE.test(write.name) ? write.source.find(write.args[1] as Buffer) : undefined
-    if (source !== undefined) sum += sizeAt(source)
-    const target = write.keys.at(-1)
-    if (target !== undefined) added.set(target, (added.get(target) ?? 0) + countAdded(write))
+    const names = REMOVES_ELEMENTS.test(write.name) ? write.args.slice(2) : addedNamesOf(write)
+    for (const name of names) weight += elementWeight(write.keys[0] ?? '', name)
   }
-  return sum
+  return weight
+}
+
+function addedNamesOf(write: PlannedWrite): Args {
+  return mayGrow(write) ? (addedElementsOf(write)?.names ?? []) : []
+}
+
+/** The weight of each element that `COPY` and `RENAME` will rewrite, including those that earlier commands add. */
+export function* weighCopiedElements(
+  writes: readonly PlannedWrite[],
+  reads: Pick<HostReads, 'collection'>,
+): Iterable<number> {
+  if (!writes.some(({ name }) => COPIES_VALUE.test(name))) return
+  const added = new Map<string, Buffer[]>()
+  for (const write of writes) {
+    const target = write.keys.at(-1)
+    if (target === undefined) continue
+    const source = COPIES_VALUE.test(write.name) ? write.source.find(write.args[1] as Buffer) : undefined
+    if (source === undefined) {
+      const names = added.get(target) ?? []
+      for (const name of addedNamesOf(write)) names.push(name)
+      added.set(target, names)
+      continue
+    }
+    const stored = reads.collection(source)?.list() ?? []
+    checkChangeCount(stored.length)
+    for (const [name, content] of stored) yield elementWeight(target, name, content)
+    for (const name of added.get(source) ?? []) yield elementWeight(target, name)
+  }
 }
 
 /** If a key is repeated, its last value wins. */

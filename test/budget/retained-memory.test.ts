@@ -10,8 +10,10 @@ import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { OVERDUE_WRITE_BYTES } from '../../src/budget/ledger.ts'
 import { MessageQueue } from '../../src/budget/message-queue.ts'
 import { LASTING_SLAB_BYTES } from '../../src/core/store/table/value-slab.ts'
+import { ElementIndex } from '../../src/core/values/rows/element-index.ts'
 import { Host } from '../../src/host/host.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
+import { CommandMemory } from '../../src/resp/command-memory.ts'
 import { parseGlob } from '../../src/resp/glob.ts'
 import { Keyspace } from '../../src/resp/keyspace.ts'
 import { Channels } from '../../src/resp/pubsub/channels.ts'
@@ -233,6 +235,13 @@ describe('more elements than the process has room for', () => {
     await expect(client.multi().copy('s', 'a').copy('s', 'b').exec()).rejects.toThrow(/^EXECABORT/)
   })
 
+  it('abort a transaction that copies a few large ones', async () => {
+    const client = await startCrowded()
+    await client.hset('h', 'field', 'v'.repeat(300_000))
+    expect(await client.copy('h', 'a')).toBe(1)
+    await expect(client.multi().copy('h', 'b').copy('h', 'c').exec()).rejects.toThrow(/^EXECABORT/)
+  })
+
   it('abort a transaction that adds and renames them', async () => {
     const client = await startCrowded()
     const transaction = client.multi().sadd('s', MEMBERS.slice(0, 1_000)).rename('s', 'a')
@@ -251,6 +260,45 @@ describe('more elements than the process has room for', () => {
     await expect(client.multi().del('s').sadd('s', MEMBERS).exec()).rejects.toThrow(
       /^EXECABORT .* change them in parts/,
     )
+  })
+})
+
+describe('members with long names', () => {
+  const MEMBERS = 5_000
+
+  /** The node has room to change this many short members, but not long ones. */
+  async function startWithRanking() {
+    const { client, budget } = await start({ respAllow: ['local'] })
+    for (let from = 0; from < MEMBERS; from += 1_000) {
+      const scored = Array.from({ length: 1_000 }, (_, at) => [from + at, `${from + at}`.padEnd(900, '.')])
+      await client.zadd('z', ...scored.flat())
+    }
+    vi.spyOn(budget, 'turnBytesMax', 'get').mockReturnValue(9_000_000)
+    return client
+  }
+
+  it('are refused for a change before most of them are read', async () => {
+    const client = await startWithRanking()
+    const nameAt = vi.spyOn(ElementIndex.prototype, 'nameAt')
+    for (const line of ['zremrangebyrank z 0 -1', `zpopmax z ${MEMBERS}`, 'zrangestore y z 0 -1', 'rename z y']) {
+      const [name = '', ...args] = line.split(' ')
+      nameAt.mockClear()
+      await expect(client.call(name, args), line).rejects.toThrow(/change them in parts/)
+      expect(nameAt.mock.calls.length, line).toBeLessThan(MEMBERS / 2)
+    }
+    await expect(client.multi().del('y').rename('z', 'y').exec()).rejects.toThrow(/^EXECABORT/)
+    const popped = await client.zpopmax('z', 1_100)
+    expect([popped[1], popped.at(-1)]).toEqual(['4999', '3900'])
+    expect(await client.zcard('z')).toBe(3_900)
+    expect(await client.zremrangebyscore('z', '-inf', 'inf')).toBe(3_900)
+  })
+
+  it('are charged with their length in a union', async () => {
+    const client = await startWithRanking()
+    vi.spyOn(CommandMemory.prototype, 'fits').mockImplementation(function (this: CommandMemory, bytes) {
+      return this.bytes + bytes <= 4_000_000
+    })
+    await expect(client.zunionstore('y', 2, 'z', 'z')).rejects.toThrow(/needs too much memory/)
   })
 })
 

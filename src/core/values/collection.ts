@@ -9,6 +9,26 @@ import { type Content, contentOf, type ElementEntries, scoreOf } from './counter
 
 export type Element<T = Content> = readonly [name: string, content: T]
 
+/** An array, or elements that are read only as an iteration reaches them. */
+export type ElementList<T = Content> = Iterable<Element<T>> & { readonly length: number }
+
+const PAGE_ELEMENTS = 1_000
+
+/** Reads a long list page by page, since an array of all elements would take more memory than they do in the store. */
+export function inPages<T>(
+  length: number,
+  read: (offset: number, count: number) => readonly Element<T>[],
+): ElementList<T> {
+  if (length <= PAGE_ELEMENTS) return length === 0 ? [] : read(0, length)
+  return {
+    length,
+    *[Symbol.iterator]() {
+      for (let offset = 0; offset < length; offset += PAGE_ELEMENTS)
+        yield* read(offset, Math.min(PAGE_ELEMENTS, length - offset))
+    },
+  }
+}
+
 /** The value to which a collection belongs. */
 export interface Elements {
   element(element: string): ElementEntries
@@ -43,6 +63,11 @@ export abstract class Collection {
   get greatestMagnitude(): number {
     const scoreAt = (rank: number): number => this.byScore(rank, 1)[0]?.[1] ?? 0
     return Math.max(-scoreAt(0), scoreAt(this.size - 1))
+  }
+
+  /** As `byName`, but reads the elements in pages. */
+  list(rank = 0, limit: number = this.size): ElementList {
+    return inPages(Math.min(limit, this.size - rank), (offset, count) => this.byName(rank + offset, count))
   }
 
   get(name: string): Content | undefined {

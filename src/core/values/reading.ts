@@ -2,6 +2,7 @@
 
 import type { ValueType } from '../model/hidden-key.ts'
 import type { MergedType } from '../model/page-entry.ts'
+import type { Element } from './collection.ts'
 import { type Content, contentOf } from './counter.ts'
 import { collectionOf, type Value } from './value.ts'
 import { bytesOf } from './value-json.ts'
@@ -47,12 +48,14 @@ export function readParts(value: Value, { element, after, scores, limit }: Parts
   const from = after === undefined ? '' : `${after}\0`
   const found = scores
     ? collection.between(...scores, from, limit)
-    : collection.byName(collection.rankOfName(from), limit)
+    : collection.list(collection.rankOfName(from), limit)
   let bytes = 0
-  const fitting = found.filter(([name, content], at) => {
+  const fitting: Element[] = []
+  for (const [name, content] of found) {
     bytes += name.length + (typeof content === 'number' ? 9 : content.length)
-    return at === 0 || bytes <= bytesMax
-  })
+    if (fitting.length > 0 && bytes > bytesMax) break
+    fitting.push([name, content])
+  }
   const more = fitting.length < found.length || (found.length === limit && limit < head.size)
   // The wire format cannot encode infinity as a number.
   const finite = fitting.map(

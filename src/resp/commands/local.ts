@@ -11,8 +11,8 @@ import type { Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { checkChangeCount } from '../write-parts.ts'
 import { at, databaseAt, local, optionAt } from './definition.ts'
+import { loadForChanging } from './element-loading.ts'
 import { ttlLeft } from './expiry.ts'
 
 const TWO_KEYS = [1, 2, 1] as const
@@ -41,9 +41,7 @@ function copyTo(session: RespSession, entry: LiveEntry, key: string): readonly C
   const ttlMs = ttlLeft(session, entry)
   const found = session.shared.api.reads.collection(entry.key)
   if (found === undefined) return [{ kind: 'put', key, value: detachedValue(entry.value), ttlMs }]
-  checkChangeCount(found.size)
-  session.reserveChanges(found.size)
-  const puts = found.byName(0, found.size).map(([name, content]): Change => {
+  const puts = loadForChanging(session, key, found.list()).map(([name, content]): Change => {
     const element = toElement(found.type, name)
     // A number is copied as an increment, because converting it to text may lose digits.
     return typeof content === 'number'

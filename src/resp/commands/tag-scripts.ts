@@ -10,10 +10,13 @@ import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { COMMAND_CHANGES_MAX, PART_CHANGES } from '../write-parts.ts'
 import { at, inWrites } from './definition.ts'
+import { weightOf } from './element-loading.ts'
 import { collectionAt, keyFor, removalsOf } from './elements.ts'
 
 /** A tagged Symfony entry starts with a header, whose last three bytes give the length of the tags that follow. */
 const HEAD_BYTES = 13
+/** An invalidation copies the prefix for each entry of a part. */
+const PREFIX_BYTES_MAX = 8_192
 
 export function deleteTagged(session: RespSession, arg: Buffer): void {
   const value = Buffer.from(session.keys.readText(arg)?.value ?? '')
@@ -27,6 +30,8 @@ export function deleteTagged(session: RespSession, arg: Buffer): void {
  */
 export function invalidateTag(session: RespSession, arg: Buffer, args: Args): void {
   const [tag, prefix] = [Buffer.from(arg), at(args, 0).toString()]
+  if (at(args, 0).length > PREFIX_BYTES_MAX)
+    throw new RespError(`ERR a key prefix has at most ${PREFIX_BYTES_MAX} bytes`)
   const nextPart = (): readonly Change[] | undefined => {
     const members = collectionAt(session, tag, 'set')?.byName(0, PART_CHANGES)
     const entries = members?.map(([name]) => Buffer.from(prefix + name)) ?? []
@@ -45,7 +50,9 @@ export function flushTagged(session: RespSession, _: Buffer, args: Args, entries
     throw new RespError(`ERR one script removes at most ${COMMAND_CHANGES_MAX} entries from their tags`)
   const prefix = at(args, 0).toString().replaceAll('%-', '-')
   const members = entries.map((key) => [key.toString().replaceAll(prefix, ''), 0] as const)
-  const removals = args.slice(1).flatMap((tag) => removalsOf(keyFor(session, tag, 'ranking'), 'ranking', members))
+  const tags = args.slice(1).map((tag) => keyFor(session, tag, 'ranking'))
+  session.reserveChanges(tags.reduce((sum, tag) => sum + weightOf(tag, members), 0))
+  const removals = tags.flatMap((tag) => removalsOf(tag, 'ranking', members))
   session.write([...deletesOf(session, entries), ...removals], (writer) => writer.null())
 }
 
