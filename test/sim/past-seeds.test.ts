@@ -12,6 +12,7 @@ const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
   ['I2: a full cache collects a tombstone of a transfer before an older value arrives', 'combined', 89000003],
   ['I7: a reconciliation omits no value that has not expired by the clock of a new member', 'combined', 87000236],
   ['I7: a full cache collects an expired value of a transfer before its touch arrives', 'full-caches', 89000226],
+  ['I13: a node of a large cluster starts and pulls from every peer', 'large', 92000002],
   ['I17: a pull omits a successor that the requester has, also if it is replaced again', 'full-caches', 88000047],
   ['I32: a range stays open if its release overtakes its request', 'combined', 86000297],
   ['I37: a probe delivers a lost heartbeat late, after its clock was set forward', 'brisk', 88000508],
