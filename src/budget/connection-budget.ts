@@ -9,6 +9,7 @@ import { ClientLimit } from './client-limit.ts'
 import { type AccountOwner, ConnectionAccount, type Wire } from './connection-account.ts'
 import { Ledger } from './ledger.ts'
 import { TICK_MS } from './progress-meter.ts'
+import { RewritePacer } from './rewrite-pacer.ts'
 import { type Waiter, WaitingRoom } from './waiting-room.ts'
 
 /** `onTraffic` is called after this many changes of accounts. */
@@ -45,6 +46,7 @@ export class ConnectionBudget implements AccountOwner {
   readonly ledger: Ledger
   readonly waiting: WaitingRoom
   readonly clients: ClientLimit
+  readonly rewrites: RewritePacer
   isShedding = false
   /** Called regularly while data flows, also within a turn. It may disconnect clients. */
   onTraffic: (() => void) | undefined
@@ -62,6 +64,7 @@ export class ConnectionBudget implements AccountOwner {
     this.#options = { timers, logger, size }
     this.ledger = new Ledger(size())
     this.clients = new ClientLimit(this.ledger)
+    this.rewrites = new RewritePacer(timers)
     this.waiting = new WaitingRoom(this.ledger, (waiter) => this.resumeSoon(waiter))
   }
 

@@ -28,7 +28,7 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
-import { checkLimits, weighCopiedElements, weighNamedElements } from './transaction-limits.ts'
+import { checkLimits, weighCopiedElements, weighNamedElements, weighRewrittenElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
 import { checkRoomForElements } from './write-parts.ts'
 
@@ -262,7 +262,7 @@ export class RespSession implements Subscriber, Holder {
   }
 
   #nextCommand(): Parsed | undefined {
-    if (this.#blockIfUnreadable()) return undefined
+    if (this.#blockIfRewritesPause() || this.#blockIfUnreadable()) return undefined
     const postponed = this.#postponed?.parsed
     this.#postponed = undefined
     return postponed ?? this.#parser.next()
@@ -279,11 +279,21 @@ export class RespSession implements Subscriber, Holder {
     const scope = scopeOf(next.args, this.transaction.queued, this.keys)
     if (reads.isReadable(scope)) return false
     this.#blocks++
-    reads.whenReadable(scope, () => {
-      this.#blocks--
-      this.#run()
-    })
+    reads.whenReadable(scope, this.#unblock)
     return true
+  }
+
+  #blockIfRewritesPause(): boolean {
+    const { rewrites } = this.shared.budget
+    if (!rewrites.isPaused) return false
+    this.#blocks++
+    rewrites.wait(this.#unblock)
+    return true
+  }
+
+  readonly #unblock = (): void => {
+    this.#blocks--
+    this.#run()
   }
 
   /** A client that quits still gets the replies to its writes. */
@@ -492,7 +502,7 @@ export class RespSession implements Subscriber, Holder {
   #checkWrites(writes: readonly PlannedWrite[]): void {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
-    this.#changedWeight = weighNamedElements(writes)
+    this.#changedWeight = weighNamedElements(writes) + weighRewrittenElements(writes, api.reads)
     let weight = this.#changedWeight
     checkRoomForElements(weight, budget)
     for (const copied of weighCopiedElements(writes, api.reads)) {

@@ -109,7 +109,8 @@ export class SessionWrites {
     try {
       keys().write(batch.changes, this.#written, undefined, batch.slot)
     } catch (error) {
-      // The client has lost its rights meanwhile. Like any result of a write, the error is delivered after this turn.
+      // The client has lost its rights meanwhile, or the batch needs too much memory. Like any result of a write, the
+      // error is delivered after this turn.
       timers.afterTurn(() => this.#answer(batch.slot, failure(error)))
     }
   }

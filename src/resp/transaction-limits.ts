@@ -5,13 +5,15 @@
 
 import { type CollectionType, checkElement } from '../core/model/hidden-key.ts'
 import type { Change } from '../core/model/write-request.ts'
+import { ELEMENT_WRITE_BYTES } from '../core/values/element-cost.ts'
 import type { HostApi, HostReads } from '../host/host-api.ts'
 import { elementOf } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
-import { COPIES_VALUE, mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
+import { CHANGES_EXPIRY, COPIES_VALUE, mayGrow, type PlannedWrite, writtenArgsOf } from './transaction-plan.ts'
 import { checkChangeCount, elementWeight } from './write-parts.ts'
 
 const REMOVES_ELEMENTS = /^(hdel|srem|zrem)$/
+const REMOVES_VALUES = /^(del|unlink|m?set|p?setex|copy|rename(nx)?|.*store)$/
 
 /** Throws the error with which a command that adds data would fail. */
 export function checkLimits(write: PlannedWrite, api: Pick<HostApi, 'checkLimits'>): void {
@@ -36,6 +38,18 @@ export function weighNamedElements(writes: readonly PlannedWrite[]): number {
     for (const name of names) weight += elementWeight(write.keys[0] ?? '', name)
   }
   return weight
+}
+
+/** The total weight of the stored elements that the commands rewrite by deleting, replacing or touching their value. */
+export function weighRewrittenElements(
+  writes: readonly PlannedWrite[],
+  reads: Pick<HostReads, 'rewriteBytes'>,
+): number {
+  const changes = writes.flatMap(({ name, keys }): readonly Change[] => {
+    if (CHANGES_EXPIRY.test(name)) return keys.map((key) => ({ kind: 'touch', key, ttlMs: undefined }))
+    return REMOVES_VALUES.test(name) ? keys.map((key) => ({ kind: 'delete', key })) : []
+  })
+  return reads.rewriteBytes(changes) / ELEMENT_WRITE_BYTES
 }
 
 function addedNamesOf(write: PlannedWrite): Args {

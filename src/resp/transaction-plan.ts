@@ -33,7 +33,7 @@ type Reads = Pick<HostReads, 'get'>
 
 /** The approximate memory overhead in the store for each argument of a write. */
 const ARGUMENT_BYTES = 40
-const CHANGES_EXPIRY = /^(p?expire(at)?|persist|getex)$/
+export const CHANGES_EXPIRY: RegExp = /^(p?expire(at)?|persist|getex)$/
 /** Among the commands that add data, those for counters, hashes, sets and sorted sets, and the scripts. */
 const WRITES_MERGED_VALUE = /^(incr|decr|h|z|sadd|smove|eval)|store$/
 export const COPIES_VALUE: RegExp = /^(copy|rename)/

@@ -7,6 +7,7 @@ import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { checkElement } from '../core/model/hidden-key.ts'
 import { type Change, changeSize } from '../core/model/write-request.ts'
 import type { Content } from '../core/values/counter.ts'
+import { ELEMENT_WRITE_BYTES, elementWriteBytes } from '../core/values/element-cost.ts'
 import { SizeRefusal } from './size-refusal.ts'
 
 /** The limits of one part, which are well within those of a write. */
@@ -21,12 +22,7 @@ export const COMMAND_CHANGES_MAX = 250_000
 const COMMAND_MIB_MAX = 48
 const TOO_LARGE = `ERR one command changes at most ${COMMAND_CHANGES_MAX} elements and ${COMMAND_MIB_MAX} MiB: change them in parts`
 
-/** The heap that the addition or removal of an element needs. */
-const ELEMENT_HEAP_BYTES = 512
-/** The estimates for one element include this many characters of its key and name. */
-export const SHORT_NAME_LENGTH = 32
-/** A write copies each further character several times, and a stored value twice: into the store and into the log. */
-const CHARACTER_HEAP_BYTES = 8
+/** A copied value goes into the store and into the log. */
 const VALUE_COPIES = 2
 
 const sizeOf = (change: Change): number => changeSize(change) + ('element' in change ? change.element.length : 0)
@@ -38,14 +34,14 @@ export function checkChangeCount(elements: number): void {
 
 /** The number of short elements that need as much memory as this one. `content`: given if it comes from the store. */
 export function elementWeight(key: string, name: string | Buffer, content: Content = 0): number {
-  const nameBytes = CHARACTER_HEAP_BYTES * Math.max(0, key.length + name.length - SHORT_NAME_LENGTH)
+  const nameWeight = elementWriteBytes(key.length + name.length) / ELEMENT_WRITE_BYTES
   const contentBytes = typeof content === 'number' ? 0 : VALUE_COPIES * content.length
-  return 1 + nameBytes / ELEMENT_HEAP_BYTES + Math.floor(contentBytes / ELEMENT_HEAP_BYTES)
+  return nameWeight + Math.floor(contentBytes / ELEMENT_WRITE_BYTES)
 }
 
 /** The total weight of the elements that the process has the memory to add or remove in one turn. */
 export function turnWeightMax(budget: Pick<ConnectionBudget, 'turnBytesMax'>): number {
-  return Math.floor(budget.turnBytesMax / ELEMENT_HEAP_BYTES)
+  return Math.floor(budget.turnBytesMax / ELEMENT_WRITE_BYTES)
 }
 
 export function checkRoomForElements(weight: number, budget: Pick<ConnectionBudget, 'turnBytesMax'>): void {

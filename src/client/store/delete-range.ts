@@ -29,6 +29,19 @@ export async function deleteRange(
 ): Promise<number> {
   let rest = range
   let deleted = 0
+  const deleteAll = async (deletes: readonly { type: 'del'; key: string }[]): Promise<void> => {
+    try {
+      await store.batch(deletes, { ack, signal, timeout })
+      deleted += deletes.length
+    } catch (error) {
+      // The keys may hold merged values with more elements than the node can remove at once.
+      const isTooLarge = error instanceof HearsayError && error.code === 'ERR_BATCH_TOO_LARGE'
+      if (!isTooLarge || deletes.length === 1) throw error
+      const half = Math.ceil(deletes.length / 2)
+      await deleteAll(deletes.slice(0, half))
+      await deleteAll(deletes.slice(half))
+    }
+  }
   try {
     while (deleted < limit) {
       const wanted = Math.min(limit - deleted, STEP_KEYS * STEPS_IN_FLIGHT_MAX)
@@ -38,10 +51,6 @@ export async function deleteRange(
       const steps = Array.from({ length: Math.ceil(keys.length / STEP_KEYS) }, (_, step) =>
         keys.slice(step * STEP_KEYS, (step + 1) * STEP_KEYS).map((key) => ({ type: 'del', key }) as const),
       )
-      const deleteAll = async (deletes: (typeof steps)[number]): Promise<void> => {
-        await store.batch(deletes, { ack, signal, timeout })
-        deleted += deletes.length
-      }
       const outcomes = await Promise.allSettled(steps.map(deleteAll))
       const failed = outcomes.find((outcome) => outcome.status === 'rejected')
       if (failed !== undefined) throw failed.reason

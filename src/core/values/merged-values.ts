@@ -16,6 +16,7 @@ import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
 import { readCounter } from './counter.ts'
+import { elementWriteBytes } from './element-cost.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
 import { add, deleteAll, expire, put, set } from './operations.ts'
@@ -82,6 +83,28 @@ export class MergedValues {
   /** Whether no change belongs to a merged value. A plain change at the key of one applies to the whole value. */
   arePlain(changes: readonly Change[]): changes is readonly PlainChange[] {
     return !changes.some((change) => 'element' in change || this.families.has(change.key))
+  }
+
+  /** Estimates the memory for rewriting each element of the small values that these changes delete, replace or touch. */
+  rewriteBytes(changes: readonly Change[]): number {
+    let bytes = 0
+    for (const change of changes)
+      if (!('element' in change) && this.families.has(change.key)) bytes += this.#rewriteBytesOf(change)
+    return bytes
+  }
+
+  #rewriteBytesOf({ kind, key }: Change): number {
+    if (this.#node.isLarge(this.families.indexedOf(key)?.rows.size ?? 0)) return 0
+    const { records } = this.#state.store
+    let bytes = 0
+    for (const rows of this.families.rowsOf(key)) {
+      for (const row of rows) {
+        records.locateKey(row)
+        bytes += elementWriteBytes(records.keyEnd - records.keyStart)
+        if (kind === 'touch') bytes += records.valueLengthAt(row)
+      }
+    }
+    return bytes
   }
 
   /**

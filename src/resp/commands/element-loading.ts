@@ -5,8 +5,9 @@
 
 import type { Element, ElementList } from '../../core/values/collection.ts'
 import type { Content } from '../../core/values/counter.ts'
+import { SHORT_NAME_LENGTH } from '../../core/values/element-cost.ts'
 import type { RespSession } from '../resp-session.ts'
-import { checkChangeCount, checkRoomForElements, elementWeight, SHORT_NAME_LENGTH } from '../write-parts.ts'
+import { checkChangeCount, checkRoomForElements, elementWeight } from '../write-parts.ts'
 
 /** Throws unless the elements fit into the connection budget. */
 export function loadForReading<T>({ memory }: RespSession, list: ElementList<T>): readonly Element<T>[] {

@@ -3,6 +3,7 @@
  * transaction.
  */
 
+import { REWRITE_SLICE_BYTES } from '../../budget/rewrite-pacer.ts'
 import type { LiveEntry } from '../../core/model/entry.ts'
 import { compareKeys } from '../../core/model/key.ts'
 import type { KeyRange } from '../../core/model/key-range.ts'
@@ -124,9 +125,24 @@ function flush(session: RespSession, databases: Keyspace[]): void {
   let last: string | undefined
   const nextPage = (): readonly Change[] | undefined => {
     const page = databases[0]?.page(databases[0].range(), last, SLICE_ENTRIES)
-    last = page?.last
+    if (page === undefined) return undefined
+    const deletes = firstDeletesOf(session, page.entries)
+    last = deletes.length < page.entries.length ? deletes.at(-1)?.key : page.last
     if (last === undefined) databases.shift()
-    return page?.entries.map(({ key }) => ({ kind: 'delete', key }))
+    return deletes
   }
   inWrites(session, 'range', nextPage, (writer) => writer.simple('OK'))
+}
+
+/** The deletes of as many entries as one turn should rewrite, and of at least one. */
+function firstDeletesOf({ shared }: RespSession, entries: readonly LiveEntry[]): readonly Change[] {
+  const deletes: Change[] = []
+  let bytes = 0
+  for (const { key } of entries) {
+    const change: Change = { kind: 'delete', key }
+    deletes.push(change)
+    bytes += shared.api.reads.rewriteBytes([change])
+    if (bytes >= REWRITE_SLICE_BYTES) break
+  }
+  return deletes
 }
