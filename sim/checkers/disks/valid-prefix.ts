@@ -4,6 +4,7 @@
  */
 
 import { collectableFrom } from '../../../src/core/model/entry.ts'
+import { nameOf } from '../../../src/core/model/origin.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { QUARANTINE_PREFIX } from '../../../src/storage/damage/quarantine.ts'
@@ -35,6 +36,10 @@ export function validPrefix({ ledger }: Scene): Checker {
       // Records salvaged from after the damage may mention later runs and additional members.
       const hasSalvage = node.disk.names().some((name) => name.startsWith(QUARANTINE_PREFIX))
       const shadow = node.replayOf(records)
+      // Both replicas run the same code, so comparing them would not reveal a kind of record that a replay ignores.
+      const lost = lastingMembersIn(records).find((name) => shadow.members.get(name) === undefined)
+      if (lost !== undefined)
+        throw new Violation(checker, `${node.name} has logged the member ${lost}, but does not recover it`)
       // Heartbeats advance the version vector, but a node logs that only once a second. A checkpoint may therefore
       // cover more than the records before it. I7 checks the vector itself.
       for (const [origin, time] of shadow.coverage.versionVector.toEntries()) {
@@ -61,6 +66,15 @@ export function validPrefix({ ledger }: Scene): Checker {
     },
   }
   return checker
+}
+
+/** The names of the logged members of which no run was ever forgotten. */
+function lastingMembersIn(records: readonly LogRecord[]): readonly string[] {
+  const names = new Set<string>()
+  for (const record of records) if (record.kind === 'member') names.add(nameOf(record.origin))
+  for (const record of records)
+    if (record.kind === 'forgottenRuns') for (const run of record.runs) names.delete(nameOf(run))
+  return [...names]
 }
 
 /** The state that must be equal, as lines of text. Entries at or below the collection floor do not count. */
