@@ -164,6 +164,7 @@ export class RespSession implements Subscriber, Holder {
       replies: this.#replies,
       keys: () => this.keys,
       hasTimesAhead: () => shared.api.reads.hasTimesAhead,
+      isMerged: (key) => shared.api.reads.isMerged(key),
       fill: (slot, version, reply, commands) => this.#fill(slot, version, reply, commands),
     })
     this.#parser = new RequestParser(shared.api.valueBytesMax)

@@ -37,6 +37,8 @@ interface SessionWritesOptions {
    * commands are not batched then.
    */
   readonly hasTimesAhead: () => boolean
+  /** Whether the key holds a merged value. Replacing one may be refused for its size, so that is not batched. */
+  readonly isMerged: (key: string) => boolean
   /** Fills a slot with a reply. If the reply throws, each of the slot's commands gets the error. */
   readonly fill: (slot: ReplySlot, version: 2 | 3, reply: Reply, commands: number) => void
 }
@@ -116,6 +118,7 @@ export class SessionWrites {
   }
 
   #mustBeAlone(change: Change): boolean {
+    if (change.kind === 'put' && this.#options.isMerged(change.key)) return true
     return this.#options.notices.areOn || isHuge(change)
   }
 

@@ -30,6 +30,8 @@ export class Transaction {
   watchedBytes = 0
   /** Whether an earlier command of the running `EXEC` has written. Later writes continue its batch. */
   hasWritten = false
+  /** The memory for the elements that the running `EXEC` has rewritten. */
+  rewriteBytes = 0
   /** The option of this name for the writes of the running `EXEC`. */
   batchKeys: readonly string[] | undefined
   #queue: Queue | undefined
@@ -111,6 +113,7 @@ export class Transaction {
   clear(): void {
     this.#queue = undefined
     this.hasWritten = false
+    this.rewriteBytes = 0
     this.unwatch()
   }
 }

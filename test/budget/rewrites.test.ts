@@ -42,6 +42,21 @@ describe('many small sets', () => {
     expect(clients.largestTurn()).toBeLessThanOrEqual(10_000)
   })
 
+  it('are replaced by a pipeline of `SET`', async () => {
+    const { client } = await start()
+    const replies = await client.pipeline(KEYS.map((key) => ['set', key, 'plain'])).exec()
+    expect(replies).toEqual(KEYS.map(() => [null, 'OK']))
+  })
+
+  it('count towards the limit of the transaction that creates them', async () => {
+    const { client, largestTurn } = await start()
+    const expiries = KEYS.map(() => ['expire', 'new', 60])
+    const replies = await client.multi([['sadd', 'new', ...MEMBERS], ...expiries]).exec()
+    expect(replies?.at(-1)?.[0]?.message).toMatch(/change them in parts/)
+    expect(largestTurn()).toBeLessThan(12_000)
+    expect(await client.multi(expiries.slice(0, 1)).exec()).toEqual([[null, 1]])
+  })
+
   it('stay unchanged if one request would rewrite too many members', async () => {
     const { client, kv } = await start()
     await expect(client.del(KEYS)).rejects.toThrow(/change them in parts/)

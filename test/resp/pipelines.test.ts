@@ -190,6 +190,7 @@ function session(isAhead = false): {
     timers: { afterTurn: () => {} },
     notices: { areOn: false },
     hasTimesAhead: () => isAhead,
+    isMerged: () => false,
     keys: () => keys as unknown as Keyspace,
     fill(slot, _, reply, commands) {
       const writer = new ReplyWriter()

@@ -198,6 +198,11 @@ export function inWrites(
   if (session.isExecuting) throw new RespError('ERR this command inside MULTI is not allowed')
   const end = session.block()
   const step = (): void => {
+    const { rewrites } = session.shared.budget
+    if (rewrites.isPaused) {
+      rewrites.wait(() => (reads.isReadable(scope) ? step() : reads.whenReadable(scope, step)))
+      return
+    }
     try {
       const changes = next()
       if (changes === undefined) end(reply)
