@@ -9,6 +9,7 @@ import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type Plugin } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { TEST_TIMEOUT_MS } from './test/suites/depth.ts'
 import { PATIENCE_MS } from './test/suites/patience.ts'
 
 const ALL = ['test/**/*.test.ts']
@@ -72,7 +73,7 @@ const compiledSources: Plugin = {
 
 export default defineConfig({
   test: {
-    testTimeout: 180_000,
+    testTimeout: TEST_TIMEOUT_MS,
     hookTimeout: 180_000,
     expect: { poll: { timeout: PATIENCE_MS, interval: 10 } },
     maxWorkers: 3,

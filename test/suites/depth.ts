@@ -20,3 +20,6 @@ export function depth(sample: number, full: number, { ci }: { readonly ci?: numb
   if (DEPTH === 'full') return full
   return ci ?? Math.round(Math.sqrt(Math.max(1, sample) * full))
 }
+
+/** Ends a test that hangs. The samples of `full` are about ten times as large as those of `ci`. */
+export const TEST_TIMEOUT_MS: number = DEPTH === 'full' ? 1_800_000 : 180_000
