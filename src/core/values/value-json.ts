@@ -14,6 +14,7 @@ const JSON_CHARS_MAX: number = 1024 * 1024
 /** The shortest element has two quotes, a comma, and nearly always at least one character. */
 const ELEMENT_CHARS_MIN = 4
 const PAGE_ELEMENTS = 1_000
+const REPLACEMENT = keyBytesOf('\ufffd')
 
 export function bytesOf(content: Content): Uint8Array {
   return typeof content === 'number' ? keyBytesOf(String(content)) : content
@@ -47,18 +48,28 @@ export function fieldJson(content: Content): string {
   return JSON_START.test(text) && parseJson(text) !== undefined ? text : JSON.stringify(text)
 }
 
-/** Replaces each invalid UTF-8 byte with U+FFFD. `readKey` does not validate, so it is given only the valid parts. */
+/** Replaces each invalid UTF-8 byte with U+FFFD, because `readKey` does not validate. */
 function textOf(bytes: Uint8Array): string {
-  let [text, start] = ['', 0]
+  let valid: Uint8Array | undefined
+  let end = 0
   for (let at = 0; at < bytes.length; ) {
     const length = sequenceLength(bytes, at)
     if (length === 0) {
-      text += `${readKey(bytes, start, at - start)}\ufffd`
-      start = at + 1
+      valid ??= withRoom(bytes.subarray(0, at), REPLACEMENT.length * (bytes.length - at))
+      valid.set(REPLACEMENT, end)
+    } else if (valid !== undefined) {
+      for (let i = 0; i < length; i++) valid[end + i] = bytes[at + i] ?? 0
     }
     at += length || 1
+    end += length || REPLACEMENT.length
   }
-  return text + readKey(bytes, start, bytes.length - start)
+  return readKey(valid ?? bytes, 0, end)
+}
+
+function withRoom(bytes: Uint8Array, roomBytes: number): Uint8Array {
+  const larger = new Uint8Array(bytes.length + roomBytes)
+  larger.set(bytes)
+  return larger
 }
 
 /** The length in bytes of the UTF-8 sequence at `at`, or 0 if it is invalid, overlong or a surrogate. */
