@@ -4,7 +4,7 @@
  */
 
 import type { Logger, Timers } from '../core/ports.ts'
-import { type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
+import { BUDGET_BYTES_MIN, type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
 import { ClientLimit } from './client-limit.ts'
 import { type AccountOwner, ConnectionAccount, type Wire } from './connection-account.ts'
 import { Ledger } from './ledger.ts'
@@ -48,6 +48,8 @@ export class ConnectionBudget implements AccountOwner {
   readonly clients: ClientLimit
   readonly rewrites: RewritePacer
   isShedding = false
+  /** The part of the latest offer that clients do not need. Read-only for other classes. */
+  unusedBytes = 0
   /** Called regularly while data flows, also within a turn. It may disconnect clients. */
   onTraffic: (() => void) | undefined
   readonly #options: Required<ConnectionBudgetOptions>
@@ -106,13 +108,26 @@ export class ConnectionBudget implements AccountOwner {
 
   /**
    * The rule `spare`. `totalBytes`: the memory available to connections at the current size of the data. `isTight`: the
-   * process is nevertheless close to its limit, so no further client may borrow.
+   * process is nevertheless close to its limit, so no further client may borrow. `waitingBytes`: the memory of reads that
+   * wait for other members.
    */
-  offer(totalBytes: number, isTight: boolean): void {
+  offer(totalBytes: number, isTight: boolean, waitingBytes = 0): void {
     this.#offeredBytes = totalBytes
     this.clients.offer(totalBytes, isTight)
     if (this.clients.excessBytes > 0) this.#disconnectQuietest(this.clients.excessBytes)
+    this.#placeWaitingCalls(waitingBytes + this.ledger.overdueBytes)
     this.changed(true)
+  }
+
+  /** The rule `waiting`. */
+  #placeWaitingCalls(bytes: number): void {
+    const { usedBytes, borrowedBytes } = this.ledger
+    // A larger budget may exceed the container, so it counts only as far as it is used.
+    const clientBytes = Math.max(BUDGET_BYTES_MIN + borrowedBytes, usedBytes)
+    const spareBytes = Math.max(0, this.#offeredBytes - clientBytes)
+    const coveredBytes = Math.min(bytes, spareBytes)
+    this.unusedBytes = spareBytes - coveredBytes
+    this.ledger.waitingCallBytes = bytes - coveredBytes
   }
 
   /**

@@ -2,11 +2,16 @@
 
 import { largeChunkBytes } from '../core/store/table/chunks.ts'
 import { deadShareMaxAt } from '../core/store/table/dead-space.ts'
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../core/writes/idempotency-keys.ts'
 import { HOST_DEFAULTS, type QueueLimits } from '../host/host-options.ts'
 
 const MIB = 2 ** 20
 /** The buffers of peer links: pushes to all members, and pull responses for one that is catching up. */
 const LINK_BYTES = 12 * MIB
+/** The number of caches that `Replica.limitCaches` limits, and the memory that each may always use. */
+const CACHES = 3
+const CACHE_BYTES_MIN = MIB
+const RESERVED_CACHE_BYTES = CACHES * CACHE_BYTES_MIN + IDEMPOTENCY_KEY_BYTES_MAX
 
 /** The bounds of queues and garbage are multiples of this unit. */
 export function queueUnitBytes(availableBytes: number): number {
@@ -23,9 +28,14 @@ export function queueLimits(availableBytes: number): QueueLimits {
   }
 }
 
-/** An estimate for Node.js and its heap. */
+/** An estimate for Node.js and its heap, without the caches. */
 export function runtimeBytes(availableBytes: number): number {
-  return Math.min(256 * MIB, 40 * MIB + availableBytes / 32)
+  return Math.min(249 * MIB, 33 * MIB + availableBytes / 32)
+}
+
+/** The bound of each cache, if the store, the queues and the clients leave this much memory unused. */
+export function cacheBytesEach(unusedBytes: number): number {
+  return CACHE_BYTES_MIN + unusedBytes / CACHES
 }
 
 /** An upper bound on the memory for entries of this size, including dead space. It is monotonic in `entryBytes`. */
@@ -38,5 +48,5 @@ export function footprintBytes(entryBytes: number, limitBytes: number): number {
 export function bytesForConnections(availableBytes: number, storeBytes: number): number {
   const queueBytes = Object.values(queueLimits(availableBytes)).reduce((sum, bytes) => sum + bytes, LINK_BYTES)
   const garbageBytes = queueUnitBytes(availableBytes) + 2 * largeChunkBytes(storeBytes)
-  return availableBytes - storeBytes - queueBytes - garbageBytes - runtimeBytes(availableBytes)
+  return availableBytes - storeBytes - queueBytes - garbageBytes - RESERVED_CACHE_BYTES - runtimeBytes(availableBytes)
 }

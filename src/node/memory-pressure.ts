@@ -10,7 +10,7 @@ import { size } from '../diagnosis/words.ts'
 import type { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { memoryBounds } from '../platform/memory.ts'
 import type { SocketBuffers } from '../platform/socket-buffers.ts'
-import { bytesForConnections, footprintBytes, queueUnitBytes } from './container-fit.ts'
+import { bytesForConnections, cacheBytesEach, footprintBytes, queueUnitBytes } from './container-fit.ts'
 
 /** The free memory below which the process is crowded, tight or critical, in queue units. */
 const CROWDED_UNITS = 10
@@ -31,6 +31,8 @@ export interface PressureParts {
   readonly host: {
     readonly memory: Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
     readonly isRunning: boolean
+    readonly waitingBytes: number
+    limitCaches(bytesEach: number): void
     setCrowded(isCrowded: boolean): void
     setMemoryLimit(bytes: number, options: { readonly isTemporary: true }): void
   }
@@ -74,7 +76,7 @@ export class MemoryPressure {
     if (isShort) this.#parts.garbage.freeReleasedChunks()
   }
 
-  /** Divides the memory between the store and the clients. */
+  /** Divides the memory among the store, the clients and the caches. */
   rebalance(nowMs: number): void {
     const { availableBytes, host, budget } = this.#parts
     const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
@@ -82,7 +84,8 @@ export class MemoryPressure {
     const storeBytes = footprintBytes(usedBytes + transferBytes, ownLimitBytes)
     const isTight = freeBytes < TIGHT_UNITS * this.#unitBytes
     this.#trackBorrowing(usedBytes + transferBytes)
-    budget.offer(bytesForConnections(availableBytes, storeBytes), isTight)
+    budget.offer(bytesForConnections(availableBytes, storeBytes), isTight, host.waitingBytes)
+    host.limitCaches(cacheBytesEach(budget.unusedBytes))
     host.setCrowded(freeBytes < CROWDED_UNITS * this.#unitBytes)
     // A limit that an operator has set meanwhile stays.
     if (this.#lowered?.toBytes !== ownLimitBytes) this.#lowered = undefined

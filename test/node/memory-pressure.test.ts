@@ -17,13 +17,14 @@ const ignore = (): void => {}
 const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
 
 /** All sizes are in MiB. */
-function setUp({ available = 512, limit = 268, given = undefined as number | undefined } = {}) {
+function setUp({ available = 512, limit = 268, given = undefined as number | undefined, waiting = 0 } = {}) {
   const size = () => budgetSize(limit * MIB, 0, given && given * MIB)
   const budget = new ConnectionBudget({ timers: new VirtualTime(), logger, size })
   const memory = { usedBytes: 0, transferBytes: 0, ownLimitBytes: limit * MIB }
   const queues = new Map<number, number>()
   let residentBytes: number | undefined
   const setCrowded = vi.fn()
+  const limitCaches = vi.fn()
   let nowMs = 0
   const pressure = new MemoryPressure({
     availableBytes: available * MIB,
@@ -31,6 +32,8 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     host: {
       memory,
       isRunning: true,
+      waitingBytes: waiting * MIB,
+      limitCaches,
       setCrowded,
       setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
     },
@@ -54,7 +57,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     return Array.from({ length }, (_, inode) => open(inode)).filter((account) => account.admit())
   }
   measure(0, 70)
-  return { budget, memory, queues, measure, admit, setCrowded }
+  return { budget, memory, queues, measure, admit, setCrowded, cacheBytes: () => limitCaches.mock.lastCall?.[0] }
 }
 
 it.each([
@@ -64,6 +67,34 @@ it.each([
   const { measure, setCrowded } = setUp()
   measure(250, resident)
   expect(setCrowded).toHaveBeenLastCalledWith(isCrowded)
+})
+
+it('caches shrink to their reserve as the store and the clients grow', () => {
+  const { measure, admit, cacheBytes } = setUp({ available: 384, limit: 179 })
+  expect(cacheBytes()).toBeGreaterThan(64 * MIB)
+  measure(179, 300)
+  const besideFullStore = cacheBytes()
+  expect(besideFullStore).toBeGreaterThan(8 * MIB)
+  admit(3_000)
+  measure(179, 300)
+  expect(cacheBytes()).toBeLessThan(besideFullStore / 2)
+  measure(230, 350)
+  expect(cacheBytes()).toBe(MIB)
+})
+
+it('calls that wait for other members take from the budget only if no memory is spare', () => {
+  const { measure, admit, budget } = setUp({ available: 384, limit: 179, waiting: 7 })
+  budget.ledger.overdueBytes = 8 * MIB
+  measure(179, 300)
+  expect(budget.ledger.capacityBytes).toBe(32 * MIB)
+  measure(230, 350)
+  expect(budget.ledger.capacityBytes).toBe(17 * MIB)
+  expect(admit(1_365)).toHaveLength(1_365)
+  expect(budget.ledger.capacityBytes).toBe(16 * MIB)
+})
+
+it('an unused budget that exceeds the container leaves the caches their memory', () => {
+  expect(setUp({ given: 1_024 }).cacheBytes()).toBeGreaterThan(16 * MIB)
 })
 
 describe('clients', () => {

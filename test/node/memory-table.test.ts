@@ -7,10 +7,12 @@ import { TRANSFER_SHARE } from '../../src/core/memory/memory-guard.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { largeChunkBytes } from '../../src/core/store/table/chunks.ts'
 import { deadShareMaxAt } from '../../src/core/store/table/dead-space.ts'
+import { IDEMPOTENCY_KEY_BYTES_MAX } from '../../src/core/writes/idempotency-keys.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { LINK_DEFAULTS } from '../../src/host/links/peer-links.ts'
 import {
   bytesForConnections,
+  cacheBytesEach,
   footprintBytes,
   queueLimits,
   queueUnitBytes,
@@ -19,6 +21,7 @@ import {
 import { memoryBounds } from '../../src/platform/memory.ts'
 
 const MIB = 2 ** 20
+const CLIENTS = 'client connections, and calls that wait for other members'
 
 /** The size of the store's buffers with their dead space, in multiples of the limit. */
 function withDeadSpace(fullness: number): number {
@@ -35,14 +38,17 @@ function boundsIn(availableBytes: number): Record<string, number> {
     'transfers, and replicated entries above the limit': ceiling - limit,
     'overwritten entries': limit * withDeadSpace(ceiling / limit) - ceiling,
     compaction: 2 * largeChunkBytes(ceiling),
-    'client connections': connectionBudgetBytes(limit, valueBytesMax),
+    [CLIENTS]: connectionBudgetBytes(limit, valueBytesMax),
     'links to members': LINK_DEFAULTS.pushQueueBytesMax + REPLICA_DEFAULTS.pieceWindow * valueBytesMax,
     'the queue of the log': queues.logQueueBytesMax,
     'snapshots of scans': queues.scanSnapshotBytesMax,
     'writes that wait for a backup': queues.backupQueueBytesMax,
     'messages that wait for earlier writes': queues.heldMessageBytesMax,
     'unused buffers': queueUnitBytes(availableBytes),
-    'Node.js and its heap': runtimeBytes(availableBytes),
+    'recent deletes, for watches that resume': cacheBytesEach(0),
+    'JSON that watchers of merged values share': cacheBytesEach(0),
+    'records of writes, to recognize retries': cacheBytesEach(0) + IDEMPOTENCY_KEY_BYTES_MAX,
+    'Node.js and the rest of its heap': runtimeBytes(availableBytes),
   }
   return { ...bounds, '**sum**': Object.values(bounds).reduce((sum, bytes) => sum + bytes) }
 }
@@ -74,7 +80,7 @@ it('clients are offered no memory that the store may take', () => {
 })
 
 it('clients are offered what the other rows leave', () => {
-  const { entries = 0, 'client connections': connections = 0, '**sum**': sum = 0 } = boundsIn(384 * MIB)
+  const { entries = 0, [CLIENTS]: connections = 0, '**sum**': sum = 0 } = boundsIn(384 * MIB)
   const storeBytes = entries * withDeadSpace(1 + TRANSFER_SHARE)
   expect(bytesForConnections(384 * MIB, storeBytes)).toBeCloseTo(384 * MIB - sum + connections)
 })

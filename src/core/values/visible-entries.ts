@@ -86,10 +86,10 @@ export function queuedEntry(entry: Entry): Entry {
 }
 
 export class VisibleEntries {
+  readonly jsonCache: JsonCache = new JsonCache()
   readonly #state: ReplicaState
   readonly #store: Store
   readonly #values: MergedValues
-  readonly #jsonCache = new JsonCache()
 
   constructor(state: ReplicaState, values: MergedValues) {
     this.#state = state
@@ -128,7 +128,7 @@ export class VisibleEntries {
     if (type === undefined) return head
     if (type !== 'plain') {
       const makeJson = (): Uint8Array => jsonOf(type, collectionOf(this.#values.at(key)))
-      return new CollectionEntry(head, value.count(type), makeJson, this.#jsonCache)
+      return new CollectionEntry(head, value.count(type), makeJson, this.jsonCache)
     }
     return liveEntry(key, head.time, head.origin, bytesOf(contentOf(value.element('')) ?? 0), 0, head.expiresAt)
   }

@@ -19,3 +19,29 @@ it('an idempotency key maps to the latest version of its request, in whatever or
     }),
   )
 })
+
+it.each([0, 45_000])(
+  'with a limit from write %i on, few clients are kept, and the loss of the others is known',
+  (from) => {
+    const keys = new IdempotencyKeys(0)
+    const times = Array.from({ length: 50_000 }, (_, at) => at)
+    const keyAt = (time: number) => ({ client: `client${time}`, request: 1 })
+    for (const time of times) {
+      if (time === from) keys.limitTo(2 ** 20, time)
+      keys.add(keyAt(time), { time, origin: 'n' }, time)
+    }
+    const dropped = times.filter((time) => keys.find(keyAt(time)) === undefined)
+    expect(dropped.length).toBeGreaterThan(41_800)
+    expect(dropped.length).toBeLessThan(46_000)
+    expect(keys.droppedUntilMs).toBeGreaterThanOrEqual(Math.max(...dropped))
+  },
+)
+
+it('the smallest limit does not shorten the memory of 4,000 clients that keep writing', () => {
+  const keys = new IdempotencyKeys(0)
+  keys.limitTo(2 ** 20, 0)
+  for (let request = 1; request <= 30; request++)
+    for (let client = 0; client < 4_000; client++)
+      keys.add({ client: `${client}`, request }, { time: request, origin: 'n' }, 1_000 * request)
+  expect(keys.find({ client: '0', request: 1 })).toEqual({ time: 1, origin: 'n' })
+})
