@@ -34,6 +34,17 @@ export class RewritePacer {
     this.#waiting.add(resume)
   }
 
+  /** Makes a write when it is its turn. `bytesOf` is called just before, because the value may change meanwhile. */
+  inTurn<T>(bytesOf: () => number, write: () => Promise<T>): Promise<T> {
+    const start = async (): Promise<T> => {
+      const bytes = bytesOf()
+      const written = write()
+      this.add(bytes)
+      return written
+    }
+    return this.isPaused ? new Promise((resolve) => this.wait(() => resolve(start()))) : start()
+  }
+
   #resume(): void {
     this.#bytesSincePause = 0
     for (const resume of this.#waiting) {

@@ -5,6 +5,7 @@
  */
 
 import { AGREED_READ, mayRead, mayWrite, notAllowed } from '../access/rights.ts'
+import type { RewritePacer } from '../budget/rewrite-pacer.ts'
 import { toMs } from '../client/calls/time-span.ts'
 import { textOf } from '../client/codecs/codec.ts'
 import { changesType, typeChangeWords } from '../client/merged-type.ts'
@@ -43,6 +44,7 @@ export async function answerKey(
   store: KeyStore,
   { valueBytesMax, reads }: Pick<HostApi, 'valueBytesMax' | 'reads'>,
   timers: Pick<Timers, 'after' | 'afterTurn'>,
+  rewrites: RewritePacer,
 ): Promise<HttpAnswer> {
   const key = keyOf(request.path)
   const { method, query, headers } = request
@@ -80,7 +82,11 @@ export async function answerKey(
       checkQuery(query, part === undefined ? ['ack', 'agree', 'field', 'member'] : [part])
       if (!mayWrite(client.rights, key)) throw notAllowed('deleting this key')
       if (part !== undefined) return changeElement(request, store, key, typeAt(key), undefined)
-      return writeConditionally(request, store, key, async (options) => written(await store.delete(key, options), 204))
+      // A PUT needs no pacing, because it never replaces a map, set or ranking.
+      const rewriteBytes = (): number => reads.rewriteBytes([{ kind: 'delete', key }])
+      return writeConditionally(request, store, key, async (options) =>
+        written(await rewrites.inTurn(rewriteBytes, () => store.delete(key, options)), 204),
+      )
     }
     default:
       return wrongMethod(request, 'GET, HEAD, PUT, DELETE, OPTIONS')

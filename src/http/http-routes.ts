@@ -3,6 +3,7 @@
  * Everything except the static dashboard page is subject to the client's rights.
  */
 
+import type { RewritePacer } from '../budget/rewrite-pacer.ts'
 import type { StreamReader } from '../budget/stream-reader.ts'
 import type { Store } from '../client/store/store.ts'
 import { HearsayError } from '../core/errors.ts'
@@ -22,6 +23,7 @@ interface HttpRoutesOptions extends HttpAccessOptions {
   readonly store: Store<Uint8Array>
   /** Returns the same store, with watches that respect this reader's backpressure. */
   storeFor(reader: StreamReader): Store<Uint8Array>
+  readonly rewrites: RewritePacer
   readonly views: HttpViews
   /** The dashboard page, if the node has one. */
   page(): DashboardPage | undefined
@@ -91,7 +93,7 @@ async function serve(
       throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady
     if (request.path === KEY_PATH) return answerList(request, client, api, options.timers)
-    if (route === 'key') return await answerKey(request, client, store, api, options.timers)
+    if (route === 'key') return await answerKey(request, client, store, api, options.timers, options.rewrites)
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
     if (route === 'watch') return answerWatch(request, client, options.storeFor(request.connection), options.timers)
     if (route === 'memory') return await answerMemory(request, client.rights, api)

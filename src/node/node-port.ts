@@ -86,6 +86,7 @@ export class NodePort {
       ...common,
       store: embeddedStore(host, bytes, async () => {}),
       storeFor: (reader) => embeddedStore(host, bytes, async () => {}, { reader }),
+      rewrites: this.#budget.rewrites,
       views: new HttpViews(views, systemTimers, host.reads),
       page: dashboardFiles,
       pageSettings: dashboard,

@@ -30,7 +30,7 @@ import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './si
 import { Transaction } from './transaction.ts'
 import { checkLimits, weighCopiedElements, weighNamedElements, weighRewrittenElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
-import { checkRoomForElements } from './write-parts.ts'
+import { checkRoomForElements, turnWeightMax } from './write-parts.ts'
 
 /** The session stops reading commands when more replies than this are waiting for writes. */
 const WAITING_MAX = 16_384
@@ -286,10 +286,21 @@ export class RespSession implements Subscriber, Holder {
 
   #blockIfRewritesPause(): boolean {
     const { rewrites } = this.shared.budget
-    if (!rewrites.isPaused) return false
+    if (!rewrites.isPaused || !this.#mayRewriteNext()) return false
     this.#blocks++
     rewrites.wait(this.#unblock)
     return true
+  }
+
+  /** Reads, and writes of plain values, need not wait for the rewrites of other clients. */
+  #mayRewriteNext(): boolean {
+    const next = this.#postponed?.parsed ?? this.#parser.peek()
+    if (typeof next !== 'object' || !('args' in next)) return false
+    const name = String(next.args[0]).toLowerCase()
+    if (name === 'exec' || name.startsWith('eval')) return true
+    if (!this.#commands.has(name)) return false
+    const writes = writesOf([this.toQueued(next.args)], this.keys)
+    return writes.some(({ keys }) => keys.some((key) => this.shared.api.reads.isMerged(key)))
   }
 
   readonly #unblock = (): void => {
@@ -503,7 +514,11 @@ export class RespSession implements Subscriber, Holder {
   #checkWrites(writes: readonly PlannedWrite[]): void {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
-    this.#changedWeight = weighNamedElements(writes) + weighRewrittenElements(writes, api.reads)
+    const namedWeight = weighNamedElements(writes)
+    const fullWeight = namedWeight + weighRewrittenElements(writes, api.reads, false)
+    const prefersMarkers = fullWeight > turnWeightMax(budget)
+    this.transaction.prefersMarkers = prefersMarkers
+    this.#changedWeight = prefersMarkers ? namedWeight + weighRewrittenElements(writes, api.reads, true) : fullWeight
     let weight = this.#changedWeight
     checkRoomForElements(weight, budget)
     for (const copied of weighCopiedElements(writes, api.reads)) {

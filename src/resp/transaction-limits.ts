@@ -44,12 +44,13 @@ export function weighNamedElements(writes: readonly PlannedWrite[]): number {
 export function weighRewrittenElements(
   writes: readonly PlannedWrite[],
   reads: Pick<HostReads, 'rewriteBytes'>,
+  prefersMarkers: boolean,
 ): number {
   const changes = writes.flatMap(({ name, keys }): readonly Change[] => {
     if (CHANGES_EXPIRY.test(name)) return keys.map((key) => ({ kind: 'touch', key, ttlMs: undefined }))
     return REMOVES_VALUES.test(name) ? keys.map((key) => ({ kind: 'delete', key })) : []
   })
-  return reads.rewriteBytes(changes) / ELEMENT_WRITE_BYTES
+  return reads.rewriteBytes(changes, prefersMarkers) / ELEMENT_WRITE_BYTES
 }
 
 function addedNamesOf(write: PlannedWrite): Args {

@@ -32,7 +32,8 @@ export class Transaction {
   hasWritten = false
   /** The memory for the elements that the running `EXEC` has rewritten. */
   rewriteBytes = 0
-  /** The option of this name for the writes of the running `EXEC`. */
+  /** The options of these names for the writes of the running `EXEC`. */
+  prefersMarkers = false
   batchKeys: readonly string[] | undefined
   #queue: Queue | undefined
   /** In the pool of `Buffer`, each queued argument could retain 8 KiB of other clients' garbage. */
@@ -114,6 +115,7 @@ export class Transaction {
     this.#queue = undefined
     this.hasWritten = false
     this.rewriteBytes = 0
+    this.prefersMarkers = false
     this.unwatch()
   }
 }

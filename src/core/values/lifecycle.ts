@@ -72,9 +72,9 @@ const WRITES: Readonly<Record<Life, Writes>> = {
   expired: { join: keepEnd, expire: nothing, clear: hideAll, replace: hideAndPut, mend: mendMarker },
 }
 
-/** The row of `WRITES` for the current state of this value. */
-export function writesFor(value: Transaction): Writes {
-  return WRITES[lifeOf(value)]
+/** The row of `WRITES` for the current state of this value. `usesMarker`: the rule `bulk` applies. */
+export function writesFor(value: Transaction, usesMarker = false): Writes {
+  return WRITES[usesMarker ? 'large' : lifeOf(value)]
 }
 
 /** The rule `inherit` needs no extra write: `Transaction.put` gives a new entry the expiry of the value. */

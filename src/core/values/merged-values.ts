@@ -16,11 +16,11 @@ import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
 import { readCounter } from './counter.ts'
-import { elementWriteBytes } from './element-cost.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
 import { add, deleteAll, expire, put, set } from './operations.ts'
 import { leaveEmptyShard, removeElement } from './removals.ts'
+import { RewriteCost } from './rewrite-cost.ts'
 import type { Families } from './rows/families.ts'
 import { ValueIndexes } from './rows/value-indexes.ts'
 import { Transaction, type Writer } from './transaction.ts'
@@ -42,6 +42,7 @@ export interface ComputedChanges {
 export class MergedValues {
   readonly indexes: ValueIndexes
   readonly families: Families
+  readonly rewriteCost: RewriteCost
   readonly joinedAdditions: JoinedAdditions = new JoinedAdditions()
   readonly #state: ReplicaState
   readonly #run: OwnRun
@@ -59,6 +60,7 @@ export class MergedValues {
       seenOf: (origin) => state.coverage.versionVector.get(origin),
       stored: (key) => state.store.stored(key),
     }
+    this.rewriteCost = new RewriteCost(state.store, this, this.#node)
   }
 
   /** The number of keys with a visible value. A merged value is counted until its last entry is removed. */
@@ -66,7 +68,7 @@ export class MergedValues {
     return this.#state.store.liveCount - this.families.livingRows + this.families.livingCount
   }
 
-  /** The value at a key, as of the latest clock reading. The store must not be merging a pull. */
+  /** The value at a key, as of the latest clock reading. It may be incomplete while the store merges a pull. */
   at(key: string): Value {
     return this.indexes.of(key, unixMsFromHlc(this.#state.clock.last))
   }
@@ -85,33 +87,11 @@ export class MergedValues {
     return !changes.some((change) => 'element' in change || this.families.has(change.key))
   }
 
-  /** Estimates the memory for rewriting each element of the small values that these changes delete, replace or touch. */
-  rewriteBytes(changes: readonly Change[]): number {
-    let bytes = 0
-    for (const change of changes)
-      if (!('element' in change) && this.families.has(change.key)) bytes += this.#rewriteBytesOf(change)
-    return bytes
-  }
-
-  #rewriteBytesOf({ kind, key }: Change): number {
-    if (this.#node.isLarge(this.families.indexedOf(key)?.rows.size ?? 0)) return 0
-    const { records } = this.#state.store
-    let bytes = 0
-    for (const rows of this.families.rowsOf(key)) {
-      for (const row of rows) {
-        records.locateKey(row)
-        bytes += elementWriteBytes(records.keyEnd - records.keyStart)
-        if (kind === 'touch') bytes += records.valueLengthAt(row)
-      }
-    }
-    return bytes
-  }
-
   /**
    * The rule `step`: computes the entries that a write changes, and its results. Throws `ERR_INVALID_ARGUMENT`, before
    * anything changes, if it adds to something that is not a number.
    */
-  compute(changes: readonly Change[], now: Now): ComputedChanges {
+  compute(changes: readonly Change[], now: Now, prefersMarkers = false): ComputedChanges {
     if (this.arePlain(changes)) return { changes, results: undefined }
     const writer = this.writer(now)
     const transactions = new Map<string, Transaction>()
@@ -121,7 +101,9 @@ export class MergedValues {
       transactions.set(change.key, value)
       // A plain value may still be in flight to this node, so write the tombstone even if the key is absent.
       if (change.kind === 'delete' && this.arePlain([change]) && !value.element('').entry) value.make(change)
-      const result = applyChange(value, change)
+      const clearsValue = change.kind === 'delete' || change.kind === 'put'
+      const usesMarker = prefersMarkers && clearsValue && this.rewriteCost.isWorthMarker(change.key)
+      const result = applyChange(value, change, usesMarker)
       if (change.kind === 'removeElement' && result) shrunk.add(value)
       return result
     })
@@ -153,14 +135,14 @@ function checkType(value: Transaction, element: string): void {
     )
 }
 
-function applyChange(value: Transaction, change: Change): ChangeResult {
+function applyChange(value: Transaction, change: Change, usesMarker: boolean): ChangeResult {
   if (change.kind === 'add' || change.kind === 'putElement') checkType(value, change.element)
   if (change.kind === 'add') return add(value, change.element, change.by, expiryAfter(value, change.ttlMs))
   if (change.kind === 'putElement') return put(value, change.element, change.value)
   if (change.kind === 'removeElement') return removeElement(value, change.element)
   const wasThere = value.exists
-  if (change.kind === 'put') set(value, change.value, expiryAfter(value, change.ttlMs))
-  else if (change.kind === 'delete') deleteAll(value)
+  if (change.kind === 'put') set(value, change.value, expiryAfter(value, change.ttlMs), usesMarker)
+  else if (change.kind === 'delete') deleteAll(value, usesMarker)
   else expire(value, expiryAfter(value, change.ttlMs))
   return wasThere
 }

@@ -51,6 +51,16 @@ function pair(smallValueEntriesMax: number): readonly [ReplicaBench, ReplicaBenc
   return cluster(['a', 'b'] as const, { replica: { smallValueEntriesMax, valueVisitMs: 1_000 } })
 }
 
+/** The first node follows the rule `bulk` for values of any size. */
+function pairShortOfMemory(): readonly [ReplicaBench, ReplicaBench] {
+  const nodes = pair(1_000)
+  const { values } = nodes[0].replica
+  const compute = values.compute.bind(values)
+  values.compute = (changes, now) => compute(changes, now, true)
+  values.rewriteCost.isWorthMarker = (at) => values.families.has(at)
+  return nodes
+}
+
 function membersOf(value: Value): readonly (readonly [string, number])[] {
   return collectionOf(value)?.byScore(0, Number.POSITIVE_INFINITY) ?? []
 }
@@ -88,8 +98,7 @@ describe('a large value', () => {
   ])('has the same elements as a small one after the same calls, %s', (_, steps) => {
     fc.assert(
       fc.property(steps, (all) => {
-        const [large, small] = [1, 1_000].map((smallMax) => {
-          const nodes = pair(smallMax)
+        const [large, small, bulk] = [pair(1), pair(1_000), pairShortOfMemory()].map((nodes) => {
           const found: unknown[] = []
           let isCut = false
           for (const { at, changes, seconds, link } of [...all, { at: 0, changes: [], seconds: 20, link: 'join' }]) {
@@ -111,6 +120,7 @@ describe('a large value', () => {
           return found
         })
         expect(large).toEqual(small)
+        expect(bulk).toEqual(small)
       }),
       { numRuns: depth(1, 2_000, { ci: 173 }) },
     )

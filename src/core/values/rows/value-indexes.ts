@@ -88,8 +88,13 @@ export class ValueIndexes {
 
   /** Whether `of` may have to index more than one slice of rows for this key. */
   isPreparing(key: string): boolean {
+    return this.rowsToBuild(key) > SLICE_ROWS
+  }
+
+  /** The number of rows that `of` may have to read to complete the index of this key. */
+  rowsToBuild(key: string): number {
     const family = this.isBuilding ? this.families.indexedOf(key) : undefined
-    return family !== undefined && this.#incomplete.has(family) && family.rows.size > SLICE_ROWS
+    return family !== undefined && this.#incomplete.has(family) ? family.rows.size : 0
   }
 
   /** Builds one slice of the incomplete indexes, starting with the one that a caller is waiting for. */

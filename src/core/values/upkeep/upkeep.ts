@@ -38,7 +38,7 @@ import { Sweep } from './sweep.ts'
 
 /** The number of ended runs that a node remembers. Beyond it, the node starts over, which only delays compaction. */
 const ENDED_RUNS_MAX = 65_536
-/** Marking this many rows costs about as much as checking one. */
+/** Marking or indexing this many rows counts as much as checking one. */
 const MARKS_PER_CHECK = 16
 /** The estimated memory of a shard with a reset context. */
 const RESET_SHARD_BYTES = 220
@@ -93,6 +93,8 @@ export class Upkeep implements RowObserver {
   #nextRoundMs = 0
   /** `waitedUpTo` at the beginning of the latest round. */
   #roundUpTo = -1
+  /** The entries that sweeps have removed since the latest tick, although the node had no room for removals. */
+  #sweptWithoutRoom = 0
 
   constructor(ports: UpkeepPorts) {
     const { state, values, options } = ports
@@ -163,6 +165,7 @@ export class Upkeep implements RowObserver {
     const runs = this.#ports.runs()
     const formerUpTo = waitedUpTo(this.#cacheHorizon)
     this.#noteRuns(runs)
+    this.#sweptWithoutRoom = 0
     this.#horizon = this.#computeHorizon()
     this.#cacheHorizon = { ...this.#horizon, early: this.#ports.overdueCacheGarbage() ?? this.#horizon.early }
     const holdChanges = this.holds.takeChanges(runs, this.#horizon.stable)
@@ -191,7 +194,7 @@ export class Upkeep implements RowObserver {
     if (this.#nextDueRow !== NO_ROW) this.#write(now, (transactionOf) => this.#visitCounters(transactionOf, max))
     // The rule `recount` needs the hidden shards and their marker.
     if (this.#dueSweeps.size > 0 && !this.#hasRecounts)
-      this.#write(now, (transactionOf) => this.#advanceSweeps(transactionOf, max))
+      this.#write(now, (transactionOf, writer) => this.#advanceSweeps(transactionOf, writer, max))
     this.#pace.restart()
   }
 
@@ -261,6 +264,8 @@ export class Upkeep implements RowObserver {
       if (owner === HOLDS_KEY) continue
       // The rows of one value are usually adjacent.
       if (value?.key !== owner) {
+        // After a new marker, reading the value builds its index.
+        if (isMarkerKey(key)) left -= Math.floor(this.#ports.values.indexes.rowsToBuild(owner) / MARKS_PER_CHECK)
         value = this.#ports.values.at(owner)
         this.#noteMarkers(value, writer)
         if (!mended.has(owner) && needsMending(value, writer)) {
@@ -323,7 +328,7 @@ export class Upkeep implements RowObserver {
     }
   }
 
-  #advanceSweeps(transactionOf: TransactionOf, max: number): void {
+  #advanceSweeps(transactionOf: TransactionOf, writer: Writer, max: number): void {
     const { values, state, options } = this.#ports
     let left = max
     for (const sweep of this.#dueSweeps) {
@@ -337,12 +342,15 @@ export class Upkeep implements RowObserver {
       }
       const value = transactionOf(family.key)
       const { hiddenCount } = values.indexes.indexOf(family, unixMsFromHlc(state.clock.last))
-      // The rule `overshoot` of the memory limit: a long sweep continues in a later round.
-      if (hiddenCount > options.sliceEntriesMax && !this.#ports.hasRoomForRemovals()) {
+      // The rule `overshoot` of the memory limit: sweeps beyond one slice per tick continue in a later round.
+      const lacksRoom = hiddenCount > 0 && !this.#ports.hasRoomForRemovals()
+      if (lacksRoom && this.#sweptWithoutRoom + hiddenCount > options.sliceEntriesMax) {
         this.#dueSweeps.delete(sweep)
         continue
       }
+      const formerCount = writer.changes.length
       left -= sweep.advance(value, hiddenCount, this.#horizonOf(family.key), left)
+      if (lacksRoom) this.#sweptWithoutRoom += writer.changes.length - formerCount
       // An unfinished sweep moves to the end of the queue.
       this.#dueSweeps.delete(sweep)
       if (!sweep.isInProgress) continue
