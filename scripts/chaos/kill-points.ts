@@ -8,7 +8,7 @@
 
 import { Counts } from './counts.ts'
 
-export const WRITES: readonly string[] = ['write', 'pwrite64', 'writev', 'pwritev', 'pwritev2']
+const WRITES: readonly string[] = ['write', 'pwrite64', 'writev', 'pwritev', 'pwritev2']
 const SYNCS = ['fsync', 'fdatasync', 'sync_file_range']
 const NAMES = ['openat', 'rename', 'renameat', 'renameat2', 'unlink', 'unlinkat', 'link', 'linkat', 'mkdir']
 /** System calls that strace records. */
@@ -78,22 +78,6 @@ function fileIn(folder: string, rest: string): string {
   if (at < 0) return ''
   const [, file, end] = /^(?:\/([^">/]*))?([">])/.exec(rest.slice(at + folder.length)) ?? []
   return end === undefined ? '' : (file ?? '.')
-}
-
-interface WrittenLast {
-  readonly path: string
-  readonly offset: number
-  readonly bytes: number
-}
-
-/** Returns the last positioned write to a file in the folder, if there is one. */
-export function lastWriteOf(trace: string, folder: string): WrittenLast | undefined {
-  let last: WrittenLast | undefined
-  for (const line of trace.split('\n')) {
-    const [, path, offset, bytes] = /^\d+ +pwrite(?:64|v|v2)\(\d+<([^>]+)>.*, (\d+)(?:, 0)?\) = (\d+)$/.exec(line) ?? []
-    if (path?.startsWith(`${folder}/`) === true) last = { path, offset: Number(offset), bytes: Number(bytes) }
-  }
-  return last
 }
 
 /** Whether the trace ends in an unfinished call of this name, so the process was killed there. */
