@@ -23,6 +23,7 @@ const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
     87000038,
   ],
   ['I39: changes wait on a link of 234 bytes per second', 'combined', 90000020],
+  ['I39: a resumed watch reports an expiry with a lower version than the value had', 'combined', 96000072],
 ]
 
 for (const [title, scenario, seed] of SEEDS) {

@@ -30,7 +30,7 @@ export class Staleness extends SceneChecker implements Checker {
   /** Nodes that have not reported a small staleness since the end of the run. */
   readonly #awaited = new Set<SimNode>()
   #finishedMs = Number.POSITIVE_INFINITY
-  /** Whether the wall clock of any node has been wrong in this run. */
+  /** Whether the wall clock of any node has been wrong in this run. Its timestamps move the clocks of the others. */
   #hasClockErred = false
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {

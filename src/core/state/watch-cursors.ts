@@ -132,14 +132,13 @@ export class WatchCursors {
       else changes.delete(key)
     }
     const nowMs = unixMsFromHlc(clock.last)
-    const take = (entry: Entry): void => {
+    for (const entry of fresh) {
       changes.set(entry.key, isExpired(entry, nowMs) ? removalEvent(entry, entry.expiresAt) : shownEntry(entry))
     }
-    for (const entry of fresh) take(entry)
     let expiries = 0
     for (const entry of store.lapsedAfter(cursorMs)) {
       if (++expiries > CHANGES_MAX) return 'lost'
-      take(entry)
+      if (!changes.has(entry.key)) changes.set(entry.key, this.#state.lapseEvent(entry))
     }
     return this.#visible([...changes.values()]).toSorted((a, b) => compareKeys(a.key, b.key))
   }

@@ -18,12 +18,14 @@ type IsWanted = (key: string) => boolean
 
 export class ValueEvents {
   readonly #store: Store
+  readonly #isLapse: (event: Entry) => boolean
   readonly #shardChanges: ShardChanges
   readonly #values: MergedValues
   readonly #visible: VisibleEntries
 
   constructor(state: ReplicaState, values: MergedValues, visible: VisibleEntries) {
     this.#store = state.store
+    this.#isLapse = state.isLapseEvent
     this.#shardChanges = new ShardChanges(state.store)
     state.beforeApply = this.#shardChanges.note
     this.#values = values
@@ -83,18 +85,20 @@ export class ValueEvents {
     }
     const expired = changed.filter(isExpiry)
     if (merged.kind === 'live' || expired.length === 0) return [merged]
-    if (!this.#wasThere(key, expired)) return []
+    // A delete is news if its shards expired before they arrived, or before the watch resumed.
+    if (!this.#wasThere(key, expired)) return changed.every(this.#isLapse) ? [] : [merged]
     const expiresAt = expired.reduce((earliest, one) => Math.min(earliest, one.expiresAt), Number.POSITIVE_INFINITY)
     return [tombstone(key, merged.time, merged.origin, 0, expiresAt)]
   }
 
   /**
    * Whether the value existed until these entries expired. If they are leftover shards of a deleted value, it did not.
+   * Entries that are already collected may have counted.
    */
   #wasThere(key: string, expired: readonly Entry[]): boolean {
     const isCount = (entry: Entry): boolean =>
       entry.key !== key && keys.isShardKey(entry.key) && !keys.isMarker(entry.key)
-    if (!expired.every(isCount)) return true
+    if (!expired.every((one) => isCount(one) && this.#store.stored(one.key) !== undefined)) return true
     const shardsOf = (element: string): readonly LiveEntry[] =>
       expired
         .filter((one) => keys.elementOf(one.key) === element)

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { connectOver } from '../../../src/client/client.ts'
 import { json } from '../../../src/client/codecs/codec.ts'
-import type { Watch } from '../../../src/client/store/store.ts'
+import type { Store, Watch } from '../../../src/client/store/store.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { DiskStage } from '../../host/disk-stage.ts'
 import { startServer } from '../../suites/session-server.ts'
@@ -69,4 +69,51 @@ it.each([
   expect(events).toEqual(['ready', 'ada=1'])
   await fillAndDelete()
   expect(events.slice(-2)).toEqual(['reset', 'ready'])
+})
+
+/** A client of node a, whose partition from b keeps garbage from being collected. */
+async function clientOfSplitPair(prepare: (kv: Store) => Promise<unknown>) {
+  const stage = new DiskStage()
+  const { time, net } = stage
+  const [a, b] = [stage.host('a', undefined, [], { faults: true }).host, stage.host('b', undefined, ['a']).host]
+  await time.advance(3_000)
+  startServer(net, time, A, { host: a })
+  const atA = embeddedStore(a, json, async () => {}, { timers: time })
+  await time.result(prepare(atA), 100)
+  const kv = connectOver({ transport: net, timers: time, clock: time, rng: seededRng(1) })([A], { discover: false })
+  onTestFinished(() => void kv.close())
+  const events: string[] = []
+  void (async () => {
+    for await (const event of kv.watch()) events.push(event.type === 'delete' ? event.cause : event.type)
+  })()
+  await time.advance(2_500)
+  a.refuse(['b'])
+  const resumeAt = async (node: 'a' | 'b'): Promise<void> => {
+    startServer(net, time, A, { host: { a, b }[node] })
+    await time.advance(10_000)
+  }
+  return { time, atA, events, disconnect: () => net.kill(A), resumeAt }
+}
+
+it.each(['before', 'after'])('reports a delete %s a disconnect once, although its shards expire', async (when) => {
+  const create = (kv: Store) => kv.counter('c').add(1, { ttl: 7_000 })
+  const { time, atA, events, disconnect, resumeAt } = await clientOfSplitPair(create)
+  if (when === 'after') disconnect()
+  await time.result(atA.delete('c'), 3_000)
+  disconnect()
+  await time.advance(3_000)
+  await resumeAt('a')
+  expect(events).toEqual(['put', 'ready', 'delete'])
+})
+
+it.each([
+  ['resumes on a node that has', 'a', []],
+  ['begins again on a node that lacks', 'b', ['reset', 'put', 'ready']],
+] as const)('%s the touch behind a reported expiry', async (_, node, laterEvents) => {
+  const create = (kv: Store) => kv.put('k', 1).then(() => kv.touch('k', { ttl: 60_000 }))
+  const { time, atA, events, disconnect, resumeAt } = await clientOfSplitPair(create)
+  await time.result(atA.touch('k', { ttl: 1 }), 300)
+  disconnect()
+  await resumeAt(node)
+  expect(events).toEqual(['put', 'ready', 'expire', ...laterEvents])
 })
