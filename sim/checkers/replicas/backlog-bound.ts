@@ -53,6 +53,8 @@ interface Before extends Usage {
   readonly cacheGarbageBytes: number
   readonly cacheBacklogBytes: number
   readonly transferBytes: number
+  /** The rule `awaited`: while the node lacks room to catch up, the size of its largest transfer so far. */
+  readonly awaitedBytes: number
 }
 
 /** An interval in which a process was above its budget at every sample. */
@@ -74,6 +76,7 @@ export class BacklogBound extends SceneChecker implements Checker {
   readonly #clockOffMs = Math.max(0, ...(this.scene.plan.clocksMs ?? []).map(Math.abs))
   readonly #excesses = { cache: new Map<Replica, Excess>(), other: new Map<Replica, Excess>() }
   readonly #before = new Map<SimNode, Before>()
+  readonly #largestTransferBytes = new WeakMap<Replica, number>()
   readonly #measured = new Set<SimNode>()
   /** For each process, the floors of its cache in the current step, with the memory in use when it raised them. */
   readonly #bytesAtFloors = new WeakMap<Replica, Map<number, number>>()
@@ -87,7 +90,17 @@ export class BacklogBound extends SceneChecker implements Checker {
       getOrInsert(this.#bytesAtFloors, replica, () => measureAtCacheFloors(replica)).clear()
       const { memoryBytes, backlogBytes, cacheGarbageBytes, cacheBacklogBytes } = replica.store
       const transferBytes = replica.memory.transfers.usedBytes
-      this.#before.set(node, { memoryBytes, backlogBytes, cacheGarbageBytes, cacheBacklogBytes, transferBytes })
+      const largestBytes = Math.max(transferBytes, this.#largestTransferBytes.get(replica) ?? 0)
+      this.#largestTransferBytes.set(replica, largestBytes)
+      const awaitedBytes = replica.memory.lacksRoomToCatchUp ? largestBytes : 0
+      this.#before.set(node, {
+        memoryBytes,
+        backlogBytes,
+        cacheGarbageBytes,
+        cacheBacklogBytes,
+        transferBytes,
+        awaitedBytes,
+      })
     })
   }
 
@@ -145,7 +158,7 @@ export class BacklogBound extends SceneChecker implements Checker {
     const backlogBytes = Math.max(before.backlogBytes, after.backlogBytes + collectedBytes)
     const dataBytes = Math.max(before.memoryBytes - before.backlogBytes, after.memoryBytes - after.backlogBytes)
     const limit = memory.limits.smallest.bytes
-    const roomBytes = Math.max(limit / 64, 0.97 * limit - dataBytes)
+    const roomBytes = Math.max(limit / 64, 0.97 * limit - dataBytes - whole.awaitedBytes)
     const budget = Math.min(this.scene.plan.memory?.backlogBytesMax ?? limit / 4, roomBytes)
     if (backlogBytes + ROUNDING_BYTES <= budget)
       throw this.broken(`${node.name} collects early with a backlog of ${backlogBytes} bytes; its budget is ${budget}`)

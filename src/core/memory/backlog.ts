@@ -52,10 +52,17 @@ interface Sample {
   readonly cuts: readonly Cut[]
 }
 
+interface Parts {
+  /** The memory of all entries of the cache. */
+  cacheBytes(): number
+  /** A lower bound for the memory of the entries that the node lacks because they did not fit. It excludes the cache. */
+  awaitedBytes(): number
+}
+
 export class Backlog {
   readonly #context: ReplicaContext
   readonly #limits: MemoryLimits
-  readonly #cacheBytes: () => number
+  readonly #parts: Parts
   readonly #slack: number
   /**
    * Oldest first. Once the process has run for `backlogKeepMs`, the first is the newest sample of at least that age.
@@ -64,8 +71,8 @@ export class Backlog {
   #latest: Sample | undefined
   #monoMs = 0
 
-  constructor(context: ReplicaContext, limits: MemoryLimits, cacheBytes: () => number) {
-    this.#cacheBytes = cacheBytes
+  constructor(context: ReplicaContext, limits: MemoryLimits, parts: Parts) {
+    this.#parts = parts
     this.#context = context
     this.#limits = limits
     this.#slack = context.options.backlogSlackMs * HLC_PER_MS
@@ -94,7 +101,7 @@ export class Backlog {
 
   get #outsideCache(): Usage {
     const { memoryBytes, backlogBytes, cacheBacklogBytes } = this.#context.state.store
-    return { memoryBytes: memoryBytes - this.#cacheBytes(), backlogBytes: backlogBytes - cacheBacklogBytes }
+    return { memoryBytes: memoryBytes - this.#parts.cacheBytes(), backlogBytes: backlogBytes - cacheBacklogBytes }
   }
 
   #budgetOf(usage: Usage): number {
@@ -103,10 +110,11 @@ export class Backlog {
     return Math.min(backlogBytesMax ?? BACKLOG_SHARE * this.#limits.smallest.bytes, this.#roomOf(usage))
   }
 
-  /** The memory that the data leaves for the backlog. */
+  /** The memory that the data leaves for the backlog, including the data that is waiting for room on this node. */
   #roomOf({ memoryBytes, backlogBytes }: Usage): number {
     const limit = this.#limits.smallest.bytes
-    return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - (memoryBytes - backlogBytes))
+    const dataBytes = memoryBytes - backlogBytes + this.#parts.awaitedBytes()
+    return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - dataBytes)
   }
 
   /** Called with each heartbeat. Records the cluster's time, and how far this node has each member's writes. */

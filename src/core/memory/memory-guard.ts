@@ -38,6 +38,13 @@ interface Parts extends AdmissionParts {
   stagedBytes(): number
 }
 
+interface AbandonedTransfer {
+  /** In monotonic ms. */
+  readonly atMs: number
+  /** The memory of the entries outside the cache that it had staged. */
+  readonly uncachedBytes: number
+}
+
 export class MemoryGuard {
   readonly counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
   readonly limits: MemoryLimits
@@ -47,8 +54,8 @@ export class MemoryGuard {
   isCrowded = false
   readonly #context: ReplicaContext
   readonly #admission: Admission
-  /** Peer → when a transfer from it was last abandoned at the ceiling, in monotonic ms. */
-  readonly #abandonedMs = new Map<string, number>()
+  /** Peer → the latest transfer from it that was abandoned at the ceiling. */
+  readonly #abandoned = new Map<string, AbandonedTransfer>()
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
 
@@ -56,7 +63,10 @@ export class MemoryGuard {
     this.#context = context
     this.limits = new MemoryLimits(context)
     this.transfers = new TransferRoom(context, this.limits, parts)
-    this.backlog = new Backlog(context, this.limits, parts.cacheBytes)
+    this.backlog = new Backlog(context, this.limits, {
+      cacheBytes: parts.cacheBytes,
+      awaitedBytes: () => this.#awaitedBytes,
+    })
     this.#admission = new Admission(context, this.limits, this.transfers, parts)
   }
 
@@ -69,21 +79,27 @@ export class MemoryGuard {
 
   /** Abandoning a transfer frees its memory, so a node can be below its ceiling and still unable to catch up. */
   get lacksRoomToCatchUp(): boolean {
-    return this.isExhausted || this.#abandonedMs.size > 0
+    return this.isExhausted || this.#abandoned.size > 0
   }
 
   /** The same for one member. Without a link, its data could only arrive through the others. */
   lacksRoomFor(peer: string): boolean {
     if (!this.#context.linked.has(peer)) return this.lacksRoomToCatchUp
-    return this.isExhausted || this.#abandonedMs.has(peer)
+    return this.isExhausted || this.#abandoned.has(peer)
   }
 
-  noteAbandoned(peer: string, nowMs: number): void {
-    this.#abandonedMs.set(peer, nowMs)
+  noteAbandoned(peer: string, transfer: AbandonedTransfer): void {
+    this.#abandoned.set(peer, transfer)
   }
 
   noteCaughtUp(peer: string): void {
-    this.#abandonedMs.delete(peer)
+    this.#abandoned.delete(peer)
+  }
+
+  get #awaitedBytes(): number {
+    let bytes = 0
+    for (const { uncachedBytes } of this.#abandoned.values()) bytes = Math.max(bytes, uncachedBytes)
+    return bytes
   }
 
   get report(): MemoryReport {
@@ -157,8 +173,8 @@ export class MemoryGuard {
     const fullness = (store.memoryBytes + this.transfers.usedBytes) / this.limits.smallest.bytes
     store.records.deadShareMax = deadShareMaxAt(fullness, this.isCrowded)
     this.#admission.tick(monoMs)
-    for (const [peer, atMs] of this.#abandonedMs)
-      if (!this.#context.linked.has(peer) && monoMs - atMs > ABANDONED_FOR_MS) this.#abandonedMs.delete(peer)
+    for (const [peer, { atMs }] of this.#abandoned)
+      if (!this.#context.linked.has(peer) && monoMs - atMs > ABANDONED_FOR_MS) this.#abandoned.delete(peer)
     if (this.#state === this.#loggedState || monoMs - this.#loggedMs < LOGGED_EVERY_MS) return
     this.#loggedState = this.#state
     this.#loggedMs = monoMs

@@ -15,6 +15,8 @@ export class Staging implements UnfinishedExchange {
   readonly entries: StagedEntries
   /** The number of entries that were merged instead of staged. Other classes only read it. */
   mergedAhead = 0
+  /** The memory of the staged entries that are outside the cache. Other classes only read it. */
+  uncachedBytes = 0
   readonly #context: ReplicaContext
   readonly #room: TransferRoom
   /** For each degree of shortage, how far `#mergeStagedDeletes` has examined the staged entries. */
@@ -40,12 +42,18 @@ export class Staging implements UnfinishedExchange {
       if (this.goesAhead(entry, shortage)) ahead.push(entry)
       else staged.push(entry)
     }
-    for (const entry of staged) this.entries.push(entry)
+    for (const entry of staged) this.#stage(entry)
     if (staged.length > 0) this.#context.effects.append({ kind: 'stage', exchange: this.exchange, entries: staged })
     this.mergedAhead += ahead.length
     this.#merge(ahead, now)
     if (shortage !== 'none') this.#mergeStagedDeletes(shortage, entries.length, now)
     return ahead
+  }
+
+  #stage(entry: Entry): void {
+    const bytesBefore = this.entries.memoryBytes
+    this.entries.push(entry)
+    if (!this.#room.isCached(entry.key)) this.uncachedBytes += this.entries.memoryBytes - bytesBefore
   }
 
   /** The rule `ceiling`: merges those entries that need no memory, and drops the others. No commit may follow. */

@@ -351,6 +351,27 @@ describe('the rule `ceiling`', () => {
     expect(contentHash(a)).toBe(contentHash(b))
   })
 
+  it.each([
+    ['spared garbage', ['a', 'b', 'c'], 0, 35],
+    ['a backlog within its budget', ['a', 'b'], 22, 10],
+  ])('catches up if each node keeps %s for which its peers have no room', (_, names, liveCount, expiredCount) => {
+    const replica = { memoryBytesMax: LIMIT, memoryCeilingBytes: LIMIT, pieceBytesMax: 1_000, backlogKeepMs: 4_800 }
+    const nodes = cluster(names, { replica })
+    const states = () => new Set(nodes.map((node) => node.replica.memory.report.state))
+    runHeartbeats(2, ...nodes)
+    unlinkAll(...nodes)
+    for (const node of nodes) {
+      for (const key of keysOf(`${node.name}/live`, liveCount)) node.writeAll([put(key)])
+      for (const key of keysOf(`${node.name}/expired`, expiredCount)) node.writeAll([put(key, 1_000, 30_000)])
+    }
+    linkAll(...nodes)
+    runHeartbeats(10, ...nodes)
+    expect(states()).toEqual(new Set(['exhausted']))
+    runHeartbeats(60, ...nodes)
+    expect(states()).toEqual(new Set(['ok']))
+    for (const node of nodes) expect(heldKeysOf(node)).toHaveLength(nodes.length * liveCount)
+  })
+
   it('still applies the deletes of a peer, although they arrive together with values', () => {
     const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: LIMIT, memoryCeilingBytes: 1.5 * LIMIT } })
     const keys = [...fill(a, 'a'), ...fill(b, 'b')]
