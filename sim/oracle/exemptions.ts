@@ -38,7 +38,8 @@ const TEXTS = {
     'idle nodes compare their entries, because values have expired only on a node whose clock is far ahead',
   upkeepWhileIdle:
     'idle nodes exchange more than usual, because they are still compacting or removing entries of merged values',
-  coreNeverMet: 'the connected nodes need not agree, because they do not know the addresses of each other',
+  coreNeverMet:
+    'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
   answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
   delayHiddenByWrongClock:

@@ -91,6 +91,30 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       },
     ],
   },
+  'I3: nodes that met while joining, and then each started alone, need a seed to merge': {
+    seed: 1,
+    nodes: 4,
+    clients: 3,
+    lengthMs: 12_000,
+    core: { nodes: ['n3', 'n4'], links: [['n3', 'n4']] },
+    steps: [
+      { kind: 'partition', atMs: 0, forMs: 12_000, parts: [['n1'], ['n2', 'n3', 'n4']] },
+      { kind: 'partition', atMs: 750, forMs: 12_000, parts: [['n2'], ['n3'], ['n4']] },
+      { kind: 'move', atMs: 8000, client: 'c3', node: 'n3' },
+      { kind: 'put', atMs: 10_000, client: 'c3', key: 'k1', value: 'v1' },
+    ],
+  },
+  'I3: a node that a seed refused while it was joining needs a seed to finish': {
+    seed: 1,
+    nodes: 4,
+    clients: 1,
+    lengthMs: 4000,
+    core: { nodes: ['n3', 'n4'], links: [['n3', 'n4']] },
+    steps: [
+      { kind: 'partition', atMs: 0, forMs: 4000, parts: [['n1'], ['n2', 'n3', 'n4']] },
+      { kind: 'otherSecret', atMs: 750, forMs: 4000, node: 'n4' },
+    ],
+  },
   'I3: a node serves again if it was leaving when the faults ended': {
     seed: 9027,
     nodes: 2,
