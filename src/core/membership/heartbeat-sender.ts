@@ -1,10 +1,11 @@
 /**
  * Renews this node's heartbeat once per interval and sends it to all peers; one or two of them also get updates about
  * other members. `localStableTime` and `viewHash` are computed from the durable state, so they remain true after a
- * crash. A joining node announces no stable time.
+ * crash; `#vectorToHash` explains the one addition. A joining node announces no stable time.
  */
 
 import { invariant } from '../errors.ts'
+import { VersionVector } from '../model/version-vector.ts'
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { MembershipContext } from './membership-context.ts'
@@ -38,8 +39,9 @@ export class HeartbeatSender {
     raisedOrigins.clear()
     if (versionVector.length > 0) effects.append({ kind: 'vector', versionVector })
     const former = effects.heartbeat
-    const mayWait =
+    const isSameView =
       former.origin === origin && former.localStableTime >= 0 && members.membershipVersion === this.#membershipVersion
+    const mayWait = isSameView && run.aheadOrigins.length === 0
     const isRenewed = !mayWait || (former.sequence + 1) % membership.heartbeatsPerRelay === 0
     this.#membershipVersion = members.membershipVersion
     const durable = pendingRecords.coverage.versionVector
@@ -52,7 +54,7 @@ export class HeartbeatSender {
       closedTime,
       localStableTime:
         !isDurable || isJoining ? -1 : isRenewed ? members.localStableTimeOf(durable, origin) : former.localStableTime,
-      viewHash: isRenewed ? members.viewHashOf(durable, origin) : former.viewHash,
+      viewHash: isRenewed ? members.viewHashOf(this.#vectorToHash(durable), origin) : former.viewHash,
       wallMs: Math.max(0, Math.floor(now.wallMs)),
       forgottenHash: membership.forgottenRuns.hash(),
       joining: isJoining,
@@ -62,6 +64,18 @@ export class HeartbeatSender {
     const keepsPromise = former.origin !== origin || effects.heartbeat.closedTime >= former.closedTime
     invariant(keepsPromise, 'the closed time of a run never decreases')
     return isRenewed
+  }
+
+  /**
+   * Writes ahead of the clock have their own origins, so only `viewHash` tells a peer that it lacks one. The hash must
+   * include them even before they are durable, or that peer would report too low a staleness. The stable time remains
+   * true, because `localStableTime` cannot pass a write of this node that is not durable.
+   */
+  #vectorToHash(durable: VersionVector): VersionVector {
+    const { run, state } = this.#context
+    const aheadWrites = state.coverage.latestWrites.toEntriesOf(run.aheadOrigins)
+    const pending = aheadWrites.filter(([origin, time]) => time > durable.get(origin))
+    return pending.length === 0 ? durable : new VersionVector([...durable, ...pending])
   }
 
   /**

@@ -1,0 +1,48 @@
+/** The staleness also bounds writes with timestamps ahead of the clock, which `lastWrite` does not announce. */
+
+import { describe, expect, it, vi } from 'vitest'
+import { cluster } from '../clusters.ts'
+import { deliverAll, passTime, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+
+const DAY_MS = 86_400_000
+
+/** Three nodes with a key whose timestamp is a day ahead, because the clock of c was wrong. */
+function withFutureKey(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
+  const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+  c.wallMs += DAY_MS
+  c.write('k', 'future')
+  c.wallMs -= DAY_MS
+  runHeartbeats(4, a, b, c)
+  return [a, b, c]
+}
+
+function stalenessOf({ replica, wallMs, monoMs }: ReplicaBench): number {
+  return replica.stalenessMs({ wallMs, monoMs }) ?? Number.POSITIVE_INFINITY
+}
+
+describe('the staleness after a write ahead of the clock', () => {
+  it.each([
+    { when: 'the write is not durable yet', isDurable: false, heartbeatsPerRelay: 1 },
+    { when: 'a large cluster rarely computes view hashes', isDurable: true, heartbeatsPerRelay: 100 },
+  ])('accounts for a lost push if $when', ({ isDurable, heartbeatsPerRelay }) => {
+    const [a, b, c] = withFutureKey()
+    vi.spyOn(a.replica.membership, 'heartbeatsPerRelay', 'get').mockReturnValue(heartbeatsPerRelay)
+    a.write('k', 'new')
+    if (isDurable) a.sync()
+    passTime(1_200, b)
+    for (const peer of [a, c]) {
+      peer.advance(1_200)
+      b.receive(peer, { kind: 'gossip', updates: [] })
+    }
+    expect(b.read('k')).toBe('future')
+    expect(stalenessOf(b)).toBeGreaterThanOrEqual(1_200)
+  })
+
+  it('is small once the write has arrived', () => {
+    const [a, b, c] = withFutureKey()
+    a.write('k', 'new')
+    deliverAll(a, b, c)
+    runHeartbeats(3, a, b, c)
+    expect(stalenessOf(b)).toBeLessThan(2_500)
+  })
+})
