@@ -5,6 +5,7 @@
  * too.
  */
 
+import { isAbove } from '../../src/core/membership/forgotten-runs.ts'
 import { type Entry, REMOVED, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
 import { isHiddenKey, isMarkerKey } from '../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
@@ -24,6 +25,14 @@ interface Knowledge {
   readonly members: ReadonlyMap<string, OriginId>
   /** The version vector of the node. */
   readonly seen: VersionVector
+}
+
+interface Sweep extends Knowledge {
+  /**
+   * The latest forgotten run of each name, if the node was above its backlog budget. Only the stable time makes a node
+   * wait for the writes of such a run after its member has returned.
+   */
+  readonly unawaitedRuns: readonly OriginId[]
 }
 
 interface Raise extends Knowledge {
@@ -61,7 +70,7 @@ export class FloorsRaised {
   /** Version of an expired value → each time that a responder left it out as if it were collected (the rule `omit`). */
   readonly #omissions = new Map<string, Omission[]>()
   /** Version of a write that removes a hidden entry or changes a marker → what its node knew. */
-  readonly #sweeps = new Map<string, Knowledge>()
+  readonly #sweeps = new Map<string, Sweep>()
   /** Node → the members according to its log. */
   readonly #members = new Map<string, Map<string, OriginId>>()
 
@@ -84,7 +93,9 @@ export class FloorsRaised {
       ({ key, expiresAt }) => isHiddenKey(key) && (expiresAt === REMOVED || isMarkerKey(key)),
     )
     if (sweeps.length === 0) return
-    const knowledge = knowledgeOf(members, replica)
+    const isEarly = replica.memory.backlog.overdueGarbage() !== undefined
+    const unawaitedRuns = isEarly ? replica.membership.forgottenRuns.all() : []
+    const knowledge = { ...knowledgeOf(members, replica), unawaitedRuns }
     for (const entry of sweeps) this.#sweeps.set(versionKey(entry), knowledge)
   }
 
@@ -137,11 +148,14 @@ export class FloorsRaised {
 
   /**
    * Whether the author of `sweep`, a write that removed a hidden entry or changed a marker, knew neither `write` nor
-   * its run.
+   * its run. Above the backlog budget, a forgotten run remains unknown even if its member has returned.
    */
   isSweptWithout(sweep: Version, write: Version, isStray: boolean): boolean {
     const knowledge = this.#sweeps.get(versionKey(sweep))
-    return knowledge !== undefined && isUnknownTo(knowledge, write, isStray)
+    if (knowledge === undefined || knowledge.seen.covers(write)) return false
+    const forgotten = knowledge.unawaitedRuns.find((run) => nameOf(run) === nameOf(write.origin))
+    const isUnawaited = forgotten !== undefined && !isAbove(write.origin, forgotten)
+    return isUnawaited || isUnknownTo(knowledge, write, isStray)
   }
 
   /**

@@ -1,0 +1,32 @@
+/** After a forgotten member has returned, only a sweep above the backlog budget may lose the touch of its former run. */
+
+import { describe, expect, it, vi } from 'vitest'
+import { FloorsRaised } from '../../sim/oracle/floors-raised.ts'
+import { collectionUpTo } from '../../src/core/model/collection.ts'
+import { liveEntry, REMOVED } from '../../src/core/model/entry.ts'
+import { shardPrefixOf } from '../../src/core/model/hidden-key.ts'
+import { ReplicaBench } from '../core/replica-bench.ts'
+
+const TOUCH = { origin: 'b/1/0/aaaaaaaaaa', time: 10 }
+
+function isExempt({ isForgotten = true, isEarly = true, hasTouch = false }): boolean {
+  const { replica, origin } = ReplicaBench.ready('a')
+  if (isForgotten) replica.membership.forgottenRuns.add(TOUCH.origin)
+  if (isEarly) vi.spyOn(replica.memory.backlog, 'overdueGarbage').mockReturnValue(collectionUpTo(20))
+  if (hasTouch) replica.coverage.noteWrite(TOUCH.origin, TOUCH.time)
+  const floors = new FloorsRaised()
+  const sweep = liveEntry(shardPrefixOf('k', ''), 30, origin, new Uint8Array(), 0, REMOVED)
+  floors.logged('a', { kind: 'member', origin: 'b/2/0/bbbbbbbbbb', address: '' }, replica)
+  floors.logged('a', { kind: 'write', origin, upTo: sweep.time, entries: [sweep] }, replica)
+  return floors.isSweptWithout(sweep, TOUCH, false)
+}
+
+describe('a sweep by a node that knows a later run of the author of a touch', () => {
+  it('may lose the touch of a forgotten run above the budget', () => {
+    expect(isExempt({})).toBe(true)
+  })
+
+  it.each([{ isForgotten: false }, { isEarly: false }, { hasTouch: true }])('must not lose it with %o', (facts) => {
+    expect(isExempt(facts)).toBe(false)
+  })
+})
