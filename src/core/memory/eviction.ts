@@ -56,7 +56,7 @@ export class Eviction {
   readonly #evictionWrites: EvictionWrites
   /** Whether eviction has begun, and has not reached `TARGET_SHARE` yet. */
   #isEvicting = false
-  /** Whether the latest step found nothing to free, although the node is at its limit. */
+  /** Whether the latest attempt found nothing to free, although the node is at its limit. */
   #isStuck = false
   /** `#usedBytes` after the previous `settle`. */
   #previousBytes = Number.POSITIVE_INFINITY
@@ -79,7 +79,8 @@ export class Eviction {
 
   /** The memory that eviction can free for a write. */
   get reclaimableBytes(): number {
-    return this.#isStuck ? 0 : this.cacheBytes
+    // Garbage may have become collectable since the latest attempt, which only a write repeats while the clock is wrong.
+    return this.#isStuck && !this.#parts.memory.backlog.canCollectCache ? 0 : this.cacheBytes
   }
 
   /** Whether the merge of a pull has fallen behind the writes whose evictions it delays. */
@@ -109,7 +110,8 @@ export class Eviction {
       const backgroundShare = input === 'tick' ? IDLE_SHARE : FULL_SHARE
       this.#isEvicting ||= this.#excessBytes(isForClient ? WRITER_SHARE : backgroundShare) > 0
       const isBackground = input === 'tick' || input === 'backgroundWork'
-      if (owedBytes > 0 || isBackground) this.#freeMemory(owedBytes, now)
+      const isRetry = this.#isStuck && input === 'write'
+      if (owedBytes > 0 || isBackground || isRetry) this.#freeMemory(owedBytes, now)
     }
     this.#isEvicting &&= this.#excessBytes(TARGET_SHARE) > 0
     this.#previousBytes = this.#usedBytes

@@ -217,6 +217,30 @@ describe('the rule `apart`', () => {
   })
 })
 
+describe('a cache that was filled with tombstones while its clock was far ahead', () => {
+  /** The clock is correct again, and the tombstones can be collected, but the node still does no work at its ticks. */
+  function afterCorrection(): ReplicaBench {
+    const [a] = partition()
+    runAlone(KEEP_HEARTBEATS, a)
+    a.wallMs += 90_000
+    fill(a, 'cache/')
+    a.wallMs -= 180_000
+    runAlone(30, a)
+    expect(a.replica.clockSkewDetector.state).toBe('stopped')
+    return a
+  }
+
+  it('no longer reports that it is full once it can collect them', () => {
+    expect(afterCorrection().replica.memory.report.state).toBe('ok')
+  })
+
+  it('collects them to make room for a write', () => {
+    const a = afterCorrection()
+    expect(refusalOf(a, put('cache/new'))).toBeUndefined()
+    expect(a.replica.store.memoryBytes).toBeLessThan(LIMIT)
+  })
+})
+
 describe('the rule `agreed`', () => {
   const lock = (key: string): Put => ({ kind: 'put', key, value: new Uint8Array(1_000).fill(0x31), ttlMs: 600_000 })
 
