@@ -18,7 +18,7 @@ const TEXTS = {
   garbageAwaitsSalvage: 'a node above its budget keeps old garbage, because it still compares salvaged entries',
   garbageBehindDelay: 'a node above its budget keeps old garbage, because heartbeats were late or a node was paused',
   garbageBehindWrongClock: 'a node above its budget keeps old garbage, because a clock was wrong meanwhile',
-  floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock was ahead',
+  floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock has put its time ahead',
   admissionDuringMerge:
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
   dataOfBothSides:

@@ -1,4 +1,4 @@
-/** The checkers of leases and agreed values grant an exemption for a wrong clock only if it affected the result. */
+/** The checkers of leases, agreed values and the backlog grant an exemption for a wrong clock only if it affected the result. */
 
 import { describe, expect, it } from 'vitest'
 import type { AgreedCallFault } from '../../sim/faults/node/agreed-calls.ts'
@@ -69,5 +69,25 @@ describe('an agreed value with a ttl', () => {
 
   it('needs no exemption for a fast clock that does not reach its expiry', () => {
     expect(expiresEarly(200)).toBe(false)
+  })
+})
+
+describe('an early collection', () => {
+  it('may follow a timestamp that is ahead of every clock, because it replaced an entry from the future', () => {
+    // The delete gets an offset of 262 s, which is within the skew limit of a clock that is 210 s ahead.
+    const steps: Step[] = [
+      { kind: 'move', atMs: 1_000, client: 'c1', node: 'n1' },
+      { kind: 'move', atMs: 1_000, client: 'c2', node: 'n2' },
+      { kind: 'partition', atMs: 2_000, forMs: 14_000, parts: [['n1', 'n2'], ['n3']] },
+      { kind: 'clockJump', atMs: 3_000, forMs: 13_000, node: 'n1', offMs: 210_000 },
+      { kind: 'put', atMs: 3_001, client: 'c1', key: 'k', value: 'v1' },
+      { kind: 'delete', atMs: 3_500, client: 'c2', key: 'k' },
+      { kind: 'clockJump', atMs: 4_000, forMs: 12_000, node: 'n2', offMs: 210_000 },
+    ]
+    const plan = planWith({ seed: 1, nodes: 3, clients: 2, lengthMs: 16_000, steps })
+    const memory = { limitsBytes: [], backlogBytesMax: 1, backlogKeepMs: 3_000, evictPrefixes: [] }
+    const { violation, counts } = runPlan({ ...plan, memory })
+    expect(violation).toBeUndefined()
+    expect(counts[counterOf('floorByClockAhead')]).toBe(1)
   })
 })

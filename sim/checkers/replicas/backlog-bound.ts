@@ -8,6 +8,7 @@
 import { collectableFrom, type Entry, entrySize, isSameEntry } from '../../../src/core/model/entry.ts'
 import { isMarker } from '../../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS, hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
+import { aheadByOf } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
@@ -177,7 +178,7 @@ export class BacklogBound extends SceneChecker implements Checker {
    * How far the faults so far can have put the time of this node ahead. A single clock that jumps beyond the skew limit
    * must not move the floor, unless the node has started alone with it.
    */
-  #followedAheadMs({ starts }: SimNode, { options }: Replica): number {
+  #followedAheadMs({ starts, clock }: SimNode, { options }: Replica): number {
     const { plan, world, nodes } = this.scene
     const faults = plan.steps.filter(({ kind, atMs }) => CLOCK_FAULTS.has(kind) && atMs <= world.nowMs)
     const [first, second] = faults
@@ -186,7 +187,21 @@ export class BacklogBound extends SceneChecker implements Checker {
     if (isFarJump && second === undefined && starts === 1 && first.atMs >= LATE_MS) return 0
     // A fast clock also shortens the time for which its node keeps garbage.
     const hasDrift = faults.some(({ kind }) => kind === 'drift')
-    return Math.max(...nodes.map(({ clock }) => clock.aheadMostMs)) + (hasDrift ? this.#keepMs : 0)
+    const byClocksMs = Math.max(...nodes.map((node) => node.clock.aheadMostMs)) + (hasDrift ? this.#keepMs : 0)
+    return Math.max(byClocksMs, this.#adoptedAheadMs(clock.aheadMostMs + options.maxClockSkewMs))
+  }
+
+  /**
+   * A write that replaces an entry from the future is stamped with an offset, which can put it ahead of every clock.
+   * Returns the greatest lead that such a write had `backlogKeepMs` ago, among those that the node could adopt.
+   */
+  #adoptedAheadMs(adoptableMs: number): number {
+    const { ledger, world } = this.scene
+    const sampledTime = hlcFromUnixMs(SIM_EPOCH_MS + world.nowMs - this.#keepMs)
+    return [...ledger.writes]
+      .flatMap(([origin, writes]) => (aheadByOf(origin) > 0 ? writes : []))
+      .map(({ time }) => Math.ceil((time - sampledTime) / HLC_PER_MS))
+      .reduce((mostMs, leadMs) => (leadMs <= adoptableMs ? Math.max(mostMs, leadMs) : mostMs), 0)
   }
 
   /** How far a clock has been ahead at a restart so far. That is within the skew limit, so all nodes follow it. */
