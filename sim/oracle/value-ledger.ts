@@ -147,7 +147,11 @@ export class ValueLedger {
     const latest = this.latestContentOf(key, element, covers, outlived)
     if (latest === undefined) return undefined
     const removals = this.resetsOf(key, element).filter(({ how }) => how === 'remove' || how === 'delete')
-    const isEnded = removals.some((one) => covers(contentWriteOf(one, element)) && hasSeen(one, latest, latest.plain))
+    // Content that a node had only ahead of its version vector arrives again, perhaps after the removal was collected.
+    const mayReturn = outlived !== undefined && compareVersions(latest.plain, outlived) === 0
+    const ends = (one: MadeOperation): boolean =>
+      hasSeen(one, latest, latest.plain) && (!mayReturn || isSeen(one.seen, latest.plain))
+    const isEnded = removals.some((one) => covers(contentWriteOf(one, element)) && ends(one))
     return isEnded ? undefined : latest
   }
 

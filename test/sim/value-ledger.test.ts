@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { type MadeOperation, placeOf, ValueLedger } from '../../sim/oracle/value-ledger.ts'
-import { tombstone } from '../../src/core/model/entry.ts'
+import { liveEntry, tombstone, type Version } from '../../src/core/model/entry.ts'
 
 const ADDER = 'n1/1/7mz4fuhbsw/qnmdkkebr3'
 const REMOVER = 'n2/1/7mz4fuhbsw/abcdefghij'
@@ -49,4 +49,25 @@ it('expects a removal to cover exactly the additions that were visible ahead of 
 
 it('expects a delete marker to hide only what its version vector covers', () => {
   expect(totalAfter({ how: 'delete', element: '', marker: tombstone('marker', TIME + 3, REMOVER) })).toBe(13)
+})
+
+const CONTENT = liveEntry('h', TIME + 1, ADDER, Buffer.from('46'))
+
+/** One node sets a counter to 46, and another one deletes it. */
+function totalAfterDelete(knowledge: Partial<MadeOperation>, outlived?: Version): number | undefined {
+  const ledger = new ValueLedger()
+  const plain = tombstone('h', TIME + 2, REMOVER)
+  ledger.made([operation(1, ADDER, { how: 'set', element: '', number: 46, plain: CONTENT })])
+  ledger.made([operation(2, REMOVER, { how: 'delete', element: '', plain, ...knowledge })])
+  return ledger.expected('h', '', () => true, outlived)
+}
+
+it('lets content that was deleted ahead of the version vector return only under a documented exception', () => {
+  const seenAhead = new Map([['h', CONTENT]])
+  expect(totalAfterDelete({ seenAhead })).toBeUndefined()
+  expect(totalAfterDelete({ seenAhead }, CONTENT)).toBe(46)
+})
+
+it('never lets content return that the version vector of its delete covered', () => {
+  expect(totalAfterDelete({ seen: new Map([[ADDER, CONTENT.time]]) }, CONTENT)).toBeUndefined()
 })
