@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../errors.ts'
-import { VersionVector } from '../model/version-vector.ts'
+import { type VectorEntries, VersionVector } from '../model/version-vector.ts'
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { MembershipContext } from './membership-context.ts'
@@ -17,6 +17,8 @@ export class HeartbeatSender {
   readonly #context: MembershipContext
   /** The version of the member table for which `localStableTime` and `viewHash` were computed. */
   #membershipVersion = -1
+  /** The latest writes of this run with timestamps ahead of its clock, as of the latest heartbeat. */
+  #aheadWrites: VectorEntries = []
 
   constructor(context: MembershipContext) {
     this.#context = context
@@ -41,7 +43,9 @@ export class HeartbeatSender {
     const former = effects.heartbeat
     const isSameView =
       former.origin === origin && former.localStableTime >= 0 && members.membershipVersion === this.#membershipVersion
-    const mayWait = isSameView && run.aheadOrigins.length === 0
+    const aheadWrites = state.coverage.latestWrites.toEntriesOf(run.aheadOrigins)
+    const mayWait = isSameView && aheadWrites.join() === this.#aheadWrites.join()
+    this.#aheadWrites = aheadWrites
     const isRenewed = !mayWait || (former.sequence + 1) % membership.heartbeatsPerRelay === 0
     this.#membershipVersion = members.membershipVersion
     const durable = pendingRecords.coverage.versionVector
@@ -72,9 +76,7 @@ export class HeartbeatSender {
    * true, because `localStableTime` cannot pass a write of this node that is not durable.
    */
   #vectorToHash(durable: VersionVector): VersionVector {
-    const { run, state } = this.#context
-    const aheadWrites = state.coverage.latestWrites.toEntriesOf(run.aheadOrigins)
-    const pending = aheadWrites.filter(([origin, time]) => time > durable.get(origin))
+    const pending = this.#aheadWrites.filter(([origin, time]) => time > durable.get(origin))
     return pending.length === 0 ? durable : new VersionVector([...durable, ...pending])
   }
 

@@ -93,7 +93,7 @@ export class ValueEvents {
 
   /**
    * Whether the value existed until these entries expired. If they are leftover shards of a deleted value, it did not.
-   * Entries that are already collected may have counted.
+   * The count of a shard that is already collected is unknown, so the value is assumed to have existed.
    */
   #wasThere(key: string, expired: readonly Entry[]): boolean {
     const isCount = (entry: Entry): boolean =>

@@ -38,6 +38,19 @@ describe('the staleness after a write ahead of the clock', () => {
     expect(stalenessOf(b)).toBeGreaterThanOrEqual(1_200)
   })
 
+  it('leaves the stable time below a write that only the peers have made durable', () => {
+    const [a, b, c] = withFutureKey()
+    const sync = vi.spyOn(a, 'sync').mockImplementation(() => a.endTurn())
+    a.write('k', 'new')
+    const writtenAt = a.replica.state.clock.last
+    runHeartbeats(4, a, b, c)
+    expect(b.read('k')).toBe('new')
+    expect(b.replica.stableTime()).toBeLessThanOrEqual(writtenAt)
+    sync.mockRestore()
+    runHeartbeats(4, a, b, c)
+    expect(b.replica.stableTime()).toBeGreaterThan(writtenAt)
+  })
+
   it('is small once the write has arrived', () => {
     const [a, b, c] = withFutureKey()
     a.write('k', 'new')

@@ -1,0 +1,19 @@
+/** A watch has reported an expiry, and resumes on a node that still shows the value. */
+
+import { expect, it } from 'vitest'
+import { WatchDedup } from '../../../src/client/connection/watch-dedup.ts'
+import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
+
+const ORIGIN = 'a/1/0/aaaaaaaaaa'
+const EXPIRES_AT = 5_000
+
+it.each([
+  ['drops the value if only the clock of that node is slower', EXPIRES_AT, false],
+  ['reports the value if a touch has renewed it', EXPIRES_AT + 1, true],
+])('%s', (_, expiresAt, isReported) => {
+  const dedup = new WatchDedup()
+  dedup.addIfNew(tombstone('k', 10, ORIGIN, 0, EXPIRES_AT), true)
+  dedup.expectRepeats()
+  expect(dedup.addIfNew(liveEntry('k', 10, ORIGIN, Uint8Array.of(1), 0, expiresAt), false)).toBe(isReported)
+  expect(dedup.hasUnconfirmedExpiry).toBe(false)
+})
