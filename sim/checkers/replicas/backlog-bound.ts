@@ -54,8 +54,8 @@ interface Before extends Usage {
   readonly cacheGarbageBytes: number
   readonly cacheBacklogBytes: number
   readonly transferBytes: number
-  /** The rule `awaited`: while the node lacks room to catch up, the size of its largest transfer so far. */
-  readonly awaitedBytes: number
+  /** The rule `blocked`: while the node lacks room to catch up, the size of its largest transfer so far. */
+  readonly blockedBytes: number
 }
 
 /** An interval in which a process was above its budget at every sample. */
@@ -93,14 +93,14 @@ export class BacklogBound extends SceneChecker implements Checker {
       const transferBytes = replica.memory.transfers.usedBytes
       const largestBytes = Math.max(transferBytes, this.#largestTransferBytes.get(replica) ?? 0)
       this.#largestTransferBytes.set(replica, largestBytes)
-      const awaitedBytes = replica.memory.lacksRoomToCatchUp ? largestBytes : 0
+      const blockedBytes = replica.memory.lacksRoomToCatchUp ? largestBytes : 0
       this.#before.set(node, {
         memoryBytes,
         backlogBytes,
         cacheGarbageBytes,
         cacheBacklogBytes,
         transferBytes,
-        awaitedBytes,
+        blockedBytes,
       })
     })
   }
@@ -159,7 +159,7 @@ export class BacklogBound extends SceneChecker implements Checker {
     const backlogBytes = Math.max(before.backlogBytes, after.backlogBytes + collectedBytes)
     const dataBytes = Math.max(before.memoryBytes - before.backlogBytes, after.memoryBytes - after.backlogBytes)
     const limit = memory.limits.smallest.bytes
-    const roomBytes = Math.max(limit / 64, 0.97 * limit - dataBytes - whole.awaitedBytes)
+    const roomBytes = Math.max(limit / 64, 0.97 * limit - dataBytes - whole.blockedBytes)
     const budget = Math.min(this.scene.plan.memory?.backlogBytesMax ?? limit / 4, roomBytes)
     if (backlogBytes + ROUNDING_BYTES <= budget)
       throw this.broken(`${node.name} collects early with a backlog of ${backlogBytes} bytes; its budget is ${budget}`)

@@ -183,7 +183,7 @@ const BUGS: readonly Mutant[] = [
     text: 'A pull stages a second copy of the whole store.',
     file: 'src/core/sync/anti-entropy.ts',
     find: 'new Staging(context, memory.transfers, id)',
-    replace: "new Staging(context, { shortage: 'none', fitsTwice: () => true }, id)",
+    replace: "new Staging(context, { shortage: 'none', fitsTwice: () => true, isCached: () => false }, id)",
   },
   {
     id: 'reconciliation-of-any-size',
@@ -192,7 +192,7 @@ const BUGS: readonly Mutant[] = [
     text: 'A reconciliation stages a second copy of the whole store.',
     file: 'src/core/reconcile/reconciliation.ts',
     find: 'this.#memory.transfers',
-    replace: "{ shortage: 'none', fitsTwice: () => true }",
+    replace: "{ shortage: 'none', fitsTwice: () => true, isCached: () => false }",
   },
   {
     id: 'no-ceiling',

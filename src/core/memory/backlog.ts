@@ -55,8 +55,8 @@ interface Sample {
 interface Parts {
   /** The memory of all entries of the cache. */
   cacheBytes(): number
-  /** A lower bound for the memory of the entries that the node lacks because they did not fit. It excludes the cache. */
-  awaitedBytes(): number
+  /** The rule `blocked`: the memory that a transfer needs, which was abandoned for lack of room. */
+  blockedBytes(): number
 }
 
 export class Backlog {
@@ -81,6 +81,12 @@ export class Backlog {
   /** The rule `budget`. `Infinity` if the node never collects early. */
   get budgetBytes(): number {
     return this.#budgetOf(this.#outsideCache)
+  }
+
+  /** The memory of the entries that belong neither to the backlog nor to the cache. */
+  get dataBytes(): number {
+    const { memoryBytes, backlogBytes } = this.#outsideCache
+    return memoryBytes - backlogBytes
   }
 
   /** Whether the upkeep may remove more hidden elements before the previous removals are collected. */
@@ -110,11 +116,11 @@ export class Backlog {
     return Math.min(backlogBytesMax ?? BACKLOG_SHARE * this.#limits.smallest.bytes, this.#roomOf(usage))
   }
 
-  /** The memory that the data leaves for the backlog, including the data that is waiting for room on this node. */
+  /** The memory that the data and a blocked transfer leave for the backlog. */
   #roomOf({ memoryBytes, backlogBytes }: Usage): number {
     const limit = this.#limits.smallest.bytes
-    const dataBytes = memoryBytes - backlogBytes + this.#parts.awaitedBytes()
-    return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - dataBytes)
+    const neededBytes = memoryBytes - backlogBytes + this.#parts.blockedBytes()
+    return Math.max(BACKLOG_SHARE_MIN * limit, SHORT_SHARE * limit - neededBytes)
   }
 
   /** Called with each heartbeat. Records the cluster's time, and how far this node has each member's writes. */

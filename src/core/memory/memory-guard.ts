@@ -6,6 +6,7 @@
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Refusal } from '../errors.ts'
 import { size } from '../model/byte-size.ts'
+import type { WrittenEntry } from '../model/entry.ts'
 import type { Change } from '../model/write-request.ts'
 import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
@@ -13,6 +14,7 @@ import { deadShareMaxAt } from '../store/table/dead-space.ts'
 import { Admission, type AdmissionParts } from './admission.ts'
 import { Backlog } from './backlog.ts'
 import { MemoryLimits } from './memory-limits.ts'
+import type { TransferDemand } from './staging.ts'
 import { TransferRoom } from './transfer-room.ts'
 
 /** Transfers may exceed the limit by this share. A cache is always nearly full, and must be able to serve a new node. */
@@ -41,8 +43,8 @@ interface Parts extends AdmissionParts {
 interface AbandonedTransfer {
   /** In monotonic ms. */
   readonly atMs: number
-  /** The memory of the entries outside the cache that it had staged. */
-  readonly uncachedBytes: number
+  /** The rule `blocked`: the memory that the backlog must leave for the next attempt. */
+  readonly blockedBytes: number
 }
 
 export class MemoryGuard {
@@ -65,7 +67,7 @@ export class MemoryGuard {
     this.transfers = new TransferRoom(context, this.limits, parts)
     this.backlog = new Backlog(context, this.limits, {
       cacheBytes: parts.cacheBytes,
-      awaitedBytes: () => this.#awaitedBytes,
+      blockedBytes: () => this.#blockedBytes,
     })
     this.#admission = new Admission(context, this.limits, this.transfers, parts)
   }
@@ -73,8 +75,11 @@ export class MemoryGuard {
   get isExhausted(): boolean {
     const { options, state } = this.#context
     if (options.memoryCeilingBytes === 0 || this.limits.ownBytes === 0) return false
-    const ceiling = Math.max(options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
-    return state.store.memoryBytes + this.transfers.usedBytes >= ceiling
+    return state.store.memoryBytes + this.transfers.usedBytes >= this.#ceilingBytes
+  }
+
+  get #ceilingBytes(): number {
+    return Math.max(this.#context.options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
   }
 
   /** Abandoning a transfer frees its memory, so a node can be below its ceiling and still unable to catch up. */
@@ -88,17 +93,19 @@ export class MemoryGuard {
     return this.isExhausted || this.#abandoned.has(peer)
   }
 
-  noteAbandoned(peer: string, transfer: AbandonedTransfer): void {
-    this.#abandoned.set(peer, transfer)
+  noteAbandoned(peer: string, { stagedBytes, newDataBytes }: TransferDemand, atMs: number): void {
+    const mayFitWithoutBacklog = this.backlog.dataBytes + newDataBytes < this.#ceilingBytes
+    this.#abandoned.set(peer, { atMs, blockedBytes: mayFitWithoutBacklog ? stagedBytes : 0 })
   }
 
   noteCaughtUp(peer: string): void {
     this.#abandoned.delete(peer)
   }
 
-  get #awaitedBytes(): number {
+  get #blockedBytes(): number {
     let bytes = 0
-    for (const { uncachedBytes } of this.#abandoned.values()) bytes = Math.max(bytes, uncachedBytes)
+    for (const [peer, { blockedBytes }] of this.#abandoned)
+      if (this.#context.linked.has(peer)) bytes = Math.max(bytes, blockedBytes)
     return bytes
   }
 
@@ -145,9 +152,13 @@ export class MemoryGuard {
    * The rule `ceiling`: returns whether to drop a push or piece with these entries, and counts it. A later pull
    * delivers them.
    */
-  shedIfExhausted(entries: readonly { readonly kind: string }[]): boolean {
+  shedIfExhausted(entries: readonly WrittenEntry[]): boolean {
     if (!this.isExhausted) return false
-    if (!entries.some(({ kind }) => kind === 'live')) return false
+    const { store } = this.#context.state
+    const needsMemory = entries.some(
+      ({ kind, key }) => kind === 'live' || (kind === 'tombstone' && store.rowOf(key) < 0),
+    )
+    if (!needsMemory) return false
     this.counters.contentsShedForMemory++
     return true
   }

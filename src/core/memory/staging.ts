@@ -4,19 +4,28 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
-import type { Entry } from '../model/entry.ts'
+import { type Entry, entrySize, isExpired } from '../model/entry.ts'
 import { isHiddenKey, isMarker } from '../model/hidden-key.ts'
 import type { Now } from '../protocol/step.ts'
 import type { StagedEntries, UnfinishedExchange } from '../store/staged-entries.ts'
+import { STORED_ROW_BYTES } from '../values/rows/families.ts'
 import type { Shortage, TransferRoom } from './transfer-room.ts'
+
+/** The memory that a transfer needs for keys that do not belong to the cache. */
+export interface TransferDemand {
+  /** The entries that it has staged. */
+  stagedBytes: number
+  /** The unexpired values of new keys that it has received, including those that it had to drop. */
+  newDataBytes: number
+}
 
 export class Staging implements UnfinishedExchange {
   readonly exchange: number
   readonly entries: StagedEntries
   /** The number of entries that were merged instead of staged. Other classes only read it. */
   mergedAhead = 0
-  /** The memory of the staged entries that are outside the cache. Other classes only read it. */
-  uncachedBytes = 0
+  /** Other classes only read it. */
+  readonly demand: TransferDemand = { stagedBytes: 0, newDataBytes: 0 }
   readonly #context: ReplicaContext
   readonly #room: TransferRoom
   /** For each degree of shortage, how far `#mergeStagedDeletes` has examined the staged entries. */
@@ -36,6 +45,7 @@ export class Staging implements UnfinishedExchange {
 
   /** Stages the entries of one message. Returns those that had to be merged immediately instead. */
   take(entries: readonly Entry[], now: Now, shortage: Shortage = this.shortage): readonly Entry[] {
+    this.#countNewData(entries, now)
     const staged: Entry[] = []
     const ahead: Entry[] = []
     for (const entry of entries) {
@@ -53,13 +63,25 @@ export class Staging implements UnfinishedExchange {
   #stage(entry: Entry): void {
     const bytesBefore = this.entries.memoryBytes
     this.entries.push(entry)
-    if (!this.#room.isCached(entry.key)) this.uncachedBytes += this.entries.memoryBytes - bytesBefore
+    if (!this.#room.isCached(entry.key)) this.demand.stagedBytes += this.entries.memoryBytes - bytesBefore
   }
 
   /** The rule `ceiling`: merges those entries that need no memory, and drops the others. No commit may follow. */
   takeWithoutGrowth(entries: readonly Entry[], now: Now): void {
+    this.#countNewData(entries, now)
     const fitting = entries.filter((entry) => this.goesAhead(entry, 'all') && this.#growthBytesOf(entry) <= 0)
     this.#merge(fitting, now)
+  }
+
+  /** Omits the entries of merged values, since a marker may hide them. */
+  #countNewData(entries: readonly Entry[], now: Now): void {
+    const { state } = this.#context
+    const unixMs = state.unixMs(now)
+    for (const entry of entries) {
+      const { kind, key } = entry
+      if (kind !== 'live' || isExpired(entry, unixMs) || isHiddenKey(key) || this.#room.isCached(key)) continue
+      if (state.store.rowOf(key) < 0) this.demand.newDataBytes += entrySize(entry) + STORED_ROW_BYTES
+    }
   }
 
   /** How much longer the value of this entry is than the one in the store. Positive if the store has none. */

@@ -10,6 +10,9 @@ import { checkpointOf, clusterWith, fill, heldKeysOf, keysOf, put, refusalOf, re
 
 const LIMIT = 50_000
 const LIMITED = { replica: { memoryBytesMax: LIMIT } }
+const LOW_CEILING = {
+  replica: { memoryBytesMax: LIMIT, memoryCeilingBytes: LIMIT, pieceBytesMax: 1_000, backlogKeepMs: 4_800 },
+}
 const FULL = 'ERR_MEMORY_FULL'
 
 const limitOf = ({ replica }: ReplicaBench): unknown[] => {
@@ -355,8 +358,7 @@ describe('the rule `ceiling`', () => {
     ['spared garbage', ['a', 'b', 'c'], 0, 35],
     ['a backlog within its budget', ['a', 'b'], 22, 10],
   ])('catches up if each node keeps %s for which its peers have no room', (_, names, liveCount, expiredCount) => {
-    const replica = { memoryBytesMax: LIMIT, memoryCeilingBytes: LIMIT, pieceBytesMax: 1_000, backlogKeepMs: 4_800 }
-    const nodes = cluster(names, { replica })
+    const nodes = cluster(names, LOW_CEILING)
     const states = () => new Set(nodes.map((node) => node.replica.memory.report.state))
     runHeartbeats(2, ...nodes)
     unlinkAll(...nodes)
@@ -370,6 +372,32 @@ describe('the rule `ceiling`', () => {
     runHeartbeats(60, ...nodes)
     expect(states()).toEqual(new Set(['ok']))
     for (const node of nodes) expect(heldKeysOf(node)).toHaveLength(nodes.length * liveCount)
+  })
+
+  it('keeps the tombstones for an absent member if the data alone exceeds the ceiling', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, LOW_CEILING)
+    const deleted = keysOf('deleted', 30)
+    a.writeAll(deleted.map((key) => put(key, 1)))
+    runHeartbeats(2, a, b, c)
+    unlinkAll(a, b, c)
+    for (const key of deleted) a.write(key, undefined)
+    for (const node of [a, b]) for (const key of keysOf(node.name, 33)) node.writeAll([put(key)])
+    linkAll(a, b)
+    runHeartbeats(30, a, b)
+    expect(a.replica.memory.report.state).toBe('exhausted')
+    expect(heldKeysOf(a)).toEqual(expect.arrayContaining(deleted))
+  })
+
+  it('also applies to the tombstones of keys that the node does not have', () => {
+    const nodes = cluster(['a', 'b', 'c'], LOW_CEILING)
+    unlinkAll(...nodes)
+    for (const node of nodes) for (const key of keysOf(node.name, 400)) node.write(key, undefined)
+    linkAll(...nodes)
+    for (let heartbeat = 0; heartbeat < 60; heartbeat++) {
+      runHeartbeats(1, ...nodes)
+      for (const { replica } of nodes) expect(replica.store.memoryBytes).toBeLessThan(1.5 * LIMIT)
+    }
+    for (const { replica } of nodes) expect(replica.memory.report).toMatchObject({ state: 'ok', backlogBytes: 0 })
   })
 
   it('still applies the deletes of a peer, although they arrive together with values', () => {
