@@ -55,7 +55,7 @@ interface Sample {
 interface Parts {
   /** The memory of all entries of the cache. */
   cacheBytes(): number
-  /** The rule `blocked`: the memory that a transfer needs, which was abandoned for lack of room. */
+  /** The rule `blocked`: the memory that an abandoned transfer had staged. */
   blockedBytes(): number
 }
 

@@ -79,7 +79,7 @@ export class Eviction {
 
   /** The memory that eviction can free for a write. */
   get reclaimableBytes(): number {
-    // Garbage may have become collectable since the latest attempt, which only a write repeats while the clock is wrong.
+    // While the clock is wrong, only a write retries eviction, so garbage may have become collectable meanwhile.
     return this.#isStuck && !this.#parts.memory.backlog.canCollectCache ? 0 : this.cacheBytes
   }
 
