@@ -298,6 +298,15 @@ const BUGS: readonly Mutant[] = [
     replace: 'return false ?',
   },
   {
+    id: 'backlog-blocks-transfer',
+    rule: 'blocked',
+    checker: 'I3',
+    text: 'Exhausted nodes keep their expired values for each other, and never catch up.',
+    file: BACKLOG,
+    find: ' + this.#parts.blockedBytes()',
+    replace: '',
+  },
+  {
     id: 'unconfirmed-when-full',
     rule: 'short',
     checker: 'I34',
