@@ -9,12 +9,12 @@ import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type Plugin } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { TEST_TIMEOUT_MS } from './test/suites/depth.ts'
-import { PATIENCE_MS } from './test/suites/patience.ts'
+import { TEST_TIMEOUT_MS } from './test/support/depth.ts'
+import { PATIENCE_MS } from './test/support/patience.ts'
 
 const ALL = ['test/**/*.test.ts']
 const REPLACING_MODULES = ['test/platform/full-folder.test.ts']
-const SETUP = 'test/suites/program-setup.ts'
+const SETUP = 'test/support/program-setup.ts'
 /** These files take longest, in the order in which they begin: those that wait beside those that compute. */
 const LONG = [
   'scenarios/cut',

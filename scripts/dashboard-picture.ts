@@ -7,11 +7,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { COMMAND_LINE } from '../src/cli/demo/spawn-node.ts'
-import { Chromium, findChromium } from './chromium.ts'
-import { freePorts } from './free-ports.ts'
-import { Scope } from './scope.ts'
-import { Subprocess } from './subprocess.ts'
-import { until } from './until.ts'
+import { Chromium, findChromium } from './support/chromium.ts'
+import { freePorts } from './support/free-ports.ts'
+import { Scope } from './support/scope.ts'
+import { Subprocess } from './support/subprocess.ts'
+import { until } from './support/until.ts'
 
 const PICTURES = join(import.meta.dirname, '../../docs/pictures')
 const BEFORE = ['ada', 'grace', 'edsger'].map((name, at) => `put user/${name} 1 n${at + 1}`)

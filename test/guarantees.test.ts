@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { rules } from '../sim/run/run.ts'
-import { anchorOf, DocPage, ROOT } from './suites/doc-page.ts'
+import { anchorOf, DocPage, ROOT } from './support/doc-page.ts'
 
 const PAGE = new DocPage('docs/guarantees.md')
 const ROWS = PAGE.table('| topic | guarantee | checked by |')

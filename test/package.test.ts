@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { publint } from 'publint'
 import { expect, it } from 'vitest'
-import { describeTogether, scratchFolder } from './suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from './suites/depth.ts'
-import { spawnProgram } from './suites/programs.ts'
+import { describeTogether, scratchFolder } from './support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from './support/depth.ts'
+import { spawnProgram } from './support/programs.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')

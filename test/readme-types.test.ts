@@ -3,8 +3,8 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { Subprocess } from '../scripts/subprocess.ts'
-import { DocPage, ROOT } from './suites/doc-page.ts'
+import { Subprocess } from '../scripts/support/subprocess.ts'
+import { DocPage, ROOT } from './support/doc-page.ts'
 
 // The folder is inside the package, so that the examples can import `hearsay`.
 const FOLDER = join(ROOT, '.hearsay', 'readme-types')

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import { connect } from 'hearsay/client'
-import type { Scope } from '../scope.ts'
+import type { Scope } from '../support/scope.ts'
 import { etcdVersion, startEtcd } from './etcd.ts'
 import { EtcdClient, type EtcdEntry } from './etcd-client.ts'
 import { childNode } from './remote-node.ts'

@@ -3,9 +3,9 @@
  * The baseline is a Redis primary with its replica.
  */
 
-import { inLanes } from '../lanes.ts'
-import { machineMs } from '../machine-clock.ts'
-import { Scope } from '../scope.ts'
+import { inLanes } from '../support/lanes.ts'
+import { machineMs } from '../support/machine-clock.ts'
+import { Scope } from '../support/scope.ts'
 import { FSYNC_MODES, type PairOptions, startPair } from './node-pair.ts'
 import type { BenchOptions } from './options.ts'
 import { duel, type Turns } from './rounds.ts'

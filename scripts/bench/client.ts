@@ -6,7 +6,7 @@
 
 import { bytes } from 'hearsay'
 import { connect } from 'hearsay/client'
-import { RemoteModule } from '../remote-module.ts'
+import { RemoteModule } from '../support/remote-module.ts'
 import { type BareClient, connectBareStore, serveBareStore } from './bare-store.ts'
 import { benchNode } from './bench-node.ts'
 import { type BenchOptions, numbersIn } from './options.ts'

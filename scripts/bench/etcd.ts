@@ -2,10 +2,10 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { freePorts } from '../free-ports.ts'
-import type { Scope } from '../scope.ts'
-import { Subprocess } from '../subprocess.ts'
-import { until } from '../until.ts'
+import { freePorts } from '../support/free-ports.ts'
+import type { Scope } from '../support/scope.ts'
+import { Subprocess } from '../support/subprocess.ts'
+import { until } from '../support/until.ts'
 
 const PROGRAM = 'etcd'
 const READY_WAIT_MS = 20_000

@@ -3,7 +3,7 @@
  * process, because a process keeps memory that it once had.
  */
 
-import { Scope } from '../scope.ts'
+import { Scope } from '../support/scope.ts'
 import { redisVersion, startRedis } from './redis-server.ts'
 import { childNode } from './remote-node.ts'
 import { type Bench, duel, peerOf } from './rounds.ts'

@@ -5,8 +5,8 @@
 
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { refuse, say, stackOf } from '../part.ts'
-import { Scope } from '../scope.ts'
+import { refuse, say, stackOf } from '../support/part.ts'
+import { Scope } from '../support/scope.ts'
 import { agreed } from './agreed.ts'
 import { applications } from './applications/applications.ts'
 import { client } from './client.ts'

@@ -1,7 +1,7 @@
 /** The flags of `npm run bench`. Sizes are per round. */
 
 import { tmpdir } from 'node:os'
-import type { OptionsOf } from '../part.ts'
+import type { OptionsOf } from '../support/part.ts'
 
 export const FLAGS = {
   json: { type: 'boolean', default: false, describe: 'print one JSON object for each benchmark, one a line' },

@@ -3,8 +3,8 @@
  * in. The baseline is an empty node, or the same node without an open page.
  */
 
-import { Chromium, findChromium } from '../chromium.ts'
-import { RemoteModule } from '../remote-module.ts'
+import { Chromium, findChromium } from '../support/chromium.ts'
+import { RemoteModule } from '../support/remote-module.ts'
 import type * as HistoryMemory from './history-memory.ts'
 import type { BenchOptions } from './options.ts'
 import { type ChildNode, childNode } from './remote-node.ts'

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path'
 import { connect } from 'hearsay/client'
-import { machineMs } from '../machine-clock.ts'
+import { machineMs } from '../support/machine-clock.ts'
 import { childNode } from './remote-node.ts'
 import type { Bench } from './rounds.ts'
 

@@ -4,11 +4,11 @@
  */
 
 import { spawnSync } from 'node:child_process'
-import { freePorts } from '../free-ports.ts'
-import { machineMs } from '../machine-clock.ts'
-import type { Scope } from '../scope.ts'
-import { Subprocess } from '../subprocess.ts'
-import { until } from '../until.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { machineMs } from '../support/machine-clock.ts'
+import type { Scope } from '../support/scope.ts'
+import { Subprocess } from '../support/subprocess.ts'
+import { until } from '../support/until.ts'
 import { RedisClient } from './redis-client.ts'
 
 const PROGRAM = 'redis-server'

@@ -1,7 +1,7 @@
 /** The parent's side of `node-child.ts`. */
 
-import { RemoteModule } from '../remote-module.ts'
-import type { Scope } from '../scope.ts'
+import { RemoteModule } from '../support/remote-module.ts'
+import type { Scope } from '../support/scope.ts'
 import type * as NodeChild from './node-child.ts'
 
 export type ChildNode = RemoteModule<typeof NodeChild>

@@ -5,8 +5,8 @@
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { freePorts } from '../free-ports.ts'
-import { Scope } from '../scope.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { Scope } from '../support/scope.ts'
 import type { BenchOptions } from './options.ts'
 import { redisVersion, startRedis } from './redis-server.ts'
 import { childNode } from './remote-node.ts'

@@ -4,8 +4,8 @@
  * as the baseline, and more is better, whatever the unit.
  */
 
-import type { Say } from '../part.ts'
-import type { Scope } from '../scope.ts'
+import type { Say } from '../support/part.ts'
+import type { Scope } from '../support/scope.ts'
 import type { BenchOptions } from './options.ts'
 
 export interface Bench {

@@ -4,8 +4,8 @@
  * frame of the same size over a WebSocket; for `spread.ts` it is Redis.
  */
 
-import { machineMs } from '../machine-clock.ts'
-import { Scope } from '../scope.ts'
+import { machineMs } from '../support/machine-clock.ts'
+import { Scope } from '../support/scope.ts'
 import { FSYNC_MODES, type PairOptions, startPair } from './node-pair.ts'
 import type { BenchOptions } from './options.ts'
 import { type Bench, duel, figuresOf, quantile, type Row } from './rounds.ts'

@@ -2,8 +2,8 @@
 
 import { execFileSync } from 'node:child_process'
 import type { CommandModule, Options } from 'yargs'
-import { type OptionsOf, runPart, say } from '../part.ts'
-import { Scope } from '../scope.ts'
+import { type OptionsOf, runPart, say } from '../support/part.ts'
+import { Scope } from '../support/scope.ts'
 
 /** A right that a part needs, such as `mount file systems`. */
 export interface Need {

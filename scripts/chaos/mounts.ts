@@ -1,6 +1,6 @@
 /** Mounts file systems until the end of a scope. Needs root on Linux. */
 
-import type { Scope } from '../scope.ts'
+import type { Scope } from '../support/scope.ts'
 import { type Need, run } from './chaos-part.ts'
 
 export const MOUNTS: Need = { right: 'mount file systems', attempt: (scope) => mountMemory(scope, 1) }

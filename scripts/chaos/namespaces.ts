@@ -7,9 +7,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CommandModule } from 'yargs'
 import { until as poll } from '../../src/cli/io/poll.ts'
-import { machineMs } from '../machine-clock.ts'
-import { type OptionsOf, say } from '../part.ts'
 import { ChildCluster } from '../proof/child-cluster.ts'
+import { machineMs } from '../support/machine-clock.ts'
+import { type OptionsOf, say } from '../support/part.ts'
 import { chaosPart } from './chaos-part.ts'
 import { type Fate, NETWORK, OwnNetwork } from './own-network.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import type { NodeHost } from '../proof/child-cluster.ts'
-import type { Scope } from '../scope.ts'
+import type { Scope } from '../support/scope.ts'
 import { type Need, run } from './chaos-part.ts'
 
 const PORT = 7070

@@ -7,7 +7,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { Counts } from '../chaos/counts.ts'
-import { say } from '../part.ts'
+import { say } from '../support/part.ts'
 import { type PartOptions, Tally, TOLD_MAX } from './tally.ts'
 
 export const LOG_PARTS = ['flips', 'cuts', 'mutations'] as const

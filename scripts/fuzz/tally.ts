@@ -1,7 +1,7 @@
 /** The cases that one thread of the log fuzzer runs: counts their outcomes, and keeps the first failures. */
 
 import { Counts } from '../chaos/counts.ts'
-import { stackOf } from '../part.ts'
+import { stackOf } from '../support/part.ts'
 
 /** Number of failures that are printed; further ones are only counted. */
 export const TOLD_MAX = 20

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HearsayError } from '../../src/core/errors.ts'
 import { inspectLog, repairLog, verifyLog } from '../../src/node/log-tools.ts'
-import { Scope } from '../scope.ts'
+import { Scope } from '../support/scope.ts'
 import { isSame } from './equality.ts'
 import type { Image } from './memory-disk.ts'
 

@@ -8,4 +8,4 @@ const EXIT_UNSETTLED = 13
 
 exitIfRefused()
 process.exitCode = EXIT_UNSETTLED
-void import('../../src/cli/main.ts')
+void import('../../src/cli/program.ts')

@@ -4,9 +4,9 @@
  */
 
 import { availableParallelism } from 'node:os'
-import { inLanes } from '../lanes.ts'
-import { messageOf, type Say } from '../part.ts'
-import type { Scope } from '../scope.ts'
+import { inLanes } from '../support/lanes.ts'
+import { messageOf, type Say } from '../support/part.ts'
+import type { Scope } from '../support/scope.ts'
 import type { PeakMemory } from './catch-up/linked-node.ts'
 import { PAGE_PREFIX } from './catch-up/steady-load.ts'
 import { copyMsOf, LINK_BYTES_PER_SECOND, type Outcome, runTrial, type Trial } from './catch-up/trial.ts'

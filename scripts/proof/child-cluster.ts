@@ -2,9 +2,9 @@
 
 import type { StatusReport } from '../../src/client/index.ts'
 import { type ChildNode, childNode } from '../bench/remote-node.ts'
-import { LocalCluster, type NodeSettings } from '../local-cluster.ts'
-import type { Scope } from '../scope.ts'
-import { until } from '../until.ts'
+import { LocalCluster, type NodeSettings } from '../support/local-cluster.ts'
+import type { Scope } from '../support/scope.ts'
+import { until } from '../support/until.ts'
 
 const GATHER_WAIT_MS = 120_000
 

@@ -5,9 +5,9 @@
  */
 
 import { Counts } from '../chaos/counts.ts'
-import type { Say } from '../part.ts'
-import type { Scope } from '../scope.ts'
-import { until } from '../until.ts'
+import type { Say } from '../support/part.ts'
+import type { Scope } from '../support/scope.ts'
+import { until } from '../support/until.ts'
 import { Contest } from './deploys/contest.ts'
 import { type Arena, Pod } from './deploys/pod.ts'
 import { type Build, CURRENT, releasesWith, unpackRelease } from './release.ts'

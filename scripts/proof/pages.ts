@@ -9,11 +9,11 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { findChromium } from '../chromium.ts'
-import { pageScript } from '../page-bundle.ts'
-import type { Say } from '../part.ts'
-import type { Scope } from '../scope.ts'
-import { Subprocess } from '../subprocess.ts'
+import { pageScript } from '../build/page-bundle.ts'
+import { findChromium } from '../support/chromium.ts'
+import type { Say } from '../support/part.ts'
+import type { Scope } from '../support/scope.ts'
+import { Subprocess } from '../support/subprocess.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const WAYS = ['reload', 'change of page', 'closed tab']
@@ -87,7 +87,7 @@ function browsers(folder: string, port: number): Readonly<Record<string, readonl
 
 /** `BROWSER` in the environment picks one of the browsers by its name. */
 export async function pages(say: Say, scope: Scope, { rounds = 1_000 }: { rounds?: number }): Promise<void> {
-  const script = await pageScript(ROOT, 'test/suites/device-page.js', 'device')
+  const script = await pageScript(ROOT, 'test/support/device-page.js', 'device')
   const addressOf = (way: string | undefined): string =>
     way ? `/?${new URLSearchParams({ way, rounds: `${rounds}`, round: '0' })}` : 'about:blank'
   let found: number[] = []

@@ -1,7 +1,7 @@
 /** A cluster of a release under the load of two clients: one of the release, and one of this version. */
 
 import { connect, string } from '../../src/client/index.ts'
-import type { Scope } from '../scope.ts'
+import type { Scope } from '../support/scope.ts'
 import { FollowedLoad } from './followed-load.ts'
 import { type Build, type Release, unpackRelease } from './release.ts'
 import { ServedCluster } from './served-cluster.ts'

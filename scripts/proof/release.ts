@@ -25,6 +25,7 @@ export const RELEASES: readonly Release[] = [
   FIRST_RELEASE,
   { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
   { commit: '4caf57d4', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
+  { commit: 'abd0a28e', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
 ]
 
 export function releasesWith(feature: Feature): readonly Release[] {

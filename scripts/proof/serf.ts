@@ -6,11 +6,11 @@
 import { spawnSync } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
-import { freePorts } from '../free-ports.ts'
-import { machineMs } from '../machine-clock.ts'
-import { Scope } from '../scope.ts'
-import { Subprocess } from '../subprocess.ts'
-import { until } from '../until.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { machineMs } from '../support/machine-clock.ts'
+import { Scope } from '../support/scope.ts'
+import { Subprocess } from '../support/subprocess.ts'
+import { until } from '../support/until.ts'
 
 const WAIT_MS = 120_000
 

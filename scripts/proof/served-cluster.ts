@@ -1,10 +1,10 @@
 /** Three nodes n1, n2 and n3 of `hearsay serve`, which keep their addresses and data folders over restarts. */
 
 import { type Client, connect, type StatusReport, string } from '../../src/client/index.ts'
-import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../local-cluster.ts'
-import type { Scope } from '../scope.ts'
-import { BASE64, contentsOf, ServedNode, type ServeOptions } from '../served-node.ts'
-import { until } from '../until.ts'
+import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../support/local-cluster.ts'
+import type { Scope } from '../support/scope.ts'
+import { BASE64, contentsOf, ServedNode, type ServeOptions } from '../support/served-node.ts'
+import { until } from '../support/until.ts'
 
 export const NODES = 3
 const SETTLE_MS = 30_000

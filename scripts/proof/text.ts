@@ -9,9 +9,9 @@ import * as Y from 'yjs'
 import { HearsayProvider } from '../../src/adapters/yjs.ts'
 import { bytes, connect } from '../../src/client/index.ts'
 import { offline } from '../../src/offline/index.ts'
-import type { Say } from '../part.ts'
-import type { Scope } from '../scope.ts'
-import { until } from '../until.ts'
+import type { Say } from '../support/part.ts'
+import type { Scope } from '../support/scope.ts'
+import { until } from '../support/until.ts'
 import { ServedCluster } from './served-cluster.ts'
 
 const WITH_FAULTS = { flags: ['--faults'] }

@@ -2,7 +2,7 @@
 
 import type { HearsayNode } from '../../src/index.ts'
 import { NODE_METRICS } from '../../src/metrics/metric-table.ts'
-import { until } from '../until.ts'
+import { until } from '../support/until.ts'
 
 /** The values of these labels come from the deployment. All other labels have a fixed set of values. */
 const FREE_LABELS: ReadonlySet<string> = new Set(['node', 'peer', 'cluster', 'version'])

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ALL_RIGHTS, isWithin, mayRead, mayReadRange, mayWrite, type Rights } from '../../src/access/rights.ts'
 import { inRange, type KeyRange, prefixRange } from '../../src/core/model/key-range.ts'
-import { depth } from '../suites/depth.ts'
+import { depth } from '../support/depth.ts'
 
 const letters = (maxLength: number): fc.Arbitrary<string> =>
   fc.array(fc.constantFrom('a', 'b', '/', '\u{10ffff}'), { maxLength }).map((all) => all.join(''))

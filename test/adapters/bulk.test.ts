@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { KeyvHearsay } from '../../src/adapters/keyv.ts'
 import { HearsayLevel } from '../../src/adapters/level.ts'
 import { string } from '../../src/client/codecs/codec.ts'
-import { startNode } from '../suites/nodes.ts'
+import { startNode } from '../support/nodes.ts'
 
 const KEYS = Array.from({ length: 2_500 }, (_, at) => `k${at}`)
 const ENDS = ['k0', 'k2499']

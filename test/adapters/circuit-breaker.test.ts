@@ -7,8 +7,8 @@ import { KeyvHearsay } from '../../src/adapters/keyv.ts'
 import { RateLimitStore } from '../../src/adapters/rate-limit.ts'
 import { SessionStore } from '../../src/adapters/session.ts'
 import type { Store } from '../../src/client/store/store.ts'
-import { A, B, errorOf, virtual } from '../suites/virtual-client.ts'
-import type { VirtualTime } from '../suites/virtual-time.ts'
+import { A, B, errorOf, virtual } from '../support/virtual-client.ts'
+import type { VirtualTime } from '../support/virtual-time.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }))
 afterEach(() => void vi.useRealTimers())

@@ -7,7 +7,7 @@ import { RateLimitStore } from '../../src/adapters/rate-limit.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
-import { listen, startClient, startCluster } from '../suites/nodes.ts'
+import { listen, startClient, startCluster } from '../support/nodes.ts'
 import { ODD_KEYS } from './odd-keys.ts'
 import { recordCalls } from './store-calls.ts'
 

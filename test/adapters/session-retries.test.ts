@@ -6,8 +6,8 @@ import { describe, expect, it, vi } from 'vitest'
 import { SessionStore } from '../../src/adapters/session.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import { HearsayError } from '../../src/core/errors.ts'
-import { startNode } from '../suites/nodes.ts'
-import { connected } from '../suites/virtual-client.ts'
+import { startNode } from '../support/nodes.ts'
+import { connected } from '../support/virtual-client.ts'
 import { recordCalls } from './store-calls.ts'
 
 function open(store: Pick<Store<unknown>, 'sub'>) {

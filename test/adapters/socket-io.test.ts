@@ -11,8 +11,8 @@ import { msgpack } from '../../src/client/store/msgpack-codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { listen, startClient, startCluster, startNode } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { listen, startClient, startCluster, startNode } from '../support/nodes.ts'
 
 let node: HearsayNode<unknown>
 let client: Store<unknown>

@@ -8,7 +8,7 @@ import { HearsayLevel } from '../../src/adapters/level.ts'
 import { SessionStore } from '../../src/adapters/session.ts'
 import { createAdapter } from '../../src/adapters/socket-io.ts'
 import type { Store } from '../../src/client/store/store.ts'
-import { startNode } from '../suites/nodes.ts'
+import { startNode } from '../support/nodes.ts'
 
 const METHODS = ['batch', 'getEntry', 'getMany', 'has', 'publish', 'subscribe', 'counter'] as const
 const KEYS = Array.from({ length: 1_001 }, (_, at) => `k${at}`)

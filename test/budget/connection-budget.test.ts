@@ -7,7 +7,7 @@ import { type ConnectionAccount, LINGERING_MS, type Wire } from '../../src/budge
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { MessageQueue } from '../../src/budget/message-queue.ts'
 import { DEAD_MS, STALLED_MS, TICK_MS } from '../../src/budget/progress-meter.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const MIB = 2 ** 20
 const BUDGET_BYTES = 32 * MIB

@@ -15,9 +15,9 @@ import { encodeClientFrame } from '../../src/wire/client/codec.ts'
 import { WIRE_VERSION } from '../../src/wire/encoding/checked-fields.ts'
 import { VALUE_BYTES_LIMIT } from '../../src/wire/encoding/limits.ts'
 import { redis, redisSocket } from '../resp/redis-socket.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startClient, startNode, startRedisNode } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually, startClient, startNode, startRedisNode } from '../support/nodes.ts'
 
 const VALUE = Buffer.alloc(1_000_000, 'v')
 const CROWD = Array.from({ length: 40 }, (_, at) => at + 1)

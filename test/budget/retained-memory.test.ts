@@ -22,8 +22,8 @@ import { sizeOf } from '../../src/resp/pubsub/subscriptions.ts'
 import { Transaction } from '../../src/resp/transaction.ts'
 import { detachQueuedWrites } from '../../src/transport/queued-writes.ts'
 import { redis } from '../resp/redis-socket.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { eventually, startRedisNode } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { eventually, startRedisNode } from '../support/nodes.ts'
 
 const VALUE = 'v'.repeat(1_000_000)
 

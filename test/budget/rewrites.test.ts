@@ -8,8 +8,8 @@ import { RewriteCost } from '../../src/core/values/rewrite-cost.ts'
 import { Transaction } from '../../src/core/values/transaction.ts'
 import { WriteBatch } from '../../src/core/writes/write-batch.ts'
 import { redis } from '../resp/redis-socket.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { startRedisNode } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { startRedisNode } from '../support/nodes.ts'
 
 const KEYS = Array.from({ length: 80 }, (_, at) => `set/${at}`)
 const DELETES = KEYS.map((key) => ({ type: 'del', key }) as const)

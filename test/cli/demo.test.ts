@@ -3,14 +3,14 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { sep } from 'node:path'
 import { expect, it } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
-import { Subprocess } from '../../scripts/subprocess.ts'
-import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { DocPage } from '../suites/doc-page.ts'
-import { eventually } from '../suites/nodes.ts'
-import { PROGRAM, spawnOnTerminal, spawnProgram } from '../suites/programs.ts'
-import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import { Subprocess } from '../../scripts/support/subprocess.ts'
+import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { DocPage } from '../support/doc-page.ts'
+import { eventually } from '../support/nodes.ts'
+import { PROGRAM, spawnOnTerminal, spawnProgram } from '../support/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../support/system.ts'
 
 const TOUR = new DocPage('docs/tour.md')
 const STOP_WAIT_MS = 15_000

@@ -2,7 +2,7 @@
 
 import { beforeEach } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
-import { startNode } from '../suites/nodes.ts'
+import { startNode } from '../support/nodes.ts'
 
 export let node: HearsayNode
 export let url: string

@@ -6,15 +6,15 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
-import type { Subprocess } from '../../scripts/subprocess.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import { batchCommandLine } from '../../src/cli/elect/windows-spawn.ts'
 import { quoteWord, splitLine, WINDOWS_ESCAPES } from '../../src/cli/terminal/shell-words.ts'
-import { atEnd, scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startVoter } from '../suites/nodes.ts'
-import { PROGRAM, spawnOnTerminal, spawnProgram } from '../suites/programs.ts'
-import { flagsLike, IS_WINDOWS, itLike, itNeeds } from '../suites/system.ts'
+import { atEnd, scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually, startVoter } from '../support/nodes.ts'
+import { PROGRAM, spawnOnTerminal, spawnProgram } from '../support/programs.ts'
+import { flagsLike, IS_WINDOWS, itLike, itNeeds } from '../support/system.ts'
 
 /** Stand-ins on Linux for two programs of Windows. */
 const TOOLS: Readonly<Record<string, string>> = {

@@ -6,11 +6,11 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { expect, it } from 'vitest'
-import { describeTogether, scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { listen } from '../suites/nodes.ts'
-import { PROGRAM, spawnHearsay, spawnProgram } from '../suites/programs.ts'
-import { itNeeds } from '../suites/system.ts'
+import { describeTogether, scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { listen } from '../support/nodes.ts'
+import { PROGRAM, spawnHearsay, spawnProgram } from '../support/programs.ts'
+import { itNeeds } from '../support/system.ts'
 import { run, startNode } from './command.ts'
 
 const records = (n: number): string => Array.from({ length: n }, (_, i) => `{"key":"k${i}","value":${i}}\n`).join('')

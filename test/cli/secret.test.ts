@@ -13,8 +13,8 @@ import { checkCertificates, checkSecrets } from '../../src/diagnosis/access.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { envName, flagName } from '../../src/node/setting-names.ts'
 import { newFolder } from '../platform/folders.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { itNeeds } from '../suites/system.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { itNeeds } from '../support/system.ts'
 import { type Ended, ends, run, start, startNode, VERBS } from './command.ts'
 
 const S = 'S'.repeat(40)

@@ -6,7 +6,7 @@ import type { Logger } from '../../src/core/ports.ts'
 import { systemClock, systemTimers } from '../../src/platform/clock.ts'
 import { createSessions } from '../../src/server/session.ts'
 import { listenWs } from '../../src/transport/ws-listener.ts'
-import { StandaloneHost } from '../suites/standalone-host.ts'
+import { StandaloneHost } from '../support/standalone-host.ts'
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024
 const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }

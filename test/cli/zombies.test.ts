@@ -2,8 +2,8 @@
 
 import { expect } from 'vitest'
 import { hasOnlyZombies } from '../../src/cli/elect/zombies.ts'
-import { spawnProgram } from '../suites/programs.ts'
-import { itNeeds } from '../suites/system.ts'
+import { spawnProgram } from '../support/programs.ts'
+import { itNeeds } from '../support/system.ts'
 
 itNeeds('linux')('tells a running process group from one that nobody has reaped', async () => {
   // `sleep` never reaps the child that it inherits from the shell.

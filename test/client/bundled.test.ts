@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'rolldown'
 import { expect, it } from 'vitest'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { ROOT } from '../suites/doc-page.ts'
-import { startNode } from '../suites/nodes.ts'
-import { spawnProgram } from '../suites/programs.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { ROOT } from '../support/doc-page.ts'
+import { startNode } from '../support/nodes.ts'
+import { spawnProgram } from '../support/programs.ts'
 
 it.each([
   ['library/client.js', 'esm', 'bundle.mjs'],

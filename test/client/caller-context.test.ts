@@ -12,9 +12,9 @@ import type { Elections } from '../../src/client/leases/lease.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { offline } from '../../src/offline/index.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startClient, startNode, startVoter } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually, startClient, startNode, startVoter } from '../support/nodes.ts'
 
 const user = new AsyncLocalStorage<string>()
 const asAda = <T>(call: () => T): T => user.run('ada', call)

@@ -4,7 +4,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { depth } from '../suites/depth.ts'
+import { depth } from '../support/depth.ts'
 import { contentHash } from './clusters.ts'
 import { anAction, KEYS, RandomTrio } from './random-trio.ts'
 import { runHeartbeats } from './replica-bench.ts'

@@ -2,13 +2,13 @@
 
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Chromium } from '../../scripts/chromium.ts'
+import type { Chromium } from '../../scripts/support/chromium.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { dashboardFiles } from '../../src/node/node-port.ts'
-import { HAS_CHROMIUM, startChromium, untilShown } from '../suites/browser.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { fill, SMALL } from '../suites/full-store.ts'
-import { eventually, QUIET, startClient, startNode } from '../suites/nodes.ts'
+import { HAS_CHROMIUM, startChromium, untilShown } from '../support/browser.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { fill, SMALL } from '../support/full-store.ts'
+import { eventually, QUIET, startClient, startNode } from '../support/nodes.ts'
 
 const GZIPPED_BYTES_MAX = 100_000
 const ODD_KEY = 'odd/<img src=x onerror=document.title=1>\u202e'

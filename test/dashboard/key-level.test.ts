@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { json } from '../../src/client/codecs/codec.ts'
 import { type LevelCursor, type LevelItem, listLevel } from '../../src/dashboard/keys/key-level.ts'
 import { embeddedStore } from '../../src/node/embedded-store.ts'
-import { StandaloneHost } from '../suites/standalone-host.ts'
+import { StandaloneHost } from '../support/standalone-host.ts'
 
 it('lists each key and each folder once, in any number of pages', async () => {
   const name = fc.string({

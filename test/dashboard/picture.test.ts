@@ -7,7 +7,7 @@ import { graphOf } from '../../src/dashboard/picture/cluster-graph.ts'
 import { cutOff } from '../../src/dashboard/picture/cut-line.ts'
 import { layOut } from '../../src/dashboard/picture/layout.ts'
 import { truncate } from '../../src/dashboard/picture/truncate.ts'
-import { memberReport } from '../suites/peer.ts'
+import { memberReport } from '../support/peer.ts'
 
 const placed = (...names: string[]) => names.map((name) => ({ name, zone: '' }))
 

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import type { StatusReport } from '../../src/core/protocol/report.ts'
 import { sidesOf } from '../../src/diagnosis/node-inspection.ts'
-import { memberReport } from '../suites/peer.ts'
+import { memberReport } from '../support/peer.ts'
 
 const view = (name: string, ...alive: string[]) => ({
   status: { name } as StatusReport,

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
-import { ROOT } from '../suites/doc-page.ts'
+import { ROOT } from '../support/doc-page.ts'
 
 export type Probe =
   | { readonly kind: 'http'; readonly port: number; readonly path: string }

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest'
 import { connect } from '../../src/client/index.ts'
 import { ClusterViews } from '../../src/diagnosis/cluster-views.ts'
-import { A, virtual } from '../suites/virtual-client.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { A, virtual } from '../support/virtual-client.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 it('closing during a query leaves no timer that would keep the process alive', async () => {
   const time = new VirtualTime()

@@ -5,7 +5,7 @@ import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
 import { openImage } from '../storage/log-fixture.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 import { DiskStage, put } from './disk-stage.ts'
 
 const MIB = 2 ** 20

@@ -5,7 +5,7 @@ import { simulate } from '../../sim/index.ts'
 import { type ErrorCode, HearsayError } from '../../src/core/errors.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { HeldMessages } from '../../src/host/messages/held-messages.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const SERIAL = { author: 'n1/1/0/0123456789', number: 1 }
 

@@ -5,9 +5,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { isExpired } from '../../src/core/model/entry.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { KeyCensus, KeyGroups } from '../../src/core/values/key-census.ts'
-import { depth } from '../suites/depth.ts'
-import { StandaloneHost } from '../suites/standalone-host.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { depth } from '../support/depth.ts'
+import { StandaloneHost } from '../support/standalone-host.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const GROUPS: KeyGroups = { count: 2, groupOf: (key) => ({ a: 0, b: 1 })[key.charAt(0)] }
 const ONE = new TextEncoder().encode('1')

@@ -7,7 +7,7 @@ import type { ActivityReport } from '../../src/host/reports/activity-report.ts'
 import { DurationHistogram } from '../../src/host/reports/duration-histogram.ts'
 import { EventJournal } from '../../src/host/reports/event-journal.ts'
 import { NodeHistory, quantiles } from '../../src/host/reports/node-history.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 function journal() {
   const lines: string[] = []

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { REFUSED } from '../../src/core/ports.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 import { DiskStage, NO_OP_EVENTS, put, type Started, textOf } from './disk-stage.ts'
 
 const SEED = 'seeds.test'

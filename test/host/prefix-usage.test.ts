@@ -5,8 +5,8 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { PrefixMemoryReport } from '../../src/core/protocol/report.ts'
 import { USAGE_REPORTS_MAX } from '../../src/host/prefix-usage.ts'
-import { StandaloneHost } from '../suites/standalone-host.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { StandaloneHost } from '../support/standalone-host.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const VALUE = new Uint8Array(100)
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { Disk, Link } from '../../src/core/ports.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { SendQueue } from '../../src/host/links/send-queue.ts'
-import { survivorsOf } from '../suites/garbage.ts'
+import { survivorsOf } from '../support/garbage.ts'
 import { DiskStage, put, textOf } from './disk-stage.ts'
 
 /** Delays each write to the disk by the current result of `delayMs`. */

@@ -6,7 +6,7 @@ import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { largeChunkBytes } from '../../src/core/store/table/chunks.ts'
 import type { Host } from '../../src/host/host.ts'
 import { keysOf, put } from '../core/memory/short-memory.ts'
-import { growthDuring } from '../suites/chunk-growth.ts'
+import { growthDuring } from '../support/chunk-growth.ts'
 import { DiskStage } from './disk-stage.ts'
 
 const KEYS = keysOf('cache/', 600)

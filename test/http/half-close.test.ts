@@ -3,7 +3,7 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { startNode } from '../suites/nodes.ts'
+import { startNode } from '../support/nodes.ts'
 
 const PUT = 'PUT /kv/k HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1\r\n\r\n1'
 const WATCH = 'GET /watch HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n'

@@ -5,9 +5,9 @@ import { LOCAL_PAGES } from '../../src/access/pages.ts'
 import { readSecrets } from '../../src/access/secret.ts'
 import { signToken } from '../../src/access/token.ts'
 import { httpAccess } from '../../src/http/http-access.ts'
-import { MemoryNet } from '../suites/memory-net.ts'
-import { startServer } from '../suites/session-server.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { MemoryNet } from '../support/memory-net.ts'
+import { startServer } from '../support/session-server.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 /** Opens a stream whose timers fire 1 ms early. It has its own time, so that weeks can pass without the node's ticks. */
 function openStream(tokenSeconds: number): { time: VirtualTime; hasEnded: () => boolean } {

@@ -1,10 +1,10 @@
 /** Keys, watches and cluster state over plain HTTP on real nodes, as curl and browsers use them. */
 
 import { beforeEach, describe, expect, it } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
 import type { HearsayNode, NodeOptions } from '../../src/node/create-node.ts'
-import { eventually, startNode, startWaitingNode } from '../suites/nodes.ts'
+import { eventually, startNode, startWaitingNode } from '../support/nodes.ts'
 import { exchange } from '../transport/sockets.ts'
 
 const SECRET = 'S'.repeat(40)

@@ -10,9 +10,9 @@ import { NODE_METRICS } from '../../src/metrics/metric-table.ts'
 import { type MeteredNode, registerNode } from '../../src/metrics/metrics-registry.ts'
 import type { createNode, HearsayNode } from '../../src/node/create-node.ts'
 import { newFolder } from '../platform/folders.ts'
-import { DocPage, ROOT } from '../suites/doc-page.ts'
-import { fill, SMALL } from '../suites/full-store.ts'
-import { startCluster, startNode } from '../suites/nodes.ts'
+import { DocPage, ROOT } from '../support/doc-page.ts'
+import { fill, SMALL } from '../support/full-store.ts'
+import { startCluster, startNode } from '../support/nodes.ts'
 
 const SECRET = 'S'.repeat(40)
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8'

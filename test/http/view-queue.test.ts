@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from 'vitest'
 import { type Gathering, MEMBER_BYTES_MAX, SEND_MS_MAX, ViewQueue } from '../../src/http/view-queue.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const CLIENT = { isClosed: false }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { run } from '../cli/command.ts'
 import { newFolder } from '../platform/folders.ts'
-import { eventually, startClient, startNode } from '../suites/nodes.ts'
+import { eventually, startClient, startNode } from '../support/nodes.ts'
 
 it('a node is not ready until it has compared with every member, and says so meanwhile', async () => {
   const seed = await startNode({ name: 'seed' })

@@ -2,7 +2,7 @@
 
 import { connect, createServer } from 'node:net'
 import { expect, it } from 'vitest'
-import { eventually, listen, startClient, startNode, startVoter } from '../suites/nodes.ts'
+import { eventually, listen, startClient, startNode, startVoter } from '../support/nodes.ts'
 
 /** A client whose line leads to `first`, and after that to `second`. The line can lose what the client sends. */
 async function clientOnLine(first: { url: string }, second: { url: string }) {

@@ -3,9 +3,9 @@
 import { expect, it } from 'vitest'
 import { bytes, type Codec } from '../../src/client/codecs/codec.ts'
 import { embeddedStore } from '../../src/node/embedded-store.ts'
-import { survivorsOf } from '../suites/garbage.ts'
-import { startNode } from '../suites/nodes.ts'
-import { StandaloneHost } from '../suites/standalone-host.ts'
+import { survivorsOf } from '../support/garbage.ts'
+import { startNode } from '../support/nodes.ts'
+import { StandaloneHost } from '../support/standalone-host.ts'
 
 const VALUE = new Uint8Array(4_000)
 const VIEWS: Codec<Uint8Array> = { name: 'views', encode: (value) => value, decode: (stored) => stored }

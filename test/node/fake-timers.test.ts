@@ -3,7 +3,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { universalTimers } from '../../src/client/universal-timers.ts'
 import { systemClock, systemTimers } from '../../src/platform/clock.ts'
-import { startClient, startNode } from '../suites/nodes.ts'
+import { startClient, startNode } from '../support/nodes.ts'
 
 afterEach(() => void vi.useRealTimers())
 

@@ -4,8 +4,8 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { Store } from '../../src/core/store/store.ts'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { startNode } from '../suites/nodes.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { startNode } from '../support/nodes.ts'
 
 it('merges the entries of its first sync in slices when it starts again', async () => {
   const keys = 10 * REPLICA_DEFAULTS.sliceEntriesMax

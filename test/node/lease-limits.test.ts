@@ -1,7 +1,7 @@
 /** The limits of leases that `docs/leader-election.md` states, at a real node. */
 
 import { expect, it } from 'vitest'
-import { startClient, startVoter } from '../suites/nodes.ts'
+import { startClient, startVoter } from '../support/nodes.ts'
 
 const INVALID = { code: 'ERR_INVALID_ARGUMENT' }
 

@@ -5,10 +5,10 @@ import { expect, it, vi } from 'vitest'
 import type { Lease, LeaseHolder } from '../../src/client/leases/lease.ts'
 import type { HearsayError } from '../../src/core/errors.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
-import { describeTogether } from '../suites/cleanup.ts'
-import { eventually, startClient, startCluster, startNode, startVoter } from '../suites/nodes.ts'
-import { spawnProgram } from '../suites/programs.ts'
-import { itNeeds } from '../suites/system.ts'
+import { describeTogether } from '../support/cleanup.ts'
+import { eventually, startClient, startCluster, startNode, startVoter } from '../support/nodes.ts'
+import { spawnProgram } from '../support/programs.ts'
+import { itNeeds } from '../support/system.ts'
 
 /** No pause of a busy machine ends this lease. */
 const LEASE = { leaseMs: 60_000 } as const

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { warnIfLimitDoesNotFit } from '../../src/node/limit-warning.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const MIB = 2 ** 20
 

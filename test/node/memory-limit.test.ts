@@ -7,8 +7,8 @@ import type { Logger } from '../../src/core/ports.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { run } from '../cli/command.ts'
 import { newFolder } from '../platform/folders.ts'
-import { FILLER, fill, SMALL } from '../suites/full-store.ts'
-import { eventually, startClient, startNode } from '../suites/nodes.ts'
+import { FILLER, fill, SMALL } from '../support/full-store.ts'
+import { eventually, startClient, startNode } from '../support/nodes.ts'
 
 const REFUSAL = {
   code: 'ERR_MEMORY_FULL',

@@ -9,7 +9,7 @@ import { MemoryPressure } from '../../src/node/memory-pressure.ts'
 import { watchPressure } from '../../src/node/memory-supervision.ts'
 import { systemClock } from '../../src/platform/clock.ts'
 import { memoryBounds } from '../../src/platform/memory.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const MIB = 2 ** 20
 const TLS_CLIENT_BYTES = CONNECTION_BYTES + TLS_BYTES

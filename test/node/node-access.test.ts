@@ -7,8 +7,8 @@ import { Secret } from '../../src/access/secret.ts'
 import type { Logger } from '../../src/core/ports.ts'
 import { type AccessOptions, NodeAccess } from '../../src/node/node-access.ts'
 import { newFolder } from '../platform/folders.ts'
-import { itNeeds } from '../suites/system.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { itNeeds } from '../support/system.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 import { INTERMEDIATE, LOCALHOST, OTHER } from '../transport/certificates.ts'
 
 const S = 'S'.repeat(40)

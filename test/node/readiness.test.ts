@@ -2,8 +2,8 @@
 
 import { type ListenOptions, Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
-import { startNode } from '../suites/nodes.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import { startNode } from '../support/nodes.ts'
 
 it('a node is ready only when its Redis port is open', async () => {
   const [port, redisPort] = await freePorts(2)

@@ -1,8 +1,8 @@
 /** Real nodes with a secret: they find each other as without one, and refuse a node with another secret. */
 
 import { expect, it } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
-import { eventually, startClient, startNode, startWaitingNode } from '../suites/nodes.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import { eventually, startClient, startNode, startWaitingNode } from '../support/nodes.ts'
 
 const S = 'S'.repeat(40)
 const T = 'T'.repeat(40)

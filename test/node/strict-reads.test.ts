@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { LocalReads } from '../../src/host/local-reads.ts'
 import type { HearsayNode, ReadOptions } from '../../src/index.ts'
-import { startClient, startNode } from '../suites/nodes.ts'
+import { startClient, startNode } from '../support/nodes.ts'
 
 const READS: Readonly<Record<string, (node: HearsayNode, options: ReadOptions) => unknown>> = {
   scan: (node, options) => node.scan(options).toArray(),

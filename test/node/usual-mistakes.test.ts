@@ -3,15 +3,15 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Subprocess } from '../../scripts/subprocess.ts'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import type { Logger } from '../../src/core/ports.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { redis } from '../resp/redis-socket.ts'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { ROOT } from '../suites/doc-page.ts'
-import { eventually, startClient, startNode, startRedisNode } from '../suites/nodes.ts'
-import { spawnProgram } from '../suites/programs.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { ROOT } from '../support/doc-page.ts'
+import { eventually, startClient, startNode, startRedisNode } from '../support/nodes.ts'
+import { spawnProgram } from '../support/programs.ts'
 
 function recordWarnings(): { logger: Logger; warnings: string[] } {
   const warnings: string[] = []

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { DeviceDisk } from '../../sim/devices/device-disk.ts'
 import type { Client } from '../../src/client/client.ts'
 import { DeviceMirror } from '../../src/offline/device-mirror.ts'
-import { A, B, virtual } from '../suites/virtual-client.ts'
+import { A, B, virtual } from '../support/virtual-client.ts'
 
 function mirrorOf(kv: Client<string>, name: string): DeviceMirror<string> {
   const openStorage = async () => new DeviceDisk().open(async () => {})

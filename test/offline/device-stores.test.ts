@@ -9,8 +9,8 @@ import { connect } from '../../src/client/connect.ts'
 import { DeviceMirror } from '../../src/offline/device-mirror.ts'
 import type { Conflict } from '../../src/offline/index.ts'
 import { until } from '../scenarios/served.ts'
-import { itOnDevice as it, NOWHERE } from '../suites/device-bench.ts'
-import { A, virtual } from '../suites/virtual-client.ts'
+import { itOnDevice as it, NOWHERE } from '../support/device-bench.ts'
+import { A, virtual } from '../support/virtual-client.ts'
 
 it('keeps the mirrors of two prefixes apart', async ({ node, start, end }) => {
   await node.put('notes/one', 1)

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import type { DeviceStorage } from '../../src/offline/storage/device-storage.ts'
 import { FolderStorage } from '../../src/offline/storage/folder-storage.ts'
 import { type Bench, bench, benchOf } from '../storage/log-fixture.ts'
-import { depth } from '../suites/depth.ts'
+import { depth } from '../support/depth.ts'
 
 const NAME = 'store'
 const CONTACT = { savedMs: 1, behindMs: 0, valueBytesMax: 1_000, id: 'r', position: {} }

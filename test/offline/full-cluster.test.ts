@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest'
 import { offline } from '../../src/offline/index.ts'
-import { atEnd, scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { startClient, startNode } from '../suites/nodes.ts'
+import { atEnd, scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { startClient, startNode } from '../support/nodes.ts'
 
 const CARD = 'x'.repeat(50_000)
 const CARDS = Array.from({ length: 20 }, (_, at) => `card${at}`)

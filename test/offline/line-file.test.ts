@@ -4,8 +4,8 @@ import { expect, it } from 'vitest'
 import type { Disk } from '../../src/core/ports.ts'
 import { LineFile } from '../../src/offline/storage/line-file.ts'
 import { openFolder } from '../../src/platform/disk.ts'
-import { atEnd, scratchFolder } from '../suites/cleanup.ts'
-import { call } from '../suites/disk-suite.ts'
+import { atEnd, scratchFolder } from '../support/cleanup.ts'
+import { call } from '../support/disk-suite.ts'
 
 it('appends to its previous content after a failed rename', async () => {
   const disk = await openFolder(scratchFolder())

@@ -9,7 +9,7 @@ import { LateArrivals } from '../../src/offline/late-arrivals.ts'
 import { NodeEntries } from '../../src/offline/node-entries.ts'
 import { NodeTime } from '../../src/offline/node-time.ts'
 import type { Note, NoteId, SavedConflict } from '../../src/offline/storage/store-lines.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const ORIGIN = 'n1/1/0/aaaaaaaaaa'
 const OTHER = 'n2/1/0/aaaaaaaaaa'

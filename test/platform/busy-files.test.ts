@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { SystemError } from '../../src/core/ports.ts'
 import { retryWhileBusy, retryWhileBusySync } from '../../src/platform/busy-files.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 
 function pretend(platform: NodeJS.Platform): void {
   const real = process.platform

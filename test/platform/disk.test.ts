@@ -10,8 +10,8 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { DiskFile } from '../../src/core/ports.ts'
 import { openFolder } from '../../src/platform/disk.ts'
-import { call, diskSuite, listNames, openFile } from '../suites/disk-suite.ts'
-import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
+import { call, diskSuite, listNames, openFile } from '../support/disk-suite.ts'
+import { IS_WINDOWS, itNeeds } from '../support/system.ts'
 import { newFolder } from './folders.ts'
 
 describe.each([false, true])('if each write is synced: %s', (syncsEach) => {

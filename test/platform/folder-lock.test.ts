@@ -8,12 +8,12 @@ import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileS
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { Subprocess } from '../../scripts/subprocess.ts'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import { openFolder } from '../../src/platform/disk.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { call } from '../suites/disk-suite.ts'
-import { spawnProgram } from '../suites/programs.ts'
-import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { call } from '../support/disk-suite.ts'
+import { spawnProgram } from '../support/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../support/system.ts'
 import { newFolder } from './folders.ts'
 
 /** The compiled module, so that another process can run it on every supported Node.js. */

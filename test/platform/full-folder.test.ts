@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { RESERVE_NAME } from '../../src/core/ports.ts'
 import { openFolder } from '../../src/platform/disk.ts'
-import { call } from '../suites/disk-suite.ts'
+import { call } from '../support/disk-suite.ts'
 import { newFolder } from './folders.ts'
 
 /** The folder on the full disk. Only the reserve can make room there. */

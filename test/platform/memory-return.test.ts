@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { returnFreedMemory } from '../../src/platform/memory-return.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const MIB = 2 ** 20
 const MODULE = new URL('../../dist/src/platform/garbage-collector.js', import.meta.url)

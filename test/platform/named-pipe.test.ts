@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect } from 'vitest'
 import { isNamedPipe, readNamedPipe, writeNamedPipe } from '../../src/platform/named-pipe.ts'
-import { itNeeds } from '../suites/system.ts'
+import { itNeeds } from '../support/system.ts'
 import { newFolder } from './folders.ts'
 
 function aPipe(): string {

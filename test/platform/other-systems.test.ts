@@ -6,13 +6,13 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
-import type { Subprocess } from '../../scripts/subprocess.ts'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { startNode } from '../suites/nodes.ts'
-import { PROGRAM, spawnProgram } from '../suites/programs.ts'
-import { flagsLike, itLike, itNeeds } from '../suites/system.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { startNode } from '../support/nodes.ts'
+import { PROGRAM, spawnProgram } from '../support/programs.ts'
+import { flagsLike, itLike, itNeeds } from '../support/system.ts'
 
 const built = (path: string): string => JSON.stringify(new URL(`../../dist/src/${path}`, import.meta.url).href)
 

@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { socketBuffers } from '../../src/platform/socket-buffers.ts'
 import { MeteredSocket } from '../../src/transport/metered-socket.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 async function connection(): Promise<{ client: Socket; accepted: Socket; budget: ConnectionBudget }> {
   const server = createServer().listen(0, '127.0.0.1')

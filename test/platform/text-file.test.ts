@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { HearsayError } from '../../src/core/errors.ts'
 import { followText, readTextFile, readTextFileSync } from '../../src/platform/text-file.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 import { newFolder } from './folders.ts'
 
 it('reads UTF-8 and UTF-16, with and without a byte order mark', async () => {

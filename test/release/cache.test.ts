@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { releasesWith } from '../../scripts/proof/release.ts'
-import { eventually, QUIET, startNode } from '../suites/nodes.ts'
+import { eventually, QUIET, startNode } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 describe.each(releasesWith('agreement'))('a node of $commit', (release) => {

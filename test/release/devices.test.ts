@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { type Build, CURRENT, releasesWith } from '../../scripts/proof/release.ts'
 import type { Conflict, OfflineMirror } from '../../src/offline/index.ts'
-import { atEnd, describeTogether, scratchFolder } from '../suites/cleanup.ts'
-import { QUIET } from '../suites/nodes.ts'
+import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
+import { QUIET } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 const PREFIX = 'notes/'

@@ -14,9 +14,9 @@ import { absentMember, bringBack, checkpointOf, entriesOf, KEEP_HEARTBEATS, put 
 import { deliverAll, type ReplicaBench, runHeartbeats } from '../core/replica-bench.ts'
 import { newFolder } from '../platform/folders.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, QUIET, startNode } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually, QUIET, startNode } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 /** Node a has collected early. Node c has then caught up with it, and removed a value between two staged entries. */

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { RELEASES } from '../../scripts/proof/release.ts'
 import { run } from '../cli/command.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { QUIET } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { QUIET } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 describe.each(RELEASES.filter(({ commit }) => commit === '4caf57d4'))('a node of $commit', (release) => {

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Build, FIRST_RELEASE, RELEASES } from '../../scripts/proof/release.ts'
 import { type Client, connect, type Store } from '../../src/client/index.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { QUIET, startNode } from '../suites/nodes.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { QUIET, startNode } from '../support/nodes.ts'
 import { useRelease } from './unpacked-release.ts'
 
 let nodes: HearsayNode[]

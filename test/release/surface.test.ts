@@ -6,14 +6,14 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
-import { commandOf, surfaceOf } from '../../scripts/command-surface.ts'
 import { folderOf, RELEASES } from '../../scripts/proof/release.ts'
+import { commandOf, surfaceOf } from '../../scripts/surface/command-surface.ts'
 import { guardedEntries, readManifest } from '../../scripts/surface/package-entries.ts'
 import { exportsByEntry, readPublicTypes } from '../../scripts/surface/public-types.ts'
 import { EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { ROOT } from '../suites/doc-page.ts'
-import { PROGRAM } from '../suites/programs.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { ROOT } from '../support/doc-page.ts'
+import { PROGRAM } from '../support/programs.ts'
 
 let present: object
 

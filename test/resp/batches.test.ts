@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WriteBatch } from '../../src/core/writes/write-batch.ts'
 import { systemClock } from '../../src/platform/clock.ts'
-import { eventually, startRedisNode } from '../suites/nodes.ts'
+import { eventually, startRedisNode } from '../support/nodes.ts'
 import { redis } from './redis-socket.ts'
 
 const KEYS = Array.from({ length: 300 }, (_, at) => `cache/${at}`)

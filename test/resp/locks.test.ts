@@ -9,8 +9,8 @@ import { plainSpelling } from '../../src/resp/commands/lock-scripts.ts'
 import { type Reply, ReplyWriter } from '../../src/resp/reply-writer.ts'
 import { errorText } from '../../src/resp/resp-error.ts'
 import type { RespSession } from '../../src/resp/resp-session.ts'
-import { describeTogether } from '../suites/cleanup.ts'
-import { eventually, startRedisNode } from '../suites/nodes.ts'
+import { describeTogether } from '../support/cleanup.ts'
+import { eventually, startRedisNode } from '../support/nodes.ts'
 import { redis } from './redis-socket.ts'
 
 const ifOwn = (call: string): string =>

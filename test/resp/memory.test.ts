@@ -3,10 +3,10 @@
 import type { Redis } from 'ioredis'
 import { describe, expect, it } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { FILLER, fill, SMALL } from '../suites/full-store.ts'
-import { eventually, startRedisNode } from '../suites/nodes.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { FILLER, fill, SMALL } from '../support/full-store.ts'
+import { eventually, startRedisNode } from '../support/nodes.ts'
 import { redis, redisSocket } from './redis-socket.ts'
 
 const OOM = /^OOM command not allowed when used memory > 'maxmemory'\. Reason: the memory limit of this node/

@@ -4,8 +4,8 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FeatureSupport } from '../../src/core/membership/feature-support.ts'
 import { DiskHealth } from '../../src/host/disk/disk-health.ts'
 import { systemClock } from '../../src/platform/clock.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { startRedisNode } from '../suites/nodes.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { startRedisNode } from '../support/nodes.ts'
 import { redis } from './redis-socket.ts'
 
 type Client = ReturnType<typeof redis>

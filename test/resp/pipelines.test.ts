@@ -9,8 +9,8 @@ import type { Keyspace } from '../../src/resp/keyspace.ts'
 import { OrderedReplies } from '../../src/resp/ordered-replies.ts'
 import { ReplyWriter } from '../../src/resp/reply-writer.ts'
 import { SessionWrites } from '../../src/resp/session-writes.ts'
-import { depth } from '../suites/depth.ts'
-import { startClient, startRedisNode } from '../suites/nodes.ts'
+import { depth } from '../support/depth.ts'
+import { startClient, startRedisNode } from '../support/nodes.ts'
 import { redisSocket } from './redis-socket.ts'
 
 const encode = (line: string): string => {

@@ -1,7 +1,7 @@
 /** The scripts of rate limiters that are too heavy to install here. `npm run libraries` runs the libraries themselves. */
 
 import { describe, expect, it } from 'vitest'
-import { startRedisNode } from '../suites/nodes.ts'
+import { startRedisNode } from '../support/nodes.ts'
 import { redis } from './redis-socket.ts'
 
 const BETTER_AUTH = '2780abec6e1ce30ab4950f2f6495233d3d37537f'

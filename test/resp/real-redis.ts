@@ -2,8 +2,8 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { spawnProgram } from '../suites/programs.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { spawnProgram } from '../support/programs.ts'
 
 export const HAS_REDIS: boolean = spawnSync('redis-server', ['--version']).status === 0
 

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { Redis } from 'ioredis'
-import { atEnd } from '../suites/cleanup.ts'
+import { atEnd } from '../support/cleanup.ts'
 
 export function redis(url: string, options: object = {}): Redis {
   const client = new Redis(url, { maxRetriesPerRequest: 0, retryStrategy: () => null, ...options })

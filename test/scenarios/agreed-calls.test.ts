@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 import { string } from '../../src/client/codecs/codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import { ends, run } from '../cli/command.ts'
-import { eventually, listen, startClient, startCluster, startNode, startVoter } from '../suites/nodes.ts'
-import { PATIENCE_MS } from '../suites/patience.ts'
+import { eventually, listen, startClient, startCluster, startNode, startVoter } from '../support/nodes.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
 
 const agree = { agree: true } as const
 const create = { agree: true, ifVersion: null } as const

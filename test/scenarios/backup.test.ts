@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { run } from '../cli/command.ts'
 import { newFolder } from '../platform/folders.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 import { KEYS, type Served, servedTrio, statuses, type Trio, until, untilEqual, untilOnDisk } from './served.ts'
 
 const OWN = 50

@@ -10,14 +10,14 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Chromium } from '../../scripts/chromium.ts'
-import { HAS_CHROMIUM, startChromium } from '../suites/browser.ts'
-import { bundle } from '../suites/bundle.ts'
-import { describeTogether } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startCluster, startNode } from '../suites/nodes.ts'
-import { spawnProgram } from '../suites/programs.ts'
-import { deleteAll, storeLaws } from '../suites/store-suite.ts'
+import type { Chromium } from '../../scripts/support/chromium.ts'
+import { HAS_CHROMIUM, startChromium } from '../support/browser.ts'
+import { bundle } from '../support/bundle.ts'
+import { describeTogether } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually, startCluster, startNode } from '../support/nodes.ts'
+import { spawnProgram } from '../support/programs.ts'
+import { deleteAll, storeLaws } from '../support/store-suite.ts'
 
 /** Generous: it catches a dependency that slips into the bundle, not ordinary growth. */
 const GZIPPED_BYTES_MAX = 75_000
@@ -25,7 +25,7 @@ const GZIPPED_BYTES_MAX = 75_000
 if (!HAS_CHROMIUM) process.stderr.write('No Chromium here (or CHROMIUM_PATH): the client is not tried in one.\n')
 
 it('keeps the client with the offline module small enough for a web page', async () => {
-  expect(gzipSync(await bundle('test/suites/device-page.js')).length).toBeLessThanOrEqual(GZIPPED_BYTES_MAX)
+  expect(gzipSync(await bundle('test/support/device-page.js')).length).toBeLessThanOrEqual(GZIPPED_BYTES_MAX)
 })
 
 describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
@@ -53,8 +53,8 @@ describe.runIf(RUNS_SLOW_TESTS && HAS_CHROMIUM)('in Chromium', () => {
   }
 
   beforeAll(async () => {
-    script = await bundle('test/suites/page.ts', { vitest: 'test/suites/browser-expect.ts' })
-    script += `;${await bundle('test/suites/device-page.js')}`
+    script = await bundle('test/support/page.ts', { vitest: 'test/support/browser-expect.ts' })
+    script += `;${await bundle('test/support/device-page.js')}`
     await once(site.listen(0, '127.0.0.1'), 'listening')
     port = (site.address() as AddressInfo).port
     browser = await startChromium()

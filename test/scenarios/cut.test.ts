@@ -4,12 +4,12 @@
  */
 
 import { expect, it, onTestFinished } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
 import { newFolder } from '../platform/folders.ts'
-import { HAS_CHROMIUM, startChromium, untilShown } from '../suites/browser.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually } from '../suites/nodes.ts'
-import { spawnHearsay } from '../suites/programs.ts'
+import { HAS_CHROMIUM, startChromium, untilShown } from '../support/browser.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually } from '../support/nodes.ts'
+import { spawnHearsay } from '../support/programs.ts'
 
 const WHOLE = /^n1, n2 and n3 are connected/
 /** Keys from one place of the page to the next. */

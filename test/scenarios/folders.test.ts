@@ -5,10 +5,10 @@
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
 import { newFolder } from '../platform/folders.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { startClient } from '../suites/nodes.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { startClient } from '../support/nodes.ts'
 import { KEYS, Served, servedTrio, statuses, until, untilEqual } from './served.ts'
 
 const PATIENT = ['--join-timeout-ms', '60000']

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { createNode } from '../../src/node/create-node.ts'
-import { spawnProgram } from '../suites/programs.ts'
+import { spawnProgram } from '../support/programs.ts'
 
 // Debian's own Python. Another one on PATH would not have its packages.
 const PYTHON = '/usr/bin/python3'

@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest'
 import type { HearsayNode } from '../../src/node/create-node.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { eventually, startClient, startCluster, startVoter } from '../suites/nodes.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { eventually, startClient, startCluster, startVoter } from '../support/nodes.ts'
 
 const agree = { agree: true } as const
 const addOne = (count = 0): number => count + 1

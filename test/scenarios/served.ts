@@ -6,12 +6,12 @@
  */
 
 import { expect, onTestFinished } from 'vitest'
-import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../../scripts/local-cluster.ts'
-import type { Subprocess } from '../../scripts/subprocess.ts'
+import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../../scripts/support/local-cluster.ts'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import { type Client, connect, type StatusReport } from '../../src/client/index.ts'
 import { start } from '../cli/command.ts'
 import { newFolder } from '../platform/folders.ts'
-import { spawnHearsay, urlOf } from '../suites/programs.ts'
+import { spawnHearsay, urlOf } from '../support/programs.ts'
 
 const LOOK_EVERY_MS = 10
 const LOOKS_MAX = 3_000

@@ -3,9 +3,9 @@
 import { expect, it } from 'vitest'
 import { seededRng } from '../../sim/seeded-rng.ts'
 import type { Store } from '../../src/client/store/store.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { DocPage } from '../suites/doc-page.ts'
-import { startVoter } from '../suites/nodes.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { DocPage } from '../support/doc-page.ts'
+import { startVoter } from '../support/nodes.ts'
 
 interface Recipe {
   setEmail(id: string, email: string): Promise<boolean>

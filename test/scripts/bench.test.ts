@@ -7,9 +7,9 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { redisVersion } from '../../scripts/bench/redis-server.ts'
-import { findChromium } from '../../scripts/chromium.ts'
-import { scratchFolder } from '../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { findChromium } from '../../scripts/support/chromium.ts'
+import { scratchFolder } from '../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 
 const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 

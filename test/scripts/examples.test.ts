@@ -5,16 +5,16 @@
 
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { Chromium, findChromium } from '../../scripts/chromium.ts'
-import { freePorts } from '../../scripts/free-ports.ts'
-import type { Subprocess } from '../../scripts/subprocess.ts'
+import { Chromium, findChromium } from '../../scripts/support/chromium.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import { connect } from '../../src/client/connect.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { startClient, startNode } from '../suites/nodes.ts'
-import { spawnProgram } from '../suites/programs.ts'
-import { IS_WINDOWS, itNeeds } from '../suites/system.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { startClient, startNode } from '../support/nodes.ts'
+import { spawnProgram } from '../support/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../support/system.ts'
 
 function example(name: string, args: readonly (string | number)[], env: Record<string, string> = {}): Subprocess {
   const file = join(import.meta.dirname, '../../scripts/examples', `${name}.js`)

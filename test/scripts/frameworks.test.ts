@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { DocPage, ROOT } from '../suites/doc-page.ts'
+import { DocPage, ROOT } from '../support/doc-page.ts'
 
 it('shows only setups that an example application contains', () => {
   const sources = readdirSync(join(ROOT, 'scripts/frameworks/apps'), { recursive: true, withFileTypes: true })

@@ -1,8 +1,8 @@
 /** A caller can wait for the output of a child process, and learns of its end in every case. */
 
 import { describe, expect, it } from 'vitest'
-import { Subprocess, type SubprocessOptions } from '../../scripts/subprocess.ts'
-import { itNeeds } from '../suites/system.ts'
+import { Subprocess, type SubprocessOptions } from '../../scripts/support/subprocess.ts'
+import { itNeeds } from '../support/system.ts'
 
 function startNode(script: string, options?: SubprocessOptions): Subprocess {
   return new Subprocess(process.execPath, ['-e', script], options)

@@ -5,8 +5,8 @@ import type { Entry } from '../../src/core/model/entry.ts'
 import { JSON_CACHE_BYTES_MAX } from '../../src/core/values/json-cache.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { WatchFeed } from '../../src/server/watch-feed.ts'
-import { StandaloneHost } from '../suites/standalone-host.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { StandaloneHost } from '../support/standalone-host.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const MAPS = 400
 const FIELD_BYTES = 50_000

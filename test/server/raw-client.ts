@@ -4,9 +4,9 @@ import type { Access } from '../../src/access/secret.ts'
 import { decodeNodeFrame, encodeClientFrame } from '../../src/wire/client/codec.ts'
 import type { ClientMessage, NodeMessage, Request } from '../../src/wire/client/messages.ts'
 import { WIRE_VERSION } from '../../src/wire/encoding/checked-fields.ts'
-import { type MemoryEnd, MemoryNet } from '../suites/memory-net.ts'
-import { startServer } from '../suites/session-server.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { type MemoryEnd, MemoryNet } from '../support/memory-net.ts'
+import { startServer } from '../support/session-server.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 export const HELLO = { kind: 'hello', wire: WIRE_VERSION, cluster: 'test', client: '' } as const
 export const value: Uint8Array = new TextEncoder().encode('x')

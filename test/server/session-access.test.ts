@@ -9,8 +9,8 @@ import { liveEntry } from '../../src/core/model/entry.ts'
 import { prefixRange } from '../../src/core/model/key-range.ts'
 import { encodeClientFrame } from '../../src/wire/client/codec.ts'
 import type { Request } from '../../src/wire/client/messages.ts'
-import { PEER_ORIGIN } from '../suites/peer.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { PEER_ORIGIN } from '../support/peer.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 import { aNode as aPlainNode, dial, get, HELLO, put, value } from './raw-client.ts'
 
 const TEXTS = ['S', 'T'].map((letter) => letter.repeat(40))

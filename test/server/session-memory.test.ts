@@ -8,8 +8,8 @@ import { HearsayError } from '../../src/core/errors.ts'
 import { LOGGED_AFTER_MS } from '../../src/server/running-requests.ts'
 import { WRITES_IN_FLIGHT_MAX } from '../../src/server/session.ts'
 import type { Request } from '../../src/wire/client/messages.ts'
-import { PEER_ORIGIN } from '../suites/peer.ts'
-import { BUDGET_BYTES } from '../suites/session-server.ts'
+import { PEER_ORIGIN } from '../support/peer.ts'
+import { BUDGET_BYTES } from '../support/session-server.ts'
 import { aNode, dial, HELLO, put } from './raw-client.ts'
 
 const LONG_KEY = 'k'.repeat(1_000)

@@ -8,7 +8,7 @@ import { freshIndex } from '../../sim/oracle/fresh-index.ts'
 import type { Plan } from '../../sim/plan/plan.ts'
 import { runPlan } from '../../sim/run/run.ts'
 import { planWith } from '../../sim/scenarios/scenario.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 
 const FIELDS = 30
 

@@ -5,7 +5,7 @@
 
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 
 /** The fields that the shrinker leaves in most plans. */
 const USUAL = {

@@ -6,7 +6,7 @@
 import { expect, it } from 'vitest'
 import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { runSeed } from '../../sim/soak/soak.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 
 const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
   ['I2: a full cache collects a tombstone of a transfer before an older value arrives', 'combined', 89000003],

@@ -9,7 +9,7 @@ import { format } from 'node:util'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { sim } from '../../src/cli/verbs/sim.ts'
 import { run } from '../cli/command.ts'
-import { depth, RUNS_SLOW_TESTS } from '../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../support/depth.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const README = readFileSync(join(ROOT, 'sim/README.md'), 'utf8')

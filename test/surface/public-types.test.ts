@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { readPublicTypes } from '../../scripts/surface/public-types.ts'
-import { scratchFolder } from '../suites/cleanup.ts'
+import { scratchFolder } from '../support/cleanup.ts'
 
 /** Reads a package whose only entry is `index.d.ts`. */
 function typesOf(files: Readonly<Record<string, string>>) {

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, it } from 'vitest'
 import { SNAPSHOT_FOLDER, takeSnapshot } from '../../scripts/surface/snapshot.ts'
-import { ROOT } from '../suites/doc-page.ts'
+import { ROOT } from '../support/doc-page.ts'
 
 const HOW_TO_UPDATE = `The public surface has changed. If that is intended, run "npm run surface" and commit ${SNAPSHOT_FOLDER}`
 const FOLDER = join(ROOT, SNAPSHOT_FOLDER)

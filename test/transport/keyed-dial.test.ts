@@ -11,8 +11,8 @@ import { type Access, OPEN_ACCESS, readSecrets } from '../../src/access/secret.t
 import { type Link, REFUSED, type Transport } from '../../src/core/ports.ts'
 import { type Certificate, readCertificate } from '../../src/transport/certificate.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
-import { transportSuite } from '../suites/transport-suite.ts'
-import { Witness } from '../suites/witness.ts'
+import { transportSuite } from '../support/transport-suite.ts'
+import { Witness } from '../support/witness.ts'
 import { LOCALHOST, OTHER } from './certificates.ts'
 import { DIAL_OPTIONS, dialled, exchange, listen, loopback, tcpServer, until, witnessed } from './sockets.ts'
 

@@ -8,7 +8,7 @@ import { connect } from '../../src/client/index.ts'
 import { createNode } from '../../src/node/create-node.ts'
 import { zonedHost } from '../../src/transport/link-local.ts'
 import { isAddress, linkUrl } from '../../src/transport/link-url.ts'
-import { IS_WINDOWS } from '../suites/system.ts'
+import { IS_WINDOWS } from '../support/system.ts'
 
 const scoped = (scopeid: number): NetworkInterfaceInfo[] => [{ scopeid } as NetworkInterfaceInfo]
 const INTERFACES = { lo: scoped(0), eth0: scoped(2), usb0: scoped(3) }

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { freePorts } from '../../scripts/free-ports.ts'
+import { freePorts } from '../../scripts/support/free-ports.ts'
 import { bindError } from '../../src/cli/io/system-error.ts'
 import { createNode } from '../../src/index.ts'
 import { isPortServed } from '../../src/transport/port-probe.ts'

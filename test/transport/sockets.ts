@@ -11,8 +11,8 @@ import type { Link, LinkEvents, Logger, Transport } from '../../src/core/ports.t
 import { systemTimers } from '../../src/platform/clock.ts'
 import { type Listening, type ListenOptions, listenWs } from '../../src/transport/ws-listener.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
-import { SUITE_LIMITS, type TransportWorld } from '../suites/transport-suite.ts'
-import { Witness } from '../suites/witness.ts'
+import { SUITE_LIMITS, type TransportWorld } from '../support/transport-suite.ts'
+import { Witness } from '../support/witness.ts'
 
 export const DIAL_OPTIONS = { ...SUITE_LIMITS, path: '/peer', dialTimeoutMs: 30_000 } as const
 

@@ -6,8 +6,8 @@ import { describe, expect, it, vi } from 'vitest'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { TcpConnection } from '../../src/transport/tcp-connection.ts'
 import { listenTcp } from '../../src/transport/tcp-listener.ts'
-import { atEnd } from '../suites/cleanup.ts'
-import { VirtualTime } from '../suites/virtual-time.ts'
+import { atEnd } from '../support/cleanup.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
 
 const ignore = (): void => {}
 const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }

@@ -7,8 +7,8 @@ import type { Link } from '../../src/core/ports.ts'
 import { HELLO_BYTES_MAX, UNIDENTIFIED_CONNECTIONS_MAX } from '../../src/transport/unidentified-connections.ts'
 import type { ListenOptions } from '../../src/transport/ws-listener.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
-import { RUNS_SLOW_TESTS } from '../suites/depth.ts'
-import { Witness } from '../suites/witness.ts'
+import { RUNS_SLOW_TESTS } from '../support/depth.ts'
+import { Witness } from '../support/witness.ts'
 import { DIAL_OPTIONS, dialled, frameHeader, rawUpgrade, until, witnessed } from './sockets.ts'
 
 /** Closes its link after a first frame that does not begin with `hey`. */

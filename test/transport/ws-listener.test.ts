@@ -10,8 +10,8 @@ import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Listening } from '../../src/transport/ws-listener.ts'
-import { numberedFrame, SUITE_LIMITS } from '../suites/transport-suite.ts'
-import { Witness } from '../suites/witness.ts'
+import { numberedFrame, SUITE_LIMITS } from '../support/transport-suite.ts'
+import { Witness } from '../support/witness.ts'
 import { dialled, exchange, listen, rawUpgrade, turns, until, witnessed } from './sockets.ts'
 
 /** Proves that the listener still serves: a new link opens. */

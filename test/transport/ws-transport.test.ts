@@ -8,8 +8,8 @@ import { WebSocket, WebSocketServer } from 'ws'
 import type { Transport } from '../../src/core/ports.ts'
 import { createWebSocketTransport, type WebSocketConstructor } from '../../src/transport/browser-transport.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
-import { numberedFrame, SUITE_LIMITS, transportSuite } from '../suites/transport-suite.ts'
-import { Witness } from '../suites/witness.ts'
+import { numberedFrame, SUITE_LIMITS, transportSuite } from '../support/transport-suite.ts'
+import { Witness } from '../support/witness.ts'
 import { DIAL_OPTIONS, dialled, listen, loopback, tcpServer, turns, until } from './sockets.ts'
 
 /** The reason with which a dial closes before it has opened. */

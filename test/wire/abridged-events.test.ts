@@ -6,7 +6,7 @@ import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { HLC_MAX } from '../../src/core/model/hybrid-clock.ts'
 import { AbridgedEvents } from '../../src/wire/client/abridged-events.ts'
 import { decodeNodeFrame, encodeNodeFrame } from '../../src/wire/client/codec.ts'
-import { depth } from '../suites/depth.ts'
+import { depth } from '../support/depth.ts'
 
 const ORIGINS = Array.from({ length: 80 }, (_, at) => `n${at}/1/0/0123456789`)
 const RANGE = { gte: 'text/' }

@@ -6,7 +6,7 @@
 
 import { fail } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../../until.ts'
+import { until } from '../../support/until.ts'
 import type { BenchOptions } from '../options.ts'
 import { redisVersion } from '../redis-server.ts'
 import { type Bench, quantile, type Row } from '../rounds.ts'

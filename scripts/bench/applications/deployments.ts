@@ -3,9 +3,9 @@
  * one replica in another process, and all of them write a log that they sync once a second.
  */
 
-import { RemoteModule } from '../../remote-module.ts'
-import type { Scope } from '../../scope.ts'
-import { until } from '../../until.ts'
+import { RemoteModule } from '../../support/remote-module.ts'
+import type { Scope } from '../../support/scope.ts'
+import { until } from '../../support/until.ts'
 import type { RedisClient } from '../redis-client.ts'
 import { startRedisPair } from '../redis-server.ts'
 import { type ChildNode, childNode } from '../remote-node.ts'

@@ -3,7 +3,7 @@
  * a write. Simulated time is exact, so one round is enough. The table shows the goals beside the figures.
  */
 
-import type { Say } from '../../part.ts'
+import type { Say } from '../../support/part.ts'
 import { numbersIn } from '../options.ts'
 import { type Bench, quantile } from '../rounds.ts'
 import { Crowd } from './crowd.ts'

@@ -3,7 +3,7 @@
  * no other part uses.
  */
 
-import { Scope } from '../../scope.ts'
+import { Scope } from '../../support/scope.ts'
 import type { Bench, Row } from '../rounds.ts'
 import { durablePuts } from './durable-puts.ts'
 import { starts } from './starts.ts'

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { type Client, connect, type StatusReport, string } from '../../../src/client/index.ts'
 import { storeErrorOf } from '../../chaos/ledger.ts'
-import { freePorts } from '../../free-ports.ts'
-import type { Scope } from '../../scope.ts'
-import { ServedNode } from '../../served-node.ts'
+import { freePorts } from '../../support/free-ports.ts'
+import type { Scope } from '../../support/scope.ts'
+import { ServedNode } from '../../support/served-node.ts'
 import type { Build } from '../release.ts'
 import type { NarrowLink, Side } from './narrow-link.ts'
 

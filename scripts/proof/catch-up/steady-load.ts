@@ -6,8 +6,8 @@
 import { deepStrictEqual } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../../src/client/index.ts'
-import { startLanes } from '../../lanes.ts'
-import { contentsOf } from '../../served-node.ts'
+import { startLanes } from '../../support/lanes.ts'
+import { contentsOf } from '../../support/served-node.ts'
 
 export const PAGE_PREFIX = 'page/'
 export const PAGE_BYTES = 10_000

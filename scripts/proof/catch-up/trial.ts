@@ -1,8 +1,8 @@
 /** One node catches up with another over a narrow link while writes continue. Afterwards both must hold the same data. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Scope } from '../../scope.ts'
-import { until } from '../../until.ts'
+import { Scope } from '../../support/scope.ts'
+import { until } from '../../support/until.ts'
 import type { Build } from '../release.ts'
 import { LinkedNode, type PeakMemory } from './linked-node.ts'
 import { NarrowLink } from './narrow-link.ts'

@@ -5,9 +5,9 @@
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { messageOf, type Say } from '../../part.ts'
-import type { Scope } from '../../scope.ts'
-import type { ServeOptions } from '../../served-node.ts'
+import { messageOf, type Say } from '../../support/part.ts'
+import type { Scope } from '../../support/scope.ts'
+import type { ServeOptions } from '../../support/served-node.ts'
 
 const V1_FILES = { limit: 'memory.limit_in_bytes', swap: 'memory.swappiness', events: 'memory.oom_control' }
 const V2_FILES = { limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' }

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, type StatusReport } from '../../../src/client/index.ts'
 import { storeErrorOf } from '../../chaos/ledger.ts'
-import { startLanes } from '../../lanes.ts'
-import { machineMs } from '../../machine-clock.ts'
-import type { Scope } from '../../scope.ts'
+import { startLanes } from '../../support/lanes.ts'
+import { machineMs } from '../../support/machine-clock.ts'
+import type { Scope } from '../../support/scope.ts'
 import type { ServedCluster } from '../served-cluster.ts'
 
 const INTERVAL_MS = 1_000

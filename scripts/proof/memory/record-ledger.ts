@@ -7,7 +7,7 @@
 import type { Store } from '../../../src/client/index.ts'
 import type { Rng } from '../../../src/core/model/rng.ts'
 import { Ledger } from '../../chaos/ledger.ts'
-import { machineMs } from '../../machine-clock.ts'
+import { machineMs } from '../../support/machine-clock.ts'
 import type { Fault } from './fault-plan.ts'
 
 export const RECORD_PREFIX = 'record/'

@@ -3,7 +3,7 @@
 import { queueLimits } from '../../../src/node/container-fit.ts'
 import { quantile } from '../../bench/rounds.ts'
 import type { Counts } from '../../chaos/counts.ts'
-import type { Say } from '../../part.ts'
+import type { Say } from '../../support/part.ts'
 import type { ServedCluster } from '../served-cluster.ts'
 import type { Application } from './application.ts'
 import type { CacheLoad } from './cache-load.ts'

@@ -6,9 +6,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HearsayError } from '../../../src/client/index.ts'
 import { Counts } from '../../chaos/counts.ts'
-import { startLanes } from '../../lanes.ts'
-import { messageOf } from '../../part.ts'
-import { until } from '../../until.ts'
+import { startLanes } from '../../support/lanes.ts'
+import { messageOf } from '../../support/part.ts'
+import { until } from '../../support/until.ts'
 import { PATIENCE_MS } from './workload.ts'
 
 /** Leaves processor time to the other workloads. Each pause is random, so that no caller always finds a lock taken. */

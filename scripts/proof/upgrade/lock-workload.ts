@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
-import { messageOf } from '../../part.ts'
+import { messageOf } from '../../support/part.ts'
 import { CallLoops, type StepOutcome } from './call-loops.ts'
 import type { Workload } from './workload.ts'
 

@@ -5,8 +5,8 @@
 
 import * as Y from 'yjs'
 import type { HearsayProvider } from '../../../src/adapters/yjs.ts'
-import { messageOf } from '../../part.ts'
-import { until } from '../../until.ts'
+import { messageOf } from '../../support/part.ts'
+import { until } from '../../support/until.ts'
 import { CallLoops, isTransient, type StepOutcome } from './call-loops.ts'
 import { type Caller, PATIENCE_MS, type Workload } from './workload.ts'
 

@@ -1,6 +1,6 @@
 /** Starts a workload for each feature of a release. */
 
-import type { Scope } from '../../scope.ts'
+import type { Scope } from '../../support/scope.ts'
 import { type Build, CURRENT, type Feature } from '../release.ts'
 import { AgreedWorkload } from './agreed-workload.ts'
 import { LeaseWorkload } from './lease-workload.ts'

@@ -2,11 +2,11 @@
 
 import { createServer } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Chromium } from '../../../scripts/chromium.ts'
-import { HAS_CHROMIUM, startChromium, untilShown } from '../../suites/browser.ts'
-import { bundle } from '../../suites/bundle.ts'
-import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
-import { eventually, listen } from '../../suites/nodes.ts'
+import type { Chromium } from '../../../scripts/support/chromium.ts'
+import { HAS_CHROMIUM, startChromium, untilShown } from '../../support/browser.ts'
+import { bundle } from '../../support/bundle.ts'
+import { RUNS_SLOW_TESTS } from '../../support/depth.ts'
+import { eventually, listen } from '../../support/nodes.ts'
 import { NO_NODE, open, startStore } from './editors.ts'
 
 if (!HAS_CHROMIUM) process.stderr.write('No Chromium here (or CHROMIUM_PATH): the Yjs provider is not tried in one.\n')

@@ -4,8 +4,8 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { HearsayProvider } from '../../../src/adapters/yjs.ts'
-import { atEnd } from '../../suites/cleanup.ts'
-import { startClient, startNode } from '../../suites/nodes.ts'
+import { atEnd } from '../../support/cleanup.ts'
+import { startClient, startNode } from '../../support/nodes.ts'
 
 it.each(['embedded', 'remote'])('listeners run in the context in which their %s provider was created', async (kind) => {
   const node = await startNode()

@@ -1,7 +1,7 @@
 /** Editors and devices for the tests of the Yjs provider. Each ends with its test. */
 
 import * as Y from 'yjs'
-import { TcpLine } from '../../../scripts/tcp-line.ts'
+import { TcpLine } from '../../../scripts/support/tcp-line.ts'
 import { HearsayProvider, type ProviderOptions } from '../../../src/adapters/yjs.ts'
 import type { Client, ConnectOptions } from '../../../src/client/client.ts'
 import { bytes } from '../../../src/client/codecs/codec.ts'
@@ -9,8 +9,8 @@ import type { Store } from '../../../src/client/store/store.ts'
 import type { ErrorCode } from '../../../src/core/errors.ts'
 import { offline } from '../../../src/offline/index.ts'
 import type { OfflineMirror } from '../../../src/offline/offline-options.ts'
-import { atEnd } from '../../suites/cleanup.ts'
-import { eventually, startClient, startNode } from '../../suites/nodes.ts'
+import { atEnd } from '../../support/cleanup.ts'
+import { eventually, startClient, startNode } from '../../support/nodes.ts'
 
 export type AnyStore = Pick<Store<unknown>, 'sub'>
 

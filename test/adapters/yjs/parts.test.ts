@@ -10,7 +10,7 @@ import { IdRanges } from '../../../src/adapters/yjs/id-ranges.ts'
 import { PieceKeys } from '../../../src/adapters/yjs/piece-keys.ts'
 import { StoredUpdates } from '../../../src/adapters/yjs/stored-updates.ts'
 import { applyUpdate, encodeEdits } from '../../../src/adapters/yjs/update-encoding.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { anEdit, applyEdit, contentOf } from './random-edits.ts'
 
 describe('sets of ids', () => {

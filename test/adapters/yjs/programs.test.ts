@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { HearsayProvider } from '../../../src/adapters/yjs.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
-import { atEnd, describeTogether } from '../../suites/cleanup.ts'
+import { atEnd, describeTogether } from '../../support/cleanup.ts'
 import { Editor, NO_NODE, open, putAll, read, remote, startStore, updatesOf, withBatch } from './editors.ts'
 
 async function deletedDocument() {

@@ -8,10 +8,10 @@ import * as Y from 'yjs'
 import { HearsayProvider, type ProviderStatus } from '../../../src/adapters/yjs.ts'
 import { bytes } from '../../../src/client/codecs/codec.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
-import { bundle } from '../../suites/bundle.ts'
-import { atEnd, describeTogether, scratchFolder } from '../../suites/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
-import { eventually, startClient, startNode } from '../../suites/nodes.ts'
+import { bundle } from '../../support/bundle.ts'
+import { atEnd, describeTogether, scratchFolder } from '../../support/cleanup.ts'
+import { RUNS_SLOW_TESTS } from '../../support/depth.ts'
+import { eventually, startClient, startNode } from '../../support/nodes.ts'
 import {
   Editor,
   MANY,

@@ -8,9 +8,9 @@ import { bytes } from '../../../src/client/codecs/codec.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import { offline } from '../../../src/offline/index.ts'
 import type { OfflineMirror } from '../../../src/offline/offline-options.ts'
-import { atEnd, describeTogether, scratchFolder } from '../../suites/cleanup.ts'
-import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
-import { eventually, startClient, startCluster, startNode } from '../../suites/nodes.ts'
+import { atEnd, describeTogether, scratchFolder } from '../../support/cleanup.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../support/depth.ts'
+import { eventually, startClient, startCluster, startNode } from '../../support/nodes.ts'
 import {
   type AnyStore,
   download,

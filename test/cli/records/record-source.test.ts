@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { readRecords } from '../../../src/cli/records/import-lines.ts'
 import { type RecordLine, textOfLine } from '../../../src/cli/records/line-reader.ts'
 import type { CodecName } from '../../../src/cli/terminal/value-form.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 
 async function read(text: string, keyField?: string, codec: CodecName = 'json'): Promise<RecordLine[]> {
   const found: RecordLine[] = []

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { SESSION_SCANS_MAX } from '../../../src/server/session-scans.ts'
-import { startClient, startNode } from '../../suites/nodes.ts'
+import { startClient, startNode } from '../../support/nodes.ts'
 
 it('a client runs more short scans at once than it has snapshots', async () => {
   const client = startClient((await startNode()).url)

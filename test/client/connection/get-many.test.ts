@@ -2,8 +2,8 @@
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { decodeClientFrame, decodeNodeFrame, encodeNodeFrame } from '../../../src/wire/client/codec.ts'
-import { MemoryEnd } from '../../suites/memory-net.ts'
-import { A, B, connected, withTwoNodes } from '../../suites/virtual-client.ts'
+import { MemoryEnd } from '../../support/memory-net.ts'
+import { A, B, connected, withTwoNodes } from '../../support/virtual-client.ts'
 
 const KEYS = Array.from({ length: 44 }, (_, at) => `k${at}`)
 const large = (letter: string): string => letter.repeat(1_000_000)

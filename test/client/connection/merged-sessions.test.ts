@@ -8,7 +8,7 @@ import { type Client, connectOver } from '../../../src/client/client.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import type { Host } from '../../../src/host/host.ts'
 import { DiskStage } from '../../host/disk-stage.ts'
-import { startServer } from '../../suites/session-server.ts'
+import { startServer } from '../../support/session-server.ts'
 
 const URL = 'ws://clients:1'
 /** Less than the time for which a client waits for a node to catch up, ms. */

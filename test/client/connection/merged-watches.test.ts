@@ -9,7 +9,7 @@ import { json } from '../../../src/client/codecs/codec.ts'
 import type { Store, Watch } from '../../../src/client/store/store.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { DiskStage } from '../../host/disk-stage.ts'
-import { startServer } from '../../suites/session-server.ts'
+import { startServer } from '../../support/session-server.ts'
 
 const A = 'ws://client-a:1'
 

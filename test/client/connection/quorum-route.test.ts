@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { PendingCalls } from '../../../src/client/connection/pending-calls.ts'
 import { type Line, QuorumRoute, RETURN_MS } from '../../../src/client/connection/quorum-route.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
-import { VirtualTime } from '../../suites/virtual-time.ts'
+import { VirtualTime } from '../../support/virtual-time.ts'
 
 const NO_QUORUM = new HearsayError('ERR_NO_MAJORITY', 'no link')
 

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { connectOver } from '../../../src/client/client.ts'
 import { decodeClientFrame } from '../../../src/wire/client/codec.ts'
-import { A, errorOf, virtual } from '../../suites/virtual-client.ts'
+import { A, errorOf, virtual } from '../../support/virtual-client.ts'
 
 /** Lets all promises run, but neither the virtual turn nor the network. */
 const nextCallback = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

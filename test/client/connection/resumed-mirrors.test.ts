@@ -8,8 +8,8 @@ import { json } from '../../../src/client/codecs/codec.ts'
 import type { Store } from '../../../src/client/store/store.ts'
 import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { DiskStage } from '../../host/disk-stage.ts'
-import { depth } from '../../suites/depth.ts'
-import { startServer } from '../../suites/session-server.ts'
+import { depth } from '../../support/depth.ts'
+import { startServer } from '../../support/session-server.ts'
 
 const URL = 'ws://client-a:1'
 const KEYS = ['counter', 'map', 'plain']

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { RateLimitStore } from '../../../src/adapters/rate-limit.ts'
 import type { Client } from '../../../src/client/client.ts'
-import type { MemoryEnd } from '../../suites/memory-net.ts'
-import { A, AGE_MS, B, connected, errorOf, withTwoNodes } from '../../suites/virtual-client.ts'
+import type { MemoryEnd } from '../../support/memory-net.ts'
+import { A, AGE_MS, B, connected, errorOf, withTwoNodes } from '../../support/virtual-client.ts'
 
 const UNKNOWN_OUTCOME = { code: 'ERR_UNREACHABLE', maybeApplied: true }
 

@@ -6,8 +6,8 @@ import { runProgram } from '../../../sim/program/run-program.ts'
 import { planWith } from '../../../sim/scenarios/scenario.ts'
 import type { Client } from '../../../src/client/client.ts'
 import { string } from '../../../src/client/codecs/codec.ts'
-import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
-import { A, virtual } from '../../suites/virtual-client.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../support/depth.ts'
+import { A, virtual } from '../../support/virtual-client.ts'
 
 /** Simulated links show a frame only when it is whole, as those of browsers do. */
 async function onSlowLine(

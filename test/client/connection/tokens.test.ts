@@ -12,8 +12,8 @@ import { embeddedStore } from '../../../src/node/embedded-store.ts'
 import { decodeClientFrame } from '../../../src/wire/client/codec.ts'
 import { cursorToText } from '../../../src/wire/client/cursor-codec.ts'
 import { DiskStage, put } from '../../host/disk-stage.ts'
-import { startServer } from '../../suites/session-server.ts'
-import { errorOf } from '../../suites/virtual-client.ts'
+import { startServer } from '../../support/session-server.ts'
+import { errorOf } from '../../support/virtual-client.ts'
 
 const SECRETS = readSecrets('S'.repeat(40), 'secret')
 const [SECRET] = SECRETS.all

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { WatchBacklog } from '../../../src/client/connection/watch-backlog.ts'
 import type { WatchItem } from '../../../src/client/store/byte-store.ts'
 import { liveEntry } from '../../../src/core/model/entry.ts'
-import { PEER_ORIGIN } from '../../suites/peer.ts'
+import { PEER_ORIGIN } from '../../support/peer.ts'
 
 it('delivers boundaries with whole batches even to a reader that never catches up', () => {
   const copy = new Map<string, number>()

@@ -9,7 +9,7 @@ import type { Store } from '../../../src/client/store/store.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import { type LiveEntry, liveEntry } from '../../../src/core/model/entry.ts'
 import { meetsCondition, type Put } from '../../../src/core/model/write-request.ts'
-import { VirtualTime } from '../../suites/virtual-time.ts'
+import { VirtualTime } from '../../support/virtual-time.ts'
 
 const TIMEOUT_MS = 10_000
 const ROUND_TRIP_MS = 100

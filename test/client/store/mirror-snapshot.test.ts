@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { SnapshotMirror } from '../../../src/client/store/store.ts'
-import { startNode } from '../../suites/nodes.ts'
+import { startNode } from '../../support/nodes.ts'
 
 it('reports the age of a mirror through a proxy, as in the reactive state of Vue', async () => {
   const node = await startNode()

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeText, encodeIntoPool, encodeText } from '../../../src/client/codecs/utf8.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 
 const aPart = fc.oneof(fc.string({ maxLength: 3 }), fc.string({ unit: 'binary', maxLength: 3 }), fc.constant('€'))
 const aText = fc.tuple(aPart, fc.constantFrom(1, 21, 64, 65, 700, 2_048)).map(([part, count]) => part.repeat(count))

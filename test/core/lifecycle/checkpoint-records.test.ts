@@ -6,7 +6,7 @@ import type { Checkpoint } from '../../../src/core/lifecycle/checkpoint-records.
 import { isSpared } from '../../../src/core/model/collection.ts'
 import { HLC_MAX, HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
 import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { cluster } from '../clusters.ts'
 import { absentMember, checkpointOf, entriesOf, keysOf, put, TINY_BACKLOG } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'

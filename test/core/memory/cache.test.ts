@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import type { Change, Put } from '../../../src/core/model/write-request.ts'
-import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../../support/depth.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import {

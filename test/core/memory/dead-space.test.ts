@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
-import { survivorsOf } from '../../suites/garbage.ts'
+import { survivorsOf } from '../../support/garbage.ts'
 import { cluster } from '../clusters.ts'
 import { ReplicaBench } from '../replica-bench.ts'
 import { keysOf, put } from './short-memory.ts'

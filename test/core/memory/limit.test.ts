@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { toElement } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { RUNS_SLOW_TESTS } from '../../suites/depth.ts'
+import { RUNS_SLOW_TESTS } from '../../support/depth.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { checkpointOf, clusterWith, fill, heldKeysOf, keysOf, put, refusalOf, restarted } from './short-memory.ts'

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { largeChunkBytes } from '../../../src/core/store/table/chunks.ts'
-import { growthDuring } from '../../suites/chunk-growth.ts'
+import { growthDuring } from '../../support/chunk-growth.ts'
 import { cluster } from '../clusters.ts'
 import { deliverAll, linkAll, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { keysOf, put } from './short-memory.ts'

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareWrites, type Entry, isExpired } from '../../../src/core/model/entry.ts'
 import { resolveKey } from '../../../src/core/reconcile/resolve-key.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { cluster, contentHash, runAlone } from '../clusters.ts'
 import {
   absentMember,

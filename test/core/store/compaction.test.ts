@@ -6,7 +6,7 @@ import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
 import { StagedEntries } from '../../../src/core/store/staged-entries.ts'
 import type { Store } from '../../../src/core/store/store.ts'
-import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { newStore, SEED, WITH_VALUES } from './stepped-store.ts'
 

@@ -6,7 +6,7 @@ import { collectionUpTo } from '../../../src/core/model/collection.ts'
 import { type Entry, entrySize, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { elementKeyOf } from '../../../src/core/model/hidden-key.ts'
 import type { Store } from '../../../src/core/store/store.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { aStoreStep, BEGIN_MS, hlcAt, newStore, SteppedStore } from './stepped-store.ts'
 

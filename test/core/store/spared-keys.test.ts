@@ -6,7 +6,7 @@ import { type Collection, collectionUpTo } from '../../../src/core/model/collect
 import { collectableFrom, type Entry, liveEntry, mergeEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
 import { CollectionQueue } from '../../../src/core/store/collection-queue.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { BEGIN_MS, heldOf, hlcAt, KEYS, newStore } from './stepped-store.ts'
 

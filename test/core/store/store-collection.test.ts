@@ -11,7 +11,7 @@ import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import type { KeyRange } from '../../../src/core/model/key-range.ts'
 import { VersionVector } from '../../../src/core/model/version-vector.ts'
 import type { Store } from '../../../src/core/store/store.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { aStoreStep, BEGIN_MS, heldOf, hlcAt, KEYS, SteppedStore, type StoreStep } from './stepped-store.ts'
 

@@ -10,7 +10,7 @@ import { LoggedValues } from '../../../src/core/protocol/logged-values.ts'
 import type { Store } from '../../../src/core/store/store.ts'
 import { RecordDecoder } from '../../../src/storage/format/record-decoder.ts'
 import { bodyBytesBound, encodeBody } from '../../../src/storage/format/record-encoder.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { anOrigin } from '../arbitraries.ts'
 import { newStore } from './stepped-store.ts'
 

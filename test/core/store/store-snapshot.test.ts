@@ -6,7 +6,7 @@ import { type Entry, liveEntry, withoutValue } from '../../../src/core/model/ent
 import { compareKeys } from '../../../src/core/model/key.ts'
 import type { Store } from '../../../src/core/store/store.ts'
 import type { StoreSnapshot } from '../../../src/core/store/store-snapshot.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { aStoreStep, heldOf, KEYS, newStore, SteppedStore, WITH_VALUES } from './stepped-store.ts'
 

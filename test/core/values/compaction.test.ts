@@ -9,7 +9,7 @@ import { expect, it } from 'vitest'
 import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { add, deleteAll, set } from '../../../src/core/values/operations.ts'
 import { compact } from '../../../src/core/values/upkeep/compaction.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { MemoryNode } from './memory-node.ts'
 
 const NODES = 3

@@ -6,7 +6,7 @@ import { compareVersions, type Entry } from '../../../src/core/model/entry.ts'
 import { add, deleteAll, put, set } from '../../../src/core/values/operations.ts'
 import { readParts } from '../../../src/core/values/reading.ts'
 import { removeElement } from '../../../src/core/values/removals.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { MemoryNode } from './memory-node.ts'
 
 const RUNS = ['a', 'b', 'c'] as const

@@ -8,7 +8,7 @@ import { compareKeys } from '../../../src/core/model/key.ts'
 import { seedOf } from '../../../src/core/sketch/key-hash.ts'
 import { Store } from '../../../src/core/store/store.ts'
 import { Families, LISTED_ROWS_MAX, NO_ROW } from '../../../src/core/values/rows/families.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 
 const [ORIGIN = ''] = ORIGINS

@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf } from '../../../src/core/values/counter.ts'
-import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../support/depth.ts'
 import { cluster, contentHash, runAlone } from '../clusters.ts'
 import { absentMember, bringBack, isolateAfterOneWayHeartbeat, KEEP_HEARTBEATS } from '../memory/short-memory.ts'
 import { linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'

@@ -9,7 +9,7 @@ import type { Change } from '../../../src/core/model/write-request.ts'
 import { contentOf, scoreOf } from '../../../src/core/values/counter.ts'
 import { expiryOf, winningExpiry } from '../../../src/core/values/expiry-order.ts'
 import { collectionOf, type Value } from '../../../src/core/values/value.ts'
-import { depth, RUNS_SLOW_TESTS } from '../../suites/depth.ts'
+import { depth, RUNS_SLOW_TESTS } from '../../support/depth.ts'
 import { cluster, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { ELEMENT_WRITE_BYTES } from '../../../src/core/values/element-cost.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { cluster } from '../clusters.ts'
 
 const key = 'k'

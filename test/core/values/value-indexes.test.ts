@@ -8,7 +8,7 @@ import { elementKeyOf, shardPrefixOf } from '../../../src/core/model/hidden-key.
 import { encodeMarker } from '../../../src/core/values/markers.ts'
 import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
 import { collectionOf } from '../../../src/core/values/value.ts'
-import { depth } from '../../suites/depth.ts'
+import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { KEY, MemoryNode } from './memory-node.ts'
 

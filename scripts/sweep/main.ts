@@ -6,14 +6,14 @@
 import { availableParallelism } from 'node:os'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { SWARM_DEFAULTS } from '../sim/plan/swarm.ts'
-import { brisk } from '../sim/scenarios/brisk.ts'
-import { type SeedReport, soak } from '../sim/soak/soak.ts'
-import { SoakTally } from '../sim/soak/soak-tally.ts'
-import { say } from './part.ts'
-import { currentBuild, SavedResults } from './sweep/saved-results.ts'
-import { TARGETS, type Target } from './sweep/targets.ts'
-import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './sweep/verdict.ts'
+import { SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
+import { brisk } from '../../sim/scenarios/brisk.ts'
+import { type SeedReport, soak } from '../../sim/soak/soak.ts'
+import { SoakTally } from '../../sim/soak/soak-tally.ts'
+import { say } from '../support/part.ts'
+import { currentBuild, SavedResults } from './saved-results.ts'
+import { TARGETS, type Target } from './targets.ts'
+import { grownExemptions, missedCounters, missedFaults, wrongKeys } from './verdict.ts'
 
 const argv = yargs(hideBin(process.argv))
   .scriptName('npm run sim:sweep --')

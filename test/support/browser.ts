@@ -1,6 +1,6 @@
 /** Starts a minimal Chromium for tests, and waits for content in its page. */
 
-import { Chromium, findChromium } from '../../scripts/chromium.ts'
+import { Chromium, findChromium } from '../../scripts/support/chromium.ts'
 import { PATIENCE_MS } from './patience.ts'
 
 const file = findChromium()

@@ -5,7 +5,7 @@
  */
 
 import { join } from 'node:path'
-import type { StatusReport } from '../src/client/index.ts'
+import type { StatusReport } from '../../src/client/index.ts'
 import { freePorts } from './free-ports.ts'
 import { until } from './until.ts'
 

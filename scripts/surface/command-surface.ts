@@ -7,7 +7,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Subprocess, type Transcript } from './subprocess.ts'
+import { Subprocess, type Transcript } from '../support/subprocess.ts'
 
 /** A command that has started. */
 interface StartedCommand {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { Scope } from './scope.ts'
 import { Subprocess } from './subprocess.ts'
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const COMMAND_MS_MAX = 900_000
 const WITHOUT_TELEMETRY = {
   DO_NOT_TRACK: '1',

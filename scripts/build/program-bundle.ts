@@ -1,18 +1,19 @@
 /**
- * Bundles the `hearsay` command into `dist/src/program`, and the modules `hearsay`, `hearsay/client` and `hearsay/offline`
- * into `dist/src/library`. That halves the CPU time of their start: Node.js loads a few large files instead of 80 to 300 small
+ * Bundles the `hearsay` command into `dist/src/program`, and the modules `hearsay`, `hearsay/client`, `hearsay/offline` and
+ * `hearsay/sim` into `dist/src/library`. That halves the CPU time of their start: Node.js loads a few large files instead of 80 to 300 small
  * ones. Each verb stays a file of its own, and loads when it runs. Files in `chunks/` are as deep as those in
  * `src/cli/…`, so that paths relative to a module stay right. All are ASCII, since one other character makes V8 read a
  * whole file as UTF-16. Each bundle for Node.js first checks the version of Node.js (`node-version/`).
  */
 
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join, relative, sep } from 'node:path'
 import { build, type Plugin } from 'rolldown'
 
 const CHECK = 'node-version'
 const YARGS_FALLBACK = 'mainFilename || process.cwd()'
+const SIMULATOR_PATH = '`../../../sim/'
 const CHECK_FILE = 'scripts/node-version/library.js'
 /** The other entries run in browsers too, and need a store from one of these. */
 const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline', 'sim'])
@@ -40,14 +41,25 @@ const IMPORT_BUILTINS: Plugin = {
 
 /** `root` is the folder of the repository. */
 export async function bundleProgram(root: string): Promise<void> {
-  // The simulator is no part of the bundle and throws the same errors, so both must share the class.
-  const errors = join(root, 'src/core/errors.ts')
-  const msgpackr = join(root, 'src/client/store/msgpackr.ts')
-  const program = await build({
+  await bundleMsgpackr(root)
+  await Promise.all([bundleCommand(root), bundleLibrary(root), bundleCommonJs(root)])
+}
+
+/** The modules that stay outside the bundles. The adapters and all bundles must throw the same class of errors. */
+function sharedModules(root: string): Record<string, string> {
+  return {
+    [join(root, 'src/core/errors.ts')]: '../core/errors.js',
+    [join(root, 'src/client/store/msgpackr.ts')]: '../client/store/msgpackr.js',
+  }
+}
+
+async function bundleCommand(root: string): Promise<void> {
+  const shared = sharedModules(root)
+  const { output } = await build({
     cwd: root,
     input: { main: 'scripts/node-version/command.js', 'chunks/exit-with-parent': 'src/cli/demo/exit-with-parent.ts' },
     platform: 'node',
-    external: (id, importer) => id === errors || id === msgpackr || isLoadedAtRunTime(id, importer),
+    external: (id, importer) => id in shared || isLoadedAtRunTime(id, importer),
     plugins: [
       {
         // Node.js scans the text of each CommonJS file that a module imports. `require` spares the scan of all of ws.
@@ -66,9 +78,14 @@ export async function bundleProgram(root: string): Promise<void> {
         transform: (code) => (code.includes(YARGS_FALLBACK) ? code.replace(YARGS_FALLBACK, '__dirname') : null),
       },
       {
+        name: 'bundled-simulator',
+        transform: (code) =>
+          code.includes(SIMULATOR_PATH) ? code.replace(SIMULATOR_PATH, '`../../library/sim-') : null,
+      },
+      {
         // package.json says that no module has side effects, but the command consists of them.
         name: 'keep-command',
-        transform: (_, id) => (id === join(root, 'src/cli/main.ts') ? { moduleSideEffects: true } : null),
+        transform: (_, id) => (id === join(root, 'src/cli/program.ts') ? { moduleSideEffects: true } : null),
       },
     ],
     checks: { ineffectiveDynamicImport: false },
@@ -78,19 +95,31 @@ export async function bundleProgram(root: string): Promise<void> {
       comments: false,
       postBanner: ({ moduleIds }) => licencesOf(moduleIds),
       chunkFileNames: 'chunks/[name].js',
-      paths: { [errors]: '../core/errors.js', [msgpackr]: '../client/store/msgpackr.js' },
+      paths: shared,
     },
   })
-  const library = await build({
+  removeOthers(join(root, 'dist/src/program'), output)
+  // Early releases had their command at this path, and service files may still name it.
+  writeFileSync(join(root, 'dist/src/cli/main.js'), "#!/usr/bin/env node\nimport '../program/main.js'\n")
+}
+
+async function bundleLibrary(root: string): Promise<void> {
+  const shared = sharedModules(root)
+  const { output } = await build({
     cwd: root,
     input: {
       hearsay: 'src/index.ts',
       client: 'src/client/index.ts',
       offline: 'src/offline/index.ts',
+      sim: 'sim/index.ts',
+      // The command loads the first two by their paths, and the simulator runs the third in its threads.
+      'sim-command': 'sim/command.ts',
+      'sim-listing': 'sim/listing.ts',
+      'soak-worker': 'sim/soak/soak-worker.ts',
       [CHECK]: CHECK_FILE,
     },
     platform: 'node',
-    external: [errors, msgpackr, PACKAGES_BUT_WS],
+    external: [...Object.keys(shared), PACKAGES_BUT_WS],
     transform: WITHOUT_WS_ADDONS,
     plugins: [
       IMPORT_BUILTINS,
@@ -98,7 +127,8 @@ export async function bundleProgram(root: string): Promise<void> {
         // An old Node.js would refuse the import of a missing name before the check runs.
         name: 'late-crc32',
         resolveId: (source, importer) => (source === 'node:zlib' && !importer?.startsWith('\0') ? '\0zlib' : null),
-        load: (id) => (id === '\0zlib' ? "import zlib from 'node:zlib'\nexport const { crc32 } = zlib" : null),
+        load: (id) =>
+          id === '\0zlib' ? "import zlib from 'node:zlib'\nexport const { crc32, deflateRawSync } = zlib" : null,
       },
     ],
     output: {
@@ -108,21 +138,22 @@ export async function bundleProgram(root: string): Promise<void> {
       comments: false,
       postBanner: ({ moduleIds }) => licencesOf(moduleIds),
       chunkFileNames: '[name].js',
-      paths: { [errors]: '../core/errors.js', [msgpackr]: '../client/store/msgpackr.js' },
+      paths: shared,
     },
   })
-  removeOthers(join(root, 'dist/src/program'), program.output)
-  removeOthers(join(root, 'dist/src/library'), library.output)
+  removeOthers(join(root, 'dist/src/library'), output)
+}
+
+async function bundleMsgpackr(root: string): Promise<void> {
   await build({
     cwd: root,
-    input: msgpackr,
+    input: 'src/client/store/msgpackr.ts',
     platform: 'browser',
     output: {
       file: 'dist/src/client/store/msgpackr.js',
       banner: `/*!\n${readFileSync(join(root, 'node_modules/msgpackr/LICENSE'), 'utf8')}*/`,
     },
   })
-  await bundleCommonJs(root)
 }
 
 /**

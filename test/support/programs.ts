@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { Subprocess, type SubprocessOptions, type Transcript } from '../../scripts/subprocess.ts'
+import { Subprocess, type SubprocessOptions, type Transcript } from '../../scripts/support/subprocess.ts'
 import { atEnd } from './cleanup.ts'
 
 /** The bundled CLI, as shipped in the package. */

@@ -7,11 +7,11 @@
 
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { crashPoints } from './chaos/crash-points.ts'
-import { failingSync } from './chaos/failing-sync.ts'
-import { fullDisk } from './chaos/full-disk.ts'
-import { namespaces } from './chaos/namespaces.ts'
-import { powerLoss } from './chaos/power-loss.ts'
+import { crashPoints } from './crash-points.ts'
+import { failingSync } from './failing-sync.ts'
+import { fullDisk } from './full-disk.ts'
+import { namespaces } from './namespaces.ts'
+import { powerLoss } from './power-loss.ts'
 
 await yargs(hideBin(process.argv))
   .scriptName('npm run chaos --')

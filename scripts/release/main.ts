@@ -10,12 +10,12 @@ import { pathToFileURL } from 'node:url'
 import { build } from 'rolldown'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { commandOf, surfaceOf } from './command-surface.ts'
-import { refuse, say } from './part.ts'
-import { folderOf } from './proof/release.ts'
-import { Scope } from './scope.ts'
-import { guardedEntries, readManifest } from './surface/package-entries.ts'
-import { exportsByEntry, type PublicTypes, readPublicTypes } from './surface/public-types.ts'
+import { folderOf } from '../proof/release.ts'
+import { refuse, say } from '../support/part.ts'
+import { Scope } from '../support/scope.ts'
+import { commandOf, surfaceOf } from '../surface/command-surface.ts'
+import { guardedEntries, readManifest } from '../surface/package-entries.ts'
+import { exportsByEntry, type PublicTypes, readPublicTypes } from '../surface/public-types.ts'
 
 /** The modules of the archive, by their names in it. */
 const MODULES = {
@@ -23,7 +23,7 @@ const MODULES = {
   client: 'dist/src/client/index.js',
   offline: 'dist/src/offline/index.js',
   yjs: 'dist/src/adapters/yjs.js',
-  main: 'dist/src/cli/main.js',
+  main: 'dist/src/cli/program.js',
 }
 /** Packages stay outside. In particular, a provider must use the same copy of Yjs as its document. */
 const PACKAGES = /^[@\w][\w/-]*$/

@@ -6,9 +6,9 @@
 
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { fuzzLog, LOG_PARTS } from './fuzz/log.ts'
-import { wire } from './fuzz/wire.ts'
-import { runPart } from './part.ts'
+import { runPart } from '../support/part.ts'
+import { fuzzLog, LOG_PARTS } from './log.ts'
+import { wire } from './wire.ts'
 
 await yargs(hideBin(process.argv))
   .scriptName('npm run fuzz --')

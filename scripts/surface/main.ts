@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { say } from './part.ts'
-import { SNAPSHOT_FOLDER, takeSnapshot } from './surface/snapshot.ts'
+import { say } from '../support/part.ts'
+import { SNAPSHOT_FOLDER, takeSnapshot } from './snapshot.ts'
 
 yargs(hideBin(process.argv))
   .scriptName('surface')
@@ -14,7 +14,7 @@ yargs(hideBin(process.argv))
   .strict()
   .parseSync()
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = fileURLToPath(new URL('../../..', import.meta.url))
 const folder = join(root, SNAPSHOT_FOLDER)
 const snapshot = await takeSnapshot(root)
 rmSync(folder, { recursive: true, force: true })

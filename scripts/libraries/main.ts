@@ -7,13 +7,13 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { createNode } from '../src/index.ts'
-import { NPM_SUITES, type NpmSuite } from './libraries/npm-suites.ts'
-import { OutsideProject } from './outside-project.ts'
-import { messageOf, refuse, runPart, say } from './part.ts'
-import { Scope } from './scope.ts'
+import { createNode } from '../../src/index.ts'
+import { OutsideProject } from '../support/outside-project.ts'
+import { messageOf, refuse, runPart, say } from '../support/part.ts'
+import { Scope } from '../support/scope.ts'
+import { NPM_SUITES, type NpmSuite } from './npm-suites.ts'
 
-const CHECKS = fileURLToPath(new URL('../../scripts/libraries/checks', import.meta.url))
+const CHECKS = fileURLToPath(new URL('../../../scripts/libraries/checks', import.meta.url))
 const NODE_TEST = 'node --test --test-force-exit --test-timeout=300000 --test-concurrency=1 --test-reporter=spec'
 const PYTHON_PACKAGES = 'redis-py django django-redis flask-limiter celery'
 

@@ -8,13 +8,13 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import yargs from 'yargs'
 import { hideBin } from 'yargs/helpers'
-import { Deployment } from './frameworks/deployment.ts'
-import { SETUPS, type Setup } from './frameworks/setups.ts'
-import { OutsideProject, type Variables } from './outside-project.ts'
-import { messageOf, refuse, say } from './part.ts'
-import { Scope } from './scope.ts'
+import { OutsideProject, type Variables } from '../support/outside-project.ts'
+import { messageOf, refuse, say } from '../support/part.ts'
+import { Scope } from '../support/scope.ts'
+import { Deployment } from './deployment.ts'
+import { SETUPS, type Setup } from './setups.ts'
 
-const APPS = join(import.meta.dirname, '../../scripts/frameworks/apps')
+const APPS = join(import.meta.dirname, '../../../scripts/frameworks/apps')
 const PRODUCTION_SERVERS = 2
 const VISIT_INTERVAL_MS = 100
 

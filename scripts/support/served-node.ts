@@ -1,7 +1,7 @@
 /** Runs `hearsay serve`, in any version, as a child process with a client for it. */
 
-import { COMMAND_LINE, EXIT_WITH_PARENT_FLAGS } from '../src/cli/demo/spawn-node.ts'
-import { type Client, type Codec, connect, type Store, string } from '../src/client/index.ts'
+import { COMMAND_LINE, EXIT_WITH_PARENT_FLAGS } from '../../src/cli/demo/spawn-node.ts'
+import { type Client, type Codec, connect, type Store, string } from '../../src/client/index.ts'
 import type { Scope } from './scope.ts'
 import { type Exit, Subprocess } from './subprocess.ts'
 

@@ -1,0 +1,10 @@
+/** Builds the current sources before the first test, so that no test runs old code. */
+
+import { spawnSync } from 'node:child_process'
+import { ROOT } from './doc-page.ts'
+
+export function setup(): void {
+  // On Windows npm is a batch file, which only a shell runs.
+  const { status } = spawnSync('npm run --silent build', { cwd: ROOT, shell: true, stdio: 'inherit' })
+  if (status !== 0) throw new Error('the build failed: see above')
+}
