@@ -1,5 +1,7 @@
 /**
- * All tests, three files at a time, since some of them wait. Files share processes: V8 compiles the code once, which
+ * `npm test` runs the project `quick`; CI also runs the files named `*.slow.test.ts`.
+ *
+ * Three files run at a time, since some of them wait. Files share processes: V8 compiles the code once, which
  * halves the time. They import the compiled code in `dist`, which the setup brings up to date; Node.js loads it faster
  * than vitest transforms the sources. A file that replaces modules needs a process of its own, and the sources. The
  * limits are there to end a test that hangs.
@@ -11,31 +13,25 @@ import { defineConfig, type Plugin } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { TEST_TIMEOUT_MS } from './test/support/depth.ts'
 import { PATIENCE_MS } from './test/support/patience.ts'
+import { QuietReporter } from './test/support/quiet-reporter.ts'
 
-const ALL = ['test/**/*.test.ts']
-const REPLACING_MODULES = ['test/platform/full-folder.test.ts']
-const SETUP = 'test/support/program-setup.ts'
+const ALL = 'test/**/*.test.ts'
+const SLOW = 'test/**/*.slow.test.ts'
+const REPLACING_MODULES = 'test/platform/full-folder.slow.test.ts'
 /** These files take longest, in the order in which they begin: those that wait beside those that compute. */
 const LONG = [
   'scenarios/cut',
   'sim/scenarios',
+  'host/urgent-merges',
   'cli/demo',
-  'core/values/garbage',
+  'sim/past-runs',
   'scenarios/browser',
-  'core/values/large-values',
+  'core/memory/mass-removals',
   'scripts/bench',
   'dashboard/dashboard',
-  'node/node',
   'scenarios/quorum-failover',
-  'sim/program/simulate',
-  'package',
-  'node/leases',
-  'core/values/compaction',
-  'cli/elect',
-  'offline/offline',
-  'core/broadcast/broadcast',
-  'scripts/fuzz-log',
-  'cli/sim',
+  'budget/greedy-clients',
+  'server/feed-memory',
 ]
 
 /** Long files begin early, so that no core is idle while the last of them runs. */
@@ -43,7 +39,8 @@ class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rankOf = ({ moduleId, project }: TestSpecification): number => {
       if (project.name === 'isolated') return -1
-      const place = LONG.findIndex((name) => moduleId.endsWith(`/test/${name}.test.ts`))
+      if (project.name === 'quick') return LONG.length + 1
+      const place = LONG.findIndex((name) => moduleId.endsWith(`/test/${name}.slow.test.ts`))
       return place === -1 ? LONG.length : place
     }
     return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b))
@@ -73,6 +70,8 @@ const compiledSources: Plugin = {
 
 export default defineConfig({
   test: {
+    globalSetup: 'test/support/program-setup.ts',
+    reporters: [new QuietReporter()],
     testTimeout: TEST_TIMEOUT_MS,
     hookTimeout: 180_000,
     expect: { poll: { timeout: PATIENCE_MS, interval: 10 } },
@@ -91,9 +90,14 @@ export default defineConfig({
       {
         extends: true,
         plugins: [compiledSources],
-        test: { name: 'shared', include: ALL, exclude: REPLACING_MODULES, isolate: false, globalSetup: SETUP },
+        test: { isolate: false, name: 'quick', include: [ALL], exclude: [SLOW] },
       },
-      { extends: true, test: { name: 'isolated', include: REPLACING_MODULES } },
+      {
+        extends: true,
+        plugins: [compiledSources],
+        test: { isolate: false, name: 'slow', include: [SLOW], exclude: [REPLACING_MODULES] },
+      },
+      { extends: true, test: { name: 'isolated', include: [REPLACING_MODULES] } },
     ],
   },
 })

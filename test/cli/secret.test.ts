@@ -3,8 +3,7 @@
  * it.
  */
 
-import { chmodSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { chmodSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { readSecrets, Secret } from '../../src/access/secret.ts'
 import { checkSecretFiles } from '../../src/cli/doctor/machine.ts'
@@ -12,20 +11,11 @@ import type { StatusReport } from '../../src/core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from '../../src/diagnosis/access.ts'
 import type { NodeInspection } from '../../src/diagnosis/node-inspection.ts'
 import { envName, flagName } from '../../src/node/setting-names.ts'
-import { newFolder } from '../platform/folders.ts'
-import { RUNS_SLOW_TESTS } from '../support/depth.ts'
 import { itNeeds } from '../support/system.ts'
 import { type Ended, ends, run, start, startNode, VERBS } from './command.ts'
+import { S, secretFile, T } from './secret-setup.ts'
 
-const S = 'S'.repeat(40)
-const T = 'T'.repeat(40)
 const ID = new Secret(S).id
-
-function secretFile(text: string): string {
-  const path = join(newFolder(), 'secret')
-  writeFileSync(path, text, { mode: 0o600 })
-  return path
-}
 
 it('`hearsay secret` makes a new one each time', async () => {
   const made = await Promise.all([run(['secret']), run(['secret'])])
@@ -36,19 +26,6 @@ it('`hearsay secret` makes a new one each time', async () => {
   )
   expect(new Set(ids).size).toBe(2)
   expect(made[0]?.stdout.trim().length).toBe(43)
-})
-
-it.runIf(RUNS_SLOW_TESTS)('a running command follows a rotation of its secret file', async () => {
-  const path = secretFile(S)
-  const node = await startNode({ secretFile: path })
-  const watch = start(['watch', 'motd', '--url', node.url, '--secret-file', path])
-  await watch.stdout.until(/ready\n/)
-  writeFileSync(path, T)
-  await expect.poll(() => JSON.stringify(node.status()), { timeout: 30_000 }).toContain(new Secret(T).id)
-  await node.put('motd', 'rotated')
-  await Promise.race([watch.stdout.until(/rotated/), watch.ended])
-  watch.stop()
-  expect((await watch.ended).stdout).toContain('rotated')
 })
 
 it('no verb takes a secret as a flag, and the error names the variable and not the value', async () => {

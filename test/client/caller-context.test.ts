@@ -1,9 +1,6 @@
 /** Each function of the application runs in the async context of the call that it belongs to, whoever triggers it. */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { SessionStore } from '../../src/adapters/session.ts'
 import { inCallerContext } from '../../src/client/calls/caller-context.ts'
@@ -11,10 +8,8 @@ import { type Codec, json, string } from '../../src/client/codecs/codec.ts'
 import type { Elections } from '../../src/client/leases/lease.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
-import { offline } from '../../src/offline/index.ts'
 import { atEnd } from '../support/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../support/depth.ts'
-import { eventually, startClient, startNode, startVoter } from '../support/nodes.ts'
+import { startClient, startNode, startVoter } from '../support/nodes.ts'
 
 const user = new AsyncLocalStorage<string>()
 const asAda = <T>(call: () => T): T => user.run('ada', call)
@@ -65,12 +60,6 @@ describe.each<[string, (node: HearsayNode) => Store & Elections]>([
     await asBob(() => lease.release())
     await led
     await expectOnlyAdaIn('abort', 'work')
-  })
-
-  it.runIf(RUNS_SLOW_TESTS)('is kept for onNoVoters', async () => {
-    const kv = open(await startNode())
-    asAda(() => kv.acquire('job', { onNoVoters: spy('onNoVoters') })).catch(() => {})
-    await expectOnlyAdaIn('onNoVoters')
   })
 
   it('is kept for the codec and onError of reads and writes', async () => {
@@ -127,32 +116,6 @@ describe('the async context', () => {
     const kv = asAda(() => startClient(url, { token: () => spy('token')() ?? 'any', onStatus: spy('onStatus') }))
     await asBob(() => kv.has('a').finally(() => kv.close()))
     await expectOnlyAdaIn('token', 'onStatus')
-  })
-
-  it('of createNode is kept for logger and onLeft', async () => {
-    const other = await startNode()
-    const log = spy('logger')
-    const logger = { debug: log, info: log, warn: log, error: log }
-    const node = await asAda(() => startNode({ name: 'b', seeds: [other.url], logger, onLeft: spy('onLeft') }))
-    await asBob(() => node.leave())
-    await expectOnlyAdaIn('logger', 'onLeft')
-  })
-
-  it('of an offline mirror is kept for its options and listeners', async () => {
-    const node = await startNode()
-    await node.put('note', 'theirs')
-    await node.sub('', string).put('bad', 'no JSON')
-    const folder = mkdtempSync(join(tmpdir(), 'hearsay-context-'))
-    atEnd(() => rmSync(folder, { recursive: true }))
-    const kv = startClient(node.url)
-    const callbacks = { merge: spy('merge'), onConflict: spy('onConflict'), onError: spy('onError') }
-    const notes = asAda(() => offline(kv, { name: 'notes', folder, ...callbacks }))
-    atEnd(() => notes.close())
-    asAda(() => notes.subscribe(spy('listener')))
-    await asBob(() => notes.set('note', 'mine'))
-    await eventually(() => notes.has('bad'))
-    asBob(() => notes.get('bad'))
-    await expectOnlyAdaIn('merge', 'onConflict', 'onError', 'listener')
   })
 
   it('is kept in an edge runtime, where the functions of process throw', () => {

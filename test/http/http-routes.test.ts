@@ -2,19 +2,10 @@
 
 import { beforeEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../scripts/support/free-ports.ts'
-import { bytes } from '../../src/client/codecs/codec.ts'
-import type { HearsayNode, NodeOptions } from '../../src/node/create-node.ts'
-import { eventually, startNode, startWaitingNode } from '../support/nodes.ts'
+import type { HearsayNode } from '../../src/node/create-node.ts'
+import { eventually, startWaitingNode } from '../support/nodes.ts'
 import { exchange } from '../transport/sockets.ts'
-
-const SECRET = 'S'.repeat(40)
-
-const aNode = (options: NodeOptions<Uint8Array> = {}) => startNode({ codec: bytes, ...options })
-
-/** A function that asks the node, as `ask('kv/a', { method: 'PUT', body: '1' })`. */
-function askOf({ url }: Pick<HearsayNode, 'url'>): (path: string, init?: RequestInit) => Promise<Response> {
-  return (path, init) => fetch(`${url.replace('ws:', 'http:')}/${path}`, init)
-}
+import { aNode, askOf, SECRET } from './http-routes-setup.ts'
 
 async function codeOf(response: Response): Promise<string> {
   return `${response.status} ${((await response.json()) as { error: { code: string } }).error.code}`
@@ -240,23 +231,6 @@ describe('a streaming response', () => {
     await untilWatches(1)
     stop.abort()
     await untilWatches(0)
-  })
-
-  it('ends when its token is no longer valid', async () => {
-    const node = await aNode({ secret: SECRET })
-    for (let at = 0; at < 40; at++) await node.put(`k/${at}`, new Uint8Array(500_000))
-    const begin = async (ttl: number): Promise<Response[]> => {
-      const headers = { authorization: `Bearer ${await node.token({ name: 'short', read: [''], ttl })}` }
-      const paths = ['kv/?prefix=k/', 'watch?prefix=none/']
-      const answers = await Promise.all(paths.map((path) => askOf(node)(path, { headers })))
-      // On a busy machine the token may expire before the requests arrive.
-      const isTooLate = answers.some(({ ok }) => !ok) && ttl < 30_000
-      return isTooLate ? begin(2 * ttl) : answers
-    }
-    const [list, watch] = await begin(2_000)
-    // Nobody reads the list until the watch has ended with the token.
-    expect(await watch?.text()).toContain('ready')
-    expect((await list?.text())?.slice(-1_000)).toContain('ERR_NOT_ALLOWED')
   })
 })
 

@@ -3,22 +3,11 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Subprocess } from '../../scripts/support/subprocess.ts'
-import type { Logger } from '../../src/core/ports.ts'
 import type { NodeOptions } from '../../src/node/create-node.ts'
 import { redis } from '../resp/redis-socket.ts'
 import { scratchFolder } from '../support/cleanup.ts'
-import { RUNS_SLOW_TESTS } from '../support/depth.ts'
-import { ROOT } from '../support/doc-page.ts'
-import { eventually, startClient, startNode, startRedisNode } from '../support/nodes.ts'
-import { spawnProgram } from '../support/programs.ts'
-
-function recordWarnings(): { logger: Logger; warnings: string[] } {
-  const warnings: string[] = []
-  const ignore = (): void => {}
-  const warn = (fields: object, text: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
-  return { warnings, logger: { debug: ignore, info: ignore, warn, error: warn } }
-}
+import { startNode, startRedisNode } from '../support/nodes.ts'
+import { recordWarnings } from './usual-mistakes-setup.ts'
 
 async function warningsOfStart(options: NodeOptions): Promise<string> {
   const { logger, warnings } = recordWarnings()
@@ -67,32 +56,6 @@ describe('a variable of hearsay serve', () => {
     vi.stubEnv('HEARSAY_SECRET_FILE', 'file')
     vi.stubEnv('HEARSAY_ZONE', 'east')
     expect(await warningsOfStart({ secret: 'none', zone: 'east' })).not.toContain('HEARSAY_')
-  })
-})
-
-describe('a second process on a data folder', () => {
-  const serve = async (dataDir: string): Promise<{ predecessor: Subprocess; listen: string }> => {
-    const flags = ['--name', 'a', '--listen', '127.0.0.1:0', '--data-dir', dataDir]
-    const predecessor = spawnProgram(process.execPath, [join(ROOT, 'dist/src/program/main.js'), 'serve', ...flags])
-    const [listen] = await predecessor.until(/127\.0\.0\.1:\d+/)
-    return { predecessor, listen }
-  }
-
-  it('is told to share one node', async () => {
-    const dataDir = scratchFolder()
-    await serve(dataDir)
-    await expect(startNode({ dataDir })).rejects.toThrow(/^Another process .*`hearsay serve`, and connect\(\)/)
-  })
-
-  it.runIf(RUNS_SLOW_TESTS)('takes over from its predecessor if it has seeds', async () => {
-    const dataDir = scratchFolder()
-    const { predecessor, listen } = await serve(dataDir)
-    await startClient(listen).put('order', 'paid')
-    const { logger, warnings } = recordWarnings()
-    const starting = startNode({ dataDir, listen, seeds: [listen], logger })
-    await eventually(() => warnings.some((line) => line.includes('Waiting up to')))
-    predecessor.child.kill()
-    expect(await (await starting).get('order')).toBe('paid')
   })
 })
 

@@ -1,4 +1,4 @@
-/** A tab in a browser that blocks cookies. `test/scenarios/browser.test.ts` runs tabs in a real browser. */
+/** A tab in a browser that blocks cookies. `test/scenarios/browser.slow.test.ts` runs tabs in a real browser. */
 
 import { afterEach, expect, it, vi } from 'vitest'
 

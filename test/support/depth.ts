@@ -1,15 +1,13 @@
 /**
  * How thoroughly the tests run, as `TEST_DEPTH` says:
  *
- * - `quick`, the default: samples of the seeds, crash points and random inputs, without the slow tests.
- * - `ci`: all tests, with larger samples.
- * - `full`: all tests with all their seeds, crash points and inputs. `npm run soak` runs every file that imports this one.
+ * - `quick`, the default: samples of the seeds, crash points and random inputs.
+ * - `ci`: larger samples.
+ * - `full`: all seeds, crash points and inputs.
  */
 
 const DEPTH = process.env.TEST_DEPTH ?? 'quick'
 if (!['quick', 'ci', 'full'].includes(DEPTH)) throw new Error(`TEST_DEPTH must be quick, ci or full: ${DEPTH}`)
-
-export const RUNS_SLOW_TESTS: boolean = DEPTH !== 'quick'
 
 /**
  * Returns the sample size for the current `TEST_DEPTH`. `ci` defaults to the geometric mean of the other two sizes, so

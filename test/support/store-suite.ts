@@ -31,8 +31,8 @@ export interface StoreLaw {
   readonly isLarge: boolean
 }
 
-export function storeSuite(open: OpenStore, { runsLargeLaws = true } = {}): void {
-  for (const { name, run, isLarge } of storeLaws(open)) test.runIf(runsLargeLaws || !isLarge)(name, run)
+export function storeSuite(open: OpenStore): void {
+  for (const { name, run } of storeLaws(open)) test(name, run)
 }
 
 /** `open` must return an empty store each time. */

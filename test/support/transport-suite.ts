@@ -177,27 +177,29 @@ export function transportSuite(
       expect(saw.reasons[0]).toMatch(refusal)
     })
 
-    it.runIf(queues)('reports drained when the queue of a full link has emptied', async () => {
-      const { near, nearSaw, farSaw } = await pair()
-      near.send(numberedFrame(0, 1_000))
-      await world.until(() => farSaw.frames.length === 1)
-      expect(nearSaw.drains).toBe(0)
-      for (let n = 1; n <= 12; n++) near.send(numberedFrame(n, 500_000))
-      expect(near.queuedBytes).toBeGreaterThan(SUITE_LIMITS.highWaterBytes)
-      await world.until(() => nearSaw.drains > 0)
-      expect(near.queuedBytes).toBeLessThanOrEqual(SUITE_LIMITS.lowWaterBytes)
-      await world.until(() => farSaw.frames.length === 13)
-      expect(nearSaw.drains).toBe(1)
-    })
+    if (queues)
+      it('reports drained when the queue of a full link has emptied', async () => {
+        const { near, nearSaw, farSaw } = await pair()
+        near.send(numberedFrame(0, 1_000))
+        await world.until(() => farSaw.frames.length === 1)
+        expect(nearSaw.drains).toBe(0)
+        for (let n = 1; n <= 12; n++) near.send(numberedFrame(n, 500_000))
+        expect(near.queuedBytes).toBeGreaterThan(SUITE_LIMITS.highWaterBytes)
+        await world.until(() => nearSaw.drains > 0)
+        expect(near.queuedBytes).toBeLessThanOrEqual(SUITE_LIMITS.lowWaterBytes)
+        await world.until(() => farSaw.frames.length === 13)
+        expect(nearSaw.drains).toBe(1)
+      })
 
-    it.runIf(!queues)('never queues frames, so it never reports drained', async () => {
-      const { near, nearSaw, farSaw } = await pair()
-      for (let n = 0; n < 12; n++) near.send(numberedFrame(n, 500_000))
-      expect(near.queuedBytes).toBe(0)
-      await world.until(() => farSaw.frames.length === 12)
-      await world.settle()
-      expect(nearSaw.drains).toBe(0)
-    })
+    if (!queues)
+      it('never queues frames, so it never reports drained', async () => {
+        const { near, nearSaw, farSaw } = await pair()
+        for (let n = 0; n < 12; n++) near.send(numberedFrame(n, 500_000))
+        expect(near.queuedBytes).toBe(0)
+        await world.until(() => farSaw.frames.length === 12)
+        await world.settle()
+        expect(nearSaw.drains).toBe(0)
+      })
 
     it('keeps the frames of many links separate', async () => {
       const seen: Witness[] = []

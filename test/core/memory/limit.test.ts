@@ -3,7 +3,6 @@
 import { describe, expect, it } from 'vitest'
 import { toElement } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
-import { RUNS_SLOW_TESTS } from '../../support/depth.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { checkpointOf, clusterWith, fill, heldKeysOf, keysOf, put, refusalOf, restarted } from './short-memory.ts'
@@ -218,25 +217,6 @@ describe('the rule `evict`', () => {
     expect(shownOf(a, kept)).toEqual(kept)
     expect(left).toEqual(cached.slice(-left.length))
     expect(contentHash(b)).toBe(contentHash(a))
-  })
-
-  it.runIf(RUNS_SLOW_TESTS).each<[string, number, (key: string) => Change[]]>([
-    ['values that are shorter than their tombstones', 3, (key) => [put(key, 8)]],
-    [
-      'small maps',
-      1,
-      (key) => keysOf('f', 3).map((element) => ({ kind: 'putElement', key, element, value: Uint8Array.of(1) })),
-    ],
-  ])('keeps a cache of %s nearly full, and refuses nothing', (_, writesPerHeartbeat, changesOf) => {
-    const node = ReplicaBench.ready('a', CACHE)
-    const counts: number[] = []
-    for (const [n, key] of keysOf('cache/', 220 * writesPerHeartbeat).entries()) {
-      expect(refusalOf(node, ...changesOf(key))).toBeUndefined()
-      if (n % writesPerHeartbeat === 0) runHeartbeats(1, node)
-      if (node.replica.counters.keysEvicted !== 0) counts.push(node.replica.store.liveCount)
-    }
-    expect(counts.length).toBeGreaterThan(20)
-    expect(Math.min(...counts)).toBeGreaterThan(0.9 * Math.max(...counts))
   })
 
   it('counts a touch as a write', () => {

@@ -1,0 +1,267 @@
+/** Runs the built `hearsay demo` with real nodes, and types commands through a pipe, like a script. */
+
+import { existsSync, readFileSync } from 'node:fs'
+import { sep } from 'node:path'
+import { expect, it } from 'vitest'
+import { freePorts } from '../../scripts/support/free-ports.ts'
+import { Subprocess } from '../../scripts/support/subprocess.ts'
+import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
+import { DocPage } from '../support/doc-page.ts'
+import { eventually } from '../support/nodes.ts'
+import { PROGRAM, spawnOnTerminal, spawnProgram } from '../support/programs.ts'
+import { IS_WINDOWS, itNeeds } from '../support/system.ts'
+
+const TOUR = new DocPage('docs/tour.md')
+const STOP_WAIT_MS = 15_000
+
+class Script {
+  readonly program: Subprocess
+  #commands = 0
+
+  constructor(flags: readonly string[]) {
+    this.program = new Subprocess(process.execPath, [PROGRAM, 'demo', ...flags], {
+      mergesOutput: true,
+      // As a shell runs an installed program. On Windows, Vitest spells all variables in capitals.
+      env: { ...process.env, npm_command: undefined, NPM_COMMAND: undefined },
+    })
+    atEnd(async () => {
+      await this.program.stop(STOP_WAIT_MS)
+      // On Windows that has killed the demo, and its nodes stop afterwards.
+      if (IS_WINDOWS) await eventually(() => !this.pids().some(isAlive))
+      expect(this.pids().filter(isAlive)).toEqual([])
+    })
+  }
+
+  get output(): string {
+    return this.program.stdout.text
+  }
+
+  /** Runs one command and resolves with its output. */
+  async ask(line: string): Promise<string> {
+    const mark = `mark${++this.#commands}`
+    const begin = this.output.length
+    this.program.write(`${line}\n${mark}\n`)
+    await this.program.until(new RegExp(`no such verb: "${mark}"`))
+    const answer = this.output.slice(begin)
+    const echo = `hearsay> ${line}\n`
+    return answer.slice(answer.indexOf(echo) + echo.length, answer.indexOf(`hearsay> ${mark}`))
+  }
+
+  /** Repeats a command until its output contains the answer, because a write takes time to spread. */
+  async askUntil(line: string, answer: string): Promise<void> {
+    await eventually(async () => (await this.ask(line)).includes(answer))
+  }
+
+  async quit(): Promise<string> {
+    this.program.child.stdin?.end('quit\n')
+    await this.program.ended
+    return this.output
+  }
+
+  /** The pids of all nodes that the demo has ever started. */
+  pids(): readonly number[] {
+    return [...new Set([...this.output.matchAll(/pid (\d+)/g)].map(([, pid]) => Number(pid)))]
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    // A zombie has ended, too. In a container there may be no parent that collects it.
+    return !(existsSync('/proc/self/stat') && /\) [ZX] /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')))
+  } catch {
+    return false
+  }
+}
+
+async function start(dir: string, ...flags: string[]): Promise<Script> {
+  const [port] = await freePorts(1)
+  const script = new Script(['--dir', dir, '--port', String(port), ...flags])
+  await script.program.until(/From another terminal/)
+  return script
+}
+
+/** Replaces durations, pids and further numbers, which differ in each run. */
+function masked(text: string): string {
+  return text
+    .trimEnd()
+    .replace(/at once|(after|in) [\d.]+ m?s/g, 'soon')
+    .replace(/unknown|[\d.]+ m?s/g, 'a while')
+    .replace(/\d+/g, '#')
+    .replace(/ +/g, ' ')
+}
+
+describeTogether('the demo', () => {
+  it('does what the tour in docs/ shows, and keeps all data of killed and stopped nodes', async () => {
+    const dir = scratchFolder()
+    const script = await start(dir)
+    // The hint must work for every verb, also for those without --url.
+    const assignment = IS_WINDOWS ? "\\$env:HEARSAY_URL='(.*)'" : 'export HEARSAY_URL=(.*)'
+    const hint = new RegExp(`^From another terminal in this folder: ${assignment}\\n +hearsay get `, 'm')
+    const [, url = ''] = hint.exec(script.output) ?? []
+    expect(script.output).toContain(`n1  ${url}  redis:`)
+    const [shownStart = '', shownCommands = ''] = TOUR.blocks('text')
+    const asShown = (text: string): string =>
+      masked(text.replaceAll(dir + sep, '.hearsay/').replaceAll(dir, '.hearsay'))
+    expect(asShown(script.output.slice(0, script.output.indexOf('\n\nTry:')))).toBe(asShown(shownStart))
+    const typed = [...shownCommands.matchAll(/^hearsay> (.*)$/gm)].map(([, line = '']) => line)
+    expect(typed.length).toBeGreaterThan(8)
+    expect(typed.pop()).toBe('quit')
+    let said = ''
+    for (const line of typed) said += `hearsay> ${line}\n${await script.ask(line)}`
+    expect(asShown(said)).toBe(asShown(shownCommands.slice(0, shownCommands.indexOf('hearsay> quit'))))
+
+    await script.ask('del greeting n2')
+    await script.askUntil('get greeting', 'all agree: (nothing)')
+    await script.ask('partition n1,n2 | n3')
+    await script.ask('put brief 1 n3 --ttl 1h')
+    await script.askUntil('get brief n3', '1')
+    expect(await script.ask('get brief n1')).toBe('(nothing)\n')
+    expect(await script.ask('status')).toContain('network cut: n1,n2 | n3; the nodes differ')
+    expect(await script.ask('get brief --json n3')).toContain('"value":1')
+    expect(await script.ask('help')).toMatch(/staleness is .*\n.*equal contents hold /)
+    await script.ask('put offset -abc n2')
+    expect(await script.ask('GET offset n1')).toBe('"-abc"\n')
+    expect(await script.ask('put a')).toContain('put needs KEY VALUE [NODE]')
+    await script.ask('heal')
+
+    // The dashboard of each node sends its orders to the demo, so it keeps working when that node is killed.
+    const page = await fetch(url.replace('ws', 'http'), { headers: { accept: 'text/html' } })
+    const settings = /<meta name="hearsay" content="([^"]*)">/.exec(await page.text())?.[1] ?? ''
+    const { nodes, controls } = JSON.parse(settings.replaceAll('&quot;', '"'))
+    expect(nodes[0]).toEqual({ name: 'n1', url })
+    expect(await (await fetch(`${controls}/text`)).text()).toContain(`>${JSON.stringify(nodes)}</script>`)
+    const order = async (origin: string, what: object): Promise<string> => {
+      const headers = { origin, 'content-type': 'application/json' }
+      return (await fetch(`${controls}/control`, { method: 'POST', headers, body: JSON.stringify(what) })).text()
+    }
+    expect(await order('http://stranger.example', { do: 'kill', node: 'n1' })).toContain('ERR_NOT_ALLOWED')
+    // A second cut keeps the first one.
+    expect(await order(controls, { do: 'cut', nodes: [] })).toContain('ERR_USAGE')
+    expect(await order(controls, { do: 'cut', nodes: ['n3'] })).toContain('Cut: n1,n2 | n3.')
+    expect(await order(controls, { do: 'cut', nodes: ['n1'] })).toContain('Cut: n2 | n1 | n3.')
+    expect(await order(controls, { do: 'heal' })).toContain('The network is whole again')
+    for (const verb of ['pause', 'restart'])
+      expect(await order(controls, { do: verb, node: 'n9' })).toContain('no node is named')
+    expect(await order(controls, { do: 'quit' })).toContain('an order is one of')
+
+    // A killed node keeps its data, and is cut off again after its restart.
+    await script.ask('put a 1 n3')
+    expect(await order(new URL(page.url).origin, { do: 'kill', node: 'n3' })).toMatch(/n3 \(pid \d+\) is dead/)
+    expect(await (await fetch(`${controls}/nodes`)).json()).toMatchObject({
+      nodes: [{}, {}, { name: 'n3', error: {} }],
+    })
+    expect(await script.ask('kill n3')).toBe('n3 is already down\n')
+    expect(await script.ask('get a n3')).toContain('n3 is down, killed (SIGKILL)')
+    await script.ask('partition n3')
+    await script.ask('put a 2 n1')
+    expect(await script.ask('restart n3')).toMatch(/^n3 is up again after .+\nn3 can reach no other node\n$/)
+    expect(await script.ask('get a n3')).toBe('1\n')
+    expect(await script.ask('heal')).toContain('all nodes agree again')
+    expect(await script.ask('get a')).toBe('all agree: 2\n')
+    expect(await script.ask('pause n2 60')).toContain('n2 is suspended for 60 s')
+    await script.askUntil('status', 'n2   silent')
+    const [, , , restarted = 0] = script.pids()
+    process.kill(restarted, 'SIGKILL')
+    // Windows reports only an exit code for a process that another program has killed.
+    await script.program.until(
+      IS_WINDOWS ? /n2 ended unexpectedly \(exit code 1\)/ : /n2 ended unexpectedly \(SIGKILL\)/,
+    )
+    expect(await script.ask('status')).toMatch(/n2 +down +ended unexpectedly/)
+    expect(await script.quit()).toContain('n1, n3 have stopped.')
+    expect(script.program.end).toBe('exit code 0')
+    expect(script.pids()).toHaveLength(5)
+    expect(script.pids().filter(isAlive)).toEqual([])
+
+    const again = await start(dir, '--nodes', '2')
+    expect(again.output).toContain('Not started: n3 of an earlier start')
+    expect(await again.ask('get a')).toBe('all agree: 2\n')
+
+    // When the demo itself is killed, all its nodes end.
+    await again.ask('leave')
+    await again.program.until(/n1 ended normally/)
+    again.program.child.kill('SIGKILL')
+    await eventually(() => !again.pids().some(isAlive))
+  })
+
+  itNeeds('shell')('stops its nodes when npm was asked to stop, and has stopped only its shell', async () => {
+    const [port] = await freePorts(1)
+    // With a second command, no shell replaces itself by the first one.
+    const command = `"${process.execPath}" "${PROGRAM}" demo --nodes 1 --port ${port} --dir "${scratchFolder()}"; true`
+    const shell = spawnProgram('sh', ['-c', command], { env: { PATH: process.env.PATH, npm_command: 'run-script' } })
+    await shell.until(/From another terminal/)
+    shell.child.kill('SIGTERM')
+    // The output ends with the demo.
+    await shell.ended
+    expect(shell.stdout.text).toContain('n1 has stopped.')
+  })
+
+  it('shows a partition, a heal, a crash, a delete and new leaders on the tour', { concurrent: false }, async () => {
+    const script = await start(scratchFolder())
+    const tour = await script.ask('tour')
+    const seen = [...tour.matchAll(/^(?:hearsay> (.*)|(all agree: .*|they differ|\s+n.*"))$/gm)]
+    expect(seen.map(([, typed, shown]) => typed ?? shown)).toEqual([
+      'put lamp green n1',
+      'get lamp',
+      'all agree: "green"',
+      'partition n1,n2 | n3',
+      'put lamp red n1',
+      'put lamp blue n3',
+      'get lamp',
+      '  n1,n2  "red"',
+      '  n3     "blue"',
+      'they differ',
+      'heal',
+      'get lamp',
+      'all agree: "blue"',
+      'conflicts lamp --limit 1',
+      'kill n3',
+      'del lamp n1',
+      'put door open n1',
+      'restart n3',
+      'get lamp',
+      'all agree: (nothing)',
+      'get door',
+      'all agree: "open"',
+      'lead n3',
+      'kill n3',
+      'lead n1',
+      'restart n3',
+      'partition n1 | n2,n3',
+      'lead n3',
+      'heal',
+      'pause n3 4',
+      'lead n1',
+    ])
+    expect(tour.match(/leads after/g)).toHaveLength(4)
+    expect(tour).toMatch(/lamp +"red" +n1 +"blue" +n3/)
+    expect(tour).toContain('That was the tour')
+    expect(await script.ask('lead n2')).toContain('n2 leads after')
+    await script.quit()
+  })
+
+  itNeeds('terminal')(
+    'pauses after each step on a terminal; Ctrl-C ends the tour, and pressed twice it stops the nodes',
+    { concurrent: false },
+    async () => {
+      const [port] = await freePorts(1)
+      const flags = `--dir "${scratchFolder()}" --port ${port}`
+      const command = `stty rows 40 cols 100; exec "${process.execPath}" "${PROGRAM}" demo ${flags}`
+      const terminal = spawnOnTerminal(command, { XDG_STATE_HOME: scratchFolder() })
+      await terminal.until(/From another terminal[\s\S]*hearsay> /)
+      terminal.write('tour\r')
+      await terminal.until(/1 of 8: Enter continues/)
+      terminal.write('\r')
+      await terminal.until(/they differ[\s\S]*2 of 8: Enter continues/)
+      terminal.write('\u0003')
+      await terminal.until(/\^C\s[\s\S]*still cut. To heal it: heal[\s\S]*hearsay> /)
+      terminal.write('ls\r')
+      await terminal.until(/\nlamp\s[\s\S]*hearsay> /)
+      terminal.write('\u0003')
+      await terminal.until(/Press Ctrl-C again[\s\S]*hearsay> /)
+      terminal.write('\u0003')
+      await terminal.until(/n1, n2, n3 have stopped/)
+      expect((await terminal.ended).code).toBe(0)
+    },
+  )
+})

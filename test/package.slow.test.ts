@@ -1,0 +1,159 @@
+/** The packed package has the right files, and works without the rest of the clone. */
+
+import { execSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join, relative, sep } from 'node:path'
+import { publint } from 'publint'
+import { beforeAll, expect, it } from 'vitest'
+import { ROOT, read, runIn } from './package-setup.ts'
+import { describeTogether, scratchFolder } from './support/cleanup.ts'
+import { spawnProgram, urlOf } from './support/programs.ts'
+
+const COMMAND = 'dist/src/program/main.js'
+const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
+
+/** The unpacked package. Programs that run there import it by its name. */
+let packed = ''
+const runInPackage = (program: string, ...words: string[]) => runIn(packed, program, ...words)
+
+beforeAll(() => {
+  // Below `node_modules`, the package finds its dependencies.
+  const folder = mkdtempSync(join(ROOT, 'node_modules/.packed-'))
+  const file = execSync(`npm pack --ignore-scripts --silent "${ROOT}"`, { cwd: folder, encoding: 'utf8' }).trim()
+  execSync(`tar -xzf ${file}`, { cwd: folder })
+  packed = join(folder, 'package')
+  return () => rmSync(folder, { recursive: true })
+})
+
+function packedPaths(): string[] {
+  return readdirSync(packed, { recursive: true, withFileTypes: true })
+    .filter((file) => file.isFile())
+    .map((file) => relative(packed, join(file.parentPath, file.name)).replaceAll(sep, '/'))
+}
+
+describeTogether('the package', () => {
+  it('contains only built code and the manual', () => {
+    const allowed = [
+      /^dist\/(src|sim|browser)\/.*\.(c?js|d\.c?ts)$/,
+      /^dist\/src\/(dashboard\/(page\.(html|json)|text\.html)|commit\.json)$/,
+      /^docs\/([a-zA-Z-]+\.md|monitoring\/[a-z]+\.(yml|json))$/,
+      /^((README|CHANGELOG|SECURITY)\.md|LICENSE|package\.json)$/,
+    ]
+    expect(packedPaths().filter((path) => !allowed.some((pattern) => pattern.test(path)))).toEqual([])
+  })
+
+  it('leaves out the compiled modules that only the bundles need', () => {
+    const bundled = /^dist\/(src\/(host|node|resp|server)|sim\/(mutants|checkers))\/.*\.js$/
+    expect(packedPaths().filter((path) => bundled.test(path))).toEqual([])
+  })
+
+  it('contains the files that the manual tells users to copy', () => {
+    expect(packedPaths()).toEqual(expect.arrayContaining(['dist/browser/hearsay.js', 'docs/monitoring/alerts.yml']))
+  })
+
+  it.each([COMMAND, 'dist/src/cli/main.js'])('serves a node and its dashboard through %s', async (command) => {
+    const { stdout } = spawnProgram(process.execPath, [command, 'serve', '--listen', '127.0.0.1:0'], { cwd: packed })
+    const url = (await urlOf(stdout)).replace('ws:', 'http:')
+    const page = await fetch(url, { headers: { accept: 'text/html' } })
+    expect(await page.text()).toContain('<script type="module">')
+  })
+
+  it('runs the simulator in threads', async () => {
+    const words = 'sim run --scenario brisk --seeds 2 --jobs 2'.split(' ')
+    expect(await runInPackage(process.execPath, COMMAND, ...words)).toMatchObject({ code: 0 })
+  })
+
+  it("writes the simulator's report", async () => {
+    const report = join(scratchFolder(), 'run.html')
+    await runInPackage(process.execPath, COMMAND, 'sim', 'replay', '1', '--scenario', 'brisk', '--report', report)
+    expect(readFileSync(report, 'utf8')).toContain('/* preact')
+  })
+
+  it('has all declarations that the types of its entries import', async () => {
+    const { exports } = JSON.parse(read('package.json'))
+    const files = JSON.stringify(exports).match(/dist\/[^"]+\.d\.c?ts/g) ?? []
+    const options = '--ignoreConfig --noEmit --strict --module nodenext --types node --lib esnext,dom'.split(' ')
+    const { stdout } = await runInPackage(process.execPath, TSC, ...options, ...files)
+    expect(stdout.split('\n').filter((line) => /^(dist|error)/.test(line))).toEqual([])
+  })
+
+  it('has entries that publint finds no fault with', async () => {
+    const { messages } = await publint({ pkgDir: packed, strict: true, pack: false })
+    expect(messages).toEqual([])
+  })
+
+  it('has types that compile in a browser project, which has no types of Node.js', async () => {
+    const folder = scratchFolder()
+    mkdirSync(join(folder, 'node_modules'))
+    symlinkSync(packed, join(folder, 'node_modules/hearsay'), 'junction')
+    writeFileSync(
+      join(folder, 'page.ts'),
+      `import { connect } from 'hearsay/client'\nimport { msgpack } from 'hearsay/msgpack'\nimport { offline } from 'hearsay/offline'\nexport const kv = connect('a:1', { codec: msgpack })\nexport const notes = offline(kv, { name: 'ada' })\n`,
+    )
+    const lib = ['ES2022', 'DOM', 'DOM.Iterable']
+    const options = { strict: true, noEmit: true, target: 'ES2022', module: 'esnext', moduleResolution: 'bundler' }
+    const compilerOptions = { ...options, lib, types: [], skipLibCheck: false }
+    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['page.ts'] }))
+    expect(await runInPackage(process.execPath, TSC, '-p', folder)).toMatchObject({ code: 0, stdout: '' })
+  })
+
+  it('loads by import and by require, from all entries', async () => {
+    const exported = {
+      hearsay: ['HearsayError', 'bytes', 'createNode', 'json', 'string'],
+      'hearsay/client': ['HearsayError', 'bytes', 'connect', 'json', 'string'],
+      'hearsay/offline': ['offline'],
+      'hearsay/level': ['HearsayLevel'],
+      'hearsay/keyv': ['KeyvHearsay'],
+      'hearsay/rate-limit': ['RateLimitStore'],
+      'hearsay/session': ['SessionStore'],
+      'hearsay/socket.io': ['createAdapter'],
+      'hearsay/yjs': ['HearsayProvider'],
+      'hearsay/msgpack': ['msgpack'],
+      'hearsay/sim': Object.keys(await import('../sim/index.ts')).sort(),
+    }
+    const names = JSON.stringify(Object.keys(exported))
+    // Jest knows neither ES modules nor the condition for Node.js that can require them.
+    const ask = `Promise.all(${names}.map((name) => import(name))).then(async (byImport) => {
+      const byRequire = ${names}.map((name) => require(name))
+      const files = Object.values(require('./package.json').exports).flatMap((entry) => entry.require?.default ?? [])
+      const byJest = files.map((file) => require(file))
+      const node = await byJest[0].createNode({ listen: '127.0.0.1:0', logLevel: 'error' })
+      await node.close()
+      console.log(JSON.stringify([...byImport, ...byRequire, ...byJest].map((entry) => Object.keys(entry).sort())))
+    })`
+    const { stdout } = await runInPackage(process.execPath, '--no-warnings', '-e', ask)
+    expect(JSON.parse(stdout)).toEqual([1, 2, 3].flatMap(() => Object.values(exported)))
+  })
+
+  it('gives a program that requires Yjs a provider for that copy of Yjs', async () => {
+    const ask = `require('hearsay').createNode({ listen: '127.0.0.1:0', logLevel: 'error' }).then(async (node) => {
+      const provider = new (require('hearsay/yjs').HearsayProvider)(node, new (require('yjs').Doc)())
+      provider.doc.getText().insert(0, 'a')
+      console.log(await provider.destroy(), await node.count())
+      await node.close()
+    })`
+    expect(await runInPackage(process.execPath, '--no-warnings', '-e', ask)).toEqual({
+      code: 0,
+      stdout: 'true 1\n',
+      stderr: '',
+    })
+  })
+
+  it('tells an old Node.js in one sentence: by the command, in the clone, by import and by require', async () => {
+    const sentence = 'hearsay needs Node.js 20.19 or a later 20, or 22.12 or later, but this is Node.js 18.1.0.\n'
+    const age = `Object.defineProperty(process.versions, 'node', { value: '18.1.0' })`
+    const run = (...words: string[]) =>
+      runInPackage(process.execPath, '--import', `data:text/javascript,${age}`, ...words)
+    for (const file of [COMMAND, join(ROOT, 'scripts/node-version/clone.js')])
+      expect(await run(file)).toEqual({ code: 1, stdout: '', stderr: sentence })
+    const load = `for (const name of ['hearsay', 'client', 'offline', 'sim']) {
+      const tell = (error) => console.log(error.message)
+      import('./dist/src/library/' + name + '.js').catch(tell)
+      try { require('./dist/src/commonjs/' + name + '.cjs') } catch (error) { tell(error) }
+    }`
+    expect((await run('-e', load)).stdout).toBe(sentence.repeat(8))
+    // An old Node.js would refuse this import before the check runs.
+    const library = readdirSync(join(ROOT, 'dist/src/library')).map((file) => read(`dist/src/library/${file}`))
+    expect(library.join('')).not.toMatch(/import \{.*crc32.*\} from "node:zlib"/)
+  })
+})

@@ -1,0 +1,28 @@
+/**
+ * Scripts and programs that were written against a release keep working: nothing that it has is missing. The soak runs the
+ * bundled command, with a process for each call.
+ */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, it } from 'vitest'
+import { folderOf, RELEASES } from '../../scripts/proof/release.ts'
+import { commandOf, surfaceOf } from '../../scripts/surface/command-surface.ts'
+import { guardedEntries, readManifest } from '../../scripts/surface/package-entries.ts'
+import { exportsByEntry, readPublicTypes } from '../../scripts/surface/public-types.ts'
+import { EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
+import { ROOT } from '../support/doc-page.ts'
+import { PROGRAM } from '../support/programs.ts'
+
+let present: object
+
+beforeAll(async () => {
+  const ofCommand = await surfaceOf(commandOf(PROGRAM))
+  const { exports } = readPublicTypes(ROOT, guardedEntries(readManifest(ROOT)))
+  present = { ...ofCommand, errors: EXIT_OF_ERROR, exports: exportsByEntry(exports) }
+})
+
+it.each(RELEASES)('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit', ({ commit }) => {
+  const released: object = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
+  expect(present).toMatchObject(released)
+})

@@ -1,0 +1,19 @@
+/** The tests beside `mutants.test.ts` that take seconds or need other programs. */
+
+import { describe, expect, it } from 'vitest'
+import { ELECTION_BUGS } from '../../sim/mutants/bugs/election-bugs.ts'
+import { MUTANTS } from '../../sim/mutants/bugs/list.ts'
+import { huntWithStoredPlan } from '../../sim/mutants/hunt.ts'
+
+describe('planted bugs', () => {
+  it('are found with their stored plans', async () => {
+    const mutant = MUTANTS.find(({ id }) => id === 'push-over-gap')!
+    const advice = `find a new plan with: npm run sim:mutants -- --update ${mutant.id}`
+    expect(await huntWithStoredPlan(mutant), advice).toBeDefined()
+  })
+
+  it('are not found in code whose behaviour is unchanged', async () => {
+    const mutant = ELECTION_BUGS.find(({ id }) => id === 'replaced-voter-returns')!
+    expect(await huntWithStoredPlan({ ...mutant, replace: `(${mutant.find})` })).toBeUndefined()
+  })
+})

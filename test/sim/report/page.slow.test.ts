@@ -1,0 +1,166 @@
+/**
+ * Tests the report in a real browser with 50,000 events: it draws, reacts to wheel, pointer, keys and controls, and
+ * logs no error.
+ */
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { Chromium, findChromium } from '../../../scripts/support/chromium.ts'
+import { renderReport } from '../../../sim/report/page.ts'
+import { drawRecording } from './sample-recording.ts'
+
+const file = findChromium()
+if (file === undefined)
+  process.stderr.write('\n*** SKIPPED: no chromium on PATH or in CHROMIUM_PATH, so the report is not tested ***\n\n')
+
+/** The page draws within the frame that follows a change. */
+const FRAMES = 'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))'
+const READY =
+  'new Promise((done) => { const f = () => (document.querySelector("#states td") ? done(1) : requestAnimationFrame(f)); f() })'
+
+describe.runIf(file !== undefined)('the report page', () => {
+  let browser: Chromium
+  const text = (selector: string): Promise<string> =>
+    browser.evaluate(`document.querySelector(${JSON.stringify(selector)}).innerText`)
+  const frames = (): Promise<number> => browser.evaluate(FRAMES)
+  const click = async (id: string): Promise<void> => {
+    await browser.evaluate(`document.getElementById('${id}').click()`)
+    await frames()
+  }
+  const set = async (id: string, value: string): Promise<void> => {
+    await browser.evaluate(
+      `(() => { const field = document.getElementById('${id}'); field.focus(); field.value = ${JSON.stringify(value)};
+        field.dispatchEvent(new Event('input', { bubbles: true })); field.dispatchEvent(new Event('change')) })()`,
+    )
+    await frames()
+  }
+  const spot = async (x: number, y: number): Promise<{ x: number; y: number }> => {
+    const place = 'JSON.parse(JSON.stringify(document.getElementById("plot").getBoundingClientRect()))'
+    const box = await browser.evaluate<{ x: number; y: number; width: number }>(place)
+    return { x: box.x + x * box.width, y: box.y + y }
+  }
+  const press = async (key: string): Promise<void> => {
+    await browser.evaluate(`document.getElementById('plot').focus()`)
+    await browser.call('Input.dispatchKeyEvent', { type: 'keyDown', key })
+    await browser.call('Input.dispatchKeyEvent', { type: 'keyUp', key })
+    await frames()
+  }
+
+  beforeAll(async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-report-'))
+    const page = join(folder, 'report.html')
+    const recording = drawRecording(11)
+    expect(recording.events.length).toBeGreaterThan(49_000)
+    writeFileSync(page, renderReport(recording))
+    browser = await Chromium.start(file ?? '', 1400, 900)
+    const screen = { width: 1400, height: 900, deviceScaleFactor: 1, mobile: false }
+    await browser.call('Emulation.setDeviceMetricsOverride', screen)
+    await browser.open(pathToFileURL(page).href)
+    await browser.evaluate(READY)
+    await frames()
+    return async () => {
+      await browser.close()
+      rmSync(folder, { recursive: true, force: true })
+    }
+  })
+
+  it('shows the violation and its key, and draws the picture', async () => {
+    expect(await text('header')).toContain('I6 broken at 41.237 s at n3')
+    expect(await text('#key-answer')).toMatch(/^\d\d events$/)
+    expect(await text('#trace tbody')).toContain('writes session/42 = "alice-1"')
+    for (const look of ['fault', 'density', 'ribbon', 'arrow.lit', 'write.lit', 'call', 'violation'])
+      expect(await browser.evaluate(`document.querySelector('#picture path.${look}').getBBox().width`)).toBeGreaterThan(
+        0,
+      )
+  })
+
+  it('does not create a DOM element per event', async () => {
+    expect(await browser.evaluate('document.querySelectorAll("*").length')).toBeLessThan(1500)
+  })
+
+  it('zooms by wheel and buttons, and pans by drag and keys', async () => {
+    const at = await spot(0.5, 200)
+    await browser.call('Input.dispatchMouseEvent', { type: 'mouseWheel', ...at, deltaX: 0, deltaY: -600 })
+    await frames()
+    const zoomed = await text('#window-words')
+    expect(zoomed).not.toBe('0.000 to 63.000 s')
+    await browser.call('Input.dispatchMouseEvent', { type: 'mousePressed', ...at, button: 'left', clickCount: 1 })
+    await browser.call('Input.dispatchMouseEvent', { type: 'mouseMoved', x: at.x - 200, y: at.y, button: 'left' })
+    await browser.call('Input.dispatchMouseEvent', { type: 'mouseReleased', x: at.x - 200, y: at.y, button: 'left' })
+    await frames()
+    const dragged = await text('#window-words')
+    expect(Number.parseFloat(dragged)).toBeGreaterThan(Number.parseFloat(zoomed))
+    await press('ArrowLeft')
+    expect(Number.parseFloat(await text('#window-words'))).toBeLessThan(Number.parseFloat(dragged))
+    await click('zoom-violation')
+    expect(await text('#window-words')).toBe('39.737 to 41.737 s')
+    await press('0')
+    expect(await text('#window-words')).toBe('0.000 to 63.000 s')
+  })
+
+  it('describes the event under the pointer', async () => {
+    // The bar of the partition, from 12 s to 24 s, in the first row of faults.
+    await browser.call('Input.dispatchMouseEvent', { type: 'mouseMoved', ...(await spot(0.28, 43)) })
+    await frames()
+    expect(await text('#card')).toContain('fault: partition n1,n2 | n3,n4,n5')
+  })
+
+  it('steps through the events of the key by keyboard', async () => {
+    await press('Escape')
+    await press('.')
+    expect(await text('#selected')).toContain('writes session/42 = "alice-1"')
+    expect(await text('#selected button')).toBe('session/42')
+    await press('.')
+    expect(await text('#selected')).toContain('push session/42')
+  })
+
+  it('shows the state of the nodes at any time', async () => {
+    await set('moment-slider', '23000')
+    expect(await browser.evaluate('document.getElementById("moment-time").value')).toBe('23.000')
+    const rows = (await text('#states tbody')).split('\n')
+    expect(rows).toHaveLength(5)
+    expect(rows[0]).toContain('8c1f02ab77')
+    expect(rows[2]).toContain('41d0be55a2')
+    expect(rows[4]).toContain('down')
+    expect(await text('#vectors')).toContain('−10.')
+  })
+
+  it('highlights any other key, or none', async () => {
+    await set('key-field', 'flags/112')
+    expect(await text('#key-answer')).toMatch(/^\d+ events$/)
+    expect(await text('#trace tbody')).not.toContain('session/42 = "alice-1"')
+    await set('key-field', 'no such key')
+    expect(await text('#key-answer')).toBe('no event has this key')
+    await click('key-clear')
+    expect(await text('#key-answer')).toBe('')
+  })
+
+  it('filters the list by node and words, one page at a time', async () => {
+    await set('trace-node', 'n5')
+    await set('trace-words', 'torn tail')
+    expect((await text('#trace tbody')).trim().split('\n').join(' ')).toContain('note: torn tail cut')
+    expect(await text('#trace-place')).toBe('Lines 1 to 1 of 1')
+    await set('trace-words', '')
+    const before = await text('#trace-place')
+    await click('trace-later')
+    expect(await text('#trace-place')).not.toBe(before)
+  })
+
+  it('switches to dark colours with the system preference', async () => {
+    const ground = 'getComputedStyle(document.body).backgroundColor'
+    const grid = 'getComputedStyle(document.querySelector("#picture .grid")).stroke'
+    const before = [await browser.evaluate(ground), await browser.evaluate(grid)]
+    const features = [{ name: 'prefers-color-scheme', value: 'dark' }]
+    await browser.call('Emulation.setEmulatedMedia', { features })
+    await frames()
+    expect(await browser.evaluate(ground)).not.toBe(before[0])
+    expect(await browser.evaluate(grid)).not.toBe(before[1])
+  })
+
+  it('has logged no error', () => {
+    expect(browser.complaints).toEqual([])
+  })
+})

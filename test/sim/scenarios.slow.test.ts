@@ -1,0 +1,122 @@
+/** Each scenario satisfies all invariants, except those marked `off`, which must fail. */
+
+import { describe, expect, it } from 'vitest'
+import { parsePlan, planText } from '../../sim/plan/plan-text.ts'
+import { drawPlan, SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
+import { runPlan } from '../../sim/run/run.ts'
+import { runScenario, SCENARIOS, STORY_FAMILIES, scenarioOf, scenarioPlan } from '../../sim/scenarios/index.ts'
+import { planOf } from '../../sim/scenarios/scenario.ts'
+import { runSeed } from '../../sim/soak/soak.ts'
+import { depth } from '../support/depth.ts'
+
+const SEED = 20
+/** `npm run sim:sweep` runs the full load of each scenario, and many more seeds. */
+const LIGHT_OPS_PER_SECOND = 5
+const SEEDS = [1, 2]
+
+describe('scenarios', () => {
+  it('have unique names for the command line', () => {
+    const names = [...SCENARIOS, ...STORY_FAMILIES].map(({ name }) => name)
+    expect(new Set(names).size).toBe(names.length)
+    for (const name of names) expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/)
+    expect(scenarioOf('no-such')).toBeUndefined()
+  })
+
+  it.each([...SCENARIOS, ...STORY_FAMILIES])('can be stored as text: $name', ({ name }) => {
+    const whole = scenarioPlan(name, SEED)
+    // All faults, and a sample of the many calls of clients.
+    const plan = { ...whole, steps: whole.steps.filter((step, i) => 'forMs' in step || i % depth(20, 1) === 0) }
+    expect(parsePlan(planText(plan))).toEqual(plan)
+  })
+
+  it('list only existing clients in the regions of the devices scenario', () => {
+    const plan = scenarioPlan('devices', 1)
+    expect(parsePlan(planText(plan))).toEqual(plan)
+  })
+
+  it('have no client operation after their end', () => {
+    for (let seed = 0; seed < depth(15, 50); seed++) {
+      const { steps, lengthMs } = drawPlan({ ...SWARM_DEFAULTS, seed, seconds: 1 })
+      expect(steps.at(-1)?.atMs ?? 0).toBeLessThanOrEqual(lengthMs)
+    }
+  })
+
+  it.each(SCENARIOS.filter(({ off }) => off === undefined))('satisfy all invariants: $name', (scenario) => {
+    for (const seed of scenario.name === 'large' ? [1] : SEEDS) {
+      const { violation, counts, acknowledged } = runPlan(
+        planOf({ ...scenario, opsPerSecond: LIGHT_OPS_PER_SECOND }, seed),
+      )
+      expect(violation?.message, `seed ${seed}`).toBeUndefined()
+      expect(acknowledged).toBeGreaterThan(20)
+      for (const { kind } of scenario.faults) expect(counts[`strikes of ${kind}`], kind).toBeGreaterThan(0)
+    }
+  })
+
+  it.each(SCENARIOS.filter(({ off }) => off !== undefined))('fail if they are marked as off: $name', ({ name }) => {
+    expect(runPlan(scenarioPlan(name, SEED)).violation?.id).toMatch(/^I(0|4|15)$/)
+  })
+})
+
+describe('a scenario that is generated from the seed', () => {
+  const DRAWN_BY_PROGRAM = ['read-batches', 'mirrored-batches', 'mirrored-transactions']
+
+  it.each(DRAWN_BY_PROGRAM)('differs between seeds in what its program does: %s', async (name) => {
+    const first = await runScenario(name, scenarioPlan(name, 1))
+    const other = await runScenario(name, scenarioPlan(name, 2))
+    expect(other.counts).not.toEqual(first.counts)
+  })
+
+  it.each(STORY_FAMILIES.filter(({ name }) => !DRAWN_BY_PROGRAM.includes(name)))(
+    'differs between seeds: $name',
+    ({ draw }) => {
+      const [first, again, other] = [1, 1, 2].map((seed) => JSON.stringify({ ...draw(seed), seed: 0 }))
+      expect(first === again).toBe(true)
+      expect(first === other).toBe(false)
+    },
+  )
+
+  // `npm run sim:sweep` runs the first seeds of all families.
+  it.each(['brisk', 'agreed'])('satisfies all invariants: %s', async (name) => {
+    const { violation } = await runScenario(name, scenarioPlan(name, 1))
+    expect(violation?.message).toBeUndefined()
+  })
+})
+
+describe('a seed with a rare event', () => {
+  it.each([
+    { scenario: 'combined', seed: 2033, shortMemory: false, event: 'a read between two attempts of a write' },
+    { scenario: 'counting', seed: 2433, shortMemory: false, event: 'a reconciliation that removes an expiry marker' },
+    { scenario: 'moving-elections', seed: 2647, shortMemory: false, event: 'a leave whose log gets no more records' },
+    {
+      scenario: 'counting',
+      seed: 1046,
+      shortMemory: false,
+      event: 'a reconciliation that removes a value and breaks off',
+    },
+    { scenario: 'counting', seed: 1043, shortMemory: false, event: 'a compaction at the very end' },
+    { scenario: 'counting', seed: 1050, shortMemory: false, event: 'members of a set that survive its delete' },
+    { scenario: 'counting', seed: 1311, shortMemory: false, event: 'a last touch that is not durable yet' },
+    { scenario: 'counting', seed: 6636, shortMemory: false, event: 'two expiries asked for in one millisecond' },
+    { scenario: 'stale-reads', seed: 730084, shortMemory: false, event: 'a touch of a field that is far ahead' },
+    { scenario: 'brisk', seed: 730005, shortMemory: false, event: 'a field from beyond the expiry of its map' },
+    { scenario: 'sessions', seed: 3241, shortMemory: false, event: 'a stable time that awaits its confirmation' },
+    { scenario: 'counting', seed: 1035, shortMemory: true, event: 'a touch that a full node applies ahead' },
+    { scenario: 'elections', seed: 1025, shortMemory: true, event: 'an eviction before a refused addition' },
+    { scenario: 'agreed', seed: 1000, shortMemory: true, event: 'a single voter that loses its disk' },
+    { scenario: 'brief-meetings', seed: 3824, shortMemory: true, event: 'a tombstone collected before its commit' },
+    { scenario: undefined, seed: 4550, shortMemory: true, event: 'a cursor from the middle of a reconciliation' },
+    { scenario: 'counting', seed: 4038, shortMemory: true, event: 'an omitted removal and a lagging writer' },
+    { scenario: 'counting', seed: 3933, shortMemory: true, event: 'a delete marker that a full node gives up' },
+  ])('satisfies all invariants despite $event', async ({ scenario, seed, shortMemory }) => {
+    const { violation, counts } = await runSeed({ ...SWARM_DEFAULTS, scenario, shortMemory }, seed)
+    expect(violation).toBeUndefined()
+    expect(counts.resurrections).toBe(0)
+  })
+})
+
+describe('a device that reloads and reaches a node that is behind', () => {
+  it('does not show a value again that was missing from a complete download', async () => {
+    const { violation } = await runScenario('mirrored-batches', scenarioPlan('mirrored-batches', 810_001))
+    expect(violation).toBeUndefined()
+  })
+})
