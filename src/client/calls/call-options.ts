@@ -11,7 +11,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * The timeout of the call, in ms, ≥ 0. Default: the client's `timeout` on a remote store, and none on an embedded
-   * one.
+   * one. For agreed calls, leases and changes of the voters, it excludes the wait of about 4 s after a node's start.
    */
   readonly timeout?: number | undefined
 }

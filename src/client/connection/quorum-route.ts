@@ -11,6 +11,7 @@ import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
 import type { NodeHello } from '../../wire/client/messages.ts'
 import { AGREE } from '../../wire/peer/hello-features.ts'
 import type { CallOptions } from '../calls/call-options.ts'
+import { Deadline, type InitialDelay } from '../calls/deadline.ts'
 import type { CallsOptions, PendingCalls } from './pending-calls.ts'
 import type { ReconnectingLink } from './reconnecting-link.ts'
 
@@ -54,28 +55,34 @@ export class QuorumRoute {
     return (this.#current ?? this.#options.home).calls
   }
 
+  /** The initial delay of the home node. */
+  get delay(): InitialDelay {
+    return this.#options.home.link.delay
+  }
+
   /** The number of pending calls on detours. */
   get pending(): number {
     return [...this.#detours.values()].reduce((sum, { calls }) => sum + calls.pending, 0)
   }
 
-  /** Makes an agreed call, and retries it on other nodes while it finds no quorum and has time left. */
+  /** Makes an agreed call. While it has time left, it is retried if it finds no quorum, or the initial delay continues. */
   async ask<T>(options: CallOptions, send: (calls: PendingCalls, options: CallOptions) => Promise<T>): Promise<T> {
-    const { clock, timers, timeoutMs, home } = this.#options
-    const deadlineMs = clock.monoMs() + (options.timeout ?? timeoutMs)
+    const { timers, timeoutMs, home } = this.#options
+    const deadline = new Deadline(this.delay, options.timeout ?? timeoutMs)
     let bounds = options
     for (;;) {
       const { calls } = this
       try {
         return await send(calls, bounds)
       } catch (error) {
-        if (!(error instanceof HearsayError) || !this.#isDeadEnd(calls, error)) throw error
+        if (!(error instanceof HearsayError)) throw error
         this.failed(calls, error)
-        const hasTime = deadlineMs - clock.monoMs() >= RETRY_MS + LEFT_MS_MIN
-        if (error.maybeApplied || !hasTime || home.link.addresses === 1) throw error
+        const hasTime = deadline.leftMs >= RETRY_MS + LEFT_MS_MIN
+        const mayMove = this.#isDeadEnd(calls, error) && hasTime && home.link.addresses > 1
+        if (error.maybeApplied || !(mayMove || deadline.mayRepeatAfter(error))) throw error
       }
       await new Promise<void>((resolve) => timers.after(RETRY_MS, resolve))
-      bounds = { signal: options.signal, timeout: Math.max(0, deadlineMs - clock.monoMs()) }
+      bounds = { signal: options.signal, timeout: deadline.unusedTimeoutMs }
     }
   }
 

@@ -48,6 +48,10 @@ export class RemoteLeases implements LeaseSource {
     return this.route.calls.ask({ kind: 'firstVoters', name }, 'done', { timeout: VOTERS_MS })
   }
 
+  initialDelayEndMs(): number | undefined {
+    return this.route.delay.initialDelayEndMs()
+  }
+
   nextId(): number {
     return ++this.#lastId
   }

@@ -7,6 +7,7 @@ import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
 import { abortedError, checkCallOptions, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
+import { Deadline } from '../calls/deadline.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { HeldLease } from './held-lease.ts'
 import type { Elections, Lease, LeaseHolder, LeaseOptions } from './lease.ts'
@@ -268,7 +269,8 @@ function acquireLease<V>(
       resolve(failedCall(error))
     }
     const late = (): void => fail(handle.trouble ?? lateError(name, timeout, news))
-    const cancelTimer = timeout > TIMEOUT_MS_MAX ? (): void => {} : source.timers.after(timeout, late)
+    const cancelTimer =
+      timeout > TIMEOUT_MS_MAX ? (): void => {} : new Deadline(source, timeout).watch(source.timers, late)
     const cancelAbort = onAbort(signal, (aborted) => fail(abortedError(aborted, false)))
     waiting.add(fail)
     const end = (): void => {

@@ -1,10 +1,10 @@
 /** A source of leases: the host of a node in this process, or a node behind a connection. */
 
-import type { Clock, Timers } from '../../core/ports.ts'
+import type { Timers } from '../../core/ports.ts'
 import type { LeaseHandle, LeaseListener } from '../../core/protocol/step.ts'
+import type { InitialDelay } from '../calls/deadline.ts'
 
-export interface LeaseSource {
-  readonly clock: Clock
+export interface LeaseSource extends InitialDelay {
   readonly timers: Timers
   /** Deadlines in events refer to `clock`. The listener is never called synchronously. */
   compete(name: string, leaseMs: number, tell: LeaseListener): LeaseHandle

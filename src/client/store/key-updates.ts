@@ -8,6 +8,7 @@ import type { Timers } from '../../core/ports.ts'
 import { abortedError, type CallOptions, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
+import { Deadline } from '../calls/deadline.ts'
 import type { ByteStore } from './byte-store.ts'
 import { type Outcome, type Update, UpdateRound } from './update-round.ts'
 
@@ -67,9 +68,9 @@ class UpdateQueue {
     if (this.#waiting.size >= UPDATES_MAX)
       throw new HearsayError('ERR_OVERLOADED', `too many updates of ${this.#key} are waiting`)
     const timeoutMs = Math.min(timeout ?? this.#bytes.timeoutMs, TIMEOUT_MS_MAX)
-    const update: Update = { apply, signal, timeoutMs, deadlineMs: this.#bytes.clock.monoMs() + timeoutMs }
+    const update: Update = { apply, signal, deadline: new Deadline(this.#bytes, timeoutMs) }
     return new Promise((resolve, reject) => {
-      const cancelTimer = this.#timers.after(timeoutMs, () => this.#expire(update))
+      const cancelTimer = update.deadline.watch(this.#timers, () => this.#expire(update))
       const releaseSignal = onAbort(signal, (aborted) => this.#fail(update, abortedError(aborted, false)))
       this.#waiting.set(update, (outcome) => {
         cancelTimer()
@@ -110,7 +111,7 @@ class UpdateQueue {
   #expire(update: Update): void {
     const round = this.#round
     const dependsOnRound =
-      round !== undefined && round.leader !== update && round.leader.deadlineMs <= update.deadlineMs
+      round !== undefined && round.leader !== update && round.leader.deadline.nominalMs <= update.deadline.nominalMs
     if (dependsOnRound) this.#overdue.add(update)
     else this.#fail(update, this.#lateError(update))
   }
@@ -129,10 +130,10 @@ class UpdateQueue {
   /** Returns a timeout error that names the main cause of the delay. */
   #lateError(update: Update): HearsayError {
     const late = (code: ErrorCode, cause: string): HearsayError =>
-      new HearsayError(code, `the update of ${this.#key} took ${update.timeoutMs} ms: ${cause}`)
+      new HearsayError(code, `the update of ${this.#key} took ${update.deadline.timeoutMs} ms: ${cause}`)
     const round = this.#round
     invariant(round !== undefined, 'a turn runs while an update waits')
-    const halfMs = update.timeoutMs / 2
+    const halfMs = update.deadline.timeoutMs / 2
     const isLeader = round.leader === update
     if (isLeader && round.waitedMs('function') >= halfMs) return late('ERR_TIMEOUT', 'its function is slow')
     if (this.#outage !== undefined) return new HearsayError(this.#outage.code, this.#outage.message)

@@ -13,6 +13,7 @@ import type { Put } from '../../core/model/write-request.ts'
 import type { Timers } from '../../core/ports.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 import { toPromise } from '../calls/call-promise.ts'
+import type { Deadline } from '../calls/deadline.ts'
 import type { ByteStore } from './byte-store.ts'
 
 /**
@@ -56,9 +57,7 @@ export interface Update {
   /** Runs the function of the caller on its own copy of the value. Resolves with `undefined` to write nothing. */
   apply(current: Uint8Array | undefined): Promise<Changed | undefined>
   readonly signal: AbortSignal | undefined
-  readonly timeoutMs: number
-  /** By the monotonic clock. */
-  readonly deadlineMs: number
+  readonly deadline: Deadline
 }
 
 interface RoundPorts {
@@ -202,7 +201,7 @@ export class UpdateRound {
     for (const update of waiting.keys()) {
       if (update === this.leader) continue
       // A request ends at the deadline of the leader, so a follower must be able to wait that long.
-      const mayFollow = update.signal === undefined && update.deadlineMs >= this.leader.deadlineMs
+      const mayFollow = update.signal === undefined && update.deadline.nominalMs >= this.leader.deadline.nominalMs
       if (!mayFollow || this.#nowMs >= untilMs) break
       const outcome = await Promise.race([attempt.outcomeOf(update), timeUp])
       if (outcome === undefined) break
@@ -275,11 +274,11 @@ export class UpdateRound {
   }
 
   get #leftMs(): number {
-    return this.leader.deadlineMs - this.#nowMs
+    return this.leader.deadline.unusedTimeoutMs
   }
 
   get #isLate(): boolean {
-    return this.#leftMs <= Math.min(LAST_REQUEST_MS, this.leader.timeoutMs / 4)
+    return this.#leftMs <= Math.min(LAST_REQUEST_MS, this.leader.deadline.timeoutMs / 4)
   }
 }
 

@@ -27,7 +27,7 @@ import {
   type SeatRanges,
   VOTES_MAX,
 } from './base/election-ports.ts'
-import { FormerPeers } from './base/former-peers.ts'
+import { FormerPeers, INITIAL_DELAY_MS_MAX } from './base/former-peers.ts'
 import { Mailbox } from './base/mailbox.ts'
 import type { VoterCall } from './base/voter-call.ts'
 import { VoterList } from './base/voter-list.ts'
@@ -171,6 +171,12 @@ export class Election {
 
   get counters(): Readonly<Record<string, number>> {
     return { voterChanges: this.#voterChanges, ...this.#autopilot.counters }
+  }
+
+  /** The time that remains of the initial delay, or 0 if neither the rule `peers` nor `single` holds calls back. */
+  initialDelayMs(now: Now): number {
+    if (!this.hasVoters) return this.formerPeers.clusterDelayMs(now)
+    return this.#ownSeat.awaitsFormerPeers(now) ? this.formerPeers.ownDelayMs(now) : 0
   }
 
   /** `undefined` without voters. */
@@ -428,7 +434,7 @@ export class Election {
     for (const call of [...this.#calls.values()]) call.tick(now)
     const expectsVoters = this.#node.options.voters !== undefined || this.isNaming
     for (const [op, { untilMs }] of this.#awaitingVoters)
-      if (now.monoMs >= untilMs && !expectsVoters) {
+      if (this.#isDiscoveryOver(untilMs, now) && !expectsVoters) {
         this.#awaitingVoters.delete(op)
         this.#hasLackedVoters = true
         this.#end(op, NO_VOTERS)
@@ -439,6 +445,12 @@ export class Election {
     this.#standings.tick(now)
     this.#autopilot.tick(now)
     this.#finishStep(now)
+  }
+
+  /** During the initial delay, a call on any member may be waiting to select the voters. */
+  #isDiscoveryOver(untilMs: number, now: Now): boolean {
+    if (now.monoMs < untilMs) return false
+    return this.initialDelayMs(now) === 0 || now.monoMs >= untilMs + INITIAL_DELAY_MS_MAX
   }
 
   #finishStep(now: Now): void {

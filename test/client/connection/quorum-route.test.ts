@@ -1,6 +1,7 @@
 /** The choice of the node for agreed calls, tested with fake connections. */
 
 import { expect, it } from 'vitest'
+import { AnnouncedDelay } from '../../../src/client/connection/announced-delay.ts'
 import type { PendingCalls } from '../../../src/client/connection/pending-calls.ts'
 import { type Line, QuorumRoute, RETURN_MS } from '../../../src/client/connection/quorum-route.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
@@ -16,7 +17,11 @@ function routeOver(urls: readonly string[]) {
     const calls = { url, pending: 0, failAll() {} }
     open.set(url, calls)
     const store = { close: async () => void open.delete(url) }
-    return { link: { url, urls, addresses: urls.length, node }, calls, store } as unknown as Line
+    return {
+      link: { url, urls, addresses: urls.length, node, delay: new AnnouncedDelay(time) },
+      calls,
+      store,
+    } as unknown as Line
   }
   const dial = (url: string, changed: () => void): Line => {
     time.after(1, changed)

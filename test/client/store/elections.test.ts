@@ -32,6 +32,7 @@ function play(save: LeaseHandle['save'] = async () => {}): Played {
         return { resign: async () => note('resign'), abandon: () => note('abandon'), save }
       },
       requestVoters: () => Promise.resolve(),
+      initialDelayEndMs: () => undefined,
       watch(_name, tell) {
         latest = tell
         return { resign: async () => void done.push('end of watch'), abandon: () => {}, save }

@@ -36,6 +36,7 @@ class Register {
   open<V = number>(): Store<V> {
     const bytes: Partial<ByteStore> = {
       clock: this.time,
+      initialDelayEndMs: () => undefined,
       timeoutMs: TIMEOUT_MS,
       check() {},
       read: async () => this.#read(),

@@ -9,6 +9,12 @@ import type { Now } from '../../protocol/step.ts'
 
 /** The time within which running nodes reconnect to a restarted seed. */
 export const FOUND_BY_PEERS_MS: number = REDIAL_MS_MAX + 1_000
+/** The longest time for which one call waits out the initial delay, which each new member begins again. */
+export const INITIAL_DELAY_MS_MAX = 10_000
+/** The time that a lone node needs to begin voting after its wait: it notices the end at a tick, and writes its log. */
+const RESUME_MS = 200
+/** The time that several members need to select voters after their waits. They repeat their requests every second. */
+const SELECTION_MS = 1_500
 
 export class FormerPeers {
   readonly #node: ReplicaContext
@@ -39,5 +45,22 @@ export class FormerPeers {
   mayStillArrive({ monoMs }: Now): boolean {
     if (this.#node.options.isAddressNew === true) return false
     return this.#foundMs === undefined || monoMs < this.#foundMs
+  }
+
+  /** The time until this node's own wait is over and it can vote, or 0. */
+  ownDelayMs({ monoMs }: Now): number {
+    if (this.#node.options.isAddressNew === true) return 0
+    const foundMs = this.#foundMs ?? monoMs + FOUND_BY_PEERS_MS
+    return Math.max(0, foundMs + RESUME_MS - monoMs)
+  }
+
+  /** The time until the waits of all members are over and they can have selected voters, or 0. */
+  clusterDelayMs(now: Now): number {
+    if (this.#node.options.isAddressNew === true) return 0
+    let delayMs = this.ownDelayMs(now)
+    // A member has started before this node learned of its run, so its wait ends by then.
+    for (const { knownMs } of this.#node.membership.members.values())
+      delayMs = Math.max(delayMs, knownMs + FOUND_BY_PEERS_MS + SELECTION_MS - now.monoMs)
+    return delayMs
   }
 }

@@ -76,6 +76,11 @@ export class OwnSeat {
     return this.#recovery?.missing ?? this.#seatCheck?.missing
   }
 
+  /** Whether the rule `single` keeps this node from voting. */
+  awaitsFormerPeers(now: Now): boolean {
+    return this.#seatCheck !== undefined && this.#mayHaveSuccessors(this.#seatCheck, now)
+  }
+
   replay(change: ElectionChange): void {
     this.incoming.replay(change)
     // These changes are not votes, so they do not invalidate the record of a clean shutdown.
