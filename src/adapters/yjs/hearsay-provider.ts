@@ -191,6 +191,8 @@ export class HearsayProvider extends Y.AbstractConnector {
   override on<Name extends EventName>(name: Name, listener: ProviderListener<Name>): ProviderListener<Name>
   /** Accepts a listener that declares other parameters, such as the `resolve` of a `Promise<void>`. */
   override on<Name extends EventName>(name: Name, listener: CallableFunction): CallableFunction
+  /** Repeats the first signature, because `Parameters` and `ReturnType` read the last one. */
+  override on<Name extends EventName>(name: Name, listener: ProviderListener<Name>): ProviderListener<Name>
   override on(name: string, listener: CallableFunction): CallableFunction {
     return super.on(name, listener)
   }
@@ -199,6 +201,8 @@ export class HearsayProvider extends Y.AbstractConnector {
   override once<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
   /** Accepts a listener that declares other parameters. */
   override once<Name extends EventName>(name: Name, listener: CallableFunction): void
+  /** Repeats the first signature, because `Parameters` and `ReturnType` read the last one. */
+  override once<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
   override once(name: string, listener: CallableFunction): void {
     super.once(name, listener)
   }
@@ -207,6 +211,8 @@ export class HearsayProvider extends Y.AbstractConnector {
   override off<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
   /** Accepts a listener that declares other parameters. */
   override off<Name extends EventName>(name: Name, listener: CallableFunction): void
+  /** Repeats the first signature, because `Parameters` and `ReturnType` read the last one. */
+  override off<Name extends EventName>(name: Name, listener: ProviderListener<Name>): void
   override off(name: string, listener: CallableFunction): void {
     super.off(name, listener)
   }

@@ -48,6 +48,7 @@ it('accepts all arguments that the methods of the release accept', () => {
   expectTypeOf<Functions<offline.OfflineMirror<V>>>().toExtend<Functions<released.offlineEntry.OfflineMirror<V>>>()
   expectTypeOf<Functions<keyv.KeyvHearsay>>().toExtend<Functions<released.keyvEntry.KeyvHearsay>>()
   expectTypeOf<Functions<rateLimit.RateLimitStore>>().toExtend<Functions<released.rateLimitEntry.RateLimitStore>>()
+  expectTypeOf<Functions<yjs.HearsayProvider>>().toExtend<Functions<released.yjsEntry.HearsayProvider>>()
   expectTypeOf<Functions<session.SessionStore>>().toExtend<Functions<released.sessionEntry.SessionStore>>()
 })
 
@@ -96,4 +97,18 @@ it('accepts any mirror in a variable whose type is inferred from a store', () =>
 it('mirrors a union of stores with different value types', () => {
   const mirror = (kv: client.Store<string> | client.Store<number>) => kv.mirror()
   expectTypeOf(mirror).returns.toExtend<client.Mirror>()
+})
+
+it('gives listeners their parameters through `Parameters` and `ReturnType` of the provider', () => {
+  type Status = released.yjsEntry.ProviderEvents['status']
+  const listeners = (provider: yjs.HearsayProvider) => ({
+    on: provider.on<'status'>,
+    once: provider.once<'status'>,
+    off: provider.off<'status'>,
+  })
+  type Methods = ReturnType<typeof listeners>
+  expectTypeOf<Parameters<Methods['on']>[1]>().toEqualTypeOf<Status>()
+  expectTypeOf<Parameters<Methods['once']>[1]>().toEqualTypeOf<Status>()
+  expectTypeOf<Parameters<Methods['off']>[1]>().toEqualTypeOf<Status>()
+  expectTypeOf<ReturnType<Methods['on']>>().toEqualTypeOf<Status>()
 })

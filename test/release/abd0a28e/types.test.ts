@@ -97,3 +97,12 @@ it('mirrors a union of stores with different value types', () => {
   const mirror = (kv: client.Store<string> | client.Store<number>) => kv.mirror()
   expectTypeOf(mirror).returns.toExtend<client.Mirror>()
 })
+
+it('accepts a listener of the provider that declares other parameters', () => {
+  const listen = (provider: yjs.HearsayProvider, listener: CallableFunction) => {
+    provider.once<'status'>('status', listener)
+    provider.off('status', listener)
+    return provider.on('status', listener)
+  }
+  expectTypeOf(listen).returns.toEqualTypeOf<CallableFunction>()
+})
