@@ -48,6 +48,15 @@ describe('`hearsay token`', () => {
     expect(await cli('get carts/1', { HEARSAY_TOKEN: await made("--name other --read ''") })).toMatchObject(refused)
   })
 
+  it('lasts as long as HEARSAY_TTL says, with a warning that --ttl silences', async () => {
+    const env = { ...OPERATOR, HEARSAY_TTL: '30d' }
+    const ended = await cli('token --name shop --status', env)
+    expect(ended).toEqual(ends(0, 'HEARSAY_TTL sets the lifetime of this token to 30d'))
+    const { beginMs, endMs } = claimsOf(ended.stdout)!
+    expect(endMs - beginMs).toBeCloseTo(30 * 86_400_000)
+    expect(await cli('token --name shop --status --ttl 30d', env)).toMatchObject({ code: 0, stderr: '' })
+  })
+
   it('lasts an hour if HEARSAY_TTL is too long for a token, but refuses such a --ttl', async () => {
     const env = { ...OPERATOR, HEARSAY_TTL: '500d' }
     const ended = await cli('token --name shop --status', env)

@@ -53,7 +53,7 @@ export const token: Verb = defineVerb({
       type: 'string',
       default: '1h',
       describe: 'lifetime of the token, with a unit: 10m, 2h, 90d; at most 400d',
-      parse: toLifetimeMs,
+      parse: toLifetime,
     },
     ...CLIENT_FLAGS,
   },
@@ -63,12 +63,12 @@ export const token: Verb = defineVerb({
     ['hearsay token --name ada --admin --ttl 8h', 'an operator, for a day'],
   ],
   run: async (args, _, io) => {
-    const { name, read, write, status, admin, ttl } = args
+    const { name, read, write, status, admin, ttl: lifetime } = args
     if (name === undefined) throw usage('set --name to the holder of the token')
     if (read.length + write.length === 0 && !status && !admin)
       throw usage('a token needs a right: set --read, --write, --status or --admin')
-    if (ttl === undefined) io.warn('HEARSAY_TTL is above the 400 days that a token can last, so this one lasts an hour')
-    const rights: TokenOptions = { name, read, write, status, admin, ttl }
+    if (lifetime.warning !== undefined) io.warn(lifetime.warning)
+    const rights: TokenOptions = { name, read, write, status, admin, ttl: lifetime.ms }
     const secrets = givenSecrets(args)
     const made =
       secrets === undefined
@@ -84,8 +84,17 @@ export const token: Verb = defineVerb({
   },
 })
 
-/** `put` reads `HEARSAY_TTL` too. If no token can last that long, it is meant for values, and the result is `undefined`. */
-function toLifetimeMs(text: string, label: string): number | undefined {
-  const isForValues = label === 'HEARSAY_TTL' && toMs(label, text, Number.MAX_SAFE_INTEGER) > LONGEST_MS
-  return isForValues ? undefined : toMs(label, text, LONGEST_MS)
+interface Lifetime {
+  /** `undefined` for the default. */
+  readonly ms?: number
+  readonly warning?: string
+}
+
+/** `put` reads `HEARSAY_TTL` too, so the variable may be meant only for values. */
+function toLifetime(text: string, label: string): Lifetime {
+  if (label !== 'HEARSAY_TTL') return { ms: toMs(label, text, LONGEST_MS) }
+  const ms = toMs(label, text, Number.MAX_SAFE_INTEGER)
+  if (ms > LONGEST_MS)
+    return { warning: 'HEARSAY_TTL is above the 400 days that a token can last, so this one lasts an hour' }
+  return { ms, warning: `HEARSAY_TTL sets the lifetime of this token to ${text}; pass --ttl to choose it explicitly` }
 }
