@@ -4,7 +4,8 @@
  * to values.
  */
 
-import { jsonFault } from '../terminal/value-form.ts'
+import { parseJson } from '../../core/model/json-text.ts'
+import { findJsonFault } from './json-fault.ts'
 import { compactJson, type JsonItem, skipSpace, splitJson } from './json-splitter.ts'
 import type { RecordLine } from './line-reader.ts'
 
@@ -34,9 +35,11 @@ function lineFinder(text: string): ToLine {
     const [first, last] = [numberAt(start), numberAt(end)]
     const rest = /[ \t\r,\]}]*(?=\n|$)/y
     rest.lastIndex = end
+    const line = { number: first, text: json, next: rest.test(text) ? last + 1 : undefined }
     // A record on a single line, as `export` writes it, keeps its whitespace.
-    const record = json.includes('\n') ? compactJson(json) : json
-    return { number: first, text: record, next: rest.test(text) ? last + 1 : undefined }
+    if (!json.includes('\n')) return line
+    // Check the syntax first, because removing the whitespace loses the lines, and turns `1 000` into a number.
+    return withFaultOf(json, line) ?? { ...line, text: compactJson(json) }
   }
 }
 
@@ -68,13 +71,14 @@ function* objectItems(
   const json = text.slice(at, end)
   const isAlone = skipSpace(text, 0) === at && skipSpace(text, end) === text.length
   const isRecord = keyField !== undefined || members.some(({ name }) => RECORD_FIELDS.includes(name))
-  const fault = isRecord ? undefined : jsonFault(json)
+  const isValid = isRecord || parseJson(json) !== undefined
   const list = members.find(({ name }) => name === '"kvs"')
   if (isRecord || !isAlone) {
     yield toLine(at, end, json)
-  } else if (fault !== undefined) {
+  } else if (!isValid) {
     // No other record follows, so there is nothing to continue with.
-    yield { ...invalid(toLine(at, end, ''), fault), next: undefined }
+    const line = { ...toLine(at, end, ''), next: undefined }
+    yield withFaultOf(json, line) ?? line
   } else if (members.some(({ name, text: header }) => name === '"header"' && header.includes('"cluster_id"'))) {
     if (list !== undefined) yield* arrayItems(text, list.end - list.text.length, toLine)
   } else {
@@ -83,6 +87,12 @@ function* objectItems(
     }
   }
   return end
+}
+
+/** Returns the line with the syntax error of its JSON, or `undefined` if there is none. */
+function withFaultOf(json: string, line: RecordLine): RecordLine | undefined {
+  const fault = findJsonFault(json, line.number)
+  return fault && { ...invalid(line, fault.why), faultLine: fault.line }
 }
 
 function invalid(line: RecordLine, why: string): RecordLine {

@@ -103,7 +103,7 @@ function* numbersOf(text: string): Generator<string> {
 }
 
 /** Returns the offset after the string that begins at `from`, or `undefined` if the string is unterminated. */
-function endOfString(text: string, from: number): number | undefined {
+export function endOfString(text: string, from: number): number | undefined {
   // A regular expression for whole strings runs out of stack on long ones.
   const next = /["\\]/g
   next.lastIndex = from + 1

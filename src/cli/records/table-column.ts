@@ -1,15 +1,22 @@
 /**
  * Infers the type of a table column from all its cells. A column is imported as numbers, booleans or JSON only if every
- * cell converts to that type without loss, and otherwise as text. Surprising results are explained in a note.
+ * cell converts to that type without loss, and otherwise as text. Settings and flags are the exception: each of their
+ * cells keeps its own type. Surprising results are explained in a note.
  */
 
 import { parseJson } from '../../core/model/json-text.ts'
 import { fitText } from '../terminal/style.ts'
 import { untypedJson } from '../terminal/value-form.ts'
+import { type BooleanWords, isTranslatedBoolean, translationOf } from './boolean-words.ts'
 import { misreadNumber } from './json-splitter.ts'
 
-/** `padded`: a number with zeros at the end of its decimals, such as 12.50. `ambiguous`: text that may mean a number. */
-type CellKind = 'empty' | 'number' | 'padded' | 'boolean' | 'json' | 'ambiguous' | 'text'
+/**
+ * `padded`: a number with zeros at the end of its decimals, such as 12.50. `ambiguous`: text that may mean a number.
+ * `translated`: text that may mean a boolean, such as FALSCH.
+ */
+type CellKind = 'empty' | 'number' | 'padded' | 'boolean' | 'translated' | 'json' | 'ambiguous' | 'text'
+
+type ColumnType = 'text' | 'uniform' | 'mixed'
 
 /** `key`: the cells become keys. `value`: the cells are whole values, perhaps of unrelated settings. */
 export type ColumnRole = 'key' | 'value' | 'field' | 'text'
@@ -17,12 +24,23 @@ export type ColumnRole = 'key' | 'value' | 'field' | 'text'
 /** Spreadsheets write long numbers in this way, without their last digits. */
 export const SHORTENED: RegExp = /^\d(?:[.,]\d+)?E\+\d+$/
 /** Numbers whose separator marks decimals in some locales, and thousands in others. */
-const AMBIGUOUS = /^[-+]?\d+,\d+$/
+const AMBIGUOUS = /^[-+]?(?:\d+,\d+|\d{1,3}(?:,\d{3})+(?:\.\d+)?|\d{1,3}(?:[.\s]\d{3})+,\d+)$/
 const THOUSANDS = /^[-+]?[1-9]\d{0,2}(?:\.\d{3})+$/
 /** Matches column names that suggest identifiers instead of quantities. */
 const CODE_NAME = /(?:^|[^a-z])(?:id|zip|plz|(?:zip|post|postal)?code|(?:tele)?phone|sku|account|number|no|nr)$/i
 /** Longer cells are cut in notes. */
 const SHOWN_COLUMNS_MAX = 40
+
+/**
+ * What the quotes of a table say. `all`: nothing, since every cell has them. `marksText`: the table has unquoted numbers,
+ * so a quoted number or boolean is text. `some`: they were set where needed, or by hand.
+ */
+export type Quoting = 'all' | 'marksText' | 'some'
+
+export function quotingOf(columns: readonly TableColumn[]): Quoting {
+  if (columns.some((column) => column.hasBareNumber)) return 'marksText'
+  return columns.some((column) => column.hasBareCell) ? 'some' : 'all'
+}
 
 export class TableColumn {
   readonly name: string
@@ -33,12 +51,19 @@ export class TableColumn {
   readonly #hasCommas: boolean
   /** The first cell of each kind, with its line. */
   readonly #examples = new Map<CellKind, string>()
+  /** The number of cells that are not empty, and of the unquoted and quoted ones that may be booleans. */
+  #cellCount = 0
+  readonly #counts = { boolean: { bare: 0, quoted: 0 }, translated: { bare: 0, quoted: 0 } }
+  readonly #translatedWords = new Set<string>()
+  #translation: BooleanWords | undefined
   #decimalsMin = Number.POSITIVE_INFINITY
   #paddedDecimalsMax = 0
   /** The first number or boolean in quotes, with its line. */
   #quoted: string | undefined
   #quotesMeanText = false
+  #type: ColumnType = 'text'
   hasBareNumber = false
+  hasBareCell = false
 
   constructor(name: string, role: ColumnRole, separator: string) {
     this.name = name
@@ -46,55 +71,93 @@ export class TableColumn {
     this.#hasCommas = separator === ','
   }
 
-  /** Records the kind of a cell. Must be called for every cell before the first call of `toJson`. */
+  /** Records the kind of a cell. */
   survey(cell: string, line: number, isQuoted: boolean): void {
     const kind = this.#kindOf(cell)
     if (kind === 'empty') return
     const example = (): string => `${fitText(cell, SHOWN_COLUMNS_MAX)} in line ${line}`
     if (!this.#examples.has(kind)) this.#examples.set(kind, example())
+    this.#cellCount++
+    if (kind === 'boolean' || kind === 'translated') this.#counts[kind][isQuoted ? 'quoted' : 'bare']++
+    if (kind === 'translated') this.#translatedWords.add(cell.trim())
     const isNumber = kind === 'padded' || kind === 'number'
     if (isQuoted && (isNumber || kind === 'boolean')) this.#quoted ??= example()
     this.hasBareNumber ||= isNumber && !isQuoted
+    this.hasBareCell ||= !isQuoted
     const decimals = /\.(\d+)/.exec(cell)?.[1]?.length ?? Number.POSITIVE_INFINITY
     if (kind === 'padded') this.#paddedDecimalsMax = Math.max(this.#paddedDecimalsMax, decimals)
     if (isNumber) this.#decimalsMin = Math.min(this.#decimalsMin, decimals)
   }
 
-  /** Called if the table has unquoted numbers, which shows that its producer uses quotes to mark text. */
-  takeQuotesAsText(): void {
-    this.#quotesMeanText = true
-    if (this.#quoted !== undefined && !this.#examples.has('text'))
-      this.#examples.set('text', `the quotes around ${this.#quoted}`)
+  /** Decides the type. Must be called after the last `survey`, and before `toJson` and `note`. */
+  conclude(quoting: Quoting): void {
+    const examples = this.#examples
+    this.#quotesMeanText = quoting === 'marksText'
+    if (this.#quotesMeanText && this.#quoted !== undefined && !examples.has('text'))
+      examples.set('text', `the quotes around ${this.#quoted}`)
+    const { boolean, translated } = this.#counts
+    const unmarked = quoting === 'all' ? 'quoted' : 'bare'
+    if (translated[unmarked] > 0) this.#translation = translationOf(this.#translatedWords)
+    const booleanCount = boolean[unmarked] + (this.#translation === undefined ? 0 : translated[unmarked])
+    this.#type = this.#commonType()
+    // As text, FALSE would be truthy. But in a column of names, one True is just another name.
+    const keepsBooleans = this.#role === 'value' ? booleanCount > 0 : 2 * booleanCount > this.#cellCount
+    const mayMix = this.#role === 'value' || this.#role === 'field'
+    if (this.#type !== 'text' || !mayMix || !keepsBooleans) return
+    this.#type = 'mixed'
+    this.#quotesMeanText = quoting !== 'all'
   }
 
   toJson(cell: string, isQuoted: boolean): string {
-    const type = this.#type()
-    const kind = type === 'text' ? 'text' : this.#kindOf(cell)
+    const kind = this.#type === 'text' ? 'text' : this.#kindOf(cell)
     const isMarked = isQuoted && this.#quotesMeanText && kind !== 'json' && kind !== 'empty'
     if (kind === 'text' || kind === 'ambiguous' || isMarked) return JSON.stringify(cell)
     if (kind === 'boolean') return cell.trim().toLowerCase()
-    if (type === 'mixed') return untypedJson(cell)
+    if (kind === 'translated') return JSON.stringify(this.#translation ? cell.trim() === this.#translation[0] : cell)
+    if (this.#type === 'mixed') return untypedJson(cell)
     return kind === 'empty' ? 'null' : cell.trim()
   }
 
   /** Explains the inferred type, or returns `undefined` if it is obvious. */
   note(): string | undefined {
-    const [type, examples, column] = [this.#type(), this.#examples, `the column ${JSON.stringify(this.name)}`]
+    const remarks = [this.#typeNote(), this.#translationNote()].filter((remark) => remark !== undefined)
+    return remarks.length === 0 ? undefined : `the column ${JSON.stringify(this.name)} ${remarks.join('; it ')}`
+  }
+
+  #typeNote(): string | undefined {
+    const [type, examples] = [this.#type, this.#examples]
     const padded = examples.get('padded')
-    const asText = `--text ${this.name} keeps its cells as text`
-    if (type === 'mixed') return `${column} mixes numbers, booleans, JSON or text, and each keeps its type; ${asText}`
-    if (type === 'uniform' && padded !== undefined)
-      return `${column} holds numbers, and programs drop the last zeros of ${padded}; ${asText}`
-    if (type === 'uniform')
-      return this.#mayHoldCodes() ? `${column} is stored as numbers, but may hold ids or codes; ${asText}` : undefined
-    if (this.#role === 'text') return undefined
     const ambiguous = examples.get('ambiguous')
+    const asText = `--text ${this.name} keeps its cells as text`
+    if (type === 'mixed') {
+      const doubtful = ambiguous ?? padded
+      const except = doubtful === undefined ? '' : `, but ${doubtful} is stored as text; write numbers as 1234.5`
+      return `mixes numbers, booleans, JSON or text, and each keeps its type${except}; ${asText}`
+    }
+    if (type === 'uniform' && padded !== undefined)
+      return `holds numbers, and programs drop the last zeros of ${padded}; ${asText}`
+    if (type === 'uniform')
+      return this.#mayHoldCodes() ? `is stored as numbers, but may hold ids or codes; ${asText}` : undefined
+    if (this.#role === 'text') return undefined
     if (ambiguous !== undefined)
-      return `${column} is stored as text: ${ambiguous} may be a number or text; write numbers as 1234.5`
+      return `is stored as text: ${ambiguous} may be a number or text; write numbers as 1234.5`
     if (!examples.has('text') && this.#paddedDecimalsMax > this.#decimalsMin)
-      return `${column} is stored as text: ${padded} ends in a zero and the cells differ in their decimals, as the versions 1.10 and 1.9 do; for numbers, give all cells the same number of decimals`
+      return `is stored as text: ${padded} ends in a zero and the cells differ in their decimals, as the versions 1.10 and 1.9 do; for numbers, give all cells the same number of decimals`
+    const kinds = [...examples.keys()].filter((kind) => kind !== 'translated')
+    if (kinds.length < 2 && padded === undefined) return undefined
     const odd = examples.get('text') ?? padded ?? [...examples.values()].at(-1)
-    return examples.size < 2 && padded === undefined ? undefined : `${column} is stored as text, because of ${odd}`
+    const boolean = examples.get('boolean')
+    const hasMisleadingCell = boolean !== undefined && !odd?.endsWith(boolean)
+    return `is stored as text, because of ${odd}${hasMisleadingCell ? `, so ${boolean} is no boolean` : ''}`
+  }
+
+  #translationNote(): string | undefined {
+    const example = this.#examples.get('translated')
+    if (example === undefined) return undefined
+    if (this.#translation === undefined || this.#type === 'text')
+      return `has ${example}, which is stored as text; if it is a boolean, write TRUE or FALSE`
+    const [yes, no] = this.#translation
+    return `has ${yes} and ${no}, which are stored as true and false; --text ${this.name} keeps them as text`
   }
 
   /**
@@ -107,12 +170,14 @@ export class TableColumn {
     return CODE_NAME.test(this.name.replace(/(?<=[a-z])(?=[A-Z])/g, ' '))
   }
 
-  #type(): 'text' | 'uniform' | 'mixed' {
+  #commonType(): ColumnType {
     const has = (kind: CellKind): boolean => this.#examples.has(kind)
-    const types = [has('number') || has('padded'), has('boolean'), has('json')].filter(Boolean).length
+    const isTranslated = this.#translation !== undefined
+    const types = [has('number') || has('padded'), has('boolean') || isTranslated, has('json')].filter(Boolean).length
     if (this.#role === 'value' && types > 1) return 'mixed'
     // 1.10 and 1.9 in one column are version numbers. Prices would all have the same number of decimals.
-    const hasText = has('text') || has('ambiguous') || this.#paddedDecimalsMax > this.#decimalsMin
+    const hasVersions = this.#paddedDecimalsMax > this.#decimalsMin
+    const hasText = has('text') || has('ambiguous') || hasVersions || (has('translated') && !isTranslated)
     const changesKeys = this.#role === 'key' && (has('padded') || has('boolean') || has('json'))
     return this.#role === 'text' || types !== 1 || hasText || changesKeys ? 'text' : 'uniform'
   }
@@ -122,6 +187,7 @@ export class TableColumn {
     if (text === '' || text === 'null') return this.#role === 'key' ? 'text' : 'empty'
     // Spreadsheets write TRUE, and Python writes True.
     if (/^(true|false)$/i.test(text)) return 'boolean'
+    if (isTranslatedBoolean(text)) return this.#role === 'key' || this.#role === 'text' ? 'text' : 'translated'
     if (SHORTENED.test(text) || AMBIGUOUS.test(text) || (!this.#hasCommas && THOUSANDS.test(text))) return 'ambiguous'
     if (/^["[{]/.test(text)) return parseJson(text) === undefined ? 'text' : 'json'
     // Most integers above 2^53 would be rounded. Treat even the exact ones as text, so that such ids always get the

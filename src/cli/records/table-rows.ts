@@ -17,12 +17,13 @@ import type { RecordForm } from './import-record.ts'
 import { type Line, type RecordLine, readLines, textOfLine } from './line-reader.ts'
 import { toMergedType } from './merged-record.ts'
 import { Spool } from './spool.ts'
-import { type ColumnRole, SHORTENED, TableColumn } from './table-column.ts'
+import { type ColumnRole, quotingOf, SHORTENED, TableColumn } from './table-column.ts'
 
 const SEPARATORS = [',', ';', '\t', '|']
 /** The fields of a record by their lower-case names, since a header may use any case. */
 const FIELDS = new Map(['key', 'value', 'base64', 'ttl', 'expiresAt'].map((name) => [name.toLowerCase(), name]))
 const OBJECT_NOTE = 'the table has no column "value": each value is an object of the other columns'
+const OPEN_QUOTE = 'a quote in this row does not close'
 
 const LINES_PER_TURN = 500
 
@@ -79,6 +80,7 @@ export async function* readTable(
   const spool = new Spool()
   let columns: readonly TableColumn[] = []
   let keyNote: string | undefined
+  let shortRowNote: string | undefined
   try {
     const lastLine = await parseRows(lines, separator, header.includes(`${separator} `), (row) => {
       const { cells, quoted, number } = row
@@ -89,15 +91,23 @@ export async function* readTable(
       const key = cells[columns.findIndex(({ name }) => name === (form.keyField ?? 'key'))] ?? ''
       if (key !== key.trim())
         keyNote ??= `line ${number}: the key ${JSON.stringify(key)} has spaces around it, which are a part of it`
+      if (cells.length === 1)
+        shortRowNote ??= `line ${number}: the row has no ${JSON.stringify(separator)} as in the header, so it is one cell, and its other columns are empty`
       const fault = row.fault ?? faultOf(cells, columns.length) ?? faultOfKey(key, form)
       const mergedAt = mergedCellOf(cells, columns, form)
       for (const [at, column] of columns.entries())
         if (fault === undefined && at !== mergedAt) column.survey(cells[at] ?? '', number, quoted.includes(at))
       spool.add(JSON.stringify({ ...row, fault }))
     })
-    if (columns.some((column) => column.hasBareNumber)) for (const column of columns) column.takeQuotesAsText()
+    const quoting = quotingOf(columns)
+    for (const column of columns) column.conclude(quoting)
     const isObject = form.keyField === undefined && !columns.some(({ name }) => name === 'value' || name === 'base64')
-    const remarks = [isObject ? OBJECT_NOTE : undefined, keyNote, ...columns.map((column) => column.note())]
+    const remarks = [
+      isObject ? OBJECT_NOTE : undefined,
+      keyNote,
+      shortRowNote,
+      ...columns.map((column) => column.note()),
+    ]
     const notes = remarks.filter((note) => note !== undefined)
     for await (const line of readLines(spool.bytes())) {
       const row: Row = JSON.parse(textOfLine(line))
@@ -137,7 +147,8 @@ async function parseRows(
     )
     // A quoted cell may have several lines.
     const next = number + cells.join().split('\n').length
-    if (cells.some((cell) => cell.trim() !== ''))
+    if (record.some((cell) => hasSwallowedRows(cell, raw))) take({ cells: [], quoted: [], number, fault: OPEN_QUOTE })
+    else if (cells.some((cell) => cell.trim() !== ''))
       take({ cells, quoted: quotedCells(record, raw, delimiter), number, next })
     number = next
     return null
@@ -154,10 +165,15 @@ async function parseRows(
   } catch (error) {
     if (!(error instanceof CsvError)) throw error
     const isOpen = error.code === 'CSV_QUOTE_NOT_CLOSED' || error.code === 'CSV_MAX_RECORD_SIZE'
-    const fault = isOpen ? 'a quote in this row does not close' : 'text follows the closing quote of a cell'
+    const fault = isOpen ? OPEN_QUOTE : 'text follows the closing quote of a cell'
     take({ cells: [], quoted: [], number, fault })
   }
   return number - 1
+}
+
+/** The parser tolerates stray quotes, so a quote that does not close extends to the next quote in a later row. */
+function hasSwallowedRows(cell: string, raw: string): boolean {
+  return cell.includes('\n') && !raw.includes(`"${cell.replaceAll('"', '""')}"`)
 }
 
 function quotedCells(cells: readonly string[], raw: string, delimiter: string): readonly number[] {

@@ -91,11 +91,31 @@ describe('records', () => {
   it.each([
     ['[{"key":"a"},\n{"key":"b"},\n]', 'line 3: not JSON: there is an extra comma'],
     ['[{"key":"a"}\n', 'not JSON: the array has no closing bracket'],
-    // Node.js 22 adds the column.
-    ['{\n"on": true,\n}', 'line 1: not JSON: Expected double-quoted property name in JSON at position 14 (line 3'],
+    ['{\n"on": true,\n}', /^line 2: not JSON: .*, before line 3$/],
+    ['\n\n{\n"a": 1,\n"on": False\n}', /^line 5: not JSON/],
+    ['[\n{"key":"a","value":1},\n{\n"key":"b",\n"value": 1 000\n}\n]', /^line 5: not JSON/],
+    ['[\n{"key":"a",\n"value":1}\n\n{"key":"b"}\n]', /^line 3: not JSON: .*, before line 5$/],
+    ['[\n{"key":"a",\n"value":"x\n}\n]', /^line 3: not JSON/],
+    ['{"key":"a","value":1\n{"key":"b","value":2}', /^line 1: not JSON: .*, before line 2$/],
   ])('are refused with the line of the fault: %j', async (input, message) => {
-    const lines = await read(input)
-    expect(() => lines.map(textOfLine)).toThrow(message)
+    for (const saved of [input, `\ufeff${input.replaceAll('\n', '\r\n')}`]) {
+      const lines = await read(saved)
+      expect(() => lines.map(textOfLine)).toThrow(message)
+    }
+  })
+
+  it('are refused with the line of a stray letter, wherever it is in a document', async () => {
+    const law = fc.asyncProperty(fc.array(fc.jsonValue(), { minLength: 1 }), fc.nat(), async (values, place) => {
+      const lines = JSON.stringify(
+        values.map((value) => ({ key: 'k', value })),
+        undefined,
+        1,
+      ).split('\n')
+      const at = 1 + (place % (lines.length - 2))
+      const found = await read(lines.with(at, `${lines[at]?.replace(/,?$/, ' x$&')}`).join('\n'))
+      expect(() => found.map(textOfLine)).toThrow(new RegExp(`^line ${at + 1}: `))
+    })
+    await fc.assert(law, { numRuns: depth(15, 1_000) })
   })
 })
 
@@ -169,7 +189,15 @@ describe('rows of a table', () => {
     [['1', '0.12345678901234567890123'], 'text', 'because of 0.123'],
     [['1', '1e5'], 'text', 'because of 1e5'],
     [['1', '+4930123'], 'text', 'because of +4930123'],
-    [['true', 'maybe'], 'text', 'because of maybe'],
+    [['TRUE', 'FALSE', 'n/a', ''], [true, false, 'n/a', ''], 'each keeps its type'],
+    [['True', 'false', 'FALSE', '0', '3,14'], [true, false, false, 0, '3,14'], '3,14 in line 6 is stored as text'],
+    [['WAHR', 'FALSCH', ''], [true, false, null], 'WAHR and FALSCH, which are stored as true and false'],
+    [['FAUX', 'VRAI', 'Soldes'], [false, true, 'Soldes'], 'VRAI and FAUX'],
+    [['FALSCH', 'FALSCH'], 'text', 'FALSCH in line 2, which is stored as text'],
+    [['SAND', 'CLAY'], 'text', 'if it is a boolean, write TRUE or FALSE'],
+    [['wahr', 'falsch'], 'text'],
+    [['1.234,50', '2.000,00'], 'text', '1.234,50 in line 2 may be a number or text'],
+    [['2026-12-30', '30.12.2026', '01/02/2026'], 'text'],
     [['1', '3,14', '1.234'], 'text', '3,14 in line 3 may be a number or text'],
     [['null', 'Ada', ''], 'text'],
     [
@@ -191,6 +219,33 @@ describe('rows of a table', () => {
       expect(lines.map(({ text }) => JSON.parse(text).value)).toEqual(values === 'text' ? cells : values)
       expect(lines[0]?.notes).toEqual(note === undefined ? [] : [expect.stringContaining(note)])
     }
+  })
+
+  it.each([
+    ['key,value\na,FALSE\nb,Winter sale\nc,007', [false, 'Winter sale', '007']],
+    ['"key","value"\n"a","False"\n"b","Winter sale"', [false, 'Winter sale']],
+    ['key,value\na,"FALSE"\nb,Winter sale', ['FALSE', 'Winter sale']],
+    ['key,value\na,"true"\nb,FALSE\nc,x', ['true', false, 'x']],
+    ['key;value\na;FALSCH\nb;WAHR\nc;5', [false, true, 5]],
+    ['key,name\na,True\nb,Smith', [{ name: 'True' }, { name: 'Smith' }]],
+  ])('keep booleans among settings, and text as text: %j', async (table, values) => {
+    expect((await texts(table)).map((text) => JSON.parse(text).value)).toEqual(values)
+  })
+
+  it('are reported if they lack the separator of the header', async () => {
+    const [first] = await read('key,value\na,x\nb;y')
+    expect(first?.notes).toEqual([expect.stringContaining('line 3: the row has no ","')])
+  })
+
+  it('have the number of their first line, after blank lines and cells with several lines', async () => {
+    const row = fc.constantFrom('', '  ', ',', 'k,v', 'k,"a\nb"', 'k,"\n\n"', 'k, "a"', '"k","a\n\nb\n"')
+    const header = fc.constantFrom('key,value', 'key, value', '\ufeff\n\nkey,value', 'sep=,\nkey,value')
+    const law = fc.asyncProperty(header, fc.array(row), fc.constantFrom('\n', '\r\n'), async (head, rows, end) => {
+      const before = [head, ...rows].join('\n')
+      const lines = await read(`${before}\nk,v,extra`.replaceAll('\n', end))
+      expect(() => lines.map(textOfLine)).toThrow(`line ${before.split('\n').length + 1}: the row has 3 cells`)
+    })
+    await fc.assert(law, { numRuns: depth(15, 1_000) })
   })
 
   it('may mix merged values with text, and omit the field of an empty cell', async () => {
@@ -233,6 +288,8 @@ describe('rows of a table', () => {
     ['key,value\n1.41362E+18,x', 'line 2: the key 1.41362E+18 has lost digits in a spreadsheet'],
     ['key,value\na,b,c', 'line 2: the row has 3 cells, but the header 2'],
     ['key,value\na,"b\nc,d', 'line 2: a quote in this row does not close'],
+    ['key,value\na,"b\nc,d\ne,"f"\ng,h', 'line 2: a quote in this row does not close'],
+    ['key,value\na,"b\nc,d\ne,"f, g"\ng,h', 'line 2: a quote in this row does not close'],
     ['id,value\na,b', 'line 1: not JSON, and no header of a table with a column "key"; a table begins with its header'],
     ['key,size,size\na,1,2', 'two columns have the name "size"'],
     ['nope', 'line 1: not JSON'],
