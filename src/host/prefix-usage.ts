@@ -22,6 +22,8 @@ interface UsagePorts {
   store(): Store
   /** Whether any client key may sort among the hidden keys. */
   hasLastKeys(): boolean
+  /** Whether the hidden entries of a key add no key, such as those of a deleted counter. */
+  isSurplus(key: string): boolean
   /** The Unix time against which expiry is checked. */
   nowMs(): number
   readonly reads: Pick<HostReads, 'whenReadable'>
@@ -34,6 +36,8 @@ interface Part {
   readonly key: string
   readonly bytes: number
   readonly isGarbage: boolean
+  /** Whether it shows that readers see a value at the key. */
+  readonly isVisible: boolean
 }
 
 type Sum = { -readonly [K in keyof PrefixMemory]: PrefixMemory[K] }
@@ -88,7 +92,7 @@ export class PrefixUsage {
         group = emptySum(name)
         prefixCount++
       }
-      const isNewKey = !part.isGarbage && part.key !== countedKey
+      const isNewKey = part.isVisible && part.key !== countedKey
       if (isNewKey) countedKey = part.key
       add(group, part, isNewKey)
       add(total, part, isNewKey)
@@ -117,15 +121,16 @@ export class PrefixUsage {
     let rest = range
     while (true) {
       const nowMs = this.#ports.nowMs()
-      const parts: Part[] = []
+      const entries: Entry[] = []
       let visited = 0
       let last = ''
       this.#ports.store().walk(rest, false, (entry) => {
-        if (isHiddenKey(entry.key) === wantsHidden) parts.push(partOf(entry, nowMs))
+        if (isHiddenKey(entry.key) === wantsHidden) entries.push(entry)
         last = entry.key
         visited++
         return visited < SLICE_ENTRIES
       })
+      const parts = entries.map((entry) => this.#partOf(entry, nowMs))
       // The cluster keeps entries of its own under the empty key.
       yield* parts.filter(({ key }) => key !== '')
       if (visited < SLICE_ENTRIES) return
@@ -133,16 +138,18 @@ export class PrefixUsage {
       yield
     }
   }
+
+  #partOf(entry: Entry, nowMs: number): Part {
+    const key = shownKeyOf(entry.key)
+    const isGarbage = entry.kind === 'tombstone' || isExpired(entry, nowMs)
+    const isLeftover = isHiddenKey(entry.key) && this.#ports.isSurplus(key)
+    return { key, bytes: entryMemoryBytes(entry), isGarbage, isVisible: !isGarbage && !isLeftover }
+  }
 }
 
 /** The end of a slice sorts first, since the key after it is not known yet. */
 function isBefore(one: Part | undefined, other: Part | undefined): boolean {
   return one === undefined || (other !== undefined && compareKeys(one.key, other.key) <= 0)
-}
-
-function partOf(entry: Entry, nowMs: number): Part {
-  const key = shownKeyOf(entry.key)
-  return { key, bytes: entryMemoryBytes(entry), isGarbage: entry.kind === 'tombstone' || isExpired(entry, nowMs) }
 }
 
 /** The key up to its first separator after `prefix`, or the whole key if it has none. */

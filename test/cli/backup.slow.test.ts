@@ -42,7 +42,7 @@ async function restored(file: string, ...flags: readonly string[]): Promise<stri
   const folder = join(newFolder(), 'restored')
   const { code, stderr } = await run(['restore', file, folder, ...flags])
   expect(code).toBe(0)
-  expect(stderr).toBe('')
+  expect(stderr).toMatch(/^$|will join the live cluster/)
   return folder
 }
 
@@ -229,6 +229,17 @@ describe('hearsay backup', () => {
 })
 
 describe('hearsay restore', () => {
+  it('warns exactly if the node will connect to other members', async () => {
+    const warningOf = async (file: string, ...flags: readonly string[]): Promise<string> =>
+      (await run(['restore', file, join(newFolder(), 'new'), ...flags])).stderr
+    const [a] = await startCluster('ab')
+    const file = await backupFile(a.url)
+    expect(await warningOf(file)).toMatch(/will join the live cluster \S+ \(b\).* deletes .*--cluster/)
+    expect(await warningOf(file, '--name', 'copy')).toContain('will join the live cluster')
+    expect(await warningOf(file, '--cluster', 'old')).toBe('')
+    expect(await warningOf(await backupFile(), '--name', 'copy')).toBe('')
+  })
+
   it('makes a new folder, and refuses a folder with other files', async () => {
     const file = await backupFile()
     const folder = newFolder()
@@ -337,6 +348,10 @@ describe('the summary of a restore', () => {
     await node.set('emptied').delete('a')
     await node.map('deleted').set('a', 1)
     await node.delete('deleted')
+    await node.counter('reset').add(1)
+    await node.delete('reset')
+    await Promise.all(Array.from({ length: 300 }, (_, at) => node.set('hidden').add(`${at}`)))
+    await node.delete('hidden')
     const file = await backupFile(node.url)
     await node.close()
     const { stdout } = await run(['restore', source === 'backup' ? file : dataDir, join(newFolder(), 'new'), '--json'])

@@ -1,4 +1,4 @@
-/** The census must always agree with a walk over the visible keys, and must not need such a walk. */
+/** The census and the status must always agree with a walk over the visible keys, and must not need such a walk. */
 
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
@@ -29,6 +29,11 @@ const changes: fc.Arbitrary<readonly Change[]> = fc.oneof(
   fc.tuple(key, ttlMs).map(([key, ttlMs]): Change[] => [{ kind: 'touch', key, ttlMs }]),
   key.map((key): Change[] => [{ kind: 'delete', key }]),
   fc.tuple(key, size).map(([key, size]) => fields(key, size)),
+  fc
+    .tuple(key, size)
+    .map(([key, size]) =>
+      Array.from({ length: size }, (_, at): Change => ({ kind: 'add', key, element: `f${at}`, by: 1 })),
+    ),
   fc
     .tuple(key, size)
     .map(([key, size]) =>
@@ -66,6 +71,7 @@ describe('the census of keys', () => {
           catchUp(census)
           const limits = { reverse: false, tombstones: false, limit: 100, bytesMax: 1e9 }
           const shown = host.reads.page({}, limits).entries.filter((entry) => !isExpired(entry, time.wallMs()))
+          expect(host.status().keys).toBe(shown.length)
           for (const group of [0, 1]) {
             const own = shown.filter((entry) => GROUPS.groupOf(entry.key) === group)
             expect(keysOf(census, group)).toEqual(own.map((entry) => entry.key))

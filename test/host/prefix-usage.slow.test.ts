@@ -35,6 +35,14 @@ const numbered = (count: number, keyOf: (at: number) => string): string[] =>
   Array.from({ length: count }, (_, at) => keyOf(at))
 
 describe('the memory by prefix', () => {
+  it('counts no key for the entries that deleted values leave behind', async () => {
+    const { host, report, putFields } = setUp()
+    host.write([{ kind: 'add', key: 'counter', element: '', by: 1 }], () => {})
+    putFields('large', 300)
+    for (const key of ['counter', 'large']) host.write([{ kind: 'delete', key }], () => {})
+    expect(await report()).toHaveProperty('keys', 0)
+  })
+
   it('counts each key once, in the group up to its next separator', async () => {
     const keys = fc.uniqueArray(fc.string({ unit: fc.constantFrom(...'ab/:\0'), minLength: 1, maxLength: 4 }))
     const law = fc.asyncProperty(keys, fc.constantFrom('', 'a', 'a/', '\0'), async (all, prefix) => {

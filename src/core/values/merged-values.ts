@@ -18,6 +18,7 @@ import type { ReplicaState } from '../state/replica-state.ts'
 import { readCounter } from './counter.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
+import { KeyCount } from './key-count.ts'
 import { add, deleteAll, expire, put, set } from './operations.ts'
 import { leaveEmptyShard, removeElement } from './removals.ts'
 import { RewriteCost } from './rewrite-cost.ts'
@@ -42,6 +43,7 @@ export interface ComputedChanges {
 export class MergedValues {
   readonly indexes: ValueIndexes
   readonly families: Families
+  readonly keyCount: KeyCount
   readonly rewriteCost: RewriteCost
   readonly joinedAdditions: JoinedAdditions = new JoinedAdditions()
   readonly #state: ReplicaState
@@ -54,6 +56,7 @@ export class MergedValues {
     this.#run = run
     this.indexes = new ValueIndexes(state.store, smallMax, options.evictPrefixes)
     this.families = this.indexes.families
+    this.keyCount = new KeyCount(state.store, this.indexes)
     this.#node = {
       isLarge: (entries) => entries > smallMax && (entries > OLDER_ELEMENTS_MAX || !hasOlderMember()),
       hasOlderMember,
@@ -61,11 +64,6 @@ export class MergedValues {
       stored: (key) => state.store.stored(key),
     }
     this.rewriteCost = new RewriteCost(state.store, this, this.#node)
-  }
-
-  /** The number of keys with a visible value. A merged value is counted until its last entry is removed. */
-  get keyCount(): number {
-    return this.#state.store.liveCount - this.families.livingRows + this.families.livingCount
   }
 
   /** The value at a key, as of the latest clock reading. It may be incomplete while the store merges a pull. */

@@ -61,7 +61,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
   const expectedStableTime = hlcFromUnixMs(now.wallMs - STABLE_TIME_LAG_MS)
   return {
     origin: replica.origin,
-    keys: replica.values.keyCount,
+    keys: replica.values.keyCount.total,
     isMerging: store.isApplying,
     tombstones: store.tombstoneCount,
     tombstonesAwait:

@@ -19,6 +19,7 @@ import type { EntryRecords } from '../../store/table/entry-records.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import { RowSet } from '../../store/table/row-set.ts'
 import { isBareCount } from '../counter-shard.ts'
+import { FamilySet } from './family-set.ts'
 import { FamilyTable, FIRST_OBJECT, NO_FAMILY, nameEndOf } from './family-table.ts'
 
 /** Each call on a listed value reads all its rows, as Redis reads a listpack. */
@@ -62,6 +63,9 @@ export interface FamilyChange {
 export class Families implements RowObserver {
   /** The rows whose values may need upkeep. `Upkeep` drains this set. */
   readonly changedRows: RowSet = new RowSet()
+  /** The families that have changed since `KeyCount` examined them, and those that it found to add no key. */
+  readonly uncounted: FamilySet = new FamilySet()
+  readonly surplus: FamilySet = new FamilySet()
   /** The number of families with living rows, and the number of those rows. Read-only for other classes. */
   livingCount = 0
   livingRows = 0
@@ -97,12 +101,23 @@ export class Families implements RowObserver {
 
   /** Whether the store contains internal entries for this key. */
   has(key: string): boolean {
-    return this.#numberOf(key) !== NO_FAMILY
+    return this.numberOf(key) !== NO_FAMILY
+  }
+
+  /** The number of a value's family, or `NO_FAMILY`. It is valid until the family changes. */
+  numberOf(key: string): number {
+    if (this.#table.size === 0) return NO_FAMILY
+    this.#table.selectKey(key)
+    return this.#table.find()
+  }
+
+  keyOf(number: number): string {
+    return number >= FIRST_OBJECT ? this.#objectOf(number).key : ownerOf(this.#records.keyAt(number))
   }
 
   /** The object of a value's family, or else the first row of its list; `NO_ROW` without a family. */
   find(key: string): IndexedFamily | number {
-    const number = this.#numberOf(key)
+    const number = this.numberOf(key)
     return number >= FIRST_OBJECT ? this.#objectOf(number) : number
   }
 
@@ -154,12 +169,12 @@ export class Families implements RowObserver {
   /** Converts a family back to a list if it has shrunk well below the limit. Returns whether the object is obsolete. */
   listIfSmall(family: IndexedFamily): boolean {
     if (family.markers.length > 0 || family.rows.size > LISTED_ROWS_MAX / 2) return false
-    const number = this.#numberOf(family.key)
+    const number = this.numberOf(family.key)
     if (this.#objects.get(number) !== family) return true
     let head = NO_ROW
     for (const rows of family.rows.list()) for (const row of rows) head = this.#withLiving(head, row)
     if (family.endedRow !== NO_ROW) head = this.#withEnded(head, family.endedRow)
-    this.#table.set(number, head)
+    this.#renumber(number, head)
     this.#objects.delete(number)
     this.#freeNumbers.push(number)
     return true
@@ -203,10 +218,11 @@ export class Families implements RowObserver {
     const staysLiving = was === 'living' && is === 'living'
     const isRenewed = staysLiving && this.#hasOnlyNewBytes(row)
     if (is !== 'empty' && !(isRenewed && this.#needsNoUpkeep(row))) this.changedRows.add(row)
-    if (isListed && staysLiving) return
-    this.livingRows += Number(is === 'living') - Number(was === 'living')
     this.#table.selectOwnerOf(row)
     const number = this.#table.find()
+    this.uncounted.add(number)
+    if (isListed && staysLiving) return
+    this.livingRows += Number(is === 'living') - Number(was === 'living')
     const family = number >= FIRST_OBJECT ? this.#objectOf(number) : this.#changeList(number, row, is)
     if (family !== undefined) this.#changeObject(family, row, was, is, isRenewed)
     if (was === 'living' && is === 'empty') this.#markSelected()
@@ -215,8 +231,11 @@ export class Families implements RowObserver {
   /** The plain entry at the key of a merged value is a part of that value. */
   #plainChanged(row: number, is: RowState): void {
     this.#table.selectKeyAt(row)
+    const number = this.#table.find()
+    if (number === NO_FAMILY) return
+    this.uncounted.add(number)
     if (is === 'empty') this.#markSelected()
-    else if (this.#table.find() !== NO_FAMILY) this.changedRows.add(row)
+    else this.changedRows.add(row)
   }
 
   /**
@@ -239,7 +258,7 @@ export class Families implements RowObserver {
     if (is === 'ended') next = this.#withEnded(next, row)
     this.livingCount += Number(this.firstLivingOf(next) !== NO_ROW) - Number(wasLiving)
     if (needsObject) return this.#replaceList(head, next, row)
-    this.#table.set(head, next)
+    this.#renumber(head, next)
     return undefined
   }
 
@@ -256,7 +275,7 @@ export class Families implements RowObserver {
     const family = { key, name: this.#table.name, rows, markers: [], endedRow, bytes, latestAt: 0, heldSince }
     const next = this.#freeNumbers.pop() ?? FIRST_OBJECT + this.#objects.size
     this.#objects.set(next, family)
-    this.#table.set(number, next)
+    this.#renumber(number, next)
     return family
   }
 
@@ -371,10 +390,12 @@ export class Families implements RowObserver {
     return STORED_ROW_BYTES + records.keyEnd - records.keyStart + records.valueLengthAt(row)
   }
 
-  #numberOf(key: string): number {
-    if (this.#table.size === 0) return NO_FAMILY
-    this.#table.selectKey(key)
-    return this.#table.find()
+  /** Changes the number of the selected family. Either argument may be `NO_FAMILY`. */
+  #renumber(former: number, next: number): void {
+    this.#table.set(former, next)
+    this.uncounted.delete(former)
+    this.uncounted.add(next)
+    if (this.surplus.delete(former)) this.surplus.add(next)
   }
 
   #objectOf(number: number): IndexedFamily {

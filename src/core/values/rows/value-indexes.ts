@@ -75,6 +75,16 @@ export class ValueIndexes {
     return index
   }
 
+  /** The index of a family as it is, if it is complete. Unlike `indexOf`, this changes nothing. */
+  completeIndexOf(family: IndexedFamily): ValueIndex | undefined {
+    return this.#incomplete.has(family) ? undefined : this.#indexes.get(family)
+  }
+
+  /** Whether the index of a family is maintained continuously. */
+  isLarge({ rows, markers }: IndexedFamily): boolean {
+    return rows.size > this.#smallMax || markers.length > 0
+  }
+
   /** Whether `build` has work to do. */
   get isBuilding(): boolean {
     return this.#incomplete.size > 0
@@ -148,6 +158,7 @@ export class ValueIndexes {
     for (const family of changed) {
       if (this.families.listIfSmall(family)) this.#forget(family)
       else this.#updateHiddenBytes(family)
+      this.#countAgain(family)
     }
   }
 
@@ -171,7 +182,7 @@ export class ValueIndexes {
   #createLargeIndexes(nowMs: number): void {
     this.#hasBegun = true
     for (const family of [...this.families.indexed()])
-      if (!this.families.listIfSmall(family) && this.#isLarge(family)) this.#createIndex(family, nowMs)
+      if (!this.families.listIfSmall(family) && this.isLarge(family)) this.#createIndex(family, nowMs)
   }
 
   #applyChange({ family, row, key, former, isRenewed }: FamilyChange, nowMs: number): void {
@@ -190,21 +201,22 @@ export class ValueIndexes {
   #refreshIndex(family: IndexedFamily, nowMs: number, haveMarkersChanged: boolean): ValueIndex | undefined {
     const former = this.#indexes.get(family)
     if (former?.advanceTo(nowMs, haveMarkersChanged)) return former
-    if (former === undefined && !this.#isLarge(family)) return undefined
+    if (former === undefined && !this.isLarge(family)) return undefined
     const index = this.#createIndex(family, nowMs, former)
     if (index.markers.hidingId !== (former?.markers.hidingId ?? '')) this.#reset.add(family.key)
     return index
   }
 
-  #isLarge({ rows, markers }: IndexedFamily): boolean {
-    return rows.size > this.#smallMax || markers.length > 0
+  /** The key count may have read the index before it was up to date. */
+  #countAgain({ key }: IndexedFamily): void {
+    this.families.uncounted.add(this.families.numberOf(key))
   }
 
   #createIndex(family: IndexedFamily, nowMs: number, former?: ValueIndex): ValueIndex {
     const index = new ValueIndex(family.key, this.#sources, nowMs, former)
     this.#indexes.set(family, index)
     this.#incomplete.add(family)
-    if (!this.#isLarge(family)) this.#cache(family)
+    if (!this.isLarge(family)) this.#cache(family)
     return index
   }
 
@@ -214,6 +226,7 @@ export class ValueIndexes {
     invariant(index !== undefined, 'only a family with an index is incomplete')
     const read = index.build(rowsMax)
     if (index.isComplete) this.#incomplete.delete(family)
+    this.#countAgain(family)
     this.#updateHiddenBytes(family)
     return read
   }
@@ -222,7 +235,7 @@ export class ValueIndexes {
     this.#cached.add(family)
     const [oldest] = this.#cached
     if (oldest === undefined || this.#cached.size <= CACHED_MAX) return
-    if (this.#isLarge(oldest)) this.#cached.delete(oldest)
+    if (this.isLarge(oldest)) this.#cached.delete(oldest)
     else this.#forget(oldest)
   }
 

@@ -1,23 +1,24 @@
 /**
- * Counts the keys in a stream of log records, as `status` of a node with that log does. Whether a merged value exists
- * depends on all its hidden entries, so a replica replays the records. Long values are stripped first, so its memory
- * grows only with the number of entries.
+ * Finds the number of keys and the members in a stream of log records, as a node with that log would. Whether a merged
+ * value exists depends on all its hidden entries, so a replica replays the records. Long values are stripped first, so
+ * its memory grows only with the number of entries.
  */
 
 import type { WrittenEntry } from '../core/model/entry.ts'
 import { isHiddenKey, isShardKey } from '../core/model/hidden-key.ts'
+import { nameOf } from '../core/model/origin.ts'
 import type { LogRecord } from '../core/protocol/log-record.ts'
 import type { Now } from '../core/protocol/step.ts'
 import type { Replica } from '../core/replica.ts'
 import { systemClock } from '../platform/clock.ts'
 import type { Owner } from '../storage/format/segment.ts'
-import { emptyReplica } from './log-tools.ts'
+import { emptyReplica, keyCountOf } from './log-tools.ts'
 
 /** Counters and scores are shorter than this, and must stay numbers. */
 const KEPT_BYTES_MAX = 32
 const NO_BYTES = new Uint8Array(0)
 
-export class KeyCounter {
+export class LogSummary {
   readonly #now: Now = { wallMs: systemClock.wallMs(), monoMs: systemClock.monoMs() }
   readonly #replica: Replica
 
@@ -30,10 +31,11 @@ export class KeyCounter {
     this.#replica.recover(lean as LogRecord, this.#now)
   }
 
-  /** To be called once, after the last record. */
-  finish(): number {
+  /** To be called once, after the last record. `members`: the names of the other members. */
+  finish(): { readonly keys: number; readonly members: readonly string[] } {
     this.#replica.start(this.#now)
-    return this.#replica.values.keyCount
+    const members = [...this.#replica.members.values()].map(({ heartbeat }) => nameOf(heartbeat.origin))
+    return { keys: keyCountOf(this.#replica), members: members.sort() }
   }
 }
 
