@@ -3,31 +3,58 @@
  *
  * An ordinary buffer comes from `malloc`, which puts it into any gap that a burst of requests has left. The next burst then
  * needs new memory, and the process grows with each one. WebAssembly memory is the only plain `ArrayBuffer` that avoids this.
+ *
+ * Each WebAssembly memory reserves 8 to 10 GiB of addresses, and some arm64 kernels offer only 512 GiB. The application
+ * needs such memories too, if only for `fetch`, so the store uses them only while there is room for many more.
  */
 
 const PAGE_BYTES = 64 * 1024
+/** A probe checks that there are addresses for this many memories. Half of them may be used before the next probe. */
+const PROBED_MEMORIES = 64
 
-declare const WebAssembly:
-  | { readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer } }
-  | undefined
+declare const WebAssembly: {
+  readonly Memory: new (pages: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer }
+}
 
 /** A failed allocation costs several garbage collections, so it is never attempted again. */
-let isDisabled = false
+let isDisabled = typeof WebAssembly === 'undefined'
+let allocationsUntilProbe = 0
+let allocatedBytes = 0
 
-/** Each WebAssembly memory reserves about 10 GiB of addresses, which a process under `ulimit -v` needs for its data. */
+/** A process under `ulimit -v` needs its addresses for its data, and must not run out of them even during a probe. */
 export function disablePages(): void {
   isDisabled = true
 }
 
-/** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless` or `ulimit -v`. */
+/** The size of all buffers that `allocatePages` has returned, including those that are free again. */
+export function allocatedPageBytes(): number {
+  return allocatedBytes
+}
+
+/** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless`, or if addresses are scarce. */
 export function allocatePages(bytes: number): ArrayBuffer {
-  if (isDisabled || typeof WebAssembly === 'undefined') return new ArrayBuffer(bytes)
-  const pages = Math.ceil(bytes / PAGE_BYTES)
+  allocatedBytes += bytes
+  if (isDisabled) return new ArrayBuffer(bytes)
+  if (allocationsUntilProbe === 0) probeAddresses()
+  allocationsUntilProbe--
+  // After a failed probe, this allocation makes V8 collect the memories of the probe.
+  return newMemory(Math.ceil(bytes / PAGE_BYTES)) ?? new ArrayBuffer(bytes)
+}
+
+/** No system call reveals the size of the address space. Empty memories cost only addresses, until they are collected. */
+function probeAddresses(): void {
+  const memories: unknown[] = []
+  while (!isDisabled && memories.length < PROBED_MEMORIES) memories.push(newMemory(0))
+  allocationsUntilProbe = PROBED_MEMORIES / 2
+}
+
+/** A failure disables pages. */
+function newMemory(pages: number): ArrayBuffer | undefined {
   try {
     return new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    isDisabled = true
-    return new ArrayBuffer(bytes)
+    disablePages()
+    return undefined
   }
 }
