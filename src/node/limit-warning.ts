@@ -12,15 +12,14 @@ const CHECK_INTERVAL_MS = 1_000
 const GROWTH_FACTOR = 1.25
 
 interface ProcessMemory {
-  readonly availableBytes: number
+  availableBytes(): number
   residentBytes(): number | undefined
   report(): Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
 }
 
-/** Checks now and then every second, until the returned function is called. Warns once about each limit. */
+/** Checks now and then every second, until the returned function is called. Warns once about each limit and container size. */
 export function warnIfLimitDoesNotFit(timers: Timers, logger: Pick<Logger, 'warn'>, memory: ProcessMemory): () => void {
-  const { availableBytes } = memory
-  let warnedLimitBytes: number | undefined
+  let warned: { readonly ownLimitBytes: number; readonly availableBytes: number } | undefined
   // The memory of deleted entries stays resident for a while, and must not be mistaken for the application's.
   let peakUsedBytes = 0
   let cancel = (): void => {}
@@ -28,11 +27,13 @@ export function warnIfLimitDoesNotFit(timers: Timers, logger: Pick<Logger, 'warn
     cancel = timers.after(CHECK_INTERVAL_MS, check)
     const { usedBytes, transferBytes, ownLimitBytes } = memory.report()
     peakUsedBytes = Math.max(peakUsedBytes, usedBytes + transferBytes)
-    if (ownLimitBytes === undefined || ownLimitBytes === warnedLimitBytes) return
+    const availableBytes = memory.availableBytes()
+    const hasWarned = warned?.availableBytes === availableBytes && warned.ownLimitBytes === ownLimitBytes
+    if (ownLimitBytes === undefined || hasWarned) return
     const residentBytes = memory.residentBytes() ?? 0
     const neededBytes = residentBytes + GROWTH_FACTOR * Math.max(0, ownLimitBytes - peakUsedBytes)
     if (neededBytes <= availableBytes) return
-    warnedLimitBytes = ownLimitBytes
+    warned = { ownLimitBytes, availableBytes }
     const problem =
       ownLimitBytes > availableBytes
         ? 'exceeds the memory of the container or machine'

@@ -22,11 +22,14 @@ const PAUSING_UNITS = 4
 const GARBAGE_SHARE = 1 / 8
 /** The pause after a search that found the socket buffers to belong to peers or to an application. */
 const SOCKET_SEARCH_PAUSE_MS = 1_000
+/** Socket buffers are assumed to grow no faster than this while clients have traffic. */
+const SOCKET_BYTES_PER_MS = 2 * 2 ** 20
+const QUIET_SOCKET_INTERVAL_MS = 1_000
 /** Eviction and compaction get this time to follow a lowered limit. */
 const LOWERING_PAUSE_MS = 5_000
 
 export interface PressureParts {
-  readonly availableBytes: number
+  availableBytes(): number
   residentBytes(): number | undefined
   readonly host: {
     readonly memory: Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
@@ -44,7 +47,7 @@ export interface PressureParts {
 
 export class MemoryPressure {
   readonly #parts: PressureParts
-  readonly #unitBytes: number
+  #socketCharge = { bytes: 0, atMs: Number.NEGATIVE_INFINITY }
   #nextSocketSearchMs = Number.NEGATIVE_INFINITY
   /** What clients have borrowed, and the process has not returned to the system since. */
   #unreturnedBytes = 0
@@ -54,16 +57,20 @@ export class MemoryPressure {
 
   constructor(parts: PressureParts) {
     this.#parts = parts
-    this.#unitBytes = queueUnitBytes(parts.availableBytes)
+  }
+
+  get #unitBytes(): number {
+    return queueUnitBytes(this.#parts.availableBytes())
   }
 
   /** Frees garbage and socket buffers. It does not step the host, so it may be called in the middle of a request. */
-  relieve(nowMs: number): void {
-    const { availableBytes, host, garbage, sockets } = this.#parts
+  relieve(nowMs: number, hasTraffic = true): void {
+    const { availableBytes, host, garbage } = this.#parts
     const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
-    const socketBytes = sockets.chargedBytes()
-    const freeBytes = this.#freeBytesBeside(socketBytes)
-    const limitBytes = Math.min(ownLimitBytes, memoryBounds(undefined, availableBytes).memoryBytesMax)
+    const residentBytes = this.#parts.residentBytes()
+    const socketBytes = this.#measureSocketsIfDue(nowMs, residentBytes, hasTraffic)
+    const freeBytes = this.#freeBytesBeside(socketBytes, residentBytes)
+    const limitBytes = Math.min(ownLimitBytes, memoryBounds(undefined, availableBytes()).memoryBytesMax)
     const growthBytes = Math.max(0, footprintBytes(limitBytes, limitBytes) - usedBytes - transferBytes)
     const garbageBytesMax = Math.max(this.#unitBytes, GARBAGE_SHARE * (freeBytes - growthBytes))
     garbage.limitTo(garbageBytesMax, freeBytes < PAUSING_UNITS * this.#unitBytes)
@@ -84,7 +91,7 @@ export class MemoryPressure {
     const storeBytes = footprintBytes(usedBytes + transferBytes, ownLimitBytes)
     const isTight = freeBytes < TIGHT_UNITS * this.#unitBytes
     this.#trackBorrowing(usedBytes + transferBytes)
-    budget.offer(bytesForConnections(availableBytes, storeBytes), isTight, host.waitingBytes)
+    budget.offer(bytesForConnections(availableBytes(), storeBytes), isTight, host.waitingBytes)
     host.limitCaches(cacheBytesEach(budget.unusedBytes))
     host.setCrowded(freeBytes < CROWDED_UNITS * this.#unitBytes)
     // A limit that an operator has set meanwhile stays.
@@ -95,10 +102,19 @@ export class MemoryPressure {
   }
 
   /** Without a measurement the process counts as tight, which disconnects nobody. */
-  #freeBytesBeside(socketBytes: number): number {
-    const residentBytes = this.#parts.residentBytes()
+  #freeBytesBeside(socketBytes: number, residentBytes = this.#parts.residentBytes()): number {
     if (residentBytes === undefined) return PAUSING_UNITS * this.#unitBytes
-    return this.#parts.availableBytes - residentBytes - socketBytes
+    return this.#parts.availableBytes() - residentBytes - socketBytes
+  }
+
+  /** The measurement contends for a kernel lock, so it is repeated only once sockets could have used up their room. */
+  #measureSocketsIfDue(nowMs: number, residentBytes: number | undefined, hasTraffic: boolean): number {
+    const { bytes, atMs } = this.#socketCharge
+    const marginBytes = this.#freeBytesBeside(bytes, residentBytes) - CRITICAL_UNITS * this.#unitBytes
+    const mayBeCritical = (nowMs - atMs) * SOCKET_BYTES_PER_MS >= marginBytes
+    const mayHaveChanged = hasTraffic || bytes > this.#unitBytes || nowMs - atMs >= QUIET_SOCKET_INTERVAL_MS
+    if (mayBeCritical && mayHaveChanged) this.#socketCharge = { bytes: this.#parts.sockets.chargedBytes(), atMs: nowMs }
+    return this.#socketCharge.bytes
   }
 
   /** Former clients are not blamed for memory that the process began to use after they had left. */

@@ -4,14 +4,17 @@ import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger } from '../core/ports.ts'
 import { largeChunkListeners } from '../core/store/table/chunks.ts'
 import { disablePages } from '../core/store/table/system-pages.ts'
+import { size } from '../diagnosis/words.ts'
 import type { Host } from '../host/host.ts'
 import { isAddressSpaceLimited } from '../platform/address-space.ts'
 import { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
+import type { Container } from '../platform/container.ts'
 import { watchHeap } from '../platform/heap-watch.ts'
-import { availableMemoryBytes, residentBytes } from '../platform/memory.ts'
+import { memoryBounds, residentBytes } from '../platform/memory.ts'
 import { returnFreedMemory } from '../platform/memory-return.ts'
 import { socketBuffers } from '../platform/socket-buffers.ts'
+import { queueLimits } from './container-fit.ts'
 import { warnIfLimitDoesNotFit } from './limit-warning.ts'
 import { MemoryPressure } from './memory-pressure.ts'
 
@@ -21,11 +24,27 @@ const BUSY_INTERVAL_MS = 10
 const BUSY_CHANGE_BYTES = 2 ** 19
 
 /** Runs until the returned function is called. Start it before the host, because replay and joining produce garbage. */
-export function superviseMemory(host: Host, budget: ConnectionBudget, logger: Logger): () => void {
+export function superviseMemory(
+  host: Host,
+  budget: ConnectionBudget,
+  container: Container,
+  logger: Logger,
+): () => void {
   if (isAddressSpaceLimited()) disablePages()
-  const measures = { availableBytes: availableMemoryBytes(), residentBytes }
+  let { availableBytes } = container.initialSize
+  const measures = { availableBytes: () => availableBytes, residentBytes }
   const parts = { ...measures, host, budget, logger, garbage: new BufferGarbage(), sockets: socketBuffers() }
+  const resize = (bytes: number): void => {
+    availableBytes = bytes
+    const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, bytes)
+    host.resizeMemory(memoryBytesMax, memoryCeilingBytes, queueLimits(bytes))
+    budget.resize()
+    const { ownLimitBytes } = host.memory
+    const memoryLimit = ownLimitBytes === undefined ? 'none' : size(ownLimitBytes)
+    logger.info({ available: size(bytes), memoryLimit }, 'The memory of the container or machine has changed')
+  }
   const ends = [
+    container.follow(systemTimers, resize),
     watchHeap(systemTimers, logger),
     returnFreedMemory(systemTimers, () => host.memory.usedBytes + host.memory.transferBytes),
     watchPressure(new MemoryPressure(parts), budget),
@@ -43,13 +62,13 @@ export function watchPressure(
   let dueMs = Number.NEGATIVE_INFINITY
   let formerBytes = 0
   let cancel = (): void => {}
-  const relieveIfDue = (): void => {
+  const relieveIfDue = (hasTraffic: boolean): void => {
     const nowMs = systemClock.monoMs()
     if (nowMs < dueMs) return
     // Disconnecting clients reports traffic too, which must not start another check.
     dueMs = Number.POSITIVE_INFINITY
     try {
-      pressure.relieve(nowMs)
+      pressure.relieve(nowMs, hasTraffic)
     } finally {
       dueMs = systemClock.monoMs() + BUSY_INTERVAL_MS
     }
@@ -60,11 +79,11 @@ export function watchPressure(
     formerBytes = bytes
     // Scheduled first, because an application may survive an exception, such as one from its logger.
     cancel = systemTimers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
-    relieveIfDue()
+    relieveIfDue(false)
     pressure.rebalance(systemClock.monoMs())
   }
   // One turn of the event loop can move hundreds of megabytes, so a timer alone would come too late.
-  budget.onTraffic = relieveIfDue
+  budget.onTraffic = () => relieveIfDue(true)
   largeChunkListeners.add(pressure.makeRoomForChunk)
   check()
   return () => {

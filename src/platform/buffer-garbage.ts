@@ -4,18 +4,19 @@
  */
 
 import { getHeapStatistics } from 'node:v8'
-import { collectGarbageNow, requestGarbageCollection } from './garbage-collector.ts'
+import { allocatedPageBytes } from '../core/store/table/system-pages.ts'
+import { collectGarbageNow, PAUSED_HEAP_BYTES_MAX, requestGarbageCollection } from './garbage-collector.ts'
 
 /** The cost of a collection grows with the heap, so an application with a large heap gets fewer of them. */
 const HEAP_SHARE = 1 / 4
-/** A larger heap is only collected incrementally, because the pause would be too long. */
-const PAUSED_HEAP_BYTES_MAX = 128 * 2 ** 20
 /** V8 starts a collection by itself once buffers have grown by this much. */
 const ENGINE_GARBAGE_BYTES = 64 * 2 ** 20
 
 interface Usage {
   /** Includes the buffers that await collection. */
   readonly bufferBytes: number
+  /** All pages that were ever allocated for chunks. From Node.js 26 on, `bufferBytes` omits them. */
+  readonly pageBytes: number
   readonly heapBytes: number
 }
 
@@ -28,7 +29,7 @@ export interface Engine {
 const V8: Engine = {
   usage() {
     const { external_memory: bufferBytes, used_heap_size: heapBytes } = getHeapStatistics()
-    return { bufferBytes, heapBytes }
+    return { bufferBytes, pageBytes: allocatedPageBytes(), heapBytes }
   },
   requestCollection: requestGarbageCollection,
   collectNow: collectGarbageNow,
@@ -50,13 +51,15 @@ export class BufferGarbage {
    */
   limitTo(bytesMax: number, isUrgent: boolean): void {
     if (bytesMax >= ENGINE_GARBAGE_BYTES && !isUrgent) return
-    const { bufferBytes, heapBytes } = this.#engine.usage()
+    const { bufferBytes, pageBytes, heapBytes } = this.#engine.usage()
     this.#baseline = {
       bufferBytes: Math.min(this.#baseline.bufferBytes, bufferBytes),
+      pageBytes: this.#baseline.pageBytes,
       heapBytes: Math.min(this.#baseline.heapBytes, heapBytes),
     }
     const allowedBytes = Math.max(bytesMax, HEAP_SHARE * heapBytes)
-    const haveBuffersGrown = bufferBytes - this.#baseline.bufferBytes > allowedBytes
+    const grownBytes = Math.max(bufferBytes - this.#baseline.bufferBytes, pageBytes - this.#baseline.pageBytes)
+    const haveBuffersGrown = grownBytes > allowedBytes
     const hasHeapGrown = isUrgent && heapBytes - this.#baseline.heapBytes > bytesMax + allowedBytes
     if (haveBuffersGrown || hasHeapGrown) this.#collect(isUrgent, heapBytes)
   }

@@ -1,16 +1,19 @@
 /**
- * Reads the memory limits of the Linux control groups of this process. The kernel enforces the hard limit of every
- * ancestor, such as a systemd slice or an ECS task, but Node.js reads only the innermost group, and mistakes its soft
- * limit for a hard one.
+ * Reads the memory limits of the Linux control groups of this process. The kernel enforces the limits of every
+ * ancestor, such as a systemd slice or an ECS task, but Node.js reads only the innermost group, and mistakes the soft
+ * limit of version 1 for a hard one.
  */
 
 import { readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 
-export interface CgroupLimits {
+export interface LimitValues {
   /** The smallest hard limit of the group and its visible ancestors; `Infinity` if there is none. */
   readonly hardBytes: number
-  /** Their soft limits, above which the kernel reclaims memory but kills no process. */
+  /** Their smallest `memory.high`. Above it, the kernel stalls a process whose memory it cannot reclaim. */
+  readonly highBytes: number
+  /** Their soft limits of version 1, which only decide whose memory a full machine reclaims first. */
   readonly softBytes: readonly number[]
 }
 
@@ -23,39 +26,56 @@ interface Hierarchy {
   /** Recognizes a mount of this hierarchy in /proc/self/mountinfo. */
   readonly mountType: RegExp
   readonly usualMountPoint: string
-  readonly hardFile: string
-  readonly softFile: string
 }
 
 const VERSION_1: Hierarchy = {
   membership: /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m,
   mountType: / - cgroup \S+ \S*\bmemory\b/,
   usualMountPoint: '/sys/fs/cgroup/memory',
-  hardFile: 'memory.limit_in_bytes',
-  softFile: 'memory.soft_limit_in_bytes',
 }
 const VERSION_2: Hierarchy = {
   membership: /^0::(.*)$/m,
   mountType: / - cgroup2 /,
   usualMountPoint: '/sys/fs/cgroup',
-  hardFile: 'memory.max',
-  softFile: 'memory.high',
 }
 
 /** In version 1, `memory.stat` also reveals the limit of ancestors that a container cannot see. */
 const INHERITED_LIMIT = /^hierarchical_memory_limit (\d+)$/m
 
-export function cgroupLimits(read: ReadText = readIfVisible): CgroupLimits {
-  const hard: (string | undefined)[] = []
-  const soft: string[] = []
-  for (const hierarchy of [VERSION_1, VERSION_2]) {
-    for (const folder of groupFolders(hierarchy, read)) {
-      hard.push(read(`${folder}/${hierarchy.hardFile}`))
-      hard.push(INHERITED_LIMIT.exec(read(`${folder}/memory.stat`))?.[1])
-      soft.push(read(`${folder}/${hierarchy.softFile}`))
+/** The constructor finds and reads the files of the limits synchronously. */
+export class CgroupLimits {
+  /** Path → the latest text. */
+  readonly #texts: Map<string, string>
+
+  constructor(read: ReadText = readIfVisible) {
+    const version1 = groupFolders(VERSION_1, read)
+    const statistics = version1.map((folder) => `${folder}/memory.stat`).findLast((path) => read(path).trim() !== '')
+    const paths = [
+      ...version1.flatMap((folder) => [`${folder}/memory.limit_in_bytes`, `${folder}/memory.soft_limit_in_bytes`]),
+      ...(statistics === undefined ? [] : [statistics]),
+      ...unifiedGroupFolders(read).flatMap((folder) => [`${folder}/memory.max`, `${folder}/memory.high`]),
+    ]
+    this.#texts = new Map(paths.map((path) => [path, read(path)]))
+  }
+
+  get latest(): LimitValues {
+    const inherited = this.#textsOf('memory.stat').map((text) => INHERITED_LIMIT.exec(text)?.[1])
+    const hard = [...this.#textsOf('memory.limit_in_bytes'), ...inherited, ...this.#textsOf('memory.max')]
+    return {
+      hardBytes: Math.min(...limitsIn(hard)),
+      highBytes: Math.min(...limitsIn(this.#textsOf('memory.high'))),
+      softBytes: limitsIn(this.#textsOf('memory.soft_limit_in_bytes')),
     }
   }
-  return { hardBytes: Math.min(...limitsIn(hard)), softBytes: limitsIn(soft) }
+
+  /** An unreadable file keeps its text, or a shortage of file descriptors would look like an unlimited container. */
+  async refresh(read = (path: string): Promise<string> => readFile(path, 'utf8')): Promise<void> {
+    for (const [path, text] of this.#texts) this.#texts.set(path, await read(path).catch(() => text))
+  }
+
+  #textsOf(name: string): string[] {
+    return [...this.#texts].filter(([path]) => posix.basename(path) === name).map(([, text]) => text)
+  }
 }
 
 /** The folders of this process in the hierarchy of version 2, the innermost last. */
@@ -71,13 +91,18 @@ function groupFolders({ membership, mountType, usualMountPoint }: Hierarchy, rea
   const rootsByMountPoint = new Map([[usualMountPoint, '/']])
   for (const line of read('/proc/self/mountinfo').split('\n')) {
     const [, , , root = '/', mountPoint = ''] = line.split(' ')
-    if (mountType.test(line)) rootsByMountPoint.set(mountPoint, root)
+    if (mountType.test(line)) rootsByMountPoint.set(unescaped(mountPoint), unescaped(root))
   }
   return [...rootsByMountPoint].flatMap(([mountPoint, root]) => {
     const names = posix.relative(root, group).split('/').filter(Boolean)
     if (names.includes('..')) return []
     return [mountPoint, ...names.map((_, depth) => posix.join(mountPoint, ...names.slice(0, depth + 1)))]
   })
+}
+
+/** mountinfo writes spaces, tabs, newlines and backslashes in octal, such as `\040`. */
+function unescaped(path: string): string {
+  return path.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))
 }
 
 /** Without a limit, a file contains `max` or a number near 2^63. */

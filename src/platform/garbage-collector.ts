@@ -1,35 +1,62 @@
 /** Two ways to make V8 collect its garbage, neither of which needs a flag on the command line. */
 
-import { setFlagsFromString } from 'node:v8'
+import { clearTimeout, setTimeout } from 'node:timers'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { allocatePages } from '../core/store/table/system-pages.ts'
 
-/** V8 starts an incremental collection once buffers have grown by 64 MiB since the last one. */
+/** A larger heap is only collected incrementally, because the pause would be too long. */
+export const PAUSED_HEAP_BYTES_MAX: number = 128 * 2 ** 20
+/** Before version 15, V8 starts an incremental collection once buffers have grown by 64 MiB since the last one. */
 const BALLAST_BYTES = 65 * 2 ** 20
+/** The incremental collection of a small heap takes a fraction of this time. */
+const REQUEST_TIMEOUT_MS = 500
 
 type Collector = (options?: { readonly type: 'minor' }) => void
 
 let collector: Collector | undefined
+/** Runs from a request until the next full collection. */
+let requestTimer: NodeJS.Timeout | undefined
+const collections = new FinalizationRegistry(endRequest)
 
-/** Starts an incremental collection by dropping a large buffer. Its pages are never touched, so it takes no memory. */
+/**
+ * Starts an incremental collection. V8 has no interface for that, so if it ignores the ballast, a small heap is collected in
+ * a pause instead, and a large one is left to V8.
+ */
 export function requestGarbageCollection(): void {
+  if (requestTimer === undefined) {
+    collections.register({}, undefined)
+    requestTimer = setTimeout(collectOverdueGarbage, REQUEST_TIMEOUT_MS).unref()
+  }
+  dropBallast()
+}
+
+/** Pauses the process until all unused buffers are free. Falls back to the ballast if the runtime does not support that. */
+export function collectGarbageNow(): void {
+  collector ??= exposedCollector() ?? exposeCollector() ?? dropBallast
+  collector()
+  // A background thread frees the buffers, and the next collection waits for it.
+  collector({ type: 'minor' })
+}
+
+function endRequest(): void {
+  clearTimeout(requestTimer)
+  requestTimer = undefined
+}
+
+function collectOverdueGarbage(): void {
+  endRequest()
+  if (getHeapStatistics().used_heap_size <= PAUSED_HEAP_BYTES_MAX) collectGarbageNow()
+}
+
+/** The pages of the ballast are never touched, so it takes no memory. */
+function dropBallast(): void {
   try {
     allocatePages(BALLAST_BYTES)
   } catch (error) {
     // A failed allocation serves the purpose too, because V8 collects all garbage before it throws.
     if (!(error instanceof RangeError)) throw error
   }
-}
-
-/**
- * Pauses the process until all unused buffers are free. Falls back to an incremental collection if the runtime does not
- * support that.
- */
-export function collectGarbageNow(): void {
-  collector ??= exposedCollector() ?? exposeCollector() ?? requestGarbageCollection
-  collector()
-  // A background thread frees the buffers, and the next collection waits for it.
-  collector({ type: 'minor' })
 }
 
 function exposedCollector(): Collector | undefined {

@@ -2,7 +2,7 @@
 
 import { totalmem } from 'node:os'
 import type { ContainerMemory } from '../core/ports.ts'
-import { type CgroupLimits, cgroupLimits } from './cgroup-limits.ts'
+import type { LimitValues } from './cgroup-limits.ts'
 
 /** Node.js, the code, buffers of links and of the log, and the heap of a busy node, in bytes. */
 const PROCESS_BYTES = 128 * 2 ** 20
@@ -24,12 +24,19 @@ export interface MemoryBounds {
   readonly memoryCeilingBytes: number
 }
 
-/** The hard limit of the container, or else the memory of the machine, in bytes. */
-export function availableMemoryBytes({ hardBytes, softBytes }: CgroupLimits = cgroupLimits()): number {
+export interface ContainerSize {
+  /** The memory that the process can use at full speed: `hardBytes`, or `memory.high` if that is less. */
+  readonly availableBytes: number
+  /** The process is killed above this: the hard limit of the container, or else the memory of the machine. */
+  readonly hardBytes: number
+}
+
+export function containerSize(limits: LimitValues): ContainerSize {
   // Node.js also knows limits other than cgroups. Without any it reports 0, `undefined` or a huge number.
   const reportedBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY
-  const isSoft = softBytes.includes(reportedBytes)
-  return Math.min(hardBytes, isSoft ? Number.POSITIVE_INFINITY : reportedBytes, totalmem())
+  const isHard = reportedBytes < limits.highBytes && !limits.softBytes.includes(reportedBytes)
+  const hardBytes = Math.min(limits.hardBytes, isHard ? reportedBytes : Number.POSITIVE_INFINITY, totalmem())
+  return { availableBytes: Math.min(hardBytes, limits.highBytes), hardBytes }
 }
 
 /** The resident size of this process; `undefined` if the system does not reveal it at the moment. */
@@ -58,6 +65,11 @@ export function memoryBounds(givenBytes: number | undefined, availableBytes: num
 export function raisedLimitBytesMin(availableBytes: number): number {
   const halfBytes = Math.floor(Math.min(availableBytes, USABLE_BYTES_MAX) / 2)
   return Math.max(halfBytes, memoryBounds(undefined, availableBytes).memoryCeilingBytes)
+}
+
+/** The highest limit that a version which ignored `memory.high` may have given the node. */
+export function keptLimitBytesMax({ availableBytes, hardBytes }: ContainerSize): number {
+  return availableBytes < hardBytes ? raisedLimitBytesMin(hardBytes) : 0
 }
 
 export function containerMemory(availableBytes: number): ContainerMemory {

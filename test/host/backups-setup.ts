@@ -5,7 +5,7 @@ import { seededRng } from '../../sim/seeded-rng.ts'
 import type { Checkpoint } from '../../src/core/lifecycle/checkpoint-records.ts'
 import { type Backup, Backups, type BackupsOptions } from '../../src/host/disk/backups.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
-import { checkpointName, ModelState, stateAfter } from '../storage/checkpoint/model-state.ts'
+import { checkpointName, type ModelState, stateAfter } from '../storage/checkpoint/model-state.ts'
 import { openImage } from '../storage/log-fixture.ts'
 
 export const MIB = 2 ** 20
@@ -30,7 +30,7 @@ export function backupsOf(state: ModelState, more: Partial<BackupsOptions> = {})
   return new Backups({
     owner: { cluster: 'c', name: 'n1' },
     rng: seededRng(3),
-    waitingBytesMax: HOST_DEFAULTS.backupQueueBytesMax,
+    waitingBytesMax: () => HOST_DEFAULTS.backupQueueBytesMax,
     clock: { monoMs: () => 0 },
     snapshot: () => checkpointOf(state),
     endTurn: () => undefined,

@@ -19,8 +19,12 @@ function stage() {
       void time.after(withinMs, () => done(undefined)),
   }
   const heard: string[] = []
-  const held = new HeldMessages(api, time, time, HOST_DEFAULTS.heldMessageBytesMax, ({ channel }) =>
-    heard.push(`${channel} ${time.nowMs}`),
+  const held = new HeldMessages(
+    api,
+    time,
+    time,
+    () => HOST_DEFAULTS.heldMessageBytesMax,
+    ({ channel }) => heard.push(`${channel} ${time.nowMs}`),
   )
   const publish = (channel: string, payloadBytes = 0): void =>
     held.add(

@@ -25,9 +25,10 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   let residentBytes: number | undefined
   const setCrowded = vi.fn()
   const limitCaches = vi.fn()
+  const chargedBytes = vi.fn(() => [...queues.values()].reduce((a, b) => a + b, 0))
   let nowMs = 0
   const pressure = new MemoryPressure({
-    availableBytes: available * MIB,
+    availableBytes: () => available * MIB,
     residentBytes: () => residentBytes,
     host: {
       memory,
@@ -38,7 +39,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
       setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
     },
     garbage: { limitTo: ignore, freeReleasedChunks: ignore },
-    sockets: { chargedBytes: () => [...queues.values()].reduce((a, b) => a + b, 0), queuedBytes: () => queues },
+    sockets: { chargedBytes, queuedBytes: () => queues },
     budget,
     logger,
   })
@@ -57,7 +58,25 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     return Array.from({ length }, (_, inode) => open(inode)).filter((account) => account.admit())
   }
   measure(0, 70)
-  return { budget, memory, queues, measure, admit, setCrowded, cacheBytes: () => limitCaches.mock.lastCall?.[0] }
+  /** How often ten seconds of checks measure the socket buffers. */
+  const countSocketReads = (hasTraffic: boolean): number => {
+    chargedBytes.mockClear()
+    for (let check = 0; check < 1_000; check++) {
+      nowMs += 10
+      pressure.relieve(nowMs, hasTraffic)
+    }
+    return chargedBytes.mock.calls.length
+  }
+  return {
+    countSocketReads,
+    budget,
+    memory,
+    queues,
+    measure,
+    admit,
+    setCrowded,
+    cacheBytes: () => limitCaches.mock.lastCall?.[0],
+  }
 }
 
 it.each([
@@ -180,6 +199,17 @@ it.each([
   expect(clients.filter(({ isClosed }) => isClosed).map(({ wire }) => wire.inode)).toEqual(expected)
 })
 
+it.each([
+  { available: 24_000, resident: 70, hasTraffic: true, reads: 0 },
+  { available: 2_048, resident: 70, hasTraffic: true, reads: 10 },
+  { available: 384, resident: 360, hasTraffic: false, reads: 10 },
+  { available: 384, resident: 360, hasTraffic: true, reads: 1_000 },
+])('socket buffers are measured often only while they can fill the container: %j', (row) => {
+  const { measure, countSocketReads } = setUp({ available: row.available })
+  measure(0, row.resident)
+  expect(Math.abs(countSocketReads(row.hasTraffic) - row.reads)).toBeLessThanOrEqual(1)
+})
+
 it('a client is not reset for the socket buffers of an application', () => {
   const { budget, queues, measure, admit } = setUp()
   admit(1)
@@ -202,7 +232,7 @@ it('the checks continue after one has thrown', ({ onTestFinished }) => {
   expect(budget.onTraffic).toThrow('the logger failed')
   nowMs += 1_000
   budget.onTraffic?.()
-  expect(relieve).toHaveBeenLastCalledWith(nowMs)
+  expect(relieve).toHaveBeenLastCalledWith(nowMs, true)
 })
 
 describe('the memory limit', () => {

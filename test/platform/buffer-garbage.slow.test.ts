@@ -12,7 +12,7 @@ function run({ heap = 20, isUrgent = false, place = 'buffers' as 'buffers' | 'he
   const garbage = { buffers: 0, heap: 0 }
   const result = { peak: 0, pauses: 0 }
   const limiter = new BufferGarbage({
-    usage: () => ({ bufferBytes: (100 + garbage.buffers) * MIB, heapBytes: (heap + garbage.heap) * MIB }),
+    usage: () => ({ bufferBytes: (100 + garbage.buffers) * MIB, pageBytes: 0, heapBytes: (heap + garbage.heap) * MIB }),
     requestCollection() {
       garbage[place] = 0
     },
@@ -58,7 +58,7 @@ it.each([
   [200, 0],
 ])('beside a heap of %i MiB, pauses %i times for chunks that were released without any growth', (heap, pauses) => {
   const collectNow = vi.fn()
-  const usage = () => ({ bufferBytes: 100 * MIB, heapBytes: heap * MIB })
+  const usage = () => ({ bufferBytes: 100 * MIB, pageBytes: 0, heapBytes: heap * MIB })
   new BufferGarbage({ usage, collectNow, requestCollection() {} }).freeReleasedChunks()
   expect(collectNow).toHaveBeenCalledTimes(pauses)
 })
@@ -98,7 +98,7 @@ it.runIf(process.platform === 'linux')('chunks that are replaced within one turn
     import { BufferGarbage } from '${BUILD}platform/buffer-garbage.js'
     const residentBytes = process.memoryUsage.rss
     const availableBytes = residentBytes() + 56 * 2 ** 20
-    const pressure = new MemoryPressure({ availableBytes, residentBytes, garbage: new BufferGarbage() })
+    const pressure = new MemoryPressure({ availableBytes: () => availableBytes, residentBytes, garbage: new BufferGarbage() })
     largeChunkListeners.add(pressure.makeRoomForChunk)
     let peakBytes = 0
     for (let round = 0; round < 10; round++) {
@@ -109,6 +109,56 @@ it.runIf(process.platform === 'linux')('chunks that are replaced within one turn
     print(availableBytes - peakBytes)`
   expect(Number(outputOf(program))).toBeGreaterThan(0)
 })
+
+it('notices new chunks, whether or not the engine counts them as buffers', () => {
+  const program = `
+    import { BufferGarbage } from '${BUILD}platform/buffer-garbage.js'
+    const garbage = new BufferGarbage()
+    const startBytes = process.memoryUsage.rss()
+    const fillChunk = (chunks) => void chunks.bytes[chunks.withRoomFor(2 ** 21)].fill(1)
+    for (let round = 0; round < 3; round++) fillChunk(new Chunks())
+    garbage.limitTo(8 * 2 ** 20, true)
+    print(process.memoryUsage.rss() - startBytes)`
+  expect(Number(outputOf(program))).toBeLessThan(24 * MIB)
+})
+
+/** Prints `collected` if a request frees an old object beside 1 GiB of live buffers. */
+const REQUEST = `
+  import timers from 'node:timers'
+  import { syncBuiltinESMExports } from 'node:module'
+  import { requestGarbageCollection } from '${BUILD}platform/garbage-collector.js'
+  globalThis.live = Array.from({ length: 32 }, () => new ArrayBuffer(2 ** 25))
+  const registry = new FinalizationRegistry(() => { print('collected'); process.exit() })
+  registry.register(globalThis.old = {})
+  collectGarbageNow()
+  collectGarbageNow()
+  globalThis.old = undefined
+  setImmediate(requestGarbageCollection)
+  setTimeout(() => registry, 20_000)`
+
+it('the ballast alone still makes this version of V8 collect', () => {
+  const withoutPause = 'timers.setTimeout = () => ({ unref() {} }); syncBuiltinESMExports()'
+  expect(outputOf(`${REQUEST}; ${withoutPause}`, '--no-memory-reducer')).toBe('collected')
+})
+
+it('a requested collection happens although the ballast has no effect', () => {
+  const withoutBallast = 'WebAssembly.Memory = class {}'
+  expect(outputOf(`${REQUEST}; ${withoutBallast}`, '--no-memory-reducer')).toBe('collected')
+})
+
+it.runIf(process.platform === 'linux').each([39, 40])(
+  'chunks leave addresses to the application with %i bits',
+  (bits) => {
+    const program = `
+    const { execFileSync } = await import('node:child_process')
+    execFileSync('prlimit', ['--pid', String(process.pid), '--as=' + 2 ** ${bits}])
+    const stores = Array.from({ length: 150 }, () => new Chunks())
+    for (const chunks of stores) chunks.withRoomFor(2 ** 21)
+    const memories = Array.from({ length: 24 }, () => new WebAssembly.Memory({ initial: 1 }))
+    print(stores.length + memories.length)`
+    expect(outputOf(program)).toBe('174')
+  },
+)
 
 it('a large store works without WebAssembly', () => {
   const program = 'const chunks = new Chunks(); print(chunks.bytes[chunks.withRoomFor(2 ** 21)].length)'

@@ -1,14 +1,14 @@
 /** The hard memory limit of a process is the smallest one of its control group and all ancestors. */
 
 import { expect, it } from 'vitest'
-import { type CgroupLimits, cgroupLimits } from '../../src/platform/cgroup-limits.ts'
+import { CgroupLimits, type LimitValues } from '../../src/platform/cgroup-limits.ts'
 
 const V1_UNLIMITED = '9223372036854771712'
 
 /** Relative paths of `files` are below /sys/fs/cgroup. */
-function limitsOf(membership: string, files: Record<string, string | number>, mounts = ''): CgroupLimits {
+function limitsOf(membership: string, files: Record<string, string | number>, mounts = ''): LimitValues {
   const all: typeof files = { ...files, '/proc/self/cgroup': membership, '/proc/self/mountinfo': mounts }
-  return cgroupLimits((path) => `${all[path.replace('/sys/fs/cgroup/', '')] ?? ''}\n`)
+  return new CgroupLimits((path) => `${all[path.replace('/sys/fs/cgroup/', '')] ?? ''}\n`).latest
 }
 
 it.each([
@@ -31,11 +31,27 @@ it('ignores the mount of an unrelated group', () => {
   expect(limitsOf('0::/a', { '/groups/memory.max': 1, 'a/memory.max': 500 }, mounts).hardBytes).toBe(500)
 })
 
-it.each([
-  ['0::/', { 'memory.max': 'max', 'memory.high': 100 }],
-  ['4:memory:/', { 'memory/memory.limit_in_bytes': V1_UNLIMITED, 'memory/memory.soft_limit_in_bytes': 100 }],
-])('distinguishes the soft limit of %s from a hard one', (membership, files) => {
-  expect(limitsOf(membership, files)).toEqual({ hardBytes: Number.POSITIVE_INFINITY, softBytes: [100] })
+it('decodes the escapes in the root and the mount point of a mount', () => {
+  const mounts = String.raw`40 36 0:36 /a\134x2db\040c /my\040groups\011\134040 rw - cgroup2 cgroup2 rw`
+  const files = { '/my groups\t\\040/d/memory.max': 500 }
+  expect(limitsOf(String.raw`0::/a\x2db c/d`, files, mounts).hardBytes).toBe(500)
+})
+
+it('distinguishes the soft limit of version 1 from a hard one', () => {
+  const files = { 'memory/memory.limit_in_bytes': V1_UNLIMITED, 'memory/memory.soft_limit_in_bytes': 100 }
+  expect(limitsOf('4:memory:/', files)).toEqual({ hardBytes: Infinity, highBytes: Infinity, softBytes: [100] })
+})
+
+it('finds the smallest memory.high of the group and its ancestors', () => {
+  const files = { 'a/memory.high': 100, 'a/b/memory.high': 200, 'a/b/c/memory.high': 'max', 'a/b/c/memory.max': 500 }
+  expect(limitsOf('0::/a/b/c', files)).toEqual({ hardBytes: 500, highBytes: 100, softBytes: [] })
+})
+
+it('follows a changed limit, and keeps it while its file cannot be read', async () => {
+  const files = new CgroupLimits((path) => (path === '/proc/self/cgroup' ? '0::/' : ''))
+  await files.refresh(async (path) => (path.endsWith('memory.max') ? '500\n' : 'max\n'))
+  await files.refresh(() => Promise.reject(new Error('EMFILE')))
+  expect(files.latest.hardBytes).toBe(500)
 })
 
 it('finds no limit on a system without control groups', () => {

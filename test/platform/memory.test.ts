@@ -3,10 +3,12 @@
 import { totalmem } from 'node:os'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { availableMemoryBytes, memoryBounds } from '../../src/platform/memory.ts'
+import type { LimitValues } from '../../src/platform/cgroup-limits.ts'
+import { containerSize, memoryBounds } from '../../src/platform/memory.ts'
 
 const MIB = 2 ** 20
-const NO_CGROUP = { hardBytes: Number.POSITIVE_INFINITY, softBytes: [] }
+const NO_CGROUP = { hardBytes: Number.POSITIVE_INFINITY, highBytes: Number.POSITIVE_INFINITY, softBytes: [] }
+const availableMemoryBytes = (limits: Partial<LimitValues>) => containerSize({ ...NO_CGROUP, ...limits }).availableBytes
 const someAvailable = fc.integer({ min: 64 * MIB, max: 2 ** 44 })
 
 afterEach(() => {
@@ -29,7 +31,13 @@ describe('the available memory', () => {
     expect(availableMemoryBytes({ hardBytes: 100 * MIB, softBytes: [] })).toBe(100 * MIB)
   })
 
-  it('is never a soft limit', () => {
+  it('is memory.high, although the process is killed only at the hard limit', () => {
+    vi.spyOn(process, 'constrainedMemory').mockReturnValue(100 * MIB)
+    const limits = { hardBytes: 200 * MIB, highBytes: 100 * MIB, softBytes: [] }
+    expect(containerSize(limits)).toEqual({ availableBytes: 100 * MIB, hardBytes: 200 * MIB })
+  })
+
+  it('is never a soft limit of version 1', () => {
     vi.spyOn(process, 'constrainedMemory').mockReturnValue(100 * MIB)
     expect(availableMemoryBytes({ hardBytes: 200 * MIB, softBytes: [100 * MIB] })).toBe(200 * MIB)
   })

@@ -58,11 +58,13 @@ export class MemoryGuard {
   readonly #admission: Admission
   /** Peer → the latest transfer from it that was abandoned at the ceiling. */
   readonly #abandoned = new Map<string, AbandonedTransfer>()
+  #containerCeilingBytes: number
   #loggedState: MemoryReport['state'] = 'ok'
   #loggedMs = Number.NEGATIVE_INFINITY
 
   constructor(context: ReplicaContext, parts: Parts) {
     this.#context = context
+    this.#containerCeilingBytes = context.options.memoryCeilingBytes
     this.limits = new MemoryLimits(context)
     this.transfers = new TransferRoom(context, this.limits, parts)
     this.backlog = new Backlog(context, this.limits, {
@@ -79,7 +81,13 @@ export class MemoryGuard {
   }
 
   get #ceilingBytes(): number {
-    return Math.max(this.#context.options.memoryCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
+    return Math.max(this.#containerCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
+  }
+
+  /** The container has a new size. */
+  resize(defaultLimitBytes: number, ceilingBytes: number): void {
+    this.#containerCeilingBytes = ceilingBytes
+    this.limits.setDefault(defaultLimitBytes)
   }
 
   /** Abandoning a transfer frees its memory, so a node can be below its ceiling and still unable to catch up. */

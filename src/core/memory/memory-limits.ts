@@ -34,6 +34,8 @@ export class MemoryLimits {
   #own: MemoryLimit
   /** This node's limit while it is not allowed to apply yet (`starting-limit.ts`). */
   #heldBackBytes: number | undefined
+  /** The default limit for the current size of the container; `undefined` if an operator has chosen the limit. */
+  #defaultBytes: number | undefined
   /** Whether `raise` has replaced the default limit. */
   #isRaised = false
   /** The limit that a temporary one has replaced. */
@@ -49,7 +51,13 @@ export class MemoryLimits {
 
   constructor(context: ReplicaContext) {
     this.#context = context
-    this.#own = { run: '', sequence: 1, bytes: context.options.memoryBytesMax }
+    const { memoryBytesMax, raisedLimitBytesMin } = context.options
+    this.#own = { run: '', sequence: 1, bytes: memoryBytesMax }
+    this.#defaultBytes = raisedLimitBytesMin > 0 ? memoryBytesMax : undefined
+  }
+
+  get isRaised(): boolean {
+    return this.#isRaised
   }
 
   /** The limit of this node, even if it is held back; 0 if it has none. */
@@ -107,9 +115,23 @@ export class MemoryLimits {
 
   /** An operator sets the limit of a running node, and it applies immediately. */
   setOwn(bytes: number): void {
+    this.#defaultBytes = undefined
     this.#isRaised = false
     this.#lastingBytes = undefined
     this.#announce(bytes)
+  }
+
+  /** The container has a new size. A limit that an operator has chosen stays, and growth never lowers a raised one. */
+  setDefault(bytes: number): void {
+    if (this.#defaultBytes === undefined) return
+    const staysRaised = bytes >= this.#defaultBytes && bytes < this.ownBytes
+    this.#defaultBytes = bytes
+    if (staysRaised) return
+    this.#isRaised = false
+    this.#lastingBytes = undefined
+    this.#membershipVersion = -1
+    if (this.isHeldBack) this.#heldBackBytes = bytes
+    else this.#announce(bytes)
   }
 
   /** The node adapts its limit to memory pressure. The log keeps the previous one, on which the next start depends. */

@@ -80,6 +80,7 @@ export class StartingLimit {
     const { limits } = this.#memory
     const dataBytes = this.#dataBytes(progress)
     this.#raiseAfterUpgrade(dataBytes)
+    this.#keepPreviousLimit(dataBytes)
     // The rule `same`.
     const isNoLower = limits.ownBytes >= SAME_SHARE * this.#clusterLimitBytes
     const fits = limits.ownBytes >= this.#neededBytes(dataBytes)
@@ -118,11 +119,28 @@ export class StartingLimit {
     return isHarmless ? 0 : LOWERED_SHARE_MIN * dataBytes
   }
 
-  /** The rule `raise`. Garbage counts here, since it also makes a node refuse writes. */
-  #raiseAfterUpgrade(dataBytes: number): void {
-    const { options, state } = this.#context
+  /** A limit that leaves room for writes. Garbage counts here, since it also makes a node refuse them. */
+  #writableLimitBytes(dataBytes: number): number {
+    return Math.ceil(Math.max(dataBytes, this.#context.state.store.memoryBytes) / UPGRADED_SHARE_MAX)
+  }
+
+  /** The rule `raise`, if `memory.high` has lowered the default. */
+  #keepPreviousLimit(dataBytes: number): void {
+    const { raisedLimitBytesMin, keptLimitBytesMax } = this.#context.options
     const { limits } = this.#memory
-    const neededBytes = Math.ceil(Math.max(dataBytes, state.store.memoryBytes) / UPGRADED_SHARE_MAX)
+    // The store of a new node also counts the copy that it is still merging, so a peer's figure is more exact.
+    const reportedBytes = this.#isNewcomer ? this.#reportedDataBytes : 0
+    const neededBytes = Math.ceil(reportedBytes / UPGRADED_SHARE_MAX) || this.#writableLimitBytes(dataBytes)
+    const allowedBytes = Math.min(this.#clusterLimitBytes, keptLimitBytesMax)
+    if (neededBytes <= limits.ownBytes || limits.ownBytes >= SAME_SHARE * allowedBytes) return
+    limits.raise(Math.min(Math.max(neededBytes, raisedLimitBytesMin), allowedBytes))
+  }
+
+  /** The rule `raise`. */
+  #raiseAfterUpgrade(dataBytes: number): void {
+    const { options } = this.#context
+    const { limits } = this.#memory
+    const neededBytes = this.#writableLimitBytes(dataBytes)
     if (neededBytes <= limits.ownBytes || !this.#isUpgrade) return
     // Only a node that has replayed its data knows that its container can take more than the minimum raised limit.
     if (this.#isNewcomer) {
@@ -152,9 +170,11 @@ export class StartingLimit {
     const { effects, options } = this.#context
     const { limits } = this.#memory
     const memoryLimit = size(limits.ownBytes)
-    if (limits.ownBytes > options.memoryBytesMax) {
+    if (limits.isRaised && limits.ownBytes > options.memoryBytesMax) {
       const text =
-        'The data was written without a memory limit and is too large for the default, so the node raises its limit. Give it more memory, or set memoryBytesMax'
+        options.keptLimitBytesMax > 0
+          ? 'The data is too large for the default limit under memory.high, so the node raises its limit. The kernel stalls a process above memory.high: raise MemoryHigh=, or set memoryBytesMax'
+          : 'The data was written without a memory limit and is too large for the default, so the node raises its limit. Give it more memory, or set memoryBytesMax'
       effects.log('warn', { memoryLimit, defaultLimit: size(options.memoryBytesMax) }, text)
     }
     if (this.#state === 'overdue') effects.log('info', { memoryLimit }, 'The memory limit of this node applies now')

@@ -45,6 +45,8 @@ export interface ReplicaOptions {
    * The minimum to which an upgraded node raises a default limit that is too small; 0 if the limit was set explicitly.
    */
   readonly raisedLimitBytesMin: number
+  /** If `memory.high` has lowered the default limit, a node may keep a previous limit up to this one; otherwise 0. */
+  readonly keptLimitBytesMax: number
   /**
    * The budget for garbage that waits for lagging members. 0 means no limit, and `undefined` a quarter of the memory
    * limit.

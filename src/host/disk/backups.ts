@@ -49,7 +49,7 @@ export interface BackupsOptions {
    * The limit on the estimated size of the log records queued for one backup. Above it, the next tick freezes the
    * backup.
    */
-  readonly waitingBytesMax: number
+  waitingBytesMax(): number
   readonly rng: Rng
   readonly clock: Pick<Clock, 'monoMs'>
   /** Records that rebuild the store; `undefined` while a joining node has no complete one. */
@@ -173,7 +173,8 @@ class OpenBackup implements Backup {
 
   get #isOverrun(): boolean {
     const crowdingBytes = this.#loggedBytes - LOGGED_RATIO_MAX * this.#stateBytes
-    const { waitingBytesMax, isApplying } = this.#options
+    const { isApplying } = this.#options
+    const waitingBytesMax = this.#options.waitingBytesMax()
     // Freezing would finish the merge in one turn, so it waits for the merge as long as the queue allows.
     if (isApplying()) return this.#waitingBytes > MERGING_QUEUE_FACTOR * waitingBytesMax
     return Math.max(this.#waitingBytes, crowdingBytes) > waitingBytesMax

@@ -40,14 +40,14 @@ export class HeldMessages {
   /** By author. The first message of each list waits for its writes, the others for the first. */
   readonly #waiting = new Map<string, Held[]>()
   /** Above this size, further messages that would have to wait are lost. */
-  readonly #bytesMax: number
+  readonly #bytesMax: () => number
   #bytes = 0
 
   constructor(
     api: WritesBefore,
     clock: Pick<Clock, 'monoMs'>,
     timers: Pick<Timers, 'after'>,
-    bytesMax: number,
+    bytesMax: () => number,
     deliver: (message: Published, serial: Serial) => void,
   ) {
     this.#api = api
@@ -64,7 +64,7 @@ export class HeldMessages {
       this.#deliver(message, serial)
       return
     }
-    if (this.#bytes > this.#bytesMax) return
+    if (this.#bytes > this.#bytesMax()) return
     waiting.push({ message, serial, untilMs: this.#clock.monoMs() + WAIT_MS_MAX, isDue: false })
     this.#waiting.set(author, waiting)
     this.#bytes += sizeOf(message)

@@ -40,7 +40,7 @@ export class Messages {
     signals: MessageSignals,
     clock: Pick<Clock, 'monoMs'>,
     timers: Pick<Timers, 'after' | 'afterTurn'>,
-    heldBytesMax: number,
+    heldBytesMax: () => number,
   ) {
     this.#api = api
     this.#signals = signals

@@ -173,3 +173,49 @@ describe('a default limit below the data', () => {
       expect(restart(a, SMALL_DEFAULT, log).replica.memory.report.limitBytes).toBe(20_000)
   })
 })
+
+describe.each([[[]], [['k']]])('a default limit that memory.high has lowered, with the cache %j', (evictPrefixes) => {
+  const PREVIOUS = { memoryBytesMax: 80_000, evictPrefixes, pieceBytesMax: 1_000 }
+  const HIGH = { ...PREVIOUS, ...SMALL_DEFAULT, raisedLimitBytesMin: 25_000, keptLimitBytesMax: 90_000 }
+
+  it.each(['restarts', 'joins'])('leaves room for writes when the node %s', (how) => {
+    const { a, b } = pairWith(PREVIOUS)
+    if (how === 'restarts') unlinkAll(a, b)
+    const node = how === 'restarts' ? restart(b, HIGH) : newcomer('c', a, HIGH)
+    meet(node, ...(how === 'restarts' ? [a] : [a, b]))
+    expect(node.stops).toEqual([])
+    expect(refusalOf(node, put('new'))).toBeUndefined()
+    expect(node.replica.store.liveCount).toBe(KEYS + 1)
+    expect(node.replica.memory.report.limitBytes).toBeLessThan(60_000)
+  })
+
+  it('is not raised on a node that has been filled up to it', () => {
+    const { a } = clusterWith({ a: HIGH })
+    fill(a, 'other')
+    expect(restart(a, HIGH).replica.memory.report.limitBytes).toBe(20_000)
+  })
+})
+
+describe('a resized container', () => {
+  const resize = (node: ReplicaBench, defaultLimitBytes: number): void =>
+    void node.step({ kind: 'resizeMemory', defaultLimitBytes, ceilingBytes: defaultLimitBytes })
+
+  it.each([
+    [30_000, 60_000],
+    [70_000, 70_000],
+    [15_000, 15_000],
+  ])('with a default of %i changes a raised limit to %i', (defaultBytes, limitBytes) => {
+    const upgraded = restart(pairWith({}).b, SMALL_DEFAULT)
+    runHeartbeats(3, upgraded)
+    resize(upgraded, defaultBytes)
+    expect(upgraded.replica.memory.report.ownLimitBytes).toBe(limitBytes)
+  })
+
+  it('ends the exhaustion of a node with a fixed limit', () => {
+    const { a } = pairWith({ memoryBytesMax: LIMIT, memoryCeilingBytes: 25_000 })
+    a.step({ kind: 'setMemoryLimit', bytes: 20_000 })
+    expect(a.replica.memory.report.state).toBe('exhausted')
+    resize(a, 100_000)
+    expect(a.replica.memory.report.state).toBe('full')
+  })
+})
