@@ -4,6 +4,7 @@ import { toRange } from '../../client/calls/range-options.ts'
 import type { Client } from '../../client/client.ts'
 import { partsOf } from '../../client/client-parts.ts'
 import type { Elements } from '../../client/store/elements.ts'
+import { type ScanPage, ScanPages } from '../../client/store/scan-pages.ts'
 import type { ScanOptions } from '../../client/store/store.ts'
 import { HearsayError } from '../../core/errors.ts'
 import { toElement } from '../../core/model/hidden-key.ts'
@@ -12,8 +13,6 @@ import type { MergedType, PageEntry } from '../../core/model/page-entry.ts'
 import { decodeElementList } from '../../wire/client/element-list.ts'
 import { TYPED_SCAN } from '../../wire/peer/hello-features.ts'
 import { mergedKeys, scanToEnd, withTypes } from './key-pages.ts'
-
-const PAGE_ENTRIES = 1_000
 
 type Range = Omit<ScanOptions, 'limit' | 'reverse'>
 
@@ -33,15 +32,23 @@ export interface ScannedEntry {
 export async function* typedScan(client: Client<Uint8Array>, options: Range): AsyncIterableIterator<ScannedEntry> {
   const { signal } = options
   let rest = toRange(options)
+  const { bytes, clock } = partsOf(client)
   for (;;) {
-    const pages = partsOf(client).bytes.scan(rest, { reverse: false, wantValues: true, wantTypes: true, signal })
+    const pages = bytes.scan(rest, { reverse: false, wantValues: true, wantTypes: true, signal })
+    const readPage = async (limit: number): Promise<ScanPage<ScannedEntry>> => {
+      const { entries, more } = await pages.next(limit)
+      if (more) rest = rangeBehind(rest, entries.at(-1)?.key ?? '', false)
+      return { items: entries.map(toScanned), more }
+    }
+    const scanPages = new ScanPages(readPage, clock)
     try {
-      for (;;) {
-        const { entries, more } = await pages.next(PAGE_ENTRIES)
-        yield* entries.map(toScanned)
-        if (!more) return
-        rest = rangeBehind(rest, entries.at(-1)?.key ?? '', false)
+      for (let items = await scanPages.next(); items !== undefined; items = await scanPages.next()) {
+        for (const entry of items) {
+          if (scanPages.needsRenewal) await scanPages.renew()
+          yield entry
+        }
       }
+      return
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
       if (error.cause === TYPED_SCAN) return yield* scanOlderNode(client, { ...rest, signal })
