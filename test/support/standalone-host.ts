@@ -38,8 +38,6 @@ export class StandaloneHost extends Host {
   holdAnswers = false
   /** The idempotency keys of all writes that have taken effect. */
   readonly idempotencyKeys = new Set<string>()
-  /** Fake members that `members` also reports. */
-  peers: readonly MemberReport[] = []
   /** Backups that have begun and were not closed. */
   backupsOpen = 0
   /** The received operator commands, such as `forget n2`. */
@@ -48,6 +46,8 @@ export class StandaloneHost extends Host {
   commandError: HearsayError | undefined
   readonly #time: HostTime
   readonly #scans: Scan[] = []
+  readonly #peerListeners: (() => void)[] = []
+  #peers: readonly MemberReport[] = []
   #held: (() => void)[] = []
   #notReady: HearsayError | undefined
   #hasLostDisk = false
@@ -203,6 +203,21 @@ export class StandaloneHost extends Host {
   /** Overrides these fields in all later status reports. */
   pretend(fields: Partial<StatusReport>): void {
     this.status = () => ({ ...super.status(), ...fields })
+  }
+
+  /** Fake members that `members` also reports. */
+  get peers(): readonly MemberReport[] {
+    return this.#peers
+  }
+
+  set peers(peers: readonly MemberReport[]) {
+    this.#peers = peers
+    for (const listener of this.#peerListeners) listener()
+  }
+
+  override onMembersChanged(listener: () => void): void {
+    super.onMembersChanged(listener)
+    this.#peerListeners.push(listener)
   }
 
   /** Reports alive members at these addresses, which clients then discover. */
