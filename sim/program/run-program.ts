@@ -2,6 +2,7 @@
  * Runs a user's program together with a plan, by interleaving simulated events with the program's promise callbacks.
  */
 
+import type { SimLimits } from '../cluster/sim-limits.ts'
 import { Violation } from '../history/violation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { asViolation, type RunResult, resultOf, wordsOf } from '../run/run.ts'
@@ -24,8 +25,13 @@ interface ProgramRun {
 }
 
 /** Runs the program once. A `Violation` that it throws is the result of the run. */
-export async function runProgram(plan: Plan, workload: Workload, watch: RunWatch = {}): Promise<ProgramRun> {
-  const simulation = new Simulation(plan, watch)
+export async function runProgram(
+  plan: Plan,
+  workload: Workload,
+  watch: RunWatch = {},
+  limits?: SimLimits,
+): Promise<ProgramRun> {
+  const simulation = new Simulation(plan, watch, limits)
   const program = new Program(simulation)
   let violation: Violation | undefined
   let error: unknown
