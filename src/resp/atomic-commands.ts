@@ -17,6 +17,7 @@ import { ALLOWED_LOCALLY, RespError } from './resp-error.ts'
 import type { CommandDefinition, Queued, RespSession } from './resp-session.ts'
 import { isSameValue, type Watched } from './transaction.ts'
 import { keyArgsOf } from './transaction-plan.ts'
+import { unpooledCopy } from './unpooled.ts'
 
 /** Commands whose write or reply depends on the value that they find. */
 const CONDITIONAL = ['getset', 'getdel', 'append', 'setrange', 'delex', 'delifeq', 'msetnx']
@@ -51,7 +52,7 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
   }
   invariant(!session.isExecuting, 'a transaction that needs the voters runs on a draft')
   // Copy the arguments, which are views of the socket's read buffer.
-  const args = given.map((arg) => Buffer.from(arg))
+  const args = given.map(unpooledCopy)
   const key = session.keys.keyOf(args[1] as Buffer)
   agreeInNextRound(session, key, (held) => {
     const step = onDraft(session, key, held, () => run(session, args))

@@ -6,6 +6,8 @@
  * equal argument, so that callers need not decode it again.
  */
 
+import { unpooledConcat, unpooledCopy } from './unpooled.ts'
+
 export type Args = readonly Buffer[]
 
 interface Command {
@@ -105,7 +107,7 @@ export class RequestParser {
   /** Frees the parsed bytes, unless most of them are still needed. An idle client must not keep its last request. */
   trim(): void {
     if (2 * this.#at <= this.#bytes.length) return
-    this.#bytes = this.#at === this.#bytes.length ? EMPTY : Buffer.from(this.#bytes.subarray(this.#at))
+    this.#bytes = this.#at === this.#bytes.length ? EMPTY : unpooledCopy(this.#bytes.subarray(this.#at))
     this.#at = 0
   }
 
@@ -127,7 +129,7 @@ export class RequestParser {
   }
 
   #joinChunks(): void {
-    this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), ...this.#chunks])
+    this.#bytes = unpooledConcat([this.#bytes.subarray(this.#at), ...this.#chunks])
     this.#at = 0
     this.#chunks = []
     this.#chunkBytes = 0
@@ -214,7 +216,7 @@ export class RequestParser {
     if (latest !== undefined && isAt(this.#bytes, start, length, latest)) return latest
     const view = this.#bytes.subarray(start, start + length)
     // A view would keep the whole received buffer alive for as long as the client is idle.
-    const word = isShort && this.#bytes.length > KEPT_BYTES_MAX ? Buffer.from(view) : view
+    const word = isShort && this.#bytes.length > KEPT_BYTES_MAX ? unpooledCopy(view) : view
     if (isShort) this.#latest[place] = word
     return word
   }
@@ -283,7 +285,7 @@ function parseInline(line: Buffer): Parsed | undefined {
   if (first === undefined) return undefined
   // A web page could smuggle commands in the body of a request to localhost, but it cannot omit the HTTP header.
   if (/^(post|host:)$/i.test(first)) return 'close'
-  return { args: args.map((arg) => Buffer.from(arg, 'latin1')), isTooLong: false }
+  return { args: args.map((arg) => unpooledCopy(Buffer.from(arg, 'latin1'))), isTooLong: false }
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' }

@@ -36,7 +36,7 @@ export class Transaction {
   prefersMarkers = false
   batchKeys: readonly string[] | undefined
   #queue: Queue | undefined
-  /** In the pool of `Buffer`, each queued argument could retain 8 KiB of other clients' garbage. */
+  /** In the pool of `Buffer`, each queued argument could retain a whole block of other clients' garbage. */
   #slab: ValueSlab | undefined
 
   get queuedBytes(): number {

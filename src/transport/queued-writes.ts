@@ -5,14 +5,12 @@
 
 import type { Writable } from 'node:stream'
 
-/** Longer chunks are not pooled. */
-const POOLED_BYTES_MAX = 4_096
-
 /** `isBlocked` returns whether the kernel has refused a part of an earlier write. */
 export function detachQueuedWrites(socket: Writable, isBlocked: () => boolean): void {
   const write = socket.write.bind(socket) as (chunk: Uint8Array | string, ...rest: unknown[]) => boolean
   socket.write = (chunk: Uint8Array | string, ...rest: unknown[]): boolean => {
-    const mayBePooled = typeof chunk !== 'string' && chunk.length <= POOLED_BYTES_MAX
+    // The size of the pool depends on the version of Node.js, and an application may change it.
+    const mayBePooled = typeof chunk !== 'string' && chunk.length <= Buffer.poolSize / 2
     return write(mayBePooled && isBlocked() ? new Uint8Array(chunk) : chunk, ...rest)
   }
 }

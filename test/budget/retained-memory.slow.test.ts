@@ -196,12 +196,15 @@ describe('a pooled buffer is not retained by', () => {
     expect(sizes).toEqual([LASTING_SLAB_BYTES, LASTING_SLAB_BYTES])
   })
 
-  it('a write to a blocked socket', () => {
+  it.each([5, 30_000])('a write of %i bytes to a blocked socket', (length) => {
+    const { poolSize } = Buffer
+    atEnd(() => Object.assign(Buffer, { poolSize }))
+    Buffer.poolSize = 65_536
     const write = vi.fn<(chunk: Buffer) => void>()
     const socket = new Writable({ write })
     detachQueuedWrites(socket, () => true)
-    socket.write(Buffer.from('hello'))
-    expect(write.mock.lastCall?.[0].buffer.byteLength).toBe('hello'.length)
+    socket.write(Buffer.alloc(Buffer.poolSize).subarray(0, length))
+    expect(write.mock.lastCall?.[0].buffer.byteLength).toBe(length)
   })
 })
 

@@ -9,6 +9,7 @@ import { agreeOn, type Step } from '../agreed-steps.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
+import { unpooledCopy } from '../unpooled.ts'
 import { at, copyOf, integerAt, optionAt, type Script } from './definition.ts'
 import { expiryOf, NO_EXPIRY, ttlAt } from './expiry.ts'
 
@@ -138,7 +139,7 @@ function scriptOf(rule: Rule, tokenAt = 0): Script {
   return (session, arg, all) => {
     const key = session.keys.keyOf(arg)
     // Copy the arguments, which are views of the socket's read buffer.
-    const args = all.slice(tokenAt).map((one) => Buffer.from(one))
+    const args = all.slice(tokenAt).map(unpooledCopy)
     const token = at(args, 0)
     agreeOn(session, key, (held) => {
       const isOwn = held !== undefined && token.equals(held.value)

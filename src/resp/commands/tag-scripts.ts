@@ -8,6 +8,7 @@ import type { Change } from '../../core/model/write-request.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
+import { unpooledCopy } from '../unpooled.ts'
 import { COMMAND_CHANGES_MAX, PART_CHANGES } from '../write-parts.ts'
 import { at, inWrites } from './definition.ts'
 import { weightOf } from './element-loading.ts'
@@ -29,7 +30,7 @@ export function deleteTagged(session: RespSession, arg: Buffer): void {
  * Deletes all entries of a tag. The reply is an empty final scan page, since nothing is left for the client to delete.
  */
 export function invalidateTag(session: RespSession, arg: Buffer, args: Args): void {
-  const [tag, prefix] = [Buffer.from(arg), at(args, 0).toString()]
+  const [tag, prefix] = [unpooledCopy(arg), at(args, 0).toString()]
   if (at(args, 0).length > PREFIX_BYTES_MAX)
     throw new RespError(`ERR a key prefix has at most ${PREFIX_BYTES_MAX} bytes`)
   const nextPart = (): readonly Change[] | undefined => {

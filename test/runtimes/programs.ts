@@ -1,0 +1,28 @@
+/** Programs of an application, which the tests of this folder run with several runtimes. */
+
+import { symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { scratchFolder } from '../support/cleanup.ts'
+
+export const ROOT: string = join(import.meta.dirname, '../..')
+
+/** The source of an `await import(…)` of a bundle, as the package ships it. */
+export function importOf(bundle: 'hearsay' | 'client'): string {
+  return `await import('${pathToFileURL(join(ROOT, `dist/src/library/${bundle}.js`))}')`
+}
+
+/** Writes `app.mjs` into a new folder, and returns that folder. */
+export function applicationFolder(source: string): string {
+  const folder = scratchFolder()
+  writeFileSync(join(folder, 'app.mjs'), source)
+  return folder
+}
+
+/** Like `applicationFolder`, for Deno, which looks for the dependencies of hearsay only in the application's project. */
+export function projectFolder(source: string): string {
+  const folder = applicationFolder(source)
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { pino: '*', 'prom-client': '*' } }))
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+  return folder
+}
