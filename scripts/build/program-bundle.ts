@@ -39,6 +39,16 @@ const IMPORT_BUILTINS: Plugin = {
     id.startsWith(BUILTIN_PREFIX) ? `export { default } from 'node:${id.slice(BUILTIN_PREFIX.length)}'` : null,
 }
 
+/** Makes the copy of ws use the `nextTick` of `realTimersFile`. Under Jest's fake one, no connection would ever close. */
+function realTicksInWs(realTimersFile: string): Plugin {
+  const realNextTick = `require(${JSON.stringify(realTimersFile)}).nextTick(`
+  return {
+    name: 'real-ticks-in-ws',
+    transform: (code, id) =>
+      basename(packageFolderOf(id) ?? '') === 'ws' ? code.replaceAll('process.nextTick(', () => realNextTick) : null,
+  }
+}
+
 /** `root` is the folder of the repository. */
 export async function bundleProgram(root: string): Promise<void> {
   await bundleMsgpackr(root)
@@ -123,6 +133,7 @@ async function bundleLibrary(root: string): Promise<void> {
     transform: WITHOUT_WS_ADDONS,
     plugins: [
       IMPORT_BUILTINS,
+      realTicksInWs(join(root, 'src/platform/real-timers.ts')),
       {
         // An old Node.js would refuse the import of a missing name before the check runs.
         name: 'late-crc32',
@@ -184,6 +195,7 @@ async function bundleCommonJs(root: string): Promise<void> {
     external: [PACKAGES_BUT_WS, 'socket.io-adapter'],
     transform: WITHOUT_WS_ADDONS,
     plugins: [
+      realTicksInWs(join(root, 'dist/src/platform/real-timers.js')),
       {
         name: 'types',
         generateBundle() {
@@ -249,7 +261,14 @@ function licenceIn(folder: string): string {
   if (name === undefined) throw new Error(`${folder} has no licence file, so it must not be bundled`)
   return readFileSync(join(folder, name), 'utf8').replaceAll('\u00a9', '(c)')
 }
+
+/**
+ * Loads ws by its path. For the name `ws`, Bun substitutes a module of its own, which does not read from the socket that
+ * the node meters, and cannot dial with a secret.
+ */
 const REQUIRE_WS = `
 import { createRequire } from 'node:module'
-export const { WebSocket, WebSocketServer } = createRequire(import.meta.url)('ws')
+import { dirname } from 'node:path'
+const load = createRequire(import.meta.url)
+export const { WebSocket, WebSocketServer } = load(dirname(load.resolve('ws/package.json')))
 `

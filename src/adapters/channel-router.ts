@@ -6,6 +6,7 @@
 
 import type { MessageSink } from '../client/store/byte-store.ts'
 import type { StoreParts } from '../client/store/store-parts.ts'
+import { inMicrotask } from '../client/universal-timers.ts'
 import type { HearsayError } from '../core/errors.ts'
 
 const OWN_SUBSCRIPTIONS_MAX = 16
@@ -75,7 +76,7 @@ class Feed {
     this.#sinks.add(sink)
     for (const channel of channels)
       this.#sinksByChannel.set(channel, new Set(this.#sinksByChannel.get(channel)).add(sink))
-    if (this.#isBegun) queueMicrotask(() => sink.begun())
+    if (this.#isBegun) inMicrotask(() => sink.begun())
     return () => this.#remove(channels, sink)
   }
 
@@ -96,13 +97,13 @@ class Feed {
     const all: MessageSink = {
       begun: () => {
         this.#isBegun = true
-        for (const sink of this.#sinks) queueMicrotask(() => sink.begun())
+        for (const sink of this.#sinks) inMicrotask(() => sink.begun())
       },
       gap: () => {
-        for (const sink of this.#sinks) queueMicrotask(() => sink.gap())
+        for (const sink of this.#sinks) inMicrotask(() => sink.gap())
       },
       push: (message) => {
-        for (const sink of this.#sinksByChannel.get(message.channel) ?? []) queueMicrotask(() => sink.push(message))
+        for (const sink of this.#sinksByChannel.get(message.channel) ?? []) inMicrotask(() => sink.push(message))
       },
     }
     try {
@@ -115,7 +116,7 @@ class Feed {
   #retry(error: HearsayError): void {
     this.#isBegun = false
     if (error.code === 'ERR_CLOSED') return
-    queueMicrotask(() => {
+    inMicrotask(() => {
       for (const sink of this.#sinks) sink.failed(error)
     })
     const timer = setTimeout(() => this.#open(), RETRY_MS)

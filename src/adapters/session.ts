@@ -14,6 +14,7 @@ import { checkOptionNames, isWhole } from '../client/calls/call-options.ts'
 import { json } from '../client/codecs/codec.ts'
 import type { Store } from '../client/store/store.ts'
 import type { FoundEntry } from '../client/store/store-parts.ts'
+import { inMicrotask } from '../client/universal-timers.ts'
 import { invalidArgument } from '../core/errors.ts'
 import { inParts } from './bulk.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
@@ -124,7 +125,7 @@ export class SessionStore extends ExpressStore {
     const loaded = this.#lifetimes.get(session)
     // Bypass the circuit breaker, which would mistake a call that sends no request for a response from a node.
     if (loaded !== undefined && !this.#sessions.needsRenewal(session, loaded)) {
-      if (done !== undefined) process.nextTick(done, null)
+      if (done !== undefined) inMicrotask(() => done(null))
       return
     }
     this.#lifetimes.delete(session)
@@ -165,8 +166,8 @@ export class SessionStore extends ExpressStore {
     const tell = done ?? ((error) => error && process.emitWarning(error as Error))
     // Call back outside the promise, so that an exception in the callback does not become a rejection.
     this.#breaker.run(call).then(
-      (result) => process.nextTick(tell, null, result),
-      (error: unknown) => process.nextTick(tell, error),
+      (result) => inMicrotask(() => tell(null, result)),
+      (error: unknown) => inMicrotask(() => tell(error)),
     )
   }
 

@@ -23,6 +23,7 @@ import { inCallerContext } from '../client/calls/caller-context.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import type { ByteMessage } from '../client/store/byte-store.ts'
 import type { Store } from '../client/store/store.ts'
+import { inMicrotask } from '../client/universal-timers.ts'
 import { ChannelRouter } from './channel-router.ts'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.ts'
 import { fitKey } from './key-digest.ts'
@@ -237,7 +238,7 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
     try {
       const message = decode(payload)
       // An exception in the application's listeners must not be mistaken for a malformed message.
-      queueMicrotask(() => this.onMessage(message))
+      inMicrotask(() => this.onMessage(message))
     } catch (error) {
       process.emitWarning(`socket.io: dropped a message on ${channel}, which no server has sent: ${error}`)
     }

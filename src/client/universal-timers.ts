@@ -23,3 +23,12 @@ export const universalTimers: Timers = {
 }
 
 export const universalClock: Clock = { wallMs: () => Date.now(), monoMs: () => performance.now() }
+
+/**
+ * Like `queueMicrotask`, which reports an exception as uncaught. The fakes of Jest and Sinon have a `clock`, and would
+ * call back only when the test advances it.
+ */
+export function inMicrotask(call: () => void): void {
+  if ('clock' in queueMicrotask) void Promise.resolve().then(call)
+  else queueMicrotask(call)
+}

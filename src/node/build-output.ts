@@ -7,6 +7,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Logger } from '../core/ports.ts'
+import { unlessDenied } from '../platform/permissions.ts'
 
 const TOOL_FOLDERS: ReadonlySet<string> = new Set([
   '.netlify',
@@ -27,7 +28,9 @@ const NEXT_MARKER = 'BUILD_ID'
 /** `dataDir` must exist. Symbolic links are followed, since a build deletes only the link. */
 export function warnIfInBuildOutput(dataDir: string, logger: Logger): void {
   for (let folder = realpathSync(dataDir); folder !== dirname(folder); folder = dirname(folder)) {
-    if (!isBuildOutput(folder)) continue
+    const isOutput = unlessDenied(() => isBuildOutput(folder))
+    if (isOutput === undefined) return
+    if (!isOutput) continue
     const problem = `The data folder is inside ${basename(folder)}, which the next build or installation deletes with all data`
     const advice = 'Stop the node, move the folder out of the project, and set dataDir to its absolute path'
     logger.warn({ dataDir }, `${problem}. ${advice}`)

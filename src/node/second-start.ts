@@ -5,10 +5,10 @@
  * their own have seeds, so a node with seeds waits for its folder. Any other node fails immediately, with advice.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { HearsayError } from '../core/errors.ts'
 import type { Logger } from '../core/ports.ts'
 import { folderHolder } from '../platform/folder-lock.ts'
+import { sleep } from '../platform/real-timers.ts'
 import type { NodeSettings } from './node-options.ts'
 
 /** PM2 stops the old worker after 3 s, and a clean shutdown may take another 3 s. */

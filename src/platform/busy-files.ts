@@ -4,8 +4,8 @@
  * permission fails only after the last retry. Other systems never retry.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { SystemError } from '../core/ports.ts'
+import { sleep } from './real-timers.ts'
 
 /** The pauses between attempts: about two seconds in all. */
 const PAUSES_MS: readonly number[] = [1, 5, 20, 50, 100, 200, 300, 500, 800]

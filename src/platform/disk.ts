@@ -6,12 +6,12 @@
 
 import * as fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { nextTick } from 'node:process'
-import { setImmediate } from 'node:timers'
 import { HearsayError } from '../core/errors.ts'
 import { type Disk, type DiskFile, type Done, isFull, RESERVE_NAME, type SystemError } from '../core/ports.ts'
 import { retryWhileBusy } from './busy-files.ts'
 import { LOCK_NAME, lockFolder } from './folder-lock.ts'
+import { unlessDenied } from './permissions.ts'
+import { nextTick, setImmediate } from './real-timers.ts'
 
 /**
  * Opens a file so that each write is synced, as by `fdatasync`, before it returns. Only on Linux: on macOS this flag
@@ -38,6 +38,8 @@ export async function openFolder(given: string, syncsEach: (name: string) => boo
     if (given === '') throw new Error('its name is empty')
     makeFolder(path)
     fs.readdirSync(path)
+    // `node --permission` disables fsync. Refuse the folder now, instead of failing at the first write.
+    if (process.permission !== undefined) syncFolderNow(path)
     // Taking the lock writes to the folder, and so tests that it is writable.
     return folderDisk(path, syncsEach, await lockIn(path))
   } catch (error) {
@@ -77,10 +79,11 @@ async function lockIn(path: string): Promise<() => void> {
  */
 export function makeFolder(path: string): void {
   if (fs.existsSync(path)) return
-  if (dirname(path) !== path) makeFolder(dirname(path))
+  // The permissions of a runtime may cover a folder, but not its parent.
+  if (dirname(path) !== path) unlessDenied(() => makeFolder(dirname(path)))
   try {
     fs.mkdirSync(path, { mode: 0o700 })
-    syncFolderNow(dirname(path))
+    unlessDenied(() => syncFolderNow(dirname(path)))
   } catch (error) {
     // Another process has created the folder meanwhile.
     if ((error as SystemError).code !== 'EEXIST') throw error

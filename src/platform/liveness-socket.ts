@@ -7,11 +7,13 @@
  */
 
 import { closeSync, constants, existsSync, openSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { isFull } from '../core/ports.ts'
 import { connectError, listenAt } from './local-socket.ts'
+import { isProcForbidden } from './permissions.ts'
 
 const IS_LINUX: boolean = process.platform === 'linux'
+const SOCKET_PATH_BYTES_MAX = 107
 const NOT_LISTENING_CODES: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOENT'])
 
 /**
@@ -52,12 +54,24 @@ async function mayBeListening(path: string): Promise<boolean> {
   return !NOT_LISTENING_CODES.has(error?.code)
 }
 
-/** The path of a socket may have at most 107 bytes. A path through the folder's descriptor is always short. */
+/** The path of a socket is limited in length. A path through the folder's descriptor is always short. */
 async function inFolder<T>(folder: string, name: string, use: (path: string) => Promise<T>): Promise<T> {
+  if (isProcForbidden()) return use(directPath(folder, name))
   const fd = openSync(folder, constants.O_RDONLY)
   try {
     return await use(`/proc/self/fd/${fd}/${name}`)
   } finally {
     closeSync(fd)
   }
+}
+
+/** Throws if the path is too long, because without the socket another container could take the lock too. */
+function directPath(folder: string, name: string): string {
+  const fits = (path: string): boolean => Buffer.byteLength(path) <= SOCKET_PATH_BYTES_MAX
+  const absolutePath = join(folder, name)
+  if (fits(absolutePath)) return absolutePath
+  const relativePath = relative('', absolutePath)
+  if (fits(relativePath)) return relativePath
+  const folderBytesMax = SOCKET_PATH_BYTES_MAX - `/${name}`.length
+  throw new Error(`without the permission to read /proc, its path may have at most ${folderBytesMax} bytes`)
 }

@@ -32,13 +32,11 @@ export function meterFrames(socket: Socket, ws: WebSocket, metered: MeteredSocke
     // Any bytes left after a complete message arrived with the last read.
     bytes = Math.max(0, Math.min(bytes - sizeOnWire(length), lastReadBytes))
     reads = 0
-    releaseMask(ws)
     charge()
   })
   const controlFrame = ({ length }: Buffer): void => {
     if (lastReadBytes <= CONTROL_READ_BYTES_MAX) bytes = Math.max(0, bytes - sizeOnWire(length))
     if (bytes === 0) reads = 0
-    releaseMask(ws)
   }
   ws.on('ping', controlFrame)
   ws.on('pong', controlFrame)
@@ -47,14 +45,6 @@ export function meterFrames(socket: Socket, ws: WebSocket, metered: MeteredSocke
     account.update()
     if (bytes > bytesMax) budget.disconnect(account, 'overflow')
   })
-}
-
-/**
- * ws keeps the mask of the latest frame as a view, which would retain a read buffer of up to 64 KiB for each idle
- * client.
- */
-function releaseMask({ _receiver }: WebSocket & { readonly _receiver?: { _mask: unknown } }): void {
-  if (_receiver !== undefined) _receiver._mask = undefined
 }
 
 /** A masked frame with its header (RFC 6455, 5.2). */

@@ -5,9 +5,9 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { nextTick } from 'node:process'
 import type { ConnectionAccount, Holder } from '../budget/connection-account.ts'
 import type { StreamReader } from '../budget/stream-reader.ts'
+import { nextTick } from '../platform/real-timers.ts'
 import type { MeteredSocket } from './metered-socket.ts'
 
 /** The memory overhead of a waiting request with its response, and that of one header. */

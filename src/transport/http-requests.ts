@@ -5,10 +5,10 @@
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { nextTick } from 'node:process'
 import type { StreamReader } from '../budget/stream-reader.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Link, Logger } from '../core/ports.ts'
+import { nextTick } from '../platform/real-timers.ts'
 import type { HttpConnection } from './http-connection.ts'
 import { BUFFER_OBJECT_BYTES } from './metered-socket.ts'
 

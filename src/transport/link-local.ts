@@ -5,8 +5,9 @@
 
 import type { LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { nextTick, platform } from 'node:process'
+import { platform } from 'node:process'
 import { zoneOf } from '../access/host-name.ts'
+import { nextTick } from '../platform/real-timers.ts'
 
 const LINK_LOCAL = /^\[fe[89ab][\da-f]:/
 

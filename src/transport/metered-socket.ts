@@ -3,15 +3,15 @@
  *
  * This file uses internals of Node.js sockets to stop reading, because `pause()` would read another 64 KiB for each
  * waiting client, and the HTTP server undoes it. On a runtime without these internals, reads have no backpressure, but
- * memory is still bounded.
+ * memory is still bounded. `test/transport/socket-internals.test.ts` fails if Node.js changes one of them.
  */
 
 import { fstatSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { nextTick } from 'node:process'
 import { CONNECTION_BYTES, TLS_BYTES } from '../budget/budget-size.ts'
 import type { ConnectionAccount, Wire } from '../budget/connection-account.ts'
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
+import { nextTick } from '../platform/real-timers.ts'
 import { hostAndPort } from './link-url.ts'
 import { detachQueuedWrites } from './queued-writes.ts'
 import { RECORD_BYTES, splitWrites } from './split-writes.ts'
@@ -117,8 +117,10 @@ export class MeteredSocket implements Wire {
     if (isReading && !this.#isStopped) return
     this.#isStopped = !isReading
     const handle = this.#socket._handle
-    if (!isReading) handle?.readStop?.()
-    else if (handle?.reading === true) handle.readStart?.()
+    // A socket that was stopped with only a part of these internals would never read again.
+    if (handle?.reading === undefined || handle.readStart === undefined) return
+    if (!isReading) handle.readStop?.()
+    else if (handle.reading) handle.readStart()
   }
 
   cut(): void {

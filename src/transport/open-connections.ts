@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ConnectionAccount } from '../budget/connection-account.ts'
+import { afterRealTime } from '../platform/real-timers.ts'
 import { STOPPING } from './close-reasons.ts'
 import { breakStream } from './http-requests.ts'
 import type { WsLink } from './ws-link.ts'
@@ -61,11 +62,11 @@ export class OpenConnections {
       link.goAway()
       return new Promise((resolve) => ws.once('close', resolve))
     })
-    const timer = setTimeout(() => {
+    const cancelCut = afterRealTime(STOP_GRACE_MS, () => {
       for (const link of this.#links.keys()) link.cut(STOPPING)
-    }, STOP_GRACE_MS)
+    })
     await Promise.all(closed)
-    clearTimeout(timer)
+    cancelCut()
   }
 
   #makeRoom(): void {

@@ -7,11 +7,12 @@
 import { constants } from 'node:crypto'
 import { Server as HttpServer } from 'node:http'
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
-import { nextTick, versions } from 'node:process'
+import { versions } from 'node:process'
 import { createServer, DEFAULT_CIPHERS, type TLSSocket, type Server as TlsServer } from 'node:tls'
 import { RepeatedWarnings } from '../access/repeated-warnings.ts'
 import type { Access, Secrets } from '../access/secret.ts'
 import type { Clock, Logger } from '../core/ports.ts'
+import { nextTick } from '../platform/real-timers.ts'
 import type { Certificate } from './certificate.ts'
 import { HAS_KEYED_LINKS, KEYED_SUITE, NO_KEYED_LINKS } from './keyed-dial.ts'
 

@@ -4,6 +4,7 @@
  */
 
 import type { Codec } from '../../client/codecs/codec.ts'
+import { inMicrotask } from '../../client/universal-timers.ts'
 import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { compareBytes, type Version } from '../../core/model/entry.ts'
 import type { OfflineMirror } from '../../offline/offline-options.ts'
@@ -57,7 +58,7 @@ export class DeviceSource implements Source {
   connect(): void {
     this.#isConnected = true
     const error = this.#endError
-    if (error !== undefined) queueMicrotask(() => this.#ended(error))
+    if (error !== undefined) inMicrotask(() => this.#ended(error))
   }
 
   disconnect(): void {

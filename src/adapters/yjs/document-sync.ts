@@ -5,6 +5,7 @@
 
 import type * as Y from 'yjs'
 import { TIMEOUT_MS_MAX } from '../../client/calls/call-options.ts'
+import { inMicrotask } from '../../client/universal-timers.ts'
 import { HearsayError } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { Auditor } from './auditor.ts'
@@ -224,7 +225,7 @@ export class DocumentSync {
   #scheduleRefresh(): void {
     if (this.#isRefreshDue) return
     this.#isRefreshDue = true
-    queueMicrotask(() => {
+    inMicrotask(() => {
       this.#isRefreshDue = false
       this.#refresh()
     })

@@ -4,6 +4,8 @@
  * therefore creates the next provider immediately.
  */
 
+import { inMicrotask } from '../../client/universal-timers.ts'
+
 /** The providers that the running synchronous code has created. */
 const latestByPrefix = new Map<string, FirstTurn>()
 
@@ -15,7 +17,7 @@ export class FirstTurn {
     const previous = latestByPrefix.get(prefix)
     if (previous?.outcome === 'destroyed') previous.outcome = 'remounted'
     latestByPrefix.set(prefix, this)
-    queueMicrotask(() => {
+    inMicrotask(() => {
       latestByPrefix.delete(prefix)
       if (this.outcome === 'undecided') this.outcome = 'kept'
     })

@@ -10,6 +10,7 @@ import { inCallerContext } from '../../client/calls/caller-context.ts'
 import { bytes } from '../../client/codecs/codec.ts'
 import type { Store } from '../../client/store/store.ts'
 import { storePartsOf } from '../../client/store/store-parts.ts'
+import { inMicrotask } from '../../client/universal-timers.ts'
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
 import { checkMirror } from './device-source.ts'
 import { DocumentSync } from './document-sync.ts'
@@ -92,7 +93,7 @@ export class HearsayProvider extends Y.AbstractConnector {
         isSynced ? this.#connected() : this.#enter({ kind: 'connecting' }),
       ),
       // This is called inside the edit's transaction, where listeners must not run.
-      changed: () => queueMicrotask(() => this.#emitSaved()),
+      changed: () => inMicrotask(() => this.#emitSaved()),
       written: () => this.#reported.clear(),
       deleted: (wasOpenedLater: boolean) => this.#deleted(wasOpenedLater),
       readFailed: (error: HearsayError, isFinal: boolean) => this.#readFailed(error, isFinal),
@@ -240,7 +241,7 @@ export class HearsayProvider extends Y.AbstractConnector {
   #end(): void {
     this.doc.off('destroy', this.destroy)
     this.#firstTurn.noteDestroyed()
-    queueMicrotask(() => this.#abandonFirstSync())
+    inMicrotask(() => this.#abandonFirstSync())
     this.#leave({ kind: 'destroyed' })
     if (this.#ownsAwareness) this.awareness.destroy()
   }
@@ -330,7 +331,7 @@ export class HearsayProvider extends Y.AbstractConnector {
     if (this.#reported.has(error.message)) return
     if (this.#reported.size >= REPORTED_MAX) this.#reported.clear()
     this.#reported.add(error.message)
-    queueMicrotask(() => {
+    inMicrotask(() => {
       if (this._observers.has('error')) this.#emit('error', [error])
       // biome-ignore lint/suspicious/noConsole: without a listener, a browser has no other place for the error.
       else console.warn('hearsay/yjs:', error)

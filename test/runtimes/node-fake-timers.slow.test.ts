@@ -1,0 +1,66 @@
+/** Nodes and clients keep working if the test of an application has installed fake timers before it imports hearsay. */
+
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { spawnProgram } from '../support/programs.ts'
+import { applicationFolder, importOf, ROOT } from './programs.ts'
+
+const SCENARIO = `
+  const options = { listen: '127.0.0.1:0', logLevel: 'error' }
+  const a = await createNode({ ...options, name: 'a', dataDir: 'a', voters: ['a'] })
+  const b = await createNode({ ...options, name: 'b', dataDir: 'b', voters: ['a'], seeds: [a.url] })
+  const kv = connect(b.url)
+  await Promise.all([1, 2, 3, 4].map((count) => kv.put('count', count)))
+  await kv.update('agreed', () => 1)
+  await kv.close()
+  await connect(a.url).close()
+  await b.close()
+  await a.close()
+  // A node that misses a member starts only after a timeout.
+  await (await createNode({ ...options, name: 'a', dataDir: 'a', voters: ['a'] })).close()
+  console.log('done')`
+const IMPORTS = `
+  const { createNode } = ${importOf('hearsay')}
+  const { connect } = ${importOf('client')}`
+
+async function outputOf(source: string): Promise<string> {
+  const options = { cwd: applicationFolder(source), mergesOutput: true }
+  const program = spawnProgram(process.execPath, ['--no-warnings', 'app.mjs'], options)
+  await program.ended
+  return program.stdout.text
+}
+
+it('with the mock timers of node:test', async () => {
+  const fakes = "import { mock } from 'node:test'\nmock.timers.enable({ now: Date.now() })"
+  expect(await outputOf(fakes + IMPORTS + SCENARIO)).toBe('done\n')
+})
+
+it('with a frozen `performance.now`, as under Sinon', async () => {
+  const fakes = `
+    performance.now = function fakePerformanceNow() { return 0 }
+    globalThis.performance = { now: performance.now }`
+  expect(await outputOf(fakes + IMPORTS + SCENARIO)).toBe('done\n')
+})
+
+it('with a frozen `process.nextTick`, as under Jest', async () => {
+  // Jest gives the modules of a test their own `process` and globals, so Node.js itself keeps the real ones.
+  const sandbox = `
+    import { readFileSync } from 'node:fs'
+    import { createRequire } from 'node:module'
+    const frozen = () => Object.assign(() => {}, { clock: {} })
+    const fakeProcess = Object.create(process, { nextTick: { value: frozen() } })
+    const modules = new Map()
+    function load(path) {
+      if (modules.has(path)) return modules.get(path)
+      const exports = {}
+      modules.set(path, exports)
+      const real = createRequire(path)
+      const require = (id) => (id === 'node:process' ? fakeProcess : id.endsWith('.cjs') ? load(real.resolve(id)) : real(id))
+      const scope = { exports, require, process: fakeProcess, queueMicrotask: frozen(), setImmediate: frozen(), __filename: path }
+      new Function(...Object.keys(scope), readFileSync(path, 'utf8'))(...Object.values(scope))
+      return exports
+    }
+    const { createNode } = load(${JSON.stringify(join(ROOT, 'dist/src/commonjs/hearsay.cjs'))})
+    const { connect } = load(${JSON.stringify(join(ROOT, 'dist/src/commonjs/client.cjs'))})`
+  expect(await outputOf(sandbox + SCENARIO)).toBe('done\n')
+})

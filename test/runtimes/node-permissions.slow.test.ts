@@ -1,0 +1,43 @@
+/** A node under the permission model of Node.js, with the flags that docs/platforms.md lists. */
+
+import { realpathSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { spawnProgram } from '../support/programs.ts'
+import { applicationFolder, importOf, ROOT } from './programs.ts'
+
+const known = process.allowedNodeEnvironmentFlags
+
+async function outputWith(dataDir: string | undefined): Promise<string> {
+  const folder = realpathSync(
+    applicationFolder(`
+      const { createNode } = ${importOf('hearsay')}
+      const { connect } = ${importOf('client')}
+      const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'error', ...${JSON.stringify({ dataDir })} })
+      const kv = connect(node.url)
+      await kv.put('greeting', 'hello')
+      console.log(await node.get('greeting'))
+      await kv.close()
+      await node.close()`),
+  )
+  const flags = [
+    known.has('--permission') ? '--permission' : '--experimental-permission',
+    ...(known.has('--allow-net') ? ['--allow-net'] : []),
+    ...[ROOT, realpathSync(join(ROOT, 'node_modules')), folder].map((path) => `--allow-fs-read=${join(path, '*')}`),
+    `--allow-fs-write=${join(folder, '*')}`,
+  ]
+  const program = spawnProgram(process.execPath, ['--no-warnings', ...flags, 'app.mjs'], {
+    cwd: folder,
+    mergesOutput: true,
+  })
+  await program.ended
+  return program.stdout.text
+}
+
+it('a node without a data folder serves a client', async () => {
+  expect(await outputWith(undefined)).toBe('hello\n')
+})
+
+it('a data folder is refused at the start, because Node.js disables fsync', async () => {
+  expect(await outputWith('data')).toMatch(/The data folder .* cannot be used: fsync API is disabled/)
+})
