@@ -53,7 +53,7 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
     const startCounting = (): Subprocess => start(runtime, NODE_WITH_FOLDER, ['app.mjs'], folder)
     const first = startCounting()
     await first.until(/start 1/)
-    await startCounting().until(/ERR_FOLDER_IN_USE/)
+    await startCounting().until(/uses the data folder/)
     await expect(startNode({ dataDir: join(folder, 'data') })).rejects.toThrow(`pid ${first.child.pid}`)
     await first.kill()
     await startCounting().until(/start 2/)

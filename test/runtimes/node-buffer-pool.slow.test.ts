@@ -46,7 +46,7 @@ const VISITS: Readonly<Record<string, Visit>> = {
   'a Redis subscription': (_, redisUrl) => send(redisUrl, 'CLIENT SETNAME me\r\n', 'PSUBSCRIBE news*\r\n'),
   'an HTTP request': (url) => send(url, 'GET /kv/key HTTP/1.1\r\nHost: localhost\r\n\r\n'),
   'an HTTP watch': (url) => send(url, 'GET /watch HTTP/1.1\r\nHost: localhost\r\n\r\n'),
-  'a mirror over WebSocket': (url) => startClient(url).mirror({ prefix: 'key' }),
+  'a mirror over WebSocket': (url) => startClient(url).mirror({ prefix: 'key' }).ready,
 }
 
 it('idle clients retain no more buffers than they are charged', async () => {

@@ -9,7 +9,8 @@ export const ROOT: string = join(import.meta.dirname, '../..')
 
 /** The source of an `await import(…)` of a bundle, as the package ships it. */
 export function importOf(bundle: 'hearsay' | 'client'): string {
-  return `await import('${pathToFileURL(join(ROOT, `dist/src/library/${bundle}.js`))}')`
+  const url = pathToFileURL(join(ROOT, `dist/src/library/${bundle}.js`))
+  return `await import(${JSON.stringify(url)})`
 }
 
 /** Writes `app.mjs` into a new folder, and returns that folder. */
