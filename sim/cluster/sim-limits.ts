@@ -20,8 +20,6 @@ export interface SimLimits {
   readonly frameBytesMax: number
   /** A node checks the length of a queue before it adds an item, so a queue can exceed its limit by this much. */
   readonly itemBytesMax: number
-  /** Whether nodes tell their clients immediately when the members change. */
-  readonly announcesMembers: boolean
 }
 
 const SMALL_PIECE_BYTES = 512
@@ -51,8 +49,6 @@ export const SMALL_LIMITS: SimLimits = {
   fsyncIntervalMs: 500,
   frameBytesMax: 1024 * 1024,
   itemBytesMax: 8 * 1024,
-  // The clients of plans and scenarios discover no nodes.
-  announcesMembers: false,
 }
 
 export const REAL_LIMITS: SimLimits = {
@@ -70,5 +66,4 @@ export const REAL_LIMITS: SimLimits = {
   fsyncIntervalMs: 1_000,
   frameBytesMax: FRAME_BYTES_MAX,
   itemBytesMax: FRAME_BYTES_MAX,
-  announcesMembers: true,
 }

@@ -35,3 +35,9 @@ it('topSync fails unless the node has the versions in after', async () => {
   expect(node.ranking('r').topSync({ after: known })).toEqual([])
   expect(() => node.ranking('r').topSync({ after: unknown })).toThrow(expect.objectContaining({ code: 'ERR_BEHIND' }))
 })
+
+it('a new lone node knows that nothing is stale, before its first heartbeat', async () => {
+  const node = await startNode()
+  expect(node.status().stalenessMs).toBe(0)
+  expect(await node.counter('visits').get({ maxStaleness: 0 })).toBe(0)
+})

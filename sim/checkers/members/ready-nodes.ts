@@ -1,6 +1,7 @@
 /**
  * Part of I19: when a node becomes ready, it has the writes that its peers had at its start. If the faults of the plan
- * delay no message for long, it also has all but the latest writes of its peers, and of their peers.
+ * delay no message for long, it also has all but the latest writes of its peers, and of their peers. A new node with a
+ * wrong secret is not ready, even if it reaches another one with the same secret.
  */
 
 import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
@@ -11,6 +12,8 @@ import { isOperation, type Step } from '../../plan/plan.ts'
 
 /** The number of recent samples whose writes a ready node may lack. Samples are one second apart. */
 const RECENT_SAMPLES = 6
+/** The same for a linked peer that is still writing: a busy member may lag by ten seconds more. */
+const BUSY_SAMPLES = RECENT_SAMPLES + 10
 /** On a slower link, heartbeats wait too long behind the data. */
 const BYTES_PER_SECOND_MIN = 4_000
 const PROMPT_FAULTS: ReadonlySet<string> = new Set(['join', 'crash', 'fullDisk', 'partition'])
@@ -37,7 +40,7 @@ export class ReadyNodes {
   }
 
   sample(): void {
-    if (this.#isPrompt) this.#recent = [...this.#recent, this.#sample()].slice(-RECENT_SAMPLES)
+    if (this.#isPrompt) this.#recent = [...this.#recent, this.#sample()].slice(-BUSY_SAMPLES)
   }
 
   /** Checks a node in the first step in which it is ready. Returns the finding, if any. */
@@ -45,6 +48,7 @@ export class ReadyNodes {
     const atStart = this.#atStart.get(node)
     if (atStart === undefined) return undefined
     this.#atStart.delete(node)
+    if (this.#sharesWrongSecret(node)) return `${node.name} is ready, although it has a wrong secret and started empty`
     for (const { node: other, replica: peer } of serving(this.#scene.nodes)) {
       const known = replica.members.get(other.name)?.heartbeat
       // The link under this name may lead to a duplicate node.
@@ -61,15 +65,31 @@ export class ReadyNodes {
     return undefined
   }
 
+  #sharesWrongSecret({ name, startedMs }: SimNode): boolean {
+    const { plan, world } = this.#scene
+    return plan.steps.some((step) => {
+      if (step.kind !== 'otherSecret' || step.sharedWith === undefined) return false
+      const isActiveSinceStart = step.atMs < startedMs && world.nowMs < step.atMs + step.forMs
+      const wasEmptied = plan.steps.some((other) => other.kind === 'emptyDisk' && other.node === name)
+      return isActiveSinceStart && wasEmptied && [step.node, ...step.sharedWith].includes(name)
+    })
+  }
+
   #olderWritesOf(peer: Replica, replica: Replica): VectorEntries {
     const older = this.#recent.at(-RECENT_SAMPLES)?.get(peer)
     if (older === undefined) return []
-    if (replica.linked.has(peer.options.name)) return older.writes
+    if (replica.linked.has(peer.options.name))
+      return this.#isWriting(peer) ? (this.#recent.at(-BUSY_SAMPLES)?.get(peer)?.writes ?? []) : older.writes
     const isKnownThroughPeer = older.peers.some((name) => replica.linked.has(name) && peer.linked.has(name))
     if (!isKnownThroughPeer) return []
     // Without a way to link to a member, a node learns only of that member's own writes, from its heartbeats.
     const canLink = !this.#hasPartitions && replica.membership.topology.isMesh
     return canLink ? older.writes : older.writes.filter(([origin]) => origin === peer.origin)
+  }
+
+  #isWriting(peer: Replica): boolean {
+    const earlier = new Map(this.#recent.at(-2)?.get(peer)?.writes)
+    return peer.coverage.latestWrites.toEntries().some(([origin, time]) => time !== earlier.get(origin))
   }
 
   #sample(): Sample {

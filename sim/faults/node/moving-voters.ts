@@ -14,23 +14,26 @@ const FORGET_MS = 4_000
 
 export interface RemoveFault extends FaultAt<'remove'> {
   readonly how: 'stop' | 'leave' | 'crash'
+  /** No operator forgets the node, so it must leave, or stop without a disk. */
+  readonly isUnattended?: boolean
 }
 
 export const remove: FaultFamily<RemoveFault> = {
   kind: 'remove',
   text: 'a node stops, leaves or crashes, and is removed with its disk, as in a deploy; an operator forgets it later',
-  off: ONLY_MOVING,
-  fields: { node: A_NODE, how: oneOf(['stop', 'leave', 'crash']) },
+  off: 'only the scenarios with deploys or moving voters use it',
+  fields: { node: A_NODE, how: oneOf(['stop', 'leave', 'crash']), isUnattended: optional(A_FLAG) },
   draw: (rng, { names }) => ({
     node: anyOf(rng, names),
     how: anyOf(rng, ['stop', 'leave', 'crash'] as const),
     forMs: 0,
   }),
   words: ({ node, how }) => `${node} is removed by a ${how}`,
-  strike({ node: name, how }, stage) {
+  strike({ node: name, how, isUnattended }, stage) {
     const node = stage.node(name)
     const removed = (): void => {
       stage.remove(name)
+      if (isUnattended) return
       stage.world.schedule(FORGET_MS, () => {
         for (const { host } of available(stage)) host?.command({ kind: 'forget', name }, () => {})
       })

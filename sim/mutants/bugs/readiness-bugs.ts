@@ -26,8 +26,8 @@ export const READINESS_BUGS: readonly Mutant[] = [
     id: 'ready-despite-heartbeats',
     rule: 'announced',
     text: 'A starting node is ready although heartbeats announce writes that it lacks.',
-    find: 'versionVector.get(heartbeat.origin) >= heartbeat.lastWrite',
-    replace: 'versionVector !== undefined',
+    find: 'this.#hasWritesOf(first) && this.#lagMs(heartbeat) <= BUSY_LAG_MS_MAX',
+    replace: 'true',
   },
   {
     ...COMMON,
@@ -36,6 +36,16 @@ export const READINESS_BUGS: readonly Mutant[] = [
     text: 'A starting node becomes ready after a transfer that began too long ago.',
     find: 'now.monoMs - this.#roundStartedMs > this.#roundMsMax',
     replace: 'false',
+  },
+  {
+    ...COMMON,
+    id: 'established-by-newcomer',
+    rule: 'established',
+    text: 'A new node is established when it has caught up with another new node.',
+    scenario: 'wrong-secret',
+    file: 'src/core/sync/anti-entropy.ts',
+    find: 'this.hasComparedWithEstablished ||= wasEstablished',
+    replace: 'this.hasComparedWithEstablished = true',
   },
   {
     ...COMMON,

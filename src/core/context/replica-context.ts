@@ -28,6 +28,8 @@ export class ReplicaContext {
   /** The peers with an open link. Only the replica changes the set. */
   protected readonly links: Set<string> = new Set()
   readonly linked: ReadonlySet<string> = this.links
+  /** The linked peers that have not reported yet that they are established (`lifecycle/establishment.ts`). */
+  readonly unestablishedPeers: Set<string> = new Set()
 
   constructor(options: ReplicaOptions, { monoMs }: Now) {
     this.options = options
@@ -40,9 +42,11 @@ export class ReplicaContext {
 
   /** The stable time (HLC): every write of every member up to it is on every member's disk. `undefined` while unknown. */
   stableTime(): number | undefined {
-    const { isPending } = this.salvagedEntries
-    if (isPending || this.run.isJoining || this.membership.isAlone) return undefined
-    return this.membership.members.stableTime(this.effects.heartbeat)
+    return this.#knowsMembers ? this.membership.members.stableTime(this.effects.heartbeat) : undefined
+  }
+
+  get #knowsMembers(): boolean {
+    return !this.salvagedEntries.isPending && !this.run.isJoining && !this.membership.isAlone
   }
 
   /**
@@ -53,6 +57,8 @@ export class ReplicaContext {
    * was suspended. The one from heartbeat ages remains valid when clocks differ.
    */
   stalenessMs(now: Now): number | undefined {
+    // The stable time is unknown until the first heartbeat, but a lone node can lack nothing.
+    if (this.membership.members.size === 0 && this.#knowsMembers) return 0
     if (this.stableTime() === undefined) return undefined
     const { versionVector } = this.state.coverage
     let stalenessMs = 0

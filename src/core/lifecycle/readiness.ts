@@ -8,9 +8,10 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { isPresent, type Member } from '../membership/member-table.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import type { Heartbeat } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
-import type { FirstCopy } from './first-copy.ts'
+import type { Establishment } from './establishment.ts'
 
 /** A starting node normally links to a running member within this time. */
 export const MEET_MS = 1_000
@@ -20,6 +21,8 @@ const FIRST_ROUND_MS_MAX = 2_000
 const PULL_EVERY_MS = 500
 /** A write that has not arrived after this time is considered missing, not merely in flight. */
 const IN_FLIGHT_MS_MAX = 5_000
+/** Under the heaviest load, a member receives the writes in successive pulls, and lags by up to this much. */
+const BUSY_LAG_MS_MAX = 10_000
 /** A DNS cache may hide the new IP address of a restarted member. Kubernetes keeps answers for 30 s by default. */
 const DNS_CACHE_MS_MAX = 90_000
 /** An address with a qualified host name, such as `ws://db-0.peers.svc:7070`. */
@@ -31,11 +34,15 @@ export class Readiness {
   readonly #context: ReplicaContext
   readonly #antiEntropy: AntiEntropy
   readonly #memory: MemoryGuard
-  readonly #firstCopy: FirstCopy
+  readonly #establishment: Establishment
   /** Member → the run that this node's log knew at the start. */
   readonly #loggedRuns = new Map<string, string>()
-  /** The members with whose latest announced write this node has caught up at least once in this round. */
+  /** Member → the first of its heartbeats that this node has seen in this round. */
+  readonly #announced = new Map<string, Heartbeat>()
+  /** The members with which this node has met the rule `announced` in this round. */
   readonly #current = new Set<string>()
+  /** The members whose addresses have refused a connection since their last message. */
+  readonly #exited = new Set<string>()
   /** Member → until when the node waits for a link that has closed or was refused, in monotonic ms. */
   readonly #linkDeadlinesMs = new Map<string, number>()
   /** The peers that have sent a message over their current link. */
@@ -45,16 +52,15 @@ export class Readiness {
   #roundMsMax = FIRST_ROUND_MS_MAX
   #nextPullMs = 0
 
-  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard, firstCopy: FirstCopy) {
+  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard, establishment: Establishment) {
     this.#context = context
     this.#antiEntropy = antiEntropy
     this.#memory = memory
-    this.#firstCopy = firstCopy
+    this.#establishment = establishment
   }
 
   /** Called once the log has been replayed. */
   start(nowMs: number): void {
-    this.#firstCopy.start()
     this.#startedMs = nowMs
     this.#roundStartedMs = nowMs
     for (const { name, heartbeat } of this.#context.membership.members.values())
@@ -65,6 +71,7 @@ export class Readiness {
 
   heard(peer: string): void {
     this.#heard.add(peer)
+    this.#exited.delete(peer)
   }
 
   /** A link that breaks during a long transfer must not make the node ready. */
@@ -80,7 +87,7 @@ export class Readiness {
     for (const { name, heartbeat } of this.#context.membership.members.values()) {
       if (heartbeat.address !== address) continue
       this.#linkDeadlinesMs.set(name, nowMs)
-      this.#firstCopy.abandon(name)
+      this.#exited.add(name)
     }
   }
 
@@ -95,20 +102,35 @@ export class Readiness {
 
   /** The live members whose writes have been missing here for seconds. This also finds a ready node that is stuck. */
   get behind(): readonly string[] {
-    const { membership, state } = this.#context
-    const isFarAhead = ({ status, heartbeat }: Member): boolean => {
-      const coveredTime = state.coverage.versionVector.get(heartbeat.origin)
-      const lagMs = unixMsFromHlc(heartbeat.closedTime) - unixMsFromHlc(coveredTime)
-      return isPresent(status) && coveredTime < heartbeat.lastWrite && lagMs > IN_FLIGHT_MS_MAX
-    }
+    const { membership } = this.#context
+    const isFarAhead = ({ status, heartbeat }: Member): boolean =>
+      isPresent(status) && this.#lagMs(heartbeat) > IN_FLIGHT_MS_MAX
     const ahead = [...membership.members.values()].filter(isFarAhead).map(({ name }) => name)
     return [...new Set([...this.awaited, ...ahead])].sort()
+  }
+
+  /** Whether a member that has joined may still be running, and could supply the first copy. */
+  get knowsSource(): boolean {
+    const members = [...this.#context.membership.members.values()]
+    return members.some((member) => hasCopy(member) && !this.#exited.has(member.name))
+  }
+
+  /** How far this node lags the writes that a heartbeat announces, by the clock of its sender. */
+  #lagMs(heartbeat: Heartbeat): number {
+    if (this.#hasWritesOf(heartbeat)) return 0
+    const coveredTime = this.#context.state.coverage.versionVector.get(heartbeat.origin)
+    return unixMsFromHlc(heartbeat.closedTime) - unixMsFromHlc(coveredTime)
+  }
+
+  #hasWritesOf({ origin, lastWrite }: Heartbeat): boolean {
+    return this.#context.state.coverage.versionVector.get(origin) >= lastWrite
   }
 
   /** Each round may take twice as long, so that many distant members cannot keep the node unready forever. */
   #startNextRound(nowMs: number): void {
     if (this.#antiEntropy.compared.size > 0) this.#roundMsMax *= 2
     this.#antiEntropy.compared.clear()
+    this.#announced.clear()
     this.#current.clear()
     this.#roundStartedMs = nowMs
     this.#nextPullMs = nowMs
@@ -117,15 +139,20 @@ export class Readiness {
 
   /** Unlike `check`, this starts neither a round nor a pull. */
   updateAwaited(nowMs: number): void {
-    const { membership, state } = this.#context
     const awaited: string[] = []
-    for (const member of membership.members.values()) {
-      const { name, heartbeat } = member
-      const hasLastWrite = state.coverage.versionVector.get(heartbeat.origin) >= heartbeat.lastWrite
-      if (hasLastWrite && heartbeat.sequence > 0) this.#current.add(name)
-      if (this.#isAwaited(member, nowMs)) awaited.push(name)
+    for (const member of this.#context.membership.members.values()) {
+      if (member.heartbeat.sequence > 0) this.#noteProgress(member)
+      if (this.#isAwaited(member, nowMs)) awaited.push(member.name)
     }
     this.awaited = this.#isExhaustedAfterFullRestart(awaited) ? [] : awaited.sort()
+  }
+
+  /** The rule `announced`. While clients write as fast as they can, no node ever has the very latest write. */
+  #noteProgress({ name, heartbeat }: Member): void {
+    const earlier = this.#announced.get(name)
+    const first = earlier?.origin === heartbeat.origin ? earlier : heartbeat
+    this.#announced.set(name, first)
+    if (this.#hasWritesOf(first) && this.#lagMs(heartbeat) <= BUSY_LAG_MS_MAX) this.#current.add(name)
   }
 
   /** The rule `exhausted`. */
@@ -141,15 +168,16 @@ export class Readiness {
 
   #isAwaited(member: Member, nowMs: number): boolean {
     const { linked, membership, options } = this.#context
-    const { name, status, heartbeat } = member
-    if (heartbeat.joining || status === 'left') return false
+    const { name } = member
+    if (!hasCopy(member)) return false
     // The rule `announced`.
     if (isKnownToRun(member) && linked.size > 0 && !this.#current.has(name)) return true
     if (this.#antiEntropy.compared.has(name)) return false
     // The rule `peers`.
     if (linked.has(name)) return true
-    // The rule `reach`: without the rest of its first copy, the node is as empty as one that has met no member.
-    if (this.#firstCopy.isExpectedFrom(member) && nowMs - this.#startedMs < options.readyAloneAfterMs) return true
+    // The rule `established`.
+    const mayHaveTheData = !this.#establishment.isEstablished && !this.#exited.has(name)
+    if (mayHaveTheData && nowMs - this.#startedMs < options.readyAloneAfterMs) return true
     return membership.topology.wants(name) && nowMs < this.#linkDeadlineMs(member)
   }
 
@@ -173,6 +201,10 @@ export class Readiness {
       if (this.#context.linked.has(peer)) this.#antiEntropy.pullFrom(peer, now, isNeeded)
     }
   }
+}
+
+function hasCopy({ status, heartbeat }: Member): boolean {
+  return !heartbeat.joining && status !== 'left'
 }
 
 /** A heartbeat with the sequence 0 comes from a log, so its member may be long gone. */

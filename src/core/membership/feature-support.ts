@@ -7,16 +7,31 @@
 import type { Refusal } from '../errors.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
 import type { Feature } from '../protocol/features.ts'
-import type { MemberTable } from './member-table.ts'
+import { isAbove } from './forgotten-runs.ts'
+import type { Member, MemberTable } from './member-table.ts'
 
 export class FeatureSupport {
   /** Whether a peer with `evictPrefixes` has linked since the start. */
   hasEvictingPeer = false
-  /** Member name → its most recently linked run, and the features that this run supports. */
-  readonly #known = new Map<string, { readonly run: OriginId; readonly features: readonly Feature[] }>()
+  /** Member name → the latest run of the process that has linked last, and the features of that process. */
+  readonly #known = new Map<string, { run: OriginId; readonly features: readonly Feature[] }>()
 
   linked(run: OriginId, features: readonly Feature[] = []): void {
     this.#known.set(nameOf(run), { run, features })
+  }
+
+  /**
+   * Called for each message of a peer. A process may replace its run while its link stays open, for example after a
+   * restart with an empty disk. The facts of its hello then hold for the new run.
+   */
+  heard(peer: string, run: OriginId): void {
+    const known = this.#known.get(peer)
+    if (known !== undefined && isAbove(run, known.run)) known.run = run
+  }
+
+  /** Whether the member's current run belongs to the process that has linked last, so that its hello still applies. */
+  isCurrent({ name, heartbeat }: Member): boolean {
+    return this.#known.get(name)?.run === heartbeat.origin
   }
 
   /** Whether the peer supported the feature when it last linked. */
@@ -36,10 +51,8 @@ export class FeatureSupport {
 
   /** The members whose current run has not announced the feature, except for stopped ones. */
   missing(feature: Feature, members: MemberTable): readonly string[] {
-    const unsure = [...members.values()].filter(({ name, status, heartbeat }) => {
-      const known = this.#known.get(name)
-      return status !== 'left' && !(known?.run === heartbeat.origin && known.features.includes(feature))
-    })
+    const hasAnnounced = (member: Member): boolean => this.isCurrent(member) && this.has(member.name, feature)
+    const unsure = [...members.values()].filter((member) => member.status !== 'left' && !hasAnnounced(member))
     return unsure.map(({ name }) => name)
   }
 }

@@ -4,31 +4,46 @@
  * When one shuts down cleanly, this node forgets it, after a short delay in which it may restart under the same name.
  */
 
-import { nameOf, type OriginId } from '../model/origin.ts'
+import type { OriginId } from '../model/origin.ts'
+import type { FeatureSupport } from './feature-support.ts'
 import type { MemberTable } from './member-table.ts'
 
 /** A supervisor is expected to restart a process within this time. */
 const RESTART_MS = 3_000
 
 export class VolatileRuns {
-  /** Name of a member → its run without a disk. */
-  readonly #runs = new Map<string, OriginId>()
+  /** The peers whose latest linked process has no disk. */
+  readonly #names = new Set<string>()
+  readonly #processes: Pick<FeatureSupport, 'isCurrent'>
+  readonly #linked: ReadonlySet<string>
 
-  linked(run: OriginId, isVolatile: boolean): void {
-    if (isVolatile) this.#runs.set(nameOf(run), run)
-    else this.#runs.delete(nameOf(run))
+  constructor(processes: Pick<FeatureSupport, 'isCurrent'>, linked: ReadonlySet<string>) {
+    this.#processes = processes
+    this.#linked = linked
+  }
+
+  linked(peer: string, isVolatile: boolean): void {
+    if (isVolatile) this.#names.add(peer)
+    else this.#names.delete(peer)
   }
 
   has(name: string): boolean {
-    return this.#runs.has(name)
+    return this.#names.has(name)
   }
 
   /** Returns the runs to forget. Voters are kept, because their seat waits for the next node of the same name. */
   ended(members: MemberTable, isVoter: (name: string) => boolean, nowMs: number): readonly OriginId[] {
-    for (const [name, run] of this.#runs) if (!members.isCurrent(run)) this.#runs.delete(name)
-    return [...this.#runs].flatMap(([name, run]) => {
-      const { status, statusChangedMs = nowMs } = members.get(name) ?? {}
-      return status === 'left' && nowMs - statusChangedMs >= RESTART_MS && !isVoter(name) ? [run] : []
-    })
+    const runs: OriginId[] = []
+    for (const name of this.#names) {
+      const member = members.get(name)
+      if (member === undefined || !this.#processes.isCurrent(member)) {
+        // A linked process is about to begin a run above the known one.
+        if (!this.#linked.has(name)) this.#names.delete(name)
+        continue
+      }
+      const hasEnded = member.status === 'left' && nowMs - member.statusChangedMs >= RESTART_MS
+      if (hasEnded && !isVoter(name)) runs.push(member.heartbeat.origin)
+    }
+    return runs
   }
 }

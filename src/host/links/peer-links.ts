@@ -34,6 +34,7 @@ import {
   parseProof,
   RENEWALS,
   SIGNALS,
+  UNESTABLISHED,
   VOLATILE,
 } from '../../wire/peer/hello-features.ts'
 import { withoutAgreedFlags } from '../../wire/peer/older-peers.ts'
@@ -71,6 +72,8 @@ interface PeerLinksEvents {
    * A peer has announced the runs that founded its cluster. Called before `up`, and again when the peer learns of more.
    */
   founders(peer: string, founders: readonly OriginId[]): void
+  /** A peer whose hello said otherwise is established now. */
+  established(peer: string): void
   /** `livedMs`: how long the link was up. */
   down(peer: string, livedMs: number): void
   message(peer: string, message: Message): void
@@ -117,6 +120,8 @@ class Connection implements PeerLink {
   readonly purpose: DialPurpose
   /** The founders in this side's latest hello; `null` before the first hello. */
   sentFounders: readonly OriginId[] | undefined | null = null
+  /** Whether this side's latest hello said that it is not established. */
+  hasSentUnestablished = false
   /** The founders in the peer's latest hello. */
   founders: readonly OriginId[] = []
   /** The features announced in the peer's latest hello. */
@@ -164,6 +169,7 @@ interface PeerLinksOptions extends OwnNode {
   readonly isVolatile?: boolean
   /** Whether this node has `evictPrefixes`. */
   evicts?(): boolean
+  isEstablished(): boolean
 }
 
 export class PeerLinks {
@@ -309,13 +315,12 @@ export class PeerLinks {
 
   /** Closes silent links, links without a hello, and idle links that this node dialled. */
   tick(isNeeded: (peer: string) => boolean): void {
-    const { access, clock, limits, logger, founders } = this.#options
+    const { access, clock, limits, logger } = this.#options
     const nowMs = clock.monoMs()
     for (const connection of this.#connections) {
       if (connection.isClosing) continue
       connection.sendQueue.drain()
-      // New founders are announced by repeating the hello.
-      if (connection.peer !== undefined && connection.sentFounders !== founders()) this.#sendHello(connection)
+      if (connection.peer !== undefined && this.#isHelloOutdated(connection)) this.#sendHello(connection)
       this.#noteReceivedBytes(connection, nowMs)
       const { peer, dialled } = connection
       if (peer === undefined || dialled === undefined || isNeeded(peer)) connection.usedMs = nowMs
@@ -391,12 +396,21 @@ export class PeerLinks {
       this.#sendHello(connection)
   }
 
+  /** News are announced by repeating the hello. An established peer need not know whether this node is established. */
+  #isHelloOutdated({ sentFounders, hasSentUnestablished, words }: Connection): boolean {
+    if (sentFounders !== this.#options.founders()) return true
+    return hasSentUnestablished && this.#options.isEstablished() && words.has(UNESTABLISHED)
+  }
+
   #sendHello(connection: Connection): void {
     connection.sentFounders = this.#options.founders()
     const features = formatFeatures({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed })
     const more = this.#options.isVolatile ? [VOLATILE] : []
     if (this.#options.evicts?.()) more.push(EVICTS)
-    connection.link.send(this.#hello([...features, SIGNALS, RENEWALS, ELECTION, AGREED_FLAG, ...more]))
+    connection.hasSentUnestablished = !this.#options.isEstablished()
+    if (connection.hasSentUnestablished) more.push(UNESTABLISHED)
+    // A repeated hello must not overtake a digest that describes the node before it was established.
+    connection.sendQueue.send(this.#hello([...features, SIGNALS, RENEWALS, ELECTION, AGREED_FLAG, ...more]), false)
   }
 
   #hello(features: readonly string[]): Uint8Array {
@@ -463,7 +477,9 @@ export class PeerLinks {
     connection.founders = parseFounders(hello.features) ?? []
     connection.words = new Set(hello.features)
     if (connection.peer !== undefined) {
-      if (this.#choice.current.get(connection.peer) === connection) this.#reportFounders(connection, connection.peer)
+      if (this.#choice.current.get(connection.peer) !== connection) return
+      this.#reportFounders(connection, connection.peer)
+      if (!connection.words.has(UNESTABLISHED)) this.#events.established(connection.peer)
       return
     }
     const refusal = refusalOf(hello, connection, this.#options)

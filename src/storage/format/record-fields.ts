@@ -34,6 +34,15 @@ const VECTOR: Field<VectorEntries> = {
   }),
   listOrigins: (vector, table) => vector.map(([origin]) => table.indexOf(origin)),
 }
+const FLAG: Field<boolean> = {
+  bound: () => 1,
+  put: (bytes, at, isSet) => putVarint(bytes, at, Number(isSet)),
+  read: (reader) => {
+    const number = reader.varint()
+    if (number > 1) reader.break()
+    return number === 1
+  },
+}
 const RESPONDER_STATE = { versionVector: VECTOR, latestWrites: VECTOR, floor: TIME }
 
 /** Hand-written for speed, because nearly all records are writes. The author is the first origin of the table. */
@@ -70,6 +79,7 @@ export const RECORD_FIELDS: Readonly<Record<StoredRecord['kind'], Field<StoredRe
     base: { records: TIME },
     held: { entries: ENTRIES },
     end: { through: TIME },
+    establishment: { isEstablished: FLAG },
     election: { change: ELECTION_CHANGE },
   }),
 }

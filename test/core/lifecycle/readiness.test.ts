@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
-import { fill, keysOf, put, restarted } from '../memory/short-memory.ts'
+import { checkpointOf, fill, keysOf, put, restarted } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 function isReady({ readyCount, replica }: ReplicaBench): boolean {
@@ -124,7 +124,27 @@ describe('new nodes that are cut off during their first copy', () => {
     unlinkAll(source, later)
     linkAll(later, x)
     runHeartbeats(30, later, x)
-    expect(later.replica.awaitedMembers).toEqual(['other', 'source'])
+    expect(later.replica.awaitedMembers).toEqual(['other', 'source', 'y'])
+  })
+
+  it('become ready through each other, once one of them has copied from a member', () => {
+    const { x, y, other } = interrupted()
+    runHeartbeats(30, x, y, other)
+    linkAll(other, y)
+    runHeartbeats(15, x, y, other)
+    expect(isReady(x)).toBe(true)
+  })
+
+  it('are not established by a pull that began before its responder was', () => {
+    const { source } = interrupted()
+    const replica = { pieceBytesMax: 50, pieceWindow: 1, hasSeeds: true }
+    const joiner = ReplicaBench.ready('joiner', { wallMs: source.wallMs, replica })
+    joiner.step({ kind: 'linkUp', peer: 'source', heartbeat: source.replica.heartbeat, isEstablished: false })
+    source.link(joiner)
+    joiner.advance(100)
+    while (joiner.replica.isJoining) deliverOnce(source, joiner)
+    expect(joiner.records).toContainEqual({ kind: 'establishment', isEstablished: false })
+    expect(joiner.replica.isEstablished).toBe(false)
   })
 
   it.each([0, 30])('keep awaiting the source if they restart after %i heartbeats', (heartbeats) => {
@@ -188,6 +208,31 @@ describe('new nodes that reach each other first', () => {
     expect(pair.filter(awaitsMember)).toHaveLength(0)
   })
 
+  function writtenBesideOtherCluster(): readonly [ReplicaBench, ReplicaBench] {
+    const pair = newPair()
+    for (const node of pair) node.step({ kind: 'seedIsForeign' })
+    runHeartbeats(5, ...pair)
+    for (const node of pair) node.write(node.name, 'v')
+    runHeartbeats(5, ...pair)
+    expect(pair[0].read('y')).toBe('v')
+    return pair
+  }
+
+  it('do not become ready beside another cluster by writing', () => {
+    expect(writtenBesideOtherCluster().filter(awaitsMember)).toHaveLength(2)
+  })
+
+  it.each([
+    ['log', (node: ReplicaBench) => node.records],
+    ['checkpoint', checkpointOf],
+  ])('nor by restarting from a %s with these writes', (_, recordsOf) => {
+    const pair = writtenBesideOtherCluster().map((node) => restarted(node, recordsOf(node)))
+    for (const node of pair) node.step({ kind: 'seedIsForeign' })
+    linkAll(...pair)
+    runHeartbeats(5, ...pair)
+    expect(pair.filter(awaitsMember)).toHaveLength(2)
+  })
+
   it('do not await each other after a restart, although the cluster has no data', () => {
     const [x, y] = newPair()
     runHeartbeats(5, x, y)
@@ -199,9 +244,9 @@ describe('new nodes that reach each other first', () => {
 
 describe('a node with a new disk, one of whose seeds belongs to another cluster', () => {
   it.each([
-    ['is ready once it has copied the writes of its former run', 'former', false],
-    ['does not become ready through a write of its own', 'replaced', true],
-  ] as const)('%s', (_, writer, isWaiting) => {
+    ['is ready once it has copied the writes of its former run', 'former'],
+    ['is ready once it has copied an established cluster without data', 'replaced'],
+  ] as const)('%s', (_, writer) => {
     const [former, peer] = cluster(['a', 'b'] as const)
     if (writer === 'former') former.write('k', 'v')
     runHeartbeats(2, former, peer)
@@ -213,7 +258,7 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
     if (writer === 'replaced') replaced.write('k', 'v')
     runHeartbeats(2, replaced, peer)
     expect(replaced.read('k')).toBe('v')
-    expect(replaced.replica.awaitsMember({ wallMs: replaced.wallMs, monoMs: replaced.monoMs })).toBe(isWaiting)
+    expect(replaced.replica.awaitsMember({ wallMs: replaced.wallMs, monoMs: replaced.monoMs })).toBe(false)
   })
 
   it('stops awaiting a member that it reaches after it has begun to serve', () => {
@@ -227,7 +272,39 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
     linkAll(joiner, late)
     runHeartbeats(3, joiner, early, late)
     expect(joiner.replica.awaitedMembers).toEqual([])
-    expect(joiner.replica.awaitsMember({ wallMs: joiner.wallMs, monoMs: joiner.monoMs })).toBe(true)
+  })
+})
+
+describe('a new node whose member writes as fast as it can', () => {
+  /** The writer's heartbeats arrive immediately, and its writes only by pulls that take this many heartbeats. */
+  function afterPullsOf(heartbeats: number): ReplicaBench {
+    const writer = ReplicaBench.ready('writer')
+    const joiner = ReplicaBench.ready('joiner', { replica: { hasSeeds: true, exchangeTimeoutMs: 60_000 } })
+    linkAll(writer, joiner)
+    let pieces: ReplicaBench['sent'] = []
+    for (let beat = 1; beat <= 60; beat++) {
+      writer.write('k', `${beat}`)
+      for (const node of [writer, joiner]) node.advance(1_200)
+      const isPulled = beat % heartbeats === 0
+      pieces.push(...writer.sent.filter(({ message }) => message.body.kind === 'piece'))
+      writer.sent = writer.sent.filter(({ message }) => message.body.kind === 'gossip')
+      if (isPulled) [writer.sent, pieces] = [[...writer.sent, ...pieces], []]
+      deliverOnce(writer, joiner)
+    }
+    expect(joiner.replica.isJoining).toBe(false)
+    return joiner
+  }
+
+  it('is ready although it always lags by a few seconds', () => {
+    expect(isReady(afterPullsOf(4))).toBe(true)
+  })
+
+  it('is not ready while it lags by much more', () => {
+    expect(isReady(afterPullsOf(12))).toBe(false)
+  })
+
+  it('writes no record that earlier versions refuse', () => {
+    expect(afterPullsOf(4).records.filter(({ kind }) => kind === 'establishment')).toEqual([])
   })
 })
 

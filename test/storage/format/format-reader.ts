@@ -131,6 +131,8 @@ class Body {
         const [floor, cuts, slack] = [this.#time(), this.#list(() => this.#time()), this.#time()]
         return { kind: 'cacheFloor', floor, cuts, slack, cachePrefixes: this.#list(() => this.#text()) }
       }
+      case 17:
+        return { kind: 'establishment', isEstablished: this.#varint() === 1 }
       default:
         throw new Error(`type ${type}`)
     }
