@@ -3,7 +3,7 @@
 import { clearTimeout, setTimeout } from 'node:timers'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { allocatePages } from '../core/store/table/system-pages.ts'
+import { allocateUncountedPages } from '../core/store/table/system-pages.ts'
 
 /** A larger heap is only collected incrementally, because the pause would be too long. */
 export const PAUSED_HEAP_BYTES_MAX: number = 128 * 2 ** 20
@@ -52,7 +52,7 @@ function collectOverdueGarbage(): void {
 /** The pages of the ballast are never touched, so it takes no memory. */
 function dropBallast(): void {
   try {
-    allocatePages(BALLAST_BYTES)
+    allocateUncountedPages(BALLAST_BYTES)
   } catch (error) {
     // A failed allocation serves the purpose too, because V8 collects all garbage before it throws.
     if (!(error instanceof RangeError)) throw error

@@ -39,6 +39,15 @@ function outputOf(program: string, ...flags: string[]): string {
   return execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' }).trim()
 }
 
+it('does not mistake the request of another node in the process for garbage', () => {
+  const program = `
+    import { requestGarbageCollection } from '${BUILD}platform/garbage-collector.js'
+    import { allocatedPageBytes } from '${BUILD}core/store/table/system-pages.js'
+    requestGarbageCollection()
+    print(allocatedPageBytes())`
+  expect(outputOf(program)).toBe('0')
+})
+
 it('keeps garbage within its limit', () => {
   expect(run({}).peak).toBe(8)
 })

@@ -14,6 +14,9 @@ import type { MemoryLimit } from '../protocol/message.ts'
 /** After this many heartbeats one peer gets all limits again, in case a message was lost. */
 const REPEAT_HEARTBEATS = 20
 
+/** A limit of at least this share of another one counts as the same: defaults differ a little between equal machines. */
+export const SAME_SHARE = 0.95
+
 export interface SmallestLimit {
   /** `Infinity` if no member has a limit. */
   readonly bytes: number
@@ -121,12 +124,12 @@ export class MemoryLimits {
     this.#announce(bytes)
   }
 
-  /** The container has a new size. A limit that an operator has chosen stays, and growth never lowers a raised one. */
+  /** The container has a new size. A limit that an operator has chosen stays, and only a clear reduction ends a raised one. */
   setDefault(bytes: number): void {
     if (this.#defaultBytes === undefined) return
-    const staysRaised = bytes >= this.#defaultBytes && bytes < this.ownBytes
+    const isBelowRaised = this.#isRaised && bytes < (this.#lastingBytes ?? this.ownBytes)
+    if (isBelowRaised && bytes >= SAME_SHARE * this.#defaultBytes) return
     this.#defaultBytes = bytes
-    if (staysRaised) return
     this.#isRaised = false
     this.#lastingBytes = undefined
     this.#membershipVersion = -1

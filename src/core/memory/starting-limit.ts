@@ -8,9 +8,8 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { size } from '../model/byte-size.ts'
 import type { MemoryUse } from '../protocol/message.ts'
 import type { MemoryGuard } from './memory-guard.ts'
+import { SAME_SHARE } from './memory-limits.ts'
 
-/** A limit of at least this share of another one counts as the same: defaults differ a little between equal machines. */
-const SAME_SHARE = 0.95
 /** A restart may lower the limit to this share of the data. A missing digit or unit is far below it. */
 const LOWERED_SHARE_MIN = 0.5
 /** The data of an upgraded node takes at most this share of its limit. */

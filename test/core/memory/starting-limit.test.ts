@@ -203,6 +203,7 @@ describe('a resized container', () => {
   it.each([
     [30_000, 60_000],
     [70_000, 70_000],
+    [SMALL_DEFAULT.memoryBytesMax - 100, 60_000],
     [15_000, 15_000],
   ])('with a default of %i changes a raised limit to %i', (defaultBytes, limitBytes) => {
     const upgraded = restart(pairWith({}).b, SMALL_DEFAULT)

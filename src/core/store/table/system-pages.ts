@@ -34,6 +34,11 @@ export function allocatedPageBytes(): number {
 /** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless`, or if addresses are scarce. */
 export function allocatePages(bytes: number): ArrayBuffer {
   allocatedBytes += bytes
+  return allocateUncountedPages(bytes)
+}
+
+/** For a buffer that is never written, and so takes no memory. */
+export function allocateUncountedPages(bytes: number): ArrayBuffer {
   if (isDisabled) return new ArrayBuffer(bytes)
   if (allocationsUntilProbe === 0) probeAddresses()
   allocationsUntilProbe--
