@@ -17,8 +17,8 @@ type Done = (failure?: HearsayError | string) => void
 export interface LastCall {
   readonly name: string
   readonly needsVoters?: true
-  /** No other call uses `key`, or keys that begin with it. */
-  make(host: Host, key: string, done: Done): void
+  /** No other call uses `key`, or keys that begin with it. `peer` is another node, unless there is only one. */
+  make(host: Host, key: string, done: Done, peer: Host): void
 }
 
 export const LAST_CALLS: readonly LastCall[] = [
@@ -62,7 +62,8 @@ function writing(changesOf: (key: string) => readonly Change[], options?: WriteR
 }
 
 function afterPut(make: LastCall['make']): LastCall['make'] {
-  return (host, key, done) => host.write([putOf(key)], (error) => (error ? done(error) : make(host, key, done)))
+  return (host, key, done, peer) =>
+    host.write([putOf(key)], (error) => (error ? done(error) : make(host, key, done, peer)))
 }
 
 function hasValue(host: Host, key: string): boolean {
@@ -74,19 +75,20 @@ function failureUnless(isRight: boolean): string | undefined {
 }
 
 function scan(host: Host, key: string, done: Done): void {
-  done(failureUnless(host.reads.count(prefixRange(key)).count === 1))
+  const pages = host.reads.scan(prefixRange(key), { reverse: false, tombstones: false })
+  done(failureUnless(pages.next({ limit: 2, bytesMax: 1_000 }).entries.length === 1))
 }
 
-function watch(host: Host, key: string, done: Done): void {
-  host.reads.subscribe(prefixRange(key), () => done())
+function watch(host: Host, key: string, done: Done, peer: Host): void {
+  peer.reads.subscribe(prefixRange(key), () => done())
   host.write([putOf(key)], (error) => {
     if (error !== undefined) done(error)
   })
 }
 
-function publish(host: Host, channel: string, done: Done): void {
-  host.messages.subscribe(channel, () => done())
-  host.messages.send({ channel, payload: VALUE })
+function publish(host: Host, channel: string, done: Done, peer: Host): void {
+  peer.messages.subscribe(channel, () => done())
+  host.messages.send({ channel, payload: Buffer.from(channel) })
 }
 
 function lead(host: Host, name: string, done: Done): void {

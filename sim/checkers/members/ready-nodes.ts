@@ -12,7 +12,7 @@ import { isOperation, type Step } from '../../plan/plan.ts'
 
 /** The number of recent samples whose writes a ready node may lack. Samples are one second apart. */
 const RECENT_SAMPLES = 6
-/** The same for a linked peer that is still writing: a busy member may lag by ten seconds more. */
+/** The same for an author that is still writing: a busy member may lag by ten seconds more. */
 const BUSY_SAMPLES = RECENT_SAMPLES + 10
 /** On a slower link, heartbeats wait too long behind the data. */
 const BYTES_PER_SECOND_MIN = 4_000
@@ -78,8 +78,7 @@ export class ReadyNodes {
   #olderWritesOf(peer: Replica, replica: Replica): VectorEntries {
     const older = this.#recent.at(-RECENT_SAMPLES)?.get(peer)
     if (older === undefined) return []
-    if (replica.linked.has(peer.options.name))
-      return this.#isWriting(peer) ? (this.#recent.at(-BUSY_SAMPLES)?.get(peer)?.writes ?? []) : older.writes
+    if (replica.linked.has(peer.options.name)) return older.writes.flatMap((write) => this.#dueOf(write, peer))
     const isKnownThroughPeer = older.peers.some((name) => replica.linked.has(name) && peer.linked.has(name))
     if (!isKnownThroughPeer) return []
     // Without a way to link to a member, a node learns only of that member's own writes, from its heartbeats.
@@ -87,9 +86,13 @@ export class ReadyNodes {
     return canLink ? older.writes : older.writes.filter(([origin]) => origin === peer.origin)
   }
 
-  #isWriting(peer: Replica): boolean {
-    const earlier = new Map(this.#recent.at(-2)?.get(peer)?.writes)
-    return peer.coverage.latestWrites.toEntries().some(([origin, time]) => time !== earlier.get(origin))
+  /** Of an author that is still writing, only an even older write is due. */
+  #dueOf([origin, time]: VectorEntries[number], peer: Replica): VectorEntries {
+    const writesOf = (sample: Sample | undefined): VectorEntries =>
+      sample?.get(peer)?.writes.filter(([author]) => author === origin) ?? []
+    const latestTime = peer.coverage.latestWrites.get(origin)
+    const isWriting = writesOf(this.#recent.at(-2)).some(([, earlierTime]) => earlierTime < latestTime)
+    return isWriting ? writesOf(this.#recent.at(-BUSY_SAMPLES)) : [[origin, time]]
   }
 
   #sample(): Sample {

@@ -5,11 +5,16 @@
 
 import type { HearsayError } from '../../../src/core/errors.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
+import { anyOf } from '../../faults/family/draw.ts'
 import { serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 
 const POLL_MS = 100
+/** The share of runs that end with the shutdown of a node. */
+const STOPPED_SHARE = 0.25
+/** Peers wait three seconds for the restart of a node without a disk, and act at their next heartbeat. */
+const FORGOTTEN_WITHIN_MS = 5_000
 /** The staleness of a healthy cluster is about a second. Differences between the clocks add to it. */
 const STALENESS_MS_MAX = 5_000
 
@@ -19,9 +24,19 @@ export class Recovery extends SceneChecker {
     'after the last fault, and without an operator, the members are right and each node serves every kind of call';
 
   *probe(): Generator<number, void> {
-    const { nodes, world } = this.scene
     yield* this.#until(() => this.#wrongMembership() ?? this.#wrongStaleness())
+    const rng = this.scene.world.rng('last calls')
     const calls = LAST_CALLS.filter(({ needsVoters }) => !needsVoters || !this.scene.mayVotersBeStuck)
+    // The first merged value also enables touches, so a touch is a first use only if it comes first.
+    const first = rng() < 0.5 ? calls.filter(({ name }) => name === 'a touch') : []
+    yield* this.#serve(first)
+    yield* this.#serve(calls.filter((call) => !first.includes(call)))
+    if (rng() < STOPPED_SHARE) yield* this.#stopOne(anyOf(rng, this.scene.nodes))
+  }
+
+  /** Makes these calls on all nodes concurrently. */
+  *#serve(calls: readonly LastCall[]): Generator<number, void> {
+    const { nodes, world } = this.scene
     const pending = new Set<string>()
     const failures: string[] = []
     for (const node of nodes) {
@@ -39,6 +54,22 @@ export class Recovery extends SceneChecker {
     if (failure !== undefined) throw this.broken(failure)
   }
 
+  /** A node that shuts down cleanly stays a member if it has a disk or is still a voter. Otherwise it is forgotten. */
+  *#stopOne(stopping: SimNode): Generator<number, void> {
+    const { nodes, world } = this.scene
+    stopping.stop(() => {})
+    yield* this.#until(() => (stopping.host === undefined ? undefined : `${stopping.name} does not stop`))
+    yield world.nowMs + FORGOTTEN_WITHIN_MS
+    for (const { node, replica } of serving(nodes)) {
+      const isVoter = replica.election.seats.holders.some((holder) => holder.node === stopping.name)
+      const isMember = replica.members.get(stopping.name) !== undefined
+      if (isMember === (!stopping.isDiskless || isVoter)) continue
+      throw this.broken(
+        `${node.name} ${isMember ? 'still lists' : 'has forgotten'} ${stopping.name}, which has stopped`,
+      )
+    }
+  }
+
   /** Gives gossip the time to spread the latest change. */
   *#until(finding: () => string | undefined): Generator<number, void> {
     const { world } = this.scene
@@ -49,16 +80,19 @@ export class Recovery extends SceneChecker {
     }
   }
 
-  #make(call: LastCall, { name, host, isServing }: SimNode, done: (failure: string | undefined) => void): void {
-    if (host === undefined || !isServing) {
-      done('the node does not serve')
+  #make(call: LastCall, node: SimNode, done: (failure: string | undefined) => void): void {
+    const { nodes } = this.scene
+    const peer = nodes[(nodes.indexOf(node) + 1) % nodes.length]?.host
+    if (node.host === undefined || peer === undefined) {
+      done('a node does not run')
       return
     }
-    call.make(host, `last/${name}/${call.name}.`, (failure) => {
+    const end = (failure?: HearsayError | string): void => {
       if (typeof failure === 'object')
         done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
       else done(failure)
-    })
+    }
+    call.make(node.host, `last/${node.name}/${call.name}.`, end, peer)
   }
 
   #isExcused({ code }: HearsayError): boolean {

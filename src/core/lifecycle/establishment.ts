@@ -3,8 +3,8 @@
  * is established once it has been ready, or has caught up with an established member. New nodes that reach only each
  * other therefore cannot vouch for one another, whatever clients write to them.
  *
- * A log with a version vector counts as established unless a record denies it. So logs of earlier versions need no
- * migration, and a node that copies from an established member never writes that record.
+ * Without a record, a log implies that its node is established if it has writes, or if the node has no seeds. So logs
+ * of earlier versions need no migration. The node writes a record only where that implication would be wrong.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -14,39 +14,46 @@ export class Establishment {
   /** Once true, it stays true. Other classes only read it. */
   isEstablished = false
   readonly #context: ReplicaContext
-  #isDeniedInLog = false
+  /** What the latest record says. */
+  #logged: boolean | undefined
 
   constructor(context: ReplicaContext) {
     this.#context = context
   }
 
   recover(record: LogRecord): void {
-    if (record.kind === 'establishment') this.#isDeniedInLog = !record.isEstablished
+    if (record.kind === 'establishment') this.#logged = record.isEstablished
   }
 
   /** Called once the log has been replayed. */
   start(): void {
-    this.isEstablished = !this.#context.run.isJoining && !this.#isDeniedInLog
+    this.isEstablished = !this.#context.run.isJoining && (this.#logged ?? this.#isImplied)
   }
 
   establish(): void {
     this.isEstablished = true
-    this.#logDenial(false)
+    if (!(this.#logged ?? this.#isImplied)) this.#log(true)
   }
 
-  /** Must be called when the log gets a version vector before the node is established. */
+  /** Must be called before a write can enter the log of a node that is not established. */
   deny(): void {
-    this.#logDenial(true)
+    if (this.#logged !== false) this.#log(false)
   }
 
   /** The records for a checkpoint. */
   records(): readonly LogRecord[] {
-    return this.#isDeniedInLog ? [{ kind: 'establishment', isEstablished: false }] : []
+    const { isEstablished } = this
+    const isNeeded = isEstablished ? !this.#isImplied : this.#logged === false
+    return isNeeded ? [{ kind: 'establishment', isEstablished }] : []
   }
 
-  #logDenial(isDenied: boolean): void {
-    if (this.#isDeniedInLog === isDenied) return
-    this.#isDeniedInLog = isDenied
-    this.#context.effects.append({ kind: 'establishment', isEstablished: !isDenied })
+  get #isImplied(): boolean {
+    const { options, state } = this.#context
+    return !options.hasSeeds || state.coverage.latestWrites.size > 0
+  }
+
+  #log(isEstablished: boolean): void {
+    this.#logged = isEstablished
+    this.#context.effects.append({ kind: 'establishment', isEstablished })
   }
 }

@@ -156,6 +156,15 @@ describe('new nodes that are cut off during their first copy', () => {
     expect(again.replica.awaitedMembers).toContain('source')
   })
 
+  it('keep awaiting the source if their empty log comes from an earlier version', () => {
+    const { x, y } = interrupted()
+    runHeartbeats(30, x, y)
+    const log = x.records.filter(({ kind }) => kind !== 'establishment')
+    const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: { hasSeeds: true }, log })
+    runHeartbeats(30, again)
+    expect(again.replica.awaitedMembers).toContain('source')
+  })
+
   it('keep awaiting a source that has not sent a piece yet', () => {
     const { source } = interrupted()
     const early = ReplicaBench.ready('early', { wallMs: source.wallMs, replica: { hasSeeds: true } })
