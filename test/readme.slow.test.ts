@@ -1,4 +1,4 @@
-/** The tests beside `readme.test.ts` that take seconds or need other programs. */
+/** The snippets and pictures of the manual match real runs. */
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** The tests beside `keyv.test.ts` that take seconds or need other programs. */
+/** The Keyv adapter clears a large namespace. */
 
 import Keyv from 'keyv'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

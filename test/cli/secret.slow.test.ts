@@ -1,4 +1,4 @@
-/** The tests beside `secret.test.ts` that take seconds or need other programs. */
+/** A running command follows the changes of its secret file. */
 
 import { writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'

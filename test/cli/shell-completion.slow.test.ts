@@ -1,4 +1,4 @@
-/** The tests beside `shell-completion.test.ts` that take seconds or need other programs. */
+/** Real shells complete files and keys of the command. */
 
 import { spawnSync } from 'node:child_process'
 import { expect } from 'vitest'

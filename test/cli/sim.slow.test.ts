@@ -1,4 +1,4 @@
-/** The tests beside `sim.test.ts` that take seconds or need other programs. */
+/** `hearsay sim` selects faults, and reports, reduces and replays a failure. */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

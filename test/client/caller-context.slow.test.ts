@@ -1,4 +1,4 @@
-/** The tests beside `caller-context.test.ts` that take seconds or need other programs. */
+/** Callbacks that fire late run in the async context of their own call. */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** The tests beside `client.test.ts` that take seconds or need other programs. */
+/** A remote watch bounds what waits for a slow reader. */
 
 import { describe, expect, it } from 'vitest'
 import { STREAM_ITEMS_HIGH } from '../../src/client/store/watch-stream.ts'

@@ -1,4 +1,4 @@
-/** The tests beside `deploy.test.ts` that take seconds or need other programs. */
+/** Real nodes that follow the deployment files form a cluster, and survive updates. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect } from 'vitest'

@@ -10,7 +10,7 @@ import { openImage } from '../storage/log-fixture.ts'
 
 export const MIB = 2 ** 20
 
-/** The model cannot freeze: `frozen-backups.test.ts` checks the content of frozen backups with a replica. */
+/** The model cannot freeze: `frozen-backups.slow.test.ts` checks the content of frozen backups with a replica. */
 export function checkpointOf(state: ModelState, more: Partial<Checkpoint> = {}): Checkpoint {
   const records = state.snapshot()
   return {

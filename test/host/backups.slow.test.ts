@@ -1,4 +1,4 @@
-/** The tests beside `backups.test.ts` that take seconds or need other programs. */
+/** A backup is frozen when too many records wait for it. */
 
 import { describe, expect, it, vi } from 'vitest'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'

@@ -1,4 +1,4 @@
-/** The tests beside `peers.test.ts` that take seconds or need other programs. */
+/** Clusters behind one seed name find each other. */
 
 import { describe, expect, it } from 'vitest'
 import { DiskStage, type Started } from './disk-stage.ts'

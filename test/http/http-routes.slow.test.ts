@@ -1,4 +1,4 @@
-/** The tests beside `http-routes.test.ts` that take seconds or need other programs. */
+/** A streaming HTTP response ends with its token. */
 
 import { describe, expect, it } from 'vitest'
 import { aNode, askOf, SECRET } from './http-routes-setup.ts'

@@ -1,4 +1,4 @@
-/** The tests beside `metrics.test.ts` that take seconds or need other programs. */
+/** Prometheus evaluates the shipped alerts as intended. */
 
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** The tests beside `node.test.ts` that take seconds or need other programs. */
+/** An embedded node compares its entries on command, and detects other workers of node:cluster. */
 
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'

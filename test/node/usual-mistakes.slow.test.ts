@@ -1,4 +1,4 @@
-/** The tests beside `usual-mistakes.test.ts` that take seconds or need other programs. */
+/** A second process on a data folder is refused, or takes over. */
 
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-/** The tests beside `redis-clients.test.ts` that take seconds or need other programs. */
+/** Real Redis clients use TLS, databases and sessions, and meet the memory limit. */
 
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** The tests beside `agreed-calls.test.ts` that take seconds or need other programs. */
+/** Agreed calls work among three real nodes, and through the command. */
 
 import { expect, it } from 'vitest'
 import { ends, run } from '../cli/command.ts'

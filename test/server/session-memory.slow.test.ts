@@ -1,4 +1,4 @@
-/** The tests beside `session-memory.test.ts` that take seconds or need other programs. */
+/** Writes that wait for other members are limited over all sessions. */
 
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { OVERDUE_WRITE_BYTES } from '../../src/budget/ledger.ts'

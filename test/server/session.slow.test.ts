@@ -1,4 +1,4 @@
-/** The tests beside `session.test.ts` that take seconds or need other programs. */
+/** A session stays responsive and bounded under large scans, watches and bursts. */
 
 import { describe, expect, it, vi } from 'vitest'
 import { liveEntry } from '../../src/core/model/entry.ts'

@@ -1,4 +1,4 @@
-/** The tests beside `mutants.test.ts` that take seconds or need other programs. */
+/** The hunt finds a sample of the planted bugs, and finds none in unchanged code. */
 
 import { describe, expect, it } from 'vitest'
 import { ELECTION_BUGS } from '../../sim/mutants/bugs/election-bugs.ts'

@@ -1,5 +1,5 @@
 /**
- * Seeds of scenarios that once violated an invariant. Unlike the plans in `past-runs.test.ts`, they can include programs,
+ * Seeds of scenarios that once violated an invariant. Unlike the plans in `past-runs.slow.test.ts`, they can include programs,
  * but a change to how plans are drawn gives them other faults.
  */
 

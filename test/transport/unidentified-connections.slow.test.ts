@@ -1,4 +1,4 @@
-/** The tests beside `unidentified-connections.test.ts` that take seconds or need other programs. */
+/** A port bounds its connections without a hello, also with TLS. */
 
 import { connect, type Socket } from 'node:net'
 import { describe, expect, it, onTestFinished } from 'vitest'

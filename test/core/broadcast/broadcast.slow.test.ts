@@ -1,4 +1,4 @@
-/** The tests beside `broadcast.test.ts` that take seconds or need other programs. */
+/** Nodes without a full mesh build and repair a broadcast tree. */
 
 import { describe, expect, it } from 'vitest'
 import { Crowd } from '../../../scripts/bench/gossip/crowd.ts'

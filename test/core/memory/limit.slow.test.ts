@@ -1,4 +1,4 @@
-/** The tests beside `limit.test.ts` that take seconds or need other programs. */
+/** A cache of merged values stays within its memory limit. */
 
 import { describe, expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'

@@ -1,6 +1,6 @@
 /**
  * Programs that were written against the types of this release compile against the current ones. The compiler checks this
- * when it builds the tests. `../surface.test.ts` checks that no export is missing.
+ * in `npx tsc -b`. `../surface.slow.test.ts` checks that no export is missing.
  */
 
 import { assertType, expect, expectTypeOf, it } from 'vitest'

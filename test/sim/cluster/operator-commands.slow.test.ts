@@ -1,4 +1,4 @@
-/** The tests beside `operator-commands.test.ts` that take seconds or need other programs. */
+/** A reset lets a simulated node write again after its clock ran far ahead. */
 
 import { describe, expect, it } from 'vitest'
 import { runPlan } from '../../../sim/index.ts'

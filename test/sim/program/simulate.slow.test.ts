@@ -1,4 +1,4 @@
-/** The tests beside `simulate.test.ts` that take seconds or need other programs. */
+/** Long programs under `simulate` watch, scan, meet faults, and are stopped if they never end. */
 
 import { describe, expect, it, vi } from 'vitest'
 import { type SimulateOptions, simulate } from '../../../sim/program/simulate.ts'
