@@ -28,7 +28,7 @@ export function isTranslatedBoolean(text: string): boolean {
   return TRANSLATED_WORDS.has(text)
 }
 
-/** Returns the words of a language, if `seen` consists of exactly those. */
+/** Returns the words of a language, if `seen` contains both. */
 export function translationOf(seen: ReadonlySet<string>): BooleanWords | undefined {
-  return seen.size === 2 ? TRANSLATIONS.find((words) => words.every((word) => seen.has(word))) : undefined
+  return TRANSLATIONS.find((words) => words.every((word) => seen.has(word)))
 }

@@ -1,20 +1,18 @@
 /**
  * Infers the type of a table column from all its cells. A column is imported as numbers, booleans or JSON only if every
- * cell converts to that type without loss, and otherwise as text. Settings and flags are the exception: each of their
- * cells keeps its own type. Surprising results are explained in a note.
+ * cell converts to that type without loss, and otherwise as text. There are two exceptions: settings of several types
+ * each keep their own, and `BooleanCells` finds the booleans among text. Surprising results are explained in a note.
  */
 
 import { parseJson } from '../../core/model/json-text.ts'
 import { fitText } from '../terminal/style.ts'
 import { untypedJson } from '../terminal/value-form.ts'
-import { type BooleanWords, isTranslatedBoolean, translationOf } from './boolean-words.ts'
+import { BooleanCells, type Spelling } from './boolean-cells.ts'
+import { isTranslatedBoolean } from './boolean-words.ts'
 import { misreadNumber } from './json-splitter.ts'
 
-/**
- * `padded`: a number with zeros at the end of its decimals, such as 12.50. `ambiguous`: text that may mean a number.
- * `translated`: text that may mean a boolean, such as FALSCH.
- */
-type CellKind = 'empty' | 'number' | 'padded' | 'boolean' | 'translated' | 'json' | 'ambiguous' | 'text'
+/** `padded`: a number with zeros at the end of its decimals, such as 12.50. `ambiguous`: text that may mean a number. */
+type CellKind = 'empty' | 'number' | 'padded' | 'boolean' | 'json' | 'ambiguous' | 'text'
 
 type ColumnType = 'text' | 'uniform' | 'mixed'
 
@@ -51,11 +49,9 @@ export class TableColumn {
   readonly #hasCommas: boolean
   /** The first cell of each kind, with its line. */
   readonly #examples = new Map<CellKind, string>()
-  /** The number of cells that are not empty, and of the unquoted and quoted ones that may be booleans. */
+  /** The number of cells that are not empty. */
   #cellCount = 0
-  readonly #counts = { boolean: { bare: 0, quoted: 0 }, translated: { bare: 0, quoted: 0 } }
-  readonly #translatedWords = new Set<string>()
-  #translation: BooleanWords | undefined
+  readonly #booleans = new BooleanCells()
   #decimalsMin = Number.POSITIVE_INFINITY
   #paddedDecimalsMax = 0
   /** The first number or boolean in quotes, with its line. */
@@ -78,8 +74,9 @@ export class TableColumn {
     const example = (): string => `${fitText(cell, SHOWN_COLUMNS_MAX)} in line ${line}`
     if (!this.#examples.has(kind)) this.#examples.set(kind, example())
     this.#cellCount++
-    if (kind === 'boolean' || kind === 'translated') this.#counts[kind][isQuoted ? 'quoted' : 'bare']++
-    if (kind === 'translated') this.#translatedWords.add(cell.trim())
+    const mayBeBoolean = kind === 'boolean' || isTranslatedBoolean(cell.trim())
+    const hasValues = this.#role === 'value' || this.#role === 'field'
+    if (mayBeBoolean && hasValues) this.#booleans.add(cell.trim(), isQuoted, line)
     const isNumber = kind === 'padded' || kind === 'number'
     if (isQuoted && (isNumber || kind === 'boolean')) this.#quoted ??= example()
     this.hasBareNumber ||= isNumber && !isQuoted
@@ -95,32 +92,26 @@ export class TableColumn {
     this.#quotesMeanText = quoting === 'marksText'
     if (this.#quotesMeanText && this.#quoted !== undefined && !examples.has('text'))
       examples.set('text', `the quotes around ${this.#quoted}`)
-    const { boolean, translated } = this.#counts
-    const unmarked = quoting === 'all' ? 'quoted' : 'bare'
-    if (translated[unmarked] > 0) this.#translation = translationOf(this.#translatedWords)
-    const booleanCount = boolean[unmarked] + (this.#translation === undefined ? 0 : translated[unmarked])
     this.#type = this.#commonType()
-    // As text, FALSE would be truthy. But in a column of names, one True is just another name.
-    const keepsBooleans = this.#role === 'value' ? booleanCount > 0 : 2 * booleanCount > this.#cellCount
-    const mayMix = this.#role === 'value' || this.#role === 'field'
-    if (this.#type !== 'text' || !mayMix || !keepsBooleans) return
-    this.#type = 'mixed'
-    this.#quotesMeanText = quoting !== 'all'
+    if (this.#type === 'uniform') return
+    const hasSettings = this.#role === 'value'
+    this.#booleans.conclude({ cellCount: this.#cellCount, hasSettings, isAllQuoted: quoting === 'all' })
   }
 
   toJson(cell: string, isQuoted: boolean): string {
+    const boolean = this.#booleans.booleanOf(cell, isQuoted)
+    if (boolean !== undefined) return String(boolean)
     const kind = this.#type === 'text' ? 'text' : this.#kindOf(cell)
     const isMarked = isQuoted && this.#quotesMeanText && kind !== 'json' && kind !== 'empty'
     if (kind === 'text' || kind === 'ambiguous' || isMarked) return JSON.stringify(cell)
     if (kind === 'boolean') return cell.trim().toLowerCase()
-    if (kind === 'translated') return JSON.stringify(this.#translation ? cell.trim() === this.#translation[0] : cell)
     if (this.#type === 'mixed') return untypedJson(cell)
     return kind === 'empty' ? 'null' : cell.trim()
   }
 
   /** Explains the inferred type, or returns `undefined` if it is obvious. */
   note(): string | undefined {
-    const remarks = [this.#typeNote(), this.#translationNote()].filter((remark) => remark !== undefined)
+    const remarks = [this.#typeNote(), this.#doubtfulBooleanNote()].filter((remark) => remark !== undefined)
     return remarks.length === 0 ? undefined : `the column ${JSON.stringify(this.name)} ${remarks.join('; it ')}`
   }
 
@@ -139,25 +130,23 @@ export class TableColumn {
     if (type === 'uniform')
       return this.#mayHoldCodes() ? `is stored as numbers, but may hold ids or codes; ${asText}` : undefined
     if (this.#role === 'text') return undefined
+    const boolean = this.#booleans.spellings.find(({ value }) => value !== undefined)
+    if (boolean !== undefined)
+      return `has booleans, such as ${boolean.word} in line ${boolean.line}, and any other cells are stored as text; ${asText}`
     if (ambiguous !== undefined)
       return `is stored as text: ${ambiguous} may be a number or text; write numbers as 1234.5`
     if (!examples.has('text') && this.#paddedDecimalsMax > this.#decimalsMin)
       return `is stored as text: ${padded} ends in a zero and the cells differ in their decimals, as the versions 1.10 and 1.9 do; for numbers, give all cells the same number of decimals`
-    const kinds = [...examples.keys()].filter((kind) => kind !== 'translated')
-    if (kinds.length < 2 && padded === undefined) return undefined
     const odd = examples.get('text') ?? padded ?? [...examples.values()].at(-1)
-    const boolean = examples.get('boolean')
-    const hasMisleadingCell = boolean !== undefined && !odd?.endsWith(boolean)
-    return `is stored as text, because of ${odd}${hasMisleadingCell ? `, so ${boolean} is no boolean` : ''}`
+    return examples.size < 2 && padded === undefined ? undefined : `is stored as text, because of ${odd}`
   }
 
-  #translationNote(): string | undefined {
-    const example = this.#examples.get('translated')
-    if (example === undefined) return undefined
-    if (this.#translation === undefined || this.#type === 'text')
-      return `has ${example}, which is stored as text; if it is a boolean, write TRUE or FALSE`
-    const [yes, no] = this.#translation
-    return `has ${yes} and ${no}, which are stored as true and false; --text ${this.name} keeps them as text`
+  #doubtfulBooleanNote(): string | undefined {
+    const staysText = ({ word, isQuoted }: Spelling): boolean => this.toJson(word, isQuoted).startsWith('"')
+    const doubtful = this.#booleans.spellings.find(staysText)
+    if (doubtful === undefined) return undefined
+    const remedy = `write TRUE or FALSE without quotes${this.#role === 'value' ? '' : ' in most cells of the column'}`
+    return `has ${doubtful.word} in line ${doubtful.line}, which is stored as text; if it is a boolean, ${remedy}`
   }
 
   /**
@@ -172,12 +161,11 @@ export class TableColumn {
 
   #commonType(): ColumnType {
     const has = (kind: CellKind): boolean => this.#examples.has(kind)
-    const isTranslated = this.#translation !== undefined
-    const types = [has('number') || has('padded'), has('boolean') || isTranslated, has('json')].filter(Boolean).length
+    const types = [has('number') || has('padded'), has('boolean'), has('json')].filter(Boolean).length
     if (this.#role === 'value' && types > 1) return 'mixed'
     // 1.10 and 1.9 in one column are version numbers. Prices would all have the same number of decimals.
     const hasVersions = this.#paddedDecimalsMax > this.#decimalsMin
-    const hasText = has('text') || has('ambiguous') || hasVersions || (has('translated') && !isTranslated)
+    const hasText = has('text') || has('ambiguous') || hasVersions
     const changesKeys = this.#role === 'key' && (has('padded') || has('boolean') || has('json'))
     return this.#role === 'text' || types !== 1 || hasText || changesKeys ? 'text' : 'uniform'
   }
@@ -187,7 +175,6 @@ export class TableColumn {
     if (text === '' || text === 'null') return this.#role === 'key' ? 'text' : 'empty'
     // Spreadsheets write TRUE, and Python writes True.
     if (/^(true|false)$/i.test(text)) return 'boolean'
-    if (isTranslatedBoolean(text)) return this.#role === 'key' || this.#role === 'text' ? 'text' : 'translated'
     if (SHORTENED.test(text) || AMBIGUOUS.test(text) || (!this.#hasCommas && THOUSANDS.test(text))) return 'ambiguous'
     if (/^["[{]/.test(text)) return parseJson(text) === undefined ? 'text' : 'json'
     // Most integers above 2^53 would be rounded. Treat even the exact ones as text, so that such ids always get the

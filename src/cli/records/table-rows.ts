@@ -23,7 +23,8 @@ const SEPARATORS = [',', ';', '\t', '|']
 /** The fields of a record by their lower-case names, since a header may use any case. */
 const FIELDS = new Map(['key', 'value', 'base64', 'ttl', 'expiresAt'].map((name) => [name.toLowerCase(), name]))
 const OBJECT_NOTE = 'the table has no column "value": each value is an object of the other columns'
-const OPEN_QUOTE = 'a quote in this row does not close'
+/** The parser cannot tell these two causes apart. */
+const OPEN_QUOTE = 'a quote in this row does not close, or a quoted cell has quotes inside; write inner quotes as ""'
 
 const LINES_PER_TURN = 500
 

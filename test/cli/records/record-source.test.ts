@@ -189,10 +189,12 @@ describe('rows of a table', () => {
     [['1', '0.12345678901234567890123'], 'text', 'because of 0.123'],
     [['1', '1e5'], 'text', 'because of 1e5'],
     [['1', '+4930123'], 'text', 'because of +4930123'],
-    [['TRUE', 'FALSE', 'n/a', ''], [true, false, 'n/a', ''], 'each keeps its type'],
-    [['True', 'false', 'FALSE', '0', '3,14'], [true, false, false, 0, '3,14'], '3,14 in line 6 is stored as text'],
-    [['WAHR', 'FALSCH', ''], [true, false, null], 'WAHR and FALSCH, which are stored as true and false'],
-    [['FAUX', 'VRAI', 'Soldes'], [false, true, 'Soldes'], 'VRAI and FAUX'],
+    [['TRUE', 'FALSE', 'n/a', ''], [true, false, 'n/a', ''], 'has booleans, such as TRUE in line 2'],
+    [['True', 'False', 'n/a'], [true, false, 'n/a'], 'has booleans, such as True in line 2'],
+    [['OK', 'True', 'Cancel'], 'text', 'True in line 3, which is stored as text'],
+    [['OK', 'Cancel', 'True', 'False'], 'text', 'True in line 4, which is stored as text'],
+    [['WAHR', 'FALSCH', ''], [true, false, ''], 'has booleans, such as WAHR in line 2'],
+    [['FAUX', 'VRAI', 'Soldes'], [false, true, 'Soldes'], 'has booleans, such as FAUX in line 2'],
     [['FALSCH', 'FALSCH'], 'text', 'FALSCH in line 2, which is stored as text'],
     [['SAND', 'CLAY'], 'text', 'if it is a boolean, write TRUE or FALSE'],
     [['wahr', 'falsch'], 'text'],
@@ -223,13 +225,40 @@ describe('rows of a table', () => {
 
   it.each([
     ['key,value\na,FALSE\nb,Winter sale\nc,007', [false, 'Winter sale', '007']],
-    ['"key","value"\n"a","False"\n"b","Winter sale"', [false, 'Winter sale']],
+    ['"key","value"\n"a","FALSE"\n"b","Winter sale"', [false, 'Winter sale']],
+    ['"key","value"\n"a","OK"\n"b","True"\n"c","Cancel"', ['OK', 'True', 'Cancel']],
+    ['"key","value"\n"a","true"\n"b","false"\n"c","maybe"', ['true', 'false', 'maybe']],
+    ['"key","value"\n"a","True"\n"b","False"', [true, false]],
+    ['key,value\na,false\nb,x\nc,y\nd,True', [false, 'x', 'y', 'True']],
+    ['key,value\na,False\nb,5\nc,x', [false, 5, 'x']],
+    ['key,value\na,5\nb,WAHR\nc,FALSCH\nd,hello', ['5', true, false, 'hello']],
+    ['key,value\na,FALSE\nb,null\nc,x', [false, 'null', 'x']],
+    [
+      'key,answer\na,true\nb,false\nc,true\nd,1984\ne,true\nf,maybe',
+      [true, false, true, '1984', true, 'maybe'].map((answer) => ({ answer })),
+    ],
     ['key,value\na,"FALSE"\nb,Winter sale', ['FALSE', 'Winter sale']],
     ['key,value\na,"true"\nb,FALSE\nc,x', ['true', false, 'x']],
-    ['key;value\na;FALSCH\nb;WAHR\nc;5', [false, true, 5]],
+    ['key;value\na;FALSCH\nb;WAHR\nc;5', [false, true, '5']],
     ['key,name\na,True\nb,Smith', [{ name: 'True' }, { name: 'Smith' }]],
   ])('keep booleans among settings, and text as text: %j', async (table, values) => {
     expect((await texts(table)).map((text) => JSON.parse(text).value)).toEqual(values)
+  })
+
+  it.each([
+    ['key,value\na,TRUE\nb,"FALSE"\nc,x', 'FALSE in line 3, which is stored as text'],
+    ['key,value\na,5\nb,"FALSE"', 'FALSE in line 3, which is stored as text'],
+    ['key,on\na,FALSE\nb,n/a', 'write TRUE or FALSE without quotes in most cells of the column'],
+    ['key,value\na,FALSE\nb,0\nc,"3,14"', '3,14 in line 4 is stored as text'],
+  ])('name a doubtful cell that stays text: %j', async (table, note) => {
+    const [first] = await read(table)
+    expect(first?.notes).toContainEqual(expect.stringContaining(note))
+  })
+
+  it('may have inch marks in unquoted cells, beside cells with several lines', async () => {
+    const table = 'key,value\r\na,5" disk\r\nb,3.5" or 8"\r\nc,"x\n""y"" z"\r\nd,2"'
+    const values = (await texts(table)).map((text) => JSON.parse(text).value)
+    expect(values).toEqual(['5" disk', '3.5" or 8"', 'x\n"y" z', '2"'])
   })
 
   it('are reported if they lack the separator of the header', async () => {
@@ -290,6 +319,8 @@ describe('rows of a table', () => {
     ['key,value\na,"b\nc,d', 'line 2: a quote in this row does not close'],
     ['key,value\na,"b\nc,d\ne,"f"\ng,h', 'line 2: a quote in this row does not close'],
     ['key,value\na,"b\nc,d\ne,"f, g"\ng,h', 'line 2: a quote in this row does not close'],
+    ['key,value\na,"one\nsay "hi" to all"\nb,z', 'write inner quotes as ""'],
+    ['key,value\na,"one\nsay \\"hi\\" to all"\nb,z', 'write inner quotes as ""'],
     ['id,value\na,b', 'line 1: not JSON, and no header of a table with a column "key"; a table begins with its header'],
     ['key,size,size\na,1,2', 'two columns have the name "size"'],
     ['nope', 'line 1: not JSON'],
