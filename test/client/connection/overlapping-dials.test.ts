@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type ConnectOptions, connectOver } from '../../../src/client/client.ts'
-import { HEAD_START_MS } from '../../../src/client/connection/reconnecting-link.ts'
+import { DIALS_MAX, HEAD_START_MS } from '../../../src/client/connection/reconnecting-link.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import type { Transport } from '../../../src/core/ports.ts'
 import { decodeClientFrame } from '../../../src/wire/client/codec.ts'
@@ -14,6 +14,12 @@ const C = 'ws://c:1'
 const NEVER_MS = 1_000_000
 /** The longest pause after a connection has ended. */
 const PAUSE_MS = 200
+const CONNECT_TIMEOUT_MS = 5_000
+const MANY = Array.from({ length: 20 }, (_, at) => `ws://member${at}:1`)
+
+function failDisk(): never {
+  throw new HearsayError('ERR_DISK_FAILED', 'the disk has failed')
+}
 
 /** Nodes at A, B and C. `delays` says how long a dial of each address takes until its link opens. */
 function withDelays(delays: Record<string, number>, urls = [A, B], options: ConnectOptions = {}) {
@@ -59,12 +65,12 @@ describe('a client whose first address hangs', () => {
     expect(openAt()).toEqual([C])
   })
 
-  it('keeps dialling an address that refuses connections meanwhile', async () => {
+  it('returns to an address that has refused the connection as soon as the first dial times out', async () => {
     const { time, net, serve, kv } = withDelays({ [A]: NEVER_MS })
     net.kill(B)
     await time.advance(600)
     serve(B)
-    await time.advance(600)
+    await time.advance(CONNECT_TIMEOUT_MS)
     expect(kv.status).toBe('open')
   })
 
@@ -77,6 +83,13 @@ describe('a client whose first address hangs', () => {
     net.ends[0]?.other?.close('connection reset')
     await time.advance(PAUSE_MS + 2 * HEAD_START_MS)
     expect(openAt()).toEqual([C])
+  })
+
+  it('passes a hanging address after it has left a node that cannot write', async () => {
+    const { time, a, c, kv } = withDelays({ [B]: NEVER_MS }, [A, B, C])
+    a.write = failDisk
+    await time.result(kv.put('a', 'x'), PAUSE_MS + HEAD_START_MS)
+    expect(c.reads.get('a')).toBeDefined()
   })
 
   it('leaves no link or timer behind when it is closed while it dials', async () => {
@@ -120,11 +133,27 @@ describe('a slow address', () => {
 
   it('wins against a quick node that cannot write', async () => {
     const { time, a, b, kv } = withDelays({ [B]: 1_500 })
-    a.write = () => {
-      throw new HearsayError('ERR_DISK_FAILED', 'the disk has failed')
-    }
+    a.write = failDisk
     await time.result(kv.put('a', 'x'), 2_000)
     expect(b.reads.get('a')).toBeDefined()
+  })
+
+  it('wins against two quick nodes that cannot write', async () => {
+    const { time, a, b, c, kv } = withDelays({ [B]: 1_500 }, [A, B, C])
+    a.write = failDisk
+    c.write = failDisk
+    await time.result(kv.put('a', 'x'), 3_000)
+    expect(b.reads.get('a')).toBeDefined()
+  })
+
+  it('wins against a quick node that drops every connection', async () => {
+    const { time, links, openAt } = withDelays({ [B]: 1_500 })
+    for (let step = 0; step < 40; step++) {
+      await time.advance(100)
+      for (const link of links) if (link.remote === A) link.other?.close('connection reset')
+    }
+    expect(links.filter(({ remote }) => remote === A)).toHaveLength(2)
+    expect(openAt()).toEqual([B])
   })
 
   it('is reached even if its handshake outlasts the usual timeout and the other address hangs', async () => {
@@ -136,6 +165,67 @@ describe('a slow address', () => {
   it('fails calls with failFast once all dials have timed out', async () => {
     const { time, kv } = withDelays({ [A]: NEVER_MS, [B]: NEVER_MS }, [A, B], { failFast: true })
     expect(await time.result(errorOf(kv.get('a')), 5_000 + HEAD_START_MS)).toMatchObject({ code: 'ERR_UNREACHABLE' })
+  })
+})
+
+describe('a client during an outage', () => {
+  /** The client has discovered 20 members that hang, and has just lost its connection to A. */
+  async function withHangingMembers() {
+    const parts = withDelays(Object.fromEntries(MANY.map((url) => [url, NEVER_MS])), [A])
+    for (const url of MANY) parts.net.listen(url, () => ({ opened() {}, frame() {}, drained() {}, closed() {} }))
+    parts.a.announce(...MANY)
+    await parts.time.result(parts.kv.get('a'))
+    parts.net.kill(A)
+    return parts
+  }
+
+  it('limits the dials in progress', async () => {
+    const { time, openAt } = await withHangingMembers()
+    let most = 0
+    for (let ms = 0; ms < 60_000; ms += HEAD_START_MS) {
+      await time.advance(HEAD_START_MS)
+      most = Math.max(most, openAt().length)
+    }
+    expect(most).toBe(DIALS_MAX)
+  })
+
+  it('returns to its given address after one timeout, however many discovered ones hang', async () => {
+    const { time, serve, openAt } = await withHangingMembers()
+    await time.advance(1_000)
+    serve(A)
+    await time.advance(CONNECT_TIMEOUT_MS)
+    expect(openAt()).toEqual([A])
+  })
+
+  it('keeps its backoff if the nodes are slow to refuse', async () => {
+    const { time, links } = withDelays({ [A]: 800, [B]: 800, [C]: 800 }, [A, B, C], { cluster: 'another' })
+    await time.advance(120_000)
+    expect(links.length).toBeLessThan(35)
+  })
+
+  it('gives the longer timeout to only one of its dials', async () => {
+    const delays = { [A]: 1_500, [B]: NEVER_MS, [C]: NEVER_MS }
+    const { time, net, links, openAt } = withDelays(delays, [A, B, C])
+    await time.advance(1_400)
+    // A slow handshake earns the longer timeout.
+    const [link] = links
+    if (link !== undefined) link.stalled = true
+    await time.advance(1_500)
+    link?.resume()
+    await time.settle()
+    net.kill(A)
+    await time.advance(2 * CONNECT_TIMEOUT_MS)
+    expect(openAt()).toEqual([B])
+  })
+
+  it('calls the token function once for each address with failFast', async () => {
+    let calls = 0
+    const token = async (): Promise<string> => `token ${++calls}`
+    const { time, net, kv } = withDelays({ [A]: NEVER_MS }, [A, B], { failFast: true, token })
+    net.kill(B)
+    await time.settle()
+    await time.result(errorOf(kv.get('a')), CONNECT_TIMEOUT_MS)
+    expect(calls).toBe(2)
   })
 })
 
