@@ -45,6 +45,22 @@ it('keeps a held link that buffers a large value', async () => {
   expect(counts.queueFull ?? 0).toBe(0)
 })
 
+it('accepts a counter at the key of an expired value that cannot be collected yet', () =>
+  holds({
+    seed: 1,
+    seconds: 1,
+    async workload(cluster) {
+      const kv = cluster.connect('n1')
+      await cluster.sleep(2_000)
+      cluster.crash('n3')
+      await kv.put('k', 3, { ttl: 1_200 })
+      await cluster.sleep(1_500)
+      await kv.counter('k').add(1)
+      await cluster.sleep(6_000)
+      expect(await kv.get('k')).toBe(1)
+    },
+  }))
+
 describe('a client that was given one node', () => {
   it.each([1, 2, 3])('fails over to a member that it has discovered, with seed %i', async (seed) => {
     await holds({
