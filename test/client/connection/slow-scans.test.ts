@@ -4,8 +4,9 @@ import { describe, expect, it } from 'vitest'
 import { typedScan } from '../../../src/cli/records/typed-scan.ts'
 import type { Client } from '../../../src/client/client.ts'
 import { SCAN_PAGE_ENTRIES } from '../../../src/client/store/scan-pages.ts'
+import { invalidArgument } from '../../../src/core/errors.ts'
 import { SNAPSHOT_IDLE_MS } from '../../../src/core/store/scan-snapshots.ts'
-import { A, B, connected } from '../../support/virtual-client.ts'
+import { A, B, connected, errorOf } from '../../support/virtual-client.ts'
 
 const KEYS = Array.from({ length: SCAN_PAGE_ENTRIES + 10 }, (_, at) => `k${String(at).padStart(4, '0')}`)
 /** The reader pauses twice for this long, which together outlasts an unused snapshot. */
@@ -50,6 +51,54 @@ describe('a slow reader', () => {
     expect(keys).toEqual(expected)
   })
 
+  it.each<[string, (kv: Client<string>) => AsyncIterator<Item>]>([
+    ['scan', (kv) => kv.scan({ timeout: 1_000 })],
+    ['an export', (kv) => typedScan(kv as Client<never>, {})],
+  ])('is neither delayed nor stopped by a node that pauses in the middle of a page, with %s', async (_, open) => {
+    const { time, net, kv, keys, read } = await withKeys()
+    const scan = open(kv)
+    await read(scan, 1)
+    await time.advance(2_000)
+    for (const end of net.ends) end.stalled = true
+    await read(scan, 1)
+    await time.advance(2_500)
+    await read(scan, 1)
+    for (const end of net.ends) end.resume()
+    await read(scan)
+    expect(keys).toEqual(KEYS)
+  })
+
+  it('receives no entry beyond its page while it keeps the snapshot', async () => {
+    const { time, net, host, kv, keys, read } = await withKeys()
+    const largeBytes = 50_000
+    host.put(KEYS.slice(SCAN_PAGE_ENTRIES), 'x'.repeat(largeBytes))
+    const scan = kv.scan()
+    await read(scan, 1)
+    const receivedBytes = (): number => net.ends[0]?.receivedBytes ?? Number.NaN
+    const bytesBefore = receivedBytes()
+    for (let pauses = 0; pauses < 5; pauses++) {
+      await time.advance(PAUSE_MS)
+      await read(scan, 1)
+    }
+    expect(receivedBytes() - bytesBefore).toBeLessThan(largeBytes)
+    await read(scan)
+    expect(keys).toEqual(KEYS)
+  })
+
+  it('completes its scan at a node that refuses renewals, as older ones do', async () => {
+    const { time, host, kv, keys, read } = await withKeys()
+    const scan = kv.keys()
+    await read(scan, 1)
+    for (const open of host.scans) {
+      open.renew = () => {
+        throw invalidArgument('the limit of a page must be at least 1')
+      }
+    }
+    await time.advance(PAUSE_MS)
+    await read(scan)
+    expect(keys).toEqual(KEYS)
+  })
+
   it('loses the snapshot once it stops reading', async () => {
     const { time, host, kv, read } = await withKeys()
     await read(kv.keys(), 1)
@@ -66,6 +115,6 @@ describe('a slow reader', () => {
     await time.advance(5_000)
     await read(scan, SCAN_PAGE_ENTRIES - 1)
     expect(keys).toHaveLength(SCAN_PAGE_ENTRIES)
-    await expect(scan.next()).rejects.toMatchObject({ code: 'ERR_VIEW_LOST' })
+    expect(await time.result(errorOf(scan.next()))).toMatchObject({ code: 'ERR_VIEW_LOST' })
   })
 })
