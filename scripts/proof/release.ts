@@ -10,7 +10,7 @@ import { createNode } from '../../src/index.ts'
 import { offline } from '../../src/offline/index.ts'
 
 /** Features that the first release lacks. `agreement` means leases, agreed writes and Redis locks. */
-export type Feature = 'merged values' | 'agreement' | 'devices' | 'Yjs' | 'memory limit'
+export type Feature = 'merged values' | 'agreement' | 'devices' | 'Yjs' | 'memory limit' | 'staged removals'
 
 export interface Release {
   /** Also the name of its folder in `test/release`. */
@@ -25,7 +25,7 @@ export const RELEASES: readonly Release[] = [
   FIRST_RELEASE,
   { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
   { commit: '4caf57d4', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
-  { commit: 'abd0a28e', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
+  { commit: 'abd0a28e', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals'] },
 ]
 
 export function releasesWith(feature: Feature): readonly Release[] {

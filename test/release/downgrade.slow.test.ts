@@ -1,4 +1,4 @@
-/** The release e2cbd113 opens a data folder with notes, early floors, a reconciliation in slices and a moved voter. */
+/** A release opens a data folder with notes, early floors, a reconciliation in slices and a moved voter. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -74,10 +74,11 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     await expectRestores(a, checkpoint)
   })
 
-  it('refuses the staged removals of a reconciliation, and reads the checkpoint that follows them', async () => {
+  it('reads or refuses the staged removals of a reconciliation, and reads the checkpoint that follows them', async () => {
     const { c } = story()
     expect(c.records.map(({ kind }) => kind)).toContain('stageRemovals')
-    await expect(expectRestores(c, c.records)).rejects.toThrow(/newer/)
+    if (release.features.includes('staged removals')) await expectRestores(c, c.records)
+    else await expect(expectRestores(c, c.records)).rejects.toThrow(/newer/)
     await expectRestores(c, checkpointOf(c))
   })
 

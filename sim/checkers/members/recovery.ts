@@ -4,6 +4,7 @@
  */
 
 import type { HearsayError } from '../../../src/core/errors.ts'
+import { MESH_MAX } from '../../../src/core/membership/topology.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { serving } from '../../oracle/checker.ts'
@@ -11,6 +12,8 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 
 const POLL_MS = 100
+/** Enough for a node to link to all members. */
+const RETRY_MS = 2_000
 /** The share of runs that end with the shutdown of a node. */
 const STOPPED_SHARE = 0.25
 /** Peers wait three seconds for the restart of a node without a disk, and act at their next heartbeat. */
@@ -39,11 +42,13 @@ export class Recovery extends SceneChecker {
     const { nodes, world } = this.scene
     const pending = new Set<string>()
     const failures: string[] = []
+    // Beyond a full mesh, a node refuses the cluster's first touch or merged value once, while it links to all members.
+    const mayRetry = nodes.length > MESH_MAX
     for (const node of nodes) {
       for (const call of calls) {
         const what = `${call.name} on ${node.name}`
         pending.add(what)
-        this.#make(call, node, (failure) => {
+        this.#make(call, node, mayRetry, (failure) => {
           if (pending.delete(what) && failure !== undefined) failures.push(`${what} fails: ${failure}`)
         })
       }
@@ -80,17 +85,18 @@ export class Recovery extends SceneChecker {
     }
   }
 
-  #make(call: LastCall, node: SimNode, done: (failure: string | undefined) => void): void {
-    const { nodes } = this.scene
+  #make(call: LastCall, node: SimNode, mayRetry: boolean, done: (failure: string | undefined) => void): void {
+    const { nodes, world } = this.scene
     const peer = nodes[(nodes.indexOf(node) + 1) % nodes.length]?.host
     if (node.host === undefined || peer === undefined) {
       done('a node does not run')
       return
     }
     const end = (failure?: HearsayError | string): void => {
-      if (typeof failure === 'object')
-        done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
-      else done(failure)
+      if (typeof failure !== 'object') done(failure)
+      else if (mayRetry && failure.code === 'ERR_UNREACHABLE')
+        world.schedule(RETRY_MS, () => this.#make(call, node, false, done))
+      else done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
     }
     call.make(node.host, `last/${node.name}/${call.name}.`, end, peer)
   }

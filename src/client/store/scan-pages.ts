@@ -11,7 +11,7 @@ import type { Clock } from '../../core/ports.ts'
 /** Entries that a scan requests at one time. */
 export const SCAN_PAGE_ENTRIES = 1_000
 /** A reader that consumes an entry this long after the latest page or renewal renews the snapshot. */
-const RENEW_MS = 2_000
+export const RENEW_MS = 2_000
 
 export interface ScanPage<T> {
   readonly items: readonly T[]
