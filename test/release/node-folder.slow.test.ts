@@ -17,6 +17,7 @@ import { urlOf } from '../support/programs.ts'
 import { useRelease } from './unpacked-release.ts'
 
 const SEGMENT_BYTES = 4_096
+const FILLERS = 4
 const FILLER_BYTES = 500_000
 const DAY_MS = 86_400_000
 const MANY_MEMBERS = Array.from({ length: 2 * REPLICA_DEFAULTS.smallValueEntriesMax }, (_, at) => `member ${at}`)
@@ -75,7 +76,7 @@ async function fillFolder({ main, connect }: Build, { features }: Release, dataD
   await write('checkpoint/')
   await forceCheckpoint(client, dataDir)
   // With more live data, the following writes are too few for another checkpoint.
-  await client.put('filler', 'x'.repeat(FILLER_BYTES))
+  for (let at = 0; at < FILLERS; at++) await client.put(`filler ${at}`, 'x'.repeat(FILLER_BYTES))
   const latestFile = latestNumber(dataDir, '')
   await write('segment/')
   expect(latestNumber(dataDir, '.checkpoint'), 'no checkpoint replaces the last writes').toBeLessThanOrEqual(latestFile)
