@@ -43,12 +43,12 @@ export class Recovery extends SceneChecker {
     const pending = new Set<string>()
     const failures: string[] = []
     // Beyond a full mesh, a node refuses the cluster's first touch or merged value once, while it links to all members.
-    const mayRetry = nodes.length > MESH_MAX
+    const isLinking = nodes.length > MESH_MAX
     for (const node of nodes) {
       for (const call of calls) {
         const what = `${call.name} on ${node.name}`
         pending.add(what)
-        this.#make(call, node, mayRetry, (failure) => {
+        this.#make(call, node, isLinking, (failure) => {
           if (pending.delete(what) && failure !== undefined) failures.push(`${what} fails: ${failure}`)
         })
       }
@@ -85,17 +85,20 @@ export class Recovery extends SceneChecker {
     }
   }
 
-  #make(call: LastCall, node: SimNode, mayRetry: boolean, done: (failure: string | undefined) => void): void {
+  #make(call: LastCall, node: SimNode, isLinking: boolean, done: (failure: string | undefined) => void): void {
     const { nodes, world } = this.scene
     const peer = nodes[(nodes.indexOf(node) + 1) % nodes.length]?.host
     if (node.host === undefined || peer === undefined) {
       done('a node does not run')
       return
     }
+    const retry = (isStillLinking: boolean): void =>
+      world.schedule(RETRY_MS, () => this.#make(call, node, isStillLinking, done))
     const end = (failure?: HearsayError | string): void => {
       if (typeof failure !== 'object') done(failure)
-      else if (mayRetry && failure.code === 'ERR_UNREACHABLE')
-        world.schedule(RETRY_MS, () => this.#make(call, node, false, done))
+      // The calls of many nodes can exceed the small limits of a scenario. A lasting refusal ends as "no answer".
+      else if (failure.code === 'ERR_OVERLOADED') retry(isLinking)
+      else if (failure.code === 'ERR_UNREACHABLE' && isLinking) retry(false)
       else done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
     }
     call.make(node.host, `last/${node.name}/${call.name}.`, end, peer)
