@@ -5,6 +5,7 @@
 
 import { compareWrites, type Entry } from '../../../src/core/model/entry.ts'
 import { isHiddenKey } from '../../../src/core/model/hidden-key.ts'
+import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Host } from '../../../src/host/host.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { OpenedMirror } from '../../history/history.ts'
@@ -49,7 +50,7 @@ export class Mirrors extends SceneChecker implements Checker {
   readonly id = 'I39'
   readonly rule =
     'a mirror shows only written values, never goes back, and lacks no change of its node for longer than its age admits'
-  readonly handles: Handles = {}
+  readonly handles: Handles = { effects: ['notify'] }
   readonly #mirrors: MirrorState[] = []
   readonly #connections: Connection[] = []
   /** An error in a listener of a mirror would not end the run, so the next sample reports it. */
@@ -88,6 +89,18 @@ export class Mirrors extends SceneChecker implements Checker {
   /** The client has learned that its new node is behind, and accepts the state of that node. */
   fellBehind(client: string): void {
     for (const state of this.#mirrors) if (state.name === client) state.forgotten = new Set(state.latest.keys())
+  }
+
+  /** A node may undo a change that the mirror has missed, and change the key again before the next sample. */
+  stepped({ host }: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
+    const entries = effects.flatMap((effect) => (effect.kind === 'notify' ? effect.entries : []))
+    for (const { source, mirror, missedSinceMs } of this.#mirrors) {
+      if (source?.host !== host) continue
+      for (const entry of entries) {
+        const isUndone = missedSinceMs.has(entry.key) && mirror.get(entry.key) === textOf(entry)
+        if (isUndone && !isMerged(this.scene, entry.key)) missedSinceMs.delete(entry.key)
+      }
+    }
   }
 
   sample(): void {
