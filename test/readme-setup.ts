@@ -1,14 +1,11 @@
 /** What the quick and the slow tests of `readme` share. */
 
-import { join } from 'node:path'
-import { allPages, DocPage, ROOT } from './support/doc-page.ts'
+import { allPages, DocPage } from './support/doc-page.ts'
 
 export const README = new DocPage('README.md')
 export const HOW_IT_WORKS = new DocPage('docs/how-it-works.md')
 export const PAGES = allPages()
 export const FOR_USERS = PAGES.filter(({ path }) => path === README.path || path.startsWith('docs/'))
-// The folder is inside the package, so that snippets can import `hearsay`.
-export const FOLDER = join(ROOT, '.hearsay', 'readme')
 
 export function named(text: string, pattern: RegExp): string[] {
   return [...text.matchAll(pattern)].map(([, name = '']) => name)

@@ -6,8 +6,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Subprocess } from '../scripts/support/subprocess.ts'
 import { createNode, type HearsayNode } from '../src/node/create-node.ts'
 import { run } from './cli/command.ts'
-import { FOLDER, FOR_USERS, HOW_IT_WORKS, named } from './readme-setup.ts'
+import { FOR_USERS, HOW_IT_WORKS, named } from './readme-setup.ts'
 import { ROOT } from './support/doc-page.ts'
+
+// The folder is inside the package, so that snippets can import `hearsay`.
+const FOLDER = join(ROOT, '.hearsay', 'readme')
 
 describe('the pages for users', () => {
   let node: HearsayNode<unknown>
