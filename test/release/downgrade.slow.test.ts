@@ -9,6 +9,7 @@ import { bytes } from '../../src/client/index.ts'
 import { isExpired } from '../../src/core/model/entry.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import { BackupEncoder } from '../../src/storage/checkpoint/backup-encoder.ts'
+import { run } from '../cli/command.ts'
 import { runAlone } from '../core/clusters.ts'
 import { absentMember, bringBack, checkpointOf, entriesOf, KEEP_HEARTBEATS, put } from '../core/memory/short-memory.ts'
 import { deliverAll, type ReplicaBench, runHeartbeats } from '../core/replica-bench.ts'
@@ -16,6 +17,7 @@ import { newFolder } from '../platform/folders.ts'
 import { checkpointName } from '../storage/checkpoint/model-state.ts'
 import { atEnd } from '../support/cleanup.ts'
 import { eventually, QUIET, startNode } from '../support/nodes.ts'
+import { spawnProgram } from '../support/programs.ts'
 import { useRelease } from './unpacked-release.ts'
 
 /** Node a has collected early. Node c has then caught up with it, and removed a value between two staged entries. */
@@ -80,6 +82,18 @@ describe.each(releasesWith('agreement'))('a node of $commit', (release) => {
     if (release.features.includes('staged removals')) await expectRestores(c, c.records)
     else await expect(expectRestores(c, c.records)).rejects.toThrow(/newer/)
     await expectRestores(c, checkpointOf(c))
+  })
+
+  it('restores a backup of the folder of a node that has founded its cluster', async () => {
+    const [dataDir, folder] = [newFolder(), newFolder()]
+    const founder = await startNode({ name: 'a', dataDir, seeds: ['ws://127.0.0.1:1'], joinTimeoutMs: 1 })
+    await founder.put('stock', 5)
+    await founder.close()
+    const [backup, restored] = [join(folder, 'backup'), join(folder, 'restored')]
+    expect(await run(['backup', dataDir, backup])).toMatchObject({ code: 0 })
+    await spawnProgram(process.execPath, [released().main, 'restore', backup, restored]).ended
+    await using old = await released().createNode({ ...QUIET, dataDir: restored, name: 'a' })
+    expect(await old.get('stock')).toBe(5)
   })
 
   it('reads the log of a node that has become a voter by a reconfiguration', async () => {

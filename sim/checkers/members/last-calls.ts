@@ -17,6 +17,8 @@ type Done = (failure?: HearsayError | string) => void
 export interface LastCall {
   readonly name: string
   readonly needsVoters?: true
+  /** The first such call of a cluster needs a link to every member. */
+  readonly needsAllLinks?: true
   /** No other call uses `key`, or keys that begin with it. `peer` is another node, unless there is only one. */
   make(host: Host, key: string, done: Done, peer: Host): void
 }
@@ -29,10 +31,11 @@ export const LAST_CALLS: readonly LastCall[] = [
   { name: 'a scan', make: afterPut(scan) },
   { name: 'a watch', make: watch },
   { name: 'a message', make: publish },
-  { name: 'a touch', make: afterPut(writing((key) => [{ kind: 'touch', key, ttlMs: TTL_MS }])) },
-  { name: 'an increment', make: writing((key) => [{ kind: 'add', key, element: '', by: 1 }]) },
+  { name: 'a touch', needsAllLinks: true, make: afterPut(writing((key) => [{ kind: 'touch', key, ttlMs: TTL_MS }])) },
+  { name: 'an increment', needsAllLinks: true, make: writing((key) => [{ kind: 'add', key, element: '', by: 1 }]) },
   {
     name: 'a change of a map',
+    needsAllLinks: true,
     make: writing((key) => [{ kind: 'putElement', key, element: toElement('map', 'field'), value: VALUE }]),
   },
   {

@@ -5,6 +5,7 @@
 
 import type { HearsayError } from '../../../src/core/errors.ts'
 import { MESH_MAX } from '../../../src/core/membership/topology.ts'
+import { SMALL_LIMITS } from '../../cluster/sim-limits.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { serving } from '../../oracle/checker.ts'
@@ -86,7 +87,7 @@ export class Recovery extends SceneChecker {
   }
 
   #make(call: LastCall, node: SimNode, isLinking: boolean, done: (failure: string | undefined) => void): void {
-    const { nodes, world } = this.scene
+    const { nodes, world, limits } = this.scene
     const peer = nodes[(nodes.indexOf(node) + 1) % nodes.length]?.host
     if (node.host === undefined || peer === undefined) {
       done('a node does not run')
@@ -97,8 +98,8 @@ export class Recovery extends SceneChecker {
     const end = (failure?: HearsayError | string): void => {
       if (typeof failure !== 'object') done(failure)
       // The calls of many nodes can exceed the small limits of a scenario. A lasting refusal ends as "no answer".
-      else if (failure.code === 'ERR_OVERLOADED') retry(isLinking)
-      else if (failure.code === 'ERR_UNREACHABLE' && isLinking) retry(false)
+      else if (failure.code === 'ERR_OVERLOADED' && limits === SMALL_LIMITS) retry(isLinking)
+      else if (failure.code === 'ERR_UNREACHABLE' && isLinking && call.needsAllLinks) retry(false)
       else done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
     }
     call.make(node.host, `last/${node.name}/${call.name}.`, end, peer)
