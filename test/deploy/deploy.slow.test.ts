@@ -8,7 +8,7 @@ import { eventually, startClient } from '../support/nodes.ts'
 import { collect } from '../support/store-suite.ts'
 import { itNeeds } from '../support/system.ts'
 import { type Container, Containers, passes } from './containers.ts'
-import { type ContainerSpec } from './deploy-files.ts'
+import type { ContainerSpec } from './deploy-files.ts'
 import { SECRET, SPECS } from './deploy-setup.ts'
 
 const WRITE_EVERY_MS = 20
