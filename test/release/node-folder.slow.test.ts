@@ -3,7 +3,7 @@
  * they would repair what it fails to read.
  */
 
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -12,6 +12,7 @@ import { Subprocess } from '../../scripts/support/subprocess.ts'
 import type { Client, Store } from '../../src/client/index.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { createNode, type HearsayNode } from '../../src/index.ts'
+import { CHECKPOINT_DRAFT } from '../../src/storage/format/segment.ts'
 import { eventually, QUIET } from '../support/nodes.ts'
 import { urlOf } from '../support/programs.ts'
 import { useRelease } from './unpacked-release.ts'
@@ -74,9 +75,9 @@ async function fillFolder({ main, connect }: Build, { features }: Release, dataD
     if (features.includes('merged values')) await writeMergedValues(client.sub(place))
   }
   await write('checkpoint/')
-  await forceCheckpoint(client, dataDir)
-  // With more live data, the following writes are too few for another checkpoint.
+  // With this much live data, the writes after the checkpoint are too few for another one.
   for (let at = 0; at < FILLERS; at++) await client.put(`filler ${at}`, 'x'.repeat(FILLER_BYTES))
+  await forceCheckpoint(client, dataDir)
   const latestFile = latestNumber(dataDir, '')
   await write('segment/')
   expect(latestNumber(dataDir, '.checkpoint'), 'no checkpoint replaces the last writes').toBeLessThanOrEqual(latestFile)
@@ -115,7 +116,9 @@ async function forceCheckpoint(store: Store, dataDir: string): Promise<void> {
   const latestFile = latestNumber(dataDir, '')
   await eventually(async () => {
     const isWritten = latestNumber(dataDir, '.checkpoint') > latestFile
-    if (!isWritten) await store.put('filler', 'x'.repeat(8 * SEGMENT_BYTES))
+    // Overwrites during a checkpoint could make the next one due.
+    const isRunning = existsSync(join(dataDir, CHECKPOINT_DRAFT))
+    if (!isWritten && !isRunning) await store.put('filler', 'x'.repeat(8 * SEGMENT_BYTES))
     return isWritten
   })
 }
