@@ -156,8 +156,11 @@ export class ConnectionAccount {
 
   /** The rule `admit`. Returns false if the node has no room for another client. */
   admit(): boolean {
-    if (this.#phase === 'new' && this.#owner.admit(this.wire.fixedBytes)) this.#phase = 'admitted'
-    return this.#phase === 'admitted'
+    if (this.#phase === 'new' && this.#owner.admit(this.wire.fixedBytes)) {
+      this.#phase = 'admitted'
+      this.#owner.changed(true)
+    }
+    return this.isAdmitted
   }
 
   /** Whether the session may begin another request. If not, its `resume` is called later. */

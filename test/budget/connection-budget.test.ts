@@ -98,6 +98,14 @@ describe('the budget', () => {
     fc.assert(law)
   })
 
+  it('makes room for a client that is admitted while the budget is used up', () => {
+    const { budget, connect, crowd } = setUp()
+    const holders = crowd(32).map((client) => client.hold({ unsentBytes: MIB }))
+    expect(holders.filter(({ isCut }) => isCut)).toEqual([])
+    expect(connect().account.admit()).toBe(true)
+    expect(budget.report.usedBytes).toBeLessThanOrEqual(BUDGET_BYTES)
+  })
+
   it('admits as many clients as it announces, and another when one has left', () => {
     const { budget, crowd, connect } = setUp()
     const admitted = crowd(2_000).filter(({ account }) => account.admit())
