@@ -102,7 +102,10 @@ export class Agreement {
 
   /** Runs after each step of the replica. The calls and answers of one turn are processed together at its end. */
   settle(input: Input, now: Now): void {
-    if (input.kind === 'tick') this.firstVoters.tick(now)
+    if (input.kind === 'tick') {
+      this.firstVoters.tick(now)
+      this.#voter.shortenImplausibleRanges(now)
+    }
     const hasWork = this.#coordinators.size > 0 || this.#outbox.size > 0 || this.#voter.isWaiting
     if (!this.needsTurn && !hasWork) return
     if (input.kind === 'durable') this.#voter.durable(input.index)

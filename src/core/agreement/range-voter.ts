@@ -56,13 +56,12 @@ export class RangeVoter {
   ask(from: string, { key, attempt, begin }: Ask, now: Now): void {
     const { store, clock, floor } = this.#ports.node.state
     const incarnation = this.#timestamp(now)
-    const limit = clock.limit(now.wallMs)
-    if (incarnation === undefined || !this.#ports.election.mayGrant || (begin ?? 0) > limit) {
+    const isTooFarAhead = (begin ?? 0) > clock.limit(now.wallMs)
+    if (incarnation === undefined || !this.#ports.election.mayGrant || isTooFarAhead) {
       this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: NOT_VOTING_MS })
       return
     }
     clock.observe(begin ?? 0, now.wallMs)
-    if (this.#ranges.latestEnd > limit + RANGE_UNLOGGED_MAX) this.#ranges.limit(this.#latestPlausibleEnd(now))
     const stored = store.held(key)
     // The grant may wait for the disk, and its value would retain a chunk of the store.
     const held = stored && withoutValue(stored)
@@ -77,6 +76,12 @@ export class RangeVoter {
     // A hybrid clock that has followed a faster one stalls until real time catches up, so advance it explicitly.
     if (now.monoMs >= untilMs) clock.observe(end, now.wallMs)
     this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: Math.floor(now.monoMs - sinceMs) })
+  }
+
+  /** The shortened ranges still block all keys for `maxClockSkewMs`, so this must not wait for the next call. */
+  shortenImplausibleRanges(now: Now): void {
+    const limit = this.#ports.node.state.clock.limit(now.wallMs)
+    if (this.#ranges.latestEnd > limit + RANGE_UNLOGGED_MAX) this.#ranges.limit(this.#latestPlausibleEnd(now))
   }
 
   /** The latest end of a range that the wall clocks of a quorum would allow. An unreachable voter may have any clock. */

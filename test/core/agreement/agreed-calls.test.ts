@@ -53,6 +53,23 @@ describe('an agreed write', () => {
     expect(outcomes.sort()).toEqual(['ERR_VERSION_CHANGED', 'ERR_VERSION_CHANGED', 'mine'])
   })
 
+  it('succeeds a minute after the voters have restarted with a corrected clock, even if no call was made since', () => {
+    const former = voters()
+    const { wallMs } = former[0]
+    for (const node of former) node.wallMs += 3_600_000
+    run(2_000, ...former)
+    const nodes = former.map(({ name, records }) => ReplicaBench.ready(name, { log: records, wallMs }))
+    linkAll(...nodes)
+    run(2_000, ...nodes)
+    for (const node of nodes) node.command({ kind: 'resetClock' })
+    run(1_000, ...nodes)
+    const [a = former[0]] = nodes
+    run(65_000, ...nodes)
+    const op = a.agree('k', create('v'))
+    run(500, ...nodes)
+    expect(outcome(a, op)).toBe('v')
+  })
+
   it('succeeds immediately in a burst of more keys than the voters remember', () => {
     const nodes = cluster(['a', 'b', 'c'] as const, { replica: { grantedRangesKept: 3 } })
     const [a] = nodes
