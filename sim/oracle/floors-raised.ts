@@ -119,12 +119,18 @@ export class FloorsRaised {
   /**
    * Whether `write` may outlive the delete `death`, whose tombstone becomes collectable when the floor reaches `collectableAt`.
    * This is the case if the first node that collected the tombstone had not seen `write`, and knew neither its run nor
-   * a later one as a member. `isStray` means that the author lost the write with its disk, so its later runs do not
-   * know of it.
+   * a later one as a member. Parts of a cluster that have forgotten each other each have such a first node. `isStray`
+   * means that the author lost the write with its disk, so its later runs do not know of it.
    */
   mayOutlive(write: Version, death: Death, collectableAt: number, isStray: boolean): boolean {
-    const first = this.#raises.find((raise) => hasCollected(raise, death, collectableAt))
-    return first !== undefined && isUnknownTo(first, write, isStray)
+    const awaitedNodes = new Set<string>()
+    for (const raise of this.#raises) {
+      if (!hasCollected(raise, death, collectableAt)) continue
+      const isFirstOfItsPart = !awaitedNodes.has(raise.node)
+      if (isFirstOfItsPart && isUnknownTo(raise, write, isStray)) return true
+      for (const name of raise.members.keys()) awaitedNodes.add(name)
+    }
+    return false
   }
 
   /**

@@ -25,6 +25,11 @@ const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
   ['I39: a resumed watch reports an expiry with a lower version than the value had', 'combined', 96000072],
   ['I0: a checkpoint restarts after its last record', 'sessions', 96000448],
   ['I3: exhausted nodes give up the expired values that they keep for each other', 'sessions', 96000231],
+  [
+    'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
+    'counting',
+    730000009,
+  ],
   ['I37: a write ahead of the clock is not durable at the next heartbeat', 'brisk', 96001365],
 ]
 
