@@ -3,7 +3,7 @@
 import { FeatureSupport } from '../membership/feature-support.ts'
 import { GossipSchedule } from '../membership/gossip-schedule.ts'
 import { Membership } from '../membership/membership.ts'
-import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import { Staleness } from '../membership/staleness.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
@@ -30,6 +30,7 @@ export class ReplicaContext {
   readonly linked: ReadonlySet<string> = this.links
   /** The linked peers that have not reported yet that they are established (`lifecycle/establishment.ts`). */
   readonly unestablishedPeers: Set<string> = new Set()
+  readonly #staleness: Staleness
 
   constructor(options: ReplicaOptions, { monoMs }: Now) {
     this.options = options
@@ -38,6 +39,7 @@ export class ReplicaContext {
     this.run = new OwnRun(options, this.state, this.effects)
     this.membership = new Membership(options, this.state.coverage, this.effects, this.linked)
     this.schedule = new GossipSchedule(options.rng, monoMs)
+    this.#staleness = new Staleness(this.membership.members, this.state.coverage)
   }
 
   /** The stable time (HLC): every write of every member up to it is on every member's disk. `undefined` while unknown. */
@@ -49,26 +51,13 @@ export class ReplicaContext {
     return !this.salvagedEntries.isPending && !this.run.isJoining && !this.membership.isAlone
   }
 
-  /**
-   * An upper bound on replication lag: this node has every write that is older than the result. `undefined` without a
-   * stable time, because the node may then be unaware of a member, or lack the writes of a previous run.
-   *
-   * It is the greater of two estimates. The one from timestamps is exact while all clocks agree, even if this machine
-   * was suspended. The one from heartbeat ages remains valid when clocks differ.
-   */
+  /** This node has every write that a member accepted longer ago than the result. `undefined` while that is unknown. */
   stalenessMs(now: Now): number | undefined {
-    // The stable time is unknown until the first heartbeat, but a lone node can lack nothing.
-    if (this.membership.members.size === 0 && this.#knowsMembers) return 0
-    if (this.stableTime() === undefined) return undefined
-    const { versionVector } = this.state.coverage
-    let stalenessMs = 0
-    for (const { heartbeat, ages } of this.membership.members.values()) {
-      const coveredTime = versionVector.get(heartbeat.origin)
-      const byTimestampsMs = now.wallMs - unixMsFromHlc(coveredTime)
-      const byHeartbeatsMs = ages.coveredAgeMs(coveredTime, now.monoMs)
-      stalenessMs = Math.max(stalenessMs, byTimestampsMs, byHeartbeatsMs)
-    }
-    return Number.isFinite(stalenessMs) ? Math.round(stalenessMs) : undefined
+    return this.#knowsMembers ? this.#staleness.boundMs(this.effects.heartbeat, now) : undefined
+  }
+
+  protected rememberStaleness(now: Now): void {
+    if (this.#knowsMembers) this.#staleness.remember(this.effects.heartbeat, now)
   }
 
   /** Whether an origin is the current run of a member or of this node. */

@@ -10,7 +10,9 @@
  * has received a heartbeat that is known to be recent.
  */
 
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { HEARTBEAT_INTERVAL_MS, type Heartbeat } from '../protocol/message.ts'
+import type { Now } from '../protocol/step.ts'
 
 /**
  * The member's clock may run slower than this node's by this share. Without the allowance, the ages would grow for as
@@ -69,6 +71,17 @@ export class HeartbeatAges {
    */
   probeAnswered(sentMs: number): void {
     this.#nextAfterMs = sentMs
+  }
+
+  /**
+   * How old the writes of this run may be that `coveredTime` does not include. It is the greater of two estimates. The
+   * one from timestamps is exact while all clocks agree, even if this machine was suspended. The one from heartbeats
+   * remains valid when clocks differ.
+   */
+  lagMs(coveredTime: number, now: Now): number {
+    const byTimestampsMs = now.wallMs - unixMsFromHlc(coveredTime)
+    const byHeartbeatsMs = this.coveredAgeMs(coveredTime, now.monoMs)
+    return Math.max(byTimestampsMs, byHeartbeatsMs)
   }
 
   /** The age of the latest heartbeat whose writes `coveredTime` includes. Infinite if it is unknown. */

@@ -1,8 +1,8 @@
-/** The staleness also bounds writes with timestamps ahead of the clock, which `lastWrite` does not announce. */
+/** The staleness stays known while members restart and join, and also bounds writes with timestamps ahead of the clock. */
 
 import { describe, expect, it, vi } from 'vitest'
-import { cluster } from '../clusters.ts'
-import { deliverAll, passTime, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { cluster, isolate, returningNode } from '../clusters.ts'
+import { deliverAll, linkAll, passTime, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const DAY_MS = 86_400_000
 
@@ -19,6 +19,46 @@ function withFutureKey(): readonly [ReplicaBench, ReplicaBench, ReplicaBench] {
 function stalenessOf({ replica, wallMs, monoMs }: ReplicaBench): number {
   return replica.stalenessMs({ wallMs, monoMs }) ?? Number.POSITIVE_INFINITY
 }
+
+describe('the staleness while the members change', () => {
+  it('stays small after a member has restarted', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(c, a, b)
+    const restarted = ReplicaBench.ready('c', { log: c.records, wallMs: c.wallMs })
+    linkAll(a, restarted)
+    expect(a.replica.stableTime()).toBeUndefined()
+    expect(stalenessOf(a)).toBeLessThan(2_500)
+  })
+
+  it('keeps growing while the view of a restarted member differs', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    isolate(b, a)
+    linkAll(a, ReplicaBench.ready('b', { log: b.records, wallMs: b.wallMs }))
+    a.advance(20_000)
+    expect(stalenessOf(a)).toBeGreaterThanOrEqual(20_000)
+  })
+
+  it('stays small for as long as a new node is copying the data', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const joiner = ReplicaBench.ready('c', { wallMs: a.wallMs, replica: { hasSeeds: true } })
+    linkAll(a, b, joiner)
+    for (let round = 0; round < 10; round++) {
+      joiner.advance(1_200)
+      joiner.sent = []
+      for (const member of [a, b]) member.receive(joiner, { kind: 'gossip', updates: [] })
+      runHeartbeats(1, a, b)
+      expect(stalenessOf(a)).toBeLessThan(4_000)
+    }
+    expect(joiner.replica.isJoining).toBe(true)
+  })
+
+  it('is unknown when a forgotten member returns, whose writes may be of any age', () => {
+    const [a, , c] = returningNode()
+    expect(stalenessOf(a)).toBeLessThan(2_500)
+    linkAll(a, ReplicaBench.ready('c', { log: c.records, wallMs: c.wallMs }))
+    expect(stalenessOf(a)).toBe(Number.POSITIVE_INFINITY)
+  })
+})
 
 describe('the staleness after a write ahead of the clock', () => {
   it.each([
