@@ -98,6 +98,22 @@ export type Exemption = keyof typeof TEXTS
 
 export const EXEMPTIONS: Readonly<Record<Exemption, string>> = TEXTS
 
+/** These apply only if a node has believed a wrong clock. A jump that its node has ignored excuses nothing. */
+const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
+  'garbageBehindWrongClock',
+  'floorByClockAhead',
+  'floorAfterBootClock',
+  'comparisonWithClockAhead',
+  'delayHiddenByWrongClock',
+  'refusalAfterWrongClock',
+  'eventAfterClockReset',
+  'expiryByClockAhead',
+  'expiryBeforeClockReset',
+  'agreedReadWithClockAhead',
+  'agreedExpiryByFastestClock',
+  'markerAheadOfClocks',
+])
+
 const COUNTER_PREFIX = 'exempt: '
 
 /** The name of the counter that is 1 in a run that needed this exemption. */
@@ -110,12 +126,14 @@ export function isExemptionCounter(name: string): boolean {
 }
 
 export class Exemptions {
+  wasWrongClockBelieved: () => boolean = () => false
   readonly #used = new Set<Exemption>()
 
-  /** Records the exemption as used if it applies, and returns `applies`. Call it only if the verdict depends on it. */
+  /** Returns whether the exemption is granted, and records it if so. Call it only if the verdict depends on it. */
   grant(exemption: Exemption, applies = true): boolean {
-    if (applies) this.#used.add(exemption)
-    return applies
+    const isGranted = applies && (!CLOCK_EXEMPTIONS.has(exemption) || this.wasWrongClockBelieved())
+    if (isGranted) this.#used.add(exemption)
+    return isGranted
   }
 
   counts(): Readonly<Record<string, number>> {

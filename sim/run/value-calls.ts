@@ -161,7 +161,7 @@ export class ValueCalls {
       begins: value?.type === undefined,
       followsEnd: (value?.markers.end.at ?? 0) > 0,
       slowestClockMs: Math.min(...running.map((one) => one.readMs())),
-      slowestWallMs: Math.min(...running.map(({ clock }) => clock.wallMs())),
+      slowestWallMs: Math.min(...running.map((one) => one.now().wallMs)),
       found: elements.flatMap((element) => value?.element(element).entry ?? []),
     }
   }

@@ -72,7 +72,14 @@ function lateGrants(cast: Cast): readonly Step[] {
 /** While x waits for its grants, its clock jumps past the end of its timestamp range or the expiry of the value. */
 function leapingClock(cast: Cast): readonly Step[] {
   const { rng, p, q, r, x } = cast
-  const leap = (node: string, atMs: number, offMs: number): Step => ({ kind: 'skew', atMs, forMs: 400, node, offMs })
+  const leap = (node: string, atMs: number, offMs: number): Step => ({
+    kind: 'skew',
+    atMs,
+    forMs: 400,
+    node,
+    offMs,
+    isBelieved: true,
+  })
   const late = [hold([p, q, r], [x], -1, 300), leap(x, 290, 4_000), hold([x], [p, q, r], 280, 600)]
   if (rng() < 0.5) return [call(cast, x, 'swap', 0), leap(p, 50, 2_000), call(cast, p, 'swap', 60), ...late]
   return [
@@ -126,7 +133,7 @@ function forgottenRange(cast: Cast): readonly Step[] {
   const heardMs = ms(rng, 500, 900)
   const crash = (node: string): Step => ({ kind: 'crash', atMs: heardMs + 50, forMs: 20, node, isSilent: false })
   return [
-    { kind: 'skew', atMs: -100, forMs: 2_000, node: x, offMs: ms(rng, 3_000, 7_000) },
+    { kind: 'skew', atMs: -100, forMs: 2_000, node: x, offMs: ms(rng, 3_000, 7_000), isBelieved: true },
     ...stalledWrite(cast, x, 0, heardMs, 5_000),
     hold([x], [p], -1, 5_000),
     ...(rng() < 0.5 ? [p, q, r].map(crash) : [{ kind: 'emptyDisk', atMs: heardMs + 50, forMs: 20, node: q } as const]),

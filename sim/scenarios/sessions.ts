@@ -59,7 +59,7 @@ const deadMember: Tell = (rng, backMs) => {
   const trouble = anyOf<Step>(rng, [
     { kind: 'crash', atMs, forMs: 500, node: 'n2', isSilent: false },
     { kind: 'pause', atMs, forMs: 4_000, node: 'n2' },
-    { kind: 'clockJump', atMs, forMs: 8_000, node: 'n2', offMs: 3_600_000 },
+    { kind: 'clockJump', atMs, forMs: 8_000, node: 'n2', offMs: 3_600_000, isBelieved: true },
   ])
   const visitors = visits(rng, 'c1', backMs + AFTER_MS)
   const steps = [...puts('c1', 'kept/', 20, BEGIN_MS, 60_000), ...visitors, crash(backMs), trouble]

@@ -11,6 +11,10 @@ export interface Clock {
   wallMs(): number
   /** Milliseconds since an arbitrary instant. Never decreases. */
   monoMs(): number
+  /** Grows by the time for which the machine was suspended, if `monoMs` does not. May be slow. */
+  suspendedMs?(): number
+  /** Whether the program has ever replaced the source of `wallMs`, as tests do. */
+  isDateReplaced?(): boolean
 }
 
 export interface Timers {

@@ -61,7 +61,7 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
   // The hybrid clocks of all nodes follow a fast clock that is within the limit.
   const endsLocksEarly = verdict === 'warn' && offMs > 0 && name !== THIS_MACHINE
   const advice = endsLocksEarly
-    ? `${NTP}; a clock that jumps ahead ends Redis locks and other values with a ttl early`
+    ? `${NTP}; a clock that is ahead can end Redis locks and other values with a ttl early`
     : NTP
   return found(verdict, `the clock of ${name} is ${words} ${others}`, advice)
 }
@@ -73,8 +73,22 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
 function refusals(inspections: readonly NodeInspection[]): readonly Finding[] {
   return inspections.flatMap(({ url, status }) => {
     const trouble = clockTrouble(status, `hearsay clock reset --url ${withoutPasswords(url)}`)
-    return trouble === undefined ? [] : found('fail', `${status.name} ${trouble.what}`, trouble.advice)
+    if (trouble !== undefined) return found('fail', `${status.name} ${trouble.what}`, trouble.advice)
+    const ignored = ignoredClock(status)
+    return ignored === undefined ? [] : found('warn', `${status.name} ${ignored.what}`, ignored.advice)
   })
+}
+
+interface ClockProblem {
+  readonly what: string
+  readonly advice: string
+}
+
+/** Describes a wrong clock that does no harm yet, because the node ignores it. */
+export function ignoredClock({ clockIgnoredMs: ms }: StatusReport): ClockProblem | undefined {
+  if (ms === undefined) return undefined
+  const what = `ignores the clock of its machine, which is ${duration(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}`
+  return { what, advice: NTP }
 }
 
 /**
@@ -84,7 +98,7 @@ function refusals(inspections: readonly NodeInspection[]): readonly Finding[] {
 export function clockTrouble(
   { clock, clockBehindOwnMs: behindMs, nowMs, offsetsMs = {} }: StatusReport,
   reset: string,
-): { readonly what: string; readonly advice: string } | undefined {
+): ClockProblem | undefined {
   if (nowMs !== undefined && isBeforeEpoch(nowMs))
     return { what: `has a wrong clock: it shows ${moment(nowMs)}`, advice: NTP }
   if (behindMs !== undefined) {

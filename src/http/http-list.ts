@@ -44,6 +44,7 @@ export function answerList(
     try {
       // The token of the client may have expired since the last page.
       checkRights()
+      reads.disputed.checkRange(scan?.rest ?? range)
       scan ??= reads.scan(range, { reverse: false, tombstones: false })
       const { entries, more } = scan.next({ limit: Math.min(left, PAGE_ENTRIES), bytesMax: PAGE_BYTES })
       left = more ? left - entries.length : 0

@@ -121,7 +121,7 @@ const replyAborted: Reply = (writer) => writer.nullArray()
 function onDraft(session: RespSession, key: string, held: LiveEntry | undefined, run: () => void): Step {
   const replies = session.memory.beginItems()
   replies.version = session.writer.version
-  const draft = new Draft(key, held, session.shared.clock.wallMs(), replies)
+  const draft = new Draft(key, held, session.shared.api.reads.nowMs(), replies)
   session.draft = draft
   try {
     run()

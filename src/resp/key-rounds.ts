@@ -63,7 +63,7 @@ function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string
   // Deferred, because `end` runs further commands, which must not be nested in the command that started this round.
   shared.timers.afterTurn(() =>
     settle(shared, key, shared.api.reads.get(key), {
-      decide: (held) => decideAll(commands, new Draft(key, held, shared.clock.wallMs())),
+      decide: (held) => decideAll(commands, new Draft(key, held, shared.api.reads.nowMs())),
       write: (changes, done, options) => shared.notices.write(changes, done, options),
       confirmed: ({ replies }) => end(replies),
       failed: (reply) => end(commands.map(() => reply)),

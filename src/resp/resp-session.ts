@@ -13,7 +13,7 @@ import type { Change } from '../core/model/write-request.ts'
 import { detachedValue } from '../core/store/table/detached-values.ts'
 import type { WriteReply } from './command-batch.ts'
 import { CommandMemory, RETRY_LATER } from './command-memory.ts'
-import { scopeOf } from './command-scope.ts'
+import { checkUndisputed, scopeOf } from './command-scope.ts'
 import { incrementedKey, writesZero } from './counter-start.ts'
 import type { Draft } from './draft.ts'
 import { Keyspace } from './keyspace.ts'
@@ -442,6 +442,7 @@ export class RespSession implements Subscriber, Holder {
       const { notReady } = this.shared.api
       if (notReady !== undefined) throw notReady
       if (!this.hasDatabase) throw new RespError('ERR DB index is out of range')
+      checkUndisputed(this.shared.api.reads, args, this.keys)
       this.hasUsedKeys = true
       if (this.transaction.isOpen && flags.includes('denyoom')) this.#checkMemoryLimit()
     }

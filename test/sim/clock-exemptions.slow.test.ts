@@ -58,7 +58,7 @@ describe('an agreed value with a ttl', () => {
     return needs('agreedExpiryByFastestClock', 3, 5_000, [
       { kind: 'voters', atMs: 1_500, forMs: 1_000, nodes: VOTERS },
       put,
-      { kind: 'skew', atMs: 2_600, forMs: 1_000, node: 'n2', offMs },
+      { kind: 'skew', isBelieved: true, atMs: 2_600, forMs: 1_000, node: 'n2', offMs },
       { ...call, atMs: 3_000, node: 'n2', how: 'read' },
     ])
   }
@@ -79,10 +79,10 @@ describe('an early collection', () => {
       { kind: 'move', atMs: 1_000, client: 'c1', node: 'n1' },
       { kind: 'move', atMs: 1_000, client: 'c2', node: 'n2' },
       { kind: 'partition', atMs: 2_000, forMs: 14_000, parts: [['n1', 'n2'], ['n3']] },
-      { kind: 'clockJump', atMs: 3_000, forMs: 13_000, node: 'n1', offMs: 210_000 },
+      { kind: 'clockJump', isBelieved: true, atMs: 3_000, forMs: 13_000, node: 'n1', offMs: 210_000 },
       { kind: 'put', atMs: 3_001, client: 'c1', key: 'k', value: 'v1' },
       { kind: 'delete', atMs: 3_500, client: 'c2', key: 'k' },
-      { kind: 'clockJump', atMs: 4_000, forMs: 12_000, node: 'n2', offMs: 210_000 },
+      { kind: 'clockJump', isBelieved: true, atMs: 4_000, forMs: 12_000, node: 'n2', offMs: 210_000 },
     ]
     const plan = planWith({ seed: 1, nodes: 3, clients: 2, lengthMs: 16_000, steps })
     const memory = { limitsBytes: [], backlogBytesMax: 1, backlogKeepMs: 3_000, evictPrefixes: [] }

@@ -8,7 +8,8 @@ export function endedTokens(): Checker {
     id: 'I27',
     rule: 'a node takes no write of a client whose token has ended or belongs to a dropped secret',
     handles: { inputs: ['write'] },
-    stepped({ name, tokenEndMs }, { wallMs }) {
+    stepped({ name, tokenEndMs, clock }) {
+      const wallMs = clock.wallMs()
       if (tokenEndMs === undefined || wallMs < tokenEndMs) return
       throw new Violation(
         checker,

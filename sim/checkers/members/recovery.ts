@@ -15,11 +15,13 @@ import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 const POLL_MS = 100
 /** Enough for a node to link to all members. */
 const RETRY_MS = 2_000
+/** Agreed calls may pause for `maxClockSkewMs` and a few seconds after a voter has believed a clock that was far ahead. */
+const PAUSE_MS = 65_000
 /** The share of runs that end with the shutdown of a node. */
 const STOPPED_SHARE = 0.25
 /** Peers wait three seconds for the restart of a node without a disk, and act at their next heartbeat. */
 const FORGOTTEN_WITHIN_MS = 5_000
-/** The staleness of a healthy cluster is about a second. Differences between the clocks add to it. */
+/** The staleness of a healthy cluster is about a second. A member whose clock is behind adds one or two. */
 const STALENESS_MS_MAX = 5_000
 
 export class Recovery extends SceneChecker {
@@ -54,7 +56,7 @@ export class Recovery extends SceneChecker {
         })
       }
     }
-    const untilMs = world.nowMs + 2 * CALL_MS
+    const untilMs = world.nowMs + 2 * CALL_MS + (this.scene.wasAnyClockFarAhead ? PAUSE_MS : 0)
     while (pending.size > 0 && failures.length === 0 && world.nowMs < untilMs) yield world.nowMs + POLL_MS
     const [failure] = [...failures, ...[...pending].map((what) => `${what} gets no answer`)]
     if (failure !== undefined) throw this.broken(failure)
@@ -99,6 +101,7 @@ export class Recovery extends SceneChecker {
       if (typeof failure !== 'object') done(failure)
       // The calls of many nodes can exceed the small limits of a scenario. A lasting refusal ends as "no answer".
       else if (failure.code === 'ERR_OVERLOADED' && limits === SMALL_LIMITS) retry(isLinking)
+      else if (failure.code === 'ERR_NO_MAJORITY' && this.scene.wasAnyClockFarAhead) retry(isLinking)
       else if (failure.code === 'ERR_UNREACHABLE' && isLinking && call.needsAllLinks) retry(false)
       else done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
     }
@@ -110,11 +113,9 @@ export class Recovery extends SceneChecker {
   }
 
   #wrongStaleness(): string | undefined {
-    const offsetsMs = this.scene.nodes.map(({ clock }) => clock.offMs)
-    const stalenessMsMax = STALENESS_MS_MAX + Math.max(...offsetsMs) - Math.min(...offsetsMs)
     for (const { name, host } of this.scene.nodes) {
       const stalenessMs = host?.reads.stalenessMs() ?? Number.POSITIVE_INFINITY
-      if (stalenessMs > stalenessMsMax) return `${name} refuses reads with maxStaleness: it reports ${stalenessMs} ms`
+      if (stalenessMs > STALENESS_MS_MAX) return `${name} refuses reads with maxStaleness: it reports ${stalenessMs} ms`
     }
     return undefined
   }

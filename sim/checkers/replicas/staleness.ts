@@ -30,12 +30,9 @@ export class Staleness extends SceneChecker implements Checker {
   /** Nodes that have not reported a small staleness since the end of the run. */
   readonly #awaited = new Set<SimNode>()
   #finishedMs = Number.POSITIVE_INFINITY
-  /** Whether the wall clock of any node has been wrong in this run. Its timestamps move the clocks of the others. */
-  #hasClockErred = false
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
     const { ledger, world } = this.scene
-    this.#hasClockErred ||= node.clock.offMs !== 0
     this.#delays.noteOwn(node, world.nowMs)
     const hasHeartbeat = input.kind === 'message' && this.#delays.mayBringHeartbeat(node, input.message)
     if (hasHeartbeat) this.#delays.noteReceived(node, input.from, world.nowMs)
@@ -55,8 +52,7 @@ export class Staleness extends SceneChecker implements Checker {
 
   sample(): void {
     for (const { node, replica } of serving(this.scene.nodes)) {
-      const now = { wallMs: node.clock.wallMs(), monoMs: node.clock.monoMs() }
-      this.#hasClockErred ||= node.clock.offMs !== 0
+      const now = node.now()
       this.#checkBound(node, replica, now)
       if (this.#awaited.has(node)) this.#checkCalm(node, replica.stalenessMs(now))
     }
@@ -84,7 +80,7 @@ export class Staleness extends SceneChecker implements Checker {
       const errorMs = world.nowMs - acceptedMs - stalenessMs - ROUNDING_MS
       if (errorMs <= 0) continue
       const unmeasurableMs = this.#delays.unmeasurableMs(node, member.heartbeat.origin, acceptedMs, world.nowMs)
-      if (this.isExempt('delayHiddenByWrongClock', this.#hasClockErred && errorMs <= unmeasurableMs)) continue
+      if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
       if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, member.heartbeat.origin))) continue
       const ageMs = Math.round(world.nowMs - acceptedMs)
       throw this.broken(

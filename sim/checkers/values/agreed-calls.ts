@@ -121,10 +121,10 @@ export class AgreedCalls extends SceneChecker implements Checker {
     }
   }
 
-  /** A hybrid clock may be ahead of true time only as far as the clock of some machine has been. */
+  /** A hybrid clock may be ahead of true time only as far as a clock that some node has believed. */
   #fastestUnixMs(): number {
     const { world, nodes } = this.scene
-    for (const { clock } of nodes) this.#aheadMostMs = Math.max(this.#aheadMostMs, clock.offMs, clock.aheadMostMs)
+    for (const { clock } of nodes) this.#aheadMostMs = Math.max(this.#aheadMostMs, clock.aheadMostMs)
     return Math.min(this.#latestHybridMs, SIM_EPOCH_MS + world.nowMs + this.#aheadMostMs)
   }
 
@@ -174,7 +174,7 @@ function hybridMsOf({ host }: SimNode): number {
 }
 
 function unixMsOf(node: SimNode): number {
-  return Math.max(hybridMsOf(node), node.clock.wallMs())
+  return Math.max(hybridMsOf(node), node.now().wallMs)
 }
 
 /** A lower bound on the node's clocks during the call, given that a wall clock may have been set back. */

@@ -4,6 +4,7 @@ import { AGREEMENT_BUGS } from './agreement-bugs.ts'
 import { AWAY_BUGS } from './away-bugs.ts'
 import { BOUNDARY_BUGS } from './boundary-bugs.ts'
 import { CLAIMS_BUGS } from './claims-bugs.ts'
+import { CLOCK_BUGS } from './clock-bugs.ts'
 import { COLLECTION_BUGS } from './collection-bugs.ts'
 import { DEVICE_BUGS } from './device-bugs.ts'
 import { DISK_BUGS } from './disk-bugs.ts'
@@ -34,6 +35,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   pulls: EXCHANGE_BUGS,
   'pushes and stable time': CLAIMS_BUGS,
   'order and clocks': ORDER_BUGS,
+  'jumps of clocks': CLOCK_BUGS,
   touches: TOUCH_BUGS,
   'log and encodings': DISK_BUGS,
   serving: SERVING_BUGS,

@@ -16,7 +16,7 @@ export type NodeClock = () => number
 export async function clockOfNode(admin: Pick<Admin, 'status'>): Promise<NodeClock> {
   const status = await admin.status().catch(unlessRefused)
   if (status?.nowMs === undefined) return Date.now
-  const offsetMs = status.nowMs - Date.now()
+  const offsetMs = status.nowMs - (status.clockIgnoredMs ?? 0) - Date.now()
   return () => Date.now() + offsetMs
 }
 

@@ -18,7 +18,7 @@ import type {
   TokenQuery,
 } from '../protocol/election-message.ts'
 import type { LeaseVote, QuorumReport } from '../protocol/report.ts'
-import type { LeaseInput, Now, OperatorCommand } from '../protocol/step.ts'
+import { type LeaseInput, machineMsOf, type Now, type OperatorCommand } from '../protocol/step.ts'
 import {
   CONFIGURATION_LEASE,
   type ElectionPorts,
@@ -460,7 +460,7 @@ export class Election {
 
   /** Must run before a message is handled, since it may have been queued while the machine was suspended. */
   #detectClockJump(now: Now): void {
-    const offsetMs = now.wallMs - now.monoMs
+    const offsetMs = machineMsOf(now) - now.monoMs
     const hasJumped = this.#offsetMs !== undefined && offsetMs - this.#offsetMs > CLOCK_JUMP_MS
     this.#offsetMs = offsetMs
     if (hasJumped) for (const call of [...this.#calls.values()]) call.interrupt?.(now)

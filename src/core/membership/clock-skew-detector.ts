@@ -10,7 +10,8 @@
  * wall clock has caught up. The node then accepts writes, but no value expires.
  */
 
-import type { Now } from '../protocol/step.ts'
+import type { Heartbeat } from '../protocol/message.ts'
+import { machineMsOf, type Now } from '../protocol/step.ts'
 
 /** Allows for the travel time of a heartbeat when a clock is exactly at the limit. */
 const SLACK_MS = 2_000
@@ -19,9 +20,17 @@ const FRESH_MS = 10_000
 
 export type ClockState = 'ok' | 'ahead' | 'behind' | 'stopped'
 
+/**
+ * Why this node's time may be wrong. `outvoted`: most machines show `offsetMs` plus this node's monotonic clock.
+ * `tied`: the only peer's clock is far behind.
+ */
+export type ClockDispute = { readonly kind: 'outvoted'; readonly offsetMs: number } | { readonly kind: 'tied' }
+
 interface Offset {
-  /** The peer's clock minus this node's when the heartbeat arrived; too low by its travel time. */
+  /** The peer's clock minus this machine's when the heartbeat arrived; too low by its travel time. */
   readonly ms: number
+  /** The same, relative to this node's time. */
+  readonly fromTimeMs: number
   readonly heardMs: number
 }
 
@@ -46,6 +55,9 @@ export const CLOCK_MESSAGES: Readonly<Record<ClockState, string>> = {
 
 export class ClockSkewDetector {
   state: ClockState = 'ok'
+  dispute: ClockDispute | undefined
+  /** Whether most clocks have agreed with this node's time, and it has not been set back since. */
+  #wasConfirmed = false
   readonly #limitMs: number
   readonly #offsets = new Map<string, Offset>()
 
@@ -55,7 +67,14 @@ export class ClockSkewDetector {
 
   /** Records the wall clock in a heartbeat that came directly from `peer`. */
   heard(peer: string, wallMs: number, now: Now): void {
-    this.#offsets.set(peer, { ms: wallMs - Math.floor(now.wallMs), heardMs: now.monoMs })
+    const ms = wallMs - Math.floor(machineMsOf(now))
+    this.#offsets.set(peer, { ms, fromTimeMs: wallMs - Math.floor(now.wallMs), heardMs: now.monoMs })
+  }
+
+  /** Whether the heartbeat comes from a clock that is too far behind, or has been delayed for as long. */
+  seemsBehind({ wallMs }: Heartbeat, now: Now): boolean {
+    // The first heartbeat of an earlier version has no clock.
+    return wallMs > 0 && now.wallMs - wallMs > this.#limitMs
   }
 
   forgetPeer(peer: string): void {
@@ -81,26 +100,27 @@ export class ClockSkewDetector {
 
   /** Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, in Unix ms. */
   updateState(stampMs: number, now: Now): ClockState | undefined {
-    let ahead = 0
-    let behind = 0
-    let heard = 1
-    for (const { ms, heardMs } of this.#offsets.values()) {
-      if (now.monoMs - heardMs > FRESH_MS) continue
-      heard++
-      if (stampMs - (now.wallMs + ms) > this.#limitMs) ahead++
-      else if (ms > this.#limitMs) behind++
-    }
-    if (heard > 1 && stampMs - now.wallMs > this.#limitMs) ahead++
-    const state =
-      ahead > heard / 2
-        ? 'ahead'
-        : behind > heard / 2
-          ? 'behind'
-          : stampMs - now.wallMs > this.#limitMs
-            ? 'stopped'
-            : 'ok'
-    if (state === this.state) return undefined
-    this.state = state
-    return state
+    const fresh = [...this.#offsets.values()].filter(({ heardMs }) => now.monoMs - heardMs <= FRESH_MS)
+    const clocksMs = [now.wallMs, ...fresh.map(({ fromTimeMs }) => now.wallMs + fromTimeMs)]
+    const slower = clocksMs.filter((ms) => stampMs - ms > this.#limitMs).length
+    const faster = clocksMs.filter((ms) => ms - now.wallMs > this.#limitMs && stampMs - ms <= this.#limitMs).length
+    const isMost = (count: number): boolean => fresh.length > 0 && count > clocksMs.length / 2
+    const isStopped = stampMs - now.wallMs > this.#limitMs
+    const former = this.state
+    if (isMost(slower)) this.state = 'ahead'
+    else if (isMost(faster)) this.state = 'behind'
+    else this.state = isStopped ? 'stopped' : 'ok'
+    if (isStopped) this.#wasConfirmed = false
+    else if (isMost(clocksMs.length - slower - faster)) this.#wasConfirmed = true
+    this.dispute = this.#disputeOf(clocksMs, slower, now)
+    return this.state === former ? undefined : this.state
+  }
+
+  #disputeOf(clocksMs: readonly number[], slower: number, now: Now): ClockDispute | undefined {
+    // Clocks that were right and are now ahead have jumped, whatever their number.
+    const isOutvoted = this.state === 'ahead' || (this.state === 'behind' && !this.#wasConfirmed)
+    if (!isOutvoted) return clocksMs.length === 2 && slower > 0 ? { kind: 'tied' } : undefined
+    const medianMs = clocksMs.toSorted((one, other) => one - other)[Math.floor(clocksMs.length / 2)] ?? now.wallMs
+    return { kind: 'outvoted', offsetMs: medianMs - now.monoMs }
   }
 }

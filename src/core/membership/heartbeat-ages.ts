@@ -50,9 +50,16 @@ export class HeartbeatAges {
   /** Later heartbeats, oldest first. */
   readonly #uncovered: UncoveredHeartbeat[] = []
   #hasRecentHeartbeat = false
+  /** This node's time when it sent the latest answered probe, until the next heartbeat arrives. */
+  #probedAtMs: number | undefined
+  /** The member's timestamps are at least this far behind this node's time. */
+  #behindMs = 0
 
   /** Records a heartbeat that is newer than all before. `coveredTime` is the version vector's entry for its run. */
-  receive({ wallMs, lastWrite }: Heartbeat, source: HeartbeatSource, coveredTime: number, nowMs: number): void {
+  receive(heartbeat: Heartbeat, source: HeartbeatSource, coveredTime: number, nowMs: number): void {
+    const { wallMs, lastWrite, closedTime } = heartbeat
+    if (this.#probedAtMs !== undefined) this.#behindMs = Math.max(0, this.#probedAtMs - unixMsFromHlc(closedTime) - 1)
+    this.#probedAtMs = undefined
     const isFirst = this.#latestWallMs === undefined
     if (source === 'member' || (source === 'peerThatHearsIt' && !isFirst)) this.#hasRecentHeartbeat = true
     const byMembersClockMs = this.#latestMs + this.#elapsedUntil(wallMs)
@@ -66,11 +73,13 @@ export class HeartbeatAges {
   }
 
   /**
-   * The member has answered a probe that this node sent at `sentMs`, so all heartbeats that follow are younger. This
-   * corrects the ages after the member's clock has stood still or was set back.
+   * The member has answered a probe that this node sent at the time `sent`, so all heartbeats that follow are younger.
+   * This corrects the ages after the member's clock has stood still or was set back, and tells a clock that is behind
+   * from a slow link.
    */
-  probeAnswered(sentMs: number): void {
-    this.#nextAfterMs = sentMs
+  probeAnswered(sent: Now): void {
+    this.#nextAfterMs = sent.monoMs
+    this.#probedAtMs = sent.wallMs
   }
 
   /**
@@ -79,7 +88,7 @@ export class HeartbeatAges {
    * remains valid when clocks differ.
    */
   lagMs(coveredTime: number, now: Now): number {
-    const byTimestampsMs = now.wallMs - unixMsFromHlc(coveredTime)
+    const byTimestampsMs = now.wallMs - unixMsFromHlc(coveredTime) - this.#behindMs
     const byHeartbeatsMs = this.coveredAgeMs(coveredTime, now.monoMs)
     return Math.max(byTimestampsMs, byHeartbeatsMs)
   }

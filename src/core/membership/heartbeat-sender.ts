@@ -6,7 +6,7 @@
 
 import { invariant } from '../errors.ts'
 import { type VectorEntries, VersionVector } from '../model/version-vector.ts'
-import type { Now } from '../protocol/step.ts'
+import { machineMsOf, type Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { MembershipContext } from './membership-context.ts'
 
@@ -35,7 +35,8 @@ export class HeartbeatSender {
     const { coverage } = state
     const { raisedOrigins, members } = membership
     if (linked.size > 0 || members.size === 0) run.notePresence(now)
-    const closedTime = state.clock.now(now.wallMs)
+    // Peers adopt the closed time, and none has confirmed the clock of a new node before its first link.
+    const closedTime = isJoining && linked.size === 0 ? effects.heartbeat.closedTime : state.clock.now(now.wallMs)
     if (!isJoining && coverage.closeUpTo(origin, closedTime)) raisedOrigins.add(origin)
     const versionVector = [...raisedOrigins].map((one) => [one, coverage.versionVector.get(one)] as const)
     raisedOrigins.clear()
@@ -59,7 +60,7 @@ export class HeartbeatSender {
       localStableTime:
         !isDurable || isJoining ? -1 : isRenewed ? members.localStableTimeOf(durable, origin) : former.localStableTime,
       viewHash: isRenewed ? members.viewHashOf(this.#vectorToHash(durable), origin) : former.viewHash,
-      wallMs: Math.max(0, Math.floor(now.wallMs)),
+      wallMs: Math.max(0, Math.floor(machineMsOf(now))),
       forgottenHash: membership.forgottenRuns.hash(),
       joining: isJoining,
       incarnation: former.incarnation,

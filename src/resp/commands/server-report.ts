@@ -128,7 +128,7 @@ const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports)
   Errorstats: ({ shared }) => shared.counts.errorLines(),
   Cluster: () => [['cluster_enabled', 0]],
   Keyspace: ({ shared }, { sizes }) => {
-    const nowMs = shared.clock.wallMs()
+    const nowMs = shared.api.reads.nowMs()
     return sizes().map(({ database, keys, expiring, averageExpiry = nowMs }) => {
       const averageTtlMs = Math.max(0, Math.round(averageExpiry - nowMs))
       return `db${database}:keys=${keys},expires=${expiring},avg_ttl=${averageTtlMs}`

@@ -45,7 +45,7 @@ function replyNothing({ writer }: RespSession, args: Args, name: string): void {
 }
 
 function time({ shared, writer }: RespSession): void {
-  const nowMs = Math.floor(shared.clock.wallMs())
+  const nowMs = Math.floor(shared.api.reads.nowMs())
   writer.texts([String(Math.floor(nowMs / 1_000)), String((nowMs % 1_000) * 1_000)])
 }
 

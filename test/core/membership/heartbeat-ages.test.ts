@@ -92,7 +92,7 @@ describe("the age of a member's heartbeat", () => {
 
   it("is corrected by a probe after the member's clock has stalled", () => {
     const ages = calibrated()
-    ages.probeAnswered(30_000)
+    ages.probeAnswered({ monoMs: 30_000, wallMs: 0 })
     ages.receive(heartbeatAt(2_000), 'member', 0, 30_400)
     expect(ages.coveredAgeMs(0, 30_400)).toBeCloseTo(400, WITHIN_50_MS)
   })

@@ -60,6 +60,19 @@ describe('the staleness while the members change', () => {
   })
 })
 
+describe('the staleness beside a member whose clock is five minutes behind', () => {
+  it('is small once the member has answered a probe', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const slow = ReplicaBench.ready('c', { wallMs: a.wallMs - 300_000 })
+    linkAll(a, b, slow)
+    deliverAll(a, b, slow)
+    runHeartbeats(3, a, b, slow)
+    expect(stalenessOf(a)).toBeLessThan(4_000)
+    a.advance(60_000)
+    expect(stalenessOf(a)).toBeGreaterThanOrEqual(60_000)
+  })
+})
+
 describe('the staleness after a write ahead of the clock', () => {
   it.each([
     { when: 'the write is not durable yet', isDurable: false, heartbeatsPerRelay: 1 },

@@ -40,5 +40,12 @@ export const put = (atMs: number, key: string): Step => ({
   key,
   value: `${key} at ${atMs}`,
 })
-export const ahead: Step = { kind: 'clockJump', atMs: 2_000, forMs: 1_000, node: 'n1', offMs: 3 * DAY_MS }
+export const ahead: Step = {
+  kind: 'clockJump',
+  isBelieved: true,
+  atMs: 2_000,
+  forMs: 1_000,
+  node: 'n1',
+  offMs: 3 * DAY_MS,
+}
 export const reset: Step = { kind: 'resetClock', atMs: 4_000, forMs: 0, node: 'n1' }

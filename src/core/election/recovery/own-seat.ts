@@ -4,7 +4,7 @@
  * (`SeatCheck`), and then what the seat has promised (`SeatRecovery`).
  */
 
-import { HLC_PER_MS, unixMsFromHlc } from '../../model/hybrid-clock.ts'
+import { HLC_PER_MS, hlcFromUnixMs, unixMsFromHlc } from '../../model/hybrid-clock.ts'
 import type {
   ElectionChange,
   Hold,
@@ -17,7 +17,7 @@ import type {
   SeatHolder,
   SnapshotQuery,
 } from '../../protocol/election-message.ts'
-import type { Now } from '../../protocol/step.ts'
+import { machineMsOf, type Now } from '../../protocol/step.ts'
 import { decodeConfiguration, firstConfigurationLease } from '../base/configuration.ts'
 import {
   COMMAND_MS_MAX,
@@ -376,7 +376,9 @@ export class OwnSeat {
   #recover(seat: number, now: Now, witnesses?: Witnesses): void {
     if (this.#voter !== undefined) this.#voter.isVoting = false
     const { self, node, voters } = this.#ports
-    const incarnationByClock = voters.laterIncarnation(seat, this.#ports.timestamp(now))
+    // A starting node takes its time from its log, which may have been rolled back.
+    const time = Math.max(this.#ports.timestamp(now), hlcFromUnixMs(machineMsOf(now)))
+    const incarnationByClock = voters.laterIncarnation(seat, time)
     // The rule `successor`: another node may have taken the seat since the witnesses answered, and must outrank this
     // one.
     const incarnation = witnesses === undefined ? incarnationByClock : voters.nextIncarnation(seat)

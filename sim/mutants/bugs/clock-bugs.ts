@@ -1,0 +1,65 @@
+/** Bugs in the filter for jumps of a machine's clock. */
+
+import type { Mutant } from './mutant.ts'
+
+const FILTER = { checker: 'I46', scenario: 'wrong-clocks', file: 'src/host/clock/jump-filter.ts' }
+
+export const CLOCK_BUGS: readonly Mutant[] = [
+  {
+    ...FILTER,
+    id: 'clock-jump-believed',
+    rule: 'jump',
+    text: 'A node follows every jump of its clock.',
+    find: 'this.#ignoredMs += jumpMs',
+    replace: '',
+  },
+  {
+    ...FILTER,
+    id: 'clock-confirmed-by-half',
+    rule: 'ahead',
+    text: 'In a cluster of two, a node lets its own clock confirm a jump ahead.',
+    find: 'const { low } = this.#witnesses',
+    replace: 'const { high: low } = this.#witnesses',
+  },
+  {
+    ...FILTER,
+    id: 'clock-set-back-believed',
+    rule: 'back',
+    text: 'A node follows its clock when it is set back.',
+    find: 'isConfirmed ? 0 : this.#ignoredMs',
+    replace: '0',
+  },
+  {
+    ...FILTER,
+    id: 'clock-witnesses-expire',
+    rule: 'witnesses',
+    text: 'A node that is cut off believes a jump that the members had contradicted.',
+    find: 'heardMs > jumpedMs + QUEUED_MS',
+    replace: 'heardMs > elapsedMs - 1500',
+  },
+  {
+    ...FILTER,
+    id: 'clock-believed-at-start',
+    rule: 'start',
+    text: "A restarting node begins with its machine's clock.",
+    find: 'Math.max(0, this.#clock.wallMs() - loggedMs)',
+    replace: '0',
+  },
+  {
+    ...FILTER,
+    id: 'clock-of-birth-escapes',
+    rule: 'start',
+    text: 'A new node keeps the run that it has begun with a wrong clock.',
+    file: 'src/core/replica.ts',
+    find: 'this.#identity.correctBirth(heartbeat, now)',
+    replace: '{}',
+  },
+  {
+    ...FILTER,
+    id: 'clock-of-one-member-adopted',
+    rule: 'tie',
+    text: 'A starting node prefers the clock of a single member to its own.',
+    find: "const { high } = this.#witnesses.medians('reachedOffsetMs'",
+    replace: "const { low: high } = this.#witnesses.medians('reachedOffsetMs'",
+  },
+]

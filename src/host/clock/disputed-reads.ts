@@ -1,0 +1,114 @@
+/**
+ * Refuses reads whose answer depends on a wrong clock. A node that has believed such a clock would otherwise report
+ * that valid values do not exist, or return expired ones. A value is *disputed* if it has expired by only one of two
+ * times: that of this node, and that of the members. All other values stay readable.
+ */
+
+import { HearsayError } from '../../core/errors.ts'
+import { CLOCK_ADVICE } from '../../core/membership/clock-skew-detector.ts'
+import type { Entry } from '../../core/model/entry.ts'
+import { collectionKeyOf } from '../../core/model/hidden-key.ts'
+import { unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
+import type { KeyRange } from '../../core/model/key-range.ts'
+import { nameOf } from '../../core/model/origin.ts'
+import type { Now } from '../../core/protocol/step.ts'
+import type { Replica } from '../../core/replica.ts'
+
+/** A range with more entries is refused if any value of the store is disputed. */
+const CHECKED_ENTRIES_MAX = 1_000
+
+export class DisputedReads {
+  readonly #replica: () => Replica
+  readonly #now: () => Now
+
+  constructor(replica: () => Replica, now: () => Now) {
+    this.#replica = replica
+    this.#now = now
+  }
+
+  /** False while the clocks agree, so that callers need not collect their keys. */
+  get isPossible(): boolean {
+    return this.#replica().clockSkewDetector.dispute !== undefined
+  }
+
+  /** Throws `ERR_CLOCK_SKEW` if the value is disputed. */
+  checkKey(key: string): void {
+    if (!this.isPossible) return
+    const { visible, store } = this.#replica()
+    const entry = visible.merged(key) ?? store.held(key)
+    if (entry !== undefined && this.#isDisputed(entry, this.#contraryTimeMs(entry))) throw this.#error()
+  }
+
+  /** Throws `ERR_CLOCK_SKEW` if a value in the range is disputed. */
+  checkRange(range: KeyRange): void {
+    const refusal = this.refusalOfRange(range)
+    if (refusal !== undefined) throw refusal
+  }
+
+  /** One peer cannot outvote this node, so only a majority stops scans and watches. */
+  refusalOfRange(range: KeyRange): HearsayError | undefined {
+    const { clockSkewDetector, visible } = this.#replica()
+    const { dispute } = clockSkewDetector
+    if (dispute?.kind !== 'outvoted') return undefined
+    const contraryMs = this.#now().monoMs + dispute.offsetMs
+    const owner = visible.merged(collectionKeyOf(range) ?? '')
+    if (owner !== undefined) return this.#isDisputed(owner, contraryMs) ? this.#error() : undefined
+    let checked = 0
+    let isDisputed = false
+    visible.walk(range, false, (entry) => {
+      checked++
+      isDisputed = checked > CHECKED_ENTRIES_MAX ? this.#isAnyDisputed(contraryMs) : this.#isDisputed(entry, contraryMs)
+      return !isDisputed && checked <= CHECKED_ENTRIES_MAX
+    })
+    return isDisputed ? this.#error() : undefined
+  }
+
+  /** Whether this node refuses some reads, and a member with correct timestamps can serve them instead. */
+  get shouldBeAvoided(): boolean {
+    const { clockSkewDetector, members, linked, options } = this.#replica()
+    const { dispute } = clockSkewDetector
+    if (dispute?.kind !== 'outvoted') return false
+    const contraryMs = this.#now().monoMs + dispute.offsetMs
+    const hasCorrectTime = (peer: string): boolean =>
+      Math.abs(unixMsFromHlc(members.get(peer)?.heartbeat.closedTime ?? 0) - contraryMs) <= options.maxClockSkewMs
+    return [...linked].some(hasCorrectTime) && this.#isAnyDisputed(contraryMs)
+  }
+
+  /** The time of the majority. Without a majority, a value should live as long as the clock of its author says. */
+  #contraryTimeMs({ origin }: Entry): number | undefined {
+    const { clockSkewDetector, members, options } = this.#replica()
+    const { dispute } = clockSkewDetector
+    if (dispute?.kind === 'outvoted') return this.#now().monoMs + dispute.offsetMs
+    const author = members.get(nameOf(origin))?.heartbeat
+    if (dispute === undefined || author?.origin !== origin) return undefined
+    const authorMs = unixMsFromHlc(author.closedTime)
+    return this.#ownMs - authorMs > options.maxClockSkewMs ? authorMs : undefined
+  }
+
+  #isDisputed({ key, kind, expiresAt }: Entry, contraryMs: number | undefined): boolean {
+    if (contraryMs === undefined) return false
+    // The tombstone of a merged value does not say whether the value has expired, or when.
+    if (kind === 'tombstone') return this.#replica().values.families.has(key)
+    if (expiresAt === undefined) return false
+    const hasExpiredHere = expiresAt <= this.#ownMs
+    const hasExpiredThere = expiresAt <= contraryMs
+    return hasExpiredHere !== hasExpiredThere
+  }
+
+  #isAnyDisputed(contraryMs: number): boolean {
+    const { store } = this.#replica()
+    const [hidden] = store.lapsedAfter(contraryMs)
+    return hidden !== undefined || store.nextExpiry <= contraryMs
+  }
+
+  get #ownMs(): number {
+    return this.#replica().readMs(this.#now())
+  }
+
+  #error(): HearsayError {
+    const advice = CLOCK_ADVICE[this.#replica().clockSkewDetector.state] || '; correct the clock that is wrong'
+    const reason =
+      "this node cannot tell whether a value has expired, because its time differs from the members' clocks"
+    return new HearsayError('ERR_CLOCK_SKEW', reason + advice)
+  }
+}
