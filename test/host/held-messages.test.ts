@@ -98,7 +98,7 @@ it('drops messages that would have to wait when the queue is full, but delivers 
 it("a message waits for a third node's write although the clock of its publisher is far ahead", async () => {
   const { error } = await simulate({
     seconds: 10,
-    faults: [{ kind: 'clockJump', atMs: 4_000, forMs: 5_000, node: 'n2', offMs: 3_600_000 }],
+    faults: [{ kind: 'clockJump', atMs: 4_000, forMs: 5_000, node: 'n2', offMs: 3_600_000, isBelieved: true }],
     async workload(cluster) {
       const subscriber = cluster.connect('n3')
       const received = subscriber.subscribe('news')[Symbol.asyncIterator]().next()
