@@ -145,8 +145,8 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   gauge(
     'hearsay_stable_time_lag_seconds',
     'Age of the stable time, up to which every member has all writes on its disk.',
-    ({ status }) =>
-      seconds(status.stableTimeMs === undefined ? undefined : Math.max(0, status.nowMs - status.stableTimeMs)),
+    ({ status: { nowMs, clockIgnoredMs = 0, stableTimeMs } }) =>
+      seconds(stableTimeMs === undefined ? undefined : Math.max(0, nowMs - clockIgnoredMs - stableTimeMs)),
   ),
   counter(
     'hearsay_reads_total',

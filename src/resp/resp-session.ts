@@ -442,7 +442,7 @@ export class RespSession implements Subscriber, Holder {
       const { notReady } = this.shared.api
       if (notReady !== undefined) throw notReady
       if (!this.hasDatabase) throw new RespError('ERR DB index is out of range')
-      checkUndisputed(this.shared.api.reads, args, this.keys)
+      if (flags.includes('readonly')) checkUndisputed(this.shared.api.reads, args, this.keys)
       this.hasUsedKeys = true
       if (this.transaction.isOpen && flags.includes('denyoom')) this.#checkMemoryLimit()
     }

@@ -17,15 +17,19 @@ import { SIM_EPOCH_MS } from '../../time/world.ts'
 const EARLY_MS_MAX = 2_010
 /** A node may believe a shorter jump back, because delayed heartbeats seem to confirm it. */
 const BACK_MS_MIN = 60_000
-/** A member contradicts a clock if it was heard this recently, or this long after the clock was set. */
+/** A member contradicts a clock if it was heard this recently, or this long after the node could notice the jump. */
 const RECENT_MS = 2_400
 const AFTER_JUMP_MS = 1_500
+const PAUSE_MS = 400
 
 interface Process {
   /** Member → its latest heartbeat, and the true time at which that arrived from the member itself. */
   readonly heard: Map<string, { readonly heartbeat: Heartbeat; readonly atMs: number }>
   /** How far the node's time was ahead of true time at its latest step; `undefined` until it has served. */
   offMs: number | undefined
+  /** The true times of its latest step, and of the end of its latest pause. */
+  steppedMs: number
+  resumedMs: number
 }
 
 export class BelievedClocks extends SceneChecker implements Checker {
@@ -44,7 +48,13 @@ export class BelievedClocks extends SceneChecker implements Checker {
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
     const { world } = this.scene
     if (node.host === undefined) return
-    const process = getOrInsert(this.#processes, node.host, (): Process => ({ heard: new Map(), offMs: undefined }))
+    const process = getOrInsert(
+      this.#processes,
+      node.host,
+      (): Process => ({ heard: new Map(), offMs: undefined, steppedMs: world.nowMs, resumedMs: world.nowMs }),
+    )
+    if (world.nowMs - process.steppedMs > PAUSE_MS) process.resumedMs = world.nowMs
+    process.steppedMs = world.nowMs
     if (node.isServing) {
       const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
@@ -93,8 +103,9 @@ export class BelievedClocks extends SceneChecker implements Checker {
     return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, this.#loggedLeadMs.get(node) ?? 0)
   }
 
-  #witnessesOf({ host, clock }: SimNode, { heard }: Process): readonly string[] {
-    const sinceMs = Math.min(this.scene.world.nowMs - RECENT_MS, clock.changedMs + AFTER_JUMP_MS)
+  #witnessesOf({ host, clock }: SimNode, { heard, resumedMs }: Process): readonly string[] {
+    const noticedMs = Math.max(clock.changedMs, resumedMs)
+    const sinceMs = Math.min(this.scene.world.nowMs - RECENT_MS, noticedMs + AFTER_JUMP_MS)
     const isWitness = (name: string, atMs: number): boolean =>
       atMs > sinceMs && (host?.replica.members.get(name)?.knownMs ?? Number.POSITIVE_INFINITY) <= clock.monoMsAt(atMs)
     return [...heard].filter(([name, { atMs }]) => isWitness(name, atMs)).map(([name]) => name)

@@ -30,11 +30,11 @@ export const revoke: Verb = defineVerb({
     const client = await clientOf(args, io)
     // Any node may have just issued a token, so use the fastest clock among the nodes. This machine's clock is ignored:
     // if it were hours ahead, new tokens of the name would be refused for hours.
-    const { nowMs, offsetsMs } = await client.admin.status()
+    const { nowMs, offsetsMs, clockIgnoredMs = 0 } = await client.admin.status()
     const latestMs = nowMs + Math.max(0, ...Object.values(offsetsMs))
     const aheadMs = Date.now() - latestMs
     const key = REVOKED_PREFIX + name
-    const { until, value, ttl } = revocationOf(await client.get(key), latestMs, nowMs)
+    const { until, value, ttl } = revocationOf(await client.get(key), latestMs, nowMs - clockIgnoredMs)
     const { acks } = await client.put(key, value, { ack, ttl })
     const validFromMs = Number.isFinite(until) ? Math.ceil(until * 1_000) : undefined
     const words = [`revoked ${plain(name)}`, ...ackLines(ack, acks)].join(', ')

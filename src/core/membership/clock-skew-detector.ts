@@ -56,7 +56,7 @@ export const CLOCK_MESSAGES: Readonly<Record<ClockState, string>> = {
 export class ClockSkewDetector {
   state: ClockState = 'ok'
   dispute: ClockDispute | undefined
-  /** Whether most clocks have agreed with this node's time, and it has not been set back since. */
+  /** Whether most clocks have agreed with this node's time, and it has neither lost a link nor been set back since. */
   #wasConfirmed = false
   readonly #limitMs: number
   readonly #offsets = new Map<string, Offset>()
@@ -79,6 +79,8 @@ export class ClockSkewDetector {
 
   forgetPeer(peer: string): void {
     this.#offsets.delete(peer)
+    // A machine that was paused with its clocks notices only that its links have broken.
+    this.#wasConfirmed = false
   }
 
   /** Peer → how far its clock is ahead of this node's, in ms. */

@@ -10,6 +10,8 @@ export const HLC_EPOCH_MS = 1_577_836_800_000
 export const HLC_PER_MS = 4096
 /** The greatest valid time. */
 export const HLC_MAX: number = Number.MAX_SAFE_INTEGER
+/** Clocks that differ by no more than this agree. It covers the age of the heartbeat in a hello. */
+export const CLOCK_TOLERANCE_MS = 2_000
 
 /** The first HLC of a Unix millisecond. Times before 2020 count as 2020. */
 export function hlcFromUnixMs(unixMs: number): number {

@@ -2,20 +2,24 @@
  * Derives the time of a node from the clock of its machine. A timestamp cannot be taken back, so the node ignores a jump
  * of that clock until most clocks confirm it. Invariant: the node's time lies between the course that it had and the
  * machine's clock. `README.md` explains the rules.
+ *
+ * *Elapsed time* is the monotonic clock plus the suspensions of the machine. *Running time* leaves out the stalls of the
+ * process instead, because a peer is not silent while nobody listens.
  */
 
+import { CLOCK_TOLERANCE_MS } from '../../core/model/hybrid-clock.ts'
 import type { Clock, Logger } from '../../core/ports.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
-import { Witnesses } from './witnesses.ts'
+import { PeerClocks } from './peer-clocks.ts'
 
-/** A smaller jump is believed. This also covers the age of the heartbeat in a hello. */
-export const TOLERANCE_MS = 2_000
-/** A peer that has been silent for this long is no witness of a new jump. */
+/** The clock of a peer that has been silent for this long does not count for a new jump. */
 const SILENT_MS = 10_000
-/** How long the node waits for the heartbeat of a witness. */
+/** How long the node waits for the heartbeats of its peers after a jump. */
 const WAIT_MS = 3_000
 /** A heartbeat that arrives this soon after a jump may have waited in a socket while the machine was paused. */
 const QUEUED_MS = 1_000
+/** A longer time between two ticks is a stall. */
+const TICK_MS_MAX = 500
 
 const IGNORING_TEXT =
   "The other members contradict this machine's clock: the node keeps its own time until the clock is corrected; run NTP"
@@ -24,50 +28,60 @@ const FOLLOWING_TEXT = "The node follows this machine's clock again"
 /**
  * - `following`: the node's time is the machine's clock.
  * - `starting`: the node admits no clients yet, and uses only the time that its log or its peers have reached.
- * - `ignoring`: the clock has jumped at `jumpedMs`, in elapsed time.
+ * - `waiting`: the clock has jumped at `jumpedMs`, in running time, and the node waits for new heartbeats.
+ * - `ignoring`: the peers have contradicted the clock.
  */
 type State =
-  | { readonly kind: 'following' }
+  | { readonly kind: 'following' | 'ignoring' }
   | { readonly kind: 'starting'; readonly hasLoggedTime: boolean }
-  | { readonly kind: 'ignoring'; readonly jumpedMs: number }
+  | { readonly kind: 'waiting'; readonly jumpedMs: number }
 
 export class JumpFilter {
   readonly #clock: Clock
   readonly #logger: Pick<Logger, 'info' | 'warn'>
-  readonly #witnesses = new Witnesses()
+  readonly #peerClocks = new PeerClocks()
   #state: State = { kind: 'following' }
   /** The machine's clock minus the node's time. */
   #ignoredMs = 0
   /** The machine's clock minus the elapsed time, at the latest reading. */
   #machineOffsetMs: number
-  /** *Elapsed time* is the monotonic clock plus this, so it includes the time in which the machine was suspended. */
+  /** The elapsed time minus the monotonic clock. */
+  #sleptMs = 0
+  /** The value of `Clock.suspendedMs` at the latest jump. */
   #suspendedMs: number
+  #runningMs = 0
+  /** The monotonic time of the latest tick. */
+  #tickedMs: number
   #hasWarned = false
 
   constructor(clock: Clock, logger: Pick<Logger, 'info' | 'warn'>) {
     this.#clock = clock
     this.#logger = logger
     this.#suspendedMs = clock.suspendedMs?.() ?? 0
-    this.#machineOffsetMs = clock.wallMs() - clock.monoMs() - this.#suspendedMs
+    this.#tickedMs = clock.monoMs()
+    this.#machineOffsetMs = clock.wallMs() - this.#tickedMs
   }
 
   /** The time of the node for one reading of the machine's clocks, in Unix ms. */
   timeAt(machineMs: number, monoMs: number): number {
-    const formerOffsetMs = this.#machineOffsetMs
-    this.#machineOffsetMs = machineMs - monoMs - this.#suspendedMs
-    if (Math.abs(this.#machineOffsetMs - formerOffsetMs) > TOLERANCE_MS) this.#noteJump(formerOffsetMs, monoMs)
+    const offsetMs = machineMs - monoMs - this.#sleptMs
+    const jumpMs = offsetMs - this.#machineOffsetMs
+    this.#machineOffsetMs = offsetMs
+    if (Math.abs(jumpMs) > CLOCK_TOLERANCE_MS) this.#noteJump(jumpMs)
     return machineMs - this.#ignoredMs
   }
 
   /** How far the machine's clock is ahead of the node's time; `undefined` unless the node ignores a jump. */
   get ignoredMs(): number | undefined {
-    return this.#state.kind === 'ignoring' ? Math.round(this.#ignoredMs) : undefined
+    const { kind } = this.#state
+    return kind === 'waiting' || kind === 'ignoring' ? Math.round(this.#ignoredMs) : undefined
   }
 
   /** How far the node's time is behind if the latest jump was really a pause of the machine. */
   get possiblePauseMs(): number {
-    if (this.#state.kind !== 'ignoring' || this.#ignoredMs < 0) return 0
-    return this.#witnesses.isAnyHeardAfter(this.#state.jumpedMs + QUEUED_MS) ? 0 : Math.ceil(this.#ignoredMs)
+    const state = this.#state
+    const isUndecided = state.kind === 'waiting' && this.#peerClocks.isAnySilentSince(state.jumpedMs + QUEUED_MS)
+    return isUndecided ? Math.max(0, Math.ceil(this.#ignoredMs)) : 0
   }
 
   /** The rule `start`. `loggedMs` is the latest time in the log, or `undefined` if the node has never been a member. */
@@ -80,34 +94,38 @@ export class JumpFilter {
 
   /** The rule `tie`. Called before the node admits its first client. */
   finishStart(): void {
+    this.#readClocks()
     if (this.#state.kind !== 'starting') return
-    const elapsedMs = this.#readClocks()
-    const { high } = this.#witnesses.medians('reachedOffsetMs', this.#machineOffsetMs)
-    const isOutvoted = high < this.#machineOffsetMs - TOLERANCE_MS
-    if (!isOutvoted) {
-      this.followMachine()
-      return
-    }
-    // All witnesses have spoken since the machine got this time.
-    this.#state = { kind: 'ignoring', jumpedMs: Number.NEGATIVE_INFINITY }
-    this.#judge(elapsedMs)
+    const { high } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
+    const isOutvoted = high < this.#machineOffsetMs - CLOCK_TOLERANCE_MS
+    if (isOutvoted) this.#state = { kind: 'ignoring' }
+    else this.followMachine()
+    this.#judge()
   }
 
   /** Called with the heartbeat of each hello and message, before the replica receives it. */
   heard(peer: string, heartbeat: Heartbeat): void {
-    if (!this.#witnesses.isNews(peer, heartbeat)) return
-    const elapsedMs = this.#readClocks()
-    // Without a log, no time is certain to have been reached, so the first witness may also set the time back.
-    const lacksTime = this.#state.kind === 'starting' && !this.#state.hasLoggedTime && this.#witnesses.size === 0
-    if (lacksTime) this.#ignoredMs = Number.POSITIVE_INFINITY
-    this.#witnesses.add(peer, heartbeat, elapsedMs)
-    this.#judge(elapsedMs)
+    if (!this.#peerClocks.isNews(peer, heartbeat)) return
+    const monoMs = this.#readClocks()
+    const lacksTime = this.#state.kind === 'starting' && !this.#state.hasLoggedTime && this.#peerClocks.isEmpty
+    this.#peerClocks.add(peer, heartbeat, monoMs + this.#sleptMs, this.#runningMs)
+    // Without a log, no time is certain to have been reached, so the first peer may also set the time back.
+    if (lacksTime) this.#ignoredMs = this.#unconfirmedAheadMs()
+    this.#judge()
   }
 
   tick(isMember: (peer: string) => boolean): void {
-    const elapsedMs = this.#readClocks()
-    this.#witnesses.retain((_, peer) => isMember(peer))
-    this.#judge(elapsedMs)
+    const monoMs = this.#readClocks()
+    this.#runningMs += Math.min(monoMs - this.#tickedMs, TICK_MS_MAX)
+    this.#tickedMs = monoMs
+    this.#peerClocks.dropUnless(isMember)
+    const state = this.#state
+    // The rule `peers`.
+    if (state.kind === 'waiting' && this.#runningMs - state.jumpedMs >= WAIT_MS) {
+      this.#peerClocks.dropSilentSince(state.jumpedMs + QUEUED_MS)
+      this.#state = { kind: 'ignoring' }
+    }
+    this.#judge()
   }
 
   followMachine(): void {
@@ -117,62 +135,58 @@ export class JumpFilter {
     this.#hasWarned = false
   }
 
-  /** Returns the elapsed time. */
+  /** Notices a jump, and returns the monotonic time. */
   #readClocks(): number {
     const monoMs = this.#clock.monoMs()
     this.timeAt(this.#clock.wallMs(), monoMs)
-    return monoMs + this.#suspendedMs
+    return monoMs
   }
 
   /** The rules `jump` and `explained`. */
-  #noteJump(formerOffsetMs: number, monoMs: number): void {
-    const suspendedMs = this.#clock.suspendedMs?.() ?? 0
-    this.#machineOffsetMs -= suspendedMs - this.#suspendedMs
-    this.#suspendedMs = suspendedMs
-    const jumpMs = this.#machineOffsetMs - formerOffsetMs
-    if (Math.abs(jumpMs) <= TOLERANCE_MS) return
-    if (this.#isDateReplaced) {
-      this.followMachine()
-      return
-    }
-    this.#ignoredMs += jumpMs
-    const elapsedMs = monoMs + suspendedMs
-    if (this.#state.kind !== 'starting') this.#state = { kind: 'ignoring', jumpedMs: elapsedMs }
-    this.#witnesses.retain(({ heardMs }) => elapsedMs - heardMs < SILENT_MS)
-    this.#judge(elapsedMs)
+  #noteJump(jumpMs: number): void {
+    const formerSuspendedMs = this.#suspendedMs
+    this.#suspendedMs = this.#clock.suspendedMs?.() ?? 0
+    const isSuspension = jumpMs > 0 && this.#suspendedMs - formerSuspendedMs >= jumpMs - CLOCK_TOLERANCE_MS
+    if (isSuspension) {
+      this.#sleptMs += jumpMs
+      this.#machineOffsetMs -= jumpMs
+    } else if (this.#isDateReplaced) this.followMachine()
+    else this.#ignore(jumpMs)
   }
 
   get #isDateReplaced(): boolean {
     return this.#clock.isDateReplaced?.() === true
   }
 
-  #judge(elapsedMs: number): void {
-    const state = this.#state
-    if (state.kind === 'following') return
-    if (state.kind === 'starting' && this.#witnesses.size === 0) return
-    if (state.kind === 'ignoring') this.#dropSilentWitnesses(state.jumpedMs, elapsedMs)
-    this.#ignoredMs = this.#ignoredMs > 0 ? this.#unconfirmedAheadMs() : this.#unconfirmedBehindMs()
-    if (Math.abs(this.#ignoredMs) <= TOLERANCE_MS) this.followMachine()
-    else if (state.kind === 'ignoring') this.#warn()
+  #ignore(jumpMs: number): void {
+    this.#ignoredMs += jumpMs
+    if (this.#state.kind === 'following') {
+      this.#peerClocks.dropSilentSince(this.#runningMs - SILENT_MS)
+      this.#state = { kind: 'waiting', jumpedMs: this.#runningMs }
+    }
+    this.#judge()
   }
 
-  /** The rule `witnesses`. */
-  #dropSilentWitnesses(jumpedMs: number, elapsedMs: number): void {
-    if (elapsedMs - jumpedMs < WAIT_MS) return
-    this.#witnesses.retain(({ heardMs }) => heardMs > jumpedMs + QUEUED_MS)
+  /** The rule `confirm`. Without the clocks of peers, the machine's own is the majority. */
+  #judge(): void {
+    const { kind } = this.#state
+    if (kind === 'following' || (kind === 'starting' && this.#peerClocks.isEmpty)) return
+    if (this.#ignoredMs > 0) this.#ignoredMs = Math.min(this.#ignoredMs, this.#unconfirmedAheadMs())
+    else this.#ignoredMs = -Math.min(-this.#ignoredMs, this.#unconfirmedBehindMs())
+    if (Math.abs(this.#ignoredMs) <= CLOCK_TOLERANCE_MS) this.followMachine()
+    else if (kind !== 'starting') this.#warn()
   }
 
-  /** The rule `ahead`. */
+  /** How far the machine's clock is ahead of the time that most nodes have reached. */
   #unconfirmedAheadMs(): number {
-    const { low } = this.#witnesses.medians('reachedOffsetMs', this.#machineOffsetMs)
-    return Math.min(this.#ignoredMs, Math.max(0, this.#machineOffsetMs - low))
+    const { low } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
+    return Math.max(0, this.#machineOffsetMs - low)
   }
 
-  /** The rule `back`. */
+  /** How far it is behind most machines. Their heartbeats may be a little old, which must not drag the time back. */
   #unconfirmedBehindMs(): number {
-    const { high } = this.#witnesses.medians('machineOffsetMs', this.#machineOffsetMs)
-    const isConfirmed = high - this.#machineOffsetMs < -this.#ignoredMs / 2
-    return isConfirmed ? 0 : this.#ignoredMs
+    const { high } = this.#peerClocks.medians('machineOffsetMs', this.#machineOffsetMs)
+    return Math.max(0, high + QUEUED_MS - this.#machineOffsetMs)
   }
 
   #warn(): void {

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
+import { hlcFromUnixMs, CLOCK_TOLERANCE_MS as TOLERANCE_MS } from '../../../src/core/model/hybrid-clock.ts'
 import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
-import { JumpFilter, TOLERANCE_MS } from '../../../src/host/clock/jump-filter.ts'
+import { JumpFilter } from '../../../src/host/clock/jump-filter.ts'
 
 const START_MS = Date.UTC(2026, 0, 1)
 const HOUR_MS = 3_600_000
@@ -46,13 +46,23 @@ class Machine {
 
   run(seconds: number): this {
     this.filter.tick((peer) => this.members.has(peer))
-    for (let second = 0; second < seconds; second++) {
-      this.#trueMs += 1_000
-      this.#monoMs += 1_000
+    for (let tick = 0; tick < 2 * seconds; tick++) {
+      this.stall(500)
       for (const [peer, offMs] of Object.entries(this.peers)) this.hear(peer, offMs)
       this.filter.tick((peer) => this.members.has(peer))
     }
     return this
+  }
+
+  stall(ms: number): void {
+    this.#trueMs += ms
+    this.#monoMs += ms
+  }
+
+  /** NTP speeds up both clocks. */
+  slew(ms: number): void {
+    this.offMs += ms
+    this.#monoMs += ms
   }
 
   /** The monotonic clock stands still. A laptop counts the time as uptime, but a virtual machine may not. */
@@ -124,6 +134,25 @@ describe('a running node', () => {
     expect(machine.errorMs).toBe(0)
   })
 
+  it.each([45_000, -45_000])('keeps the right time while NTP gradually undoes a jump of %i ms', (offMs) => {
+    const machine = running({ a: 0, b: 0 })
+    machine.offMs = offMs
+    while (machine.offMs !== 0) {
+      machine.slew(-Math.sign(offMs) * 100)
+      expect(Math.abs(machine.run(1).errorMs)).toBeLessThanOrEqual(TOLERANCE_MS)
+    }
+    expect(machine.errorMs).toBe(0)
+  })
+
+  it('does not mistake a stall of its process for the silence of its peers', () => {
+    const machine = running({ a: 0, b: 0 })
+    machine.stall(12_000)
+    machine.offMs = HOUR_MS
+    expect(machine.errorMs).toBe(0)
+    machine.stall(5_000)
+    expect(machine.run(5).errorMs).toBe(0)
+  })
+
   it('does not follow a wrong majority', () => {
     const machine = running({ a: 0, b: 0 })
     machine.peers = { a: HOUR_MS, b: HOUR_MS }
@@ -150,8 +179,10 @@ describe('a running node', () => {
     machine.offMs = HOUR_MS
     machine.run(2).peers = {}
     expect(machine.run(600).errorMs).toBe(0)
+    machine.offMs += 3_000
+    expect(machine.run(10).errorMs).toBe(0)
     machine.members.clear()
-    expect(machine.run(1).errorMs).toBe(HOUR_MS)
+    expect(machine.run(1).errorMs).toBe(machine.offMs)
   })
 
   it('follows a replaced date immediately', () => {
@@ -177,12 +208,12 @@ describe('a node whose machine was paused', () => {
     expect(machine.errorMs).toBe(0)
   })
 
-  it('otherwise admits a possible pause until a new heartbeat gives it the right time', () => {
-    const machine = running({ a: 0, b: 0 })
+  it('otherwise admits a possible pause until new heartbeats give it the right time', () => {
+    const machine = running({ a: 0, b: 0, c: 0, d: 0 })
     machine.pause(HOUR_MS, false)
-    machine.hear('a', -HOUR_MS)
-    expect(machine.filter.possiblePauseMs).toBe(HOUR_MS)
-    machine.hear('a', 0)
+    machine.peers = { a: 0 }
+    expect(machine.run(2).filter.possiblePauseMs).toBe(HOUR_MS)
+    machine.hear('b', 0)
     expect(machine.errorMs).toBe(0)
     expect(machine.filter.possiblePauseMs).toBe(0)
   })

@@ -7,11 +7,12 @@ import { isBeforeEpoch, unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
 
 /** Both clocks are stored as offsets from this node's elapsed time, so they remain valid while time passes. */
-export interface Witness {
+interface PeerClock {
   readonly heartbeat: Heartbeat
   readonly machineOffsetMs: number
   /** The later one of the peer's machine clock and its timestamps. */
   readonly reachedOffsetMs: number
+  /** When the heartbeat arrived, in running time. */
   readonly heardMs: number
 }
 
@@ -21,11 +22,11 @@ export interface Medians {
   readonly high: number
 }
 
-export class Witnesses {
-  readonly #byPeer = new Map<string, Witness>()
+export class PeerClocks {
+  readonly #byPeer = new Map<string, PeerClock>()
 
-  get size(): number {
-    return this.#byPeer.size
+  get isEmpty(): boolean {
+    return this.#byPeer.size === 0
   }
 
   /** Every message repeats the latest heartbeat of its sender, but only the first arrival says when it was made. */
@@ -35,27 +36,27 @@ export class Witnesses {
     return !isKnown && !isBeforeEpoch(wallMs)
   }
 
-  add(peer: string, heartbeat: Heartbeat, elapsedMs: number): void {
-    const reachedMs = Math.max(heartbeat.wallMs, unixMsFromHlc(heartbeat.closedTime))
-    this.#byPeer.set(peer, {
-      heartbeat,
-      machineOffsetMs: heartbeat.wallMs - elapsedMs,
-      reachedOffsetMs: reachedMs - elapsedMs,
-      heardMs: elapsedMs,
-    })
+  add(peer: string, heartbeat: Heartbeat, elapsedMs: number, heardMs: number): void {
+    const machineOffsetMs = heartbeat.wallMs - elapsedMs
+    const reachedOffsetMs = Math.max(heartbeat.wallMs, unixMsFromHlc(heartbeat.closedTime)) - elapsedMs
+    this.#byPeer.set(peer, { heartbeat, machineOffsetMs, reachedOffsetMs, heardMs })
   }
 
-  retain(keeps: (witness: Witness, peer: string) => boolean): void {
-    for (const [peer, witness] of this.#byPeer) if (!keeps(witness, peer)) this.#byPeer.delete(peer)
+  dropUnless(isMember: (peer: string) => boolean): void {
+    for (const peer of this.#byPeer.keys()) if (!isMember(peer)) this.#byPeer.delete(peer)
   }
 
-  isAnyHeardAfter(elapsedMs: number): boolean {
-    return [...this.#byPeer.values()].some(({ heardMs }) => heardMs > elapsedMs)
+  dropSilentSince(runningMs: number): void {
+    for (const [peer, { heardMs }] of this.#byPeer) if (heardMs < runningMs) this.#byPeer.delete(peer)
   }
 
-  /** The medians of one clock of each witness, together with the clock of this machine. */
+  isAnySilentSince(runningMs: number): boolean {
+    return [...this.#byPeer.values()].some(({ heardMs }) => heardMs < runningMs)
+  }
+
+  /** The medians of one clock of each peer, together with the clock of this machine. */
   medians(clock: 'machineOffsetMs' | 'reachedOffsetMs', ownOffsetMs: number): Medians {
-    const offsetsMs = [...this.#byPeer.values()].map((witness) => witness[clock])
+    const offsetsMs = [...this.#byPeer.values()].map((peer) => peer[clock])
     const sorted = [ownOffsetMs, ...offsetsMs].sort((one, other) => one - other)
     const low = sorted[Math.floor((sorted.length - 1) / 2)] ?? ownOffsetMs
     const high = sorted[Math.floor(sorted.length / 2)] ?? ownOffsetMs
