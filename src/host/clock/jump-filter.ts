@@ -15,7 +15,7 @@ import { PeerClocks } from './peer-clocks.ts'
 /** The clock of a peer that has been silent for this long does not count for a new jump. */
 const SILENT_MS = 10_000
 /** How long the node waits for the heartbeats of its peers after a jump. */
-const WAIT_MS = 3_000
+const WAIT_MS = 4_000
 /** A heartbeat that arrives this soon after a jump may have waited in a socket while the machine was paused. */
 const QUEUED_MS = 1_000
 /** A longer time between two ticks is a stall. */

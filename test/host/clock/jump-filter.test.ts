@@ -166,11 +166,11 @@ describe('a running node', () => {
     expect(machine.logged).toEqual([])
   })
 
-  it('follows its machine after three seconds if no peer answers', () => {
+  it('follows its machine after four seconds if no peer answers', () => {
     const machine = running({ a: 0 })
     machine.peers = {}
     machine.offMs = HOUR_MS
-    expect(machine.run(2).errorMs).toBe(0)
+    expect(machine.run(3).errorMs).toBe(0)
     expect(machine.run(1).errorMs).toBe(HOUR_MS)
   })
 
@@ -223,7 +223,7 @@ describe('a node whose machine was paused', () => {
     machine.peers = {}
     machine.pause(HOUR_MS, false)
     machine.hear('a', -HOUR_MS)
-    expect(machine.run(3).errorMs).toBe(0)
+    expect(machine.run(4).errorMs).toBe(0)
   })
 })
 
