@@ -38,6 +38,8 @@ export function answerList(
   }
   checkRights()
   const range = new KeyPrefix().range({ prefix, ...(after !== null && { gt: after }) })
+  // The status can report this only before the first page.
+  if (reads.isReadable('range')) reads.disputed.checkRange(range)
   let scan: Scan | undefined
 
   const readPage = (): string => {

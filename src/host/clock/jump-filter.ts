@@ -14,7 +14,7 @@ import { PeerClocks } from './peer-clocks.ts'
 
 /** The clock of a peer that has been silent for this long does not count for a new jump. */
 const SILENT_MS = 10_000
-/** How long the node waits for the heartbeats of its peers after a jump. */
+/** How long the node waits for the heartbeats of its peers after a jump, or after its start. */
 const WAIT_MS = 4_000
 /** A heartbeat that arrives this soon after a jump may have waited in a socket while the machine was paused. */
 const QUEUED_MS = 1_000
@@ -22,7 +22,7 @@ const QUEUED_MS = 1_000
 const TICK_MS_MAX = 500
 
 const IGNORING_TEXT =
-  "The other members contradict this machine's clock: the node keeps its own time until the clock is corrected; run NTP"
+  "Most members do not confirm this machine's clock: the node keeps its own time until they do; check NTP"
 const FOLLOWING_TEXT = "The node follows this machine's clock again"
 
 /**
@@ -92,22 +92,25 @@ export class JumpFilter {
     if (this.#isDateReplaced) this.followMachine()
   }
 
-  /** The rule `tie`. Called before the node admits its first client. */
-  finishStart(): void {
+  /** The rule `tie`. Returns whether the node may admit clients, or should first hear more of its other members. */
+  finishStart(memberCount: number): boolean {
     this.#readClocks()
-    if (this.#state.kind !== 'starting') return
+    if (this.#state.kind !== 'starting') return true
     const { high } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
     const isOutvoted = high < this.#machineOffsetMs - CLOCK_TOLERANCE_MS
+    const mayBeOutvoted = this.#peerClocks.size > 0 && this.#peerClocks.size < memberCount
+    if (!isOutvoted && mayBeOutvoted && this.#runningMs < WAIT_MS) return false
     if (isOutvoted) this.#state = { kind: 'ignoring' }
     else this.followMachine()
     this.#judge()
+    return true
   }
 
   /** Called with the heartbeat of each hello and message, before the replica receives it. */
   heard(peer: string, heartbeat: Heartbeat): void {
     if (!this.#peerClocks.isNews(peer, heartbeat)) return
     const monoMs = this.#readClocks()
-    const lacksTime = this.#state.kind === 'starting' && !this.#state.hasLoggedTime && this.#peerClocks.isEmpty
+    const lacksTime = this.#state.kind === 'starting' && !this.#state.hasLoggedTime && this.#peerClocks.size === 0
     this.#peerClocks.add(peer, heartbeat, monoMs + this.#sleptMs, this.#runningMs)
     // Without a log, no time is certain to have been reached, so the first peer may also set the time back.
     if (lacksTime) this.#ignoredMs = this.#unconfirmedAheadMs()
@@ -170,7 +173,7 @@ export class JumpFilter {
   /** The rule `confirm`. Without the clocks of peers, the machine's own is the majority. */
   #judge(): void {
     const { kind } = this.#state
-    if (kind === 'following' || (kind === 'starting' && this.#peerClocks.isEmpty)) return
+    if (kind === 'following' || (kind === 'starting' && this.#peerClocks.size === 0)) return
     if (this.#ignoredMs > 0) this.#ignoredMs = Math.min(this.#ignoredMs, this.#unconfirmedAheadMs())
     else this.#ignoredMs = -Math.min(-this.#ignoredMs, this.#unconfirmedBehindMs())
     if (Math.abs(this.#ignoredMs) <= CLOCK_TOLERANCE_MS) this.followMachine()

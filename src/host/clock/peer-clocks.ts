@@ -25,8 +25,8 @@ export interface Medians {
 export class PeerClocks {
   readonly #byPeer = new Map<string, PeerClock>()
 
-  get isEmpty(): boolean {
-    return this.#byPeer.size === 0
+  get size(): number {
+    return this.#byPeer.size
   }
 
   /** Every message repeats the latest heartbeat of its sender, but only the first arrival says when it was made. */

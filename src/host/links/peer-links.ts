@@ -193,6 +193,8 @@ export class PeerLinks {
   readonly #silentLinks = new SilentLinks()
   readonly #connections = new Set<Connection>()
   #refused: ReadonlySet<string> = new Set()
+  /** The runs in this process's hellos. It may have begun another run by the time it receives its own hello. */
+  readonly #announcedRuns = new Set<string>()
   #tickedMs = 0
   readonly #loggedMistakes = new Set<string>()
   #isClosed = false
@@ -414,8 +416,9 @@ export class PeerLinks {
   }
 
   #hello(features: readonly string[]): Uint8Array {
-    const { cluster, heartbeat } = this.#options
-    return encodePeerHello({ kind: 'hello', wire: WIRE_VERSION, cluster, heartbeat: heartbeat(), features })
+    const heartbeat = this.#options.heartbeat()
+    this.#announcedRuns.add(heartbeat.origin)
+    return encodePeerHello({ kind: 'hello', wire: WIRE_VERSION, cluster: this.#options.cluster, heartbeat, features })
   }
 
   #frame(connection: Connection, bytes: Uint8Array): void {
@@ -490,7 +493,7 @@ export class PeerLinks {
       if (dialled !== undefined) this.#events.failed(dialled, refusal.outcome, true)
       this.#close(connection, refusal.reason)
     } else if (name === this.#options.name) {
-      const isSelf = hello.heartbeat.origin === this.#options.heartbeat().origin
+      const isSelf = this.#announcedRuns.has(hello.heartbeat.origin)
       connection.isSettled = true
       this.#events.ownName(hello.heartbeat, isSelf, dialled)
       this.#close(connection, isSelf ? 'this is the same node' : 'this name is in use')

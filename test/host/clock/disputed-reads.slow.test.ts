@@ -43,6 +43,7 @@ describe('a node that has believed a wrong clock', () => {
     await expect(startClient(wrong.url, { discover: false }).get('sessions/ada')).rejects.toMatchObject(REFUSED)
     await expect(redis.get('sessions/ada')).rejects.toThrow('MISCONF')
     expect(await httpStatusOf(wrong, '/kv/sessions/ada')).toBe(503)
+    expect(await httpStatusOf(wrong, '/kv/?prefix=sessions/')).toBe(503)
     expect(await httpStatusOf(wrong, '/readyz')).toBe(503)
     expect(await sessions.closed).toMatchObject(REFUSED)
     expect(await startClient(wrong.url).get('sessions/ada')).toBe('logged in')

@@ -83,7 +83,7 @@ function started(offMs: number, peers: Record<string, number>, loggedMs: number 
   machine.peers = peers
   machine.filter.start(loggedMs)
   machine.run(1)
-  machine.filter.finishStart()
+  machine.filter.finishStart(Object.keys(peers).length)
   return machine
 }
 
@@ -238,6 +238,14 @@ describe.each([
   it('does not adopt the time of one slow member', () => {
     expect(started(0, { a: -HOUR_MS }, loggedMs).errorMs).toBe(0)
     expect(started(0, { a: -HOUR_MS, b: 0 }, loggedMs).errorMs).toBe(0)
+  })
+
+  it('waits a few seconds for a second member if the first contradicts its clock', () => {
+    const machine = new Machine(45_000)
+    machine.peers = { a: 0 }
+    machine.filter.start(loggedMs)
+    expect(machine.run(3).filter.finishStart(2)).toBe(false)
+    expect(machine.run(1).filter.finishStart(2)).toBe(true)
   })
 
   it('follows its machine if it is alone', () => {

@@ -1,12 +1,37 @@
 /** One of three real nodes has a wrong clock. Values keep their lifetimes, and operators learn of the machine. */
 
+import { EventEmitter, once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { setTimeout } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
+import { freeAddresses } from '../../../scripts/support/local-cluster.ts'
 import { ignoredClock } from '../../../src/diagnosis/clocks.ts'
 import { newFolder } from '../../platform/folders.ts'
-import { eventually, startCluster } from '../../support/nodes.ts'
+import { eventually, listen, startCluster } from '../../support/nodes.ts'
 import { HOUR_MS, startOn } from './settable-clock.ts'
 
 const LOCK = { ttl: 30_000, ack: 'all' } as const
+
+/** An address that forwards to another one, once `opened` has resolved. */
+async function lateLineTo(
+  address: string,
+  opened: Promise<unknown>,
+): Promise<{ address: string; used: Promise<unknown> }> {
+  const [host, port] = address.split(':')
+  const events = new EventEmitter()
+  const server = createServer((near) => {
+    const far = connect(Number(port), host)
+    for (const socket of [near, far]) socket.on('error', () => {}).on('close', () => events.emit('used'))
+    far.pipe(near)
+    // The first bytes are the WebSocket handshake, and the hello follows.
+    near.once('data', (bytes) => {
+      far.write(bytes)
+      near.pause()
+      void opened.then(() => near.pipe(far))
+    })
+  })
+  return { address: await listen(server), used: once(events, 'used') }
+}
 
 describe('a wrong clock beside two right ones', () => {
   it('ends no value when it jumps, and is reported', async () => {
@@ -22,6 +47,24 @@ describe('a wrong clock beside two right ones', () => {
     await eventually(() => (a.status().offsetsMs?.c ?? 0) > HOUR_MS / 2)
     machine.offMs = 0
     expect(node.status().clockIgnoredMs).toBeUndefined()
+  })
+
+  it('does not return to a new node in the hello that the node has sent to itself', async () => {
+    const [a, b] = await startCluster('ab')
+    await a.put('lock', 'first', LOCK)
+    const [own = ''] = await freeAddresses(1)
+    const toItself = await lateLineTo(
+      own,
+      eventually(() => a.members().some(({ name }) => name === 'c')),
+    )
+    const toMember = await lateLineTo(a.url.replace('ws://', ''), setTimeout(300))
+    const node = await startOn(
+      { offMs: 45_000 },
+      { name: 'c', listen: own, seeds: [toItself.address, toMember.address] },
+    )
+    await toItself.used
+    await node.put('order', 'new', { ack: 'all' })
+    expect(b.getSync('lock')).toBe('first')
   })
 
   it.each(['its data', 'an empty disk'])('ends no value when its node starts 45 s ahead with %s', async (disk) => {
