@@ -93,6 +93,11 @@ async function writePlainKeys(store: Store): Promise<void> {
 
 async function writeMergedValues(store: Store): Promise<void> {
   await store.counter('counter').add(5, { ttl: DAY_MS })
+  await store.counter('set counter').set(5, { ttl: DAY_MS })
+  await store.counter('set counter').add()
+  await store.map('touched map').add('count', 1)
+  await store.touch('touched map', { ttl: DAY_MS })
+  await store.map('touched map').add('count', 1)
   await store.map('map').set('field', 'value')
   await store.map('map').add('count', 2)
   await store.set('set').add('kept', 'deleted')

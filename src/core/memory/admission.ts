@@ -176,10 +176,12 @@ export class Admission {
    */
   #entriesWithoutExpiry(key: string): number {
     const { state, options } = this.#context
-    const { families } = this.#parts.values()
+    const values = this.#parts.values()
+    const { families } = values
     const held = state.store.held(key)
     let count = held?.kind === 'live' && held.expiresAt === undefined ? 1 : 0
     if ((families.indexedOf(key)?.rows.size ?? 0) > options.smallValueEntriesMax) return count
+    if (families.has(key) && values.at(key).markers.expiry !== undefined) return count
     for (const rows of families.rowsOf(key))
       for (const row of rows) if (state.store.records.expiryAt(row) === Number.POSITIVE_INFINITY) count++
     return count

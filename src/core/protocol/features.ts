@@ -7,9 +7,10 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
 /**
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
- * change the voters. `memory` and `catchUp` enable additional messages.
+ * change the voters. Without `requests`, it does not record its requests for an expiry. `memory` and `catchUp` enable
+ * additional messages.
  */
-export type Feature = StrictFeature | 'elements' | 'agree' | 'memory' | 'reconfigure' | 'catchUp'
+export type Feature = StrictFeature | 'elements' | 'agree' | 'memory' | 'reconfigure' | 'catchUp' | 'requests'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -17,4 +18,5 @@ export const FEATURES: readonly Feature[] = [
   'memory',
   'reconfigure',
   'catchUp',
+  'requests',
 ]

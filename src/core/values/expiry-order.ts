@@ -7,7 +7,7 @@
 import type { EntryHead } from '../model/entry.ts'
 
 export interface Expiry {
-  /** HLC of the touch by which a client requested this expiry, or 0 if there was none. */
+  /** HLC at which a client requested this expiry; 0 if it was inherited, corrected or given to a new value. */
   readonly askedAt: number
   /** Unix ms. */
   readonly expiresAt: number | undefined
@@ -28,6 +28,12 @@ export function correctedExpiry(ms: number): number {
 export function expiryOf({ time, renews, expiresAt }: EntryHead): Expiry {
   const askedAt = renews !== undefined && (expiresAt ?? 0) % 2 === 0 ? time : 0
   return askedAt === 0 && (expiresAt ?? NEVER_MS) >= NEVER_MS ? NO_EXPIRY : { askedAt, expiresAt }
+}
+
+/** Only the put of a client writes the plain entry, and that is a request too. */
+export function expiryOfPlain(entry: EntryHead | undefined): Expiry {
+  if (entry === undefined) return NO_EXPIRY
+  return entry.renews === undefined ? { askedAt: entry.time, expiresAt: entry.expiresAt } : expiryOf(entry)
 }
 
 /** The most recently requested expiry wins, and the longer one on a tie. If neither was requested, the shorter wins. */

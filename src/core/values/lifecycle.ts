@@ -8,8 +8,17 @@
  */
 
 import { EXPIRY_MARKER } from '../model/hidden-key.ts'
-import { expireByMarker, expireEachEntry, mendEachEntry, mendMarker, unmark } from './expiry.ts'
+import {
+  beginByMarker,
+  beginEachEntry,
+  expireByMarker,
+  expireEachEntry,
+  mendEachEntry,
+  mendMarker,
+  unmark,
+} from './expiry.ts'
 import { removeEachElement } from './removals.ts'
+import { LISTED_ROWS_MAX } from './rows/families.ts'
 import type { Transaction } from './transaction.ts'
 
 export type Life =
@@ -54,7 +63,7 @@ interface Writes {
 
 const WRITES: Readonly<Record<Life, Writes>> = {
   absent: {
-    join: expireEachEntry,
+    join: beginEachEntry,
     expire: nothing,
     clear: removeEachElement,
     replace: putAndRemove,
@@ -62,13 +71,13 @@ const WRITES: Readonly<Record<Life, Writes>> = {
   },
   small: {
     join: nothing,
-    expire: expireEachEntry,
+    expire: expireSmall,
     clear: removeEachElement,
     replace: putAndRemove,
     mend: mendEachEntry,
   },
   large: { join: nothing, expire: expireByMarker, clear: hideAll, replace: hideAndPut, mend: mendMarker },
-  emptied: { join: expireByMarker, expire: nothing, clear: hideAll, replace: hideAndPut, mend: mendMarker },
+  emptied: { join: beginByMarker, expire: nothing, clear: hideAll, replace: hideAndPut, mend: mendMarker },
   expired: { join: keepEnd, expire: nothing, clear: hideAll, replace: hideAndPut, mend: mendMarker },
 }
 
@@ -79,6 +88,14 @@ export function writesFor(value: Transaction, usesMarker = false): Writes {
 
 /** The rule `inherit` needs no extra write: `Transaction.put` gives a new entry the expiry of the value. */
 function nothing(): void {}
+
+/** The rule `renewal`: a value that has an index anyway gets a marker once clients renew its expiry. */
+function expireSmall(value: Transaction, expiresAt: number | undefined): void {
+  const isRenewal = value.expiresAt !== undefined && expiresAt !== undefined
+  const usesMarker = isRenewal && value.stored.size > LISTED_ROWS_MAX && !value.node.hasOlderMember()
+  if (usesMarker) expireByMarker(value, expiresAt)
+  else expireEachEntry(value, expiresAt)
+}
 
 /** The rule `hiding`: one marker hides the entries that this node has seen. */
 function hideAll(value: Transaction): void {
@@ -99,5 +116,5 @@ function hideAndPut(value: Transaction, content: Uint8Array): void {
 
 /** Keeps the marker of an expired value, because another node may have extended the expiry concurrently. */
 function keepEnd(value: Transaction, expiresAt: number | undefined): void {
-  if (expiresAt !== undefined) expireByMarker(value, expiresAt)
+  if (expiresAt !== undefined) beginByMarker(value, expiresAt)
 }

@@ -46,6 +46,8 @@ export interface Markers {
   /** Whether that time has passed. If not, `pending` is this expiry. */
   readonly hasEnded: boolean
   readonly pending: Expiry
+  /** The latest request in any expiry marker, even in one that a delete marker cancels. */
+  readonly latest: Expiry
   /** The last time the value expired, excluding (`formerEnd`) and including (`end`) that marker. */
   readonly formerEnd: End
   readonly end: End
@@ -63,6 +65,7 @@ export const NO_MARKERS: Markers = {
   expiry: undefined,
   hasEnded: false,
   pending: NO_EXPIRY,
+  latest: NO_EXPIRY,
   formerEnd: NO_END,
   end: NO_END,
   hidingId: '',
@@ -87,6 +90,7 @@ export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Marke
     expiry,
     hasEnded: ended !== undefined,
     pending: ended === undefined ? (expiry ?? NO_EXPIRY) : NO_EXPIRY,
+    latest: expiries.reduce<Expiry>(winningExpiry, NO_EXPIRY),
     formerEnd,
     end,
     hidingId: `${end.at || ''}${[...deleted].sort()}`,

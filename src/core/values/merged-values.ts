@@ -11,6 +11,7 @@ import { typeOf, VALUE_TYPES } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { lettersOf } from '../model/origin.ts'
 import type { Change, ChangeResult, PlainChange } from '../model/write-request.ts'
+import type { Feature } from '../protocol/features.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
@@ -50,8 +51,9 @@ export class MergedValues {
   readonly #run: OwnRun
   readonly #node: Writer['node']
 
-  constructor(state: ReplicaState, run: OwnRun, options: ValueOptions, hasOlderMember: () => boolean) {
+  constructor(state: ReplicaState, run: OwnRun, options: ValueOptions, isLacked: (feature: Feature) => boolean) {
     const smallMax = options.smallValueEntriesMax
+    const hasOlderMember = (): boolean => isLacked('elements')
     this.#state = state
     this.#run = run
     this.indexes = new ValueIndexes(state.store, smallMax, options.evictPrefixes)
@@ -60,6 +62,7 @@ export class MergedValues {
     this.#node = {
       isLarge: (entries) => entries > smallMax && (entries > OLDER_ELEMENTS_MAX || !hasOlderMember()),
       hasOlderMember,
+      recordsRequests: () => !isLacked('requests'),
       seenOf: (origin) => state.coverage.versionVector.get(origin),
       stored: (key) => state.store.stored(key),
     }

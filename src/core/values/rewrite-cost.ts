@@ -88,7 +88,8 @@ export class RewriteCost {
     if (indexes.isPreparing(key)) return NO_EXTENT
     // Most rows may be hidden or removed, and only the others make a value large.
     const value = this.#values.at(key)
-    return this.#node.isLarge(value.size) ? NO_EXTENT : extentOfVisible(value)
+    const usesMarkers = value.markers.expiry !== undefined || this.#node.isLarge(value.size)
+    return usesMarkers ? NO_EXTENT : extentOfVisible(value)
   }
 
   /** Needs no index. */

@@ -4,13 +4,14 @@
  */
 
 import { invariant } from '../errors.ts'
-import { type Entry, type LiveEntry, liveEntry, REMOVED, valueVersionOf } from '../model/entry.ts'
+import { type Entry, isMemo, type LiveEntry, LONG_AGO_MS, liveEntry, REMOVED, valueVersionOf } from '../model/entry.ts'
 import type { ComputedChange } from '../model/entry-change.ts'
 import * as keys from '../model/hidden-key.ts'
 import { compareKeys } from '../model/key.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import { type Counter, type ElementEntries, isThere, type RunShard, resetOf } from './counter.ts'
 import { type CounterShard, decodeShard, encodeShard, type ResetContext } from './counter-shard.ts'
+import { encodeRequest } from './expiry-request.ts'
 import { type End, encodeMarker, isDeleted, type Marker, NO_END } from './markers.ts'
 import type { Value } from './value.ts'
 
@@ -26,6 +27,8 @@ export interface Writer {
     /** Whether a value with this many entries uses markers. */
     isLarge(entries: number): boolean
     hasOlderMember(): boolean
+    /** False while a member has a version that would not replace a recorded request with its own. */
+    recordsRequests(): boolean
     /** The time up to which the node has the writes of an origin. */
     seenOf(origin: string): number
     /** The entry of a key, even if a marker hides it. */
@@ -56,6 +59,8 @@ export class Transaction {
   #counts: Map<keys.ValueType, number> | undefined
   /** A delete marker of this call hides all stored entries. */
   #isCleared = false
+  /** Whether a request is recorded; `undefined` unless this call has changed that. */
+  #hasRequest: boolean | undefined
   /** Caches the stored element that was read last, because applying a change to it reads it again. */
   #lastRead: string | undefined
   #lastEntries = NOTHING
@@ -120,6 +125,40 @@ export class Transaction {
   get isLarge(): boolean {
     const elements = keys.COLLECTION_TYPES.reduce((sum, type) => sum + this.count(type), 0)
     return this.node.isLarge(Math.max(elements, this.#isCleared ? 0 : this.stored.size))
+  }
+
+  /** Whether the key has at most a plain value. A batch may change such keys together with merged values. */
+  get #isPlain(): boolean {
+    return this.element('').shards.length === 0 && keys.COLLECTION_TYPES.every((type) => this.count(type) === 0)
+  }
+
+  /** The rule `request`. Call it before the other writes, so that the value does not get the version of the memo. */
+  recordRequest(expiresAt: number | undefined): void {
+    const key = keys.requestKeyOf(this.key)
+    this.#replaceRequests({ kind: 'putUntil', key, value: encodeRequest(expiresAt), expiresAt: LONG_AGO_MS })
+  }
+
+  /** Cancels the record of every earlier request, even if this node has not received it yet. */
+  cancelRequests(): void {
+    this.#replaceRequests({ kind: 'delete', key: keys.requestKeyOf(this.key) })
+  }
+
+  #replaceRequests(change: ComputedChange): void {
+    if (this.#isPlain || !this.node.recordsRequests()) {
+      this.removeSeenRequest()
+      return
+    }
+    this.#changes.push(change)
+    this.#hasRequest = change.kind === 'putUntil'
+  }
+
+  /** The rule `observed`: a concurrent request still applies. */
+  removeSeenRequest(): void {
+    const key = keys.requestKeyOf(this.key)
+    const stored = this.node.stored(key)
+    const hasRequest = this.#hasRequest ?? (stored !== undefined && isMemo(stored))
+    if (hasRequest) this.#changes.push({ kind: 'removeVersion', key })
+    this.#hasRequest = false
   }
 
   make(change: ComputedChange): void {

@@ -50,6 +50,7 @@ export class ValueEvents {
   #eventsOf(entries: readonly Entry[], isWanted: IsWanted): readonly Entry[] {
     const byValue = new Map<string, Entry[]>()
     for (const entry of entries) {
+      if (keys.isRequestKey(entry.key)) continue
       const key = keys.shownKeyOf(entry.key)
       const others = byValue.get(key)
       if (others === undefined) byValue.set(key, [entry])

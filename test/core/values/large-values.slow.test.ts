@@ -153,19 +153,19 @@ describe('a large value', () => {
     expect(endsIn(60_000)).toBe(false)
   })
 
-  it('is deleted by writing one entry, and leaves no entries behind', () => {
+  it('is deleted by writing two entries, and leaves no entries behind', () => {
     const [a, b] = filled()
-    expect(entriesFor(a, DELETE)).toBe(1)
+    expect(entriesFor(a, DELETE)).toBe(2)
     deliverAll(a, b)
     expect(sizes(a, b)).toEqual([0, 0])
     runHeartbeats(40, a, b)
     expect([a, b].map(({ replica }) => replica.store.all())).toEqual([[], []])
   })
 
-  it('gets an expiry by writing two entries, expires with one event, and leaves no entries behind', () => {
+  it('gets an expiry by writing three entries, expires with one event, and leaves no entries behind', () => {
     const [a, b] = filled()
-    expect(entriesFor(a, touch(5_000))).toBe(2)
-    expect(entriesFor(a, touch(9_500))).toBe(2)
+    expect(entriesFor(a, touch(5_000))).toBe(3)
+    expect(entriesFor(a, touch(9_500))).toBe(3)
     runHeartbeats(7, a, b)
     expect(sizes(a, b)).toEqual([1_500, 1_500])
     b.shown.length = 0
@@ -214,20 +214,28 @@ describe('a large value', () => {
     expect(sizes(a, b)).toEqual([1, 1])
   })
 
-  it.each([
-    ['a delete', [DELETE, put('new')], [['new', 1]]],
-    ['a plain value', [{ kind: 'put', key, value: Buffer.from('1') } as const], []],
-  ])('does not pass a concurrent expiry on to the new value after %s', (_, changes, members) => {
+  it('does not pass a concurrent expiry on to the new value after a delete', () => {
     const [a, b] = filled()
     unlinkAll(a, b)
-    a.change(...changes)
+    a.change(DELETE, put('new'))
     b.advance(50)
     b.change(touch(3_000))
     heal(a, b)
-    for (const node of [a, b]) {
-      expect(node.value(key).type !== undefined).toBe(true)
-      expect(membersOf(node.value(key))).toEqual(members)
-    }
+    for (const node of [a, b]) expect(membersOf(node.value(key))).toEqual([['new', 1]])
+  })
+
+  it.each([
+    ['applies a later expiry to the value that a concurrent put has written', 0, undefined],
+    ['keeps the value of a put if a concurrent expiry has passed before the partition heals', 5, 'plain'],
+  ])('%s', (_, heartbeats, type) => {
+    const [a, b] = filled()
+    unlinkAll(a, b)
+    a.change({ kind: 'put', key, value: Buffer.from('1') })
+    b.advance(50)
+    b.change(touch(3_000))
+    runAlone(heartbeats, a, b)
+    heal(a, b)
+    for (const node of [a, b]) expect(node.value(key).type).toBe(type)
   })
 
   it.each([[[DELETE]], [[put('new'), touch(600_000)]]])(

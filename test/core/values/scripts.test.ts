@@ -41,6 +41,7 @@ function changesOf(verb: string, words: readonly string[]): Change[] {
 
 function partOf({ key }: WrittenEntry): string {
   if (!keys.isHiddenKey(key)) return 'plain entry'
+  if (keys.isRequestKey(key)) return 'request'
   if (keys.isMarkerKey(key)) return keys.elementOf(key) === keys.DELETE_MARKER ? 'delete marker' : 'expiry marker'
   return keys.isShardKey(key) ? 'shard' : 'element'
 }

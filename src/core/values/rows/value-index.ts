@@ -16,7 +16,8 @@ import { keyBytesOf } from '../../store/table/key-bytes.ts'
 import type { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Collection } from '../collection.ts'
 import { contentOf, type ElementEntries, isThere, scoreOf } from '../counter.ts'
-import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
+import { type Expiry, expiryOf, expiryOfPlain, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
+import { recordedRequest } from '../expiry-request.ts'
 import { hides, isUpkeep, type Markers, readMarkers } from '../markers.ts'
 import { laterOf, latestElementOf, timeOfElement, typeByCounts, type Value } from '../value.ts'
 import { ElementIndex } from './element-index.ts'
@@ -191,9 +192,13 @@ export class ValueIndex implements Value {
   }
 
   get expiry(): Expiry {
-    const ofHidden = winningExpiry(this.#expiries.winner, this.markers.pending)
+    const { latest, pending } = this.markers
     const plain = this.#plainEntry()
-    return plain === undefined ? ofHidden : winningExpiry(ofHidden, expiryOf(plain))
+    // The delete marker of a put does not cancel a later request.
+    const isLatestDue = plain !== undefined && (latest.expiresAt ?? NEVER_MS) > this.#nowMs
+    const marked = isLatestDue ? latest : pending
+    const request = recordedRequest(this.#store, this.key, this.#nowMs)
+    return [marked, request, expiryOfPlain(plain)].reduce(winningExpiry, this.#expiries.winner)
   }
 
   get version(): Version | undefined {

@@ -107,6 +107,6 @@ function compactedContext(
 /** Deletes the last shard of a deleted counter, once every member knows that the other shards are deleted. */
 function deleteLastShard(value: Transaction, { key, shard }: RunShard, stable: number): void {
   const { aloneAt } = shard
-  if (aloneAt === undefined) value.make({ kind: 'putUntil', key, value: encodeShard({ ...shard, aloneAt: value.now }) })
+  if (aloneAt === undefined) value.put(key, encodeShard({ ...shard, aloneAt: value.now }))
   else if (aloneAt + STAMP_SLACK <= stable) value.make({ kind: 'delete', key })
 }
