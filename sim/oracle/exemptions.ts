@@ -81,7 +81,8 @@ const TEXTS = {
   expiriesInOneMs:
     'the markers decide the order of two expiries, because clients asked for both in the same millisecond',
   evictedElement: 'an element lacks its earlier changes, because a node has evicted its value from a cache',
-  contestedExpiry: 'one of several totals is accepted, because an element may or may not have expired',
+  contestedExpiry:
+    'a total differs from that of a single node, because an expiry passed before the nodes had agreed on it',
   expiryOfForgottenMember:
     'an element outlives its value, because the expiry marker was removed without waiting for a forgotten member',
   markerAheadOfClocks:

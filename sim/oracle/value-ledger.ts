@@ -9,12 +9,15 @@ import { elementKeyOf, shardPrefixOf } from '../../src/core/model/hidden-key.ts'
 import { birthOf, lettersOf, type OriginId } from '../../src/core/model/origin.ts'
 import { getOrInsert } from '../get-or-insert.ts'
 import type { ValueOperation } from '../history/operation.ts'
+import type { ExpiryCall } from './latest-request.ts'
 import { versionKey } from './wiped-writes.ts'
 
-export interface MadeOperation extends Pick<ValueOperation, 'how' | 'key' | 'element' | 'number'> {
+export interface MadeOperation extends ExpiryCall, Pick<ValueOperation, 'how' | 'key' | 'element' | 'number'> {
   /** Identifies the call. A retry has the same number. */
   readonly request: number
   readonly ttlMs: number | undefined
+  /** Simulated time. */
+  readonly madeMs: number
   /** The last write of the operation. */
   readonly version: Version
   /**
@@ -118,7 +121,7 @@ export class ValueLedger {
   /** The operations that may remove an element or reset its counts. */
   resetsOf(key: string, element: string): readonly MadeOperation[] {
     const deletes = element === '' ? [] : this.of(key, '').filter(({ how }) => how === 'delete')
-    return [...this.of(key, element).filter(({ how }) => how !== 'add'), ...deletes]
+    return [...this.of(key, element).filter(({ how }) => how !== 'add' && how !== 'expire'), ...deletes]
   }
 
   /**
@@ -169,7 +172,7 @@ export class ValueLedger {
 
 /** The expiry that an operation asks for, Unix ms; infinite if it asks for none. */
 export function endOf({ how, clockMs, number, ttlMs = Number.POSITIVE_INFINITY }: MadeOperation): number {
-  return clockMs + (how === 'expire' ? 1_000 * number : ttlMs)
+  return clockMs + (how === 'expire' && number > 0 ? 1_000 * number : ttlMs)
 }
 
 /** The key of the entry that holds an addition or an inserted element. */

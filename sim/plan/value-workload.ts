@@ -21,8 +21,8 @@ export function drawValueOperations(
   untilMs: number,
   everyMs: number,
   drawTarget: (rng: Rng) => Target = drawCounterOrMap,
-): readonly Operation[] {
-  const operations: Operation[] = []
+): readonly ValueOperation[] {
+  const operations: ValueOperation[] = []
   for (let atMs = pauseMs(rng, everyMs); atMs < untilMs; atMs += pauseMs(rng, everyMs)) {
     const at = { kind: 'change', atMs: Math.round(atMs), client: anyOf(rng, clients) } as const
     const number = 1 + Math.floor(rng() * NUMBER_MAX)
@@ -104,6 +104,35 @@ export function drawRateLimits(rng: Rng, clients: readonly string[], untilMs: nu
     const ttlMs = anyOf(rng, WINDOWS_MS)
     return { how: 'add', key: `limit/${ttlMs}`, element: '', ttlMs }
   })
+}
+
+const BLOCKED_EVERY_MS = 3_000
+/** The calls of one burst are about as far apart as the delay of replication. */
+const BURST_MS = 20
+const BURST_CHANGES = 3
+/** 0 is no expiry. Most requests are replaced before they pass. */
+const BLOCK_SECONDS = [0, 15, 40, 900] as const
+
+/** One client requests a new expiry while others change the value, as when a rate limiter blocks a busy caller. */
+export function drawBlocks(rng: Rng, clients: readonly string[], untilMs: number): readonly Operation[] {
+  return drawValueOperations(rng, clients, untilMs - BURST_MS, BLOCKED_EVERY_MS, drawRequest).flatMap((request) => {
+    const changes = Array.from({ length: BURST_CHANGES }, (): Operation => {
+      const atMs = request.atMs + Math.round(rng() * BURST_MS)
+      const isCounter = request.key === 'blocked/counter'
+      const target = isCounter
+        ? ({ how: 'add', element: '', ttlMs: 25_000 } as const)
+        : drawChange(rng, request.key, 'fa', 0)
+      return { kind: 'change', atMs, client: anyOf(rng, clients), key: request.key, number: 1, ...target }
+    })
+    return [request, ...changes]
+  })
+}
+
+function drawRequest(rng: Rng): Target {
+  const seconds = anyOf(rng, BLOCK_SECONDS)
+  const key = anyOf(rng, ['blocked/counter', 'blocked/counter', 'blocked/map'])
+  if (key === 'blocked/map' || rng() < 0.5) return { how: 'expire', key, element: '', number: seconds }
+  return { how: 'set', key, element: '', ...(seconds > 0 && { ttlMs: 1_000 * seconds }) }
 }
 
 /** Share of changes whose connection breaks, after which their client reconnects to the same node. */

@@ -21,7 +21,7 @@ import type { WriteDone } from '../../src/host/host-api.ts'
 import type { SimClient } from '../cluster/sim-client.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { ValueOperation } from '../history/operation.ts'
-import { freshIndex } from '../oracle/fresh-index.ts'
+import { elementEntriesOf, freshIndex } from '../oracle/fresh-index.ts'
 import type { MadeOperation, ValueLedger } from '../oracle/value-ledger.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { World } from '../time/world.ts'
@@ -58,6 +58,8 @@ interface Before
   > {
   /** Origin → the timestamp of its latest write, even if that is ahead of the clock. */
   readonly latest: ReadonlyMap<OriginId, number>
+  /** Whether the key had no internal entries. */
+  readonly isPlain: boolean
 }
 
 export class ValueCalls {
@@ -71,7 +73,10 @@ export class ValueCalls {
   #calls = 0
 
   constructor(world: World, nodes: readonly SimNode[], ledger: ValueLedger, { steps }: Plan, tally: Tally) {
-    this.#ending = new Set(steps.flatMap((step) => (step.kind === 'change' && step.how === 'expire' ? step.key : [])))
+    const changes = steps.filter((step) => step.kind === 'change')
+    this.#ending = new Set(
+      changes.filter(({ how, ttlMs }) => how === 'expire' || ttlMs !== undefined).map(({ key }) => key),
+    )
     this.#world = world
     this.#nodes = nodes
     this.#ledger = ledger
@@ -152,7 +157,6 @@ export class ValueCalls {
   #before(node: SimNode, replica: Replica, { key, how }: ValueOperation): Before {
     const { versionVector, latestWrites } = replica.coverage
     const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
-    const elements = value !== undefined && how === 'expire' ? [...value.elements()] : []
     const running = this.#nodes.filter(({ host }) => host !== undefined)
     return {
       seen: new Map(versionVector.toEntries()),
@@ -162,11 +166,12 @@ export class ValueCalls {
       followsEnd: (value?.markers.end.at ?? 0) > 0,
       slowestClockMs: Math.min(...running.map((one) => one.readMs())),
       slowestWallMs: Math.min(...running.map(({ clock }) => clock.wallMs())),
-      found: elements.flatMap((element) => value?.element(element).entry ?? []),
+      found: value !== undefined && how === 'expire' ? elementEntriesOf(value) : [],
+      isPlain: value?.size === 0,
     }
   }
 
-  #record({ operation, request }: Call, replica: Replica, { latest, ...before }: Before): void {
+  #record({ operation, request }: Call, replica: Replica, { latest, isPlain, ...before }: Before): void {
     const { key } = operation
     const entries = writesSince(replica, latest).filter((entry) => shownKeyOf(entry.key) === key)
     const last = entries.at(-1)
@@ -180,15 +185,27 @@ export class ValueCalls {
     const marker = contentAt(shardPrefixOf(key, markerKind) + lettersOf(last.origin))
     const parts = partsOf(operation)
     const clockMs = unixMsFromHlc(replica.state.clock.last)
+    const isGone = this.#ending.has(key) && freshIndex(replica, key, clockMs).type === undefined
+    const timing = {
+      clockMs,
+      madeMs: this.#world.nowMs,
+      time: last.time,
+      role: isGone ? 'end' : roleOf(operation, isPlain),
+    } as const
     const made = parts.map(({ how, element, number, ttlMs }) => {
       const plain = how === 'add' ? undefined : contentAt(elementKeyOf(key, element))
       const version = parts.length > 1 ? (plain ?? last) : last
-      return { ...before, request, how, key, element, number, ttlMs, clockMs, version, writes, plain, marker }
+      return { ...before, ...timing, request, how, key, element, number, ttlMs, version, writes, plain, marker }
     })
     this.#ledger.made(made)
     this.#tally.count('valuesChanged')
     if (marker !== undefined) this.#tally.count('markersWritten')
   }
+}
+
+function roleOf({ how }: ValueOperation, isPlain: boolean): MadeOperation['role'] {
+  if (how === 'expire') return isPlain ? 'plainTouch' : 'touch'
+  return how === 'set' ? 'put' : 'change'
 }
 
 /** Key → version of the entries of a value that a reconciliation has applied before its commit. */
@@ -227,12 +244,12 @@ function changeOf({ how, key, element, number, ttlMs }: ValueOperation): Change 
     case 'fill':
       return { kind: 'putElement', key, value, element }
     case 'set':
-      return { kind: 'put', key, value }
+      return { kind: 'put', key, value, ttlMs }
     case 'remove':
       return { kind: 'removeElement', key, element }
     case 'delete':
       return { kind: 'delete', key }
     case 'expire':
-      return { kind: 'touch', key, ttlMs: 1_000 * number }
+      return { kind: 'touch', key, ttlMs: number === 0 ? undefined : 1_000 * number }
   }
 }

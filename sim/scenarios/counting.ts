@@ -9,6 +9,7 @@ import { clientNames, drawPlan, nodeNames } from '../plan/swarm.ts'
 import { drawTracedOperations } from '../plan/traced-workload.ts'
 import {
   drawAnyTarget,
+  drawBlocks,
   drawLargeValue,
   drawRateLimits,
   drawValueOperations,
@@ -77,7 +78,8 @@ export const counting: StoryFamily = {
       plan.lengthMs,
     )
     const changes = withReconnects(new World(seed).rng('reconnects'), [...operations, ...limits, ...traced])
-    const steps = [...later, ...more, ...changes, ...large].sort(byTime)
+    const blocks = drawBlocks(new World(seed).rng('blocks'), clientNames(NODES), plan.lengthMs)
+    const steps = [...later, ...more, ...changes, ...blocks, ...large].sort(byTime)
     // Nodes that have forgotten each other or lost their disk reconnect through a seed address, which a core may lack.
     const core = isForgetting || isLosing ? { nodes: [], links: [] } : plan.core
     return { ...plan, ...(isForgetting && { forgetAfterMs: FORGET_AFTER_MS }), core, steps }

@@ -1,10 +1,11 @@
 /**
- * Part of I30: the possible totals of a value with an expiry, such as a rate limit. Nodes may disagree about which of
- * several expiries applies, so each addition falls into one of three classes:
+ * Part of I30: the possible totals of a value with an expiry, such as a rate limit. Each addition and each content falls
+ * into one of three classes:
  *
- * - It must be included if no requested expiry has passed since, and no reset has seen it.
- * - It must be excluded if its window is over, or if it was ended by an expiry that no other call conflicts with.
- * - Otherwise it is optional. A run sums its additions in one shard, so including one includes all its later ones.
+ * - It must be included if no reset has seen it, and no expiry has passed since, except those that were replaced in time.
+ * - It must be excluded if its window is over, or if it was ended by an expiry that is agreed or has no rival.
+ * - Otherwise an expiry has passed before the nodes had communicated, and it is optional. A run sums its additions in one
+ *   shard, so including one includes all its later ones.
  */
 
 import type { Version } from '../../../src/core/model/entry.ts'
@@ -14,7 +15,9 @@ import { lettersOf } from '../../../src/core/model/origin.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { ALARM } from '../../../src/core/values/markers.ts'
 import type { Scene } from '../../oracle/checker.ts'
-import { endOf, isSeen, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
+import { isRequest } from '../../oracle/latest-request.ts'
+import { endOf, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
+import { type AgreedExpiry, knows, setsExpiry } from './agreed-expiry.ts'
 import { ROUNDING_MS } from './marked-expiry.ts'
 
 /** What a node has received, and its clock in Unix ms. */
@@ -23,32 +26,156 @@ export interface NodeView {
   readonly nowMs: number
 }
 
-/** The totals that a node may find in an element. A missing element counts as 0. `outlived`: see `ValueLedger.expected`. */
-export function possibleTotals(
-  scene: Scene,
-  key: string,
-  element: string,
-  view: NodeView,
-  outlived?: Version,
-): ReadonlySet<number> {
-  const { valueLedger } = scene
-  const calls = valueLedger.allOf(key)
-  const passedEnds = calls.map(endOf).filter((endMs) => endMs <= view.nowMs + ROUNDING_MS)
-  const latestEndMs = Math.max(0, ...passedEnds)
-  const mayHaveExpired = (call: MadeOperation): boolean => earliestMsOf(call) <= latestEndMs + ROUNDING_MS
-  const counted = valueLedger.countedAdditions(key, element, view.covers)
-  const certain = counted.filter((call) => !mayHaveExpired(call))
-  const certainSum = certain.reduce((sum, { number }) => sum + number, 0)
-  // A reset does not cover an addition that has expired at its node, and another node may extend that expiry.
-  const doubtful = valueLedger
-    .of(key, element)
-    .filter((call) => call.how === 'add' && view.covers(call.version) && mayHaveExpired(call))
-    .filter((one) => !isWindowOver(scene, one, calls, view) && !calls.some((ask) => hasEnded(ask, one, calls, view)))
-  const content = valueLedger.contentOf(key, element, view.covers, outlived)
-  const bases = content === undefined ? [0] : [content.number]
-  const latestPut = valueLedger.latestContentOf(key, element, view.covers, outlived)
-  if (latestPut !== undefined && mayHaveExpired(latestPut)) bases.push(0, latestPut.number)
-  return new Set([...suffixSumsByRun(doubtful)].flatMap((sum) => bases.map((base) => base + certainSum + sum)))
+/** The totals that one node may find in one value. */
+export class ExpiringTotals {
+  readonly #scene: Scene
+  readonly #key: string
+  readonly #view: NodeView
+  readonly #agreement: AgreedExpiry
+  readonly #calls: readonly MadeOperation[]
+  /** The calls that replace an expiry. */
+  readonly #setters: readonly MadeOperation[]
+  /** Those whose expiry was agreed, and when. */
+  readonly #agreedMs: ReadonlyMap<MadeOperation, number>
+  /** The latest expiry that has passed and may have had an effect, Unix ms. */
+  readonly #latestEndMs: number
+
+  constructor(scene: Scene, agreement: AgreedExpiry, key: string, view: NodeView) {
+    this.#scene = scene
+    this.#key = key
+    this.#view = view
+    this.#agreement = agreement
+    this.#calls = scene.valueLedger.allOf(key)
+    this.#setters = this.#calls.filter(setsExpiry)
+    const covered = this.#setters.filter(({ version }) => view.covers(version))
+    const times = covered.map((ask) => [ask, agreement.agreedMs(ask, this.#calls)] as const)
+    this.#agreedMs = new Map(times.filter(([, ms]) => Number.isFinite(ms)))
+    const passed = this.#setters.filter((call) => endOf(call) <= view.nowMs + ROUNDING_MS)
+    this.#latestEndMs = Math.max(0, ...passed.filter((call) => !this.#wasReplacedInTime(call)).map(endOf))
+  }
+
+  /** A missing element counts as 0. `outlived`: see `ValueLedger.expected`. */
+  of(element: string, outlived?: Version): ReadonlySet<number> {
+    const { valueLedger } = this.#scene
+    const { covers } = this.#view
+    const counted = valueLedger.countedAdditions(this.#key, element, covers)
+    const certain = counted.filter((call) => !this.#mayHaveExpired(call))
+    const certainSum = certain.reduce((sum, { number }) => sum + number, 0)
+    const doubtful = valueLedger
+      .of(this.#key, element)
+      .filter((call) => call.how === 'add' && covers(call.version) && this.#mayHaveExpired(call))
+      .filter((call) => !this.#isWindowOver(call) && !this.#hasExpired(call) && !this.#wasReset(call))
+    const bases = this.#basesOf(element, outlived)
+    return new Set([...suffixSumsByRun(doubtful)].flatMap((sum) => bases.map((base) => base + certainSum + sum)))
+  }
+
+  /** The total if every call had reached all nodes at once. Only a different total needs an exemption. */
+  inOrder(element: string): number {
+    const { valueLedger } = this.#scene
+    const { covers, nowMs } = this.#view
+    const received = this.#calls.filter(({ version }) => covers(version))
+    const expiredMs = latestExpiryInOrder(received, nowMs)
+    const content = valueLedger.contentOf(this.#key, element, covers)
+    const changes = [
+      ...valueLedger.countedAdditions(this.#key, element, covers),
+      ...(content === undefined ? [] : [content]),
+    ]
+    return changes.filter(({ clockMs }) => clockMs >= expiredMs).reduce((sum, { number }) => sum + number, 0)
+  }
+
+  #basesOf(element: string, outlived: Version | undefined): readonly number[] {
+    const { valueLedger } = this.#scene
+    const { covers } = this.#view
+    const latestPut = valueLedger.latestContentOf(this.#key, element, covers, outlived)
+    if (latestPut === undefined || !this.#mayHaveExpired(latestPut))
+      return [valueLedger.contentOf(this.#key, element, covers, outlived)?.number ?? 0]
+    return outlived === undefined && this.#hasExpired(latestPut) ? [0] : [0, latestPut.number]
+  }
+
+  #wasReplacedInTime(call: MadeOperation): boolean {
+    const replaces = ([ask, agreedMs]: readonly [MadeOperation, number]): boolean =>
+      ask !== call && isRequest(ask) && !knows(call, ask) && agreedMs < endOf(call) - ROUNDING_MS
+    return [...this.#agreedMs].some(replaces)
+  }
+
+  #mayHaveExpired(call: MadeOperation): boolean {
+    return earliestMsOf(call) <= this.#latestEndMs + ROUNDING_MS
+  }
+
+  /** Whether all calls add with the same `ttl`, and every window that the addition can have joined is over. */
+  #isWindowOver(addition: MadeOperation): boolean {
+    // Of two windows the earlier one wins, but of two expiry markers either may.
+    const hasMarkers = this.#scene.ledger.writesOf(shardPrefixOf(addition.key, EXPIRY_MARKER) + ALARM).length > 0
+    if (hasMarkers || !this.#calls.every(({ how, ttlMs }) => how === 'add' && ttlMs === addition.ttlMs)) return false
+    const windows = this.#setters.filter(({ time }) => time <= addition.time)
+    return this.#hasPassed(addition) || (windows.length > 0 && windows.every((window) => this.#hasPassed(window)))
+  }
+
+  /**
+   * A reset does not cover an addition that has expired at its node, and another node may extend that expiry. So it is
+   * certain only if the nodes had finished all earlier changes of the expiry.
+   */
+  #wasReset(addition: MadeOperation): boolean {
+    const isCertain = (reset: MadeOperation): boolean => {
+      const rivals = this.#setters.filter((call) => call !== reset && !knows(call, reset))
+      const isFinished = (call: MadeOperation): boolean =>
+        knows(reset, call) && this.#agreement.isSpreadBefore(call, reset)
+      return this.#view.covers(reset.version) && isFinished(addition) && rivals.every(isFinished)
+    }
+    return this.#scene.valueLedger.resetsOf(this.#key, addition.element).some(isCertain)
+  }
+
+  #hasPassed(call: MadeOperation): boolean {
+    return endOf(call) < this.#view.nowMs - ROUNDING_MS
+  }
+
+  #hasExpired(change: MadeOperation): boolean {
+    return this.#setters.some((ask) => this.#hasPassed(ask) && this.#hasEnded(ask, change))
+  }
+
+  /** Whether the expiry of `ask` has ended the change on every node that has it. */
+  #hasEnded(ask: MadeOperation, change: MadeOperation): boolean {
+    if (!this.#view.covers(ask.version)) return false
+    const isInTime = (call: MadeOperation): boolean => unixMsFromHlc(call.time) <= endOf(ask) + ROUNDING_MS
+    if (this.#setters.some((call) => knows(call, ask) && isInTime(call))) return false
+    if (this.#agreedMs.has(ask)) return knows(ask, change) || change === ask || this.#joinsInTime(change, ask)
+    if (ask.role !== 'touch') return false
+    const concurrent = this.#calls.filter((call) => call !== ask && !knows(ask, call) && !knows(call, ask))
+    if (concurrent.some(setsExpiry)) return false
+    if (knows(change, ask)) return this.#joinsInTime(change, ask)
+    // The run may have written its shard again, without the expiry.
+    const run = lettersOf(change.version.origin)
+    const isRewritten = concurrent.some(
+      (call) => call.element === change.element && lettersOf(call.version.origin) === run,
+    )
+    return knows(ask, change) && !isRewritten
+  }
+
+  /** Whether a change that `ask` has not seen was made before its expiry, and cannot outlive its marker. */
+  #joinsInTime(change: MadeOperation, ask: MadeOperation): boolean {
+    const { forgetAfterMs, memory } = this.#scene.plan
+    const endMs = endOf(ask) - ROUNDING_MS
+    const awaitsAllMembers = forgetAfterMs === undefined && memory === undefined
+    return unixMsFromHlc(change.time) < endMs && (awaitsAllMembers || this.#agreement.deliveredMs(change) < endMs)
+  }
+}
+
+/** When the value has last expired, if one node applies the calls in the order of their timestamps; 0 if it never has. */
+function latestExpiryInOrder(calls: readonly MadeOperation[], nowMs: number): number {
+  let expiredMs = 0
+  /** `undefined` while the value does not exist. */
+  let endMs: number | undefined
+  for (const call of calls.toSorted((a, b) => a.time - b.time)) {
+    if (endMs !== undefined && endMs <= call.clockMs) {
+      expiredMs = endMs
+      endMs = undefined
+    }
+    const creates = call.role === 'change' && call.how !== 'remove'
+    const appliesItsExpiry = call.role === 'put' || (endMs === undefined ? creates : isRequest(call))
+    if (call.role === 'end') endMs = undefined
+    else if (appliesItsExpiry) endMs = endOf(call)
+  }
+  return endMs !== undefined && endMs <= nowMs ? endMs : expiredMs
 }
 
 /**
@@ -58,38 +185,4 @@ export function possibleTotals(
 function earliestMsOf({ plain, version, slowestClockMs, slowestWallMs }: MadeOperation): number {
   const stampMs = unixMsFromHlc((plain ?? version).time)
   return stampMs > slowestWallMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
-}
-
-/** Whether the `ttl` of an addition has passed, and nothing can extend it because all calls add with the same `ttl`. */
-function isWindowOver(
-  { ledger }: Scene,
-  addition: MadeOperation,
-  calls: readonly MadeOperation[],
-  { nowMs }: NodeView,
-): boolean {
-  if (endOf(addition) >= nowMs - ROUNDING_MS) return false
-  // Of two expiry markers the later one wins, while of two windows the earlier one does.
-  const hasMarkers = ledger.writesOf(shardPrefixOf(addition.key, EXPIRY_MARKER) + ALARM).length > 0
-  return !hasMarkers && calls.every(({ how, ttlMs }) => how === 'add' && ttlMs === addition.ttlMs)
-}
-
-/** Whether `ask` is an expiry that has ended the addition on every node that has it. */
-function hasEnded(
-  ask: MadeOperation,
-  addition: MadeOperation,
-  calls: readonly MadeOperation[],
-  { covers, nowMs }: NodeView,
-): boolean {
-  const hasPassed = ask.how === 'expire' && endOf(ask) < nowMs - ROUNDING_MS
-  if (!hasPassed || !covers(ask.version) || !isSeen(ask.seen, addition.version)) return false
-  const run = lettersOf(addition.version.origin)
-  const contests = (call: MadeOperation): boolean => {
-    if (call === ask || isSeen(ask.seen, call.version)) return false
-    const knowsAsk = isSeen(call.seen, ask.version)
-    const replacesExpiry = call.how === 'expire' || call.how === 'delete' || call.begins
-    if (replacesExpiry) return !knowsAsk || unixMsFromHlc(call.version.time) <= endOf(ask) + ROUNDING_MS
-    // The run has written its shard again, without the expiry.
-    return !knowsAsk && call.element === addition.element && lettersOf(call.version.origin) === run
-  }
-  return !calls.some(contests)
 }

@@ -17,7 +17,7 @@ import type { Replica } from '../../../src/core/replica.ts'
 import { readMarkers } from '../../../src/core/values/markers.ts'
 import type { Value } from '../../../src/core/values/value.ts'
 import type { Scene } from '../../oracle/checker.ts'
-import { freshIndex } from '../../oracle/fresh-index.ts'
+import { elementEntriesOf, freshIndex } from '../../oracle/fresh-index.ts'
 import { endOf, isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
 
 /** The maximum difference between a call's timestamp and the time from which its expiry is measured. */
@@ -33,10 +33,10 @@ export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: 
   if (marked.length === 0) return undefined
   // Each of these calls replaces the expiry that its node knows.
   const calls = [...valueLedger.elementsOf(key)].flatMap((element) =>
-    valueLedger.of(key, element).filter(({ how, begins }) => how === 'expire' || how === 'delete' || begins),
+    valueLedger.of(key, element).filter((call) => call.how === 'expire' || clears(call) || call.begins),
   )
   const value = freshIndex(replica, key, nowMs)
-  const visible = [...value.elements()].flatMap((element) => value.element(element).entry ?? [])
+  const visible = elementEntriesOf(value)
   for (const ask of marked) {
     const later = calls.filter((one) => one !== ask && !isSeen(ask.seen, one.version))
     const inMs = endOf(ask) - nowMs
@@ -49,9 +49,13 @@ export function expiryFault(scene: Scene, replica: Replica, key: string, nowMs: 
   return undefined
 }
 
+function clears({ how }: MadeOperation): boolean {
+  return how === 'delete' || how === 'set'
+}
+
 /** Whether a call that `ask` has not seen loses to it, and has hidden nothing. */
 function isOverruled(scene: Scene, call: MadeOperation, ask: MadeOperation): boolean {
-  return call.how !== 'delete' && !call.followsEnd && isEarlier(scene, call, ask)
+  return !clears(call) && !call.followsEnd && isEarlier(scene, call, ask)
 }
 
 /**
@@ -104,7 +108,7 @@ function hasOutlived(scene: Scene, entry: Entry, ask: MadeOperation, others: rea
   if (unixMsFromHlc(version.time) >= endOf(ask) - ROUNDING_MS) return false
   const hasSeenEnd = ({ seen, version: { time } }: MadeOperation): boolean =>
     isSeen(seen, ask.version) && isSeen(seen, version) && unixMsFromHlc(time) > endOf(ask) + ROUNDING_MS
-  const hasLost = (one: MadeOperation): boolean => one.how !== 'delete' && isEarlier(scene, one, ask)
+  const hasLost = (one: MadeOperation): boolean => !clears(one) && isEarlier(scene, one, ask)
   if (!others.every((one) => hasLost(one) || hasSeenEnd(one))) return false
   // A node that has forgotten the element's author removes the marker without waiting for that author.
   const mayBeForgotten = plan.forgetAfterMs !== undefined && !isSeen(ask.seen, version)

@@ -1,7 +1,7 @@
 /**
  * I30: a merged value loses only what a reset or a removal had seen, and counts nothing twice. Under the documented
  * exception of `Ledger.isCornerCase`, an older content that no reset or removal had seen may survive. In addition, each
- * node's index is correct, a value expires as a whole and on time, and markers are eventually removed. The rules are
+ * node's index is correct, a value expires as a whole and as last requested, and markers are eventually removed. The rules are
  * named in `src/core/values/README.md`.
  */
 
@@ -17,9 +17,10 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { AgreedExpiry } from './agreed-expiry.ts'
 import { DeletedCounts } from './deleted-counts.ts'
 import { totalsAfterEviction } from './evicted-totals.ts'
-import { possibleTotals } from './expiring-totals.ts'
+import { ExpiringTotals } from './expiring-totals.ts'
 import { indexFault } from './kept-index.ts'
 import { expiryFault } from './marked-expiry.ts'
 import { SweptMarkers } from './swept-markers.ts'
@@ -27,18 +28,21 @@ import { SweptMarkers } from './swept-markers.ts'
 /** Within this time after the last operation, the upkeep on each node has visited all values. */
 const UPKEEP_DONE_MS = 18_000
 /** The maximum difference between the expiry times of one value's entries. */
-const APART_MS_MAX = 2_001
+const APART_MS_MAX = 2
 
 export class MergedValues extends SceneChecker implements Checker {
   readonly id = 'I30'
   readonly rule =
     'a merged value is the sum of all increments that no reset had seen, and keeps each element that no removal had seen'
-  readonly handles: Handles = { inputs: ['write'] }
+  readonly handles: Handles = { inputs: ['write', 'tick'] }
+  readonly #agreedExpiry = new AgreedExpiry(this.scene)
   readonly #deletedCounts = new DeletedCounts(this.scene)
   readonly #sweptMarkers = new SweptMarkers(this.scene)
 
   /** The node has just used the index of each value in the call, so reading it again does not influence the run. */
   stepped(node: SimNode, _now: Now, input: Input, _effects: readonly Effect[]): void {
+    const fault = input.kind === 'tick' ? this.#agreedExpiry.advance() : undefined
+    if (fault !== undefined) throw this.broken(fault)
     const key = input.kind === 'write' ? input.changes[0]?.key : undefined
     const replica = node.host?.replica
     if (key !== undefined && replica !== undefined && this.scene.valueLedger.keys.has(key))
@@ -92,6 +96,8 @@ export class MergedValues extends SceneChecker implements Checker {
         const value = freshIndex(replica, key, node.readMs())
         if (world.nowMs - plan.lengthMs >= UPKEEP_DONE_MS && valueLedger.ending.has(key)) this.#checkEnds(node, value)
       }
+    const fault = this.#agreedExpiry.finish()
+    if (fault !== undefined) throw this.broken(fault)
     this.#sweptMarkers.finish()
   }
 
@@ -119,14 +125,13 @@ export class MergedValues extends SceneChecker implements Checker {
     const covers = (version: Version): boolean => replica.coverage.versionVector.covers(version)
     const nowMs = node.readMs()
     const value = freshIndex(replica, key, nowMs)
+    const possible = new ExpiringTotals(this.scene, this.#agreedExpiry, key, { covers, nowMs })
     for (const element of this.scene.valueLedger.elementsOf(key)) {
       const number = numberIn(value, element) ?? 0
-      const view = { covers, nowMs }
-      let totals = possibleTotals(this.scene, key, element, view)
-      if (!totals.has(number))
-        totals = possibleTotals(this.scene, key, element, view, this.#outlivedContent(replica, key, element))
+      let totals = possible.of(element)
+      if (!totals.has(number)) totals = possible.of(element, this.#outlivedContent(replica, key, element))
       if (totals.has(number)) {
-        this.isExempt('contestedExpiry', totals.size > 1)
+        this.isExempt('contestedExpiry', totals.size > 1 && number !== possible.inOrder(element))
         continue
       }
       const surpluses = [...this.#deletedCounts.mayStay(key, element, among)]

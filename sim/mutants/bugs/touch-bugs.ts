@@ -16,8 +16,8 @@ export const TOUCH_BUGS: readonly Mutant[] = [
     checker: 'I10',
     text: 'A touch renews a value that has expired.',
     file: 'src/core/writes/local-writes.ts',
-    find: "touched?.kind !== 'live' || isExpired(touched, unixMsFromHlc(stamp))",
-    replace: "touched?.kind !== 'live'",
+    find: '!isExpired(held, unixMsFromHlc(stamp))',
+    replace: 'true',
   },
   {
     id: 'touch-before-value',

@@ -1,0 +1,115 @@
+/** The rule `together`: three nodes make random concurrent calls, and end with the expiry that the model chooses. */
+
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { decidingRequest, type ExpiryCall } from '../../../sim/oracle/latest-request.ts'
+import { isSeen } from '../../../sim/oracle/value-ledger.ts'
+import type { Version } from '../../../src/core/model/entry.ts'
+import type { Change } from '../../../src/core/model/write-request.ts'
+import { NEVER_MS } from '../../../src/core/values/expiry-order.ts'
+import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
+import { depth } from '../../support/depth.ts'
+import { cluster, contentHash, runAlone } from '../clusters.ts'
+import { deliverAll, linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { add, DELETE, expectEnd, fill, key, put, remove, set, touch } from './expiry-changes.ts'
+
+/** Longer than any test. Two of them are close together, and one is odd. */
+const ttl = fc.constantFrom(200_000, 200_501, 900_000, undefined)
+const counterChange = fc.oneof(
+  { weight: 6, arbitrary: ttl.map((ms) => add('', ms)) },
+  { weight: 3, arbitrary: ttl.map(touch) },
+  { weight: 2, arbitrary: ttl.map(set) },
+  fc.constant(DELETE),
+)
+
+function collectionChange(letter: string): fc.Arbitrary<Change> {
+  const element = fc.constantFrom(`${letter}0`, `${letter}1`)
+  return fc.oneof(
+    { weight: 6, arbitrary: element.map(put) },
+    { weight: letter === 'm' ? 0 : 4, arbitrary: element.map((one) => add(one)) },
+    { weight: 3, arbitrary: element.map(remove) },
+    { weight: 6, arbitrary: ttl.map(touch) },
+    fc.constant(DELETE),
+    ttl.map(set),
+  )
+}
+
+interface Step {
+  readonly at: number
+  readonly changes: readonly Change[]
+  /** `apart`: the nodes run their upkeep, and lose the messages that were in flight. */
+  readonly next: 'nothing' | 'pair' | 'all' | 'apart' | 'collect'
+}
+
+function stepsOf(change: fc.Arbitrary<Change>): fc.Arbitrary<Step[]> {
+  const next = fc.constantFrom<Step['next']>('nothing', 'nothing', 'nothing', 'pair', 'all', 'all', 'apart', 'collect')
+  const step = fc.record({ at: fc.nat({ max: 2 }), changes: fc.array(change, { minLength: 1, maxLength: 2 }), next })
+  return fc.array(step, { minLength: 2, maxLength: 8, size: 'max' })
+}
+
+interface Call extends ExpiryCall {
+  readonly version: Version
+  readonly seen: ReadonlyMap<string, number>
+  readonly endMs: number
+}
+
+/** Makes each change in a call of its own. Returns `undefined` if it wrote nothing. */
+function make(node: ReplicaBench, change: Change, time: number): Call | undefined {
+  const { latestWrites, versionVector } = node.replica.coverage
+  const seen = new Map(versionVector.toEntries())
+  const before = latestWrites.get(node.origin)
+  const isPlain = node.value(key).size === 0
+  node.change(change)
+  const version = { origin: node.origin, time: latestWrites.get(node.origin) }
+  if (version.time === before) return undefined
+  const isRequest = change.kind === 'put' || change.kind === 'touch'
+  const endMs = isRequest && change.ttlMs !== undefined ? node.wallMs + change.ttlMs : NEVER_MS
+  const role = node.value(key).type === undefined ? 'end' : roleOf(change, isPlain)
+  return { time, role, version, seen, endMs }
+}
+
+function roleOf({ kind }: Change, isPlain: boolean): Call['role'] {
+  if (kind === 'touch') return isPlain ? 'plainTouch' : 'touch'
+  return kind === 'put' ? 'put' : 'change'
+}
+
+function exchange(nodes: readonly ReplicaBench[], { at, next }: Step): void {
+  if (next === 'all') deliverAll(...nodes)
+  if (next === 'pair') deliverAll(...nodes.filter((_, index) => index !== (at + 1) % nodes.length))
+  if (next === 'collect') runHeartbeats(8, ...nodes)
+  if (next !== 'apart') return
+  unlinkAll(...nodes)
+  runAlone(1, ...nodes)
+  linkAll(...nodes)
+}
+
+describe.each([
+  ['counter', counterChange, [add('', 200_000)]],
+  ['map', collectionChange('f'), [put('f0')]],
+  ['set', collectionChange('m'), [put('m0')]],
+  ['ranking', collectionChange('z'), [add('z0')]],
+  ['map with an index', collectionChange('f'), [...fill(LISTED_ROWS_MAX + 1), touch(200_000)]],
+])('a %s', (_, change, first) => {
+  it('gets the expiry that the model chooses, with and without markers', () => {
+    const smallMax = first.length > 1 ? fc.constant(256) : fc.constantFrom(256, 256, 0, 1)
+    const property = fc.property(smallMax, fc.boolean(), stepsOf(change), (smallValueEntriesMax, exists, steps) => {
+      const nodes = cluster(['a', 'b', 'c'] as const, { replica: { smallValueEntriesMax } })
+      if (exists || first.length > 1) nodes[0].change(...first)
+      deliverAll(...nodes)
+      const calls: Call[] = []
+      for (const step of steps) {
+        for (const one of step.changes) {
+          for (const node of nodes) node.advance(10)
+          const call = make(nodes[step.at] as ReplicaBench, one, calls.length)
+          if (call !== undefined) calls.push(call)
+        }
+        exchange(nodes, step)
+      }
+      runHeartbeats(12, ...nodes)
+      expect(new Set(nodes.map(contentHash)).size).toBe(1)
+      const request = decidingRequest(calls, (call, other) => isSeen(call.seen, other.version))
+      if (request !== undefined && nodes[0].value(key).type !== undefined) expectEnd(nodes, request.endMs)
+    })
+    fc.assert(property, { numRuns: depth(10, 3_000, { ci: 80 }) })
+  })
+})
