@@ -11,6 +11,7 @@ import { COMMANDS } from './commands/table.ts'
 import { DatabaseSizes } from './database-sizes.ts'
 import { PortCounts } from './port-counts.ts'
 import { Channels } from './pubsub/channels.ts'
+import { ClusterSubscribers } from './pubsub/cluster-subscribers.ts'
 import { KeyNotices } from './pubsub/key-notices.ts'
 import { RespSession } from './resp-session.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
@@ -28,15 +29,17 @@ type OnConnection = (link: RespLink, account: ConnectionAccount) => LinkEvents &
  * function, once. From then on it counts the keys of each database, which adds a small cost to every write.
  */
 export function prepareRespPort(port: RespPortOptions): () => OnConnection {
-  const channels = new Channels(port.api.messages, port.signals, port.timers, port.options.prefix)
-  return () => createSessions(port, channels)
+  const channels = new Channels(port.api.messages, port.options.prefix)
+  const subscribers = new ClusterSubscribers(channels, port.signals, port.timers, port.options.prefix)
+  return () => createSessions(port, channels, subscribers)
 }
 
-function createSessions(port: RespPortOptions, channels: Channels): OnConnection {
+function createSessions(port: RespPortOptions, channels: Channels, subscribers: ClusterSubscribers): OnConnection {
   const { api, clock, options } = port
   const shared: RespShared = {
     ...port,
     channels,
+    subscribers,
     warnings: new RepeatedWarnings(port.logger, clock),
     spellings: new Map(),
     notices: new KeyNotices(api, channels, options.prefix),

@@ -7,6 +7,7 @@ import type { HostApi } from '../host/host-api.ts'
 import type { DatabaseSizes } from './database-sizes.ts'
 import type { PortCounts } from './port-counts.ts'
 import type { Channels } from './pubsub/channels.ts'
+import type { ClusterSubscribers } from './pubsub/cluster-subscribers.ts'
 import type { KeyNotices } from './pubsub/key-notices.ts'
 import type { ScanCursors } from './scan-cursors.ts'
 
@@ -39,6 +40,7 @@ export interface RespShared {
   readonly warnings: RepeatedWarnings
   readonly cursors: ScanCursors
   readonly channels: Channels
+  readonly subscribers: ClusterSubscribers
   /** Maps the SHA-1 of a script as a client sent it to the SHA-1 of its normalized text. */
   readonly spellings: Map<string, string>
   readonly notices: KeyNotices

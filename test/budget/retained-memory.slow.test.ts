@@ -16,7 +16,7 @@ import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
 import { CommandMemory } from '../../src/resp/command-memory.ts'
 import { parseGlob } from '../../src/resp/glob.ts'
 import { Keyspace } from '../../src/resp/keyspace.ts'
-import { Channels } from '../../src/resp/pubsub/channels.ts'
+import { ClusterSubscribers } from '../../src/resp/pubsub/cluster-subscribers.ts'
 import { KeyNotices } from '../../src/resp/pubsub/key-notices.ts'
 import { sizeOf } from '../../src/resp/pubsub/subscriptions.ts'
 import { Transaction } from '../../src/resp/transaction.ts'
@@ -62,7 +62,7 @@ describe('the arguments of a waiting command', () => {
 
   it('are charged if later commands need not wait', async () => {
     const { client, budget } = await start()
-    const count = vi.spyOn(Channels.prototype, 'count').mockImplementation(() => {})
+    const count = vi.spyOn(ClusterSubscribers.prototype, 'count').mockImplementation(() => {})
     client.pubsub('NUMSUB', 'c'.repeat(900)).catch(() => {})
     await eventually(() => count.mock.calls.length > 0)
     expect(budget.ledger.workingBytes).toBeGreaterThan(900)

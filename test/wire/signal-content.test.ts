@@ -13,6 +13,15 @@ it('ignores the signals with which older versions create a key', () => {
     expect(decodeSignalContent(packFrame(fields))).toBeUndefined()
 })
 
+it.each([
+  [[6, 7, 1, 'news'], { kind: 'listRequest', number: 7, channelKind: 'pattern', prefix: 'news' }],
+  [[7, 7, ['news']], { kind: 'listing', number: 7, names: ['news'] }],
+  [[7, 7, undefined], { kind: 'listing', number: 7, names: undefined }],
+] as const)('the fields %j are the signal %j', (fields, content) => {
+  expect(encodeSignalContent(content)).toEqual(packFrame(fields))
+  expect(decodeSignalContent(packFrame(fields))).toEqual(content)
+})
+
 describe('a published message', () => {
   const payload = Uint8Array.of(1, 2)
   const published = { kind: 'message', isShard: false, channel: 'news', payload } as const

@@ -1,15 +1,17 @@
 /** Publish/subscribe. Messages are delivered at most once to the subscribers on all nodes, and are not stored. */
 
 import { notAllowed } from '../../access/rights.ts'
-import { CHANNELS_MAX } from '../../wire/peer/signal-content.ts'
+import { CHANNELS_MAX, type ChannelKind } from '../../wire/peer/signal-content.ts'
 import { parseGlob } from '../glob.ts'
-import type { ChannelKind } from '../pubsub/channels.ts'
+import { sizeOfNames } from '../pubsub/cluster-subscribers.ts'
 import { sizeOf } from '../pubsub/subscriptions.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { unknownSubcommand } from './connection.ts'
 import { at, optionAt } from './definition.ts'
+
+const TOO_MANY_NAMES = 'ERR the other nodes have too many channels or patterns to list'
 
 export const PUBSUB: CommandTable = {
   subscribe: subscribing('subscribe', 'channel'),
@@ -85,30 +87,53 @@ function publishing(isShard: boolean): CommandDefinition {
   }
 }
 
+/** `PUBSUB`, which reports the subscribers of all nodes. */
 function report(session: RespSession, args: Args): void {
-  const { writer, shared, keys } = session
-  const { channels } = shared
   const verb = optionAt(args, 1)
-  if (verb === 'channels' || verb === 'shardchannels') {
-    const glob = parseGlob(args.length > 2 ? at(args, 2).toString() : '*')
-    writer.texts(
-      channels
-        .names(verb === 'shardchannels')
-        .filter((name) => glob.matches(name) && keys.maySubscribe('channel', name)),
-    )
-  } else if (verb === 'numpat') writer.integer(channels.patternCount)
-  else if (verb === 'numsub' || verb === 'shardnumsub') {
-    if (args.length - 2 > CHANNELS_MAX) throw new RespError(`ERR more than ${CHANNELS_MAX} channels`)
-    const names = args.slice(2).map((arg) => keys.channelOf(arg, 'subscribe'))
-    const fill = session.later()
-    channels.count(names, verb === 'shardnumsub', (counts) =>
-      fill((reply) => {
-        reply.array(2 * names.length)
-        for (const [index, name] of names.entries()) {
-          reply.text(name)
-          reply.integer(counts[index] ?? 0)
-        }
-      }),
-    )
-  } else throw unknownSubcommand('PUBSUB', at(args, 1))
+  if (verb === 'channels') listChannels(session, 'channel', args)
+  else if (verb === 'shardchannels') listChannels(session, 'shard', args)
+  else if (verb === 'numpat') countPatterns(session)
+  else if (verb === 'numsub') countSubscribers(session, false, args)
+  else if (verb === 'shardnumsub') countSubscribers(session, true, args)
+  else throw unknownSubcommand('PUBSUB', at(args, 1))
+}
+
+function listChannels(session: RespSession, kind: ChannelKind, args: Args): void {
+  const { keys, memory, shared } = session
+  const glob = parseGlob(args.length > 2 ? at(args, 2).toString() : '*')
+  const fill = session.later()
+  shared.subscribers.list(kind, glob.prefix, (names) =>
+    fill((writer) => {
+      if (names === undefined) throw new RespError(`${TOO_MANY_NAMES}: use a pattern with a longer prefix`)
+      const shown = names.filter((name) => glob.matches(name) && keys.maySubscribe('channel', name))
+      memory.mustFit(sizeOfNames(shown), 'the reply needs')
+      writer.texts(shown)
+    }),
+  )
+}
+
+/** As in Redis, a pattern counts once, however many subscribers it has. */
+function countPatterns(session: RespSession): void {
+  const fill = session.later()
+  session.shared.subscribers.list('pattern', '', (patterns) =>
+    fill((writer) => {
+      if (patterns === undefined) throw new RespError(TOO_MANY_NAMES)
+      writer.integer(patterns.length)
+    }),
+  )
+}
+
+function countSubscribers(session: RespSession, isShard: boolean, args: Args): void {
+  if (args.length - 2 > CHANNELS_MAX) throw new RespError(`ERR more than ${CHANNELS_MAX} channels`)
+  const names = args.slice(2).map((arg) => session.keys.channelOf(arg, 'subscribe'))
+  const fill = session.later()
+  session.shared.subscribers.count(names, isShard, (counts) =>
+    fill((writer) => {
+      writer.array(2 * names.length)
+      for (const [index, name] of names.entries()) {
+        writer.text(name)
+        writer.integer(counts[index] ?? 0)
+      }
+    }),
+  )
 }

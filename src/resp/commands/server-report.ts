@@ -105,9 +105,9 @@ const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports)
       ['evicted_keys', (status().counters.keysEvicted ?? 0) - counts.evictedBefore],
       ['keyspace_hits', counts.hits],
       ['keyspace_misses', counts.misses],
-      ['pubsub_channels', channels.names(false).length],
-      ['pubsub_patterns', channels.patternCount],
-      ['pubsubshard_channels', channels.names(true).length],
+      ['pubsub_channels', channels.names('channel').length],
+      ['pubsub_patterns', channels.names('pattern').length],
+      ['pubsubshard_channels', channels.names('shard').length],
       ['total_error_replies', counts.errors],
     ]
   },

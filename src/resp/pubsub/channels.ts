@@ -1,18 +1,8 @@
-/**
- * Indexes the subscriptions of this node's Redis clients by channel and pattern, and counts subscribers across the
- * cluster.
- */
+/** Indexes the subscriptions of this node's Redis clients by channel and pattern, and delivers messages to them. */
 
-import type { Timers } from '../../core/ports.ts'
 import type { Messages } from '../../host/messages/messages.ts'
-import type { Signals } from '../../host/messages/signals.ts'
-import type { Answer, Question } from '../../wire/peer/signal-content.ts'
+import type { ChannelKind } from '../../wire/peer/signal-content.ts'
 import { type Glob, parseGlob } from '../glob.ts'
-
-/** How long `count` waits for other nodes. Later responses are ignored. */
-const ANSWER_MS_MAX = 1_000
-
-export type ChannelKind = 'channel' | 'pattern' | 'shard'
 
 export interface Subscriber {
   /** `pattern` is the subscriber's pattern that matched, or `undefined` if it subscribed to the channel by name. */
@@ -25,56 +15,32 @@ interface Subscribed {
   readonly subscribers: Set<Subscriber>
 }
 
-interface OpenQuestion {
-  readonly counts: number[]
-  missing: number
-  end(): void
-}
-
 export class Channels {
   readonly #messages: Pick<Messages, 'publish'>
-  readonly #signals: Pick<Signals, 'members' | 'send'>
-  readonly #timers: Pick<Timers, 'after'>
   readonly #prefix: string
   readonly #named: Readonly<Record<ChannelKind, Map<string, Subscribed>>> = {
     channel: new Map(),
     pattern: new Map(),
     shard: new Map(),
   }
-  readonly #questions = new Map<number, OpenQuestion>()
-  /**
-   * The last request id. It starts at random, so that a response meant for another node or an earlier process matches
-   * no request.
-   */
-  #lastRequestId: number = Math.floor(Math.random() * 2 ** 48)
 
   /** `prefix` is the key prefix of the port. Channel names include it when they are sent to other nodes. */
-  constructor(
-    messages: Pick<Messages, 'publish' | 'listen'>,
-    signals: Pick<Signals, 'members' | 'send' | 'listen'>,
-    timers: Pick<Timers, 'after'>,
-    prefix: string,
-  ) {
+  constructor(messages: Pick<Messages, 'publish' | 'listen'>, prefix: string) {
     this.#messages = messages
-    this.#signals = signals
-    this.#timers = timers
     this.#prefix = prefix
     messages.listen(({ channel, payload, isShard }) =>
       channel.startsWith(prefix) ? this.deliver(channel.slice(prefix.length), payload, isShard) : 0,
     )
-    signals.listen((from, content) => {
-      if (content.kind === 'question') this.#answer(from, content)
-      else if (content.kind === 'answer') this.#answered(content)
-    })
   }
 
-  /** The names of all channels with a subscriber at this node. */
-  names(isShard: boolean): readonly string[] {
-    return [...this.#of(isShard).keys()]
+  /** The channels or patterns that have a subscriber at this node. */
+  names(kind: ChannelKind): readonly string[] {
+    return [...this.#named[kind].keys()]
   }
 
-  get patternCount(): number {
-    return this.#named.pattern.size
+  /** The number of subscribers of a channel at this node. */
+  countOf(channel: string, isShard: boolean): number {
+    return this.#of(isShard).get(channel)?.subscribers.size ?? 0
   }
 
   add(kind: ChannelKind, name: string, subscriber: Subscriber): void {
@@ -111,46 +77,7 @@ export class Channels {
     return count
   }
 
-  /** Counts the subscribers of each channel on all nodes that answer in time. */
-  count(channels: readonly string[], isShard: boolean, done: (counts: readonly number[]) => void): void {
-    const counts = channels.map((channel) => this.#countOf(channel, isShard))
-    const missing = channels.length === 0 ? 0 : this.#signals.members.length
-    if (missing === 0) {
-      done(counts)
-      return
-    }
-    const number = ++this.#lastRequestId
-    const end = (): void => {
-      cancel()
-      this.#questions.delete(number)
-      done(counts)
-    }
-    const cancel = this.#timers.after(ANSWER_MS_MAX, end)
-    this.#questions.set(number, { counts, missing, end })
-    const names = channels.map((channel) => this.#prefix + channel)
-    this.#signals.send({ kind: 'question', number, isShard, channels: names })
-  }
-
   #of(isShard: boolean): Map<string, Subscribed> {
     return this.#named[isShard ? 'shard' : 'channel']
-  }
-
-  #countOf(channel: string, isShard: boolean): number {
-    return this.#of(isShard).get(channel)?.subscribers.size ?? 0
-  }
-
-  #answer(from: string, { number, channels, isShard }: Question): void {
-    const counts = channels.map((channel) =>
-      channel.startsWith(this.#prefix) ? this.#countOf(channel.slice(this.#prefix.length), isShard) : 0,
-    )
-    this.#signals.send({ kind: 'answer', number, counts }, from)
-  }
-
-  #answered({ number, counts }: Answer): void {
-    const question = this.#questions.get(number)
-    if (question === undefined || question.counts.length !== counts.length) return
-    for (const [at, count] of counts.entries()) question.counts[at] = (question.counts[at] ?? 0) + count
-    question.missing--
-    if (question.missing === 0) question.end()
   }
 }

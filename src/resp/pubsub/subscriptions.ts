@@ -1,6 +1,7 @@
 /** The subscriptions of one client. */
 
-import type { ChannelKind, Channels, Subscriber } from './channels.ts'
+import type { ChannelKind } from '../../wire/peer/signal-content.ts'
+import type { Channels, Subscriber } from './channels.ts'
 
 /** The memory overhead of a subscription, excluding its name. */
 const SUBSCRIPTION_BYTES = 300

@@ -1,6 +1,6 @@
 /**
- * The contents of signals: published messages, and the queries with which the Redis ports of a cluster count the
- * subscribers of a channel. Each is an array whose first field identifies its kind.
+ * The contents of signals: published messages, and the queries with which the Redis ports of a cluster count
+ * subscribers and list their channels. Each is an array whose first field identifies its kind.
  */
 
 import type { VectorEntries } from '../../core/model/version-vector.ts'
@@ -12,6 +12,7 @@ import {
   integer,
   list,
   oneOf,
+  optional,
   packFields,
   readFields,
   text,
@@ -23,6 +24,14 @@ import { PeerError } from '../encoding/peer-error.ts'
 
 /** The maximum number of channels in one question. */
 export const CHANNELS_MAX = 1_000
+/** The maximum number of names in one listing. */
+export const LISTED_NAMES_MAX = 131_072
+/** A pattern may be longer than a channel. This includes the prefix of the port. */
+const NAME_BYTES_MAX = 8_192
+
+/** What a Redis client can subscribe to. The order is that of the numbers on the wire. */
+const CHANNEL_KINDS = ['channel', 'pattern', 'shard'] as const
+export type ChannelKind = (typeof CHANNEL_KINDS)[number]
 
 /** A published message. The shard channels of Redis Cluster (`isShard`) have a separate namespace. */
 export interface Published {
@@ -52,10 +61,27 @@ export interface Answer {
   readonly counts: readonly number[]
 }
 
-export type SignalContent = Published | Question | Answer
+/** Asks for the channels or patterns that have a subscriber and begin with `prefix`. */
+export interface ListRequest {
+  readonly kind: 'listRequest'
+  /** Echoed in the listing. */
+  readonly number: number
+  readonly channelKind: ChannelKind
+  readonly prefix: string
+}
+
+export interface Listing {
+  readonly kind: 'listing'
+  readonly number: number
+  /** The full names; `undefined` if the node has too many. */
+  readonly names: readonly string[] | undefined
+}
+
+export type SignalContent = Published | Question | Answer | ListRequest | Listing
 
 const NUMBER = integer(0)
 const CHANNEL = text(CHANNEL_BYTES_MAX)
+const NAME = text(NAME_BYTES_MAX)
 
 const KINDS: { readonly [K in SignalContent['kind']]: FieldsOf<Omit<Extract<SignalContent, { kind: K }>, 'after'>> } = {
   message: {
@@ -65,9 +91,11 @@ const KINDS: { readonly [K in SignalContent['kind']]: FieldsOf<Omit<Extract<Sign
   },
   question: { number: NUMBER, isShard: BOOLEAN, channels: list(CHANNEL, CHANNELS_MAX) },
   answer: { number: NUMBER, counts: list(NUMBER, CHANNELS_MAX) },
+  listRequest: { number: NUMBER, channelKind: oneOf(CHANNEL_KINDS), prefix: NAME },
+  listing: { number: NUMBER, names: optional(list(NAME, LISTED_NAMES_MAX)) },
 }
-/** The index in `KINDS` is the number on the wire. Older versions send 3 to 5, so a new kind must not use those. */
-const KIND = oneOf(Object.keys(KINDS) as SignalContent['kind'][])
+/** The position of a kind is its number on the wire. Older versions send 3 to 5, which are ignored. */
+const KIND = oneOf(['message', 'question', 'answer', 'retired', 'retired', 'retired', 'listRequest', 'listing'])
 
 export function encodeSignalContent(message: SignalContent): Uint8Array {
   const content = packFrame([KIND.pack(message.kind), ...packFields(KINDS[message.kind] as AnyFields, message)])
@@ -83,6 +111,7 @@ export function decodeSignalContent(content: Uint8Array): SignalContent | undefi
     const reader = new FrameReader(content)
     reader.arrayLength(4, 'message')
     const kind = KIND.read(reader, 'kind', {})
+    if (kind === 'retired') return undefined
     const message = readFields<SignalContent>(KINDS[kind], reader, { kind })
     return message.kind === 'message' ? Object.assign(message, { after: readAfter(reader) }) : message
   } catch (error) {
