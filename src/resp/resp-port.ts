@@ -42,6 +42,7 @@ function createSessions(port: RespPortOptions, channels: Channels, subscribers: 
     subscribers,
     warnings: new RepeatedWarnings(port.logger, clock),
     spellings: new Map(),
+    unknownScripts: new Set(),
     notices: new KeyNotices(api, channels, options.prefix),
     counts: new PortCounts(clock),
     sizes: new DatabaseSizes(api.reads, options.prefix),

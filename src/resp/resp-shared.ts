@@ -43,6 +43,8 @@ export interface RespShared {
   readonly subscribers: ClusterSubscribers
   /** Maps the SHA-1 of a script as a client sent it to the SHA-1 of its normalized text. */
   readonly spellings: Map<string, string>
+  /** The SHA-1 of each unknown script that has had its own warning. */
+  readonly unknownScripts: Set<string>
   readonly notices: KeyNotices
   readonly counts: PortCounts
   readonly sizes: DatabaseSizes

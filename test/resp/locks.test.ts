@@ -18,6 +18,10 @@ const ifOwn = (call: string): string =>
 const RELEASE = ifOwn('"del",KEYS[1]')
 const EXTEND = ifOwn('"pexpire",KEYS[1],ARGV[2]')
 
+const SESAME_ACQUIRE = '6d9bc8e0d055cc1b78e5e2e827519051ffab4c72'
+const SESAME_EXTEND = '16f6f2362ddb7b10e30cdf6308bdac3ab8f92358'
+const SESAME_RELEASE = 'f4687b567912904ec2fd69635c950d0c746a81d3'
+
 /** The reply of a script, and then the value of the key with its whole minutes to live. */
 const OUTCOMES = [
   // The script, the hash of its plain spelling and its arguments. The outcomes for no value, "me" and "you".
@@ -28,6 +32,9 @@ const OUTCOMES = [
   ['Laravel refresh', '5416972be4109addb2a72724ee2af25c1985d505', 'me 120', '0', '1 me 2', '0 you 1'],
   ['Laravel refresh for ever', '5416972be4109addb2a72724ee2af25c1985d505', 'me 0', '0', '1 me 0', '0 you 1'],
   ['redlock acquire', 'a3ec568e89e9dbffbc631742d069477ca775776a', 'me 120000', '1 me 2', '0 me 1', '0 you 1'],
+  ['sesamecare acquire', SESAME_ACQUIRE, '0 me 120000', '1 me 2', '0 me 1', '0 you 1'],
+  ['sesamecare extend', SESAME_EXTEND, '0 me 120000', '0', '1 me 2', '0 you 1'],
+  ['sesamecare release', SESAME_RELEASE, '0 me', '0', '1', '0 you 1'],
   ['redsync delete', 'fe9dd8fd0e95f40d1e92073cdc11e64ea9f2e5e0', 'me', '-1', '1', '0 you 1'],
   ['redsync touch', '29f5771ec804f17bf1e93c7c23f92fb7cc077a7e', 'me 120000', '1 me 2', '1 me 2', '0 you 1'],
   [
@@ -77,6 +84,17 @@ describeTogether('a lock of a Redis client', () => {
       }
     }
     await Promise.all(clients.map(work))
+  })
+
+  it('a script that selects a database locks there, whichever database its connection uses', async () => {
+    const { redisUrl } = await startRedisNode()
+    const [inFirst, inSecond] = [redis(`${redisUrl}/1`), redis(`${redisUrl}/2`)]
+    expect(await inFirst.evalsha(SESAME_ACQUIRE, 1, 'k', 2, 'me', 600_000)).toBe(1)
+    expect(await inSecond.evalsha(SESAME_ACQUIRE, 1, 'k', 2, 'you', 600_000)).toBe(0)
+    expect(await inSecond.get('k')).toBe('me')
+    expect(await inFirst.get('k')).toBeNull()
+    await expect(inFirst.evalsha(SESAME_ACQUIRE, 1, 'k', 16, 'me', 600_000)).rejects.toThrow('out of range')
+    await expect(inFirst.evalsha(SESAME_ACQUIRE, 2, 'a', 'b', 0, 'me', 600_000)).rejects.toThrow('takes one key')
   })
 
   it('EVALSHA accepts a variant of a known script once the node has seen its text', async () => {

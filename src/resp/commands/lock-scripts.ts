@@ -9,8 +9,9 @@ import { agreeOn, type Step } from '../agreed-steps.ts'
 import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
+import type { RespSession } from '../resp-session.ts'
 import { unpooledCopy } from '../unpooled.ts'
-import { at, copyOf, integerAt, optionAt, type Script } from './definition.ts'
+import { at, copyOf, databaseAt, integerAt, optionAt, type Script } from './definition.ts'
 import { expiryOf, NO_EXPIRY, ttlAt } from './expiry.ts'
 
 interface Lock {
@@ -40,8 +41,12 @@ const hold = (answer: Answer, args: Args, index = 1, unit = 'px'): Outcome => ({
 const free = (answer: Answer): Outcome => ({ answer, ttlMs: 0 })
 const rejected = (answer: Answer): Outcome => ({ answer, isRejected: true })
 
-const release = scriptOf(({ isOwn }) => (isOwn ? free(1) : { answer: 0 }))
-const extend = scriptOf(({ isOwn }, args) => (isOwn ? hold(1, args) : { answer: 0 }))
+const acquiring: Rule = ({ value }, args) => (value === undefined ? hold(1, args) : rejected(0))
+const releasing: Rule = ({ isOwn }) => (isOwn ? free(1) : { answer: 0 })
+const extending: Rule = ({ isOwn }, args) => (isOwn ? hold(1, args) : { answer: 0 })
+
+const release = scriptOf(releasing)
+const extend = scriptOf(extending)
 /** The value is a token followed by arbitrary metadata. The second argument is the length of the token. */
 const obtain = scriptOf(({ value }, args) => {
   const token = at(args, 0).subarray(0, integerAt(args, 1))
@@ -72,12 +77,14 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
     if (!isOwn) return { answer: 0 }
     return integerAt(args, 1) > 0 ? hold(1, args, 1, 'ex') : { answer: 1, ttlMs: 'endless' }
   }),
-  // redlock.
-  a3ec568e89e9dbffbc631742d069477ca775776a: scriptOf(({ value }, args) =>
-    value === undefined ? hold(1, args) : rejected(0),
-  ),
+  // redlock, and @sesamecare-oss/redlock 1.2.
+  a3ec568e89e9dbffbc631742d069477ca775776a: scriptOf(acquiring),
   '9ec8ecba0f0366def8d3622ceb6170120a2cdbd7': release,
   b92052995d57c696f19568188430bae94fc3d20c: extend,
+  // @sesamecare-oss/redlock since 1.3, which Hocuspocus uses.
+  '6d9bc8e0d055cc1b78e5e2e827519051ffab4c72': selectingScriptOf(acquiring),
+  f4687b567912904ec2fd69635c950d0c746a81d3: selectingScriptOf(releasing),
+  '16f6f2362ddb7b10e30cdf6308bdac3ab8f92358': selectingScriptOf(extending),
   // redis-semaphore: its `Mutex`.
   '68cfdc5ebb23851f2f22b7a5a2d26ce8b68180be': release,
   aa1910bf19f69bec73a3c5954bbca621cbdd3740: extend,
@@ -136,20 +143,29 @@ export function plainSpelling(text: string): string {
 }
 
 function scriptOf(rule: Rule, tokenAt = 0): Script {
-  return (session, arg, all) => {
-    const key = session.keys.keyOf(arg)
-    // Copy the arguments, which are views of the socket's read buffer.
-    const args = all.slice(tokenAt).map(unpooledCopy)
-    const token = at(args, 0)
-    agreeOn(session, key, (held) => {
-      const isOwn = held !== undefined && token.equals(held.value)
-      const { answer, ttlMs, isRejected } = rule({ value: held?.value, isOwn, leftMs: expiryOf(session, held) }, args)
-      const reply = (writer: ReplyWriter): void => writeAnswer(writer, answer)
-      if (ttlMs === undefined) return { reply, isRejected }
-      if (ttlMs === 'endless') return { reply, change: { kind: 'put', key, value: copyOf(token) } }
-      return { reply, change: ttlMs > 0 ? { kind: 'put', key, value: copyOf(token), ttlMs } : { kind: 'delete', key } }
-    })
+  return (session, arg, args) => applyRule(session, session.keys.keyOf(arg), rule, args.slice(tokenAt))
+}
+
+/** A script whose first argument selects the database of the lock. As in Redis, the connection keeps its own. */
+function selectingScriptOf(rule: Rule): Script {
+  return (session, arg, args) => {
+    const keys = session.keys.in(databaseAt(args, 0))
+    applyRule(session, keys.keyOf(arg), rule, args.slice(1))
   }
+}
+
+function applyRule(session: RespSession, key: string, rule: Rule, given: Args): void {
+  // Copy the arguments, which are views of the socket's read buffer.
+  const args = given.map(unpooledCopy)
+  const token = at(args, 0)
+  agreeOn(session, key, (held) => {
+    const isOwn = held !== undefined && token.equals(held.value)
+    const { answer, ttlMs, isRejected } = rule({ value: held?.value, isOwn, leftMs: expiryOf(session, held) }, args)
+    const reply = (writer: ReplyWriter): void => writeAnswer(writer, answer)
+    if (ttlMs === undefined) return { reply, isRejected }
+    if (ttlMs === 'endless') return { reply, change: { kind: 'put', key, value: copyOf(token) } }
+    return { reply, change: ttlMs > 0 ? { kind: 'put', key, value: copyOf(token), ttlMs } : { kind: 'delete', key } }
+  })
 }
 
 function writeAnswer(writer: ReplyWriter, answer: Answer): void {
