@@ -24,22 +24,34 @@ const OLDEST: Versions = {
   'socket.io-client': '4.7.3',
 }
 
+/** A version for each of its older scripts, and the last releases of 4 and 5. */
+const OLDER_RATE_LIMIT_REDIS: Versions = {
+  'rate-limit-redis-4.0': 'npm:rate-limit-redis@4.0.0',
+  'rate-limit-redis-4.2': 'npm:rate-limit-redis@4.2.2',
+  'rate-limit-redis-4': 'npm:rate-limit-redis@4',
+  'rate-limit-redis-5': 'npm:rate-limit-redis@5',
+}
+
 export const NPM_SUITES: Readonly<Record<string, NpmSuite>> = {
   oldest: { packages: { ...lowerBounds(PEERS), ...OLDEST }, files: ['adapters.js'] },
   current: {
-    packages: latest(
-      ...Object.keys({ ...PEERS, ...OLDEST }),
-      'redis ioredis connect-redis redis-sessions @keyv/redis @socket.io/redis-adapter',
-      'rate-limit-redis rate-limiter-flexible @fastify/rate-limit redlock redis-semaphore',
-      'better-auth @better-auth/core @better-auth/redis-storage @fortedigital/nextjs-cache-handler',
-      '@nestjs/common @nestjs/core @nestjs/platform-express reflect-metadata rxjs',
-      '@nestjs/throttler @nest-lab/throttler-storage-redis',
-      'react react-dom vue svelte jsdom global-jsdom fake-indexeddb y-indexeddb quill y-quill',
-      '@tiptap/core @tiptap/pm @tiptap/y-tiptap @tiptap/extension-collaboration @tiptap/extension-collaboration-caret',
-      'prosemirror-model prosemirror-state prosemirror-view prosemirror-schema-basic y-prosemirror',
-      'pino prom-client http-proxy-middleware jest jest-environment-jsdom',
-    ),
-    files: ['adapters.js', 'redis-port.js', 'interfaces.js', 'tools.js'],
+    packages: {
+      ...OLDER_RATE_LIMIT_REDIS,
+      ...latest(
+        ...Object.keys({ ...PEERS, ...OLDEST }),
+        'redis ioredis connect-redis redis-sessions @keyv/redis @socket.io/redis-adapter',
+        'rate-limit-redis rate-limiter-flexible @fastify/rate-limit redlock redis-semaphore',
+        '@sesamecare-oss/redlock @hocuspocus/server @hocuspocus/provider @hocuspocus/extension-redis ws',
+        'better-auth @better-auth/core @better-auth/redis-storage @fortedigital/nextjs-cache-handler',
+        '@nestjs/common @nestjs/core @nestjs/platform-express reflect-metadata rxjs',
+        '@nestjs/throttler @nest-lab/throttler-storage-redis',
+        'react react-dom vue svelte jsdom global-jsdom fake-indexeddb y-indexeddb quill y-quill',
+        '@tiptap/core @tiptap/pm @tiptap/y-tiptap @tiptap/extension-collaboration @tiptap/extension-collaboration-caret',
+        'prosemirror-model prosemirror-state prosemirror-view prosemirror-schema-basic y-prosemirror',
+        'pino prom-client http-proxy-middleware jest jest-environment-jsdom',
+      ),
+    },
+    files: ['adapters.js', 'redis-port.js', 'hocuspocus.js', 'interfaces.js', 'tools.js'],
   },
   'older-peers': {
     packages: {

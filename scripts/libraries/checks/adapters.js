@@ -19,7 +19,7 @@ import Keyv from 'keyv'
 import { Server } from 'socket.io'
 import { io } from 'socket.io-client'
 import * as Y from 'yjs'
-import { a, alternate, client, replicated, serve, until } from './cluster.js'
+import { a, checkSharedLimit, client, LIMIT, replicated, serve, until } from './cluster.js'
 
 const STORES = [a, client]
 const SESSIONS = { secret: 's'.repeat(32), saveUninitialized: false, cookie: { secure: false, maxAge: 600_000 } }
@@ -95,11 +95,11 @@ test('@fastify/session', async (t) => {
 
 test('express-rate-limit', async () => {
   const start = async (store) => {
-    const limiter = rateLimit({ limit: 2, windowMs: 600_000, store: new RateLimitStore(store) })
+    const limiter = rateLimit({ limit: LIMIT, windowMs: 600_000, store: new RateLimitStore(store) })
     const { url } = await serve(express().use(limiter, (_, response) => response.end()))
     return () => fetch(url)
   }
-  assert.deepEqual(await alternate(await Promise.all(STORES.map(start))), [200, 200, 429, 429])
+  await checkSharedLimit(await Promise.all(STORES.map(start)))
 })
 
 test('keyv', async () => {

@@ -1,5 +1,6 @@
 /** Two linked nodes with Redis ports and a client of the second one, which the checks of one file share. */
 
+import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,6 +9,9 @@ import { connect } from 'hearsay/client'
 
 const PATIENCE_MS = 60_000
 const OPTIONS = { listen: '127.0.0.1:0', resp: '127.0.0.1:0', logLevel: 'error' }
+
+/** The rate limit that `checkSharedLimit` expects. */
+export const LIMIT = 20
 
 export const a = await createNode({ ...OPTIONS, name: 'a' })
 export const b = await createNode({ ...OPTIONS, name: 'b', seeds: [a.url] })
@@ -34,12 +38,11 @@ export async function serve(listener) {
   return { server, url: `http://127.0.0.1:${server.address().port}` }
 }
 
-/** Sends four requests to two servers in turn, and returns their status codes. */
-export async function alternate(servers) {
-  const codes = []
-  for (const request of [...servers, ...servers]) {
-    codes.push((await request()).status)
-    await replicated()
-  }
-  return codes
+/** Two servers receive `LIMIT` requests at once. All must pass, and then each server must refuse. */
+export async function checkSharedLimit(servers) {
+  const statusOf = async (request) => (await request()).status
+  const burst = Array.from({ length: LIMIT }, (_, at) => servers[at % servers.length])
+  assert.deepEqual(await Promise.all(burst.map(statusOf)), Array(LIMIT).fill(200))
+  await replicated()
+  assert.deepEqual(await Promise.all(servers.map(statusOf)), [429, 429])
 }

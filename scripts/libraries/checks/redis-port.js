@@ -11,6 +11,7 @@ import { ThrottlerStorageRedisService } from '@nest-lab/throttler-storage-redis'
 import { Controller, Get, Module } from '@nestjs/common'
 import { APP_GUARD, NestFactory } from '@nestjs/core'
 import { ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
+import { Redlock as SesameRedlock } from '@sesamecare-oss/redlock'
 import { createAdapter } from '@socket.io/redis-adapter'
 import { betterAuth } from 'better-auth'
 import { memoryAdapter } from 'better-auth/adapters/memory'
@@ -20,16 +21,21 @@ import { rateLimit } from 'express-rate-limit'
 import fastify from 'fastify'
 import { Redis } from 'ioredis'
 import Keyv from 'keyv'
-import { RedisStore as RateLimitStore } from 'rate-limit-redis'
 import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { createClient } from 'redis'
 import { Mutex } from 'redis-semaphore'
 import redisSessions from 'redis-sessions'
 import Redlock from 'redlock'
 import { Server } from 'socket.io'
-import { a, alternate, b, replicated, serve, until } from './cluster.js'
+import { a, b, checkSharedLimit, LIMIT, replicated, serve, until } from './cluster.js'
 import { checkPageCache } from './page-cache.js'
 
+const OLDER_RATE_LIMIT_REDIS = [
+  'rate-limit-redis-4.0',
+  'rate-limit-redis-4.2',
+  'rate-limit-redis-4',
+  'rate-limit-redis-5',
+]
 const URLS = [a.redisUrl, b.redisUrl]
 const clients = await Promise.all(URLS.map((url) => createClient({ url }).connect()))
 await a.setVoters(['a'])
@@ -49,7 +55,7 @@ test('Better Auth in production, where its rate limit is on', async () => {
     const auth = betterAuth({
       ...options,
       secondaryStorage,
-      rateLimit: { customRules: { '/ok': { window: 600, max: 2 } } },
+      rateLimit: { customRules: { '/ok': { window: 600, max: LIMIT } } },
     })
     return (path, { cookie = '', body } = {}) => {
       const headers = { origin, cookie, 'content-type': 'application/json', 'x-forwarded-for': '192.0.2.1' }
@@ -72,7 +78,7 @@ test('Better Auth in production, where its rate limit is on', async () => {
   await two('/sign-out', { cookie, body: {} })
   await replicated()
   assert.equal(await (await one('/get-session', { cookie })).json(), null)
-  assert.deepEqual(await alternate([() => one('/ok'), () => two('/ok')]), [200, 200, 429, 429])
+  await checkSharedLimit([() => one('/ok'), () => two('/ok')])
 })
 
 test('the throttler of NestJS', async () => {
@@ -84,32 +90,34 @@ test('the throttler of NestJS', async () => {
   Controller()(Home)
   const start = async (url) => {
     const storage = new ThrottlerStorageRedisService(url)
-    const imports = [ThrottlerModule.forRoot({ throttlers: [{ ttl: 600_000, limit: 2 }], storage })]
+    const imports = [ThrottlerModule.forRoot({ throttlers: [{ ttl: 600_000, limit: LIMIT }], storage })]
     class Application {}
     Module({ imports, controllers: [Home], providers: [{ provide: APP_GUARD, useClass: ThrottlerGuard }] })(Application)
     const app = await NestFactory.create(Application, { logger: ['error'] })
     await app.listen(0, '127.0.0.1')
     return async () => fetch(await app.getUrl())
   }
-  assert.deepEqual(await alternate(await Promise.all(URLS.map(start))), [200, 200, 429, 429])
+  await checkSharedLimit(await Promise.all(URLS.map(start)))
 })
 
-test('rate-limit-redis', async () => {
-  const start = async (client) => {
-    const store = new RateLimitStore({ sendCommand: (...args) => client.sendCommand(args) })
-    const { url } = await serve(express().use(rateLimit({ limit: 2, store }), (_, response) => response.end()))
-    return () => fetch(url)
-  }
-  assert.deepEqual(await alternate(await Promise.all(clients.map(start))), [200, 200, 429, 429])
-})
+for (const name of ['rate-limit-redis', ...OLDER_RATE_LIMIT_REDIS])
+  test(name, async () => {
+    const { default: RateLimitStore } = await import(name)
+    const start = async (client) => {
+      const store = new RateLimitStore({ prefix: `${name}:`, sendCommand: (...args) => client.sendCommand(args) })
+      const { url } = await serve(express().use(rateLimit({ limit: LIMIT, store }), (_, response) => response.end()))
+      return () => fetch(url)
+    }
+    await checkSharedLimit(await Promise.all(clients.map(start)))
+  })
 
 test('@fastify/rate-limit', async () => {
   const start = async (redisUrl) => {
-    const app = await fastify().register(fastifyRateLimit, { max: 2, redis: new Redis(redisUrl) })
+    const app = await fastify().register(fastifyRateLimit, { max: LIMIT, redis: new Redis(redisUrl) })
     const url = await app.get('/', async () => 'ok').listen({ host: '127.0.0.1', port: 0 })
     return () => fetch(url)
   }
-  assert.deepEqual(await alternate(await Promise.all(URLS.map(start))), [200, 200, 429, 429])
+  await checkSharedLimit(await Promise.all(URLS.map(start)))
 })
 
 test('rate-limiter-flexible', async () => {
@@ -120,6 +128,19 @@ test('rate-limiter-flexible', async () => {
   assert.equal((await two.reward('ada', 2)).consumedPoints, 2)
   await two.block('ada', 600)
   assert.equal((await two.get('ada')).remainingPoints, 0)
+})
+
+test('the block of rate-limiter-flexible', async () => {
+  const options = { points: 5, duration: 600, blockDuration: 6_000 }
+  const limiters = URLS.map((url) => new RateLimiterRedis({ ...options, storeClient: new Redis(url) }))
+  const guess = async (limiter, account) => {
+    for (let attempt = 0; attempt < 8; attempt++) await limiter.consume(account).catch(() => {})
+  }
+  const accounts = Array.from({ length: 12 }, (_, at) => `account-${at}`)
+  for (const account of accounts) await Promise.all(limiters.map((limiter) => guess(limiter, account)))
+  await replicated()
+  for (const limiter of limiters)
+    for (const account of accounts) await until(async () => (await limiter.get(account)).msBeforeNext > 600_000)
 })
 
 test('@socket.io/redis-adapter', async () => {
@@ -166,6 +187,22 @@ test('redlock', async () => {
   await one.release(await lock.extend(600_000))
   await replicated()
   await two.acquire(['report'], 600_000)
+})
+
+test('@sesamecare-oss/redlock', async () => {
+  const redlocks = URLS.map((url) => new SesameRedlock([new Redis(url)], { db: 3, retryCount: -1, retryDelay: 5 }))
+  let holders = 0
+  const work = async (redlock) => {
+    for (let round = 0; round < 10; round++) {
+      const lock = await redlock.acquire(['report'], 600_000)
+      assert.equal(++holders, 1)
+      const extended = await lock.extend(600_000)
+      holders--
+      await extended.release()
+    }
+  }
+  await Promise.all(redlocks.map(work))
+  await assert.rejects(redlocks[0].acquire(['one', 'two'], 600_000, { retryCount: 0 }))
 })
 
 test('redis-semaphore', async () => {
