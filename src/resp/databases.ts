@@ -5,8 +5,6 @@
 
 export const DATABASES = 16
 export const OTHER_DATABASES = '@db/'
-/** The port's own notes about keys. They belong to no database, so no Redis client can see or name them. */
-export const PORT_NOTES: string = `${OTHER_DATABASES}notes/`
 
 const LOCATED: RegExp = /^@db\/([1-9]\d?)\/(.+)$/s
 

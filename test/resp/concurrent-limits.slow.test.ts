@@ -100,7 +100,6 @@ describe('with concurrent hits at two nodes', () => {
     ['rate-limit-redis 5', script(RATE_LIMIT_REDIS['4.2.3'], 0, WINDOW_MS)],
     ['rate-limit-redis 5 with resetExpiryOnChange', script(RATE_LIMIT_REDIS['4.2.3'], 1, WINDOW_MS)],
     ['rate-limit-redis 6', rateLimitRedis],
-    ['rate-limiter-flexible', flexible(0)],
     ['@fastify/rate-limit', fastify(false)],
     ['@fastify/rate-limit with continueExceeding', fastify(true)],
     ['Better Auth', script(BETTER_AUTH, WINDOW_MS / 1_000)],
@@ -110,6 +109,13 @@ describe('with concurrent hits at two nodes', () => {
     const { hitBoth, expectEverywhere } = await start()
     await hitBoth(limiter)
     await expectEverywhere((kv, key) => kv.get(key), String(2 * HITS_PER_NODE))
+    await expectEverywhere((kv, key) => kv.pttl(key), about(WINDOW_MS))
+  })
+
+  it('rate-limiter-flexible counts past its limit, and keeps its window', async () => {
+    const { hitBoth, expectEverywhere } = await start()
+    await hitBoth(flexible(0))
+    await expectEverywhere(async (kv, key) => Number(await kv.get(key)) > LIMIT, true)
     await expectEverywhere((kv, key) => kv.pttl(key), about(WINDOW_MS))
   })
 

@@ -1,9 +1,10 @@
-/** The scripts of rate limiters on one node. `npm run libraries` runs the libraries that are too heavy to install here. */
+/** The scripts of rate limiters. `npm run libraries` runs the libraries that are too heavy to install here. */
 
+import type { Redis } from 'ioredis'
 import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { describe, expect, it } from 'vitest'
 import type { NodeOptions } from '../../src/node/create-node.ts'
-import { startRedisNode } from '../support/nodes.ts'
+import { eventually, startRedisNode } from '../support/nodes.ts'
 import { BETTER_AUTH, NEST_THROTTLER, RATE_LIMIT_REDIS } from './limiter-scripts.ts'
 import { redis } from './redis-socket.ts'
 
@@ -90,19 +91,47 @@ describe('the script of rate-limiter-flexible', () => {
         ({ consumedPoints }) => consumedPoints,
         (refusal) => refusal.consumedPoints ?? Promise.reject(refusal),
       )
-    /** Takes the count past the limit without a reply to the library, as the increments of another node do. */
-    const skipLimit = async (): Promise<void> => {
-      await consume()
-      await kv.incrby('rlflx:ada', 5)
+    /** Starts a second node, and returns a function that increments the count there without a reply to the library. */
+    const startPeer = async () => {
+      const peer = await startRedisNode({ ...options, name: 'b', seeds: [node.url] })
+      const far = redis(peer.redisUrl, { password })
+      return async (by: number): Promise<void> => {
+        const before = await kv.get('rlflx:ada')
+        await eventually(async () => (await far.get('rlflx:ada')) === before)
+        const sum = await far.incrby('rlflx:ada', by)
+        await eventually(async () => (await kv.get('rlflx:ada')) === String(sum))
+      }
     }
-    return { kv, limiter, consume, skipLimit }
+    let addAtPeer: ((by: number) => Promise<void>) | undefined
+    const skipLimit = async (): Promise<void> => {
+      addAtPeer ??= await startPeer()
+      await consume()
+      await addAtPeer(5)
+    }
+    return { node, kv, limiter, consume, startPeer, skipLimit }
   }
 
-  it('reports each count if none is skipped, and shows no other key', async () => {
+  it('reports each count on one node, and keeps the window', async () => {
     const { kv, consume } = await startLimiter(0)
-    expect(await Promise.all([consume(), consume(), consume(), consume(), consume()])).toEqual([1, 2, 3, 4, 5])
-    expect(await kv.keys('*')).toEqual(['rlflx:ada'])
-    expect(await kv.dbsize()).toBe(1)
+    await consume()
+    await kv.pexpire('rlflx:ada', BLOCK_MS)
+    expect(await Promise.all([consume(), consume(), consume(), consume()])).toEqual([2, 3, 4, 5])
+    expect(await kv.pttl('rlflx:ada')).toEqual(about(BLOCK_MS))
+  })
+
+  it('reports the true count on one node after the limit was lowered', async () => {
+    const { kv, consume } = await startLimiter(BLOCK_MS / 1_000)
+    const generous = new RateLimiterRedis({ storeClient: kv, points: 100, duration: WINDOW_MS / 1_000 })
+    await generous.consume('ada', 50)
+    expect(await consume()).toBe(51)
+  })
+
+  it('does not report a crossing again when a second node begins to count', async () => {
+    const { consume, startPeer } = await startLimiter(0)
+    await Promise.all([consume(), consume(), consume()])
+    const addAtPeer = await startPeer()
+    await addAtPeer(1)
+    expect(await consume()).toBe(5)
   })
 
   it('reports a skipped crossing of the limit once, and still counts that call', async () => {
@@ -139,12 +168,33 @@ describe('the script of rate-limiter-flexible', () => {
     expect(await consume()).toBe(3)
   })
 
-  it('keeps counting at the memory limit', async () => {
-    const { kv, consume } = await startLimiter(0)
-    await Promise.all([consume(), consume()])
+  async function fillMemory(kv: Redis): Promise<void> {
     await kv.set('filler', 'x'.repeat(10_000))
     await kv.config('SET', 'maxmemory', '9000')
     await expect(kv.set('other', 1)).rejects.toThrow('OOM')
+  }
+
+  it('keeps counting at the memory limit, and counts no refused write', async () => {
+    const { node, kv, consume } = await startLimiter(0)
+    await Promise.all([consume(), consume()])
+    await fillMemory(kv)
     expect(await consume()).toBe(3)
+    expect(await consume()).toBe(4)
+    expect((await node.status()).counters.writesRefusedForMemory).toBe(1)
+  })
+
+  it('reports the true count at the memory limit, even after a skipped crossing', async () => {
+    const { kv, consume, skipLimit } = await startLimiter(0)
+    await skipLimit()
+    await fillMemory(kv)
+    expect(await Promise.all([consume(), consume()])).toEqual([7, 8])
+  })
+
+  it('keeps counting at the memory limit if the first call has crossed the limit', async () => {
+    const { kv, limiter, consume } = await startLimiter(0)
+    await limiter.penalty('ada', 5)
+    await fillMemory(kv)
+    expect(await consume()).toBe(6)
+    expect(await kv.pttl('rlflx:ada')).toEqual(about(WINDOW_MS))
   })
 })

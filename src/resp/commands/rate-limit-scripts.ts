@@ -10,10 +10,9 @@ import type { Args } from '../request-parser.ts'
 import { NOT_AN_INTEGER, RespError } from '../resp-error.ts'
 import type { RespSession } from '../resp-session.ts'
 import { COUNTER, checkSum } from './counters.ts'
-import { at, floatAt, integerAt, optionAt, type Script, toInteger } from './definition.ts'
+import { at, copyOf, floatAt, integerAt, optionAt, type Script, toInteger } from './definition.ts'
 import { keyFor } from './elements.ts'
-import { expiryOf, NO_EXPIRY, NO_KEY } from './expiry.ts'
-import { hasCrossed, noteOfCrossing } from './limit-crossings.ts'
+import { expiryOf, NO_EXPIRY, NO_KEY, ttlLeft } from './expiry.ts'
 
 const ONE = new Uint8Array(Buffer.from('1'))
 
@@ -87,8 +86,12 @@ function countOrRestart(session: RespSession, key: Buffer, windowMs: number, ren
 }
 
 /**
- * Consumes points. If the count has passed the limit without any caller having crossed it, this caller is told that it
- * has. `limit-crossings.ts` explains why.
+ * Consumes points. The library blocks a client only when a reply takes the count from within the limit to above it, and
+ * merged counts can skip that reply: with a limit of 5, two nodes both reply 5, and the next reply is 7. That next call
+ * therefore replies 6.
+ *
+ * A call that reports the crossing also sets the counter to its total, and so does a block. A base above the limit thus
+ * tells all nodes not to report it again. If two nodes set the counter concurrently, some hits above the limit are lost.
  */
 function consume(session: RespSession, arg: Buffer, args: Args): void {
   const points = integerAt(args, 0)
@@ -97,22 +100,29 @@ function consume(session: RespSession, arg: Buffer, args: Args): void {
   const entry = session.keys.readText(arg)
   const leftMs = expiryOf(session, entry)
   const changes = additionTo(session, arg, points, windowMs, leftMs === NO_EXPIRY ? windowMs : undefined)
-  const consumed = numberOf(entry)
-  const isOverLimit = points > 0 && consumed + points > limit
-  if (!isOverLimit) {
+  const key = session.keys.keyOf(arg, true)
+  const total = numberOf(entry) + points
+  if (!mustMarkCrossing(session, key, points, total, limit)) {
     replyCount(session, arg, changes)
     return
   }
-  const window = { key: session.keys.keyOf(arg, true), leftMs: leftMs > 0 ? leftMs : windowMs }
-  const wasOverLimit = entry !== undefined && consumed > limit
-  if (wasOverLimit && hasCrossed(session.shared, window, limit)) {
-    replyCount(session, arg, changes)
-    return
-  }
-  const noted = [...changes, noteOfCrossing(session.shared, window)]
-  // At the memory limit an existing counter still counts, but there is no room for a note.
-  const hasRoom = session.shared.api.refusalOfGrowth(noted) === undefined
-  replyCount(session, arg, hasRoom ? noted : changes, wasOverLimit ? limit + points : undefined)
+  const ttlMs = (entry && ttlLeft(session, entry)) ?? (windowMs || undefined)
+  const mark: Change = { kind: 'put', key, value: copyOf(Buffer.from(String(total))), ttlMs }
+  // The addition stays, because a key that has only been set could not be incremented at the memory limit.
+  replyCount(session, arg, [...changes, mark], Math.min(total, limit + points))
+}
+
+/** Whether the call that adds `points` to reach `total` is the first to report a count above the limit. */
+function mustMarkCrossing({ shared }: RespSession, key: string, points: number, total: number, limit: number): boolean {
+  const { api } = shared
+  if (points <= 0 || total <= limit) return false
+  const base = api.reads.counterBase(key)
+  if (base !== undefined && base > limit) return false
+  // One node alone skips no reply. Its count is above the limit for another reason, such as a lowered limit.
+  const wasOverLimit = total - points > limit
+  if (wasOverLimit && !api.reads.isCountedBySeveralNodes(key)) return false
+  // At the memory limit an existing counter still counts, but setting it would be refused.
+  return api.memory.state === 'ok'
 }
 
 /**
