@@ -68,6 +68,8 @@ export interface CommandDefinition {
   readonly flags?: readonly string[]
   /** The positions of its key arguments, as in `COMMAND INFO`. A `last` of −1 means the last argument. */
   readonly keys?: readonly [first: number, last: number, step: number]
+  /** Throws if the command must not be queued after `MULTI`, which discards the whole transaction. */
+  checkQueued?(session: RespSession, args: Args): void
   /** Runs the command. An error that it throws becomes the reply. */
   run(session: RespSession, args: Args): void
 }
@@ -375,6 +377,7 @@ export class RespSession implements Subscriber, Holder {
         this.#argumentBytes = sizeOfArgs(args) + this.transaction.queuedBytes
         definition.run(this, args)
       } else {
+        definition.checkQueued?.(this, args)
         const exceedsHeap = this.transaction.executionBytes > this.shared.budget.turnBytesMax
         if (exceedsHeap || this.#isRequestTooLarge())
           throw new SizeRefusal('ERR the transaction is too large for the memory of this node')

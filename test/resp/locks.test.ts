@@ -97,6 +97,15 @@ describeTogether('a lock of a Redis client', () => {
     await expect(inFirst.evalsha(SESAME_ACQUIRE, 2, 'a', 'b', 0, 'me', 600_000)).rejects.toThrow('takes one key')
   })
 
+  it('a script that selects a database discards its transaction, even with respAllow: local', async () => {
+    const client = redis((await startRedisNode({ respAllow: ['local'] })).redisUrl)
+    const transaction = client.multi().set('other', 1).evalsha(SESAME_ACQUIRE, 1, 'k', 2, 'me', 600_000)
+    const refusal = await transaction.exec().catch((error) => error)
+    expect(refusal.message).toMatch('EXECABORT')
+    expect(refusal.previousErrors[0].message).toMatch('selects a database')
+    expect(await client.get('other')).toBeNull()
+  })
+
   it('EVALSHA accepts a variant of a known script once the node has seen its text', async () => {
     const client = redis((await startRedisNode()).redisUrl)
     const hash = String(await client.script('LOAD', `-- Mine.\n${RELEASE}`))

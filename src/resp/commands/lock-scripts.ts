@@ -45,6 +45,12 @@ const acquiring: Rule = ({ value }, args) => (value === undefined ? hold(1, args
 const releasing: Rule = ({ isOwn }) => (isOwn ? free(1) : { answer: 0 })
 const extending: Rule = ({ isOwn }, args) => (isOwn ? hold(1, args) : { answer: 0 })
 
+const selectAndAcquire = selectingScriptOf(acquiring)
+const selectAndRelease = selectingScriptOf(releasing)
+const selectAndExtend = selectingScriptOf(extending)
+/** The scripts whose key may be in another database than that of the connection. */
+export const SELECTING_SCRIPTS: readonly Script[] = [selectAndAcquire, selectAndRelease, selectAndExtend]
+
 const release = scriptOf(releasing)
 const extend = scriptOf(extending)
 /** The value is a token followed by arbitrary metadata. The second argument is the length of the token. */
@@ -82,9 +88,9 @@ export const LOCK_SCRIPTS: Readonly<Record<string, Script>> = {
   '9ec8ecba0f0366def8d3622ceb6170120a2cdbd7': release,
   b92052995d57c696f19568188430bae94fc3d20c: extend,
   // @sesamecare-oss/redlock since 1.3, which Hocuspocus uses.
-  '6d9bc8e0d055cc1b78e5e2e827519051ffab4c72': selectingScriptOf(acquiring),
-  f4687b567912904ec2fd69635c950d0c746a81d3: selectingScriptOf(releasing),
-  '16f6f2362ddb7b10e30cdf6308bdac3ab8f92358': selectingScriptOf(extending),
+  '6d9bc8e0d055cc1b78e5e2e827519051ffab4c72': selectAndAcquire,
+  f4687b567912904ec2fd69635c950d0c746a81d3: selectAndRelease,
+  '16f6f2362ddb7b10e30cdf6308bdac3ab8f92358': selectAndExtend,
   // redis-semaphore: its `Mutex`.
   '68cfdc5ebb23851f2f22b7a5a2d26ce8b68180be': release,
   aa1910bf19f69bec73a3c5954bbca621cbdd3740: extend,

@@ -11,7 +11,7 @@ import { warnOfUnknownScript } from '../unknown-scripts.ts'
 import { unknownSubcommand } from './connection.ts'
 import { add } from './counters.ts'
 import { at, integerAt, optionAt, type Script } from './definition.ts'
-import { LOCK_SCRIPTS, plainSpelling } from './lock-scripts.ts'
+import { LOCK_SCRIPTS, plainSpelling, SELECTING_SCRIPTS } from './lock-scripts.ts'
 import { RATE_LIMIT_SCRIPTS, throttle } from './rate-limit-scripts.ts'
 import { deleteTagged, flushTagged, invalidateTag } from './tag-scripts.ts'
 
@@ -59,6 +59,12 @@ function running(
   return {
     arity: -3,
     flags: ['noscript', 'write', 'denyoom'],
+    checkQueued(session, args) {
+      // `EXEC` checks the keys of a script beforehand, and would do so in the wrong database.
+      const script = scriptOf(session, at(args, 1))
+      if (script !== undefined && SELECTING_SCRIPTS.includes(script))
+        throw new RespError('ERR a script that selects a database is not allowed inside MULTI. Send it before MULTI')
+    },
     run(session, args) {
       const script = scriptOf(session, at(args, 1))
       if (script === undefined) throw new RespError(refusal)
