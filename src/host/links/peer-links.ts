@@ -302,6 +302,12 @@ export class PeerLinks {
     }
   }
 
+  /** Whether the queue for this peer would be at most half full with this many more bytes. True without a link. */
+  hasRoomFor(peer: string, bytes: number): boolean {
+    const queuedBytes = this.#choice.current.get(peer)?.sendQueue.queuedBytes
+    return queuedBytes === undefined || queuedBytes + bytes <= this.#options.limits.pushQueueBytesMax / 2
+  }
+
   #transmit({ sendQueue, isInOtherZone }: Connection, frame: Uint8Array, isUrgent: boolean): void {
     sendQueue.send(frame, isUrgent)
     this.counters.peerBytesSent += frame.length

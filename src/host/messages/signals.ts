@@ -35,6 +35,7 @@ interface SignalPorts {
   peers(): Iterable<string>
   /** The other live members, except those known not to support signals. */
   members(): readonly string[]
+  hasRoomFor(peer: string, bytes: number): boolean
   send(signal: Signal, to: Iterable<string>): void
 }
 
@@ -57,6 +58,11 @@ export class Signals {
   /** Names of the members that a signal may reach. */
   get members(): readonly string[] {
     return this.#ports.members()
+  }
+
+  /** Whether a signal of this size leaves room for others on the link to this node. A full link drops signals. */
+  hasRoomFor(to: string, bytes: number): boolean {
+    return this.#ports.hasRoomFor(to, bytes)
   }
 
   /** Calls `listener` with every signal of other nodes. */

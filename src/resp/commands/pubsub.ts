@@ -5,13 +5,15 @@ import { CHANNELS_MAX, type ChannelKind } from '../../wire/peer/signal-content.t
 import { parseGlob } from '../glob.ts'
 import { sizeOfNames } from '../pubsub/cluster-subscribers.ts'
 import { sizeOf } from '../pubsub/subscriptions.ts'
+import type { ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { RespError } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
 import { unknownSubcommand } from './connection.ts'
 import { at, optionAt } from './definition.ts'
 
-const TOO_MANY_NAMES = 'ERR the other nodes have too many channels or patterns to list'
+const TOO_MANY_NAMES =
+  'ERR too many channels or patterns to fetch from the other nodes: list fewer, or send fewer calls at once'
 
 export const PUBSUB: CommandTable = {
   subscribe: subscribing('subscribe', 'channel'),
@@ -99,26 +101,35 @@ function report(session: RespSession, args: Args): void {
 }
 
 function listChannels(session: RespSession, kind: ChannelKind, args: Args): void {
-  const { keys, memory, shared } = session
+  const { keys, memory } = session
   const glob = parseGlob(args.length > 2 ? at(args, 2).toString() : '*')
-  const fill = session.later()
-  shared.subscribers.list(kind, glob.prefix, (names) =>
-    fill((writer) => {
-      if (names === undefined) throw new RespError(`${TOO_MANY_NAMES}: use a pattern with a longer prefix`)
-      const shown = names.filter((name) => glob.matches(name) && keys.maySubscribe('channel', name))
-      memory.mustFit(sizeOfNames(shown), 'the reply needs')
-      writer.texts(shown)
-    }),
-  )
+  withNames(session, kind, glob.prefix, (writer, names) => {
+    const shown = names.filter((name) => glob.matches(name) && keys.maySubscribe('channel', name))
+    memory.mustFit(sizeOfNames(shown), 'the reply needs')
+    writer.texts(shown)
+  })
 }
 
 /** As in Redis, a pattern counts once, however many subscribers it has. */
 function countPatterns(session: RespSession): void {
-  const fill = session.later()
-  session.shared.subscribers.list('pattern', '', (patterns) =>
+  withNames(session, 'pattern', '', (writer, patterns) => writer.integer(patterns.length))
+}
+
+/** Calls `reply` with the channels or patterns of all nodes that begin with `start`, each once. */
+function withNames(
+  session: RespSession,
+  kind: ChannelKind,
+  start: string,
+  reply: (writer: ReplyWriter, names: readonly string[]) => void,
+): void {
+  const { channels, subscribers } = session.shared
+  // Read these now, because the client's later commands run before the other nodes respond.
+  const own = channels.names(kind).filter((name) => name.startsWith(start))
+  const fill = session.later(sizeOfNames(own))
+  subscribers.listRemote(kind, start, (remote) =>
     fill((writer) => {
-      if (patterns === undefined) throw new RespError(TOO_MANY_NAMES)
-      writer.integer(patterns.length)
+      if (remote === undefined) throw new RespError(TOO_MANY_NAMES)
+      reply(writer, [...new Set([...own, ...remote])])
     }),
   )
 }

@@ -6,22 +6,17 @@
 import { utf8Length } from '../../core/model/key.ts'
 import type { Timers } from '../../core/ports.ts'
 import type { Signals } from '../../host/messages/signals.ts'
-import {
-  type Answer,
-  type ChannelKind,
-  LISTED_NAMES_MAX,
-  type Listing,
-  type ListRequest,
-  type Question,
-} from '../../wire/peer/signal-content.ts'
+import type { Answer, ChannelKind, Listing, ListRequest, Question } from '../../wire/peer/signal-content.ts'
 import type { Channels } from './channels.ts'
 
 /** How long a question waits for other nodes. Later responses are ignored. */
 const ANSWER_MS_MAX = 1_000
 /** The memory overhead of a name in a list. */
 const NAME_BYTES = 64
-/** The maximum size of one node's listing, and of all names that this node has collected for its open questions. */
-const LISTED_BYTES_MAX = NAME_BYTES * LISTED_NAMES_MAX
+/** The maximum size of one node's listing. It is small, because it shares its link with published messages. */
+const LISTING_BYTES_MAX = 1024 * 1024
+/** The maximum size of the names that all open questions together have collected from other nodes. */
+const LISTED_BYTES_MAX = 8 * 1024 * 1024
 
 type Response = Answer | Listing
 
@@ -33,7 +28,7 @@ interface OpenQuestion {
 
 export class ClusterSubscribers {
   readonly #channels: Channels
-  readonly #signals: Pick<Signals, 'members' | 'send'>
+  readonly #signals: Pick<Signals, 'members' | 'hasRoomFor' | 'send'>
   readonly #timers: Pick<Timers, 'after'>
   readonly #prefix: string
   readonly #questions = new Map<number, OpenQuestion>()
@@ -48,7 +43,7 @@ export class ClusterSubscribers {
   /** `prefix` is the key prefix of the port. Names include it when they are sent to other nodes. */
   constructor(
     channels: Channels,
-    signals: Pick<Signals, 'members' | 'send' | 'listen'>,
+    signals: Pick<Signals, 'members' | 'hasRoomFor' | 'send' | 'listen'>,
     timers: Pick<Timers, 'after'>,
     prefix: string,
   ) {
@@ -58,7 +53,7 @@ export class ClusterSubscribers {
     this.#prefix = prefix
     signals.listen((from, content) => {
       if (content.kind === 'question') signals.send(this.#answerTo(content), from)
-      else if (content.kind === 'listRequest') signals.send(this.#listingFor(content), from)
+      else if (content.kind === 'listRequest') signals.send(this.#listingFor(from, content), from)
       else if (content.kind !== 'message') this.#receive(content)
     })
   }
@@ -80,10 +75,10 @@ export class ClusterSubscribers {
   }
 
   /**
-   * Lists the channels or patterns that have a subscriber and begin with `start`, each once. The result is `undefined`
-   * if the other nodes have too many.
+   * Lists the channels or patterns that have a subscriber at another node and begin with `start`, each once. The result
+   * is `undefined` if there are too many to transfer.
    */
-  list(channelKind: ChannelKind, start: string, done: (names: readonly string[] | undefined) => void): void {
+  listRemote(channelKind: ChannelKind, start: string, done: (names: readonly string[] | undefined) => void): void {
     const prefix = this.#prefix + start
     const found = new Set<string>()
     let foundBytes = 0
@@ -102,7 +97,6 @@ export class ClusterSubscribers {
     }
     const finish = (): void => {
       this.#listedBytes -= foundBytes
-      for (const name of this.#ownNames(channelKind, prefix)) found.add(name)
       done(isTooLong ? undefined : Array.from(found, (name) => name.slice(this.#prefix.length)))
     }
     const number = ++this.#lastRequestId
@@ -141,15 +135,12 @@ export class ClusterSubscribers {
     return { kind: 'answer', number, counts }
   }
 
-  #listingFor({ number, channelKind, prefix }: ListRequest): Listing {
-    const names = this.#ownNames(channelKind, prefix)
-    return { kind: 'listing', number, names: sizeOfNames(names) > LISTED_BYTES_MAX ? undefined : names }
-  }
-
-  /** Both `prefix` and the result include the prefix of the port. */
-  #ownNames(kind: ChannelKind, prefix: string): readonly string[] {
-    const names = this.#channels.names(kind).map((name) => this.#prefix + name)
-    return names.filter((name) => name.startsWith(prefix))
+  #listingFor(to: string, { number, channelKind, prefix }: ListRequest): Listing {
+    const all = this.#channels.names(channelKind).map((name) => this.#prefix + name)
+    const names = all.filter((name) => name.startsWith(prefix))
+    const bytes = sizeOfNames(names)
+    const fits = bytes <= LISTING_BYTES_MAX && this.#signals.hasRoomFor(to, bytes)
+    return { kind: 'listing', number, names: fits ? names : undefined }
   }
 }
 

@@ -25,7 +25,7 @@ import { PeerError } from '../encoding/peer-error.ts'
 /** The maximum number of channels in one question. */
 export const CHANNELS_MAX = 1_000
 /** The maximum number of names in one listing. */
-export const LISTED_NAMES_MAX = 131_072
+const LISTED_NAMES_MAX = 131_072
 /** A pattern may be longer than a channel. This includes the prefix of the port. */
 const NAME_BYTES_MAX = 8_192
 
@@ -73,7 +73,7 @@ export interface ListRequest {
 export interface Listing {
   readonly kind: 'listing'
   readonly number: number
-  /** The full names; `undefined` if the node has too many. */
+  /** The full names; `undefined` if they are too many to send. */
   readonly names: readonly string[] | undefined
 }
 
