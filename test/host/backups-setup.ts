@@ -16,10 +16,7 @@ export function checkpointOf(state: ModelState, more: Partial<Checkpoint> = {}):
   return {
     next: () => records.next(),
     freeze: () => {},
-    obsoleteBytes: 0,
-    isMerging: false,
     entryBytes: 0,
-    restart: () => {},
     memoryBytes: 0,
     close: () => {},
     ...more,

@@ -23,7 +23,6 @@ const SEEDS: readonly [title: string, scenario: string, seed: number][] = [
   ],
   ['I39: changes wait on a link of 234 bytes per second', 'combined', 90000020],
   ['I39: a resumed watch reports an expiry with a lower version than the value had', 'combined', 96000072],
-  ['I0: a checkpoint restarts after its last record', 'sessions', 96000448],
   ['I3: exhausted nodes give up the expired values that they keep for each other', 'sessions', 96000231],
   [
     'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',

@@ -91,7 +91,7 @@ export function judge(soak: Soak): void {
   if (failures.length > 0) throw new Error(failures.join('; '))
 }
 
-/** The bound of the manual, with the writes in flight. */
+/** The usual peak according to the manual, with the writes in flight. */
 function diskBytesMax({ samples }: Soak): number {
   return 2 * samples.peakCountedBytes + SEGMENT_BYTES + queueLimits(CONTAINER_BYTES).logQueueBytesMax
 }

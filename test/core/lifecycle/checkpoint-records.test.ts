@@ -254,37 +254,6 @@ describe('a checkpoint that begins during a pull', () => {
     expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
   })
 
-  it('has each entry once if it restarts after the node has joined', () => {
-    const [joiner, source] = joining()
-    const reader = new Reader(joiner)
-    reader.readUntil('stage')
-    expect(reader.checkpoint.obsoleteBytes).toBe(0)
-    deliverAll(joiner, source)
-    reader.read(2)
-    expect(reader.checkpoint.obsoleteBytes).toBeGreaterThan(100)
-
-    reader.checkpoint.restart()
-    reader.own.length = 0
-    reader.read()
-    expect(reader.checkpoint.obsoleteBytes).toBe(0)
-    expect(reader.own.flatMap((record) => ('entries' in record ? [...record.entries] : []))).toHaveLength(KEYS.length)
-    expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
-  })
-
-  it('restarts if the node joins after its last record, before the writer has seen the end', () => {
-    const [joiner, source] = joining()
-    const reader = new Reader(joiner)
-    reader.readUntil('stage')
-    reader.readUntil('commit')
-    deliverAll(joiner, source)
-
-    reader.checkpoint.restart()
-    reader.own.length = 0
-    reader.read()
-    expect(reader.own.at(-1)?.kind).toBe('commit')
-    expect(entriesOf(replayed(joiner, reader.folder))).toEqual(entriesOf(source))
-  })
-
   it('estimates the size of its staged and stored entries as the replica does', () => {
     const [node] = pulling()
     const reader = new Reader(node)
