@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts'
 const GUARD = 'src/core/memory/memory-guard.ts'
 const ADMISSION = 'src/core/memory/admission.ts'
 const EVICTION = 'src/core/memory/eviction.ts'
-const BACKLOG = 'src/core/memory/backlog.ts'
+const BACKLOG = 'src/core/memory/backlog-guard.ts'
 const ROOM = 'src/core/memory/transfer-room.ts'
 const RESOLUTION = 'src/core/reconcile/resolution.ts'
 

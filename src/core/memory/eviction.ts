@@ -14,9 +14,9 @@ import type { Collection } from '../model/collection.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Input, Now } from '../protocol/step.ts'
-import type { GarbageCollector } from '../state/garbage-collector.ts'
+import type { TombstoneCollector } from '../state/tombstone-collector.ts'
 import type { MergedValues } from '../values/merged-values.ts'
-import { BACKLOG_SHARE } from './backlog.ts'
+import { BACKLOG_SHARE } from './backlog-guard.ts'
 import { EvictionOrder } from './eviction-order.ts'
 import { EvictionWrites } from './eviction-writes.ts'
 import type { MemoryGuard } from './memory-guard.ts'
@@ -43,7 +43,7 @@ const BYTES_PER_VISIT = 7
 interface Parts {
   readonly memory: MemoryGuard
   readonly values: MergedValues
-  readonly collector: GarbageCollector
+  readonly collector: TombstoneCollector
   readonly writes: { writeOwn(read: () => readonly EntryChange[], now: Now): void; endTurn(): void }
   mayWrite(isForClient: boolean): boolean
 }

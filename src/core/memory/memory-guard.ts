@@ -12,7 +12,7 @@ import type { MemoryReport } from '../protocol/report.ts'
 import type { Now } from '../protocol/step.ts'
 import { deadShareMaxAt } from '../store/table/dead-space.ts'
 import { Admission, type AdmissionParts } from './admission.ts'
-import { Backlog } from './backlog.ts'
+import { BacklogGuard } from './backlog-guard.ts'
 import { MemoryLimits } from './memory-limits.ts'
 import type { TransferDemand } from './staging.ts'
 import { TransferRoom } from './transfer-room.ts'
@@ -50,7 +50,7 @@ interface AbandonedTransfer {
 export class MemoryGuard {
   readonly counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
   readonly limits: MemoryLimits
-  readonly backlog: Backlog
+  readonly backlog: BacklogGuard
   readonly transfers: TransferRoom
   /** The host sets this while the container has little free memory. It affects only compaction. */
   isCrowded = false
@@ -67,7 +67,7 @@ export class MemoryGuard {
     this.#containerCeilingBytes = context.options.memoryCeilingBytes
     this.limits = new MemoryLimits(context)
     this.transfers = new TransferRoom(context, this.limits, parts)
-    this.backlog = new Backlog(context, this.limits, {
+    this.backlog = new BacklogGuard(context, this.limits, {
       cacheBytes: parts.cacheBytes,
       blockedBytes: () => this.#blockedBytes,
     })

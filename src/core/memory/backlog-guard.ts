@@ -59,7 +59,7 @@ interface Parts {
   blockedBytes(): number
 }
 
-export class Backlog {
+export class BacklogGuard {
   readonly #context: ReplicaContext
   readonly #limits: MemoryLimits
   readonly #parts: Parts

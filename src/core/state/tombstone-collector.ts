@@ -2,7 +2,7 @@
  * Expires values and collects garbage, in slices, since a hundred thousand entries may be due at the same time. An
  * expired value first *lapses*: it is removed from the counts, and watchers are notified. Tombstones and expired values
  * are dropped once the stable time shows that they are on the disk of every member. The collection floor records how
- * far collection has progressed. A backlog above its budget is collected earlier; see `memory/backlog.ts`.
+ * far collection has progressed. A backlog above its budget is collected earlier; see `memory/backlog-guard.ts`.
  */
 
 import { type Collection, collectionUpTo } from '../model/collection.ts'
@@ -12,7 +12,7 @@ import type { Effects } from './effects.ts'
 import type { ReplicaState } from './replica-state.ts'
 import { SlicePace } from './slice-pace.ts'
 
-export class GarbageCollector {
+export class TombstoneCollector {
   readonly counters = {
     /** Always 0: earlier versions hid entries from the future until their time. */
     entriesUnparked: 0,
