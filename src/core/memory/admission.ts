@@ -15,7 +15,7 @@ import type { TransferRoom } from './transfer-room.ts'
 
 /** The rule `overshoot`: no write may take the node beyond this multiple of the limit. */
 const OVERSHOOT_FACTOR = 9 / 8
-/** The bound for entries and transfers together, for the cluster's own keys, and for the rest of a transaction. */
+/** The bound for entries and transfers together, for the cluster's own keys, and for the rest of an open batch. */
 const HARD_FACTOR = 5 / 4
 /** The reserve of a full node, as a share of the limit, and the interval at which it is renewed. */
 const RESERVE_SHARE = 1 / 16
@@ -87,7 +87,7 @@ export class Admission {
     return reserve === 0 || this.#takeReserve(reserve, changes.length)
   }
 
-  /** The same for a part of an admitted transaction, which stops halfway only if it grows far beyond its estimate. */
+  /** The same for a part of an admitted batch, which stops halfway only if it grows far beyond its estimate. */
   admitPart(changes: readonly Change[]): boolean {
     if (this.#staysWithin(HARD_FACTOR, this.#growthBytesMax(changes))) return true
     const { data } = this.#growthBytes(changes)
