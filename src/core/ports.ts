@@ -1,6 +1,6 @@
 /**
- * The interfaces through which the core and the host reach the outside world: clock, timers, disk, links and logger. A
- * real process implements them with Node.js (`platform/`, `transport/`), and the simulator with virtual time. They use
+ * The interfaces through which the core and the host reach the outside world: clock, timers, memory, disk, links and logger.
+ * A real process implements them with Node.js (`platform/`, `transport/`), and the simulator with virtual time. They use
  * callbacks instead of promises, so a simulated run is one synchronous loop. An implementation never invokes a callback
  * synchronously.
  */
@@ -23,6 +23,9 @@ export interface Timers {
   /** Calls `call` once, after the current turn of the event loop. */
   afterTurn(call: () => void): void
 }
+
+/** Returns a zeroed buffer of at least this size for a large chunk of a store. It must not touch a store. */
+export type AllocateChunk = (bytes: number) => ArrayBuffer
 
 /** An error of the operating system, or of a simulated one. */
 export interface SystemError extends Error {

@@ -4,8 +4,8 @@
  */
 
 import { getHeapStatistics } from 'node:v8'
-import { allocatedPageBytes } from '../core/store/table/system-pages.ts'
 import { collectGarbageNow, PAUSED_HEAP_BYTES_MAX, requestGarbageCollection } from './garbage-collector.ts'
+import { allocatedPageBytes } from './system-pages.ts'
 
 /** The cost of a collection grows with the heap, so an application with a large heap gets fewer of them. */
 const HEAP_SHARE = 1 / 4

@@ -3,7 +3,7 @@
 import { clearTimeout, setTimeout } from 'node:timers'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { allocateUncountedPages } from '../core/store/table/system-pages.ts'
+import { allocateUncountedPages } from './system-pages.ts'
 
 /** A larger heap is only collected incrementally, because the pause would be too long. */
 export const PAUSED_HEAP_BYTES_MAX: number = 128 * 2 ** 20

@@ -5,6 +5,7 @@ import type { Change } from '../../src/core/model/write-request.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import { largeChunkBytes } from '../../src/core/store/table/chunks.ts'
 import type { Host } from '../../src/host/host.ts'
+import { allocateSystemChunk as allocateChunk } from '../../src/platform/system-pages.ts'
 import { keysOf, put } from '../core/memory/short-memory.ts'
 import { growthDuring } from '../support/chunk-growth.ts'
 import { DiskStage } from './disk-stage.ts'
@@ -23,8 +24,8 @@ const write = (host: Host, changes: readonly Change[]): void => host.write(chang
 async function mergingCache(changeOf: (key: string) => Change): Promise<Host> {
   const stage = new DiskStage()
   const replica = { ...REPLICA_DEFAULTS, memoryBytesMax: LIMIT_BYTES, evictPrefixes: ['cache/'] }
-  const peer = stage.host('a', undefined, [], { replica }).host
-  const { host } = stage.host('b', undefined, ['a'], { faults: true, replica })
+  const peer = stage.host('a', undefined, [], { replica, allocateChunk }).host
+  const { host } = stage.host('b', undefined, ['a'], { faults: true, replica, allocateChunk })
   await stage.time.advance(3_000)
   host.refuse(['a'])
   for (const key of KEYS) {

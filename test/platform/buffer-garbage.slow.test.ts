@@ -34,6 +34,7 @@ function outputOf(program: string, ...flags: string[]): string {
   const imports = `
     import { Chunks } from '${BUILD}core/store/table/chunks.js'
     import { collectGarbageNow } from '${BUILD}platform/garbage-collector.js'
+    import { allocateSystemChunk } from '${BUILD}platform/system-pages.js'
     const print = (value) => console.log(String(value))\n`
   const args = [...flags, '--input-type=module', '--eval', imports + program]
   return execFileSync(process.execPath, args, { encoding: 'utf8', stdio: 'pipe' }).trim()
@@ -42,7 +43,7 @@ function outputOf(program: string, ...flags: string[]): string {
 it('does not mistake the request of another node in the process for garbage', () => {
   const program = `
     import { requestGarbageCollection } from '${BUILD}platform/garbage-collector.js'
-    import { allocatedPageBytes } from '${BUILD}core/store/table/system-pages.js'
+    import { allocatedPageBytes } from '${BUILD}platform/system-pages.js'
     requestGarbageCollection()
     print(allocatedPageBytes())`
   expect(outputOf(program)).toBe('0')
@@ -85,7 +86,7 @@ it('does not expose the collector to an application', () => {
 
 it.runIf(process.platform === 'linux')('a chunk that follows a burst of requests costs only its own size', () => {
   const program = `
-    const chunks = new Chunks()
+    const chunks = new Chunks(allocateSystemChunk)
     const survivors = []
     const burst = () => Array.from({ length: 45 }, () => Buffer.allocUnsafeSlow(900_000).fill(1)).pop()
     const sizes = []
@@ -102,7 +103,7 @@ it.runIf(process.platform === 'linux')('a chunk that follows a burst of requests
 
 it.runIf(process.platform === 'linux')('chunks that are replaced within one turn do not fill the container', () => {
   const program = `
-    import { largeChunkListeners } from '${BUILD}core/store/table/chunks.js'
+    import { largeChunkListeners } from '${BUILD}platform/system-pages.js'
     import { MemoryPressure } from '${BUILD}node/memory-pressure.js'
     import { BufferGarbage } from '${BUILD}platform/buffer-garbage.js'
     const residentBytes = process.memoryUsage.rss
@@ -111,7 +112,7 @@ it.runIf(process.platform === 'linux')('chunks that are replaced within one turn
     largeChunkListeners.add(pressure.makeRoomForChunk)
     let peakBytes = 0
     for (let round = 0; round < 10; round++) {
-      const chunks = new Chunks()
+      const chunks = new Chunks(allocateSystemChunk)
       chunks.bytes[chunks.withRoomFor(2 ** 21)].fill(1)
       peakBytes = Math.max(peakBytes, residentBytes())
     }
@@ -125,7 +126,7 @@ it('notices new chunks, whether or not the engine counts them as buffers', () =>
     const garbage = new BufferGarbage()
     const startBytes = process.memoryUsage.rss()
     const fillChunk = (chunks) => void chunks.bytes[chunks.withRoomFor(2 ** 21)].fill(1)
-    for (let round = 0; round < 3; round++) fillChunk(new Chunks())
+    for (let round = 0; round < 3; round++) fillChunk(new Chunks(allocateSystemChunk))
     garbage.limitTo(8 * 2 ** 20, true)
     print(process.memoryUsage.rss() - startBytes)`
   expect(Number(outputOf(program))).toBeLessThan(24 * MIB)
@@ -161,7 +162,7 @@ it.runIf(process.platform === 'linux').each([39, 40])(
     const program = `
     const { execFileSync } = await import('node:child_process')
     execFileSync('prlimit', ['--pid', String(process.pid), '--as=' + 2 ** ${bits}])
-    const stores = Array.from({ length: 150 }, () => new Chunks())
+    const stores = Array.from({ length: 150 }, () => new Chunks(allocateSystemChunk))
     for (const chunks of stores) chunks.withRoomFor(2 ** 21)
     const memories = Array.from({ length: 24 }, () => new WebAssembly.Memory({ initial: 1 }))
     print(stores.length + memories.length)`
@@ -170,6 +171,7 @@ it.runIf(process.platform === 'linux').each([39, 40])(
 )
 
 it('a large store works without WebAssembly', () => {
-  const program = 'const chunks = new Chunks(); print(chunks.bytes[chunks.withRoomFor(2 ** 21)].length)'
+  const program =
+    'const chunks = new Chunks(allocateSystemChunk); print(chunks.bytes[chunks.withRoomFor(2 ** 21)].length)'
   expect(Number(outputOf(program, '--jitless'))).toBe(16 * MIB)
 })

@@ -1,15 +1,15 @@
 /** Measures the memory that synchronous work keeps alive while a store allocates chunks. */
 
 import { expect, onTestFinished } from 'vitest'
-import { largeChunkListeners } from '../../src/core/store/table/chunks.ts'
 import { collectGarbageNow } from '../../src/platform/garbage-collector.ts'
+import { largeChunkListeners } from '../../src/platform/system-pages.ts'
 
 function bufferBytes(): number {
   collectGarbageNow()
   return process.memoryUsage().external
 }
 
-/** The most that buffers have grown during the work, measured whenever a store is about to allocate a chunk. */
+/** The most that buffers have grown during the work, measured at each call of `allocateSystemChunk`. */
 export function growthDuring(work: () => void): number {
   const formerBytes = bufferBytes()
   const sizes: number[] = []

@@ -1,6 +1,7 @@
 /** The options of a replica. `../replica-options.ts` has their defaults. */
 
 import type { Rng } from '../model/rng.ts'
+import type { AllocateChunk } from '../ports.ts'
 
 export interface ReplicaOptions {
   readonly name: string
@@ -11,6 +12,8 @@ export interface ReplicaOptions {
   /** The node's location, such as a region or a rack. Links, digests and gossip prefer peers of the same zone. */
   readonly zone: string
   readonly rng: Rng
+  /** Default: ordinary buffers. */
+  readonly allocateChunk?: AllocateChunk | undefined
   /**
    * Whether this node has seeds. If so, it has no stable time until it has met a member. Otherwise it computes one from
    * its own state.

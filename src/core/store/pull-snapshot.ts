@@ -61,11 +61,12 @@ export class PullSnapshot implements Snapshot {
   readonly #lateRows = new RowSet()
   /** Rows whose unread entry was replaced without a copy. */
   readonly #replacedRows = new RowSet()
-  readonly #copies = new EntryRecords()
+  readonly #copies: EntryRecords
   readonly #copyRows: number[] = []
 
   constructor(records: EntryRecords, index: OriginIndex, { seen, mayCopy }: PullSnapshotOptions) {
     this.#records = records
+    this.#copies = new EntryRecords(records.allocateChunk)
     this.#index = index
     this.#seen = seen
     this.#mayCopy = mayCopy

@@ -7,6 +7,7 @@
 import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
 import { shownKeyOf } from '../model/hidden-key.ts'
 import type { KeyRange } from '../model/key-range.ts'
+import type { AllocateChunk } from '../ports.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { INDEXED_BYTES, QUEUED_BYTES } from './indexed-bytes.ts'
 import { ENTRY_DISK_BYTES } from './indexes/origin-index.ts'
@@ -52,9 +53,9 @@ export class StagedEntries {
   readonly #takenRanges = new WeakSet<KeyRange>()
   #isNew: (entry: Entry) => boolean = () => true
 
-  constructor(seed: KeySeed) {
-    this.removals = new StagedRemovals(seed)
-    this.#table = new EntryTable(seed)
+  constructor(seed: KeySeed, allocateChunk: AllocateChunk) {
+    this.removals = new StagedRemovals(seed, allocateChunk)
+    this.#table = new EntryTable(seed, allocateChunk)
     this.#families = new StagedFamilies(seed, this.#table.records)
   }
 

@@ -6,6 +6,7 @@
 
 import { type Entry, isSameWrite, tombstone, valueVersionOf } from '../model/entry.ts'
 import type { KeyRange } from '../model/key-range.ts'
+import type { AllocateChunk } from '../ports.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { StagedFamilies } from './staged-families.ts'
 import { shownKeysIn } from './staged-range.ts'
@@ -25,8 +26,8 @@ export class StagedRemovals {
   readonly #table: EntryTable
   readonly #taken: Cursor = { next: 0 }
 
-  constructor(seed: KeySeed) {
-    this.#table = new EntryTable(seed)
+  constructor(seed: KeySeed, allocateChunk: AllocateChunk) {
+    this.#table = new EntryTable(seed, allocateChunk)
     this.families = new StagedFamilies(seed, this.#table.records)
   }
 

@@ -66,7 +66,7 @@ export class StoreSnapshot implements Snapshot {
     this.size = held.size
     this.#held = held
     this.#options = options
-    this.#copies = new EntryTable(summary.seed)
+    this.#copies = new EntryTable(summary.seed, held.records.allocateChunk)
     this.#hashes = new EntryHashes(held.size)
     this.#summary = summary
     this.#rowsEnd = held.records.rowsEnd

@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { largeChunkBytes } from '../../../src/core/store/table/chunks.ts'
+import { allocateSystemChunk as allocateChunk } from '../../../src/platform/system-pages.ts'
 import { growthDuring } from '../../support/chunk-growth.ts'
 import { cluster } from '../clusters.ts'
 import { deliverAll, linkAll, runHeartbeats, unlinkAll } from '../replica-bench.ts'
@@ -17,7 +18,7 @@ it.each([
   ['at its commit', 1.2],
   ['ahead of its commit', 0.85],
 ])('a reconciliation that removes values %s retains no released chunks', (_, limitShare) => {
-  const [a, b] = cluster(['a', 'b'] as const, { replica: { memoryBytesMax: 2 * DATA_BYTES } })
+  const [a, b] = cluster(['a', 'b'] as const, { replica: { allocateChunk, memoryBytesMax: 2 * DATA_BYTES } })
   for (const key of KEYS) a.writeAll([{ ...VALUE, key }])
   runHeartbeats(2, a, b)
   unlinkAll(a, b)
@@ -53,7 +54,7 @@ it.each<[string, (key: string) => Change, (key: string) => Change]>([
     (key) => ({ kind: 'removeElement', ...fieldOf(key) }),
   ],
 ])('a batch that %s retains no released chunks', (_, create, remove) => {
-  const [a] = cluster(['a'] as const, { replica: { memoryBytesMax: 1.2 * DATA_BYTES } })
+  const [a] = cluster(['a'] as const, { replica: { allocateChunk, memoryBytesMax: 1.2 * DATA_BYTES } })
   for (const key of KEYS) a.writeAll([create(key)])
   // An expiry gives the large map a marker, so that its changes are tracked.
   a.writeAll([{ kind: 'touch', key: 'map', ttlMs: 600_000 }])

@@ -5,7 +5,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type Entry, liveEntry } from '../../../src/core/model/entry.ts'
 import { StagedEntries } from '../../../src/core/store/staged-entries.ts'
-import type { Store } from '../../../src/core/store/store.ts'
+import { Store } from '../../../src/core/store/store.ts'
+import { allocatePlainChunk } from '../../../src/core/store/table/chunks.ts'
+import { allocateSystemChunk } from '../../../src/platform/system-pages.ts'
 import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { newStore, SEED, WITH_VALUES } from './stepped-store.ts'
@@ -36,6 +38,16 @@ function allocatedBytes({ records }: Store): number {
   const chunks: Uint8Array[] = Reflect.get(records, 'bytes')
   const buffers = new Set([...chunks, records.keyBytes].map(({ buffer }) => buffer))
   return [...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)
+}
+
+/** A store with the allocator of a real node. */
+function storeOfNode(): Store {
+  return new Store(
+    SEED,
+    () => {},
+    () => 0,
+    allocateSystemChunk,
+  )
 }
 
 /** A freed buffer returns to the system if it is WebAssembly memory, or so large that glibc maps it separately. */
@@ -90,7 +102,7 @@ describe('compaction', () => {
 
   it('keeps a store with large chunks intact, and releases them all when it is emptied', () => {
     const isReturnable = watchAllocations()
-    const store = newStore()
+    const store = storeOfNode()
     const entries = Array.from({ length: 100 }, (_, n) => put(store, `k${n}`, 500_000))
     expect(isReturnable(store.held('k99')?.value?.buffer)).toBe(true)
     const kept = entries.filter((_, n) => n % 10 === 9)
@@ -106,7 +118,7 @@ describe('compaction', () => {
     'stores values of %i bytes in buffers that can be returned to the system',
     (valueBytes) => {
       const isReturnable = watchAllocations()
-      const store = newStore()
+      const store = storeOfNode()
       const entries = ['a', 'b', 'c'].map((key) => put(store, key, valueBytes))
       expect(isReturnable(store.held('c')?.value?.buffer)).toBe(true)
       expect(textOf(store.all())).toBe(textOf(entries))
@@ -116,7 +128,7 @@ describe('compaction', () => {
 
 describe('staged entries', () => {
   it('are merged in slices of about 1 MiB, so that large values are never all in memory twice', () => {
-    const staged = new StagedEntries(SEED)
+    const staged = new StagedEntries(SEED, allocatePlainChunk)
     for (let n = 1; n <= 5; n++) staged.push(entryOf(`k${n}`, n, 600_000))
     const lengths: number[] = []
     while (!staged.isDrained) lengths.push(staged.take(500).length)
@@ -128,7 +140,7 @@ describe('staged entries', () => {
     fc.assert(
       fc.property(someTakes, (takes) => {
         const entries = Array.from({ length: 200 }, (_, n) => entryOf(`k${n}`, 1 + n, (n * 37) % 500))
-        const staged = new StagedEntries(SEED)
+        const staged = new StagedEntries(SEED, allocatePlainChunk)
         for (const entry of entries) staged.push(entry)
         const taken: Entry[] = []
         for (const [max, n] of takes) {

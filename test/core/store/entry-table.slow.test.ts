@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Entry, liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { hashOf, seedOf, sketchKeyOf } from '../../../src/core/sketch/key-hash.ts'
+import { allocatePlainChunk } from '../../../src/core/store/table/chunks.ts'
 import { EntryTable } from '../../../src/core/store/table/entry-table.ts'
 import { aKey, anOrigin } from '../arbitraries.ts'
 
@@ -54,7 +55,7 @@ function remove(table: EntryTable, key: string): void {
 describe('an entry table', () => {
   it('distinguishes the key of a row from similar non-ASCII keys', () => {
     const keys = ['é', 'è', 'éa', 'aé', 'a', '\u{10ffff}k', '\u{10ffff}l', '€'.repeat(341)]
-    const table = new EntryTable(SEED)
+    const table = new EntryTable(SEED, allocatePlainChunk)
     const rows = keys.map((key) => table.add(entry(key)))
     expect(rows.flatMap((row) => keys.filter((key) => table.records.isKey(row, key)))).toEqual(keys)
   })
@@ -62,7 +63,7 @@ describe('an entry table', () => {
   it('returns each entry as it was added, and never changes an entry that it has returned', () => {
     fc.assert(
       fc.property(fc.array(aChange, { maxLength: 300 }), (changes) => {
-        const table = new EntryTable(SEED)
+        const table = new EntryTable(SEED, allocatePlainChunk)
         const map = new Map<string, Entry>()
         const lists: [Iterable<Entry>, Entry[]][] = []
         for (const [at, { isSet, entry }] of changes.entries()) {
@@ -86,7 +87,7 @@ describe('an entry table', () => {
   })
 
   it('finds every present key and no removed one after it has grown and shrunk', () => {
-    const table = new EntryTable(SEED)
+    const table = new EntryTable(SEED, allocatePlainChunk)
     const walk = table.keys()
     for (let n = 0; n < 20_000; n++) table.add(entry(`key-${n}`))
     for (let n = 0; n < 100; n++) expect(walk.next().value).toBe(`key-${n}`)
@@ -98,7 +99,7 @@ describe('an entry table', () => {
   })
 
   it('does not retain the larger buffer of which a long value is a view', () => {
-    const table = new EntryTable(SEED)
+    const table = new EntryTable(SEED, allocatePlainChunk)
     const length = 2 ** 24 + 1
     table.add(liveEntry('k', 1, 'a', Buffer.alloc(2 * length, 7).subarray(10, 10 + length)))
     const value = table.get('k')?.value
@@ -108,7 +109,7 @@ describe('an entry table', () => {
   })
 
   it('releases the memory of replaced entries', () => {
-    const table = new EntryTable(SEED)
+    const table = new EntryTable(SEED, allocatePlainChunk)
     const value = new Uint8Array(200)
     for (let n = 0; n < 40_000; n++) put(table, liveEntry(`key-${(n * 7_919) % 5_000}`, n, 'a', value))
     expect(table.size).toBe(5_000)

@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { tombstone } from '../../../src/core/model/entry.ts'
 import { inRange, type KeyRange } from '../../../src/core/model/key-range.ts'
 import { KeyIndex } from '../../../src/core/store/indexes/key-index.ts'
+import { allocatePlainChunk } from '../../../src/core/store/table/chunks.ts'
 import { EntryRecords } from '../../../src/core/store/table/entry-records.ts'
 import { depth } from '../../support/depth.ts'
 import { aKey } from '../arbitraries.ts'
@@ -24,7 +25,7 @@ const aStep: fc.Arbitrary<Step> = fc.oneof(
 /** A key index as a store uses it, beside the set of held keys. */
 class Bench {
   readonly held = new Map<string, number>()
-  readonly #records = new EntryRecords()
+  readonly #records = new EntryRecords(allocatePlainChunk)
   readonly keys: KeyIndex = new KeyIndex(this.#records)
 
   add(key: string): void {

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { tombstone } from '../../../src/core/model/entry.ts'
 import { compareKeys } from '../../../src/core/model/key.ts'
 import { sortSteps } from '../../../src/core/store/indexes/key-sort.ts'
+import { allocatePlainChunk } from '../../../src/core/store/table/chunks.ts'
 import { EntryRecords } from '../../../src/core/store/table/entry-records.ts'
 import { depth } from '../../support/depth.ts'
 import { aCharacter } from '../arbitraries.ts'
@@ -20,7 +21,7 @@ function scattered(count: number, keyOf: (n: number) => string): string[] {
 
 /** The keys after a sort of their rows, and the number of its steps. */
 function sort(keys: readonly string[]): { readonly sorted: string[]; readonly steps: number } {
-  const records = new EntryRecords()
+  const records = new EntryRecords(allocatePlainChunk)
   const rows = Uint32Array.from(keys, (key) => records.add(tombstone(key, 1, 'a')))
   const steps = [...sortSteps(rows, records)].length
   return { sorted: Array.from(rows, (row) => records.keyAt(row)), steps }

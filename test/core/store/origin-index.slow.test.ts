@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type Entry, entrySize, liveEntry } from '../../../src/core/model/entry.ts'
 import { OriginIndex } from '../../../src/core/store/indexes/origin-index.ts'
+import { allocatePlainChunk } from '../../../src/core/store/table/chunks.ts'
 import { EntryRecords } from '../../../src/core/store/table/entry-records.ts'
 import { depth } from '../../support/depth.ts'
 
@@ -24,7 +25,7 @@ function shuffled<T>(items: readonly T[], seed: number): T[] {
 
 /** An index with the records that it reads. */
 class IndexedRecords {
-  readonly #records = new EntryRecords()
+  readonly #records = new EntryRecords(allocatePlainChunk)
   readonly index: OriginIndex = new OriginIndex(this.#records)
   readonly #rows = new Map<Entry, number>()
 

@@ -6,13 +6,14 @@ import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, shownKeyOf } from '../../../src/core/model/hidden-key.ts'
 import { seedOf } from '../../../src/core/sketch/key-hash.ts'
 import { StagedEntries } from '../../../src/core/store/staged-entries.ts'
+import { allocatePlainChunk } from '../../../src/core/store/table/chunks.ts'
 
 const ORIGIN = 'n1/1/rs/abcdefghij'
 const ELEMENTS = ['', 'fa', 'fb', 'fc']
 const KEYS = ['a', 'b', 'c', 'd', 'e'].flatMap((key) => ELEMENTS.map((element) => elementKeyOf(key, element)))
 
 function slicesOf(removed: readonly string[], written: readonly string[], max: number, valueBytes = 1): string[][] {
-  const staged = new StagedEntries(seedOf('test'))
+  const staged = new StagedEntries(seedOf('test'), allocatePlainChunk)
   for (const key of removed) staged.removals.push(tombstone(key, 1, ORIGIN))
   for (const key of written) staged.push(liveEntry(key, 2, ORIGIN, Buffer.alloc(valueBytes)))
   const slices = []

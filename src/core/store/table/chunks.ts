@@ -4,8 +4,8 @@
  */
 
 import { HearsayError } from '../../errors.ts'
+import type { AllocateChunk } from '../../ports.ts'
 import { CHUNK_BITS, NO_BYTES, NO_WORDS } from './record-reader.ts'
-import { allocatePages } from './system-pages.ts'
 
 const MIB_WORDS = 2 ** 18
 const CHUNK_WORDS_MAX = 2 ** CHUNK_BITS
@@ -23,7 +23,7 @@ const CHUNK_WORDS_MIN = 256
 const LARGE_STORE_WORDS = 8 * MIB_WORDS
 const LARGE_CHUNK_WORDS_MIN = 8 * MIB_WORDS
 /**
- * Limits a large chunk to this share of the store, because a few may be mostly dead or await V8's garbage collector.
+ * Limits a large chunk to this share of the store, because a few may be mostly dead or await garbage collection.
  */
 const LARGE_CHUNK_SHARE = 1 / 32
 
@@ -33,11 +33,8 @@ export function largeChunkBytes(liveBytes: number): number {
   return 4 * Math.min(CHUNK_WORDS_MAX, Math.max(LARGE_CHUNK_WORDS_MIN, shareWords))
 }
 
-/**
- * Called before any table of the process allocates a large chunk. Compaction can replace many chunks within one step, and
- * only a garbage collection frees the old ones. A listener must not touch a store.
- */
-export const largeChunkListeners: Set<() => void> = new Set()
+/** For stores whose memory need not return to the operating system, such as those of the simulator. */
+export const allocatePlainChunk: AllocateChunk = (bytes) => new ArrayBuffer(bytes)
 
 export class Chunks {
   /** Two views of each chunk. */
@@ -54,6 +51,11 @@ export class Chunks {
   readonly #freeNumbers: number[] = []
   /** The chunk that gets new records; −1 if the next record needs a new one. */
   #current = -1
+  readonly #allocateChunk: AllocateChunk
+
+  constructor(allocateChunk: AllocateChunk) {
+    this.#allocateChunk = allocateChunk
+  }
 
   /** Whether only the reserve is left. */
   get areExhausted(): boolean {
@@ -136,13 +138,9 @@ export class Chunks {
       throw new HearsayError('ERR_OVERLOADED', 'a node holds at most 16 GiB of keys and values up to 4 KiB')
     const liveWords = this.usedWords - this.deadWords
     const isLarge = liveWords + recordWords >= LARGE_STORE_WORDS
-    if (isLarge) for (const listener of largeChunkListeners) listener()
     const wanted = isLarge ? largeChunkBytes(4 * liveWords) / 4 : Math.min(MIB_WORDS, this.usedWords)
     const length = Math.min(CHUNK_WORDS_MAX, Math.max(CHUNK_WORDS_MIN, 2 * recordWords, wanted))
-    // `allocatePages` reserves a lot of address space. Full-size buffers do not need it, because `malloc` already
-    // returns those to the system.
-    const needsPages = isLarge && length < CHUNK_WORDS_MAX
-    const buffer = needsPages ? allocatePages(4 * length) : new ArrayBuffer(4 * length)
+    const buffer = isLarge ? this.#allocateChunk(4 * length) : new ArrayBuffer(4 * length)
     this.words[chunk] = new Int32Array(buffer, 0, length)
     this.bytes[chunk] = new Uint8Array(buffer, 0, 4 * length)
     this.used[chunk] = 0

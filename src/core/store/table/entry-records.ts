@@ -7,6 +7,7 @@
 
 import { type Entry, type EntryHead, tombstone } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
+import type { AllocateChunk } from '../../ports.ts'
 import { LoggedValues } from '../../protocol/logged-values.ts'
 import { Chunks } from './chunks.ts'
 import { copyWords } from './copy-bytes.ts'
@@ -54,11 +55,13 @@ export class EntryRecords extends RecordReader {
   keyBytes: Uint8Array = NO_BYTES
   keyStart = 0
   keyEnd = 0
+  /** Tables that copy these records use the same allocator. */
+  readonly allocateChunk: AllocateChunk
   readonly #originNumbers = new Map<OriginId, number>()
   /** The number of rows allocated so far, including freed ones. */
   #rows = 0
   readonly #freeRows: number[] = []
-  readonly #chunks = new Chunks()
+  readonly #chunks: Chunks
   readonly #freeLongValues: number[] = []
   /** Words of the records that only keep the key of a retired row. */
   #retiredWords = 0
@@ -69,8 +72,10 @@ export class EntryRecords extends RecordReader {
   /** Above this share of dead space, chunks are emptied. */
   deadShareMax: number = deadShareMaxAt(0)
 
-  constructor() {
+  constructor(allocateChunk: AllocateChunk) {
     super()
+    this.#chunks = new Chunks(allocateChunk)
+    this.allocateChunk = allocateChunk
     this.words = this.#chunks.words
     this.bytes = this.#chunks.bytes
   }

@@ -1,6 +1,7 @@
 /** Entries by key: their records, and a hash table that finds the row of a key. */
 
 import type { Entry } from '../../model/entry.ts'
+import type { AllocateChunk } from '../../ports.ts'
 import { hashOf, type KeySeed, sketchKeyOf } from '../../sketch/key-hash.ts'
 import { EntryRecords, type EntrySource } from './entry-records.ts'
 import { RowHashTable } from './row-hash-table.ts'
@@ -15,7 +16,7 @@ export interface Cursor {
 }
 
 export class EntryTable {
-  readonly records: EntryRecords = new EntryRecords()
+  readonly records: EntryRecords
   readonly #seed: KeySeed
   /** By the sketch key k of each key. */
   readonly #rows = new RowHashTable()
@@ -25,7 +26,8 @@ export class EntryTable {
   #foundRow = -1
 
   /** An attacker who does not know `seed` cannot choose keys that collide. */
-  constructor(seed: KeySeed) {
+  constructor(seed: KeySeed, allocateChunk: AllocateChunk) {
+    this.records = new EntryRecords(allocateChunk)
     this.#seed = seed
   }
 

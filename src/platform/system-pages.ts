@@ -8,7 +8,11 @@
  * needs such memories too, if only for `fetch`, so the store uses them only while there is room for many more.
  */
 
+import type { AllocateChunk } from '../core/ports.ts'
+
 const PAGE_BYTES = 64 * 1024
+/** `malloc` itself returns buffers of this size to the system, so they need not use up addresses. */
+const RETURNED_BY_MALLOC_BYTES = 32 * 2 ** 20
 /** A probe checks that there are addresses for this many memories. Half of them may be used before the next probe. */
 const PROBED_MEMORIES = 64
 
@@ -21,6 +25,17 @@ let isDisabled = typeof WebAssembly === 'undefined'
 let allocationsUntilProbe = 0
 let allocatedBytes = 0
 
+/**
+ * Called before any store of the process allocates a large chunk. Compaction can replace many chunks within one step, and
+ * only a garbage collection frees the old ones. A listener must not touch a store.
+ */
+export const largeChunkListeners: Set<() => void> = new Set()
+
+export const allocateSystemChunk: AllocateChunk = (bytes) => {
+  for (const listener of largeChunkListeners) listener()
+  return bytes < RETURNED_BY_MALLOC_BYTES ? allocatePages(bytes) : new ArrayBuffer(bytes)
+}
+
 /** A process under `ulimit -v` needs its addresses for its data, and must not run out of them even during a probe. */
 export function disablePages(): void {
   isDisabled = true
@@ -32,7 +47,7 @@ export function allocatedPageBytes(): number {
 }
 
 /** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless`, or if addresses are scarce. */
-export function allocatePages(bytes: number): ArrayBuffer {
+function allocatePages(bytes: number): ArrayBuffer {
   allocatedBytes += bytes
   return allocateUncountedPages(bytes)
 }
