@@ -48,7 +48,7 @@ export class KeySnapshot implements OpenSnapshot {
     this.askedMs = now().monoMs
     if (!this.#former.has(key)) return replica.visible.read(key, now)
     const former = this.#former.get(key)
-    const hasExpired = former?.kind === 'live' && isExpired(former, replica.noticeMs(now()))
+    const hasExpired = former?.kind === 'live' && isExpired(former, replica.advanceReadClock(now()))
     return hasExpired ? removalEvent(former, former.expiresAt) : former
   }
 

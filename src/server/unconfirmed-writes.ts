@@ -1,6 +1,7 @@
 /**
- * Bounds the requests that pile up while a write waits for the answer to a ping. That answer arrives behind them, so the
- * node cannot simply stop reading.
+ * A write that arrives after a pause may have been stuck in the network while its client retried it elsewhere. It
+ * therefore waits until the client has answered a ping (`client-liveness.ts`). This file bounds the requests that pile up
+ * meanwhile. The answer arrives behind them, so the node cannot simply stop reading.
  */
 
 import type { ConnectionAccount } from '../budget/connection-account.ts'

@@ -17,7 +17,7 @@ import {
 } from './replica-bench.ts'
 
 describe('two nodes that have seen the same writes but have different entries', () => {
-  it("detect that under continuous writes, even if one machine's clock is seconds off", () => {
+  it("detect their divergence under continuous writes, even if one machine's clock is seconds off", () => {
     const nodes = busy((node, i) => {
       if (i === 0 && node.name === 'a') node.wallMs += 8_000
       if (i === 100 && node.name === 'b') node.replica.store.clear('first')
@@ -26,7 +26,7 @@ describe('two nodes that have seen the same writes but have different entries', 
     expect(countOf('fingerprintDiffers', ...nodes)).toBeGreaterThan(0)
   })
 
-  it('repair that under continuous writes while another member is dead', () => {
+  it('repair their divergence under continuous writes while another member is dead', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     c.write('first', 'v')
     runHeartbeats(2, a, b, c)

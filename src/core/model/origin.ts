@@ -71,7 +71,8 @@ export function nameOf(id: OriginId): string {
 
 /**
  * The origin that a run uses for writes with timestamps `aheadBy` ahead of its clock, where `aheadBy` is a power of
- * two. All those timestamps exceed `aheadBy`, so the birth field can be used to store it.
+ * two. The offset replaces the birth: a power of two in that field marks an offset, and is not a time. For example,
+ * `n1/3/<birth>/<letters>` becomes `n1/3/<2^40>/<letters>`. Like a real birth, it precedes all writes of the origin.
  */
 export function aheadOrigin(run: Origin, aheadBy: number): OriginId {
   return formatOrigin({ ...run, birth: aheadBy })

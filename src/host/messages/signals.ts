@@ -81,13 +81,15 @@ export class Signals {
       isRelayed,
       content: encodeSignalContent(content),
     }
-    if (isRelayed) this.#isNew(signal)
+    // Peers may relay the signal back to this node.
+    if (isRelayed) this.#markSeen(signal)
     this.#ports.send(signal, to === undefined || isRelayed ? peers : [to])
   }
 
   received(from: string, signal: Signal): void {
     if (signal.isRelayed) {
-      if (!this.#isNew(signal)) return
+      if (this.#hasSeen(signal)) return
+      this.#markSeen(signal)
       const others = new Set(this.#ports.peers())
       others.delete(from)
       this.#ports.send(signal, others)
@@ -115,10 +117,16 @@ export class Signals {
     return seen
   }
 
-  #isNew({ author, number }: Signal): boolean {
+  /** A signal that is too old to be remembered counts as seen. */
+  #hasSeen({ author, number }: Signal): boolean {
+    const seen = this.#seen.get(author)
+    if (seen === undefined) return false
+    return number <= seen.highest - REMEMBERED_MAX || seen.numbers.has(number)
+  }
+
+  #markSeen({ author, number }: Signal): void {
     const seen = this.#seenOf(author)
     const { numbers } = seen
-    if (number <= seen.highest - REMEMBERED_MAX || numbers.has(number)) return false
     numbers.add(number)
     seen.highest = Math.max(seen.highest, number)
     // Numbers mostly arrive in order, so the first ones are the oldest.
@@ -126,6 +134,5 @@ export class Signals {
       if (numbers.size <= 2 * REMEMBERED_MAX) break
       numbers.delete(old)
     }
-    return true
   }
 }

@@ -1,4 +1,7 @@
-/** A client remembers the versions that it has seen on a detour, for a limited number of keys. */
+/**
+ * A client sends agreed calls to another node while its own has no quorum. It remembers the versions that it has seen
+ * there, so that it never reads older ones from its own node. The number of these keys is limited.
+ */
 
 import { expect, it } from 'vitest'
 import { KeysAhead } from '../../../src/client/connection/keys-ahead.ts'

@@ -1,4 +1,4 @@
-/** Compares the families of a store with the result of scanning all its rows. */
+/** A family groups the rows of one merged value. These tests compare the families with a scan of all rows. */
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -31,7 +31,7 @@ function newStore(): readonly [Store, Families] {
   return [store, new Families(store)]
 }
 
-it('a family has exactly the living rows of its value, in key order while it is a list', () => {
+it('a family has exactly the living rows of its merged value, and a small one without markers has them in key order', () => {
   const property = fc.property(fc.array(aStep, { maxLength: 30 }), (steps) => {
     const [store, families] = newStore()
     let time = 0
