@@ -4,7 +4,7 @@
  */
 
 import { checkElement } from '../core/model/hidden-key.ts'
-import { type Addition, type Change, changeSize } from '../core/model/write-request.ts'
+import { type Change, changeSize } from '../core/model/write-request.ts'
 import type { Timers } from '../core/ports.ts'
 import type { WriteDone } from '../host/host-api.ts'
 import { BATCH_COMMANDS_MAX, type ChangeReply, CommandBatch, type WriteReply, WriteSlot } from './command-batch.ts'
@@ -17,7 +17,6 @@ import { failure, type Reply, type ReplyWriter } from './reply-writer.ts'
 const HUGE_ADDITION: number = 2 ** 40
 
 const replyOk = (writer: ReplyWriter): void => writer.simple('OK')
-const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 
 /**
  * Whether an increment is so large that the node may refuse it, because its share of the counter would lose precision.
@@ -81,25 +80,9 @@ export class SessionWrites {
     if (isAlone) this.end()
   }
 
-  /**
-   * Returns the value of a counter including the batched increments. If it returns `undefined`, the store is up to date
-   * for this key, for which the batch may have been submitted.
-   */
-  sumOf(key: string): number | undefined {
-    const sum = this.#batch?.sumOf(key)
-    if (sum === undefined && this.#batch?.changesWhole(key)) this.end()
-    return sum
-  }
-
-  /** Increments a counter, whose new value is `sum`. The write may be batched with the following commands. */
-  add(addition: Addition, sum: number): void {
-    checkElement(addition.key, addition.element)
-    const isAlone = this.#mustBeAlone(addition)
-    const isSameCounter = this.#batch?.sumOf(addition.key) !== undefined
-    const mayJoin = isSameCounter || this.#batch?.accepts(addition) !== false
-    if (isAlone || !mayJoin) this.end()
-    this.#join(addition, replySum).add(addition, sum)
-    if (isAlone) this.end()
+  /** Submits the open batch if it changes the plain value or the counter of this key, so that reads see the change. */
+  endIfChanging(key: string): void {
+    if (this.#batch?.changesWhole(key) === true) this.end()
   }
 
   /** Submits the open batch. */

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { WriteDone } from '../../src/host/host-api.ts'
+import type { ChangeReply } from '../../src/resp/command-batch.ts'
 import type { Keyspace } from '../../src/resp/keyspace.ts'
 import { OrderedReplies } from '../../src/resp/ordered-replies.ts'
 import { ReplyWriter } from '../../src/resp/reply-writer.ts'
@@ -25,6 +26,7 @@ async function client(url: string): Promise<(lines: readonly string[]) => Promis
   return async (lines) => (await ask([...lines, 'PING end'].map(encode).join(''), end)).slice(0, -end.length)
 }
 
+const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 const byOf = (change: Change | undefined): number | undefined => (change?.kind === 'add' ? change.by : undefined)
 
 describe('pipelined commands', () => {
@@ -89,32 +91,30 @@ describe('pipelined commands', () => {
     )
   })
 
-  it('reach the node as one write if each makes one change', () => {
+  it('reach the node as one write if each makes one change, until a key repeats', () => {
     const { run, taken, sent } = session()
     run((writes) => {
       for (const key of ['a', 'b', 'a']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
       writes.end()
-      writes.add({ kind: 'add', key: 'n', element: '', by: 2 }, 12)
-      expect(writes.sumOf('n')).toBe(12)
-      writes.add({ kind: 'add', key: 'n', element: '', by: 3 }, 15)
-      writes.add({ kind: 'add', key: 'm', element: '', by: 1 }, 1)
-      writes.add({ kind: 'add', key: 'o', element: '', by: 7 }, 7)
+      writes.change({ kind: 'add', key: 'n', element: '', by: 2 }, replySum)
+      writes.change({ kind: 'add', key: 'n', element: '', by: 3 }, replySum)
+      writes.change({ kind: 'add', key: 'm', element: '', by: 1 }, replySum)
+      writes.change({ kind: 'add', key: 'o', element: '', by: 7 }, replySum)
     })
     expect(taken.map(({ changes }) => changes.map((change) => `${change.key} ${byOf(change)}`))).toEqual([
       ['a undefined', 'b undefined'],
       ['a undefined'],
-      ['n 5'],
-      ['m 1', 'o 7'],
+      ['n 2'],
+      ['n 3', 'm 1', 'o 7'],
     ])
     taken[0]?.answer({})
     taken[1]?.answer({})
-    // Another client has added 100 since the first command looked.
-    taken[2]?.answer({ results: [115] })
-    taken[3]?.answer({ results: [1, 7] })
+    taken[2]?.answer({ results: [112] })
+    taken[3]?.answer({ results: [115, 1, 7] })
     expect(sent()).toBe('+OK\r\n+OK\r\n+OK\r\n:112\r\n:115\r\n:1\r\n:7\r\n')
   })
 
-  it('are not batched if the store has timestamps far in the future, or if their sum would lose precision', () => {
+  it('are not batched if the store has timestamps far in the future, or if a huge increment may be refused', () => {
     const ahead = session(true)
     ahead.run((writes) => {
       for (const key of ['a', 'b']) writes.change({ kind: 'put', key, value: Buffer.from(key) })
@@ -123,7 +123,7 @@ describe('pipelined commands', () => {
     const { run, taken } = session()
     const by = Number.MAX_SAFE_INTEGER
     run((writes) => {
-      for (const sum of [0, by]) writes.add({ kind: 'add', key: 'n', element: '', by }, sum)
+      for (const key of ['n', 'm']) writes.change({ kind: 'add', key, element: '', by }, replySum)
     })
     expect(taken.map(({ changes: [change] }) => byOf(change))).toEqual([by, by])
   })

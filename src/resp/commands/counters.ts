@@ -2,6 +2,7 @@
 
 import type { Change } from '../../core/model/write-request.ts'
 import type { Content } from '../../core/values/reading.ts'
+import type { ChangeReply } from '../command-batch.ts'
 import { floatText, type Reply } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
 import { NOT_A_FLOAT, NOT_AN_INTEGER, RespError } from '../resp-error.ts'
@@ -12,6 +13,8 @@ import { sameExpiry } from './expiry.ts'
 
 /** A counter is stored as the element with the empty name. */
 export const COUNTER = ''
+
+const replySum: ChangeReply = (writer, sum) => writer.integer(Number(sum))
 
 export const COUNTERS: CommandTable = {
   incr: adding(2, () => 1),
@@ -48,10 +51,12 @@ export function add(session: RespSession, arg: Buffer, by: number): void {
     return
   }
   const key = session.keys.keyOf(arg, true)
-  const current = session.writes.sumOf(key) ?? session.shared.api.reads.element(key, COUNTER)
+  session.writes.endIfChanging(key)
+  const current = session.shared.api.reads.element(key, COUNTER)
   // A number can only be a counter, so it needs no type check.
   if (typeof current !== 'number') keyFor(session, arg, 'plain')
-  session.writes.add({ kind: 'add', key, element: COUNTER, by }, checkSum(current, by, NOT_AN_INTEGER))
+  checkSum(current, by, NOT_AN_INTEGER)
+  session.writes.change({ kind: 'add', key, element: COUNTER, by }, replySum)
 }
 
 /** Returns the sum after an increment. Throws `reason` if the current content is not an integer. */
