@@ -40,7 +40,7 @@ export class KeySnapshot implements OpenSnapshot {
   }
 
   /** Throws `ERR_VIEW_LOST` if the store has dropped the snapshot. */
-  get(key: string): Entry | undefined {
+  borrow(key: string): Entry | undefined {
     const { replica, now, complete } = this.#ports
     // The changes of a later commit reach `noteChange` only when they are merged.
     if (replica.store.isApplying) complete([key])

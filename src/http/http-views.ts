@@ -120,7 +120,7 @@ export class HttpViews {
     if (key === undefined || reads === undefined) return 0
     // The size of a merged value is unknown without reading all of it.
     if (!reads.isReadable([key]) || reads.isMerged(key)) return MERGED_VALUE_BYTES
-    return reads.get(key)?.value?.length ?? 0
+    return reads.borrow(key)?.value?.length ?? 0
   }
 }
 

@@ -29,7 +29,7 @@ export interface PlannedWrite extends Command {
   readonly keys: readonly string[]
 }
 
-type Reads = Pick<HostReads, 'get'>
+type Reads = Pick<HostReads, 'borrow'>
 
 /** The approximate memory overhead in the store for each argument of a write. */
 const ARGUMENT_BYTES = 40
@@ -60,7 +60,7 @@ function mayTouch({ name, args, keys: [key] }: PlannedWrite, created: ReadonlySe
   const deletes = Number(String(args[2])) <= 0
   if (deletes) return false
   if (created.has(key)) return true
-  const entry = reads.get(key)
+  const entry = reads.borrow(key)
   if (entry?.kind !== 'live') return false
   return name !== 'persist' || entry.expiresAt !== undefined
 }
@@ -94,7 +94,7 @@ function sourceKeyOf({ name, args, source, keys }: PlannedWrite): string | undef
 }
 
 function storedBytesAt(key: string, reads: Reads): number {
-  const entry = reads.get(key)
+  const entry = reads.borrow(key)
   return entry?.kind !== 'live' || entry instanceof CollectionEntry ? 0 : entry.value.length
 }
 

@@ -57,7 +57,7 @@ export class AgreedReads {
       if (!account.mayReply(valueBytes)) return
       this.#waiting.delete(request)
       this.bytes -= waitingBytesOf(request)
-      const entry = api.reads.get(request.key)
+      const entry = api.reads.borrow(request.key)
       const isUnchanged = entry?.kind === 'live' && entry.time === time && entry.origin === origin
       if (isUnchanged) answer(request, entry)
       else if (attempt < ATTEMPTS_MAX) this.#askVoters(request, attempt + 1)

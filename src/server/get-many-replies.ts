@@ -9,12 +9,12 @@ import type { HostReads } from '../host/host-api.ts'
 import type { KeySnapshot } from '../host/key-snapshot.ts'
 
 export class GetManyReplies {
-  readonly #reads: Pick<HostReads, 'get' | 'snapshot'>
+  readonly #reads: Pick<HostReads, 'borrow' | 'snapshot'>
   readonly #unsent: Set<string>
   #hasBegun = false
   #snapshot: KeySnapshot | undefined
 
-  constructor(reads: Pick<HostReads, 'get' | 'snapshot'>, keys: readonly string[]) {
+  constructor(reads: Pick<HostReads, 'borrow' | 'snapshot'>, keys: readonly string[]) {
     this.#reads = reads
     this.#unsent = new Set(keys)
     if (keys.length === 0 || this.#unsent.size < keys.length)
@@ -25,7 +25,7 @@ export class GetManyReplies {
   send(trySend: (entry: Entry | undefined) => boolean): boolean {
     const source = this.#snapshot ?? this.#reads
     for (const key of this.#unsent) {
-      const isSent = trySend(source.get(key))
+      const isSent = trySend(source.borrow(key))
       if (!isSent) break
       this.#hasBegun = true
       this.#unsent.delete(key)

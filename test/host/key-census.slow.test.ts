@@ -87,10 +87,10 @@ describe('the census of keys', () => {
     const { host, write } = setUp()
     const census = host.reads.census(GROUPS)
     write(puts(10_000))
-    const entryAt = vi.spyOn(host.replica.store.records, 'entryAt')
+    const borrowAt = vi.spyOn(host.replica.store.records, 'borrowAt')
     expect(catchUp(census)).toBe(1)
     expect(census.countOf(0).keys).toBe(10_000)
-    expect(entryAt.mock.calls.length).toBe(0)
+    expect(borrowAt.mock.calls.length).toBe(0)
     expect(new Set(keysOf(census, 0)).size).toBe(10_000)
   })
 

@@ -106,7 +106,7 @@ describe('while a node merges a large pull', () => {
     const keys = ['plain', 'counter', 'map']
     const snapshot = host.reads.snapshot(keys)
     await pull([put('plain', 'new'), add('counter', 2), ...fields(2)])
-    const values = keys.map((key) => snapshot.get(key)?.value)
+    const values = keys.map((key) => snapshot.borrow(key)?.value)
     expect(values.map((value) => value && Buffer.from(value).toString())).toEqual(['old', '1', undefined])
   })
 })

@@ -34,7 +34,7 @@ it.each(['scan', 'watch'] as const)('a %s whose reader has stopped keeps no chun
   const fill = async (): Promise<void> => {
     for (let at = 0; at < 100; at++) await store.put(`k${at}`, VALUE)
   }
-  const chunkOf = (key: string): WeakRef<object> => new WeakRef(host.reads.get(key)?.value?.buffer ?? VALUE)
+  const chunkOf = (key: string): WeakRef<object> => new WeakRef(host.reads.borrow(key)?.value?.buffer ?? VALUE)
   await fill()
   const chunk = chunkOf('k20')
   const reader = store[call]()

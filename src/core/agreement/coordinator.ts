@@ -190,18 +190,18 @@ export class Coordinator {
   #lacksWritesOf({ held, floor }: Grant, now: Now): boolean {
     const { state } = this.#ports.node
     if (held !== undefined) return !state.coverage.versionVector.covers(held)
-    const own = state.store.held(this.key)
+    const own = state.store.heldWithoutValue(this.key)
     return own?.kind === 'live' && valueVersionOf(own).time <= floor && !state.noticeExpired(own, now)
   }
 
   /** Runs the calls, and lets the voters confirm their last write. */
   #decide(phase: Asking, tally: Tally, now: Now): void {
     const { store } = this.#ports.node.state
-    const former = store.held(this.key)
+    const former = store.borrow(this.key)
     const refusal = this.#ports.refusalOf(this.key, now)
     if (refusal !== undefined) this.calls.refuse(phase.calls, refusal)
     this.calls.run(phase.calls, endOf(phase), now)
-    if (isSameEntry(former, store.held(this.key))) this.#decideWithoutWrite(phase, tally, now)
+    if (isSameEntry(former, store.borrow(this.key))) this.#decideWithoutWrite(phase, tally, now)
     else this.#confirm(phase, now)
   }
 
@@ -209,7 +209,7 @@ export class Coordinator {
   #decideWithoutWrite(phase: Asking, { covered, awaited }: Tally, now: Now): void {
     const { node, election } = this.#ports
     const { state } = node
-    const held = state.store.held(this.key)
+    const held = state.store.borrow(this.key)
     // The rule `expiry`.
     const isValid = held === undefined || !state.noticeExpired(held, now)
     // The rule `open`.
@@ -258,7 +258,7 @@ export class Coordinator {
   /** Asks the voters to confirm the current entry. `agreeing`: those whose grants have confirmed it already. */
   #confirm({ attempt, begin }: Asking, now: Now, agreeing: Iterable<readonly [string, Grant]> = []): void {
     const { key } = this
-    const held = this.#ports.node.state.store.held(key)
+    const held = this.#ports.node.state.store.heldWithoutValue(key)
     invariant(held !== undefined && begin !== undefined, 'a coordinator has an entry confirmed only within a range')
     const { time, origin } = held
     this.#phase = { kind: 'confirming', attempt, answers: new Map<string, Confirmed | Grant>(agreeing) }

@@ -128,7 +128,7 @@ export class KeyCalls {
   }
 
   get #held(): Entry | undefined {
-    return this.#ports.node.state.store.held(this.#key)
+    return this.#ports.node.state.store.borrow(this.#key)
   }
 
   #visible(now: Now): Entry | undefined {

@@ -3,7 +3,7 @@
  * the disk has the entry that it reports, and a clock value that bounds the end of its range after a restart.
  */
 
-import { type Version, valueVersionOf, withoutValue } from '../model/entry.ts'
+import { type Version, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Ask, Confirm } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
@@ -62,9 +62,7 @@ export class RangeVoter {
       return
     }
     clock.observe(begin ?? 0, now.wallMs)
-    const stored = store.held(key)
-    // The grant may wait for the disk, and its value would retain a chunk of the store.
-    const held = stored && withoutValue(stored)
+    const held = store.heldWithoutValue(key)
     const openUntil = this.#ranges.openUntil(key)
     // A late write overrides a touch of an older value, so compare with the value's version, not the touch's.
     const isOpen = openUntil > (held ? valueVersionOf(held).time : 0) && openUntil > (this.#stableTime() ?? 0)

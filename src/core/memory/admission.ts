@@ -147,17 +147,17 @@ export class Admission {
         if (change.ttlMs === undefined) return NO_GROWTH
         return { kind: 'inPlace', bytes: EXPIRY_BYTES * this.#entriesWithoutExpiry(key) }
       case 'delete':
-        return store.held(key) !== undefined || isMerged ? NO_GROWTH : { kind: 'reserve', bytes }
+        return store.heldWithoutValue(key) !== undefined || isMerged ? NO_GROWTH : { kind: 'reserve', bytes }
       case 'add': {
-        const ownShard = store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))
+        const ownShard = store.heldWithoutValue(shardPrefixOf(key, change.element) + lettersOf(run.origin))
         if (ownShard?.kind === 'live') return NO_GROWTH
         // The first addition of this run to a counter that exists.
         return { kind: change.element === '' && isMerged ? 'reserve' : 'data', bytes }
       }
       case 'put':
-        return this.#growthOfPut(change, store.held(key))
+        return this.#growthOfPut(change, store.borrow(key))
       case 'putElement':
-        return this.#growthOfPut(change, store.held(elementKeyOf(key, change.element)))
+        return this.#growthOfPut(change, store.borrow(elementKeyOf(key, change.element)))
     }
   }
 
@@ -177,7 +177,7 @@ export class Admission {
   #entriesWithoutExpiry(key: string): number {
     const { state, options } = this.#context
     const { families } = this.#parts.values()
-    const held = state.store.held(key)
+    const held = state.store.heldWithoutValue(key)
     let count = held?.kind === 'live' && held.expiresAt === undefined ? 1 : 0
     if ((families.indexedOf(key)?.rows.size ?? 0) > options.smallValueEntriesMax) return count
     for (const rows of families.rowsOf(key))
@@ -189,7 +189,7 @@ export class Admission {
   #deletedBy(changes: readonly Change[]): readonly Entry[] {
     const keys = new Set(changes.filter(({ kind }) => kind === 'delete').map(({ key }) => key))
     for (const { kind, key } of changes) if (kind !== 'delete') keys.delete(key)
-    return [...keys].map((key) => this.#context.state.store.held(key)).filter((held) => held?.kind === 'live')
+    return [...keys].map((key) => this.#context.state.store.borrow(key)).filter((held) => held?.kind === 'live')
   }
 }
 

@@ -86,7 +86,7 @@ export class Staging implements UnfinishedExchange {
 
   /** How much longer the value of this entry is than the one in the store. Positive if the store has none. */
   #growthBytesOf({ key, value }: Entry): number {
-    return (value?.length ?? 0) - (this.#context.state.store.held(key)?.value?.length ?? -1)
+    return (value?.length ?? 0) - (this.#context.state.store.borrow(key)?.value?.length ?? -1)
   }
 
   /** Whether a change of this key takes effect ahead of the commit. */
@@ -96,7 +96,7 @@ export class Staging implements UnfinishedExchange {
     // Once merged, a new key competes for eviction by its age, so two caches that reconnect evict the same keys.
     // A new element waits, since eviction would delete a merged value of which only a part has arrived.
     const isEvictable = this.#room.isCached(key) && !isHiddenKey(key)
-    return isEvictable || this.#context.state.store.held(key)?.kind === 'live'
+    return isEvictable || this.#context.state.store.heldWithoutValue(key)?.kind === 'live'
   }
 
   /**
@@ -108,7 +108,7 @@ export class Staging implements UnfinishedExchange {
     const freeing: Entry[] = []
     let bytesLeft = pieceBytesMax
     for (let left = sliceEntriesMax + 2 * arrivedCount; left > 0 && bytesLeft > 0; left--) {
-      const entry = this.entries.next(this.#examined[shortage])
+      const entry = this.entries.borrowNext(this.#examined[shortage])
       if (entry === undefined) break
       const valueBytes = entry.value?.length ?? 0
       const freesMost = -this.#growthBytesOf(entry) > valueBytes

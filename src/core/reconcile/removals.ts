@@ -31,7 +31,7 @@ export class Removals {
     // Between healthy members only garbage differs. Removing it immediately is invisible to readers, and avoids a
     // record type that older versions cannot read.
     const isGarbage = ({ key }: Entry): boolean => {
-      const value = store.held(key)
+      const value = store.borrow(key)
       return value !== undefined && collectableFrom(value) <= this.floor && store.isLapsed(value)
     }
     const removals = all.filter((removal) => !isGarbage(removal))

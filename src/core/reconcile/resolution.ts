@@ -129,7 +129,7 @@ export class Resolution {
         if (records.timeAt(row) > upTo) break
         // An unchanged entry was part of the comparison. If no reply mentioned it, the responder has it too.
         if (!this.#options.own.hasChanged(row)) continue
-        const own = records.entryAt(row)
+        const own = records.borrowAt(row)
         const isAnswered = this.#overriddenRows.has(row) || this.#isReplacedOrKept(own)
         const isStaged = isRemovedBy(this.staging.entries.removals.get(own.key), own)
         if (own.kind === 'live' && !isAnswered && !isStaged) removed.push(removalOf(own))
@@ -149,13 +149,13 @@ export class Resolution {
   }
 
   #isReplacedOrKept(own: Entry): boolean {
-    const remote = this.staging.entries.get(own.key)
+    const remote = this.staging.entries.borrow(own.key)
     if (remote === undefined) return false
     return isSameWrite(valueVersionOf(own), valueVersionOf(remote)) || mergeEntry(own, remote) !== own
   }
 
   #resolve(key: string, remote: Entry | undefined, changes: Changes): void {
-    const own = this.#context.state.store.held(key)
+    const own = this.#context.state.store.borrow(key)
     const resolved = resolveKey(own, remote, this.#ownCovers, this.#remoteCovers)
     const greatest = remote === undefined ? own : mergeEntry(own, remote)
     // It is normal for only one side to have collected a tombstone or an expired value.
@@ -177,7 +177,7 @@ export class Resolution {
 
   /** The rule `omit`: the entry is treated as if it had been merged and then immediately collected. */
   #resolveOmitted(expired: Entry, changes: Changes): void {
-    const own = this.#context.state.store.held(expired.key)
+    const own = this.#context.state.store.borrow(expired.key)
     const isHeld = isSameWrite(own, expired)
     if (isHeld) return
     this.raiseFloor(collectableFrom(expired))

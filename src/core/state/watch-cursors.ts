@@ -128,7 +128,8 @@ export class WatchCursors {
     const changes = new Map<string, Entry>()
     for (const { time, origin, event } of store.collected.removals) {
       const { key, expiresAt = 0 } = event
-      if ((time > knownUpTo(origin) || expiresAt > cursorMs) && store.held(key) === undefined) changes.set(key, event)
+      if ((time > knownUpTo(origin) || expiresAt > cursorMs) && store.heldWithoutValue(key) === undefined)
+        changes.set(key, event)
       else changes.delete(key)
     }
     const nowMs = unixMsFromHlc(clock.last)

@@ -92,7 +92,7 @@ export class PullSnapshot implements Snapshot {
     if (this.#isAheadOfCursor(next)) this.#lateRows.add(row)
     const isUnread = this.#replacedRows.has(row) || (!wasLate && this.#isAheadOfCursor(former))
     if (!isUnread) return
-    const entry = this.#records.entryAt(row)
+    const entry = this.#records.borrowAt(row)
     // The rule `successor`. A dropped entry has no successor and is always copied, since the reader may have an older
     // value of its key.
     if (next !== undefined && !this.#mayCopy(entry)) {
@@ -104,7 +104,7 @@ export class PullSnapshot implements Snapshot {
   }
 
   /**
-   * Reads more entries, ending with the one that reaches `bytesMax`. No key is returned twice. The values are views.
+   * Reads more entries, ending with the one that reaches `bytesMax`. No key is returned twice. The values are borrowed.
    */
   take(bytesMax: number, first: 'oldest' | 'newest' = 'oldest'): readonly Entry[] {
     const batch = new Batch(bytesMax)
@@ -131,7 +131,7 @@ export class PullSnapshot implements Snapshot {
     while (!batch.isFull) {
       const copy = this.#copyRows.pop()
       if (copy === undefined) return
-      batch.add(this.#copies.entryAt(copy))
+      batch.add(this.#copies.borrowAt(copy))
       this.#copies.free(copy)
     }
   }
@@ -140,7 +140,7 @@ export class PullSnapshot implements Snapshot {
     let row = 0
     while (!batch.isFull && this.#replacedRows.size > 0) {
       row = this.#replacedRows.takeFrom(row)
-      const successor = this.#records.entryAt(row)
+      const successor = this.#records.borrowAt(row)
       if (this.#isUnseen(successor)) batch.add(successor)
     }
   }
@@ -160,7 +160,7 @@ export class PullSnapshot implements Snapshot {
         return false
       }
       previousTime = time
-      if (!this.#lateRows.has(row)) batch.add(this.#records.entryAt(row))
+      if (!this.#lateRows.has(row)) batch.add(this.#records.borrowAt(row))
       return true
     })
     cursor.lastTime = lastUnreadTime
@@ -179,7 +179,7 @@ export class PullSnapshot implements Snapshot {
         return false
       }
       cursor.readUpTo = time
-      if (!this.#lateRows.has(row)) batch.add(this.#records.entryAt(row))
+      if (!this.#lateRows.has(row)) batch.add(this.#records.borrowAt(row))
       return true
     })
   }

@@ -1,7 +1,7 @@
 /**
  * The entries that a pull or a reconciliation has received, indexed by key. They are invisible until the commit. After
  * it, readers find them here until the store has merged them, which it does in slices. Each entry is freed as it is
- * merged, so an initial sync needs little more memory than its data.
+ * merged, so an initial sync needs little more memory than its data. The entries that are taken out have borrowed values.
  */
 
 import { compareEntries, type Entry, entrySize } from '../model/entry.ts'
@@ -61,7 +61,7 @@ export class StagedEntries {
 
   push(entry: Entry): void {
     const row = this.#table.rowOf(entry.key)
-    const former = row < 0 ? undefined : this.#table.records.entryAt(row, entry.key)
+    const former = row < 0 ? undefined : this.#table.records.borrowAt(row, entry.key)
     // Nodes of earlier versions send two entries of some keys.
     if (former !== undefined && compareEntries(former, entry) >= 0) return
     if (former === undefined) this.#families.add(entry.key, this.#table.add(entry))
@@ -71,13 +71,13 @@ export class StagedEntries {
     this.newestTime = Math.max(this.newestTime, entry.time)
   }
 
-  /** Makes `get` and `take` skip the entries for which `isNew` is false. */
+  /** Makes `borrow` and `take` skip the entries for which `isNew` is false. */
   select(isNew: (entry: Entry) => boolean): void {
     this.#isNew = isNew
   }
 
-  get(key: string): Entry | undefined {
-    const entry = this.#table.get(key)
+  borrow(key: string): Entry | undefined {
+    const entry = this.#table.borrow(key)
     return entry !== undefined && this.#isNew(entry) ? entry : undefined
   }
 
@@ -94,7 +94,7 @@ export class StagedEntries {
 
   /** Whether the value at this key has entries or removals left to merge. */
   affects(key: string): boolean {
-    return this.hiddenCountOf(key) > 0 || this.get(key) !== undefined || this.removals.get(key) !== undefined
+    return this.hiddenCountOf(key) > 0 || this.borrow(key) !== undefined || this.removals.get(key) !== undefined
   }
 
   /** Whether the remaining entries of the values at these keys are small enough to be merged in one step. */
@@ -140,7 +140,7 @@ export class StagedEntries {
   }
 
   #valueBytesOf(key: string): number {
-    return this.get(key)?.value?.length ?? 0
+    return this.borrow(key)?.value?.length ?? 0
   }
 
   /**
@@ -200,7 +200,7 @@ export class StagedEntries {
     const bytesBefore = this.diskBytes
     const entries: Entry[] = []
     while (entries.length < max && bytesBefore - this.diskBytes < bytesMax) {
-      const entry = this.#table.next(this.#taken)
+      const entry = this.#table.borrowNext(this.#taken)
       if (entry === undefined) break
       this.#table.discard(this.#taken.next - 1)
       this.#count(entry, -1)
@@ -212,7 +212,7 @@ export class StagedEntries {
 
   /** Removes and returns the entry of this key, if it is still here. */
   takeKey(key: string): Entry | undefined {
-    const entry = this.get(key)
+    const entry = this.borrow(key)
     if (entry === undefined) return undefined
     this.#table.discard(this.#table.rowOf(key))
     this.#count(entry, -1)
@@ -226,8 +226,8 @@ export class StagedEntries {
   }
 
   /** Reads the entries in the order of their arrival; `undefined` until another one arrives. */
-  next(cursor: Cursor): Entry | undefined {
-    return this.#table.next(cursor)
+  borrowNext(cursor: Cursor): Entry | undefined {
+    return this.#table.borrowNext(cursor)
   }
 
   *keys(): Iterable<string> {

@@ -51,7 +51,7 @@ export class StagedRemovals {
 
   /** Reads the removals in the order of their arrival; `undefined` until another one arrives. */
   next(cursor: Cursor): Entry | undefined {
-    return this.#table.next(cursor)
+    return this.#table.borrowNext(cursor)
   }
 
   keys(): Iterable<string> {
@@ -66,7 +66,7 @@ export class StagedRemovals {
   take(max: number): Entry[] {
     const removals: Entry[] = []
     while (removals.length < max) {
-      const removal = this.#table.next(this.#taken)
+      const removal = this.#table.borrowNext(this.#taken)
       if (removal === undefined) break
       this.#table.discard(this.#taken.next - 1)
       removals.push(removal)

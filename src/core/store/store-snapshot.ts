@@ -1,6 +1,7 @@
 /**
  * A copy-on-write snapshot of a store. It copies the previous entry of each key that changes, so its memory grows with
- * the number of changed keys, and never exceeds the size of the store when the snapshot was taken.
+ * the number of changed keys, and never exceeds the size of the store when the snapshot was taken. It returns
+ * borrowed values.
  */
 
 import { type Entry, type EntryHead, withoutValue } from '../model/entry.ts'
@@ -83,7 +84,7 @@ export class StoreSnapshot implements Snapshot {
     const isVisited = row < this.#rowCursor.next
     const isFinished = this.#dismissed.has(row) || (isVisited && this.#options.onlyFromRow !== undefined)
     if (former === undefined || isFinished) return
-    const entry = this.#held.records.entryAt(row)
+    const entry = this.#held.records.borrowAt(row)
     if (this.#options.mayCopy?.(entry) === false) {
       const index = this.#hashes.add(this.#summary.hashOf(entry))
       if (isVisited) this.#visitedHashes.add(index)
@@ -112,13 +113,13 @@ export class StoreSnapshot implements Snapshot {
     const found: SnapshotEntries = { entries: [], omitted: [] }
     for (const row of this.#held.rowsOf(k)) {
       if (this.#changed.has(row)) continue
-      const entry = this.#held.records.entryAt(row)
+      const entry = this.#held.records.borrowAt(row)
       if (this.#options.omitsValue(entry)) found.omitted.push(withoutValue(entry))
       else found.entries.push(entry)
     }
     for (const copy of this.#copies.rowsOf(k)) {
       const list = this.#omittedCopies.has(copy) ? found.omitted : found.entries
-      list.push(this.#copies.records.entryAt(copy))
+      list.push(this.#copies.records.borrowAt(copy))
     }
     const correction = this.#hashes.sumOf(k)
     if (correction === undefined) return found
@@ -132,7 +133,7 @@ export class StoreSnapshot implements Snapshot {
   /** The rule `successor`: the current entries of the changed keys that have no copy. */
   #successorsOf(k: number): readonly Entry[] {
     const rows = this.#held.rowsOf(k).filter((row) => this.#changed.has(row))
-    return rows.map((row) => this.#held.records.entryAt(row)).filter(({ key }) => this.#copies.rowOf(key) < 0)
+    return rows.map((row) => this.#held.records.borrowAt(row)).filter(({ key }) => this.#copies.rowOf(key) < 0)
   }
 
   /** Like `next`, but it also finds the entries that have no copy. */
@@ -151,11 +152,11 @@ export class StoreSnapshot implements Snapshot {
     const { records } = this.#held
     while (this.#rowCursor.next < this.#rowsEnd) {
       const row = this.#rowCursor.next++
-      if (!this.#changed.has(row) && records.isUsed(row)) return records.entryAt(row)
+      if (!this.#changed.has(row) && records.isUsed(row)) return records.borrowAt(row)
     }
     while (this.#nextCopy < this.#copies.size) {
       const copy = this.#nextCopy++
-      if (!this.#visitedCopies.has(copy)) return this.#copies.records.entryAt(copy)
+      if (!this.#visitedCopies.has(copy)) return this.#copies.records.borrowAt(copy)
     }
     return undefined
   }

@@ -102,7 +102,7 @@ export class KeyCensus {
     for (let at = 0; at < samples; at++) {
       const rank = samples === expiring ? at : Math.floor(((at * GOLDEN_RATIO) % 1) * expiring)
       const key = this.#keyIn(classOf(group, true), rank)
-      sum += visible.merged(key)?.expiresAt ?? store.held(key)?.expiresAt ?? 0
+      sum += visible.merged(key)?.expiresAt ?? store.heldWithoutValue(key)?.expiresAt ?? 0
     }
     return samples === 0 ? undefined : sum / samples
   }
@@ -201,7 +201,7 @@ export class KeyCensus {
       }
     }
     const [row] = this.#rowsOf(key)
-    const plain = store.stored(key)
+    const plain = store.borrowStored(key)
     const isCountedAsPlain = plain?.kind === 'live' && !store.isLapsed(plain)
     // The cluster keeps entries of its own under the empty key.
     if (row === undefined || isCountedAsPlain || key === '') return

@@ -72,7 +72,7 @@ export class KeyCount {
     const shardsByElement = new Map<string, LiveEntry[]>()
     for (const rows of this.#families.rowsOf(key))
       for (const row of rows) {
-        const entry = this.#store.records.entryAt(row) as LiveEntry
+        const entry = this.#store.records.borrowAt(row) as LiveEntry
         if (!isShardKey(entry.key)) return true
         const element = elementOf(entry.key)
         shardsByElement.set(element, [...(shardsByElement.get(element) ?? []), entry])

@@ -61,7 +61,7 @@ export class MergedValues {
       isLarge: (entries) => entries > smallMax && (entries > OLDER_ELEMENTS_MAX || !hasOlderMember()),
       hasOlderMember,
       seenOf: (origin) => state.coverage.versionVector.get(origin),
-      stored: (key) => state.store.stored(key),
+      stored: (key) => state.store.borrowStored(key),
     }
     this.rewriteCost = new RewriteCost(state.store, this, this.#node)
   }

@@ -7,7 +7,6 @@
 import type { Entry } from '../model/entry.ts'
 import { elementOf, isHiddenKey, isMarkerKey, isShardKey } from '../model/hidden-key.ts'
 import type { Store } from '../store/store.ts'
-import { detachedEntry } from '../store/table/detached-values.ts'
 import { type ElementEntries, isThere } from './counter.ts'
 import { decodeShard, isBareCount } from './counter-shard.ts'
 import type { Value } from './value.ts'
@@ -27,8 +26,7 @@ export class ShardChanges {
     if (!isHiddenKey(key) || !isShardKey(key)) return
     const isAddition = entry.kind === 'live' && isBareCount(entry.value, 0, entry.value.length)
     if (isAddition || isMarkerKey(key) || isReset(entry)) return
-    const former = this.#store.stored(key)
-    this.#replaced.set(entry, former && detachedEntry(former))
+    this.#replaced.set(entry, this.#store.stored(key))
   }
 
   /** Leaves out the writes whose element is absent, and was absent before them. */

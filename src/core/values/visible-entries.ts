@@ -1,6 +1,7 @@
 /**
  * The entries as readers see them at the replica's current time. Each merged value appears as one entry at its own key,
  * in key order among the plain values. Its elements appear only in a scan of their own range, under their hidden keys.
+ * These entries are on their way to clients, so their values are borrowed. `queuedEntry` detaches one.
  */
 
 import {
@@ -113,7 +114,7 @@ export class VisibleEntries {
 
   /** The entry of the key itself, or a tombstone if it has expired. A touched value has the version of its touch here. */
   plain(key: string, now: () => Now): Entry | undefined {
-    const entry = this.#store.held(key)
+    const entry = this.#store.borrow(key)
     if (entry?.expiresAt === undefined) return entry
     return this.#state.noticeExpired(entry, now()) ? removalEvent(entry, entry.expiresAt) : entry
   }

@@ -35,7 +35,7 @@ export class DisputedReads {
   checkKey(key: string): void {
     if (!this.isPossible) return
     const { visible, store } = this.#replica()
-    const entry = visible.merged(key) ?? store.held(key)
+    const entry = visible.merged(key) ?? store.heldWithoutValue(key)
     if (entry !== undefined && this.#isDisputed(entry, this.#contraryTimeMs(entry))) throw this.#error()
   }
 

@@ -109,7 +109,7 @@ export class KeyNotices {
   }
 
   #liveEntry(key: string): LiveEntry | undefined {
-    const entry = this.#api.reads.get(key)
+    const entry = this.#api.reads.borrow(key)
     return entry?.kind === 'live' ? entry : undefined
   }
 

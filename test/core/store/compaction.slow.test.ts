@@ -104,7 +104,7 @@ describe('compaction', () => {
     const isReturnable = watchAllocations()
     const store = storeOfNode()
     const entries = Array.from({ length: 100 }, (_, n) => put(store, `k${n}`, 500_000))
-    expect(isReturnable(store.held('k99')?.value?.buffer)).toBe(true)
+    expect(isReturnable(store.borrow('k99')?.value?.buffer)).toBe(true)
     const kept = entries.filter((_, n) => n % 10 === 9)
     for (const entry of entries) if (!kept.includes(entry)) store.clear(entry.key)
     while (store.advance());
@@ -120,7 +120,7 @@ describe('compaction', () => {
       const isReturnable = watchAllocations()
       const store = storeOfNode()
       const entries = ['a', 'b', 'c'].map((key) => put(store, key, valueBytes))
-      expect(isReturnable(store.held('c')?.value?.buffer)).toBe(true)
+      expect(isReturnable(store.borrow('c')?.value?.buffer)).toBe(true)
       expect(textOf(store.all())).toBe(textOf(entries))
     },
   )
@@ -146,7 +146,7 @@ describe('staged entries', () => {
         for (const [max, n] of takes) {
           taken.push(...staged.take(max))
           const isTaken = taken.some(({ key }) => key === `k${n}`)
-          expect(staged.get(`k${n}`) === undefined).toBe(isTaken)
+          expect(staged.borrow(`k${n}`) === undefined).toBe(isTaken)
           const entry = staged.takeKey(`k${n}`)
           if (entry !== undefined) taken.push(entry)
         }

@@ -102,7 +102,7 @@ describe('an entry table', () => {
     const table = new EntryTable(SEED, allocatePlainChunk)
     const length = 2 ** 24 + 1
     table.add(liveEntry('k', 1, 'a', Buffer.alloc(2 * length, 7).subarray(10, 10 + length)))
-    const value = table.get('k')?.value
+    const value = table.borrow('k')?.value
     expect(value?.length).toEqual(length)
     expect(value?.buffer.byteLength).toEqual(length)
     expect(value?.[0]).toBe(7)

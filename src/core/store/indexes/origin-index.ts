@@ -56,10 +56,13 @@ export class OriginIndex {
     return count
   }
 
-  /** The entries that `seen` does not cover, oldest first for each origin. Use a `PullSnapshot` if they may be many. */
+  /**
+   * The entries that `seen` does not cover, oldest first for each origin, with borrowed values. Use a `PullSnapshot` if
+   * they may be many.
+   */
   notCoveredBy(seen: Pick<VersionVector, 'get'>): Entry[] {
     const parts = [...this.origins].flatMap((origin) => this.rowsAbove(origin, seen.get(origin)))
-    return parts.flatMap((rows) => Array.from(rows, (row) => this.#records.entryAt(row)))
+    return parts.flatMap((rows) => Array.from(rows, (row) => this.#records.borrowAt(row)))
   }
 
   /** The time of the author's latest entry; −1 if there is none. */

@@ -1,6 +1,6 @@
 /**
- * A value that is read from the store is a view, which retains a whole chunk of up to 32 MiB. Code that keeps a value
- * beyond the current turn, or while it changes many entries, must detach it first.
+ * A *borrowed* value is a view, which retains a whole chunk of the store of up to 32 MiB. Code that keeps one beyond the
+ * current turn, or while it changes many entries, must detach it first. The ordinary ways to read an entry do that.
  */
 
 import { type Entry, withValue } from '../../model/entry.ts'

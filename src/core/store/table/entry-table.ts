@@ -57,6 +57,11 @@ export class EntryTable {
     return row < 0 ? undefined : this.records.entryAt(row, key)
   }
 
+  borrow(key: string): Entry | undefined {
+    const row = this.rowOf(key)
+    return row < 0 ? undefined : this.records.borrowAt(row, key)
+  }
+
   /** Whether a key of the table has this sketch key k. */
   hasKeyOf(k: number): boolean {
     return this.#rows.rowAt(k, 0) >= 0
@@ -107,18 +112,18 @@ export class EntryTable {
   }
 
   /** The next entry, or `undefined` at the current end. An iteration returns every key that exists throughout it. */
-  next(cursor: Cursor): Entry | undefined {
+  borrowNext(cursor: Cursor): Entry | undefined {
     const { records } = this
     while (cursor.next < records.rowsEnd) {
       const row = cursor.next++
-      if (records.isUsed(row)) return records.entryAt(row)
+      if (records.isUsed(row)) return records.borrowAt(row)
     }
     return undefined
   }
 
   *values(): Generator<Entry, void> {
-    const cursor: Cursor = { next: 0 }
-    for (let entry = this.next(cursor); entry !== undefined; entry = this.next(cursor)) yield entry
+    const { records } = this
+    for (let row = 0; row < records.rowsEnd; row++) if (records.isUsed(row)) yield records.entryAt(row)
   }
 
   *keys(): Generator<string, void> {

@@ -15,6 +15,7 @@
 
 import { type Entry, type EntryHead, liveEntry, tombstone, type Version } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
+import { detachedEntry } from './detached-values.ts'
 import { readKey } from './key-bytes.ts'
 import { RowReferences } from './row-references.ts'
 
@@ -80,13 +81,20 @@ export class RecordReader {
   /** 0 for a free row. */
   protected references: RowReferences = new RowReferences()
 
-  /**
-   * The entry of a row. Its value is a view that retains a whole chunk, so copy it before keeping it. Pass `key` if it
-   * is known, to avoid decoding it.
-   */
-  entryAt(row: number, key: string = this.keyAt(row)): Entry {
+  /** The entry of a row, with a value that may be kept. Pass `key` if it is known, to avoid decoding it. */
+  entryAt(row: number, key?: string): Entry {
+    return detachedEntry(this.borrowAt(row, key))
+  }
+
+  /** Like `entryAt`, but the value is borrowed: it is a view that retains a whole chunk (see `detached-values.ts`). */
+  borrowAt(row: number, key: string = this.keyAt(row)): Entry {
     const reference = this.references.get(row)
     return this.#entryOf(reference, key, this.#valueOf(reference))
+  }
+
+  /** Like `entryAt`, but the value is empty. */
+  withoutValueAt(row: number, key: string = this.keyAt(row)): Entry {
+    return this.#entryOf(this.references.get(row), key, NO_BYTES)
   }
 
   headAt(row: number): EntryHead {

@@ -203,7 +203,7 @@ export class Families implements RowObserver {
     this.#previousBytes = this.#bytesAt(row)
     this.#table.selectOwnerOf(row)
     const hasMarkers = (this.#objects.get(this.#table.find())?.markers.length ?? 0) > 0
-    this.#previousEntry = hasMarkers ? this.#records.entryAt(row) : undefined
+    this.#previousEntry = hasMarkers ? this.#records.borrowAt(row) : undefined
   }
 
   rowChanged(row: number, was: RowState, is: RowState): void {

@@ -105,11 +105,11 @@ export class ListedValue implements Value {
   get version(): Version | undefined {
     const { records } = this.#store
     const first = this.#families.firstLivingOf(this.#head)
-    const ended = first === this.#head ? undefined : records.entryAt(this.#head)
+    const ended = first === this.#head ? undefined : records.borrowAt(this.#head)
     let newest: Version | undefined = ended === undefined || isUpkeep(ended, NO_MARKERS) ? undefined : ended
     for (let row = first; row !== NO_ROW; row = this.#families.nextOf(row))
       if (records.timeAt(row) >= (newest?.time ?? 0)) newest = laterOf(newest, records.headAt(row))
-    return newest && laterOf(newest, this.#store.stored(this.key))
+    return newest && laterOf(newest, this.#store.borrowStored(this.key))
   }
 
   get origins(): Iterable<OriginId> {
@@ -175,7 +175,7 @@ export class ListedValue implements Value {
       const row = this.#rows[at] ?? 0
       const element = records.keyFrom(row, this.#prefixBytes)
       if (keys.typeOf(element) !== type) continue
-      const content = this.#hasElementShards ? contentOf(this.element(element)) : records.entryAt(row, element).value
+      const content = this.#hasElementShards ? contentOf(this.element(element)) : records.borrowAt(row, element).value
       found.push([element.slice(1), content ?? 0])
     }
     if (!this.#hasElementShards) return found
@@ -197,7 +197,7 @@ export class ListedValue implements Value {
   #groupShards(): ReadonlyMap<string, readonly LiveEntry[]> {
     const groups = new Map<string, LiveEntry[]>()
     for (const row of this.#rows.slice(0, this.#shardCount)) {
-      const shard = this.#store.records.entryAt(row) as LiveEntry
+      const shard = this.#store.records.borrowAt(row) as LiveEntry
       const element = keys.elementOf(shard.key)
       groups.set(element, [...(groups.get(element) ?? []), shard])
     }
@@ -210,7 +210,7 @@ export class ListedValue implements Value {
   }
 
   #plainEntry(): LiveEntry | undefined {
-    const entry = this.#store.stored(this.key)
+    const entry = this.#store.borrowStored(this.key)
     return entry?.kind === 'live' && !isExpired(entry, this.#nowMs) ? entry : undefined
   }
 
@@ -221,7 +221,7 @@ export class ListedValue implements Value {
       records.locateKey(row)
       const from = records.keyStart + this.#prefixBytes
       if (isKeyAt(records.keyBytes, from, records.keyEnd - from, element))
-        return records.entryAt(row, this.prefix + element) as LiveEntry
+        return records.borrowAt(row, this.prefix + element) as LiveEntry
     }
     return undefined
   }
@@ -239,7 +239,7 @@ export class ListedValue implements Value {
       records.locateKey(row)
       const from = records.keyStart + this.#prefixBytes
       const isOfElement = records.keyEnd - from >= startBytes && isKeyAt(records.keyBytes, from, startBytes, start)
-      if (isOfElement) shards.push(records.entryAt(row) as LiveEntry)
+      if (isOfElement) shards.push(records.borrowAt(row) as LiveEntry)
     }
     return shards
   }

@@ -11,7 +11,6 @@ import type { OriginId } from '../../model/origin.ts'
 import { compareRows, compareRowWith } from '../../store/indexes/key-sort.ts'
 import { SortedRows } from '../../store/indexes/sorted-rows.ts'
 import type { Store } from '../../store/store.ts'
-import { detachedEntry } from '../../store/table/detached-values.ts'
 import { keyBytesOf } from '../../store/table/key-bytes.ts'
 import type { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Collection } from '../collection.ts'
@@ -138,7 +137,7 @@ export class ValueIndex implements Value {
   /** Indexes a row that may have changed. `key` is its hidden key, and must not be that of a marker. */
   update(row: number, key: string, news: RowUpdate): void {
     const { records } = this.#store
-    const held = records.entryAt(row, key)
+    const held = records.borrowAt(row, key)
     const entry = this.#isVisible(held) ? held : undefined
     this.#versions.note(row, held, records.isUsed(row) && !isUpkeep(held, this.markers))
     if (entry === undefined && news === 'unread') return
@@ -201,15 +200,15 @@ export class ValueIndex implements Value {
     const { records } = this.#store
     const newest = this.#versions.newest(records, () => families.rowsOf(this.key))
     const endedRow = families.endedRowOf(this.key)
-    const ended = endedRow === NO_ROW ? undefined : records.entryAt(endedRow)
+    const ended = endedRow === NO_ROW ? undefined : records.borrowAt(endedRow)
     const counted = ended === undefined || isUpkeep(ended, this.markers) ? [] : [ended]
     const hidden = [...counted, ...this.markers.entries].reduce(laterOf, newest)
-    return hidden && laterOf(hidden, this.#store.stored(this.key))
+    return hidden && laterOf(hidden, this.#store.borrowStored(this.key))
   }
 
   element(element: string): ElementEntries {
     if (element === '') return { entry: this.#plainEntry(), shards: this.#shardsOf(element) }
-    const entry = this.#store.stored(this.prefix + element)
+    const entry = this.#store.borrowStored(this.prefix + element)
     return { entry: this.#isVisible(entry) ? entry : undefined, shards: this.#shardsOf(element) }
   }
 
@@ -290,7 +289,7 @@ export class ValueIndex implements Value {
     const prefix = this.prefix + keys.shardsOf(element)
     const shards: LiveEntry[] = []
     for (const run of this.#runs.length > RUNS_MAX ? this.#runsOf(prefix) : this.#runs) {
-      const entry = this.#store.stored(prefix + run)
+      const entry = this.#store.borrowStored(prefix + run)
       if (this.#isVisible(entry)) shards.push(entry)
     }
     return shards
@@ -310,7 +309,7 @@ export class ValueIndex implements Value {
 
   /** Markers never hide the plain entry. */
   #plainEntry(): LiveEntry | undefined {
-    const entry = this.#store.stored(this.key)
+    const entry = this.#store.borrowStored(this.key)
     return entry?.kind === 'live' && !isExpired(entry, this.#nowMs) ? entry : undefined
   }
 
@@ -320,7 +319,7 @@ export class ValueIndex implements Value {
 
   #readMarkers(): Markers {
     const rows = this.#sources.families.indexedOf(this.key)?.markers ?? []
-    const entries = rows.map((row) => detachedEntry(this.#store.records.entryAt(row)) as LiveEntry)
+    const entries = rows.map((row) => this.#store.records.entryAt(row) as LiveEntry)
     return readMarkers(entries, this.#nowMs)
   }
 }
