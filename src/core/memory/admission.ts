@@ -15,7 +15,7 @@ import type { TransferRoom } from './transfer-room.ts'
 
 /** The rule `overshoot`: no write may take the node beyond this multiple of the limit. */
 const OVERSHOOT_FACTOR = 9 / 8
-/** The bound for entries and transfers together, for the cluster's own keys, and for the rest of a transaction. */
+/** The bound for entries and transfers together, for the cluster's own keys, and for the rest of an open batch. */
 const HARD_FACTOR = 5 / 4
 /** The reserve of a full node, as a share of the limit, and the interval at which it is renewed. */
 const RESERVE_SHARE = 1 / 16
@@ -87,7 +87,7 @@ export class Admission {
     return reserve === 0 || this.#takeReserve(reserve, changes.length)
   }
 
-  /** The same for a part of an admitted transaction, which stops halfway only if it grows far beyond its estimate. */
+  /** The same for a part of an admitted batch, which stops halfway only if it grows far beyond its estimate. */
   admitPart(changes: readonly Change[]): boolean {
     if (this.#staysWithin(HARD_FACTOR, this.#growthBytesMax(changes))) return true
     const { data } = this.#growthBytes(changes)
@@ -147,17 +147,17 @@ export class Admission {
         if (change.ttlMs === undefined) return NO_GROWTH
         return { kind: 'inPlace', bytes: EXPIRY_BYTES * this.#entriesWithoutExpiry(key) }
       case 'delete':
-        return store.held(key) !== undefined || isMerged ? NO_GROWTH : { kind: 'reserve', bytes }
+        return store.heldWithoutValue(key) !== undefined || isMerged ? NO_GROWTH : { kind: 'reserve', bytes }
       case 'add': {
-        const ownShard = store.held(shardPrefixOf(key, change.element) + lettersOf(run.origin))
+        const ownShard = store.heldWithoutValue(shardPrefixOf(key, change.element) + lettersOf(run.origin))
         if (ownShard?.kind === 'live') return NO_GROWTH
         // The first addition of this run to a counter that exists.
         return { kind: change.element === '' && isMerged ? 'reserve' : 'data', bytes }
       }
       case 'put':
-        return this.#growthOfPut(change, store.held(key))
+        return this.#growthOfPut(change, store.borrow(key))
       case 'putElement':
-        return this.#growthOfPut(change, store.held(elementKeyOf(key, change.element)))
+        return this.#growthOfPut(change, store.borrow(elementKeyOf(key, change.element)))
     }
   }
 
@@ -178,7 +178,7 @@ export class Admission {
     const { state, options } = this.#context
     const values = this.#parts.values()
     const { families } = values
-    const held = state.store.held(key)
+    const held = state.store.heldWithoutValue(key)
     let count = held?.kind === 'live' && held.expiresAt === undefined ? 1 : 0
     if ((families.indexedOf(key)?.rows.size ?? 0) > options.smallValueEntriesMax) return count
     if (families.has(key) && values.at(key).markers.expiry !== undefined) return count
@@ -191,7 +191,7 @@ export class Admission {
   #deletedBy(changes: readonly Change[]): readonly Entry[] {
     const keys = new Set(changes.filter(({ kind }) => kind === 'delete').map(({ key }) => key))
     for (const { kind, key } of changes) if (kind !== 'delete') keys.delete(key)
-    return [...keys].map((key) => this.#context.state.store.held(key)).filter((held) => held?.kind === 'live')
+    return [...keys].map((key) => this.#context.state.store.borrow(key)).filter((held) => held?.kind === 'live')
   }
 }
 

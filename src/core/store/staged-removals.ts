@@ -6,6 +6,7 @@
 
 import { type Entry, isSameWrite, tombstone, valueVersionOf } from '../model/entry.ts'
 import type { KeyRange } from '../model/key-range.ts'
+import type { AllocateChunk } from '../ports.ts'
 import type { KeySeed } from '../sketch/key-hash.ts'
 import { StagedFamilies } from './staged-families.ts'
 import { shownKeysIn } from './staged-range.ts'
@@ -25,8 +26,8 @@ export class StagedRemovals {
   readonly #table: EntryTable
   readonly #taken: Cursor = { next: 0 }
 
-  constructor(seed: KeySeed) {
-    this.#table = new EntryTable(seed)
+  constructor(seed: KeySeed, allocateChunk: AllocateChunk) {
+    this.#table = new EntryTable(seed, allocateChunk)
     this.families = new StagedFamilies(seed, this.#table.records)
   }
 
@@ -50,7 +51,7 @@ export class StagedRemovals {
 
   /** Reads the removals in the order of their arrival; `undefined` until another one arrives. */
   next(cursor: Cursor): Entry | undefined {
-    return this.#table.next(cursor)
+    return this.#table.borrowNext(cursor)
   }
 
   keys(): Iterable<string> {
@@ -65,7 +66,7 @@ export class StagedRemovals {
   take(max: number): Entry[] {
     const removals: Entry[] = []
     while (removals.length < max) {
-      const removal = this.#table.next(this.#taken)
+      const removal = this.#table.borrowNext(this.#taken)
       if (removal === undefined) break
       this.#table.discard(this.#taken.next - 1)
       removals.push(removal)

@@ -1,6 +1,7 @@
 /** Entries by key: their records, and a hash table that finds the row of a key. */
 
 import type { Entry } from '../../model/entry.ts'
+import type { AllocateChunk } from '../../ports.ts'
 import { hashOf, type KeySeed, sketchKeyOf } from '../../sketch/key-hash.ts'
 import { EntryRecords, type EntrySource } from './entry-records.ts'
 import { RowHashTable } from './row-hash-table.ts'
@@ -15,7 +16,7 @@ export interface Cursor {
 }
 
 export class EntryTable {
-  readonly records: EntryRecords = new EntryRecords()
+  readonly records: EntryRecords
   readonly #seed: KeySeed
   /** By the sketch key k of each key. */
   readonly #rows = new RowHashTable()
@@ -25,7 +26,8 @@ export class EntryTable {
   #foundRow = -1
 
   /** An attacker who does not know `seed` cannot choose keys that collide. */
-  constructor(seed: KeySeed) {
+  constructor(seed: KeySeed, allocateChunk: AllocateChunk) {
+    this.records = new EntryRecords(allocateChunk)
     this.#seed = seed
   }
 
@@ -53,6 +55,11 @@ export class EntryTable {
   get(key: string): Entry | undefined {
     const row = this.rowOf(key)
     return row < 0 ? undefined : this.records.entryAt(row, key)
+  }
+
+  borrow(key: string): Entry | undefined {
+    const row = this.rowOf(key)
+    return row < 0 ? undefined : this.records.borrowAt(row, key)
   }
 
   /** Whether a key of the table has this sketch key k. */
@@ -105,18 +112,18 @@ export class EntryTable {
   }
 
   /** The next entry, or `undefined` at the current end. An iteration returns every key that exists throughout it. */
-  next(cursor: Cursor): Entry | undefined {
+  borrowNext(cursor: Cursor): Entry | undefined {
     const { records } = this
     while (cursor.next < records.rowsEnd) {
       const row = cursor.next++
-      if (records.isUsed(row)) return records.entryAt(row)
+      if (records.isUsed(row)) return records.borrowAt(row)
     }
     return undefined
   }
 
   *values(): Generator<Entry, void> {
-    const cursor: Cursor = { next: 0 }
-    for (let entry = this.next(cursor); entry !== undefined; entry = this.next(cursor)) yield entry
+    const { records } = this
+    for (let row = 0; row < records.rowsEnd; row++) if (records.isUsed(row)) yield records.entryAt(row)
   }
 
   *keys(): Generator<string, void> {
