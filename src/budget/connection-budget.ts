@@ -24,6 +24,7 @@ const REASONS = {
   backlog: 'Disconnected a client that does not read its messages',
   spare: 'Disconnected a client, because the data now needs the memory of its connection',
   kernel: 'Disconnected a client, because its socket buffers use memory that the container needs',
+  backstop: 'Disconnected a client, because the process is short of memory',
 } as const
 
 export interface ConnectionsReport {
@@ -32,6 +33,8 @@ export interface ConnectionsReport {
   readonly budgetBytes: number
   /** Totals since the start. */
   readonly disconnected: number
+  /** A part of `disconnected`. */
+  readonly disconnectedByBackstop: number
   readonly refused: number
 }
 
@@ -58,6 +61,7 @@ export class ConnectionBudget implements AccountOwner {
   #offeredBytes = Number.POSITIVE_INFINITY
   #changes = 0
   #disconnected = 0
+  #disconnectedByBackstop = 0
   #refused = 0
   #isResumeScheduled = false
   #cancelTick: (() => void) | undefined
@@ -77,6 +81,7 @@ export class ConnectionBudget implements AccountOwner {
       usedBytes: this.ledger.usedBytes,
       budgetBytes: this.ledger.size.bytes + this.ledger.borrowedBytes,
       disconnected: this.#disconnected,
+      disconnectedByBackstop: this.#disconnectedByBackstop,
       refused: this.#refused,
     }
   }
@@ -151,6 +156,23 @@ export class ConnectionBudget implements AccountOwner {
     return freedBytes
   }
 
+  /**
+   * The rule `backstop`: disconnects this share of the clients, and at least one. The missing memory may be uncharged, so
+   * among the clients without large buffers, those with the most traffic are the likeliest to hold it.
+   */
+  disconnectLargest(share: number): void {
+    for (const account of this.#accounts) account.measure()
+    const ranked = [...this.#accounts].map((account) => ({
+      account,
+      largeBytes: account.heldBytes > SMALL_BYTES ? account.heldBytes : 0,
+      trafficBytes: account.transferredBytes,
+    }))
+    ranked.sort((a, b) => b.largeBytes - a.largeBytes || b.trafficBytes - a.trafficBytes)
+    const count = Math.max(1, Math.floor(share * ranked.length))
+    for (const { account } of ranked.slice(0, count)) this.disconnect(account, 'backstop')
+    this.#stopReadsForThisTurn()
+  }
+
   /** Counts a client that was not admitted. Clients retry, so the gaps between the log lines double. */
   noteRefusal(): void {
     this.#refused++
@@ -191,6 +213,7 @@ export class ConnectionBudget implements AccountOwner {
     const fields = { client: wire.remote, protocol: holder?.protocol, heldBytes, budgetBytes: this.ledger.size.bytes }
     this.#options.logger.warn(fields, REASONS[reason])
     this.#disconnected++
+    if (reason === 'backstop') this.#disconnectedByBackstop++
     account.close()
     wire.cut()
   }

@@ -190,6 +190,11 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     ({ activity }) => activity.connections?.disconnected,
   ),
   counter(
+    'hearsay_memory_pressure_disconnects_total',
+    'Clients that were disconnected because the process was short of memory.',
+    ({ activity }) => activity.connections?.disconnectedByBackstop,
+  ),
+  counter(
     'hearsay_clients_refused_total',
     'Clients that were refused because the node had its maximum of connections.',
     ({ activity }) => activity.connections?.refused,

@@ -33,6 +33,17 @@ export function runtimeBytes(availableBytes: number): number {
   return Math.min(249 * MIB, 33 * MIB + availableBytes / 32)
 }
 
+/** The most that the process usually needs beside its store and its clients: the runtime, and all queues at their bounds. */
+export function ownBytesMax(availableBytes: number): number {
+  const queueBytes = Object.values(queueLimits(availableBytes)).reduce((sum, bytes) => sum + bytes, LINK_BYTES)
+  return runtimeBytes(availableBytes) + queueBytes
+}
+
+/** The memory for entries of this size, with the dead space that the store tolerates at present. */
+export function withDeadSpace(entryBytes: number, limitBytes: number): number {
+  return entryBytes / (1 - deadShareMaxAt(entryBytes / limitBytes))
+}
+
 /** The bound of each cache, if the store, the queues and the clients leave this much memory unused. */
 export function cacheBytesEach(unusedBytes: number): number {
   return CACHE_BYTES_MIN + unusedBytes / CACHES
@@ -46,7 +57,6 @@ export function footprintBytes(entryBytes: number, limitBytes: number): number {
 
 /** The memory that remains for connections next to a store with this footprint, even if all queues are full. */
 export function bytesForConnections(availableBytes: number, storeBytes: number): number {
-  const queueBytes = Object.values(queueLimits(availableBytes)).reduce((sum, bytes) => sum + bytes, LINK_BYTES)
   const garbageBytes = queueUnitBytes(availableBytes) + 2 * largeChunkBytes(storeBytes)
-  return availableBytes - storeBytes - queueBytes - garbageBytes - RESERVED_CACHE_BYTES - runtimeBytes(availableBytes)
+  return availableBytes - storeBytes - garbageBytes - RESERVED_CACHE_BYTES - ownBytesMax(availableBytes)
 }

@@ -11,6 +11,7 @@ import type { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { memoryBounds } from '../platform/memory.ts'
 import type { SocketBuffers } from '../platform/socket-buffers.ts'
 import { bytesForConnections, cacheBytesEach, footprintBytes, queueUnitBytes } from './container-fit.ts'
+import type { MemoryBackstop } from './memory-backstop.ts'
 
 /** The free memory below which the process is crowded, tight or critical, in queue units. */
 const CROWDED_UNITS = 10
@@ -42,6 +43,8 @@ export interface PressureParts {
   readonly budget: ConnectionBudget
   readonly garbage: Pick<BufferGarbage, 'limitTo' | 'freeReleasedChunks'>
   readonly sockets: SocketBuffers
+  /** An embedded node has none, because its heap belongs to the application. */
+  readonly backstop: Pick<MemoryBackstop, 'check'> | undefined
   readonly logger: Pick<Logger, 'info' | 'warn'>
 }
 
@@ -63,9 +66,12 @@ export class MemoryPressure {
     return queueUnitBytes(this.#parts.availableBytes())
   }
 
-  /** Frees garbage and socket buffers. It does not step the host, so it may be called in the middle of a request. */
+  /**
+   * Frees garbage and socket buffers, and runs the backstop. It does not step the host, so it may be called in the middle
+   * of a request.
+   */
   relieve(nowMs: number, hasTraffic = true): void {
-    const { availableBytes, host, garbage } = this.#parts
+    const { availableBytes, host, garbage, backstop } = this.#parts
     const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
     const residentBytes = this.#parts.residentBytes()
     const socketBytes = this.#measureSocketsIfDue(nowMs, residentBytes, hasTraffic)
@@ -75,6 +81,7 @@ export class MemoryPressure {
     const garbageBytesMax = Math.max(this.#unitBytes, GARBAGE_SHARE * (freeBytes - growthBytes))
     garbage.limitTo(garbageBytesMax, freeBytes < PAUSING_UNITS * this.#unitBytes)
     if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(freeBytes, nowMs)
+    if (residentBytes !== undefined) backstop?.check(residentBytes, this.#isCritical(freeBytes))
   }
 
   /** Frees released chunks if the next one would bring the process close to its limit. It does not touch the host. */

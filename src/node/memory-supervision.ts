@@ -10,12 +10,14 @@ import { isAddressSpaceLimited } from '../platform/address-space.ts'
 import { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
 import type { Container } from '../platform/container.ts'
+import { engineMemory } from '../platform/engine-memory.ts'
 import { watchHeap } from '../platform/heap-watch.ts'
 import { memoryBounds, residentBytes } from '../platform/memory.ts'
 import { returnFreedMemory } from '../platform/memory-return.ts'
 import { socketBuffers } from '../platform/socket-buffers.ts'
-import { queueLimits } from './container-fit.ts'
+import { queueLimits, withDeadSpace } from './container-fit.ts'
 import { warnIfLimitDoesNotFit } from './limit-warning.ts'
+import { MemoryBackstop } from './memory-backstop.ts'
 import { MemoryPressure } from './memory-pressure.ts'
 
 const CHECK_INTERVAL_MS = 100
@@ -23,17 +25,28 @@ const CHECK_INTERVAL_MS = 100
 const BUSY_INTERVAL_MS = 10
 const BUSY_CHANGE_BYTES = 2 ** 19
 
-/** Runs until the returned function is called. Start it before the host, because replay and joining produce garbage. */
+/**
+ * Runs until the returned function is called. Start it before the host, because replay and joining produce garbage.
+ * `ownsProcess`: no application shares the heap with the node.
+ */
 export function superviseMemory(
   host: Host,
   budget: ConnectionBudget,
   container: Container,
   logger: Logger,
+  ownsProcess: boolean,
 ): () => void {
   if (isAddressSpaceLimited()) disablePages()
   let { availableBytes } = container.initialSize
   const measures = { availableBytes: () => availableBytes, residentBytes }
-  const parts = { ...measures, host, budget, logger, garbage: new BufferGarbage(), sockets: socketBuffers() }
+  const storeBytes = (): number => {
+    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY } = host.memory
+    return withDeadSpace(usedBytes + transferBytes, limitBytes)
+  }
+  const backstop = ownsProcess
+    ? new MemoryBackstop({ ...measures, storeBytes, engine: engineMemory(), budget, timers: systemTimers, logger })
+    : undefined
+  const parts = { ...measures, host, budget, logger, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
   const resize = (bytes: number): void => {
     availableBytes = bytes
     const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, bytes)

@@ -24,6 +24,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   const queues = new Map<number, number>()
   let residentBytes: number | undefined
   const setCrowded = vi.fn()
+  const checkBackstop = vi.fn()
   const limitCaches = vi.fn()
   const chargedBytes = vi.fn(() => [...queues.values()].reduce((a, b) => a + b, 0))
   let nowMs = 0
@@ -40,6 +41,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     },
     garbage: { limitTo: ignore, freeReleasedChunks: ignore },
     sockets: { chargedBytes, queuedBytes: () => queues },
+    backstop: { check: checkBackstop },
     budget,
     logger,
   })
@@ -75,6 +77,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     measure,
     admit,
     setCrowded,
+    checkBackstop,
     cacheBytes: () => limitCaches.mock.lastCall?.[0],
   }
 }
@@ -86,6 +89,15 @@ it.each([
   const { measure, setCrowded } = setUp()
   measure(250, resident)
   expect(setCrowded).toHaveBeenLastCalledWith(isCrowded)
+})
+
+it.each([
+  [480, false],
+  [500, true],
+])('at %i of 512 resident MiB, the backstop learns that the container is nearly full: %s', (resident, isCritical) => {
+  const { measure, checkBackstop } = setUp()
+  measure(250, resident)
+  expect(checkBackstop).toHaveBeenLastCalledWith(resident * MIB, isCritical)
 })
 
 it('caches shrink to their reserve as the store and the clients grow', () => {

@@ -10,7 +10,7 @@ export const HOUR_MS = 3_600_000
 /** `machine.offMs` is how far the node's clock is ahead. */
 export async function startOn(machine: { offMs: number }, options: NodeOptions): Promise<HearsayNode> {
   const clock = { wallMs: () => Date.now() + machine.offMs, monoMs: systemClock.monoMs }
-  const node = (await startNode({ ...QUIET, ...options }, new Promise(() => {}), undefined, clock)) as HearsayNode
+  const node = (await startNode({ ...QUIET, ...options }, new Promise(() => {}), { clock })) as HearsayNode
   atEnd(() => node.close())
   return node
 }

@@ -1,0 +1,155 @@
+/** The backstop disconnects clients for memory that no charge of the budget covers, and only when memory is short. */
+
+import { describe, expect, it, vi } from 'vitest'
+import { CONNECTION_BYTES } from '../../src/budget/budget-size.ts'
+import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
+import { MemoryBackstop, ROUND_PAUSE_MS } from '../../src/node/memory-backstop.ts'
+import { VirtualTime } from '../support/virtual-time.ts'
+
+const MIB = 2 ** 20
+const ignore = (): void => {}
+
+/** A container of 384 MiB with a heap limit of 256 MiB. All sizes are in MiB. */
+function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
+  const time = new VirtualTime()
+  const warn = vi.fn()
+  const logger = { debug: ignore, info: ignore, warn, error: ignore }
+  const budget = new ConnectionBudget({ timers: time, logger })
+  const memory = { heap, buffers, garbage }
+  const usage = vi.fn(() => ({
+    heapBytes: memory.heap * MIB,
+    bufferBytes: (store + memory.buffers + memory.garbage) * MIB,
+  }))
+  const collect = vi.fn((done: () => void) => {
+    memory.garbage = 0
+    done()
+  })
+  const backstop = new MemoryBackstop({
+    availableBytes: () => 384 * MIB,
+    storeBytes: () => store * MIB,
+    engine: { heapLimitBytes: 256 * MIB, usage, collect },
+    budget,
+    timers: time,
+    logger,
+  })
+  /** `uncharged`: the buffers that the client keeps without the knowledge of the budget. */
+  const connect = ({ uncharged = 0, unsent = 0, received = 0 } = {}) => {
+    memory.buffers += uncharged
+    const account = budget.open({
+      remote: '',
+      fixedBytes: CONNECTION_BYTES,
+      arrivingBytes: 0,
+      unsentBytes: unsent * MIB,
+      receivedBytes: received * MIB,
+      sentBytes: 0,
+      setReading: ignore,
+      cut: () => {
+        memory.buffers -= uncharged
+      },
+    })
+    return account
+  }
+  const crowd = (length: number, figures = {}) => Array.from({ length }, () => connect(figures))
+  /** Checks a process that nearly fills its container, and lets all rounds pass. */
+  const checkCritical = async (): Promise<void> => {
+    backstop.check(370 * MIB, true)
+    await time.advance(10 * ROUND_PAUSE_MS)
+  }
+  return { backstop, budget, memory, usage, collect, warn, connect, crowd, checkCritical }
+}
+
+it('measures nothing while the process is small', () => {
+  const { backstop, usage } = setUp({ store: 50 })
+  backstop.check(150 * MIB, false)
+  expect(usage).not.toHaveBeenCalled()
+})
+
+it('collects no garbage while the container has room', () => {
+  const { backstop, collect } = setUp({ garbage: 100 })
+  backstop.check(340 * MIB, false)
+  expect(collect).not.toHaveBeenCalled()
+})
+
+it.each([
+  ['the store', { store: 300 }],
+  ['garbage', { garbage: 120 }],
+  ['memory that the allocator keeps', { store: 20, buffers: 120 }],
+])('disconnects nobody because of %s', async (_, figures) => {
+  const { budget, crowd, checkCritical } = setUp(figures)
+  crowd(8)
+  await checkCritical()
+  expect(budget.report.disconnected).toBe(0)
+})
+
+it('collects garbage again only when memory has grown', async () => {
+  const { memory, collect, checkCritical } = setUp({ buffers: 68, garbage: 20 })
+  await checkCritical()
+  memory.garbage = 4
+  await checkCritical()
+  expect(collect).toHaveBeenCalledOnce()
+})
+
+describe('when memory is short', () => {
+  it.each([
+    ['the largest buffers', { unsent: 1 }],
+    ['the most traffic, if none has large buffers', { received: 100 }],
+  ])('disconnects the client with %s', async (_, figures) => {
+    const { crowd, connect, checkCritical } = setUp()
+    const others = crowd(6, { received: 10 })
+    const culprit = connect({ uncharged: 100, ...figures })
+    await checkCritical()
+    expect(culprit.isClosed).toBe(true)
+    expect(others.filter(({ isClosed }) => isClosed)).toEqual([])
+  })
+
+  it('continues until enough is free, and counts the clients', async () => {
+    const { budget, crowd, checkCritical } = setUp()
+    crowd(120, { uncharged: 1 })
+    await checkCritical()
+    expect(budget.report.disconnectedByBackstop).toBe(30 + 45)
+  })
+
+  it('continues within one turn if memory keeps growing', () => {
+    const { backstop, budget, memory, crowd } = setUp({ buffers: 100 })
+    crowd(8)
+    backstop.check(370 * MIB, true)
+    backstop.check(370 * MIB, true)
+    expect(budget.report.disconnected).toBe(2)
+    memory.buffers += 10
+    backstop.check(380 * MIB, true)
+    expect(budget.report.disconnected).toBe(5)
+  })
+
+  it('protects the heap limit, even if the container has room', () => {
+    const { backstop, connect } = setUp({ store: 0, heap: 200 })
+    const client = connect()
+    backstop.check(260 * MIB, false)
+    expect(client.isClosed).toBe(true)
+  })
+
+  it('waits for an incremental collection before it decides', async () => {
+    const { memory, collect, connect, checkCritical } = setUp({ garbage: 120 })
+    const client = connect()
+    collect.mockImplementation(ignore)
+    await checkCritical()
+    await checkCritical()
+    expect(collect).toHaveBeenCalledOnce()
+    memory.garbage = 0
+    collect.mock.lastCall?.[0]()
+    expect(client.isClosed).toBe(false)
+  })
+
+  it('warns and keeps serving if disconnecting all clients has not helped, until memory grows again', async () => {
+    const { memory, warn, crowd, connect, checkCritical } = setUp({ heap: 110 })
+    crowd(8)
+    await checkCritical()
+    expect(warn).toHaveBeenLastCalledWith(expect.anything(), expect.stringContaining('has not helped'))
+    const client = connect()
+    memory.garbage = 20
+    await checkCritical()
+    expect(client.isClosed).toBe(false)
+    memory.buffers += 20
+    await checkCritical()
+    expect(client.isClosed).toBe(true)
+  })
+})
