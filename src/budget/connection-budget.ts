@@ -51,8 +51,6 @@ export class ConnectionBudget implements AccountOwner {
   readonly clients: ClientLimit
   readonly rewrites: RewritePacer
   isShedding = false
-  /** The part of the latest offer that clients do not need. Read-only for other classes. */
-  unusedBytes = 0
   /** Called regularly while data flows, also within a turn. It may disconnect clients. */
   onTraffic: (() => void) | undefined
   readonly #options: Required<ConnectionBudgetOptions>
@@ -131,7 +129,6 @@ export class ConnectionBudget implements AccountOwner {
     const clientBytes = Math.max(BUDGET_BYTES_MIN + borrowedBytes, usedBytes)
     const spareBytes = Math.max(0, this.#offeredBytes - clientBytes)
     const coveredBytes = Math.min(bytes, spareBytes)
-    this.unusedBytes = spareBytes - coveredBytes
     this.ledger.waitingCallBytes = bytes - coveredBytes
   }
 

@@ -1,17 +1,14 @@
-/** Divides the memory of a process among the store, its queues and its clients. `docs/memory.md` adds up the parts. */
+/** Divides the memory of a process among the store, its queues and its clients. */
 
 import { largeChunkBytes } from '../core/store/table/chunks.ts'
 import { deadShareMaxAt } from '../core/store/table/dead-space.ts'
-import { IDEMPOTENCY_KEY_BYTES_MAX } from '../core/writes/idempotency-keys.ts'
 import { HOST_DEFAULTS, type QueueLimits } from '../host/host-options.ts'
 
 const MIB = 2 ** 20
 /** The buffers of peer links: pushes to all members, and pull responses for one that is catching up. */
 const LINK_BYTES = 12 * MIB
-/** The number of caches that `Replica.limitCaches` limits, and the memory that each may always use. */
-const CACHES = 3
-const CACHE_BYTES_MIN = MIB
-const RESERVED_CACHE_BYTES = CACHES * CACHE_BYTES_MIN + IDEMPOTENCY_KEY_BYTES_MAX
+/** The usual size of the retry records, the recent deletes and the shared JSON. Anything more uses the room of idle queues. */
+const CACHE_BYTES = 7 * MIB
 
 /** The bounds of queues and garbage are multiples of this unit. */
 export function queueUnitBytes(availableBytes: number): number {
@@ -29,7 +26,7 @@ export function queueLimits(availableBytes: number): QueueLimits {
 }
 
 /** An estimate for Node.js and its heap, without the caches. */
-export function runtimeBytes(availableBytes: number): number {
+function runtimeBytes(availableBytes: number): number {
   return Math.min(249 * MIB, 33 * MIB + availableBytes / 32)
 }
 
@@ -44,11 +41,6 @@ export function withDeadSpace(entryBytes: number, limitBytes: number): number {
   return entryBytes / (1 - deadShareMaxAt(entryBytes / limitBytes))
 }
 
-/** The bound of each cache, if the store, the queues and the clients leave this much memory unused. */
-export function cacheBytesEach(unusedBytes: number): number {
-  return CACHE_BYTES_MIN + unusedBytes / CACHES
-}
-
 /** An upper bound on the memory for entries of this size, including dead space. It is monotonic in `entryBytes`. */
 export function footprintBytes(entryBytes: number, limitBytes: number): number {
   const roomyBytes = Math.min(entryBytes / (1 - deadShareMaxAt(0)), limitBytes)
@@ -58,5 +50,5 @@ export function footprintBytes(entryBytes: number, limitBytes: number): number {
 /** The memory that remains for connections next to a store with this footprint, even if all queues are full. */
 export function bytesForConnections(availableBytes: number, storeBytes: number): number {
   const garbageBytes = queueUnitBytes(availableBytes) + 2 * largeChunkBytes(storeBytes)
-  return availableBytes - storeBytes - garbageBytes - RESERVED_CACHE_BYTES - ownBytesMax(availableBytes)
+  return availableBytes - storeBytes - garbageBytes - CACHE_BYTES - ownBytesMax(availableBytes)
 }

@@ -8,7 +8,7 @@ import type { MemoryReport } from '../core/protocol/report.ts'
 import type { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { memoryBounds } from '../platform/memory.ts'
 import type { SocketBuffers } from '../platform/socket-buffers.ts'
-import { bytesForConnections, cacheBytesEach, footprintBytes, queueUnitBytes } from './container-fit.ts'
+import { bytesForConnections, footprintBytes, queueUnitBytes } from './container-fit.ts'
 import type { MemoryBackstop } from './memory-backstop.ts'
 
 /** The free memory below which the process is crowded, tight or critical, in queue units. */
@@ -31,7 +31,6 @@ export interface PressureParts {
   readonly host: {
     readonly memory: Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
     readonly waitingBytes: number
-    limitCaches(bytesEach: number): void
     setCrowded(isCrowded: boolean): void
   }
   readonly budget: ConnectionBudget
@@ -78,7 +77,7 @@ export class MemoryPressure {
     if (isShort) this.#parts.garbage.freeReleasedChunks()
   }
 
-  /** Divides the memory among the store, the clients and the caches. */
+  /** Divides the memory between the store and the clients. */
   rebalance(): void {
     const { availableBytes, host, budget } = this.#parts
     const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
@@ -86,7 +85,6 @@ export class MemoryPressure {
     const storeBytes = footprintBytes(usedBytes + transferBytes, ownLimitBytes)
     const isTight = freeBytes < TIGHT_UNITS * this.#unitBytes
     budget.offer(bytesForConnections(availableBytes(), storeBytes), isTight, host.waitingBytes)
-    host.limitCaches(cacheBytesEach(budget.unusedBytes))
     host.setCrowded(freeBytes < CROWDED_UNITS * this.#unitBytes)
   }
 

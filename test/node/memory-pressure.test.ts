@@ -25,7 +25,6 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   let residentBytes: number | undefined
   const setCrowded = vi.fn()
   const checkBackstop = vi.fn()
-  const limitCaches = vi.fn()
   const chargedBytes = vi.fn(() => [...queues.values()].reduce((a, b) => a + b, 0))
   let nowMs = 0
   const pressure = new MemoryPressure({
@@ -34,7 +33,6 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     host: {
       memory,
       waitingBytes: waiting * MIB,
-      limitCaches,
       setCrowded,
     },
     garbage: { limitTo: ignore, freeReleasedChunks: ignore },
@@ -74,7 +72,6 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     admit,
     setCrowded,
     checkBackstop,
-    cacheBytes: () => limitCaches.mock.lastCall?.[0],
   }
 }
 
@@ -96,19 +93,6 @@ it.each([
   expect(checkBackstop).toHaveBeenLastCalledWith(resident * MIB, isCritical)
 })
 
-it('caches shrink to their reserve as the store and the clients grow', () => {
-  const { measure, admit, cacheBytes } = setUp({ available: 384, limit: 179 })
-  expect(cacheBytes()).toBeGreaterThan(64 * MIB)
-  measure(179, 300)
-  const besideFullStore = cacheBytes()
-  expect(besideFullStore).toBeGreaterThan(8 * MIB)
-  admit(3_000)
-  measure(179, 300)
-  expect(cacheBytes()).toBeLessThan(besideFullStore / 2)
-  measure(230, 350)
-  expect(cacheBytes()).toBe(MIB)
-})
-
 it('calls that wait for other members take from the budget only if no memory is spare', () => {
   const { measure, admit, budget } = setUp({ available: 384, limit: 179, waiting: 7 })
   budget.ledger.overdueBytes = 8 * MIB
@@ -118,10 +102,6 @@ it('calls that wait for other members take from the budget only if no memory is 
   expect(budget.ledger.capacityBytes).toBe(17 * MIB)
   expect(admit(1_365)).toHaveLength(1_365)
   expect(budget.ledger.capacityBytes).toBe(16 * MIB)
-})
-
-it('an unused budget that exceeds the container leaves the caches their memory', () => {
-  expect(setUp({ given: 1_024 }).cacheBytes()).toBeGreaterThan(16 * MIB)
 })
 
 describe('clients', () => {

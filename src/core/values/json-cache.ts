@@ -8,15 +8,9 @@ export const JSON_CACHE_BYTES_MAX: number = 8 * 1024 * 1024
 export class JsonCache {
   #byEntry = new WeakMap<object, Uint8Array>()
   #bytes = 0
-  #bytesMax = JSON_CACHE_BYTES_MAX
 
   get(entry: object, build: () => Uint8Array): Uint8Array {
     return this.#byEntry.get(entry) ?? this.#add(entry, build())
-  }
-
-  limitTo(bytes: number): void {
-    this.#bytesMax = Math.min(bytes, JSON_CACHE_BYTES_MAX)
-    if (this.#bytes > this.#bytesMax) this.#clear()
   }
 
   #clear(): void {
@@ -25,7 +19,7 @@ export class JsonCache {
   }
 
   #add(entry: object, json: Uint8Array): Uint8Array {
-    if (this.#bytes + json.length > this.#bytesMax) this.#clear()
+    if (this.#bytes + json.length > JSON_CACHE_BYTES_MAX) this.#clear()
     this.#byEntry.set(entry, json)
     this.#bytes += json.length
     return json

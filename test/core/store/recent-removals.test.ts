@@ -11,12 +11,3 @@ it('keeps fewer removals of long keys, and raises its floor to the latest one th
   expect(recent.removals.length).toBeLessThanOrEqual(4_096)
   expect(recent.floor).toBe(10_000 - recent.removals.length)
 })
-
-it('drops the oldest removals when its memory shrinks', () => {
-  const recent = new RecentRemovals()
-  for (let time = 1; time <= 10_000; time++) recent.add(tombstone('k', time, 'a'))
-  recent.limitTo(2 ** 20)
-  expect(recent.removals.length).toBeGreaterThan(2_000)
-  expect(recent.removals.length).toBeLessThan(3_000)
-  expect(recent.floor).toBe(10_000 - recent.removals.length)
-})

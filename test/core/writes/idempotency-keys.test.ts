@@ -20,28 +20,21 @@ it('an idempotency key maps to the latest version of its request, in whatever or
   )
 })
 
-it.each([0, 45_000])(
-  'with a limit from write %i on, few clients are kept, and the loss of the others is known',
-  (from) => {
-    const keys = new IdempotencyKeys(0)
-    const times = Array.from({ length: 50_000 }, (_, at) => at)
-    const keyAt = (time: number) => ({ client: `client${time}`, request: 1 })
-    for (const time of times) {
-      if (time === from) keys.limitTo(2 ** 20, time)
-      keys.add(keyAt(time), { time, origin: 'n' }, time)
-    }
-    const dropped = times.filter((time) => keys.find(keyAt(time)) === undefined)
-    expect(dropped.length).toBeGreaterThan(41_800)
-    expect(dropped.length).toBeLessThan(46_000)
-    expect(keys.droppedUntilMs).toBeGreaterThanOrEqual(Math.max(...dropped))
-  },
-)
+/** Each of `count` clients writes once, all within a minute. Returns the times of the forgotten writes. */
+function forgottenOf(keys: IdempotencyKeys, count: number): number[] {
+  const times = Array.from({ length: count }, (_, at) => at / 4)
+  const keyAt = (time: number) => ({ client: `client${time}`, request: 1 })
+  for (const time of times) keys.add(keyAt(time), { time, origin: 'n' }, time)
+  return times.filter((time) => keys.find(keyAt(time)) === undefined)
+}
 
-it('the smallest limit does not shorten the memory of 4,000 clients that keep writing', () => {
+it('keeps 131,072 writes, even if each has another client', () => {
+  expect(forgottenOf(new IdempotencyKeys(0), 131_072)).toEqual([])
+})
+
+it('knows until when it may have dropped the writes beyond those', () => {
   const keys = new IdempotencyKeys(0)
-  keys.limitTo(2 ** 20, 0)
-  for (let request = 1; request <= 30; request++)
-    for (let client = 0; client < 4_000; client++)
-      keys.add({ client: `${client}`, request }, { time: request, origin: 'n' }, 1_000 * request)
-  expect(keys.find({ client: '0', request: 1 })).toEqual({ time: 1, origin: 'n' })
+  const forgotten = forgottenOf(keys, 131_073)
+  expect(forgotten).toHaveLength(65_536)
+  expect(keys.droppedUntilMs).toBeGreaterThanOrEqual(forgotten.at(-1) ?? 0)
 })
