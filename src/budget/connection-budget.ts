@@ -4,7 +4,7 @@
  */
 
 import type { Logger, Timers } from '../core/ports.ts'
-import { BUDGET_BYTES_MIN, type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
+import { type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
 import { ClientLimit } from './client-limit.ts'
 import { type AccountOwner, ConnectionAccount, type Wire } from './connection-account.ts'
 import { Ledger } from './ledger.ts'
@@ -111,25 +111,13 @@ export class ConnectionBudget implements AccountOwner {
 
   /**
    * The rule `spare`. `totalBytes`: the memory available to connections at the current size of the data. `isTight`: the
-   * process is nevertheless close to its limit, so no further client may borrow. `waitingBytes`: the memory of reads that
-   * wait for other members.
+   * process is nevertheless close to its limit, so no further client may borrow.
    */
-  offer(totalBytes: number, isTight: boolean, waitingBytes = 0): void {
+  offer(totalBytes: number, isTight: boolean): void {
     this.#offeredBytes = totalBytes
     this.clients.offer(totalBytes, isTight)
     if (this.clients.excessBytes > 0) this.#disconnectQuietest(this.clients.excessBytes)
-    this.#placeWaitingCalls(waitingBytes + this.ledger.overdueBytes)
     this.changed(true)
-  }
-
-  /** The rule `waiting`. */
-  #placeWaitingCalls(bytes: number): void {
-    const { usedBytes, borrowedBytes } = this.ledger
-    // A larger budget may exceed the container, so it counts only as far as it is used.
-    const clientBytes = Math.max(BUDGET_BYTES_MIN + borrowedBytes, usedBytes)
-    const spareBytes = Math.max(0, this.#offeredBytes - clientBytes)
-    const coveredBytes = Math.min(bytes, spareBytes)
-    this.ledger.waitingCallBytes = bytes - coveredBytes
   }
 
   /**

@@ -11,8 +11,6 @@ const CRITICAL_SHARE = 7 / 8
 const DRAINED_SHARE = 1 / 16
 /** The share of the budget that standing memory should leave for buffers. */
 const CAPACITY_SHARE_MIN = 1 / 4
-/** The share that waiting calls leave for buffers, so that an absent member cannot make the largest request overflow. */
-const KEPT_SHARE = 1 / 2
 /** The limit of `overdueBytes`, relative to the budget. */
 const OVERDUE_SHARE = 1 / 4
 /** An estimate of what the host keeps of a write that waits for other members. */
@@ -40,8 +38,6 @@ export class Ledger {
   borrowedBytes = 0
   /** Estimated memory of writes whose acknowledgements are overdue. It is excluded from `usedBytes`. */
   overdueBytes = 0
-  /** The rule `waiting`: the memory of waiting calls that no spare memory covers. */
-  waitingCallBytes = 0
   /** Values in backlogs. Many connections may wait for the same one, which is in memory only once. */
   readonly #shared = new Map<object, { readonly bytes: number; holders: number }>()
 
@@ -118,9 +114,7 @@ export class Ledger {
   }
 
   get capacityBytes(): number {
-    const bytes = this.size.bytes + this.borrowedBytes - this.standingBytes
-    const keptBytes = Math.min(bytes, KEPT_SHARE * this.size.bytes)
-    return Math.max(keptBytes, bytes - this.waitingCallBytes)
+    return this.size.bytes + this.borrowedBytes - this.standingBytes
   }
 
   #bytesBelow(share: number): number {

@@ -30,7 +30,6 @@ export interface PressureParts {
   residentBytes(): number | undefined
   readonly host: {
     readonly memory: Pick<MemoryReport, 'usedBytes' | 'transferBytes' | 'ownLimitBytes'>
-    readonly waitingBytes: number
     setCrowded(isCrowded: boolean): void
   }
   readonly budget: ConnectionBudget
@@ -84,7 +83,7 @@ export class MemoryPressure {
     const freeBytes = this.#freeBytesBeside(0)
     const storeBytes = footprintBytes(usedBytes + transferBytes, ownLimitBytes)
     const isTight = freeBytes < TIGHT_UNITS * this.#unitBytes
-    budget.offer(bytesForConnections(availableBytes(), storeBytes), isTight, host.waitingBytes)
+    budget.offer(bytesForConnections(availableBytes(), storeBytes), isTight)
     host.setCrowded(freeBytes < CROWDED_UNITS * this.#unitBytes)
   }
 

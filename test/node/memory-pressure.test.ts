@@ -17,7 +17,7 @@ const ignore = (): void => {}
 const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
 
 /** All sizes are in MiB. */
-function setUp({ available = 512, limit = 268, given = undefined as number | undefined, waiting = 0 } = {}) {
+function setUp({ available = 512, limit = 268, given = undefined as number | undefined } = {}) {
   const size = () => budgetSize(limit * MIB, 0, given && given * MIB)
   const budget = new ConnectionBudget({ timers: new VirtualTime(), logger, size })
   const memory = { usedBytes: 0, transferBytes: 0, ownLimitBytes: limit * MIB }
@@ -30,11 +30,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   const pressure = new MemoryPressure({
     availableBytes: () => available * MIB,
     residentBytes: () => residentBytes,
-    host: {
-      memory,
-      waitingBytes: waiting * MIB,
-      setCrowded,
-    },
+    host: { memory, setCrowded },
     garbage: { limitTo: ignore, freeReleasedChunks: ignore },
     sockets: { chargedBytes, queuedBytes: () => queues },
     backstop: { check: checkBackstop },
@@ -91,17 +87,6 @@ it.each([
   const { measure, checkBackstop } = setUp()
   measure(250, resident)
   expect(checkBackstop).toHaveBeenLastCalledWith(resident * MIB, isCritical)
-})
-
-it('calls that wait for other members take from the budget only if no memory is spare', () => {
-  const { measure, admit, budget } = setUp({ available: 384, limit: 179, waiting: 7 })
-  budget.ledger.overdueBytes = 8 * MIB
-  measure(179, 300)
-  expect(budget.ledger.capacityBytes).toBe(32 * MIB)
-  measure(230, 350)
-  expect(budget.ledger.capacityBytes).toBe(17 * MIB)
-  expect(admit(1_365)).toHaveLength(1_365)
-  expect(budget.ledger.capacityBytes).toBe(16 * MIB)
 })
 
 describe('clients', () => {
