@@ -57,7 +57,7 @@ export class ClientLimit {
   /** Charges a connection that has not identified itself yet. A negative amount ends the charge. */
   chargeHandshake(bytes: number): void {
     this.#handshakeBytes += bytes
-    this.#ledger.standingBytes += bytes
+    this.#ledger.stateBytes += bytes
     this.#borrow()
   }
 
@@ -77,7 +77,7 @@ export class ClientLimit {
   #charge(sign: 1 | -1, fixedBytes: number): void {
     this.count += sign
     this.#ledger.admittedBytes += sign * fixedBytes
-    this.#ledger.standingBytes += sign * fixedBytes
+    this.#ledger.stateBytes += sign * fixedBytes
     this.#borrow()
   }
 

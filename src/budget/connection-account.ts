@@ -14,8 +14,8 @@ export const UNSENT_BYTES_HIGH: number = 8 * 1024 * 1024
 const UNSENT_SHARE_HIGH = 1 / 8
 /** The lower limit that applies while memory is short. */
 const SHORT_UNSENT_BYTES_HIGH = 256 * 1024
-/** The rule `lingering` applies to working memory that has been in use for this long. */
-export const LINGERING_MS = 500
+/** The rule `long-running` applies to working memory that has been in use for this long. */
+export const LONG_RUNNING_MS = 500
 
 /** The socket of a connection. */
 export interface Wire {
@@ -24,7 +24,7 @@ export interface Wire {
   readonly inode?: number | undefined
   /** The cost of the idle connection. */
   readonly fixedBytes: number
-  readonly standingBytes?: number
+  readonly stateBytes?: number
   readonly arrivingBytes: number
   readonly unsentBytes: number
   /** Running totals, which show progress. */
@@ -38,7 +38,7 @@ export interface Wire {
 /** The session of a connection. The README explains the four kinds of memory. */
 export interface Holder {
   readonly protocol: 'websocket' | 'http' | 'redis'
-  readonly standingBytes: number
+  readonly stateBytes: number
   readonly arrivingBytes: number
   readonly workingBytes: number
   readonly unsentBytes: number
@@ -70,20 +70,20 @@ export class ConnectionAccount {
   readonly #owner: AccountOwner
   readonly #ledger: Ledger
   #phase: 'new' | 'admitted' | 'closed' = 'new'
-  #standingBytes = 0
+  #stateBytes = 0
   #arrivingBytes = 0
   #workingBytes = 0
   #unsentBytes = 0
   #backlogBytes = 0
   #lentBytes = 0
   #slowBytes = 0
-  #lingeringBytes = 0
+  #longRunningBytes = 0
   #pacingBytes = 0
-  /** The least working memory in the current period of `LINGERING_MS`, and the age of that period. */
+  /** The least working memory in the current period of `LONG_RUNNING_MS`, and the age of that period. */
   #leastWorkingBytes = 0
   #periodMs = 0
   #isReading = true
-  #isResting = false
+  #areReadsPaused = false
   /** The session has been told to wait until this connection uses less memory. */
   #isThrottled = false
 
@@ -130,18 +130,18 @@ export class ConnectionAccount {
   }
 
   /** Whether a large request has begun to arrive, and the node does not read the rest yet. */
-  get isParked(): boolean {
+  get isUploadPaused(): boolean {
     return !this.#isReading && this.#arrivingBytes > SMALL_BYTES
   }
 
   /** The memory that closing the connection would free, beside its fixed cost. */
   get heldBytes(): number {
-    return this.#standingBytes + this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
+    return this.#stateBytes + this.#arrivingBytes + this.#unsentBytes + this.#backlogBytes
   }
 
   /** Whether the session has more than a few watches, subscriptions or watched keys. */
-  get hasLargeStanding(): boolean {
-    return (this.holder?.standingBytes ?? 0) > SMALL_BYTES
+  get hasLargeState(): boolean {
+    return (this.holder?.stateBytes ?? 0) > SMALL_BYTES
   }
 
   get transferredBytes(): number {
@@ -165,7 +165,7 @@ export class ConnectionAccount {
 
   /** Whether the session may begin another request. If not, its `resume` is called later. */
   mayServe(): boolean {
-    if (!this.#isOverworked) return this.mayReply(0)
+    if (!this.#hasTooMuchInFlight) return this.mayReply(0)
     this.#isThrottled = true
     return false
   }
@@ -204,8 +204,8 @@ export class ConnectionAccount {
   }
 
   /** Pauses or resumes reading from the socket. The connection keeps its grant. */
-  setResting(isResting: boolean): void {
-    this.#isResting = isResting
+  setReadsPaused(isPaused: boolean): void {
+    this.#areReadsPaused = isPaused
     this.update()
   }
 
@@ -221,16 +221,16 @@ export class ConnectionAccount {
     const { wire, holder } = this
     const ledger = this.#ledger
     const isOpen = this.#phase !== 'closed'
-    const standingBytes = isOpen ? (wire.standingBytes ?? 0) + (holder?.standingBytes ?? 0) : 0
+    const stateBytes = isOpen ? (wire.stateBytes ?? 0) + (holder?.stateBytes ?? 0) : 0
     const arrivingBytes = isOpen ? wire.arrivingBytes + (holder?.arrivingBytes ?? 0) : 0
     const unsentBytes = isOpen ? wire.unsentBytes + (holder?.unsentBytes ?? 0) : 0
     // A write stays in the queue of the log even if its client has gone.
     const workingBytes = holder?.workingBytes ?? 0
-    ledger.standingBytes += standingBytes - this.#standingBytes
+    ledger.stateBytes += stateBytes - this.#stateBytes
     ledger.arrivingBytes += arrivingBytes - this.#arrivingBytes
     ledger.workingBytes += workingBytes - this.#workingBytes
     ledger.outgoingBytes += workingBytes - this.#workingBytes + unsentBytes - this.#unsentBytes
-    this.#standingBytes = standingBytes
+    this.#stateBytes = stateBytes
     this.#arrivingBytes = arrivingBytes
     this.#workingBytes = workingBytes
     this.#unsentBytes = unsentBytes
@@ -254,7 +254,7 @@ export class ConnectionAccount {
     if (this.#unsentBytes > 0) this.resume()
     else this.update()
     this.#tickProgress()
-    this.#tickLingering()
+    this.#tickLongRunning()
     this.#measurePace()
     if (this.progress.isSlow) this.#owner.waiting.yieldGrant(this)
   }
@@ -272,21 +272,22 @@ export class ConnectionAccount {
     else this.progress.tick(this.wire.receivedBytes, owedBytes)
   }
 
-  #tickLingering(): void {
+  #tickLongRunning(): void {
     this.#periodMs += TICK_MS
-    if (this.#leastWorkingBytes > 0 && this.#periodMs < LINGERING_MS) return
-    this.#setLingering(this.#leastWorkingBytes)
+    if (this.#leastWorkingBytes > 0 && this.#periodMs < LONG_RUNNING_MS) return
+    this.#setLongRunning(this.#leastWorkingBytes)
     this.#leastWorkingBytes = this.#workingBytes
     this.#periodMs = 0
   }
 
-  #setLingering(bytes: number): void {
-    this.#ledger.lingeringBytes += bytes - this.#lingeringBytes
-    this.#lingeringBytes = bytes
+  #setLongRunning(bytes: number): void {
+    this.#ledger.longRunningBytes += bytes - this.#longRunningBytes
+    this.#longRunningBytes = bytes
   }
 
   /**
-   * Reports slow and lingering memory to the ledger, so that other connections wait only for memory that is freed soon.
+   * Reports the memory of slow readers and long-running requests to the ledger, so that other connections wait only for
+   * memory that is freed soon.
    */
   #measurePace(): void {
     const { isSlow, isStalled } = this.progress
@@ -298,8 +299,8 @@ export class ConnectionAccount {
     this.#slowBytes = slowBytes
     this.#pacingBytes = pacingBytes
     this.#leastWorkingBytes = Math.min(this.#leastWorkingBytes, this.#workingBytes)
-    // A closed account gets no ticks, so its writes linger immediately.
-    this.#setLingering(this.isClosed ? this.#workingBytes : Math.min(this.#lingeringBytes, this.#workingBytes))
+    // A closed account gets no ticks, so its writes count as long-running immediately.
+    this.#setLongRunning(this.isClosed ? this.#workingBytes : Math.min(this.#longRunningBytes, this.#workingBytes))
   }
 
   /** The connection has ended, or belongs to a peer. A second call has no effect. */
@@ -317,18 +318,20 @@ export class ConnectionAccount {
     return this.#arrivingBytes + this.#workingBytes + this.#unsentBytes
   }
 
+  /** Whether the client must read its replies before it gets more. */
   get #isCongested(): boolean {
     return this.#unsentBytes > SMALL_BYTES && this.#unsentBytes >= this.unsentBytesHigh
   }
 
-  get #isOverworked(): boolean {
+  /** Whether the node must answer the running requests before it begins more. */
+  get #hasTooMuchInFlight(): boolean {
     return this.#workingBytes > SMALL_BYTES && this.#ledger.isShort && this.#workingBytes >= this.unsentBytesHigh
   }
 
   #applyBackpressure(): void {
     this.#isReading = this.#mayRead()
-    this.wire.setReading(this.#isReading && !this.#isResting && !this.#owner.isShedding)
-    if (this.#isThrottled && !this.#isCongested && !this.#isOverworked) this.#owner.resumeSoon(this)
+    this.wire.setReading(this.#isReading && !this.#areReadsPaused && !this.#owner.isShedding)
+    if (this.#isThrottled && !this.#isCongested && !this.#hasTooMuchInFlight) this.#owner.resumeSoon(this)
   }
 
   #mayRead(): boolean {
@@ -337,10 +340,10 @@ export class ConnectionAccount {
     const isSmall = this.#arrivingBytes <= SMALL_BYTES
     const hasEnough = this.#arrivingBytes > 0 && holder?.hasWaitingRequests === true
     const wantsLargeRead = !isSmall && !hasEnough
-    const needsGrant = wantsLargeRead && this.#ledger.isShort && !this.#isOverworked
+    const needsGrant = wantsLargeRead && this.#ledger.isShort && !this.#hasTooMuchInFlight
     if (needsGrant) return waiting.askToRead(this, this.#arrivingBytes)
     waiting.endGrant(this)
-    if (this.#isOverworked) return false
+    if (this.#hasTooMuchInFlight) return false
     if (!hasEnough) return true
     const aheadBytesMax = this.#ledger.isShort ? SMALL_BYTES : this.unsentBytesHigh
     return holder.readsAhead && this.#arrivingBytes <= aheadBytesMax

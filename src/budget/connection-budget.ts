@@ -274,13 +274,13 @@ export class ConnectionBudget implements AccountOwner {
    * would finish.
    */
   #blameOf(account: ConnectionAccount): number {
-    const { progress, heldBytes, isSlow, isParked } = account
+    const { progress, heldBytes, isSlow, isUploadPaused } = account
     if (progress.isStalled) return 5
     if (isSlow) return 4
     if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 3
     // Subscriptions never drain, so they would otherwise block all large requests indefinitely.
-    if (this.ledger.lacksCapacity && account.hasLargeStanding) return 2
-    return isParked ? 1 : 0
+    if (this.ledger.lacksCapacity && account.hasLargeState) return 2
+    return isUploadPaused ? 1 : 0
   }
 
   /**

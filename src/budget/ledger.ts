@@ -9,7 +9,7 @@ const ROOM_SHARE = 3 / 4
 const CRITICAL_SHARE = 7 / 8
 /** Outgoing memory below this fraction counts as drained, because waiting for it would free too little. */
 const DRAINED_SHARE = 1 / 16
-/** The share of the budget that standing memory should leave for buffers. */
+/** The share of the budget that the state of connections should leave for buffers. */
 const CAPACITY_SHARE_MIN = 1 / 4
 /** The limit of `overdueBytes`, relative to the budget. */
 const OVERDUE_SHARE = 1 / 4
@@ -18,8 +18,9 @@ export const OVERDUE_WRITE_BYTES = 512
 
 export class Ledger {
   size: BudgetSize
-  standingBytes = 0
-  /** The fixed cost of the admitted clients, a part of `standingBytes`. */
+  /** Sockets, sessions, watches and subscriptions, which keep their memory until they are closed. */
+  stateBytes = 0
+  /** The fixed cost of the admitted clients, a part of `stateBytes`. */
   admittedBytes = 0
   arrivingBytes = 0
   /** Unsent and working memory, without the backlogs. */
@@ -28,8 +29,8 @@ export class Ledger {
   backlogBytes = 0
   /** The unsent memory of clients that read slowly. */
   slowBytes = 0
-  /** The working memory that the rule `lingering` covers. */
-  lingeringBytes = 0
+  /** The working memory that the rule `long-running` covers. */
+  longRunningBytes = 0
   /** The backlogs that the rule `pace` covers. A shared value counts for each client. */
   pacingBytes = 0
   /** The part of the buffers that the rule `loan` covers. */
@@ -46,7 +47,7 @@ export class Ledger {
   }
 
   get usedBytes(): number {
-    return this.standingBytes + this.arrivingBytes + this.outgoingBytes + this.backlogBytes
+    return this.stateBytes + this.arrivingBytes + this.outgoingBytes + this.backlogBytes
   }
 
   get hasRoomForOverdueWrites(): boolean {
@@ -70,7 +71,7 @@ export class Ledger {
     return this.#bytesBelow(CRITICAL_SHARE) < 0
   }
 
-  /** Whether standing memory leaves too little of the budget for buffers. */
+  /** Whether the state of connections leaves too little of the budget for buffers. */
   get lacksCapacity(): boolean {
     return this.capacityBytes < CAPACITY_SHARE_MIN * this.size.bytes
   }
@@ -114,7 +115,7 @@ export class Ledger {
   }
 
   get capacityBytes(): number {
-    return this.size.bytes + this.borrowedBytes - this.standingBytes
+    return this.size.bytes + this.borrowedBytes - this.stateBytes
   }
 
   #bytesBelow(share: number): number {

@@ -225,10 +225,10 @@ export class WaitingRoom {
     return fits || (isDrainedWithBacklogs && grants < GRANTS_MIN)
   }
 
-  /** The rules `lingering` and `pace`. */
+  /** The rules `long-running` and `pace`. */
   get #isShareOfGrantsUsed(): boolean {
-    const { workingBytes, lingeringBytes, flowingBytes, size } = this.#ledger
-    const uploadBytes = this.#granted.size * GRANT_BYTES + workingBytes - lingeringBytes
+    const { workingBytes, longRunningBytes, flowingBytes, size } = this.#ledger
+    const uploadBytes = this.#granted.size * GRANT_BYTES + workingBytes - longRunningBytes
     return uploadBytes + (this.isEmpty ? 0 : flowingBytes) >= GRANTS_SHARE * size.bytes
   }
 }

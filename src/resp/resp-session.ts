@@ -194,7 +194,7 @@ export class RespSession implements Subscriber, Holder {
     return this.#account.isClosed
   }
 
-  get standingBytes(): number {
+  get stateBytes(): number {
     const nameBytes = this.name.length + this.library.name.length + this.library.version.length
     return nameBytes + this.subscriptions.bytes + this.transaction.watchedBytes
   }

@@ -11,8 +11,8 @@ import type { Timers } from '../core/ports.ts'
  * A client that writes in a loop sees the ping only when its socket is full, which never happens while the node keeps
  * up. So the node pauses reading once, when this much has arrived.
  */
-const REST_AT_BYTES = 2 * 1024 * 1024
-const REST_MS = 200
+const PAUSE_AT_BYTES = 2 * 1024 * 1024
+const PAUSE_MS = 200
 /** The part of the budget that must remain free after the next frame. */
 const MARGIN_BYTES = 1024 * 1024
 
@@ -25,10 +25,10 @@ export function paceUnconfirmed(
   formerBytes: number,
   queuedBytes: number,
 ): boolean {
-  if (queuedBytes < REST_AT_BYTES) return true
-  if (formerBytes < REST_AT_BYTES) {
-    account.setResting(true)
-    timers.after(REST_MS, () => account.setResting(false))
+  if (queuedBytes < PAUSE_AT_BYTES) return true
+  if (formerBytes < PAUSE_AT_BYTES) {
+    account.setReadsPaused(true)
+    timers.after(PAUSE_MS, () => account.setReadsPaused(false))
   }
   return budget.ledger.freeBytes >= queuedBytes - formerBytes + MARGIN_BYTES
 }

@@ -22,7 +22,7 @@ export class HttpConnection implements Holder, StreamReader {
   readonly socket: MeteredSocket
   readonly account: ConnectionAccount
   /** The memory used by the state of a scan or watch. */
-  standingBytes = 0
+  stateBytes = 0
   /** How much of the current request's body has arrived. */
   bodyBytes = 0
   /**
@@ -89,7 +89,7 @@ export class HttpConnection implements Holder, StreamReader {
   }
 
   readonly #answered = (): void => {
-    this.standingBytes = 0
+    this.stateBytes = 0
     this.preparedBytes = 0
     this.onRoom = undefined
     this.onWritten = undefined

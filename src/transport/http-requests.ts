@@ -183,7 +183,7 @@ function sendAnswer(
   if (answer.isEndless && socket.readableEnded) hangUp()
   else if (answer.isEndless) socket.once('end', hangUp)
   streams.set(socket, () => abortResponse(answer, message, response, 0))
-  connection.standingBytes = STREAM_BYTES
+  connection.stateBytes = STREAM_BYTES
   sendPieces(body, response, socket, connection)
     .catch((error: unknown) => {
       logger.debug({ error }, 'An HTTP answer broke off')

@@ -48,7 +48,7 @@ export class MeteredSocket implements Wire {
   /** The incomplete frame of a WebSocket. */
   frameBytes = 0
   /** The buffer that TLS retains after a long write, which has the size of one part. */
-  standingBytes = 0
+  stateBytes = 0
   readonly #socket: Socket & Internals
   readonly #isEncrypted: boolean
   #isStopped = false
@@ -72,9 +72,9 @@ export class MeteredSocket implements Wire {
   #choosePartBytes({ ledger }: ConnectionBudget): number {
     // Links to peers are not charged to the budget, so their writes are not split.
     if (this.account.isClosed) return Number.POSITIVE_INFINITY
-    const hasRoom = ledger.standingBytes - ledger.admittedBytes < LONG_PARTS_SHARE * ledger.size.bytes
-    this.standingBytes = Math.max(this.standingBytes, hasRoom ? LONG_PART_BYTES : RECORD_BYTES)
-    return this.standingBytes
+    const hasRoom = ledger.stateBytes - ledger.admittedBytes < LONG_PARTS_SHARE * ledger.size.bytes
+    this.stateBytes = Math.max(this.stateBytes, hasRoom ? LONG_PART_BYTES : RECORD_BYTES)
+    return this.stateBytes
   }
 
   get inode(): number | undefined {

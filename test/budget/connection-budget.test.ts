@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { budgetSize, CONNECTION_BYTES, SMALL_BYTES } from '../../src/budget/budget-size.ts'
-import { type ConnectionAccount, LINGERING_MS, type Wire } from '../../src/budget/connection-account.ts'
+import { type ConnectionAccount, LONG_RUNNING_MS, type Wire } from '../../src/budget/connection-account.ts'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
 import { MessageQueue } from '../../src/budget/message-queue.ts'
 import { DEAD_MS, STALLED_MS, TICK_MS } from '../../src/budget/progress-meter.ts'
@@ -25,7 +25,7 @@ class Client implements Wire {
   isCut = false
   readonly session = {
     protocol: 'redis' as const,
-    standingBytes: 0,
+    stateBytes: 0,
     arrivingBytes: 0,
     workingBytes: 0,
     unsentBytes: 0,
@@ -68,7 +68,7 @@ describe('the budget', () => {
   it('makes room for an upload when subscriptions have used it up', () => {
     const { connect, crowd } = setUp()
     for (const { session, account } of crowd(128)) {
-      session.standingBytes = BUDGET_BYTES / 128
+      session.stateBytes = BUDGET_BYTES / 128
       account.update()
     }
     expect(connect().hold({ arrivingBytes: MIB }).isCut).toBe(false)
@@ -77,7 +77,7 @@ describe('the budget', () => {
   it('is never exceeded, and is empty when all connections have closed', () => {
     const step = fc.tuple(
       fc.nat(19),
-      fc.constantFrom('arrivingBytes', 'unsentBytes', 'backlog', 'standing'),
+      fc.constantFrom('arrivingBytes', 'unsentBytes', 'backlog', 'state'),
       fc.nat(12 * MIB),
     )
     const law = fc.property(fc.array(step, { minLength: 30 }), (steps) => {
@@ -87,7 +87,7 @@ describe('the budget', () => {
       for (const [at, kind, bytes] of steps) {
         const client = clients[at] as Client
         if (kind === 'backlog') client.account.backlog.add({}, bytes)
-        else if (kind === 'standing') client.session.standingBytes = bytes
+        else if (kind === 'state') client.session.stateBytes = bytes
         else client[kind] = bytes
         client.account.update()
         expect(budget.report.usedBytes).toBeLessThanOrEqual(BUDGET_BYTES)
@@ -207,7 +207,7 @@ describe('an upload', () => {
       account.update()
     }
     const sender = connect().hold({ arrivingBytes: READ_BYTES })
-    await time.advance(2 * LINGERING_MS)
+    await time.advance(2 * LONG_RUNNING_MS)
     expect(sender.isReading).toBe(true)
   })
 

@@ -46,7 +46,7 @@ describe.each<[string, Request]>([
   it('is released at its end', async () => {
     const { request, account } = await start()
     await request(feed, { kind: 'unwatch', id: 4, watch: 3 })
-    expect(account.holder?.standingBytes).toBe(0)
+    expect(account.holder?.stateBytes).toBe(0)
   })
 })
 
