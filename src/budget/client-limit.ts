@@ -22,7 +22,6 @@ export class ClientLimit {
   /** The number of admitted clients. Read-only for other classes. */
   count = 0
   readonly #ledger: Ledger
-  #handshakeBytes = 0
   #spareBytes = 0
   #isTight = false
 
@@ -42,9 +41,9 @@ export class ClientLimit {
   }
 
   get hasTooManyHandshakes(): boolean {
-    const { admittedBytes, size } = this.#ledger
+    const { admittedBytes, handshakeBytes, size } = this.#ledger
     const ownBytes = Math.min(HANDSHAKES_SHARE * size.bytes, SOCKETS_SHARE * size.bytes - admittedBytes)
-    return this.#handshakeBytes > ownBytes + (this.#isTight ? 0 : ADMITTED_SHARE * this.#spareBytes)
+    return handshakeBytes > ownBytes + (this.#isTight ? 0 : ADMITTED_SHARE * this.#spareBytes)
   }
 
   offer(totalBytes: number, isTight: boolean): void {
@@ -56,7 +55,7 @@ export class ClientLimit {
 
   /** Charges a connection that has not identified itself yet. A negative amount ends the charge. */
   chargeHandshake(bytes: number): void {
-    this.#handshakeBytes += bytes
+    this.#ledger.handshakeBytes += bytes
     this.#ledger.stateBytes += bytes
     this.#borrow()
   }
@@ -92,10 +91,11 @@ export class ClientLimit {
    */
   #borrow(): void {
     const ledger = this.#ledger
-    const fixedBytes = Math.max(0, ledger.admittedBytes + this.#handshakeBytes - this.#bytesWith(0))
+    const fixedBytes = Math.max(0, ledger.admittedBytes + ledger.handshakeBytes - this.#bytesWith(0))
     const crowdBytes = CROWD_BYTES_EACH * Math.max(0, this.count - CROWD_CLIENTS)
     const dueBytes = fixedBytes + Math.min(crowdBytes, CROWD_SHARE * this.#spareBytes)
     const keptBytes = Math.min(ledger.borrowedBytes, ledger.usedBytes - this.#bytesWith(0))
     ledger.borrowedBytes = Math.floor(Math.min(this.#spareBytes, Math.max(dueBytes, keptBytes)))
+    ledger.assertNotNegative()
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The share of one connection in the budget. It measures the socket and the session, and applies backpressure to both.
- * Invariant: the ledger contains exactly the figures of the latest measurement.
+ * Invariant: the ledger contains exactly the figures of the latest measurement. They are whole numbers, so sums are exact.
  */
 
 import { Backlog } from './backlog.ts'
@@ -113,6 +113,7 @@ export class ConnectionAccount {
   /** Also works after `close`, because such writes outlive their connection. */
   addOverdueBytes(bytes: number): void {
     this.#ledger.overdueBytes += bytes
+    this.#ledger.assertNotNegative()
   }
 
   /** Whether the connection is being resumed because its wait for room is over. */
@@ -238,6 +239,7 @@ export class ConnectionAccount {
     if (this.#lentBytes > 0) this.#borrow()
     if (arrivingBytes + unsentBytes === 0 && this.#backlogBytes === 0) this.progress.reset()
     this.#measurePace()
+    ledger.assertNotNegative()
   }
 
   resume(): void {

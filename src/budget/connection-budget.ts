@@ -169,6 +169,7 @@ export class ConnectionBudget implements AccountOwner {
   }
 
   changed(hasGrown: boolean): void {
+    if (this.#accounts.size === 0) this.ledger.assertReleased()
     this.#changes = (this.#changes + 1) % TRAFFIC_CHANGES
     if (this.#changes === 0) this.onTraffic?.()
     if (!this.ledger.isShort && this.waiting.isEmpty) return

@@ -1,4 +1,7 @@
-/** The sums over all accounts of a budget, and the thresholds that follow from them. */
+/**
+ * The sums over all accounts of a budget, and the thresholds that follow from them. Invariants: no total is negative, and
+ * all return to zero when the last connection and its writes have ended.
+ */
 
 import { invariant } from '../core/errors.ts'
 import type { BudgetSize } from './budget-size.ts'
@@ -22,6 +25,8 @@ export class Ledger {
   stateBytes = 0
   /** The fixed cost of the admitted clients, a part of `stateBytes`. */
   admittedBytes = 0
+  /** The fixed cost of the connections that have not identified themselves yet, also a part of `stateBytes`. */
+  handshakeBytes = 0
   arrivingBytes = 0
   /** Unsent and working memory, without the backlogs. */
   outgoingBytes = 0
@@ -89,6 +94,23 @@ export class Ledger {
   /** Unlike a reply, an incoming request can safely wait for backlogs to drain. */
   get isDrainedWithBacklogs(): boolean {
     return this.#leavingBytes + this.flowingBytes <= DRAINED_SHARE * this.capacityBytes
+  }
+
+  assertNotNegative(): void {
+    const stateBytes = Math.min(this.stateBytes, this.admittedBytes, this.handshakeBytes)
+    const bufferBytes = Math.min(this.arrivingBytes, this.outgoingBytes, this.workingBytes, this.backlogBytes)
+    const paceBytes = Math.min(this.slowBytes, this.longRunningBytes, this.pacingBytes)
+    const extraBytes = Math.min(this.lentBytes, this.borrowedBytes, this.overdueBytes)
+    invariant(Math.min(stateBytes, bufferBytes, paceBytes, extraBytes) >= 0, 'no total of the budget is negative')
+  }
+
+  /** Call this when no account is open. Handshakes and writes may outlive their accounts. */
+  assertReleased(): void {
+    const clientBytes = this.admittedBytes + this.arrivingBytes + this.backlogBytes + this.slowBytes + this.pacingBytes
+    invariant(clientBytes === 0 && this.#shared.size === 0, 'closed connections hold no buffers')
+    invariant(this.stateBytes === this.handshakeBytes, 'closed connections hold no state')
+    const onlyWritesRemain = this.outgoingBytes === this.workingBytes && this.longRunningBytes === this.workingBytes
+    invariant(onlyWritesRemain && this.lentBytes <= this.workingBytes, 'only writes outlive their connections')
   }
 
   share(value: object, bytes: number): void {

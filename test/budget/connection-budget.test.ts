@@ -155,6 +155,22 @@ describe('the budget', () => {
     expect(budget.report.usedBytes).toBe(0)
   })
 
+  it('fails an invariant when a session releases more than it was charged', () => {
+    const { account, session } = setUp().connect()
+    session.workingBytes = -1
+    expect(() => account.update()).toThrow('no total of the budget is negative')
+  })
+
+  it.each(['stateBytes', 'arrivingBytes', 'outgoingBytes', 'backlogBytes', 'longRunningBytes', 'lentBytes'] as const)(
+    'fails an invariant when %s remain after the last connection',
+    (total) => {
+      const { budget, connect } = setUp()
+      const { account } = connect()
+      budget.ledger[total]++
+      expect(() => account.close()).toThrow('invariant broken')
+    },
+  )
+
   it('lends up to an eighth of the limit to one connection at a time', () => {
     const { connect } = setUp(1024 * MIB)
     const first = connect().hold({ unsentBytes: MIB })
