@@ -21,6 +21,8 @@ const CROWD_SHARE = 1 / 3
 export class ClientLimit {
   /** The number of admitted clients. Read-only for other classes. */
   count = 0
+  /** The rule `backstop` sets this while it waits for the memory of disconnected clients. */
+  isRefusing = false
   readonly #ledger: Ledger
   #spareBytes = 0
   #isTight = false
@@ -64,7 +66,7 @@ export class ClientLimit {
     const { admittedBytes, lacksCapacity } = this.#ledger
     const mayBorrow = !this.#isTight && !lacksCapacity
     const fits = admittedBytes + fixedBytes <= this.#bytesWith(mayBorrow ? ADMITTED_SHARE : 0)
-    if (!fits || this.count >= CLIENTS_MAX) return false
+    if (!fits || this.isRefusing || this.count >= CLIENTS_MAX) return false
     this.#charge(1, fixedBytes)
     return true
   }

@@ -11,10 +11,21 @@ import { ownBytesMax, queueUnitBytes } from './container-fit.ts'
 
 /** Memory is short above this share of the container, or of the heap limit. */
 const SHORT_SHARE = 3 / 4
-/** The share of the remaining clients that each round disconnects, for as long as memory stays short. */
-const ROUND_SHARES: readonly number[] = [1 / 4, 1 / 2, 1]
 /** Closed sockets release their memory only after the current turn of the event loop. */
-export const ROUND_PAUSE_MS = 20
+export const DISCONNECT_PAUSE_MS = 20
+/** A command that waits for a quorum outlives its connection by a few seconds, and new clients would add more of them. */
+export const REFUSAL_MS = 1_000
+export const REFUSALS = 5
+
+type Step = { readonly kind: 'disconnect'; readonly share: number } | { readonly kind: 'refuse' }
+
+/** What the backstop does, in this order, for as long as memory stays short. A share refers to the remaining clients. */
+const STEPS: readonly Step[] = [
+  { kind: 'disconnect', share: 1 / 4 },
+  { kind: 'disconnect', share: 1 / 2 },
+  { kind: 'disconnect', share: 1 },
+  ...Array.from({ length: REFUSALS }, (): Step => ({ kind: 'refuse' })),
+]
 
 export interface BackstopParts {
   availableBytes(): number
@@ -38,10 +49,10 @@ export class MemoryBackstop {
   #baselineBytes = 0
   /** What remained after all clients had been disconnected, so that it cannot be theirs. */
   #unrelatedBytes = 0
-  /** The number of rounds in the current shortage. */
-  #rounds = 0
+  /** The number of steps taken in the current shortage. */
+  #stepCount = 0
   #isCollecting = false
-  #cancelNextRound: (() => void) | undefined
+  #cancelNextStep: (() => void) | undefined
 
   constructor(parts: BackstopParts) {
     this.#parts = parts
@@ -81,7 +92,7 @@ export class MemoryBackstop {
   #collectAndDecide(isCritical: boolean): void {
     if (this.#isCollecting) return
     this.#isCollecting = true
-    this.#cancelNextRound?.()
+    this.#cancelNextStep?.()
     this.#parts.engine.collect(() => {
       this.#isCollecting = false
       this.#decide(isCritical)
@@ -89,25 +100,27 @@ export class MemoryBackstop {
   }
 
   #decide(isCritical: boolean): void {
-    const { budget, timers, logger } = this.#parts
+    const { budget, timers } = this.#parts
     const { otherBytes, isShort } = this.#measure(isCritical)
     this.#baselineBytes = otherBytes
-    if (!isShort) {
-      this.#rounds = 0
+    const step = isShort ? STEPS[this.#stepCount] : undefined
+    budget.clients.isRefusing = step?.kind === 'refuse'
+    if (step === undefined) {
+      this.#stepCount = 0
+      if (isShort) this.#giveUp(otherBytes)
       return
     }
-    const share = ROUND_SHARES[this.#rounds]
-    if (share === undefined) {
-      this.#rounds = 0
-      this.#unrelatedBytes = otherBytes
-      logger.warn(
-        { store: size(this.#parts.storeBytes()), other: size(otherBytes) },
-        'The process is short of memory, and disconnecting clients has not helped. Give it more memory, or lower memoryBytesMax',
-      )
-      return
-    }
-    this.#rounds++
-    this.#cancelNextRound = timers.after(ROUND_PAUSE_MS, () => this.#collectAndDecide(isCritical))
-    budget.disconnectLargest(share)
+    this.#stepCount++
+    const pauseMs = step.kind === 'refuse' ? REFUSAL_MS : DISCONNECT_PAUSE_MS
+    this.#cancelNextStep = timers.after(pauseMs, () => this.#collectAndDecide(isCritical))
+    if (step.kind === 'disconnect') budget.disconnectLargest(step.share)
+  }
+
+  #giveUp(otherBytes: number): void {
+    this.#unrelatedBytes = otherBytes
+    this.#parts.logger.warn(
+      { store: size(this.#parts.storeBytes()), other: size(otherBytes) },
+      'The process is short of memory, and disconnecting clients has not helped. Give it more memory, or lower memoryBytesMax',
+    )
   }
 }

@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { CONNECTION_BYTES } from '../../src/budget/budget-size.ts'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
-import { MemoryBackstop, ROUND_PAUSE_MS } from '../../src/node/memory-backstop.ts'
+import { DISCONNECT_PAUSE_MS, MemoryBackstop, REFUSAL_MS, REFUSALS } from '../../src/node/memory-backstop.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 const MIB = 2 ** 20
@@ -50,12 +50,12 @@ function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
     return account
   }
   const crowd = (length: number, figures = {}) => Array.from({ length }, () => connect(figures))
-  /** Checks a process that nearly fills its container, and lets all rounds pass. */
+  /** Checks a process that nearly fills its container, and lets the disconnects happen. */
   const checkCritical = async (): Promise<void> => {
     backstop.check(370 * MIB, true)
-    await time.advance(10 * ROUND_PAUSE_MS)
+    await time.advance(10 * DISCONNECT_PAUSE_MS)
   }
-  return { backstop, budget, memory, usage, collect, warn, connect, crowd, checkCritical }
+  return { time, backstop, budget, memory, usage, collect, warn, connect, crowd, checkCritical }
 }
 
 it('measures nothing while the process is small', () => {
@@ -139,12 +139,23 @@ describe('when memory is short', () => {
     expect(client.isClosed).toBe(false)
   })
 
+  it('refuses new clients until the commands of disconnected ones have ended', async () => {
+    const { time, memory, connect, checkCritical } = setUp({ buffers: 100 })
+    await checkCritical()
+    expect(connect().admit()).toBe(false)
+    memory.buffers = 0
+    await time.advance(REFUSAL_MS)
+    expect(connect().admit()).toBe(true)
+  })
+
   it('warns and keeps serving if disconnecting all clients has not helped, until memory grows again', async () => {
-    const { memory, warn, crowd, connect, checkCritical } = setUp({ heap: 110 })
+    const { time, memory, warn, crowd, connect, checkCritical } = setUp({ heap: 110 })
     crowd(8)
     await checkCritical()
+    await time.advance(REFUSALS * REFUSAL_MS)
     expect(warn).toHaveBeenLastCalledWith(expect.anything(), expect.stringContaining('has not helped'))
     const client = connect()
+    expect(client.admit()).toBe(true)
     memory.garbage = 20
     await checkCritical()
     expect(client.isClosed).toBe(false)
