@@ -5,6 +5,7 @@
 
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Logger, Timers } from '../core/ports.ts'
+import { largeChunkBytes } from '../core/store/table/chunks.ts'
 import { size } from '../diagnosis/words.ts'
 import type { EngineMemory } from '../platform/engine-memory.ts'
 import { ownBytesMax, queueUnitBytes } from './container-fit.ts'
@@ -84,7 +85,8 @@ export class MemoryBackstop {
     const otherBytes = heapBytes + bufferBytes - storeBytes
     const fillsContainer = isCritical && heapBytes + bufferBytes > SHORT_SHARE * availableBytes
     const fillsHeap = heapBytes > SHORT_SHARE * engine.heapLimitBytes
-    const usualBytes = ownBytesMax(availableBytes) + budget.ledger.borrowedBytes
+    const compactionBytes = 2 * largeChunkBytes(storeBytes)
+    const usualBytes = ownBytesMax(availableBytes) + compactionBytes + budget.ledger.borrowedBytes
     const isExcessive = otherBytes > Math.max(usualBytes, this.#unrelatedBytes + this.#unitBytes)
     return { otherBytes, isShort: isExcessive && (fillsContainer || fillsHeap) }
   }

@@ -82,7 +82,7 @@ it.each([
 })
 
 it('collects garbage again only when memory has grown', async () => {
-  const { memory, collect, checkCritical } = setUp({ buffers: 68, garbage: 20 })
+  const { memory, collect, checkCritical } = setUp({ buffers: 84, garbage: 20 })
   await checkCritical()
   memory.garbage = 4
   await checkCritical()
