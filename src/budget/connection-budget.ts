@@ -4,7 +4,7 @@
  */
 
 import type { Logger, Timers } from '../core/ports.ts'
-import { BUDGET_BYTES_MIN, type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
+import { type BudgetSize, budgetSize, SMALL_BYTES } from './budget-size.ts'
 import { ClientLimit } from './client-limit.ts'
 import { type AccountOwner, ConnectionAccount, type Wire } from './connection-account.ts'
 import { Ledger } from './ledger.ts'
@@ -24,6 +24,7 @@ const REASONS = {
   backlog: 'Disconnected a client that does not read its messages',
   spare: 'Disconnected a client, because the data now needs the memory of its connection',
   kernel: 'Disconnected a client, because its socket buffers use memory that the container needs',
+  backstop: 'Disconnected a client, because the process is short of memory',
 } as const
 
 export interface ConnectionsReport {
@@ -32,6 +33,8 @@ export interface ConnectionsReport {
   readonly budgetBytes: number
   /** Totals since the start. */
   readonly disconnected: number
+  /** A part of `disconnected`. */
+  readonly disconnectedByBackstop: number
   readonly refused: number
 }
 
@@ -48,8 +51,6 @@ export class ConnectionBudget implements AccountOwner {
   readonly clients: ClientLimit
   readonly rewrites: RewritePacer
   isShedding = false
-  /** The part of the latest offer that clients do not need. Read-only for other classes. */
-  unusedBytes = 0
   /** Called regularly while data flows, also within a turn. It may disconnect clients. */
   onTraffic: (() => void) | undefined
   readonly #options: Required<ConnectionBudgetOptions>
@@ -58,6 +59,7 @@ export class ConnectionBudget implements AccountOwner {
   #offeredBytes = Number.POSITIVE_INFINITY
   #changes = 0
   #disconnected = 0
+  #disconnectedByBackstop = 0
   #refused = 0
   #isResumeScheduled = false
   #cancelTick: (() => void) | undefined
@@ -77,6 +79,7 @@ export class ConnectionBudget implements AccountOwner {
       usedBytes: this.ledger.usedBytes,
       budgetBytes: this.ledger.size.bytes + this.ledger.borrowedBytes,
       disconnected: this.#disconnected,
+      disconnectedByBackstop: this.#disconnectedByBackstop,
       refused: this.#refused,
     }
   }
@@ -108,26 +111,13 @@ export class ConnectionBudget implements AccountOwner {
 
   /**
    * The rule `spare`. `totalBytes`: the memory available to connections at the current size of the data. `isTight`: the
-   * process is nevertheless close to its limit, so no further client may borrow. `waitingBytes`: the memory of reads that
-   * wait for other members.
+   * process is nevertheless close to its limit, so no further client may borrow.
    */
-  offer(totalBytes: number, isTight: boolean, waitingBytes = 0): void {
+  offer(totalBytes: number, isTight: boolean): void {
     this.#offeredBytes = totalBytes
     this.clients.offer(totalBytes, isTight)
     if (this.clients.excessBytes > 0) this.#disconnectQuietest(this.clients.excessBytes)
-    this.#placeWaitingCalls(waitingBytes + this.ledger.overdueBytes)
     this.changed(true)
-  }
-
-  /** The rule `waiting`. */
-  #placeWaitingCalls(bytes: number): void {
-    const { usedBytes, borrowedBytes } = this.ledger
-    // A larger budget may exceed the container, so it counts only as far as it is used.
-    const clientBytes = Math.max(BUDGET_BYTES_MIN + borrowedBytes, usedBytes)
-    const spareBytes = Math.max(0, this.#offeredBytes - clientBytes)
-    const coveredBytes = Math.min(bytes, spareBytes)
-    this.unusedBytes = spareBytes - coveredBytes
-    this.ledger.waitingCallBytes = bytes - coveredBytes
   }
 
   /**
@@ -151,6 +141,23 @@ export class ConnectionBudget implements AccountOwner {
     return freedBytes
   }
 
+  /**
+   * The rule `backstop`: disconnects this share of the clients, and at least one. The missing memory may be uncharged, so
+   * among the clients without large buffers, those with the most traffic are the likeliest to hold it.
+   */
+  disconnectLargest(share: number): void {
+    for (const account of this.#accounts) account.measure()
+    const ranked = [...this.#accounts].map((account) => ({
+      account,
+      largeBytes: account.heldBytes > SMALL_BYTES ? account.heldBytes : 0,
+      trafficBytes: account.transferredBytes,
+    }))
+    ranked.sort((a, b) => b.largeBytes - a.largeBytes || b.trafficBytes - a.trafficBytes)
+    const count = Math.max(1, Math.floor(share * ranked.length))
+    for (const { account } of ranked.slice(0, count)) this.disconnect(account, 'backstop')
+    this.#stopReadsForThisTurn()
+  }
+
   /** Counts a client that was not admitted. Clients retry, so the gaps between the log lines double. */
   noteRefusal(): void {
     this.#refused++
@@ -162,6 +169,7 @@ export class ConnectionBudget implements AccountOwner {
   }
 
   changed(hasGrown: boolean): void {
+    if (this.#accounts.size === 0) this.ledger.assertReleased()
     this.#changes = (this.#changes + 1) % TRAFFIC_CHANGES
     if (this.#changes === 0) this.onTraffic?.()
     if (!this.ledger.isShort && this.waiting.isEmpty) return
@@ -191,6 +199,7 @@ export class ConnectionBudget implements AccountOwner {
     const fields = { client: wire.remote, protocol: holder?.protocol, heldBytes, budgetBytes: this.ledger.size.bytes }
     this.#options.logger.warn(fields, REASONS[reason])
     this.#disconnected++
+    if (reason === 'backstop') this.#disconnectedByBackstop++
     account.close()
     wire.cut()
   }
@@ -266,13 +275,13 @@ export class ConnectionBudget implements AccountOwner {
    * would finish.
    */
   #blameOf(account: ConnectionAccount): number {
-    const { progress, heldBytes, isSlow, isParked } = account
+    const { progress, heldBytes, isSlow, isUploadPaused } = account
     if (progress.isStalled) return 5
     if (isSlow) return 4
     if (heldBytes > GREEDY_SHARE * this.ledger.size.bytes) return 3
     // Subscriptions never drain, so they would otherwise block all large requests indefinitely.
-    if (this.ledger.lacksCapacity && account.hasLargeStanding) return 2
-    return isParked ? 1 : 0
+    if (this.ledger.lacksCapacity && account.hasLargeState) return 2
+    return isUploadPaused ? 1 : 0
   }
 
   /**

@@ -17,38 +17,31 @@ const ignore = (): void => {}
 const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
 
 /** All sizes are in MiB. */
-function setUp({ available = 512, limit = 268, given = undefined as number | undefined, waiting = 0 } = {}) {
+function setUp({ available = 512, limit = 268, given = undefined as number | undefined } = {}) {
   const size = () => budgetSize(limit * MIB, 0, given && given * MIB)
   const budget = new ConnectionBudget({ timers: new VirtualTime(), logger, size })
   const memory = { usedBytes: 0, transferBytes: 0, ownLimitBytes: limit * MIB }
   const queues = new Map<number, number>()
   let residentBytes: number | undefined
   const setCrowded = vi.fn()
-  const limitCaches = vi.fn()
+  const checkBackstop = vi.fn()
   const chargedBytes = vi.fn(() => [...queues.values()].reduce((a, b) => a + b, 0))
   let nowMs = 0
   const pressure = new MemoryPressure({
     availableBytes: () => available * MIB,
     residentBytes: () => residentBytes,
-    host: {
-      memory,
-      isRunning: true,
-      waitingBytes: waiting * MIB,
-      limitCaches,
-      setCrowded,
-      setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
-    },
+    host: { memory, setCrowded },
     garbage: { limitTo: ignore, freeReleasedChunks: ignore },
     sockets: { chargedBytes, queuedBytes: () => queues },
+    backstop: { check: checkBackstop },
     budget,
-    logger,
   })
   const measure = (used: number, resident: number | undefined): void => {
     memory.usedBytes = used * MIB
     residentBytes = resident && resident * MIB
     nowMs += 10_000
     pressure.relieve(nowMs)
-    pressure.rebalance(nowMs)
+    pressure.rebalance()
   }
   /** Returns the admitted clients. The later ones have had more traffic. */
   const admit = (length: number, fixedBytes = CONNECTION_BYTES): ConnectionAccount[] => {
@@ -70,12 +63,11 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   return {
     countSocketReads,
     budget,
-    memory,
     queues,
     measure,
     admit,
     setCrowded,
-    cacheBytes: () => limitCaches.mock.lastCall?.[0],
+    checkBackstop,
   }
 }
 
@@ -88,32 +80,13 @@ it.each([
   expect(setCrowded).toHaveBeenLastCalledWith(isCrowded)
 })
 
-it('caches shrink to their reserve as the store and the clients grow', () => {
-  const { measure, admit, cacheBytes } = setUp({ available: 384, limit: 179 })
-  expect(cacheBytes()).toBeGreaterThan(64 * MIB)
-  measure(179, 300)
-  const besideFullStore = cacheBytes()
-  expect(besideFullStore).toBeGreaterThan(8 * MIB)
-  admit(3_000)
-  measure(179, 300)
-  expect(cacheBytes()).toBeLessThan(besideFullStore / 2)
-  measure(230, 350)
-  expect(cacheBytes()).toBe(MIB)
-})
-
-it('calls that wait for other members take from the budget only if no memory is spare', () => {
-  const { measure, admit, budget } = setUp({ available: 384, limit: 179, waiting: 7 })
-  budget.ledger.overdueBytes = 8 * MIB
-  measure(179, 300)
-  expect(budget.ledger.capacityBytes).toBe(32 * MIB)
-  measure(230, 350)
-  expect(budget.ledger.capacityBytes).toBe(17 * MIB)
-  expect(admit(1_365)).toHaveLength(1_365)
-  expect(budget.ledger.capacityBytes).toBe(16 * MIB)
-})
-
-it('an unused budget that exceeds the container leaves the caches their memory', () => {
-  expect(setUp({ given: 1_024 }).cacheBytes()).toBeGreaterThan(16 * MIB)
+it.each([
+  [480, false],
+  [500, true],
+])('at %i of 512 resident MiB, the backstop learns that the container is nearly full: %s', (resident, isCritical) => {
+  const { measure, checkBackstop } = setUp()
+  measure(250, resident)
+  expect(checkBackstop).toHaveBeenLastCalledWith(resident * MIB, isCritical)
 })
 
 describe('clients', () => {
@@ -233,49 +206,4 @@ it('the checks continue after one has thrown', ({ onTestFinished }) => {
   nowMs += 1_000
   budget.onTraffic?.()
   expect(relieve).toHaveBeenLastCalledWith(nowMs, true)
-})
-
-describe('the memory limit', () => {
-  it.each([0, 30, 150])('falls only by the %i MiB that former clients have left behind', (retained) => {
-    const { memory, measure, admit } = setUp()
-    const clients = admit(5_000, TLS_CLIENT_BYTES)
-    measure(0, 300)
-    for (const client of clients) client.close()
-    measure(0, 70 + retained)
-    measure(100, 500)
-    expect(memory.ownLimitBytes).toBe((268 - retained) * MIB)
-  })
-
-  it('returns as soon as clients may borrow again', () => {
-    const { memory, measure, admit } = setUp()
-    admit(5_000, TLS_CLIENT_BYTES)
-    measure(200, 500)
-    measure(200, 460)
-    expect(memory.ownLimitBytes).toBe(268 * MIB)
-  })
-
-  it('falls while the process keeps the memory of previous clients', () => {
-    const { memory, measure, admit } = setUp()
-    admit(5_000, TLS_CLIENT_BYTES)
-    measure(200, 500)
-    expect(memory.ownLimitBytes).toBe(200 * MIB)
-    measure(100, 390)
-    expect(memory.ownLimitBytes).toBe(268 * MIB)
-  })
-
-  it('keeps a value that an operator has set meanwhile', () => {
-    const { memory, measure, admit } = setUp()
-    admit(5_000, TLS_CLIENT_BYTES)
-    measure(200, 500)
-    memory.ownLimitBytes = 150 * MIB
-    measure(100, 390)
-    expect(memory.ownLimitBytes).toBe(150 * MIB)
-  })
-
-  it('stays if clients have borrowed nothing', () => {
-    const { memory, measure, admit } = setUp()
-    admit(200)
-    measure(200, 500)
-    expect(memory.ownLimitBytes).toBe(268 * MIB)
-  })
 })
