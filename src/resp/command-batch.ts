@@ -36,6 +36,14 @@ export class WriteSlot implements ReplySlot {
   }
 }
 
+/** The slot outlives its batch until the log is synced, so it must not refer to the batch. */
+function slotFor(writer: ReplyWriter, reply: ChangeReply): WriteSlot {
+  const slot: WriteSlot = new WriteSlot(writer, (replies, { results = [] }) => {
+    for (let at = 0; at < slot.commands; at++) reply(replies, results[at])
+  })
+  return slot
+}
+
 export class CommandBatch {
   readonly slot: WriteSlot
   readonly reply: ChangeReply
@@ -46,9 +54,7 @@ export class CommandBatch {
   readonly #wholeKeys = new Set<string>()
 
   constructor(writer: ReplyWriter, commandsMax: number, reply: ChangeReply) {
-    this.slot = new WriteSlot(writer, (replies, { results = [] }) => {
-      for (let at = 0; at < this.slot.commands; at++) reply(replies, results[at])
-    })
+    this.slot = slotFor(writer, reply)
     this.reply = reply
     this.#commandsMax = commandsMax
   }
@@ -62,7 +68,7 @@ export class CommandBatch {
     return this.#wholeKeys.has(key)
   }
 
-  /** Watchers must see every value of a key, so a batch changes a plain value or a counter only once. */
+  /** A batch changes a key only once: watchers must see each plain value, and each increment is checked for overflow. */
   accepts(change: Change): boolean {
     return !(isOfWholeKey(change) && this.changesWhole(change.key))
   }

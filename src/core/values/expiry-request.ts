@@ -19,7 +19,7 @@ export function encodeRequest(expiresAt: number | undefined): Uint8Array {
 
 /** The recorded request of a value. One whose time has passed by `nowMs` (Unix ms) no longer applies to anything. */
 export function recordedRequest(store: Store, key: string, nowMs: number): Expiry {
-  const entry = store.touchedCount === 0 ? undefined : store.stored(requestKeyOf(key))
+  const entry = store.touchedCount === 0 ? undefined : store.borrowStored(requestKeyOf(key))
   if (entry?.kind !== 'live' || !isMemo(entry)) return NO_EXPIRY
   const [expiresAt] = readNaturals(entry.value) ?? []
   return (expiresAt ?? NEVER_MS) > nowMs ? { askedAt: entry.time, expiresAt } : NO_EXPIRY

@@ -64,7 +64,7 @@ export class MergedValues {
       hasOlderMember,
       recordsRequests: () => !isLacked('requests'),
       seenOf: (origin) => state.coverage.versionVector.get(origin),
-      stored: (key) => state.store.borrowStored(key),
+      borrowStored: (key) => state.store.borrowStored(key),
     }
     this.rewriteCost = new RewriteCost(state.store, this, this.#node)
   }

@@ -32,7 +32,7 @@ export interface Writer {
     /** The time up to which the node has the writes of an origin. */
     seenOf(origin: string): number
     /** The entry of a key, even if a marker hides it. */
-    stored(key: string): Entry | undefined
+    borrowStored(key: string): Entry | undefined
   }
 }
 
@@ -155,7 +155,7 @@ export class Transaction {
   /** The rule `observed`: a concurrent request still applies. */
   removeSeenRequest(): void {
     const key = keys.requestKeyOf(this.key)
-    const stored = this.node.stored(key)
+    const stored = this.node.borrowStored(key)
     const hasRequest = this.#hasRequest ?? (stored !== undefined && isMemo(stored))
     if (hasRequest) this.#changes.push({ kind: 'removeVersion', key })
     this.#hasRequest = false
@@ -196,7 +196,7 @@ export class Transaction {
   #hiddenReset(key: string): ResetContext | undefined {
     const { markers } = this.stored
     if (markers.deleted.size === 0) return undefined
-    const entry = this.node.stored(key)
+    const entry = this.node.borrowStored(key)
     const isHidden = entry?.kind === 'live' && entry.expiresAt !== REMOVED && isDeleted(markers, entry)
     const context = isHidden ? decodeShard(entry.value).context : undefined
     return context && resetOf(context)

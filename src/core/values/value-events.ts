@@ -99,7 +99,7 @@ export class ValueEvents {
   #wasThere(key: string, expired: readonly Entry[]): boolean {
     const isCount = (entry: Entry): boolean =>
       entry.key !== key && keys.isShardKey(entry.key) && !keys.isMarker(entry.key)
-    if (!expired.every((one) => isCount(one) && this.#store.stored(one.key) !== undefined)) return true
+    if (!expired.every((one) => isCount(one) && this.#store.borrowStored(one.key) !== undefined)) return true
     const shardsOf = (element: string): readonly LiveEntry[] =>
       expired
         .filter((one) => keys.elementOf(one.key) === element)

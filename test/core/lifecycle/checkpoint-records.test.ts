@@ -9,7 +9,7 @@ import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { depth } from '../../support/depth.ts'
 import { cluster } from '../clusters.ts'
 import { absentMember, checkpointOf, entriesOf, keysOf, put, TINY_BACKLOG } from '../memory/short-memory.ts'
-import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, deliverUntilMerging, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const KEYS = keysOf('k', 8)
 /** Each record of a checkpoint has one key. */
@@ -198,8 +198,8 @@ describe('a frozen checkpoint', () => {
 
 describe('a checkpoint that begins during a pull', () => {
   /** Node a has staged the first pieces of b's overwrites. */
-  function pulling(): readonly [ReplicaBench, ReplicaBench] {
-    const [a, b] = cluster(['a', 'b'] as const, { replica: { ...SMALL_RECORDS, pieceWindow: 2 } })
+  function pulling(more = {}): readonly [ReplicaBench, ReplicaBench] {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { ...SMALL_RECORDS, pieceWindow: 2, ...more } })
     b.writeAll(KEYS.map((key) => put(key, 1)))
     runHeartbeats(1, a, b)
     unlinkAll(a, b)
@@ -221,6 +221,20 @@ describe('a checkpoint that begins during a pull', () => {
     reader.readUntil('vector')
     reader.read(count)
     deliverAll(a, b)
+    reader.read()
+    for (const log of [reader.folder, reader.mixed]) expect(entriesOf(replayed(a, log))).toEqual(entriesOf(b))
+  })
+
+  it.each([1, 2, 5])('is complete if it advances by %i records for each slice of the merge', (count) => {
+    const [a, b] = pulling({ sliceEntriesMax: 2 })
+    const reader = new Reader(a)
+    reader.readUntil('stage')
+    deliverUntilMerging(a, b)
+    expect(a.replica.store.isApplying).toBe(true)
+    while (a.replica.store.isApplying) {
+      reader.read(count)
+      a.step({ kind: 'backgroundWork' })
+    }
     reader.read()
     for (const log of [reader.folder, reader.mixed]) expect(entriesOf(replayed(a, log))).toEqual(entriesOf(b))
   })
