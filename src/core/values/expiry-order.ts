@@ -16,6 +16,8 @@ export interface Expiry {
 export const NO_EXPIRY: Expiry = { askedAt: 0, expiresAt: undefined }
 /** Represents "never" in a correction, which needs an odd number. */
 export const NEVER_MS: number = 2 ** 52 - 1
+/** By the rule `parity`, a correction differs from its request by up to this much. */
+export const CLOSE_MS = 1
 
 export function askedExpiry(ms: number): number {
   return ms - (ms % 2)
@@ -23,6 +25,10 @@ export function askedExpiry(ms: number): number {
 
 export function correctedExpiry(ms: number): number {
   return askedExpiry(ms) + 1
+}
+
+export function isCorrected(entry: EntryHead): boolean {
+  return entry.renews !== undefined && (entry.expiresAt ?? 0) % 2 === 1
 }
 
 export function expiryOf({ time, renews, expiresAt }: EntryHead): Expiry {

@@ -4,11 +4,13 @@
  * upkeep has given its expiry to all concurrent writes, so a value keeps no additional entry.
  */
 
-import { isMemo } from '../model/entry.ts'
+import { compareVersions, isMemo } from '../model/entry.ts'
 import { requestKeyOf } from '../model/hidden-key.ts'
 import { readNaturals, writeNaturals } from '../model/json-text.ts'
 import type { Store } from '../store/store.ts'
-import { type Expiry, NEVER_MS, NO_EXPIRY } from './expiry-order.ts'
+import { readCounter } from './counter.ts'
+import { CLOSE_MS, type Expiry, expiryOf, isCorrected, NEVER_MS, NO_EXPIRY } from './expiry-order.ts'
+import type { Value } from './value.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
@@ -19,8 +21,26 @@ export function encodeRequest(expiresAt: number | undefined): Uint8Array {
 
 /** The recorded request of a value. One whose time has passed by `nowMs` (Unix ms) no longer applies to anything. */
 export function recordedRequest(store: Store, key: string, nowMs: number): Expiry {
-  const entry = store.touchedCount === 0 ? undefined : store.borrowStored(requestKeyOf(key))
+  const entry = store.memoCount === 0 ? undefined : store.borrowStored(requestKeyOf(key))
   if (entry?.kind !== 'live' || !isMemo(entry)) return NO_EXPIRY
   const [expiresAt] = readNaturals(entry.value) ?? []
   return (expiresAt ?? NEVER_MS) > nowMs ? { askedAt: entry.time, expiresAt } : NO_EXPIRY
+}
+
+/**
+ * The rule `restart`: the expiry that a recreated counter has given to the leftovers of the deleted one, as a request
+ * from the time of that delete. Returns `otherwise` if there is none, or if all entries have that expiry anyway.
+ */
+export function expiryOfRestart(value: Value, otherwise: Expiry): Expiry {
+  const entries = value.element('')
+  // After a put or with markers, a reset need not be that of a delete.
+  const mayBeRestarted = entries.entry === undefined && value.markers.entries.length === 0
+  if (!mayBeRestarted || !entries.shards.some(isCorrected)) return otherwise
+  if (value.endsNear(otherwise.expiresAt ?? NEVER_MS, CLOSE_MS)) return otherwise
+  const { shards, resets, latest } = readCounter(entries)
+  const leftovers = shards.filter(({ run, shard }) => shard.at <= (resets.get(run)?.at ?? 0)).map(({ key }) => key)
+  const corrected = entries.shards.filter((entry) => isCorrected(entry) && leftovers.includes(entry.key))
+  const newest = corrected.sort(compareVersions).at(-1)
+  if (newest === undefined || resets.size === 0) return otherwise
+  return { askedAt: latest?.shard.context?.time ?? 0, expiresAt: expiryOf(newest).expiresAt }
 }

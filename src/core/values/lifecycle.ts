@@ -72,7 +72,7 @@ const WRITES: Readonly<Record<Life, Writes>> = {
   small: {
     join: nothing,
     expire: expireSmall,
-    clear: removeEachElement,
+    clear: clearSmall,
     replace: putAndRemove,
     mend: mendEachEntry,
   },
@@ -91,10 +91,18 @@ function nothing(): void {}
 
 /** The rule `renewal`: a value that has an index anyway gets a marker once clients renew its expiry. */
 function expireSmall(value: Transaction, expiresAt: number | undefined): void {
-  const isRenewal = value.expiresAt !== undefined && expiresAt !== undefined
-  const usesMarker = isRenewal && value.stored.size > LISTED_ROWS_MAX && !value.node.hasOlderMember()
-  if (usesMarker) expireByMarker(value, expiresAt)
+  if (expiresAt !== undefined && isRenewedByMarker(value)) expireByMarker(value, expiresAt)
   else expireEachEntry(value, expiresAt)
+}
+
+/** Another node may be renewing the expiry with a marker, which would otherwise apply to the next value. */
+function clearSmall(value: Transaction): void {
+  if (isRenewedByMarker(value)) hideAll(value)
+  else removeEachElement(value)
+}
+
+function isRenewedByMarker({ expiresAt, stored, node }: Transaction): boolean {
+  return expiresAt !== undefined && stored.size > LISTED_ROWS_MAX && !node.hasOlderMember()
 }
 
 /** The rule `hiding`: one marker hides the entries that this node has seen. */

@@ -76,7 +76,7 @@ export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Marke
   if (entries.length === 0) return NO_MARKERS
   const isDelete = ({ key }: LiveEntry): boolean => elementOf(key) === DELETE_MARKER
   const deletes = entries.filter(isDelete).map(decodeMarker)
-  const expiries = entries.filter((entry) => !isDelete(entry) && runOf(entry.key) !== ALARM).map(decodeMarker)
+  const expiries = entries.filter(isExpiryMarker).map(decodeMarker)
   const deletedAt = Math.max(0, ...deletes.map((marker) => marker.deletedAt))
   const expiry = effectiveExpiry(expiries, deletedAt)
   const ended = expiry !== undefined && (expiry.expiresAt ?? NEVER_MS) <= nowMs ? expiry : undefined
@@ -95,6 +95,15 @@ export function readMarkers(entries: readonly LiveEntry[], nowMs: number): Marke
     end,
     hidingId: `${end.at || ''}${[...deleted].sort()}`,
   }
+}
+
+/** The expiry markers whose author had not seen the latest delete. */
+export function ignoredMarkers({ entries, deletedAt }: Markers): readonly LiveEntry[] {
+  return entries.filter((entry) => isExpiryMarker(entry) && decodeMarker(entry).deletedAt < deletedAt)
+}
+
+function isExpiryMarker({ key }: LiveEntry): boolean {
+  return elementOf(key) !== DELETE_MARKER && runOf(key) !== ALARM
 }
 
 /** The rule `ending`: ignores markers whose author had not seen the latest delete. They would expire the next value. */

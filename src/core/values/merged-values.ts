@@ -20,8 +20,8 @@ import { readCounter } from './counter.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
 import { KeyCount } from './key-count.ts'
-import { add, deleteAll, expire, put, set } from './operations.ts'
-import { leaveEmptyShard, removeElement } from './removals.ts'
+import { add, deleteAll, expire, isCounter, put, remove, set, setKeepingExpiry } from './operations.ts'
+import { leaveEmptyShard } from './removals.ts'
 import { RewriteCost } from './rewrite-cost.ts'
 import type { Families } from './rows/families.ts'
 import { ValueIndexes } from './rows/value-indexes.ts'
@@ -140,9 +140,11 @@ function applyChange(value: Transaction, change: Change, usesMarker: boolean): C
   if (change.kind === 'add' || change.kind === 'putElement') checkType(value, change.element)
   if (change.kind === 'add') return add(value, change.element, change.by, expiryAfter(value, change.ttlMs))
   if (change.kind === 'putElement') return put(value, change.element, change.value)
-  if (change.kind === 'removeElement') return removeElement(value, change.element)
+  if (change.kind === 'removeElement') return remove(value, change.element)
   const wasThere = value.exists
-  if (change.kind === 'put') set(value, change.value, expiryAfter(value, change.ttlMs), usesMarker)
+  if (change.kind === 'put' && change.keepsExpiry === true && isCounter(value))
+    setKeepingExpiry(value, change.value, usesMarker)
+  else if (change.kind === 'put') set(value, change.value, expiryAfter(value, change.ttlMs), usesMarker)
   else if (change.kind === 'delete') deleteAll(value, usesMarker)
   else expire(value, expiryAfter(value, change.ttlMs))
   return wasThere

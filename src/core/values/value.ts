@@ -32,6 +32,8 @@ export interface Value {
   expiringElements(): Iterable<string>
   /** Whether every internal entry expires within `distanceMs` of `endMs`. */
   endsNear(endMs: number, distanceMs: number): boolean
+  /** Whether this origin has written an element before this time, and the current markers did not hide it. */
+  hasSurvivorBefore(version: Version): boolean
   /** The number of elements of a type. A plain value or a counter is one. */
   count(type: ValueType): number
   /** Equivalent to `count(type) > 0`, but faster. */

@@ -48,9 +48,10 @@ export function ttlLeft({ shared }: RespSession, { expiresAt }: LiveEntry): numb
   return expiresAt === undefined ? undefined : Math.max(1, msLeft(expiresAt, shared.api.reads.nowMs()))
 }
 
-/** The options with which a put keeps the expiry of the current value. Only an agreed write can keep it exactly. */
+/** The options with which a put keeps the expiry of the current value. A plain value gets the time that is left. */
 export function sameExpiry(session: RespSession, current: LiveEntry | undefined): Pick<Put, 'ttlMs' | 'keepsExpiry'> {
-  return session.draft === undefined ? { ttlMs: current && ttlLeft(session, current) } : { keepsExpiry: true }
+  if (session.draft !== undefined) return { keepsExpiry: true }
+  return current === undefined ? {} : { ttlMs: ttlLeft(session, current), keepsExpiry: true }
 }
 
 function expiring(unit: string, name: string): CommandDefinition {

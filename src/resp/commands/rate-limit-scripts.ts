@@ -107,7 +107,7 @@ function consume(session: RespSession, arg: Buffer, args: Args): void {
     return
   }
   const ttlMs = (entry && ttlLeft(session, entry)) ?? (windowMs || undefined)
-  const mark: Change = { kind: 'put', key, value: copyOf(Buffer.from(String(total))), ttlMs }
+  const mark: Change = { kind: 'put', key, value: copyOf(Buffer.from(String(total))), ttlMs, keepsExpiry: true }
   // The addition stays, because a key that has only been set could not be incremented at the memory limit.
   replyCount(session, arg, [...changes, mark], Math.min(total, limit + points))
 }

@@ -11,6 +11,7 @@ export const add = (element = '', ttlMs?: number): Change => ({ kind: 'add', key
 export const put = (element: string): Change => ({ kind: 'putElement', key, element, value: ONE })
 export const remove = (element: string): Change => ({ kind: 'removeElement', key, element })
 export const set = (ttlMs?: number): Change => ({ kind: 'put', key, value: ONE, ttlMs })
+export const SET_KEEPING: Change = { kind: 'put', key, value: ONE, ttlMs: 20_000, keepsExpiry: true }
 export const touch = (ttlMs?: number): Change => ({ kind: 'touch', key, ttlMs })
 export const DELETE: Change = { kind: 'delete', key }
 export const fill = (count: number): Change[] => Array.from({ length: count }, (_, at) => put(`f${at}`))

@@ -1,4 +1,7 @@
-/** The rule `together`: three nodes make random concurrent calls, and end with the expiry that the model chooses. */
+/**
+ * The rule `together`: three nodes make random concurrent calls, and end with the expiry that the model chooses.
+ * Examples cover calls that are concurrent with the end of a value, which the model leaves open.
+ */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -11,7 +14,7 @@ import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
 import { depth } from '../../support/depth.ts'
 import { cluster, contentHash, runAlone } from '../clusters.ts'
 import { deliverAll, linkAll, type ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
-import { add, DELETE, expectEnd, fill, key, put, remove, set, touch } from './expiry-changes.ts'
+import { add, DELETE, expectEnd, fill, key, put, remove, SET_KEEPING, set, touch } from './expiry-changes.ts'
 
 /** Longer than any test. Two of them are close together, and one is odd. */
 const ttl = fc.constantFrom(200_000, 200_501, 900_000, undefined)
@@ -19,6 +22,7 @@ const counterChange = fc.oneof(
   { weight: 6, arbitrary: ttl.map((ms) => add('', ms)) },
   { weight: 3, arbitrary: ttl.map(touch) },
   { weight: 2, arbitrary: ttl.map(set) },
+  fc.constant(SET_KEEPING),
   fc.constant(DELETE),
 )
 
@@ -59,6 +63,8 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const seen = new Map(versionVector.toEntries())
   const before = latestWrites.get(node.origin)
   const isPlain = node.value(key).size === 0
+  const isCounter = node.value(key).hasShards && node.value(key).type === 'plain'
+  if (change === SET_KEEPING && !isCounter) return undefined
   node.change(change)
   const version = { origin: node.origin, time: latestWrites.get(node.origin) }
   if (version.time === before) return undefined
@@ -68,7 +74,9 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   return { time, role, version, seen, endMs }
 }
 
-function roleOf({ kind }: Change, isPlain: boolean): Call['role'] {
+function roleOf(change: Change, isPlain: boolean): Call['role'] {
+  const { kind } = change
+  if (change === SET_KEEPING) return 'change'
   if (kind === 'touch') return isPlain ? 'plainTouch' : 'touch'
   return kind === 'put' ? 'put' : 'change'
 }
@@ -111,5 +119,77 @@ describe.each([
       if (request !== undefined && nodes[0].value(key).type !== undefined) expectEnd(nodes, request.endMs)
     })
     fc.assert(property, { numRuns: depth(10, 3_000, { ci: 80 }) })
+  })
+})
+
+describe('concurrent calls', () => {
+  type Calls = readonly (readonly Change[])[]
+
+  /** Node c makes the calls `first`, which all nodes receive. Then a and b take turns with `calls`, 10 ms apart. */
+  function expectTtl(first: Calls, calls: Calls, ttlMs: number): void {
+    const nodes = cluster(['a', 'b', 'c'] as const)
+    const [a, b, c] = nodes
+    for (const changes of first) c.change(...changes)
+    runHeartbeats(8, ...nodes)
+    let endMs = NEVER_MS
+    for (const [turn, changes] of calls.entries()) {
+      for (const node of nodes) node.advance(10)
+      const node = turn % 2 === 0 ? a : b
+      for (const change of changes) node.change(change)
+      if (changes.some((change) => 'ttlMs' in change && change.ttlMs === ttlMs)) endMs = node.wallMs + ttlMs
+    }
+    runHeartbeats(12, ...nodes)
+    expect(a.value(key).type).toBeDefined()
+    expectEnd(nodes, endMs)
+  }
+
+  describe.each([
+    ['a listed map', [[...fill(3), touch(30_000)]]],
+    ['a map with an index', [[...fill(100), touch(30_000)]]],
+    ['a renewed map', [[...fill(100), touch(30_000)], [touch(30_000)]]],
+    ['a large map', [[...fill(300), touch(30_000)]]],
+  ])('on %s', (_, first) => {
+    const hit = [put('fy'), touch(60_000)]
+    const again = [DELETE, put('fx'), touch(900_000)]
+    it.each([
+      ['a field that survives an earlier delete expires', [[DELETE], hit], 60_000],
+      ['a field that survives a later delete expires', [hit, [DELETE]], 60_000],
+      ['a later request wins over that of a new value', [again, hit], 60_000],
+      ['an earlier request loses to that of a new value', [hit, again], 900_000],
+      ['a later delete cancels a request', [[touch(60_000)], [DELETE, put('fx')]], NEVER_MS],
+    ])('%s', (_, calls, ttlMs) => expectTtl(first, calls, ttlMs))
+  })
+
+  it('cancel a request by a later removal of the last element', () => {
+    expectTtl([[put('f0')]], [[touch(60_000)], [remove('f0'), put('f1')]], NEVER_MS)
+  })
+
+  it.each([
+    ['a longer window', [[add()], [DELETE, add('', 900_000)]], 900_000],
+    ['no window', [[add()], [DELETE, add()]], NEVER_MS],
+    [
+      'a window, after an earlier request',
+      [
+        [add(), touch(60_000)],
+        [DELETE, add('', 900_000)],
+      ],
+      900_000,
+    ],
+  ])('keep the expiry of a counter that is recreated with %s', (_, calls, ttlMs) => {
+    expectTtl([[add('', 20_000)]], calls, ttlMs)
+  })
+
+  it.each([
+    ['a concurrent touch', [[touch(900_000)], [SET_KEEPING]]],
+    [
+      'a concurrent put',
+      [
+        [set(900_000), add()],
+        [add(), SET_KEEPING],
+      ],
+    ],
+    ['the put that it replaces', [[set(900_000), SET_KEEPING], [add()]]],
+  ])('do not let a put that keeps the expiry undo %s', (_, calls) => {
+    expectTtl([[set(20_000), add()]], calls, 900_000)
   })
 })

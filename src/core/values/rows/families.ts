@@ -32,6 +32,7 @@ const OBJECT_BYTES = 2_500
 /** The store's overhead per row, excluding the key and value. */
 export const STORED_ROW_BYTES = 70
 const SHARD = '+'.charCodeAt(0)
+const REQUEST = 'x'.charCodeAt(0)
 const MARKER_LETTERS: readonly number[] = ['d'.charCodeAt(0), 'e'.charCodeAt(0)]
 const NO_NAME = new Uint8Array(0)
 
@@ -215,6 +216,7 @@ export class Families implements RowObserver {
       return
     }
     this.hasEverHeld = true
+    if (!isListed && was !== 'living' && is !== 'living' && this.#skipRequest(row, is)) return
     const staysLiving = was === 'living' && is === 'living'
     const isRenewed = staysLiving && this.#hasOnlyNewBytes(row)
     if (is !== 'empty' && !(isRenewed && this.#needsNoUpkeep(row))) this.changedRows.add(row)
@@ -226,6 +228,19 @@ export class Families implements RowObserver {
     const family = number >= FIRST_OBJECT ? this.#objectOf(number) : this.#changeList(number, row, is)
     if (family !== undefined) this.#changeObject(family, row, was, is, isRenewed)
     if (was === 'living' && is === 'empty') this.#markSelected()
+  }
+
+  /**
+   * The record of a request is found by its key, and changes no count. A list with living rows therefore omits it, and
+   * is only marked for the upkeep. Returns whether that applies to this row.
+   */
+  #skipRequest(row: number, is: RowState): boolean {
+    if (this.#letterAt(row, 0) !== REQUEST) return false
+    this.#table.selectOwnerOf(row)
+    const number = this.#table.find()
+    const livingRow = number >= FIRST_OBJECT ? NO_ROW : this.firstLivingOf(number)
+    if (livingRow !== NO_ROW && is !== 'empty') this.changedRows.add(livingRow)
+    return livingRow !== NO_ROW
   }
 
   /** The plain entry at the key of a merged value is a part of that value. */

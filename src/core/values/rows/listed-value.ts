@@ -12,7 +12,7 @@ import { isKeyAt } from '../../store/table/key-bytes.ts'
 import { type Collection, ListedCollection } from '../collection.ts'
 import { type Content, contentOf, type ElementEntries, isThere } from '../counter.ts'
 import { type Expiry, expiryOf, expiryOfPlain, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
-import { recordedRequest } from '../expiry-request.ts'
+import { expiryOfRestart, recordedRequest } from '../expiry-request.ts'
 import { isUpkeep, type Markers, NO_MARKERS } from '../markers.ts'
 import { laterOf, latestElementOf, typeByCounts, type Value } from '../value.ts'
 import { type Families, NO_ROW } from './families.ts'
@@ -100,7 +100,7 @@ export class ListedValue implements Value {
       const mayWin = records.isTouchAt(row) || records.expiryAt(row) < (winner.expiresAt ?? NEVER_MS)
       if (mayWin) winner = winningExpiry(winner, expiryOf(records.headAt(row)))
     }
-    return winner
+    return winningExpiry(winner, expiryOfRestart(this, winner))
   }
 
   get version(): Version | undefined {
@@ -142,6 +142,11 @@ export class ListedValue implements Value {
   endsNear(endMs: number, distanceMs: number): boolean {
     const { records } = this.#store
     return this.#rows.every((row) => Math.abs(Math.min(records.expiryAt(row), NEVER_MS) - endMs) <= distanceMs)
+  }
+
+  /** A list has no markers to survive. */
+  hasSurvivorBefore(): boolean {
+    return false
   }
 
   count(type: keys.ValueType): number {

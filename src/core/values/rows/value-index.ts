@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../../errors.ts'
-import { type Entry, isExpired, type LiveEntry, type Version } from '../../model/entry.ts'
+import { type Entry, isExpired, type LiveEntry, type Version, valueVersionOf } from '../../model/entry.ts'
 import * as keys from '../../model/hidden-key.ts'
 import type { OriginId } from '../../model/origin.ts'
 import { compareRows, compareRowWith } from '../../store/indexes/key-sort.ts'
@@ -16,7 +16,7 @@ import type { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Collection } from '../collection.ts'
 import { contentOf, type ElementEntries, isThere, scoreOf } from '../counter.ts'
 import { type Expiry, expiryOf, expiryOfPlain, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
-import { recordedRequest } from '../expiry-request.ts'
+import { expiryOfRestart, recordedRequest } from '../expiry-request.ts'
 import { hides, isUpkeep, type Markers, readMarkers } from '../markers.ts'
 import { laterOf, latestElementOf, timeOfElement, typeByCounts, type Value } from '../value.ts'
 import { ElementIndex } from './element-index.ts'
@@ -57,6 +57,8 @@ export class ValueIndex implements Value {
   #runs: readonly string[] = []
   /** Whether a named element has ever had a shard. The empty element is excluded, because any removal gives it one. */
   #hasCountedElements = false
+  /** For each origin, the HLC of its oldest write of an element that the markers have left visible. */
+  #survivors: Map<OriginId, number> | undefined
   /** The rows that the index has still to read. */
   #unread: Iterator<number> | undefined
   #nowMs: number
@@ -154,6 +156,7 @@ export class ValueIndex implements Value {
     this.#forgetLatest(element)
     if (element === '') this.#isCounted = undefined
     else if (isShard) this.#hasCountedElements = true
+    if (element !== '' && entry !== undefined) this.#noteSurvivor(entry)
     // A field or a member of a set that is written again keeps its place.
     const isWrittenAgain = isRenewed && !isShard && entry !== undefined
     const keepsPlace = isWrittenAgain && type !== 'ranking'
@@ -197,7 +200,8 @@ export class ValueIndex implements Value {
     const isLatestDue = plain !== undefined && (latest.expiresAt ?? NEVER_MS) > this.#nowMs
     const marked = isLatestDue ? latest : pending
     const request = recordedRequest(this.#store, this.key, this.#nowMs)
-    return [marked, request, expiryOfPlain(plain)].reduce(winningExpiry, this.#expiries.winner)
+    const winner = [marked, request, expiryOfPlain(plain)].reduce(winningExpiry, this.#expiries.winner)
+    return winningExpiry(winner, expiryOfRestart(this, winner))
   }
 
   get version(): Version | undefined {
@@ -229,6 +233,10 @@ export class ValueIndex implements Value {
   endsNear(endMs: number, distanceMs: number): boolean {
     const haveAllAnExpiry = endMs === NEVER_MS || this.#expiries.size === this.size
     return haveAllAnExpiry && this.#expiries.areAllNear(endMs, distanceMs)
+  }
+
+  hasSurvivorBefore({ origin, time }: Version): boolean {
+    return (this.#survivors?.get(origin) ?? time) < time
   }
 
   count(type: keys.ValueType): number {
@@ -280,6 +288,13 @@ export class ValueIndex implements Value {
     const order = this.#orderOf(type) ?? new ElementIndex(type, this.#store.records, this.prefix, this.#sources.scores)
     if (!this.#orders.includes(order)) this.#orders = [...this.#orders, order]
     order.place(row, representative, type === 'ranking' && content !== undefined ? scoreOf(content) : 0, isRenewed)
+  }
+
+  #noteSurvivor(entry: LiveEntry): void {
+    if (this.markers.hidingId === '') return
+    const { origin, time } = valueVersionOf(entry)
+    this.#survivors ??= new Map()
+    this.#survivors.set(origin, Math.min(time, this.#survivors.get(origin) ?? time))
   }
 
   #addShard(row: number, run: string): void {
