@@ -7,7 +7,10 @@ import { HOST_DEFAULTS, type QueueLimits } from '../host/host-options.ts'
 const MIB = 2 ** 20
 /** The buffers of peer links: pushes to all members, and pull responses for one that is catching up. */
 const LINK_BYTES = 12 * MIB
-/** The usual size of the retry records, the recent deletes and the shared JSON. Anything more uses the room of idle queues. */
+/**
+ * The usual size of the retry records, the recent deletes and the shared JSON. An evicting cache needs 13 MiB more for its
+ * deletes. That fits, because `footprintBytes` includes at least as much dead space that a crowded store gives up.
+ */
 const CACHE_BYTES = 7 * MIB
 
 /** The bounds of queues and garbage are multiples of this unit. */

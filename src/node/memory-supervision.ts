@@ -45,7 +45,7 @@ export function superviseMemory(
   const backstop = ownsProcess
     ? new MemoryBackstop({ ...measures, storeBytes, engine: engineMemory(), budget, timers: systemTimers, logger })
     : undefined
-  const parts = { ...measures, host, budget, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
+  const parts = { ...measures, host, budget, logger, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
   const resize = (bytes: number): void => {
     availableBytes = bytes
     const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, bytes)
@@ -92,7 +92,7 @@ export function watchPressure(
     // Scheduled first, because an application may survive an exception, such as one from its logger.
     cancel = systemTimers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
     relieveIfDue(false)
-    pressure.rebalance()
+    pressure.rebalance(systemClock.monoMs())
   }
   // One turn of the event loop can move hundreds of megabytes, so a timer alone would come too late.
   budget.onTraffic = () => relieveIfDue(true)

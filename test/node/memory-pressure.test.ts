@@ -30,18 +30,24 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   const pressure = new MemoryPressure({
     availableBytes: () => available * MIB,
     residentBytes: () => residentBytes,
-    host: { memory, setCrowded },
+    host: {
+      memory,
+      isRunning: true,
+      setCrowded,
+      setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
+    },
     garbage: { limitTo: ignore, freeReleasedChunks: ignore },
     sockets: { chargedBytes, queuedBytes: () => queues },
     backstop: { check: checkBackstop },
     budget,
+    logger,
   })
   const measure = (used: number, resident: number | undefined): void => {
     memory.usedBytes = used * MIB
     residentBytes = resident && resident * MIB
     nowMs += 10_000
     pressure.relieve(nowMs)
-    pressure.rebalance()
+    pressure.rebalance(nowMs)
   }
   /** Returns the admitted clients. The later ones have had more traffic. */
   const admit = (length: number, fixedBytes = CONNECTION_BYTES): ConnectionAccount[] => {
@@ -63,6 +69,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   return {
     countSocketReads,
     budget,
+    memory,
     queues,
     measure,
     admit,
@@ -206,4 +213,49 @@ it('the checks continue after one has thrown', ({ onTestFinished }) => {
   nowMs += 1_000
   budget.onTraffic?.()
   expect(relieve).toHaveBeenLastCalledWith(nowMs, true)
+})
+
+describe('the memory limit', () => {
+  it.each([0, 30, 150])('falls only by the %i MiB that former clients have left behind', (retained) => {
+    const { memory, measure, admit } = setUp()
+    const clients = admit(5_000, TLS_CLIENT_BYTES)
+    measure(0, 300)
+    for (const client of clients) client.close()
+    measure(0, 70 + retained)
+    measure(100, 500)
+    expect(memory.ownLimitBytes).toBe((268 - retained) * MIB)
+  })
+
+  it('returns as soon as clients may borrow again', () => {
+    const { memory, measure, admit } = setUp()
+    admit(5_000, TLS_CLIENT_BYTES)
+    measure(200, 500)
+    measure(200, 460)
+    expect(memory.ownLimitBytes).toBe(268 * MIB)
+  })
+
+  it('falls while the process keeps the memory of previous clients', () => {
+    const { memory, measure, admit } = setUp()
+    admit(5_000, TLS_CLIENT_BYTES)
+    measure(200, 500)
+    expect(memory.ownLimitBytes).toBe(200 * MIB)
+    measure(100, 390)
+    expect(memory.ownLimitBytes).toBe(268 * MIB)
+  })
+
+  it('keeps a value that an operator has set meanwhile', () => {
+    const { memory, measure, admit } = setUp()
+    admit(5_000, TLS_CLIENT_BYTES)
+    measure(200, 500)
+    memory.ownLimitBytes = 150 * MIB
+    measure(100, 390)
+    expect(memory.ownLimitBytes).toBe(150 * MIB)
+  })
+
+  it('stays if clients have borrowed nothing', () => {
+    const { memory, measure, admit } = setUp()
+    admit(200)
+    measure(200, 500)
+    expect(memory.ownLimitBytes).toBe(268 * MIB)
+  })
 })

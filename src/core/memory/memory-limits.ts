@@ -41,6 +41,8 @@ export class MemoryLimits {
   #defaultBytes: number | undefined
   /** Whether `raise` has replaced the default limit. */
   #isRaised = false
+  /** The limit that a temporary one has replaced. */
+  #lastingBytes: number | undefined
   #loggedOwn: OwnNote = { bytes: 0, isRaised: false }
   /** The latest announcement of each other node. It applies only while its run is the member's current one. */
   readonly #announced = new Map<string, MemoryLimit>()
@@ -118,19 +120,27 @@ export class MemoryLimits {
   setOwn(bytes: number): void {
     this.#defaultBytes = undefined
     this.#isRaised = false
+    this.#lastingBytes = undefined
     this.#announce(bytes)
   }
 
   /** The container has a new size. A limit that an operator has chosen stays, and only a clear reduction ends a raised one. */
   setDefault(bytes: number): void {
     if (this.#defaultBytes === undefined) return
-    const isBelowRaised = this.#isRaised && bytes < this.ownBytes
+    const isBelowRaised = this.#isRaised && bytes < (this.#lastingBytes ?? this.ownBytes)
     if (isBelowRaised && bytes >= SAME_SHARE * this.#defaultBytes) return
     this.#defaultBytes = bytes
     this.#isRaised = false
+    this.#lastingBytes = undefined
     this.#membershipVersion = -1
     if (this.isHeldBack) this.#heldBackBytes = bytes
     else this.#announce(bytes)
+  }
+
+  /** The node adapts its limit to memory pressure. The log keeps the previous one, on which the next start depends. */
+  setTemporary(bytes: number): void {
+    this.#lastingBytes ??= this.ownBytes
+    this.#announce(bytes)
   }
 
   #announce(bytes: number): void {
@@ -194,8 +204,8 @@ export class MemoryLimits {
 
   #logOwn(): void {
     const { run, effects } = this.#context
-    const bytes = this.ownBytes
-    const applies = bytes === this.#appliedOwnBytes && !run.isJoining
+    const bytes = this.#lastingBytes ?? this.ownBytes
+    const applies = this.ownBytes === this.#appliedOwnBytes && !run.isJoining
     const isLogged = bytes === this.#loggedOwn.bytes && this.#isRaised === this.#loggedOwn.isRaised
     if (!applies || isLogged) return
     this.#loggedOwn = { bytes, isRaised: this.#isRaised }

@@ -115,6 +115,16 @@ describe('a default limit below the data', () => {
     }
   })
 
+  it('is raised again after memory pressure has lowered it', () => {
+    const upgraded = restart(pairWith({}).b, SMALL_DEFAULT)
+    runHeartbeats(3, upgraded)
+    upgraded.step({ kind: 'setMemoryLimit', bytes: 50_000, isTemporary: true })
+    runHeartbeats(3, upgraded)
+    const again = restart(upgraded, SMALL_DEFAULT, checkpointOf(upgraded))
+    runHeartbeats(3, again)
+    expect(again.replica.memory.report.limitBytes).toBe(60_000)
+  })
+
   it.each([30_000, 60_000])('rises no further when a full node restarts (at least %i)', (raisedLimitBytesMin) => {
     const options = { ...SMALL_DEFAULT, raisedLimitBytesMin }
     const { a } = clusterWith({ a: {} })
