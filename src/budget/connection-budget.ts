@@ -27,6 +27,12 @@ const REASONS = {
   backstop: 'Disconnected a client, because the process is short of memory',
 } as const
 
+const REFUSALS = {
+  admit:
+    'Refused a client, because the node has reached its maximum of connections. More memory or a larger connectionBytesMax allows more',
+  backstop: 'Refused a client, because the process is short of memory. Give it more memory, or lower memoryBytesMax',
+} as const
+
 export interface ConnectionsReport {
   readonly clients: number
   readonly usedBytes: number
@@ -143,11 +149,13 @@ export class ConnectionBudget implements AccountOwner {
 
   /**
    * The rule `backstop`: disconnects this share of the clients, and at least one. The missing memory may be uncharged, so
-   * among the clients without large buffers, those with the most traffic are the likeliest to hold it.
+   * among the clients without large buffers, those with the most traffic are the likeliest to hold it. Health checks and
+   * the handshakes of peers stay open, because they are never admitted as clients.
    */
   disconnectLargest(share: number): void {
-    for (const account of this.#accounts) account.measure()
-    const ranked = [...this.#accounts].map((account) => ({
+    const admitted = [...this.#accounts].filter(({ isAdmitted }) => isAdmitted)
+    for (const account of admitted) account.measure()
+    const ranked = admitted.map((account) => ({
       account,
       largeBytes: account.heldBytes > SMALL_BYTES ? account.heldBytes : 0,
       trafficBytes: account.transferredBytes,
@@ -162,10 +170,8 @@ export class ConnectionBudget implements AccountOwner {
   noteRefusal(): void {
     this.#refused++
     if (!Number.isInteger(Math.log2(this.#refused))) return
-    this.#options.logger.warn(
-      { clients: this.clients.count, refused: this.#refused },
-      'Refused a client, because the node has reached its maximum of connections. More memory or a larger connectionBytesMax allows more',
-    )
+    const text = this.clients.isRefusing ? REFUSALS.backstop : REFUSALS.admit
+    this.#options.logger.warn({ clients: this.clients.count, refused: this.#refused }, text)
   }
 
   changed(hasGrown: boolean): void {

@@ -196,7 +196,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   counter(
     'hearsay_clients_refused_total',
-    'Clients that were refused because the node had its maximum of connections.',
+    'Clients that were refused because the node had its maximum of connections, or was short of memory.',
     ({ activity }) => activity.connections?.refused,
   ),
   gauge('hearsay_watches', 'Open watches at this node.', ({ activity }) => activity.watches),

@@ -39,11 +39,6 @@ export function ownBytesMax(availableBytes: number): number {
   return runtimeBytes(availableBytes) + queueBytes
 }
 
-/** The memory for entries of this size, with the dead space that the store tolerates at present. */
-export function withDeadSpace(entryBytes: number, limitBytes: number): number {
-  return entryBytes / (1 - deadShareMaxAt(entryBytes / limitBytes))
-}
-
 /** An upper bound on the memory for entries of this size, including dead space. It is monotonic in `entryBytes`. */
 export function footprintBytes(entryBytes: number, limitBytes: number): number {
   const roomyBytes = Math.min(entryBytes / (1 - deadShareMaxAt(0)), limitBytes)

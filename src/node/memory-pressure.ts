@@ -41,7 +41,7 @@ export interface PressureParts {
   readonly budget: ConnectionBudget
   readonly garbage: Pick<BufferGarbage, 'limitTo' | 'freeReleasedChunks'>
   readonly sockets: SocketBuffers
-  /** An embedded node has none, because its heap belongs to the application. */
+  /** There is none under Bun, or in an embedded node, whose heap belongs to the application. */
   readonly backstop: Pick<MemoryBackstop, 'check'> | undefined
   readonly logger: Pick<Logger, 'info' | 'warn'>
 }

@@ -14,7 +14,7 @@ import { memoryBounds, residentBytes } from '../platform/memory.ts'
 import { returnFreedMemory } from '../platform/memory-return.ts'
 import { socketBuffers } from '../platform/socket-buffers.ts'
 import { disablePages, largeChunkListeners } from '../platform/system-pages.ts'
-import { queueLimits, withDeadSpace } from './container-fit.ts'
+import { queueLimits } from './container-fit.ts'
 import { warnIfLimitDoesNotFit } from './limit-warning.ts'
 import { MemoryBackstop } from './memory-backstop.ts'
 import { MemoryPressure } from './memory-pressure.ts'
@@ -39,12 +39,13 @@ export function superviseMemory(
   let { availableBytes } = container.initialSize
   const measures = { availableBytes: () => availableBytes, residentBytes }
   const storeBytes = (): number => {
-    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY } = host.memory
-    return withDeadSpace(usedBytes + transferBytes, limitBytes)
+    const { usedBytes, transferBytes } = host.memory
+    return usedBytes + transferBytes + host.deadBytes
   }
-  const backstop = ownsProcess
-    ? new MemoryBackstop({ ...measures, storeBytes, engine: engineMemory(), budget, timers: systemTimers, logger })
-    : undefined
+  const engine = ownsProcess ? engineMemory() : undefined
+  const backstop =
+    engine &&
+    new MemoryBackstop({ ...measures, storeBytes, engine, budget, clock: systemClock, timers: systemTimers, logger })
   const parts = { ...measures, host, budget, logger, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
   const resize = (bytes: number): void => {
     availableBytes = bytes

@@ -2,9 +2,10 @@
 
 import { getHeapStatistics } from 'node:v8'
 import { collectGarbageNow, PAUSED_HEAP_BYTES_MAX, requestGarbageCollection } from './garbage-collector.ts'
+import { livePageBytes } from './system-pages.ts'
 
-/** From Node.js 26 on, V8's figure omits WebAssembly memory. A store consists of such memory up to this size. */
-const OMITTED_STORE_BYTES_MAX = Number.parseInt(process.versions.node, 10) >= 26 ? 2 ** 30 : 0
+/** From Node.js 26 on, V8's figure omits WebAssembly memory. Deno does too, and reports such a version. */
+const OMITS_PAGES = Number.parseInt(process.versions.node, 10) >= 26
 
 export interface EngineMemory {
   /** V8 ends the process when its heap reaches this size. */
@@ -15,13 +16,16 @@ export interface EngineMemory {
   collect(done: () => void): void
 }
 
-export function engineMemory(): EngineMemory {
+/** Returns `undefined` under Bun, whose heap includes the buffers, and whose heap limit is only a multiple of its size. */
+export function engineMemory(): EngineMemory | undefined {
+  if ('bun' in process.versions) return undefined
   const collections = new FinalizationRegistry<() => void>((done) => done())
   return {
     heapLimitBytes: getHeapStatistics().heap_size_limit,
     usage(storeBytes) {
       const { used_heap_size: heapBytes, external_memory: countedBytes } = getHeapStatistics()
-      const omittedBytes = storeBytes < OMITTED_STORE_BYTES_MAX ? storeBytes : 0
+      // Pages beyond the size of the store may be free already, because their finalizers run only in a later turn.
+      const omittedBytes = OMITS_PAGES ? Math.min(livePageBytes(), storeBytes) : 0
       return { heapBytes, bufferBytes: countedBytes + omittedBytes }
     },
     collect(done) {

@@ -24,6 +24,10 @@ declare const WebAssembly: {
 let isDisabled = typeof WebAssembly === 'undefined'
 let allocationsUntilProbe = 0
 let allocatedBytes = 0
+let liveBytes = 0
+const collectedPages = new FinalizationRegistry<number>((bytes) => {
+  liveBytes -= bytes
+})
 
 /**
  * Called before any store of the process allocates a large chunk. Compaction can replace many chunks within one step, and
@@ -46,19 +50,32 @@ export function allocatedPageBytes(): number {
   return allocatedBytes
 }
 
+/** The size of the chunks that are WebAssembly memory. It falls only in the turn after their collection. */
+export function livePageBytes(): number {
+  return liveBytes
+}
+
 /** Returns a zeroed buffer of at least this size. It is an ordinary one under `--jitless`, or if addresses are scarce. */
 function allocatePages(bytes: number): ArrayBuffer {
   allocatedBytes += bytes
-  return allocateUncountedPages(bytes)
+  const pages = pagesIfAvailable(bytes)
+  if (pages === undefined) return new ArrayBuffer(bytes)
+  liveBytes += pages.byteLength
+  collectedPages.register(pages, pages.byteLength)
+  return pages
 }
 
 /** For a buffer that is never written, and so takes no memory. */
 export function allocateUncountedPages(bytes: number): ArrayBuffer {
-  if (isDisabled) return new ArrayBuffer(bytes)
+  return pagesIfAvailable(bytes) ?? new ArrayBuffer(bytes)
+}
+
+function pagesIfAvailable(bytes: number): ArrayBuffer | undefined {
+  if (isDisabled) return undefined
   if (allocationsUntilProbe === 0) probeAddresses()
   allocationsUntilProbe--
   // After a failed probe, this allocation makes V8 collect the memories of the probe.
-  return newMemory(Math.ceil(bytes / PAGE_BYTES)) ?? new ArrayBuffer(bytes)
+  return newMemory(Math.ceil(bytes / PAGE_BYTES))
 }
 
 /** No system call reveals the size of the address space. Empty memories cost only addresses, until they are collected. */

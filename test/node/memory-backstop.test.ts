@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { CONNECTION_BYTES } from '../../src/budget/budget-size.ts'
 import { ConnectionBudget } from '../../src/budget/connection-budget.ts'
-import { DISCONNECT_PAUSE_MS, MemoryBackstop, REFUSAL_MS, REFUSALS } from '../../src/node/memory-backstop.ts'
+import { COLLECTION_PAUSE_MS, DISCONNECT_PAUSE_MS, MemoryBackstop, REFUSAL_MS } from '../../src/node/memory-backstop.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 const MIB = 2 ** 20
@@ -29,11 +29,12 @@ function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
     storeBytes: () => store * MIB,
     engine: { heapLimitBytes: 256 * MIB, usage, collect },
     budget,
+    clock: time,
     timers: time,
     logger,
   })
   /** `uncharged`: the buffers that the client keeps without the knowledge of the budget. */
-  const connect = ({ uncharged = 0, unsent = 0, received = 0 } = {}) => {
+  const connect = ({ uncharged = 0, unsent = 0, received = 0, isClient = true } = {}) => {
     memory.buffers += uncharged
     const account = budget.open({
       remote: '',
@@ -47,6 +48,7 @@ function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
         memory.buffers -= uncharged
       },
     })
+    if (isClient) account.admit()
     return account
   }
   const crowd = (length: number, figures = {}) => Array.from({ length }, () => connect(figures))
@@ -55,7 +57,14 @@ function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
     backstop.check(370 * MIB, true)
     await time.advance(10 * DISCONNECT_PAUSE_MS)
   }
-  return { time, backstop, budget, memory, usage, collect, warn, connect, crowd, checkCritical }
+  /** Takes all three steps, with memory that keeps growing and that no disconnect frees. */
+  const outgrowSteps = (): void => {
+    for (const buffers of [120, 130, 140]) {
+      memory.buffers = buffers
+      backstop.check(370 * MIB, true)
+    }
+  }
+  return { outgrowSteps, time, backstop, budget, memory, usage, collect, warn, connect, crowd, checkCritical }
 }
 
 it('measures nothing while the process is small', () => {
@@ -65,7 +74,7 @@ it('measures nothing while the process is small', () => {
 })
 
 it('collects no garbage while the container has room', () => {
-  const { backstop, collect } = setUp({ garbage: 100 })
+  const { backstop, collect } = setUp({ garbage: 120 })
   backstop.check(340 * MIB, false)
   expect(collect).not.toHaveBeenCalled()
 })
@@ -74,6 +83,7 @@ it.each([
   ['the store', { store: 300 }],
   ['garbage', { garbage: 120 }],
   ['memory that the allocator keeps', { store: 20, buffers: 120 }],
+  ['full caches and queues', { heap: 62, buffers: 60 }],
 ])('disconnects nobody because of %s', async (_, figures) => {
   const { budget, crowd, checkCritical } = setUp(figures)
   crowd(8)
@@ -81,8 +91,31 @@ it.each([
   expect(budget.report.disconnected).toBe(0)
 })
 
+it('disconnects nobody because of a full budget beside full caches and queues', async () => {
+  const { budget, crowd, checkCritical } = setUp({ heap: 62, buffers: 60 + 30 })
+  for (const client of crowd(30, { unsent: 1 })) client.update()
+  await checkCritical()
+  expect(budget.report.disconnected).toBe(0)
+})
+
+it('pauses its collections after a false alarm, unless buffers grow', async () => {
+  const { time, backstop, memory, collect } = setUp({ buffers: 110, garbage: 20 })
+  backstop.check(370 * MIB, true)
+  memory.heap += 16
+  backstop.check(370 * MIB, true)
+  expect(collect).toHaveBeenCalledTimes(1)
+  memory.heap -= 16
+  memory.garbage = 16
+  backstop.check(370 * MIB, true)
+  expect(collect).toHaveBeenCalledTimes(2)
+  await time.advance(COLLECTION_PAUSE_MS)
+  memory.heap += 16
+  backstop.check(370 * MIB, true)
+  expect(collect).toHaveBeenCalledTimes(3)
+})
+
 it('collects garbage again only when memory has grown', async () => {
-  const { memory, collect, checkCritical } = setUp({ buffers: 84, garbage: 20 })
+  const { memory, collect, checkCritical } = setUp({ buffers: 110, garbage: 20 })
   await checkCritical()
   memory.garbage = 4
   await checkCritical()
@@ -96,7 +129,7 @@ describe('when memory is short', () => {
   ])('disconnects the client with %s', async (_, figures) => {
     const { crowd, connect, checkCritical } = setUp()
     const others = crowd(6, { received: 10 })
-    const culprit = connect({ uncharged: 100, ...figures })
+    const culprit = connect({ uncharged: 120, ...figures })
     await checkCritical()
     expect(culprit.isClosed).toBe(true)
     expect(others.filter(({ isClosed }) => isClosed)).toEqual([])
@@ -104,13 +137,13 @@ describe('when memory is short', () => {
 
   it('continues until enough is free, and counts the clients', async () => {
     const { budget, crowd, checkCritical } = setUp()
-    crowd(120, { uncharged: 1 })
+    crowd(160, { uncharged: 1 })
     await checkCritical()
-    expect(budget.report.disconnectedByBackstop).toBe(30 + 45)
+    expect(budget.report.disconnectedByBackstop).toBe(40 + 60)
   })
 
   it('continues within one turn if memory keeps growing', () => {
-    const { backstop, budget, memory, crowd } = setUp({ buffers: 100 })
+    const { backstop, budget, memory, crowd } = setUp({ buffers: 120 })
     crowd(8)
     backstop.check(370 * MIB, true)
     backstop.check(370 * MIB, true)
@@ -139,28 +172,59 @@ describe('when memory is short', () => {
     expect(client.isClosed).toBe(false)
   })
 
-  it('refuses new clients until the commands of disconnected ones have ended', async () => {
-    const { time, memory, connect, checkCritical } = setUp({ buffers: 100 })
-    await checkCritical()
-    expect(connect().admit()).toBe(false)
+  it('refuses new clients until the commands of disconnected ones have ended', () => {
+    const { backstop, memory, connect, outgrowSteps } = setUp()
+    outgrowSteps()
+    expect(connect().isAdmitted).toBe(false)
     memory.buffers = 0
-    await time.advance(REFUSAL_MS)
-    expect(connect().admit()).toBe(true)
+    backstop.check(300 * MIB, false)
+    expect(connect().isAdmitted).toBe(true)
   })
 
-  it('warns and keeps serving if disconnecting all clients has not helped, until memory grows again', async () => {
-    const { time, memory, warn, crowd, connect, checkCritical } = setUp({ heap: 110 })
+  it('admits clients again after a deadline, even if a collection never ends', async () => {
+    const { time, collect, connect, outgrowSteps } = setUp()
+    outgrowSteps()
+    collect.mockImplementation(ignore)
+    await time.advance(REFUSAL_MS)
+    expect(connect().isAdmitted).toBe(true)
+  })
+
+  it('logs the reason for a refusal', () => {
+    const { budget, warn, outgrowSteps } = setUp()
+    outgrowSteps()
+    budget.noteRefusal()
+    expect(warn).toHaveBeenLastCalledWith(expect.anything(), expect.stringMatching(/^Refused.*short of memory/))
+  })
+
+  it('closes neither health checks nor the handshakes of peers', () => {
+    const { connect, outgrowSteps } = setUp()
+    const probe = connect({ isClient: false })
+    outgrowSteps()
+    expect(probe.isClosed).toBe(false)
+  })
+
+  it('warns and stops after a step that has not helped, until memory grows further', async () => {
+    const { budget, memory, warn, crowd, checkCritical } = setUp({ buffers: 120 })
     crowd(8)
     await checkCritical()
-    await time.advance(REFUSALS * REFUSAL_MS)
     expect(warn).toHaveBeenLastCalledWith(expect.anything(), expect.stringContaining('has not helped'))
-    const client = connect()
-    expect(client.admit()).toBe(true)
-    memory.garbage = 20
+    for (const buffers of [80, 120, 80, 124]) {
+      memory.buffers = buffers
+      await checkCritical()
+    }
+    expect(budget.report.disconnected).toBe(2)
+    memory.buffers = 135
     await checkCritical()
-    expect(client.isClosed).toBe(false)
-    memory.buffers += 20
-    await checkCritical()
-    expect(client.isClosed).toBe(true)
+    expect(budget.report.disconnected).toBe(2 + 3)
+  })
+
+  it('begins with the first step again after memory has returned to normal', async () => {
+    const { budget, memory, crowd, checkCritical } = setUp()
+    crowd(16)
+    for (const buffers of [120, 20, 120]) {
+      memory.buffers = buffers
+      await checkCritical()
+    }
+    expect(budget.report.disconnected).toBe(4 + 3)
   })
 })

@@ -86,6 +86,11 @@ export class EntryRecords extends RecordReader {
     return 4 * (usedWords - deadWords - this.#retiredWords) + this.#longValueBytes
   }
 
+  /** The bytes of replaced records that still occupy their chunks. */
+  get deadBytes(): number {
+    return 4 * (this.#chunks.deadWords + this.#retiredWords)
+  }
+
   /** Adds an entry and returns its row. */
   add(entry: EntrySource): number {
     const row = this.#freeRows.pop() ?? this.#rows++
