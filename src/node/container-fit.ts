@@ -7,7 +7,10 @@ import { HOST_DEFAULTS, type QueueLimits } from '../host/host-options.ts'
 const MIB = 2 ** 20
 /** The buffers of peer links: pushes to all members, and pull responses for one that is catching up. */
 const LINK_BYTES = 12 * MIB
-/** The usual size of the retry records, the recent deletes and the shared JSON. Anything more uses the room of idle queues. */
+/**
+ * The usual size of the retry records, the recent deletes and the shared JSON. An evicting cache needs 13 MiB more for its
+ * deletes. That fits, because `footprintBytes` includes at least as much dead space that a crowded store gives up.
+ */
 const CACHE_BYTES = 7 * MIB
 
 /** The bounds of queues and garbage are multiples of this unit. */
@@ -34,11 +37,6 @@ function runtimeBytes(availableBytes: number): number {
 export function ownBytesMax(availableBytes: number): number {
   const queueBytes = Object.values(queueLimits(availableBytes)).reduce((sum, bytes) => sum + bytes, LINK_BYTES)
   return runtimeBytes(availableBytes) + queueBytes
-}
-
-/** The memory for entries of this size, with the dead space that the store tolerates at present. */
-export function withDeadSpace(entryBytes: number, limitBytes: number): number {
-  return entryBytes / (1 - deadShareMaxAt(entryBytes / limitBytes))
 }
 
 /** An upper bound on the memory for entries of this size, including dead space. It is monotonic in `entryBytes`. */

@@ -14,7 +14,7 @@ import { memoryBounds, residentBytes } from '../platform/memory.ts'
 import { returnFreedMemory } from '../platform/memory-return.ts'
 import { socketBuffers } from '../platform/socket-buffers.ts'
 import { disablePages, largeChunkListeners } from '../platform/system-pages.ts'
-import { queueLimits, withDeadSpace } from './container-fit.ts'
+import { queueLimits } from './container-fit.ts'
 import { warnIfLimitDoesNotFit } from './limit-warning.ts'
 import { MemoryBackstop } from './memory-backstop.ts'
 import { MemoryPressure } from './memory-pressure.ts'
@@ -39,13 +39,14 @@ export function superviseMemory(
   let { availableBytes } = container.initialSize
   const measures = { availableBytes: () => availableBytes, residentBytes }
   const storeBytes = (): number => {
-    const { usedBytes, transferBytes, limitBytes = Number.POSITIVE_INFINITY } = host.memory
-    return withDeadSpace(usedBytes + transferBytes, limitBytes)
+    const { usedBytes, transferBytes } = host.memory
+    return usedBytes + transferBytes + host.deadBytes
   }
-  const backstop = ownsProcess
-    ? new MemoryBackstop({ ...measures, storeBytes, engine: engineMemory(), budget, timers: systemTimers, logger })
-    : undefined
-  const parts = { ...measures, host, budget, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
+  const engine = ownsProcess ? engineMemory() : undefined
+  const backstop =
+    engine &&
+    new MemoryBackstop({ ...measures, storeBytes, engine, budget, clock: systemClock, timers: systemTimers, logger })
+  const parts = { ...measures, host, budget, logger, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
   const resize = (bytes: number): void => {
     availableBytes = bytes
     const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, bytes)
@@ -92,7 +93,7 @@ export function watchPressure(
     // Scheduled first, because an application may survive an exception, such as one from its logger.
     cancel = systemTimers.after(isBusy ? BUSY_INTERVAL_MS : CHECK_INTERVAL_MS, check)
     relieveIfDue(false)
-    pressure.rebalance()
+    pressure.rebalance(systemClock.monoMs())
   }
   // One turn of the event loop can move hundreds of megabytes, so a timer alone would come too late.
   budget.onTraffic = () => relieveIfDue(true)
