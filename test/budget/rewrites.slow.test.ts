@@ -112,8 +112,10 @@ describe('many small sets', () => {
 
   it('count towards the limit of the transaction that creates them', async () => {
     const { client, largestTurn } = await start()
-    const expiries = KEYS.map(() => ['expire', 'new', 60])
-    const replies = await client.multi([['sadd', 'new', ...MEMBERS], ...expiries]).exec()
+    // A set with more members would be renewed by a marker, without rewriting them.
+    const members = MEMBERS.slice(0, 60)
+    const expiries = Array.from({ length: 320 }, () => ['expire', 'new', 60])
+    const replies = await client.multi([['sadd', 'new', ...members], ...expiries]).exec()
     expect(replies?.at(-1)?.[0]?.message).toMatch(/change them in parts/)
     expect(largestTurn()).toBeLessThan(12_000)
     expect(await client.multi(expiries.slice(0, 1)).exec()).toEqual([[null, 1]])
