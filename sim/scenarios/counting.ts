@@ -85,3 +85,24 @@ export const counting: StoryFamily = {
     return { ...plan, ...(isForgetting && { forgetAfterMs: FORGET_AFTER_MS }), core, steps }
   },
 }
+
+const SHORT = { nodes: 3, seconds: 20, opsPerSecond: 1, faults: ['partition', 'crash', 'pause', 'reset', 'hold'] }
+const SHORT_EVERY_MS = 300
+
+/** Several of these runs cost as much as one of `counting`. */
+export const expiringValues: StoryFamily = {
+  name: 'expiring-values',
+  text: 'Clients set, renew and increment merged values on all nodes. The most recently requested expiry applies to the whole value.',
+  draw(seed) {
+    const plan = drawPlan({ ...SHORT, seed })
+    const world = new World(seed)
+    const clients = clientNames(SHORT.nodes)
+    const steps = [
+      ...plan.steps.filter(({ atMs }) => atMs >= FORMED_MS),
+      ...drawValueOperations(world.rng('merged values'), clients, plan.lengthMs, SHORT_EVERY_MS, drawAnyTarget),
+      ...drawBlocks(world.rng('blocks'), clients, plan.lengthMs),
+    ]
+    const markers = seed % 2 === 0 ? {} : { smallValueEntriesMax: seed % 4 }
+    return { ...plan, ...markers, steps: steps.sort(byTime) }
+  },
+}

@@ -11,7 +11,7 @@ it('refuses an agreed read whose key changes whenever its reply waits', () => {
   const fail = vi.fn()
   const reads = new AgreedReads({
     api: {
-      reads: { get: nextEntry } as never,
+      reads: { borrow: nextEntry } as never,
       readAgreed: (_key, _withinMs, done) => {
         hasRoom = false
         done(undefined, nextEntry())
