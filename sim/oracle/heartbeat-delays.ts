@@ -4,7 +4,7 @@
  */
 
 import { CLOCK_DRIFT_MAX } from '../../src/core/membership/heartbeat-ages.ts'
-import type { OriginId } from '../../src/core/model/origin.ts'
+import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Heartbeat, Message } from '../../src/core/protocol/message.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { getOrInsert } from '../get-or-insert.ts'
@@ -58,11 +58,19 @@ export class HeartbeatDelays {
   }
 
   /**
-   * By how much `node` may underestimate the age of the last heartbeat that `run` made before the true time `beforeMs`.
-   * This is the delay of the fastest heartbeat since either clock was last disturbed, plus the time that the node's
+   * By how much `node` may underestimate the age of a write that the member `name` accepted at the true time `beforeMs`.
+   * After a restart of the member, the node may still rely on a heartbeat of the previous run.
+   */
+  unmeasurableMs(node: SimNode, name: string, beforeMs: number, nowMs: number): number {
+    const runs = [...((node.host && this.#arrivals.get(node.host)?.keys()) ?? [])].filter((run) => nameOf(run) === name)
+    return Math.max(0, ...runs.map((run) => this.#unmeasurableOfRunMs(node, run, beforeMs, nowMs)))
+  }
+
+  /**
+   * The same for the last heartbeat that `run` made before `beforeMs`. This is the delay of the fastest heartbeat since either clock was last disturbed, plus the time that the node's
    * monotonic clock has lost since.
    */
-  unmeasurableMs({ host, clock }: SimNode, run: OriginId, beforeMs: number, nowMs: number): number {
+  #unmeasurableOfRunMs({ host, clock }: SimNode, run: OriginId, beforeMs: number, nowMs: number): number {
     const arrivals = (host && this.#arrivals.get(host)?.get(run)) ?? []
     const earlier = arrivals.filter(({ departure }) => departure.atMs <= beforeMs)
     const last = earlier.at(-1)

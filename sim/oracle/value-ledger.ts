@@ -40,7 +40,7 @@ export interface MadeOperation extends ExpiryCall, Pick<ValueOperation, 'how' | 
    */
   readonly begins: boolean
   readonly followsEnd: boolean
-  /** The slowest clock of a running node at that moment, Unix ms. */
+  /** The slowest clock of any node at that moment, Unix ms. A stopped node will start with its machine's. */
   readonly slowestClockMs: number
   /** The slowest wall clock of those nodes. Unlike hybrid clocks, wall clocks do not follow the timestamps of peers. */
   readonly slowestWallMs: number

@@ -157,15 +157,14 @@ export class ValueCalls {
   #before(node: SimNode, replica: Replica, { key, how }: ValueOperation): Before {
     const { versionVector, latestWrites } = replica.coverage
     const value = this.#ending.has(key) ? freshIndex(replica, key, node.readMs()) : undefined
-    const running = this.#nodes.filter(({ host }) => host !== undefined)
     return {
       seen: new Map(versionVector.toEntries()),
       seenAhead: entriesAhead(replica, key),
       latest: new Map(latestWrites.toEntries()),
       begins: value?.type === undefined,
       followsEnd: (value?.markers.end.at ?? 0) > 0,
-      slowestClockMs: Math.min(...running.map((one) => one.readMs())),
-      slowestWallMs: Math.min(...running.map((one) => one.now().wallMs)),
+      slowestClockMs: Math.min(...this.#nodes.map((one) => (one.host === undefined ? one.now().wallMs : one.readMs()))),
+      slowestWallMs: Math.min(...this.#nodes.map((one) => one.now().wallMs)),
       found: value !== undefined && how === 'expire' ? elementEntriesOf(value) : [],
       isPlain: value?.size === 0,
     }

@@ -54,12 +54,12 @@ export const slowNode: Scenario = {
 /** A node whose clock is set back must not use a timestamp twice. */
 export const clockJump: Scenario = {
   name: 'clock-jump',
-  text: 'Clocks jump ahead and back, and their nodes ignore that. One node starts alone with a clock that is ten years ahead, and no other clock follows it. All nodes hold the same entries afterwards.',
+  text: 'Clocks jump ahead and back, and their nodes ignore that. One node believes a clock that is ten years ahead, and no other clock follows it. All nodes hold the same entries afterwards.',
   nodes: 5,
   seconds: 40,
   faults: [
     { kind: 'clockJump', atMs: 5_000, forMs: 4_000, node: 'n2', offMs: 80_000 },
-    { kind: 'clockJump', atMs: 15_000, forMs: 3_000, node: 'n3', offMs: 10 * 365 * 86_400_000, start: 'alone' },
+    { kind: 'clockJump', atMs: 15_000, forMs: 1_000, node: 'n3', offMs: 10 * 365 * 86_400_000, isBelieved: true },
     { kind: 'clockJump', atMs: 20_000, forMs: 8_000, node: 'n4', offMs: -3_600_000 },
     { kind: 'skew', atMs: 25_000, forMs: 10_000, node: 'n5', offMs: 15_000 },
   ],

@@ -5,6 +5,7 @@
  */
 
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
+import { aheadByOf } from '../../../src/core/model/origin.ts'
 import type { Heartbeat } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -38,11 +39,11 @@ export class BelievedClocks extends SceneChecker implements Checker {
     'a node does not believe a wrong clock that the members contradict, and no hybrid clock is ahead of all clocks that were believed'
   readonly handles: Handles = { inputs: ['tick', 'message', 'linkUp', 'resetClock'] }
   readonly #processes = new WeakMap<object, Process>()
-  /** Node → how far ahead the time in its log may be, because an earlier process believed a wrong clock. */
-  readonly #loggedLeadMs = new Map<SimNode, number>()
+  /** Node → the greatest lead that it had believed before this step. Its log and its peers may still have that time. */
+  readonly #formerLeadMs = new Map<SimNode, number>()
 
   crashed(node: SimNode): void {
-    this.#loggedLeadMs.set(node, node.clock.aheadMostMs)
+    this.#formerLeadMs.set(node, node.clock.aheadMostMs)
   }
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
@@ -60,15 +61,16 @@ export class BelievedClocks extends SceneChecker implements Checker {
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
       if (!isOrdered) this.#checkTime(node, process, offMs)
       process.offMs = offMs
+      this.#formerLeadMs.set(node, node.clock.aheadMostMs)
     }
     if (input.kind === 'message') noteHeard(process, input.from, input.message.heartbeat, world.nowMs)
     else if (input.kind === 'linkUp') noteHeard(process, input.peer, input.heartbeat, world.nowMs)
   }
 
   sample(): void {
-    const { world, machines, wasAnyClockFarAhead } = this.scene
+    const { world, machines, ledger } = this.scene
     // A write that replaces an entry from the future is stamped with an offset, which can put it ahead of every clock.
-    if (wasAnyClockFarAhead) return
+    if ([...ledger.writes.keys()].some((origin) => aheadByOf(origin) > 0)) return
     for (const { node } of serving(this.scene.nodes)) {
       const leadMs = Math.round(node.readMs() - SIM_EPOCH_MS - world.nowMs)
       const believedMs = Math.max(...machines.map(({ clock }) => clock.aheadMostMs))
@@ -100,7 +102,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
     const others = this.scene.nodes.filter((other) => other !== node)
     const closedTimes = [...(node.host?.replica.members.values() ?? [])].map(({ heartbeat }) => heartbeat.closedTime)
     const reachedMs = Math.max(...others.map((other) => other.readMs()), ...closedTimes.map(unixMsFromHlc))
-    return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, this.#loggedLeadMs.get(node) ?? 0)
+    return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, this.#formerLeadMs.get(node) ?? 0)
   }
 
   #witnessesOf({ host, clock }: SimNode, { heard, resumedMs }: Process): readonly string[] {

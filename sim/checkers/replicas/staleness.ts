@@ -79,7 +79,7 @@ export class Staleness extends SceneChecker implements Checker {
       const acceptedMs = this.#acceptedMs.get(write) ?? world.nowMs
       const errorMs = world.nowMs - acceptedMs - stalenessMs - ROUNDING_MS
       if (errorMs <= 0) continue
-      const unmeasurableMs = this.#delays.unmeasurableMs(node, member.heartbeat.origin, acceptedMs, world.nowMs)
+      const unmeasurableMs = this.#delays.unmeasurableMs(node, member.name, acceptedMs, world.nowMs)
       if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
       if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, member.heartbeat.origin))) continue
       const ageMs = Math.round(world.nowMs - acceptedMs)

@@ -92,18 +92,25 @@ export class JumpFilter {
     if (this.#isDateReplaced) this.followMachine()
   }
 
-  /** The rule `tie`. Returns whether the node may admit clients, or should first hear more of its other members. */
-  finishStart(memberCount: number): boolean {
+  /** Whether a peer has contradicted the clock of a starting node, and other members may still decide. */
+  awaitsPeers(memberCount: number): boolean {
+    const { size } = this.#peerClocks
+    const isUndecided = this.#state.kind === 'starting' && size > 0 && size < memberCount && !this.#isOutvoted
+    return isUndecided && this.#runningMs < WAIT_MS
+  }
+
+  /** The rule `tie`. Called before the node admits its first client. */
+  finishStart(): void {
     this.#readClocks()
-    if (this.#state.kind !== 'starting') return true
-    const { high } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
-    const isOutvoted = high < this.#machineOffsetMs - CLOCK_TOLERANCE_MS
-    const mayBeOutvoted = this.#peerClocks.size > 0 && this.#peerClocks.size < memberCount
-    if (!isOutvoted && mayBeOutvoted && this.#runningMs < WAIT_MS) return false
-    if (isOutvoted) this.#state = { kind: 'ignoring' }
+    if (this.#state.kind !== 'starting') return
+    if (this.#isOutvoted) this.#state = { kind: 'ignoring' }
     else this.followMachine()
     this.#judge()
-    return true
+  }
+
+  get #isOutvoted(): boolean {
+    const { high } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
+    return high < this.#machineOffsetMs - CLOCK_TOLERANCE_MS
   }
 
   /** Called with the heartbeat of each hello and message, before the replica receives it. */

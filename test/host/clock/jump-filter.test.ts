@@ -83,7 +83,7 @@ function started(offMs: number, peers: Record<string, number>, loggedMs: number 
   machine.peers = peers
   machine.filter.start(loggedMs)
   machine.run(1)
-  machine.filter.finishStart(Object.keys(peers).length)
+  machine.filter.finishStart()
   return machine
 }
 
@@ -244,8 +244,8 @@ describe.each([
     const machine = new Machine(45_000)
     machine.peers = { a: 0 }
     machine.filter.start(loggedMs)
-    expect(machine.run(3).filter.finishStart(2)).toBe(false)
-    expect(machine.run(1).filter.finishStart(2)).toBe(true)
+    expect(machine.run(3).filter.awaitsPeers(2)).toBe(true)
+    expect(machine.run(1).filter.awaitsPeers(2)).toBe(false)
   })
 
   it('follows its machine if it is alone', () => {
