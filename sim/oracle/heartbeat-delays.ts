@@ -57,12 +57,17 @@ export class HeartbeatDelays {
       this.#recordArrival(host, heartbeat, nowMs, { receiverOffsetMs, isDirect: name === from })
   }
 
+  /** The runs of this name whose heartbeats have reached the node's process. */
+  runsHeard({ host }: SimNode, name: string): readonly OriginId[] {
+    return [...((host && this.#arrivals.get(host)?.keys()) ?? [])].filter((run) => nameOf(run) === name)
+  }
+
   /**
    * By how much `node` may underestimate the age of a write that the member `name` accepted at the true time `beforeMs`.
    * After a restart of the member, the node may still rely on a heartbeat of the previous run.
    */
   unmeasurableMs(node: SimNode, name: string, beforeMs: number, nowMs: number): number {
-    const runs = [...((node.host && this.#arrivals.get(node.host)?.keys()) ?? [])].filter((run) => nameOf(run) === name)
+    const runs = this.runsHeard(node, name)
     return Math.max(0, ...runs.map((run) => this.#unmeasurableOfRunMs(node, run, beforeMs, nowMs)))
   }
 

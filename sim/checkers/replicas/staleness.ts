@@ -81,7 +81,7 @@ export class Staleness extends SceneChecker implements Checker {
       if (errorMs <= 0) continue
       const unmeasurableMs = this.#delays.unmeasurableMs(node, member.name, acceptedMs, world.nowMs)
       if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
-      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, member.heartbeat.origin))) continue
+      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, node, member.heartbeat.origin))) continue
       const ageMs = Math.round(world.nowMs - acceptedMs)
       throw this.broken(
         `${node.name} reports a staleness of ${stalenessMs} ms, but lacks the write of ${write.key} that ${origin} accepted ${ageMs} ms ago`,
@@ -89,10 +89,11 @@ export class Staleness extends SceneChecker implements Checker {
     }
   }
 
-  /** Whether the heartbeats of `run` cannot account for a write of an earlier run of its name. */
-  #isUnknownToAuthor(write: Entry, run: string): boolean {
+  /** Whether the node relies on the heartbeats of another run of the author's name, which cannot account for the write. */
+  #isUnknownToAuthor(write: Entry, node: SimNode, run: string): boolean {
     const { ledger, duplicatedNames } = this.scene
-    return write.origin !== run && (ledger.wiped.hasStrayed(write) || duplicatedNames.has(nameOf(run)))
+    const knowsOtherRun = [run, ...this.#delays.runsHeard(node, nameOf(run))].some((one) => one !== write.origin)
+    return knowsOtherRun && (ledger.wiped.hasStrayed(write) || duplicatedNames.has(nameOf(run)))
   }
 
   #checkCalm(node: SimNode, stalenessMs: number | undefined): void {

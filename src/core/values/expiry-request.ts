@@ -4,7 +4,7 @@
  * upkeep has given its expiry to all concurrent writes, so a value keeps no additional entry.
  */
 
-import { compareVersions, isMemo } from '../model/entry.ts'
+import { compareVersions, type Entry, isMemo } from '../model/entry.ts'
 import { requestKeyOf } from '../model/hidden-key.ts'
 import { readNaturals, writeNaturals } from '../model/json-text.ts'
 import type { Store } from '../store/store.ts'
@@ -21,7 +21,11 @@ export function encodeRequest(expiresAt: number | undefined): Uint8Array {
 
 /** The recorded request of a value. One whose time has passed by `nowMs` (Unix ms) no longer applies to anything. */
 export function recordedRequest(store: Store, key: string, nowMs: number): Expiry {
-  const entry = store.memoCount === 0 ? undefined : store.borrowStored(requestKeyOf(key))
+  return store.memoCount === 0 ? NO_EXPIRY : requestIn(store.borrowStored(requestKeyOf(key)), nowMs)
+}
+
+/** The same for the entry under a request key. */
+export function requestIn(entry: Entry | undefined, nowMs: number): Expiry {
   if (entry?.kind !== 'live' || !isMemo(entry)) return NO_EXPIRY
   const [expiresAt] = readNaturals(entry.value) ?? []
   return (expiresAt ?? NEVER_MS) > nowMs ? { askedAt: entry.time, expiresAt } : NO_EXPIRY

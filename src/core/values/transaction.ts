@@ -4,14 +4,16 @@
  */
 
 import { invariant } from '../errors.ts'
-import { type Entry, isMemo, type LiveEntry, LONG_AGO_MS, liveEntry, REMOVED, valueVersionOf } from '../model/entry.ts'
+import { type Entry, type LiveEntry, LONG_AGO_MS, liveEntry, REMOVED, valueVersionOf } from '../model/entry.ts'
 import type { ComputedChange } from '../model/entry-change.ts'
 import * as keys from '../model/hidden-key.ts'
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { compareKeys } from '../model/key.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import { type Counter, type ElementEntries, isThere, type RunShard, resetOf } from './counter.ts'
 import { type CounterShard, decodeShard, encodeShard, type ResetContext } from './counter-shard.ts'
-import { encodeRequest } from './expiry-request.ts'
+import { NO_EXPIRY } from './expiry-order.ts'
+import { encodeRequest, requestIn } from './expiry-request.ts'
 import { type End, encodeMarker, isDeleted, type Marker, NO_END } from './markers.ts'
 import type { Value } from './value.ts'
 
@@ -152,11 +154,10 @@ export class Transaction {
     this.#hasRequest = change.kind === 'putUntil'
   }
 
-  /** The rule `observed`: a concurrent request still applies. */
+  /** The rule `observed`: a concurrent request still applies. One whose time has passed needs no removal. */
   removeSeenRequest(): void {
     const key = keys.requestKeyOf(this.key)
-    const stored = this.node.borrowStored(key)
-    const hasRequest = this.#hasRequest ?? (stored !== undefined && isMemo(stored))
+    const hasRequest = this.#hasRequest ?? requestIn(this.node.borrowStored(key), unixMsFromHlc(this.now)) !== NO_EXPIRY
     if (hasRequest) this.#changes.push({ kind: 'removeVersion', key })
     this.#hasRequest = false
   }
