@@ -11,13 +11,15 @@ import { runScenario } from '../../sim/scenarios/index.ts'
 
 /** The name of a file in `past-plans/` → what its run tests. */
 const TITLES: Readonly<Record<string, string>> = {
-  'collected-tombstone-of-transfer': 'I2: a full cache collects a tombstone of a transfer before an older value arrives',
+  'collected-tombstone-of-transfer':
+    'I2: a full cache collects a tombstone of a transfer before an older value arrives',
   'exhausted-nodes': 'I3: exhausted nodes give up the expired values that they keep for each other',
   'unexpired-at-new-member': 'I7: a reconciliation omits no value that has not expired by the clock of a new member',
   'collected-before-touch': 'I7: a full cache collects an expired value of a transfer before its touch arrives',
   'collected-during-exchange':
     'I7, I39: a tombstone is collected during an exchange, and a node stops right after a mirror has caught up',
-  'parts-collect-separately': 'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
+  'parts-collect-separately':
+    'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
   'pulls-from-every-peer': 'I13: a node of a large cluster starts and pulls from every peer',
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',

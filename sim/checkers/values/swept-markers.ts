@@ -81,7 +81,8 @@ export class SweptMarkers {
     if (nowMs - this.#finishedMs > AWAITED_MS_MAX) return true
     const removalMs = this.#removalsMs.get(value.key) ?? 0
     if (nowMs - this.#settledMs < SWEPT_MS || nowMs - removalMs < VISITED_MS) return false
-    return changedMsOf(value) <= node.readMs() - SWEPT_MS
+    // A node over its backlog budget removes hidden entries early, so the marker's last wait may outlast those removals.
+    return changedMsOf(value) <= node.readMs() - SWEPT_MS - VISITED_MS
   }
 
   /** Whether a clock that was ahead wrote the value, and true time is not yet `SWEPT_MS` past that write. */

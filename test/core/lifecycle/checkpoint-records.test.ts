@@ -9,7 +9,15 @@ import type { LogRecord } from '../../../src/core/protocol/log-record.ts'
 import { depth } from '../../support/depth.ts'
 import { cluster } from '../clusters.ts'
 import { absentMember, checkpointOf, entriesOf, keysOf, put, TINY_BACKLOG } from '../memory/short-memory.ts'
-import { deliverAll, deliverOnce, deliverUntilMerging, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
+import {
+  deliverAll,
+  deliverOnce,
+  deliverUntilMerging,
+  linkAll,
+  ReplicaBench,
+  runHeartbeats,
+  unlinkAll,
+} from '../replica-bench.ts'
 
 const KEYS = keysOf('k', 8)
 /** Each record of a checkpoint has one key. */
