@@ -95,7 +95,8 @@ export class JumpFilter {
   /** Whether a peer has contradicted the clock of a starting node, and other members may still decide. */
   awaitsPeers(memberCount: number): boolean {
     const { size } = this.#peerClocks
-    const isUndecided = this.#state.kind === 'starting' && size > 0 && size < memberCount && !this.#isOutvoted
+    const haveSomeAnswered = size > 0 && size < memberCount
+    const isUndecided = this.#state.kind === 'starting' && haveSomeAnswered && !this.#isOutvoted
     return isUndecided && this.#runningMs < WAIT_MS
   }
 

@@ -216,7 +216,8 @@ export class Families implements RowObserver {
       return
     }
     this.hasEverHeld = true
-    if (!isListed && was !== 'living' && is !== 'living' && this.#skipRequest(row, is)) return
+    const staysUnlisted = !isListed && was !== 'living' && is !== 'living'
+    if (staysUnlisted && this.#skipRequest(row, is)) return
     const staysLiving = was === 'living' && is === 'living'
     const isRenewed = staysLiving && this.#hasOnlyNewBytes(row)
     if (is !== 'empty' && !(isRenewed && this.#needsNoUpkeep(row))) this.changedRows.add(row)
