@@ -1,10 +1,12 @@
 /** Checks the memory of the answering nodes: their limit, their backlog, members that are out of sync, and the heap. */
 
-import { HEAP_SHARE_HIGH, type MemoryReport, type StatusReport } from '../core/protocol/report.ts'
+import type { MemoryReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
 import { count, listWords, namesOrCount, size } from './words.ts'
 
+/** Above this share of the heap limit, V8 spends much of its time on garbage collection. */
+export const HEAP_SHARE_HIGH = 0.85
 /** Above this share of the limit or of the backlog's budget, an operator should act. */
 export const MEMORY_SHARE_HIGH = 0.8
 /** Eviction keeps a node below this share of the limit, unless too few keys may be evicted. */

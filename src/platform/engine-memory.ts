@@ -16,12 +16,22 @@ export interface EngineMemory {
   collect(done: () => void): void
 }
 
+export function heapLimitBytes(): number {
+  return getHeapStatistics().heap_size_limit
+}
+
+/** The used share of the heap limit, 0 to 1. */
+export function heapShare(): number {
+  const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics()
+  return usedBytes / limitBytes
+}
+
 /** Returns `undefined` under Bun, whose heap includes the buffers, and whose heap limit is only a multiple of its size. */
 export function engineMemory(): EngineMemory | undefined {
   if ('bun' in process.versions) return undefined
   const collections = new FinalizationRegistry<() => void>((done) => done())
   return {
-    heapLimitBytes: getHeapStatistics().heap_size_limit,
+    heapLimitBytes: heapLimitBytes(),
     usage(storeBytes) {
       const { used_heap_size: heapBytes, external_memory: countedBytes } = getHeapStatistics()
       // Pages beyond the size of the store may be free already, because their finalizers run only in a later turn.

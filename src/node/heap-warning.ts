@@ -3,19 +3,13 @@
  * say what to do.
  */
 
-import { getHeapStatistics } from 'node:v8'
 import type { Logger, Timers } from '../core/ports.ts'
-import { HEAP_SHARE_HIGH } from '../core/protocol/report.ts'
+import { HEAP_SHARE_HIGH } from '../diagnosis/memory.ts'
+import { heapLimitBytes, heapShare } from '../platform/engine-memory.ts'
 
 const CHECK_INTERVAL_MS = 10_000
 /** The warning is repeated only after heap usage has dropped below this fraction. */
 const HEAP_SHARE_RELIEVED = 0.7
-
-/** The used share of the heap limit, 0 to 1. */
-export function heapShare(): number {
-  const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics()
-  return used / limit
-}
 
 /** Checks the heap every ten seconds until the returned function is called. */
 export function watchHeap(timers: Timers, logger: Logger, share: () => number = heapShare): () => void {
@@ -26,10 +20,7 @@ export function watchHeap(timers: Timers, logger: Logger, share: () => number = 
     if (used > HEAP_SHARE_HIGH && !isWarned) {
       const text =
         'The heap of this process is nearly full, and the process will crash if it fills up. Raise the limit: NODE_OPTIONS=--max-old-space-size=MIB'
-      logger.warn(
-        { usedPercent: Math.round(used * 100), limitMiB: Math.round(getHeapStatistics().heap_size_limit / 2 ** 20) },
-        text,
-      )
+      logger.warn({ usedPercent: Math.round(used * 100), limitMiB: Math.round(heapLimitBytes() / 2 ** 20) }, text)
     }
     isWarned = used > HEAP_SHARE_HIGH || (isWarned && used > HEAP_SHARE_RELIEVED)
     cancel = timers.after(CHECK_INTERVAL_MS, check)

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { Logger } from '../../src/core/ports.ts'
-import { watchHeap } from '../../src/platform/heap-watch.ts'
+import { watchHeap } from '../../src/node/heap-warning.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 it('warns when the heap is nearly full, and again only after usage has dropped', () => {
