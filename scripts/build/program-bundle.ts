@@ -44,9 +44,22 @@ function realTicksInWs(realTimersFile: string): Plugin {
   const realNextTick = `require(${JSON.stringify(realTimersFile)}).nextTick(`
   return {
     name: 'real-ticks-in-ws',
-    transform: (code, id) =>
-      basename(packageFolderOf(id) ?? '') === 'ws' ? code.replaceAll('process.nextTick(', () => realNextTick) : null,
+    transform: (code, id) => (isOfWs(id) ? code.replaceAll('process.nextTick(', () => realNextTick) : null),
   }
+}
+
+/** Makes the copy of ws find the functions of `wordMaskFile` where it looks for those of `node:http`. */
+function wordMasksInWs(wordMaskFile: string): Plugin {
+  const masks = `require(${JSON.stringify(wordMaskFile)})`
+  return {
+    name: 'word-masks-in-ws',
+    transform: (code, id) =>
+      isOfWs(id) && basename(id) === 'buffer-util.js' ? code.replace("require('http')", () => masks) : null,
+  }
+}
+
+function isOfWs(file: string): boolean {
+  return basename(packageFolderOf(file) ?? '') === 'ws'
 }
 
 /** `root` is the folder of the repository. */
@@ -75,7 +88,7 @@ async function bundleCommand(root: string): Promise<void> {
         // Node.js scans the text of each CommonJS file that a module imports. `require` spares the scan of all of ws.
         name: 'require-ws',
         resolveId: (source) => (source === 'ws' ? '\0ws' : null),
-        load: (id) => (id === '\0ws' ? REQUIRE_WS : null),
+        load: (id) => (id === '\0ws' ? requireWs(join(root, 'src/transport/word-mask.ts')) : null),
       },
       {
         // `yargs/helpers` imports all that the help needs. Without this, each command would load that for the parser.
@@ -132,6 +145,7 @@ async function bundleLibrary(root: string): Promise<void> {
     external: [...Object.keys(shared), PACKAGES_BUT_WS],
     transform: WITHOUT_WS_ADDONS,
     plugins: [
+      wordMasksInWs(join(root, 'src/transport/word-mask.ts')),
       IMPORT_BUILTINS,
       realTicksInWs(join(root, 'src/platform/real-timers.ts')),
       {
@@ -195,6 +209,7 @@ async function bundleCommonJs(root: string): Promise<void> {
     external: [PACKAGES_BUT_WS, 'socket.io-adapter'],
     transform: WITHOUT_WS_ADDONS,
     plugins: [
+      wordMasksInWs(join(root, 'dist/src/transport/word-mask.js')),
       realTicksInWs(join(root, 'dist/src/platform/real-timers.js')),
       {
         name: 'types',
@@ -264,11 +279,17 @@ function licenceIn(folder: string): string {
 
 /**
  * Loads ws by its path. For the name `ws`, Bun substitutes a module of its own, which does not read from the socket that
- * the node meters, and cannot dial with a secret.
+ * the node meters, and cannot dial with a secret. The command owns its process, so it may add the functions of
+ * `wordMaskFile` to `node:http`, where ws looks for them.
  */
-const REQUIRE_WS = `
+function requireWs(wordMaskFile: string): string {
+  return `
 import { createRequire } from 'node:module'
 import { dirname } from 'node:path'
+import { websocketMask, websocketUnmask } from ${JSON.stringify(wordMaskFile)}
 const load = createRequire(import.meta.url)
+const http = load('node:http')
+if (http.websocketMask === undefined) Object.assign(http, { websocketMask, websocketUnmask })
 export const { WebSocket, WebSocketServer } = load(dirname(load.resolve('ws/package.json')))
 `
+}
