@@ -18,6 +18,11 @@ export function queueUnitBytes(availableBytes: number): number {
   return Math.min(64 * MIB, Math.max(8 * MIB, Math.floor(availableBytes / 128)))
 }
 
+/** With this much free memory, no threshold of the process is near, and the 64 MiB of garbage that V8 tolerates are no concern. */
+export function plentifulBytes(availableBytes: number): number {
+  return Math.max(512 * MIB, 16 * queueUnitBytes(availableBytes))
+}
+
 export function queueLimits(availableBytes: number): QueueLimits {
   const unitBytes = queueUnitBytes(availableBytes)
   return {

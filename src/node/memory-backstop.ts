@@ -64,12 +64,10 @@ export class MemoryBackstop {
 
   /**
    * `isCritical`: the resident size nearly fills the container. That figure alone proves nothing, because it includes
-   * garbage and rarely falls. But while it is low, no shortage can begin.
+   * garbage and rarely falls.
    */
-  check(residentBytes: number, isCritical: boolean): void {
-    const { engine, clock } = this.#parts
-    const mayFillHeap = residentBytes > SHORT_SHARE * engine.heapLimitBytes
-    if (!isCritical && !mayFillHeap && this.#stepCount === 0) return
+  check(isCritical: boolean): void {
+    const { clock } = this.#parts
     const { heapBytes, otherBytes, usualBytes, isShort } = this.#measure(isCritical)
     // After a smaller dip, memory that is not the clients' would cost connections each time that it returns.
     if (otherBytes < usualBytes / 2) this.#endShortage()

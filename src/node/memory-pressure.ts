@@ -10,7 +10,7 @@ import { size } from '../diagnosis/words.ts'
 import type { BufferGarbage } from '../platform/buffer-garbage.ts'
 import { memoryBounds } from '../platform/memory.ts'
 import type { SocketBuffers } from '../platform/socket-buffers.ts'
-import { bytesForConnections, footprintBytes, queueUnitBytes } from './container-fit.ts'
+import { bytesForConnections, footprintBytes, plentifulBytes, queueUnitBytes } from './container-fit.ts'
 import type { MemoryBackstop } from './memory-backstop.ts'
 
 /** The free memory below which the process is crowded, tight or critical, in queue units. */
@@ -41,6 +41,8 @@ export interface PressureParts {
   readonly budget: ConnectionBudget
   readonly garbage: Pick<BufferGarbage, 'limitTo' | 'freeReleasedChunks'>
   readonly sockets: SocketBuffers
+  /** No application shares the heap with the node. */
+  readonly ownsProcess: boolean
   /** There is none under Bun, or in an embedded node, whose heap belongs to the application. */
   readonly backstop: Pick<MemoryBackstop, 'check'> | undefined
   readonly logger: Pick<Logger, 'info' | 'warn'>
@@ -69,17 +71,30 @@ export class MemoryPressure {
    * of a request.
    */
   relieve(nowMs: number, hasTraffic = true): void {
-    const { availableBytes, host, garbage, backstop } = this.#parts
-    const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
     const residentBytes = this.#parts.residentBytes()
     const socketBytes = this.#measureSocketsIfDue(nowMs, residentBytes, hasTraffic)
     const freeBytes = this.#freeBytesBeside(socketBytes, residentBytes)
+    if (!this.#leavesGarbageAlone(freeBytes)) this.#limitGarbage(freeBytes)
+    if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(freeBytes, nowMs)
+    this.#parts.backstop?.check(this.#isCritical(freeBytes))
+  }
+
+  /** Beside a small store, the garbage is the application's, and matters only once the process is crowded. */
+  #leavesGarbageAlone(freeBytes: number): boolean {
+    const { availableBytes, host, ownsProcess } = this.#parts
+    if (freeBytes >= plentifulBytes(availableBytes())) return true
+    const { usedBytes, transferBytes } = host.memory
+    const isMinorGuest = !ownsProcess && usedBytes + transferBytes < this.#unitBytes
+    return isMinorGuest && freeBytes >= CROWDED_UNITS * this.#unitBytes
+  }
+
+  #limitGarbage(freeBytes: number): void {
+    const { availableBytes, host, garbage } = this.#parts
+    const { usedBytes, transferBytes, ownLimitBytes = Number.POSITIVE_INFINITY } = host.memory
     const limitBytes = Math.min(ownLimitBytes, memoryBounds(undefined, availableBytes()).memoryBytesMax)
     const growthBytes = Math.max(0, footprintBytes(limitBytes, limitBytes) - usedBytes - transferBytes)
     const garbageBytesMax = Math.max(this.#unitBytes, GARBAGE_SHARE * (freeBytes - growthBytes))
     garbage.limitTo(garbageBytesMax, freeBytes < PAUSING_UNITS * this.#unitBytes)
-    if (this.#isCritical(freeBytes) && socketBytes > this.#unitBytes) this.#freeSockets(freeBytes, nowMs)
-    if (residentBytes !== undefined) backstop?.check(residentBytes, this.#isCritical(freeBytes))
   }
 
   /** Frees released chunks if the next one would bring the process close to its limit. It does not touch the host. */

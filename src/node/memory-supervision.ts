@@ -18,6 +18,7 @@ import { watchHeap } from './heap-warning.ts'
 import { warnIfLimitDoesNotFit } from './limit-warning.ts'
 import { MemoryBackstop } from './memory-backstop.ts'
 import { MemoryPressure } from './memory-pressure.ts'
+import { lazyResidentBytes } from './resident-size.ts'
 
 const CHECK_INTERVAL_MS = 100
 /** The interval while sockets are busy, or while the resident size changes by this much between two checks. */
@@ -37,7 +38,8 @@ export function superviseMemory(
 ): () => void {
   if (isAddressSpaceLimited()) disablePages()
   let { availableBytes } = container.initialSize
-  const measures = { availableBytes: () => availableBytes, residentBytes }
+  const exact = { availableBytes: () => availableBytes, residentBytes }
+  const measures = { ...exact, residentBytes: lazyResidentBytes(exact, systemClock) }
   const storeBytes = (): number => {
     const { usedBytes, transferBytes } = host.memory
     return usedBytes + transferBytes + host.deadBytes
@@ -46,7 +48,16 @@ export function superviseMemory(
   const backstop =
     engine &&
     new MemoryBackstop({ ...measures, storeBytes, engine, budget, clock: systemClock, timers: systemTimers, logger })
-  const parts = { ...measures, host, budget, logger, backstop, garbage: new BufferGarbage(), sockets: socketBuffers() }
+  const parts = {
+    ...measures,
+    host,
+    budget,
+    logger,
+    ownsProcess,
+    backstop,
+    garbage: new BufferGarbage(),
+    sockets: socketBuffers(),
+  }
   const resize = (bytes: number): void => {
     availableBytes = bytes
     const { memoryBytesMax, memoryCeilingBytes } = memoryBounds(undefined, bytes)
@@ -59,10 +70,11 @@ export function superviseMemory(
   const ends = [
     container.follow(systemTimers, resize),
     watchHeap(systemTimers, logger),
-    returnFreedMemory(systemTimers, () => host.memory.usedBytes + host.memory.transferBytes),
-    watchPressure(new MemoryPressure(parts), budget),
+    watchPressure(new MemoryPressure(parts), budget, measures.residentBytes),
     warnIfLimitDoesNotFit(systemTimers, logger, { ...measures, report: () => host.memory }),
   ]
+  // An application collects garbage by itself, and should not have to pause for memory that nobody needs.
+  if (ownsProcess) ends.push(returnFreedMemory(systemTimers, () => host.memory.usedBytes + host.memory.transferBytes))
   return () => {
     for (const end of ends) end()
   }
@@ -71,6 +83,7 @@ export function superviseMemory(
 export function watchPressure(
   pressure: Pick<MemoryPressure, keyof MemoryPressure>,
   budget: ConnectionBudget,
+  residentBytes: () => number | undefined,
 ): () => void {
   let dueMs = Number.NEGATIVE_INFINITY
   let formerBytes = 0

@@ -16,10 +16,10 @@ function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
   const logger = { debug: ignore, info: ignore, warn, error: ignore }
   const budget = new ConnectionBudget({ timers: time, logger })
   const memory = { heap, buffers, garbage }
-  const usage = vi.fn(() => ({
+  const usage = () => ({
     heapBytes: memory.heap * MIB,
     bufferBytes: (store + memory.buffers + memory.garbage) * MIB,
-  }))
+  })
   const collect = vi.fn((done: () => void) => {
     memory.garbage = 0
     done()
@@ -54,28 +54,22 @@ function setUp({ store = 200, heap = 20, buffers = 0, garbage = 0 } = {}) {
   const crowd = (length: number, figures = {}) => Array.from({ length }, () => connect(figures))
   /** Checks a process that nearly fills its container, and lets the disconnects happen. */
   const checkCritical = async (): Promise<void> => {
-    backstop.check(370 * MIB, true)
+    backstop.check(true)
     await time.advance(10 * DISCONNECT_PAUSE_MS)
   }
   /** Takes all three steps, with memory that keeps growing and that no disconnect frees. */
   const outgrowSteps = (): void => {
     for (const buffers of [120, 130, 140]) {
       memory.buffers = buffers
-      backstop.check(370 * MIB, true)
+      backstop.check(true)
     }
   }
-  return { outgrowSteps, time, backstop, budget, memory, usage, collect, warn, connect, crowd, checkCritical }
+  return { outgrowSteps, time, backstop, budget, memory, collect, warn, connect, crowd, checkCritical }
 }
-
-it('measures nothing while the process is small', () => {
-  const { backstop, usage } = setUp({ store: 50 })
-  backstop.check(150 * MIB, false)
-  expect(usage).not.toHaveBeenCalled()
-})
 
 it('collects no garbage while the container has room', () => {
   const { backstop, collect } = setUp({ garbage: 120 })
-  backstop.check(340 * MIB, false)
+  backstop.check(false)
   expect(collect).not.toHaveBeenCalled()
 })
 
@@ -100,17 +94,17 @@ it('disconnects nobody because of a full budget beside full caches and queues', 
 
 it('pauses its collections after a false alarm, unless buffers grow', async () => {
   const { time, backstop, memory, collect } = setUp({ buffers: 110, garbage: 20 })
-  backstop.check(370 * MIB, true)
+  backstop.check(true)
   memory.heap += 16
-  backstop.check(370 * MIB, true)
+  backstop.check(true)
   expect(collect).toHaveBeenCalledTimes(1)
   memory.heap -= 16
   memory.garbage = 16
-  backstop.check(370 * MIB, true)
+  backstop.check(true)
   expect(collect).toHaveBeenCalledTimes(2)
   await time.advance(COLLECTION_PAUSE_MS)
   memory.heap += 16
-  backstop.check(370 * MIB, true)
+  backstop.check(true)
   expect(collect).toHaveBeenCalledTimes(3)
 })
 
@@ -145,18 +139,18 @@ describe('when memory is short', () => {
   it('continues within one turn if memory keeps growing', () => {
     const { backstop, budget, memory, crowd } = setUp({ buffers: 120 })
     crowd(8)
-    backstop.check(370 * MIB, true)
-    backstop.check(370 * MIB, true)
+    backstop.check(true)
+    backstop.check(true)
     expect(budget.report.disconnected).toBe(2)
     memory.buffers += 10
-    backstop.check(380 * MIB, true)
+    backstop.check(true)
     expect(budget.report.disconnected).toBe(5)
   })
 
   it('protects the heap limit, even if the container has room', () => {
     const { backstop, connect } = setUp({ store: 0, heap: 200 })
     const client = connect()
-    backstop.check(260 * MIB, false)
+    backstop.check(false)
     expect(client.isClosed).toBe(true)
   })
 
@@ -177,7 +171,7 @@ describe('when memory is short', () => {
     outgrowSteps()
     expect(connect().isAdmitted).toBe(false)
     memory.buffers = 0
-    backstop.check(300 * MIB, false)
+    backstop.check(false)
     expect(connect().isAdmitted).toBe(true)
   })
 

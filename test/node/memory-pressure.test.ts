@@ -17,7 +17,7 @@ const ignore = (): void => {}
 const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
 
 /** All sizes are in MiB. */
-function setUp({ available = 512, limit = 268, given = undefined as number | undefined } = {}) {
+function setUp({ available = 512, limit = 268, given = undefined as number | undefined, ownsProcess = true } = {}) {
   const size = () => budgetSize(limit * MIB, 0, given && given * MIB)
   const budget = new ConnectionBudget({ timers: new VirtualTime(), logger, size })
   const memory = { usedBytes: 0, transferBytes: 0, ownLimitBytes: limit * MIB }
@@ -25,6 +25,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
   let residentBytes: number | undefined
   const setCrowded = vi.fn()
   const checkBackstop = vi.fn()
+  const limitGarbage = vi.fn()
   const chargedBytes = vi.fn(() => [...queues.values()].reduce((a, b) => a + b, 0))
   let nowMs = 0
   const pressure = new MemoryPressure({
@@ -36,7 +37,8 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
       setCrowded,
       setMemoryLimit: (ownLimitBytes) => Object.assign(memory, { ownLimitBytes }),
     },
-    garbage: { limitTo: ignore, freeReleasedChunks: ignore },
+    ownsProcess,
+    garbage: { limitTo: limitGarbage, freeReleasedChunks: ignore },
     sockets: { chargedBytes, queuedBytes: () => queues },
     backstop: { check: checkBackstop },
     budget,
@@ -75,6 +77,7 @@ function setUp({ available = 512, limit = 268, given = undefined as number | und
     admit,
     setCrowded,
     checkBackstop,
+    limitGarbage,
   }
 }
 
@@ -93,7 +96,7 @@ it.each([
 ])('at %i of 512 resident MiB, the backstop learns that the container is nearly full: %s', (resident, isCritical) => {
   const { measure, checkBackstop } = setUp()
   measure(250, resident)
-  expect(checkBackstop).toHaveBeenLastCalledWith(resident * MIB, isCritical)
+  expect(checkBackstop).toHaveBeenLastCalledWith(isCritical)
 })
 
 describe('clients', () => {
@@ -198,13 +201,26 @@ it('a client is not reset for the socket buffers of an application', () => {
   expect(budget.report.disconnected).toBe(0)
 })
 
+it.each([
+  ['a node with plenty of free memory', { available: 1_024, limit: 627 }, 300, 400, false],
+  ['a node in a small container', {}, 1, 100, true],
+  ['an application with a small store', { ownsProcess: false }, 1, 300, false],
+  ['a crowded application with a small store', { ownsProcess: false }, 1, 450, true],
+  ['an application with a large store', { ownsProcess: false }, 100, 300, true],
+])('%s, %j, with %i MiB of entries and %i resident MiB limits garbage: %s', (_, options, used, resident, isLimited) => {
+  const { measure, limitGarbage } = setUp(options)
+  limitGarbage.mockClear()
+  measure(used, resident)
+  expect(limitGarbage.mock.calls.length > 0).toBe(isLimited)
+})
+
 it('the checks continue after one has thrown', ({ onTestFinished }) => {
   const { budget } = setUp()
   const relieve = vi.fn()
   let nowMs = 0
   const clock = vi.spyOn(systemClock, 'monoMs').mockImplementation(() => nowMs)
   onTestFinished(() => clock.mockRestore())
-  onTestFinished(watchPressure({ relieve, rebalance: ignore, makeRoomForChunk: ignore }, budget))
+  onTestFinished(watchPressure({ relieve, rebalance: ignore, makeRoomForChunk: ignore }, budget, () => 0))
   relieve.mockImplementationOnce(() => {
     throw new Error('the logger failed')
   })

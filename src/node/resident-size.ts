@@ -1,0 +1,30 @@
+/** Measures the resident size rarely while memory is plentiful, because each measurement reads a file in /proc. */
+
+import type { Clock } from '../core/ports.ts'
+import { plentifulBytes } from './container-fit.ts'
+
+/** The process is assumed to grow no faster than this. */
+const GROWTH_BYTES_PER_MS = 2 * 2 ** 20
+const AGE_MS_MAX = 5_000
+
+interface ProcessMemory {
+  availableBytes(): number
+  residentBytes(): number | undefined
+}
+
+/** Returns a `residentBytes` that repeats its latest result for as long as memory is sure to stay plentiful. */
+export function lazyResidentBytes(memory: ProcessMemory, clock: Pick<Clock, 'monoMs'>): () => number | undefined {
+  let latest: { readonly bytes: number; readonly atMs: number } | undefined
+  return () => {
+    const nowMs = clock.monoMs()
+    if (latest !== undefined) {
+      const ageMs = nowMs - latest.atMs
+      const availableBytes = memory.availableBytes()
+      const freeBytesMin = availableBytes - latest.bytes - GROWTH_BYTES_PER_MS * ageMs
+      if (freeBytesMin >= plentifulBytes(availableBytes) && ageMs < AGE_MS_MAX) return latest.bytes
+    }
+    const bytes = memory.residentBytes()
+    latest = bytes === undefined ? undefined : { bytes, atMs: nowMs }
+    return bytes
+  }
+}

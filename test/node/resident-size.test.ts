@@ -1,0 +1,34 @@
+/** The resident size is measured rarely, but never too late to notice a shortage. */
+
+import { expect, it } from 'vitest'
+import { lazyResidentBytes } from '../../src/node/resident-size.ts'
+
+const MIB = 2 ** 20
+
+/** Reads the size every 10 ms for ten seconds, while the process grows from 100 MiB. */
+function run(availableMiB: number, growthMiBPerMs: number) {
+  let nowMs = 0
+  let measurements = 0
+  const actualBytes = (): number => (100 + growthMiBPerMs * nowMs) * MIB
+  const residentBytes = (): number => {
+    measurements++
+    return actualBytes()
+  }
+  const read = lazyResidentBytes({ availableBytes: () => availableMiB * MIB, residentBytes }, { monoMs: () => nowMs })
+  const readings = []
+  for (; nowMs < 10_000; nowMs += 10) readings.push({ actual: actualBytes(), read: read() })
+  return { measurements, readings }
+}
+
+it('is measured every few seconds with gigabytes free', () => {
+  expect(run(16_384, 0).measurements).toBe(2)
+})
+
+it('is measured each time in a small container', () => {
+  expect(run(512, 0).measurements).toBe(1_000)
+})
+
+it('is exact once a fast growth has left less than 512 MiB', () => {
+  const late = run(8_192, 2).readings.filter(({ actual }) => actual > (8_192 - 512) * MIB)
+  expect(late.map(({ read }) => read)).toEqual(late.map(({ actual }) => actual))
+})
