@@ -9,6 +9,7 @@ import { refuse, say, stackOf } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
 import { agreed } from './agreed.ts'
 import { applications } from './applications/applications.ts'
+import { sizes } from './applications/sizes.ts'
 import { client } from './client.ts'
 import { get } from './get.ts'
 import { gossip } from './gossip/gossip.ts'
@@ -26,6 +27,7 @@ import { visible } from './visible.ts'
 
 const BENCHES: readonly Bench[] = [
   applications,
+  sizes,
   log,
   firstSync,
   pull,

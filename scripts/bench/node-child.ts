@@ -18,6 +18,7 @@ const LOOK_AT_MEMBERS_MS = 5
 
 interface Opened {
   readonly url: string
+  readonly redisUrl: string | undefined
   /** Time from the call of `createNode`, which opens the log, until the node serves, ms. */
   readonly startMs: number
   /** When the node began to serve, by the machine's monotonic clock, ms. */
@@ -33,7 +34,7 @@ export async function open(name: string, options: NodeOptions<Uint8Array> = {}):
   const beganMs = machineMs()
   node = await benchNode(name, bytes, options)
   const readyMs = machineMs()
-  return { url: node.url, startMs: readyMs - beganMs, readyMs }
+  return { url: node.url, redisUrl: node.redisUrl, startMs: readyMs - beganMs, readyMs }
 }
 
 export const close = (): Promise<void> => node.close()

@@ -14,7 +14,7 @@ export const FLAGS = {
   'round-ms': {
     type: 'number',
     default: 300,
-    describe: 'applications, log, client, agreed, page: duration of a round, ms',
+    describe: 'applications, sizes, log, client, agreed, page: duration of a round, ms',
   },
   'budget-ms': { type: 'number', default: 14_000, describe: 'start no new round of a benchmark after this time, ms' },
   writers: { type: 'string', default: '1,64,1024', describe: 'log: numbers of concurrent writers' },
@@ -29,7 +29,7 @@ export const FLAGS = {
   users: {
     type: 'number',
     default: 50_000,
-    describe: 'applications: users, each with a session, a counter and a hash',
+    describe: 'applications: users, each with a session, a counter and a hash; sizes: the most keys of one size',
   },
   // V8 compiles an Express application during its first 5,000 requests.
   'warm-up-requests': { type: 'number', default: 8_000, describe: 'applications: requests before the first round' },

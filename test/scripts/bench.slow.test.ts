@@ -44,6 +44,9 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
           ]),
           'login',
         ].flatMap((what) => [`${what}, embedded`, `${what}, client`]),
+        sizes: ['100 B', '2 kB', '20 kB', '500 kB']
+          .flatMap((size) => [`write ${size}`, `read ${size}`])
+          .flatMap((what) => [`${what}, embedded`, `${what}, client`, `${what}, Redis port`]),
         spread: ['never', 'always'].flatMap((fsync) =>
           ['burst', 'burst in batches', 'single put, p50', 'single put, p99'].map((what) => `fsync ${fsync}, ${what}`),
         ),

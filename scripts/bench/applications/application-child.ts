@@ -1,8 +1,10 @@
 /** The process of an application. The parent first calls one of the `use…` functions, and then measures requests. */
 
+import { strictEqual } from 'node:assert'
+import { randomBytes } from 'node:crypto'
 import { RedisStore } from 'connect-redis'
 import { createNode, type NodeOptions } from 'hearsay'
-import { connect, type Store } from 'hearsay/client'
+import { bytes, connect, type Store } from 'hearsay/client'
 import { RateLimitStore } from 'hearsay/rate-limit'
 import { SessionStore, type SessionStoreOptions } from 'hearsay/session'
 import { Redis } from 'ioredis'
@@ -20,8 +22,16 @@ export { cpuUs } from '../node-child.ts'
 /** A prime, so that the requests reach all users, and neighbours follow each other rarely. */
 const USER_STRIDE = 7_919
 const FILL_LANES = 500
+const VALUE_FILL_LANES = 16
+
+interface ValueStore {
+  put(key: string, value: Buffer): Promise<unknown>
+  get(key: string): Promise<Uint8Array | null | undefined>
+}
 
 let requests: Requests
+let valueStore: ValueStore
+let value: Buffer
 let openWebStores: () => Promise<WebStores>
 let webServer: WebServer
 let userCount = 0
@@ -40,11 +50,14 @@ export function useClient(url: string): void {
 
 function useHearsay(kv: Store<unknown>): void {
   requests = hearsayRequests(kv)
+  valueStore = kv.sub('', bytes)
   openWebStores = async () => ({ sessions: (options) => new SessionStore(kv, options), limits: new RateLimitStore(kv) })
 }
 
 export function useRedis(port: number): void {
-  requests = redisRequests(new Redis(port, '127.0.0.1', { enableAutoPipelining: true }))
+  const redis = new Redis(port, '127.0.0.1', { enableAutoPipelining: true })
+  requests = redisRequests(redis)
+  valueStore = { put: (key, written) => redis.set(key, written), get: (key) => redis.getBuffer(key) }
   openWebStores = async () => {
     // connect-redis supports only node-redis.
     const client = await createClient({ url: `redis://127.0.0.1:${port}` }).connect()
@@ -77,6 +90,22 @@ export async function fill(users: number): Promise<void> {
   await inLanes(FILL_LANES, users, requests['save a session'])
 }
 
+/** Writes a value of this size for each user. */
+export async function fillValues(users: number, valueBytes: number): Promise<void> {
+  userCount = users
+  value = randomBytes(valueBytes)
+  await inLanes(VALUE_FILL_LANES, users, writeValue)
+}
+
+function writeValue(user: number): Promise<unknown> {
+  return valueStore.put(`${value.length}/${user}`, value)
+}
+
+async function readValue(user: number): Promise<void> {
+  const found = await valueStore.get(`${value.length}/${user}`)
+  strictEqual(found?.length, value.length)
+}
+
 /** Resolves with the port of the web server. */
 export async function listen(): Promise<number> {
   webServer = await serveWeb(await openWebStores())
@@ -87,9 +116,20 @@ export function configureSessions(options: SessionStoreOptions): void {
   webServer.configureSessions(options)
 }
 
+export function repeat(workload: keyof Requests, callers: number, forMs: number): Promise<number> {
+  return repeatRequest(requests[workload], callers, forMs)
+}
+
+export function repeatWithValues(work: 'write' | 'read', callers: number, forMs: number): Promise<number> {
+  return repeatRequest(work === 'write' ? writeValue : readValue, callers, forMs)
+}
+
 /** Resolves with the number of requests. Each begins in a callback of its own, as it does in a server. */
-export async function repeat(workload: keyof Requests, callers: number, forMs: number): Promise<number> {
-  const request = requests[workload]
+async function repeatRequest(
+  request: (user: number) => Promise<unknown>,
+  callers: number,
+  forMs: number,
+): Promise<number> {
   const endMs = performance.now() + forMs
   const countBefore = requestCount
   const caller = async (): Promise<void> => {

@@ -29,13 +29,18 @@ export async function deployEmbedded(scope: Scope, dir: string): Promise<Deploym
   }
 }
 
-export async function deployClient(scope: Scope, dir: string): Promise<Deployment> {
-  const options = logOptions(scope, dir)
+export async function deployClient(
+  scope: Scope,
+  dir: string,
+  client: 'hearsay' | 'ioredis' = 'hearsay',
+): Promise<Deployment> {
+  const options = { ...logOptions(scope, dir), ...(client === 'ioredis' && { resp: '127.0.0.1:0' }) }
   const node = childNode(scope, 'node')
-  const { url } = await node.ask('open', 'a', options)
+  const { url, redisUrl } = await node.ask('open', 'a', options)
   const replica = await startReplica(scope, dir, url)
   const application = startApplication(scope)
-  await application.ask('useClient', url)
+  if (redisUrl === undefined) await application.ask('useClient', url)
+  else await application.ask('useRedis', Number(new URL(redisUrl).port))
   const cpuMeters = {
     application: () => application.ask('cpuUs'),
     node: () => node.ask('cpuUs'),
