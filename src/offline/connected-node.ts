@@ -8,6 +8,7 @@ import type { HearsayError } from '../core/errors.ts'
 import { hasCommon } from '../core/lifecycle/cluster-identity.ts'
 import { type Entry, tombstone, type Version } from '../core/model/entry.ts'
 import { birthOf, type OriginId } from '../core/model/origin.ts'
+import { detachedEntry } from '../core/store/table/detached-values.ts'
 import type { NodeHello } from '../wire/client/messages.ts'
 import { type Base, isNewer } from './change.ts'
 import type { DeviceParts } from './device-parts.ts'
@@ -82,7 +83,8 @@ export class ConnectedNode {
     const known = isNewer(held, base) ? held : base
     // Check before reading: if the node has received the write and then has no value, the value was deleted.
     const hasKnown = known === undefined || (await this.has(known))
-    const { entry } = await bytes.read(key, true, this.options)
+    const { entry: borrowed } = await bytes.read(key, true, this.options)
+    const entry = borrowed && detachedEntry(borrowed)
     if (entry !== undefined) entries.merge(entry)
     else if (held !== undefined && hasKnown) entries.merge(tombstone(key, held.time, held.origin, 0, held.expiresAt))
     return { entry, hasBase: hasKnown || isNewer(entries.get(key), base) }

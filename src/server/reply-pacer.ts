@@ -7,13 +7,13 @@
 
 import type { Clock, Link } from '../core/ports.ts'
 import { encodeNodeFrame } from '../wire/client/codec.ts'
-import { FRAME_BYTES_MAX } from '../wire/encoding/limits.ts'
+import type { FrameWriter } from '../wire/encoding/frame-writer.ts'
+import { FRAME_BYTES_MAX, PIECE_BYTES_MAX } from '../wire/encoding/limits.ts'
 
 /** A frame up to this size is sent unsplit, and needs no acknowledgement. */
 export const WHOLE_BYTES_MAX: number = 16 * 1024
 const WINDOW_BYTES_MIN = 2 * WHOLE_BYTES_MAX
 const WINDOW_BYTES_MAX: number = 8 * 1024 * 1024
-const PIECE_BYTES_MAX: number = 256 * 1024
 /** The target queueing delay on the link, and also how long a small reply waits before it overtakes a large one. */
 const DELAY_MS_MAX = 200
 
@@ -56,8 +56,16 @@ export class ReplyPacer {
     return this.queuedBytes < this.#windowBytes
   }
 
+  /** Sends the frame that the writer holds. On a fast link most frames are a single piece, which needs no other copy. */
+  sendFrom(writer: FrameWriter, mayOvertake: boolean): void {
+    const isSinglePiece = this.#isSplit(writer.length, mayOvertake) && writer.length <= this.pieceBytes
+    const mayLeaveNow = this.queuedBytes === 0 && this.#flightBytes < this.#windowBytes
+    if (isSinglePiece && mayLeaveNow) this.#sendPiece(writer.borrow(), false)
+    else this.send(writer.take(), mayOvertake)
+  }
+
   send(bytes: Uint8Array, mayOvertake: boolean): void {
-    const isSplit = this.isOn && !mayOvertake && bytes.length > WHOLE_BYTES_MAX
+    const isSplit = this.#isSplit(bytes.length, mayOvertake)
     if (!isSplit && this.queuedBytes === 0) {
       this.#link.send(bytes)
       return
@@ -107,10 +115,18 @@ export class ReplyPacer {
       const more = next.bytes.length > 0
       if (!more) this.#queue.shift()
       this.queuedBytes -= bytes.length
-      this.#link.send(next.isSplit ? encodeNodeFrame({ kind: 'piece', id: 0, bytes, more }) : bytes)
-      if (!next.isSplit) continue
-      this.#flights.push({ bytes: bytes.length, sentMs: this.#clock.monoMs() })
-      this.#flightBytes += bytes.length
+      if (next.isSplit) this.#sendPiece(bytes, more)
+      else this.#link.send(bytes)
     }
+  }
+
+  #isSplit(frameBytes: number, mayOvertake: boolean): boolean {
+    return this.isOn && !mayOvertake && frameBytes > WHOLE_BYTES_MAX
+  }
+
+  #sendPiece(bytes: Uint8Array, more: boolean): void {
+    this.#link.send(encodeNodeFrame({ kind: 'piece', id: 0, bytes, more }))
+    this.#flights.push({ bytes: bytes.length, sentMs: this.#clock.monoMs() })
+    this.#flightBytes += bytes.length
   }
 }

@@ -1,10 +1,11 @@
 /** Values that wait for a reader, or that an application keeps, do not keep the chunks of the store alive. */
 
+import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { bytes, type Codec } from '../../src/client/codecs/codec.ts'
 import { embeddedStore } from '../../src/node/embedded-store.ts'
 import { survivorsOf } from '../support/garbage.ts'
-import { startNode } from '../support/nodes.ts'
+import { startClient, startNode } from '../support/nodes.ts'
 import { StandaloneHost } from '../support/standalone-host.ts'
 
 const VALUE = new Uint8Array(4_000)
@@ -26,6 +27,19 @@ it('a codec that returns views gets copies', async () => {
     field: await node.map('m').get('field'),
   }
   for (const [call, value] of Object.entries(values)) expect(value.buffer.byteLength, call).toBe(VALUE.length)
+})
+
+it.each([2_000, 20_000, 500_000])('a client gets intact copies of concurrent replies of %i bytes', async (length) => {
+  const node = await startNode({ codec: bytes })
+  const client = startClient(node.url).sub('', VIEWS)
+  const values = Array.from({ length: 12 }, () => new Uint8Array(randomBytes(length)))
+  await Promise.all(values.map((value, at) => client.put(`k${at}`, value)))
+  // Later rounds find the window of the link grown, so that a reply is a single piece.
+  for (let round = 0; round < 3; round++) {
+    const found = await Promise.all(values.map((_, at) => client.get(`k${at}`)))
+    for (const [at, value] of values.entries())
+      expect(Buffer.from(found[at]?.buffer ?? new ArrayBuffer(0)).equals(value)).toBe(true)
+  }
 })
 
 it.each(['scan', 'watch'] as const)('a %s whose reader has stopped keeps no chunk', async (call) => {

@@ -6,9 +6,10 @@
 
 import { FirstVoters } from '../election/changes/first-voters.ts'
 import type { Refusal } from '../errors.ts'
-import { MOVE_AFTER_MS, WAIT_MS_MAX } from '../model/write-request.ts'
+import { type Delete, MOVE_AFTER_MS, type Put, WAIT_MS_MAX } from '../model/write-request.ts'
 import { AGREEMENT_MESSAGES_MAX, type AgreementBody, type AgreementMessage } from '../protocol/agreement-message.ts'
 import type { AgreeInput, Input, Now } from '../protocol/step.ts'
+import { detachedValue } from '../store/table/detached-values.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
 import { Coordinator } from './coordinator.ts'
 import type { GrantedRanges } from './granted-ranges.ts'
@@ -75,6 +76,7 @@ export class Agreement {
     }
     coordinator.calls.waiting.add({
       ...input,
+      changes: input.changes.map(detachedChange),
       arrivedMs: now.monoMs,
       untilMs: now.monoMs + Math.min(withinMs, WAIT_MS_MAX),
     })
@@ -215,4 +217,8 @@ export class Agreement {
     }
     this.#outbox.clear()
   }
+}
+
+function detachedChange(change: Put | Delete): Put | Delete {
+  return change.kind === 'put' ? { ...change, value: detachedValue(change.value) } : change
 }

@@ -3,7 +3,8 @@
  * expects. So the length of the frame bounds memory, time and nesting, whatever lengths its bytes claim.
  *
  * The format is MessagePack without maps, extensions and 32-bit floats; integers may have any exact form. Any malformed
- * input throws a `PeerError`. All results are copies, so they do not keep the frame in memory.
+ * input throws a `PeerError`. Results are copies, unless the caller asks to borrow them: a borrowed value keeps the frame
+ * in memory (see `core/store/table/detached-values.ts`).
  */
 
 import { readShortKey } from '../../core/store/table/key-bytes.ts'
@@ -17,16 +18,19 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 // One shared view. A view of each frame would cost more than all reads through it.
 const float = new DataView(new ArrayBuffer(8))
 
+/** A shorter value is copied even if it is transient, which costs no more than a view does. */
+const BORROWED_BYTES_MIN = 1_024
+
 const slabs = { lasting: new ValueSlab(), transient: new ValueSlab(TRANSIENT_SLAB_BYTES) }
 
 export class FrameReader {
   readonly #bytes: Uint8Array
-  readonly #values: ValueSlab
+  #values: 'lasting' | 'transient'
   #at = 0
 
-  /** Values are `transient` in a node, whose store and queues copy them. */
+  /** Values are `transient` in a node, whose store and queues copy them. Long transient values are borrowed. */
   constructor(frame: Uint8Array, values: 'lasting' | 'transient' = 'lasting') {
-    this.#values = slabs[values]
+    this.#values = values
     if (frame.length > FRAME_BYTES_MAX) {
       throw new PeerError('too-large', `a frame of ${frame.length} bytes; the maximum is ${FRAME_BYTES_MAX}`)
     }
@@ -143,10 +147,27 @@ export class FrameReader {
     return this.#bytes.slice(start, this.#at)
   }
 
-  /** Like `bytes`, for values that the store keeps: short ones share a block of memory. */
+  /** Like `bytes`, but returns a view of the frame. */
+  borrowBytes(max: number, what: string): Uint8Array {
+    const start = this.#passBytes(max, what)
+    return this.#bytes.subarray(start, this.#at)
+  }
+
+  /** Like `bytes`, for the value of a key: short ones share a block of memory. */
   value(max: number, what: string): Uint8Array {
     const start = this.#passBytes(max, what)
-    return this.#values.copy(this.#bytes, start, this.#at - start)
+    const length = this.#at - start
+    const isBorrowed = this.#values === 'transient' && length >= BORROWED_BYTES_MIN
+    return isBorrowed ? this.#bytes.subarray(start, this.#at) : slabs[this.#values].copy(this.#bytes, start, length)
+  }
+
+  /** Calls `read`, whose values are transient whatever those of the other fields are. */
+  transiently<T>(read: (reader: FrameReader) => T): T {
+    const values = this.#values
+    this.#values = 'transient'
+    const result = read(this)
+    this.#values = values
+    return result
   }
 
   /** Skips the bytes and returns their start. */

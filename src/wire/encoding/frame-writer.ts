@@ -55,6 +55,14 @@ export class FrameWriter {
     this.#at = length
   }
 
+  /** Like `take`, without the copy: the bytes are valid only until the next write. */
+  borrow(): Uint8Array {
+    if (this.#bytes.length > REUSED_BYTES_MAX) return this.take()
+    const end = this.#at
+    this.#at = 0
+    return this.#bytes.subarray(0, end)
+  }
+
   /** Returns the finished frame, and begins the next one. The writer never changes the returned bytes. */
   take(): Uint8Array {
     const end = this.#at

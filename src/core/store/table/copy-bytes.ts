@@ -20,3 +20,16 @@ export function copyWords(view: DataView, start: number, end: number, into: Data
   for (; start + 4 <= end; start += 4, at += 4) into.setInt32(at, view.getInt32(start, true), true)
   while (start < end) into.setUint8(at++, view.getUint8(start++))
 }
+
+/** A single part is returned as it is. */
+export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
+  const [first] = parts
+  if (first !== undefined && parts.length === 1) return first
+  const joined = new Uint8Array(parts.reduce((bytes, { length }) => bytes + length, 0))
+  let at = 0
+  for (const part of parts) {
+    joined.set(part, at)
+    at += part.length
+  }
+  return joined
+}

@@ -1,6 +1,7 @@
 /**
- * A *borrowed* value is a view, which retains a whole chunk of the store of up to 32 MiB. Code that keeps one beyond the
- * current turn, or while it changes many entries, must detach it first. The ordinary ways to read an entry do that.
+ * A *borrowed* value is a view, which retains a whole chunk of the store of up to 32 MiB, or the frame in which it arrived.
+ * Code that keeps one beyond the current turn, or while it changes many entries, must detach it first. The ordinary ways to
+ * read an entry do that.
  */
 
 import { type Entry, withValue } from '../../model/entry.ts'
@@ -8,9 +9,9 @@ import { LASTING_SLAB_BYTES, ValueSlab } from './value-slab.ts'
 
 const slab = new ValueSlab()
 
-/** Returns a copy if the value is a view of a larger buffer, and otherwise the value itself. */
+/** Returns a copy, unless the value has a buffer of its own or shares a small slab. */
 export function detachedValue(value: Uint8Array): Uint8Array {
-  return value.buffer.byteLength > value.length + LASTING_SLAB_BYTES ? slab.copy(value) : value
+  return value.buffer.byteLength > Math.max(value.length, LASTING_SLAB_BYTES) ? slab.copy(value) : value
 }
 
 export function detachedEntry(entry: Entry): Entry {
