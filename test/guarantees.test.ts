@@ -1,25 +1,51 @@
-/** The last table of `docs/guarantees.md` must lead from every guarantee to a check that exists. */
+/**
+ * Every guarantee of `docs/guarantees.md` must lead to a check that exists, and every exemption of the simulator to its
+ * place in the manual. `src/ARCHITECTURE.md` has a table for each.
+ */
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { EXEMPTIONS } from '../sim/oracle/exemptions.ts'
 import { rules } from '../sim/run/run.ts'
+import { named } from './readme-setup.ts'
 import { anchorOf, DocPage, ROOT } from './support/doc-page.ts'
 
-const PAGE = new DocPage('docs/guarantees.md')
-const ROWS = PAGE.table('| topic | guarantee | checked by |')
-const CHECKS = ROWS.flatMap(([, , checks = '']) => checks.split(', '))
-const SECTIONS_WITHOUT_GUARANTEES = ['What hearsay does not guarantee', 'How the guarantees are checked']
+interface Guarantee {
+  readonly heading: string
+  readonly invariants: readonly string[]
+}
+
+const SECTIONS = new DocPage('docs/guarantees.md').sections()
+const ARCHITECTURE = new DocPage('src/ARCHITECTURE.md')
+const ROWS = ARCHITECTURE.table('| topic | guarantee | checked by |')
+const CHECKS = checksOf(ROWS)
+const SECTION_OF_GUARANTEES = 'What hearsay guarantees'
+const SECTIONS_WITHOUT_GUARANTEES = ['Assumptions', 'What hearsay does not guarantee', 'How the guarantees are checked']
+const GUARANTEES = (SECTIONS.get(SECTION_OF_GUARANTEES) ?? '').split(/^### /m).slice(1).map(parseGuarantee)
 
 const isTestFile = (check: string): boolean => check.startsWith('`test/')
 
-describe('the table of checks', () => {
-  it('has a row for each section that states guarantees', () => {
-    const topics = ROWS.map(([topic]) => topic).join('\n')
-    const unchecked = [...PAGE.sections().keys()].filter((heading) => !topics.includes(`(#${anchorOf(heading)})`))
-    expect(unchecked).toEqual(SECTIONS_WITHOUT_GUARANTEES)
+describe('the page of guarantees', () => {
+  it('has all guarantees in one section', () => {
+    const others = [...SECTIONS.keys()].filter((heading) => heading !== SECTION_OF_GUARANTEES)
+    expect(others).toEqual(SECTIONS_WITHOUT_GUARANTEES)
+    expect(GUARANTEES).not.toEqual([])
   })
 
+  it.each(GUARANTEES)('names invariants for $heading that the table of checks has too', ({ heading, invariants }) => {
+    expect(invariants).not.toEqual([])
+    expect(checksOf(rowsOf(heading))).toEqual(expect.arrayContaining([...invariants]))
+  })
+
+  it('states the assumptions that the page on broken assumptions explains', () => {
+    const stated = named(SECTIONS.get('Assumptions') ?? '', /\(assumptions\.md#([a-z-]+)\)/g)
+    const explained = [...new DocPage('docs/assumptions.md').sections().keys()].map(anchorOf)
+    expect(stated).toEqual(explained)
+  })
+})
+
+describe('the table of checks', () => {
   it('names only invariants that the simulator checks', () => {
     const ids = rules().map(({ id }) => id)
     expect(CHECKS.filter((check) => !isTestFile(check) && !ids.includes(check))).toEqual([])
@@ -30,3 +56,27 @@ describe('the table of checks', () => {
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([])
   })
 })
+
+describe('the table of exemptions', () => {
+  it('lists each exemption of the simulator once', () => {
+    const rows = ARCHITECTURE.table('| place in the manual | exemptions |')
+    const listed = rows.flatMap(([, exemptions = '']) => named(exemptions, /`(\w+)`/g))
+    expect(listed.toSorted()).toEqual(Object.keys(EXEMPTIONS).toSorted())
+  })
+})
+
+function parseGuarantee(section: string): Guarantee {
+  return { heading: section.slice(0, section.indexOf('\n')), invariants: named(section, /\b(I\d+)\b/g) }
+}
+
+/** Returns the row that links to this guarantee, and the rows without a topic that follow it. */
+function rowsOf(heading: string): typeof ROWS {
+  const start = ROWS.findIndex(([topic = '']) => topic.endsWith(`guarantees.md#${anchorOf(heading)})`))
+  if (start < 0) return []
+  const end = ROWS.findIndex(([topic], at) => at > start && topic !== '')
+  return ROWS.slice(start, end < 0 ? undefined : end)
+}
+
+function checksOf(rows: typeof ROWS): readonly string[] {
+  return rows.flatMap(([, , checks = '']) => checks.split(', '))
+}

@@ -1,7 +1,7 @@
 /**
  * Overwrites and deletes a fixed set of records at any node, and checks that no acknowledged write is lost and no deleted
- * value returns. It excuses, and counts, only the exception of `docs/guarantees.md`: during a long fault, one side wrote a
- * key that did not exist when the fault began, and the other side deleted that key later.
+ * value returns. It excuses, and counts, only what `docs/assumptions.md` allows above the budget of the backlog: during
+ * a long fault, one side wrote a key that did not exist when the fault began, and the other side deleted it later.
  */
 
 import type { Store } from '../../../src/client/index.ts'
