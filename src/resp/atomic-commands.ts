@@ -32,6 +32,8 @@ const DRAFTABLE: ReadonlySet<string> = new Set([
   ...['ping', 'echo', 'unwatch'],
 ])
 const ONE_KEY_ONLY = 'nodes agree on each key by itself'
+/** This has the effect that `respAllow: local` would have on the command, and leaves locks safe. */
+const USE_MULTI = 'Instead, send GET and then DEL or SET in one MULTI, which is atomic on this node only'
 
 /** Whether the command needs the voters in order to be atomic. */
 function isConditional(command: Queued): boolean {
@@ -57,7 +59,7 @@ export function runAtomically(session: RespSession, given: Args, run: CommandDef
   agreeInNextRound(session, key, (held) => {
     const step = onDraft(session, key, held, () => run(session, args))
     // Checked after the command, so that a hash, set or sorted set gets the command's own `WRONGTYPE` error.
-    mustBePlain(session, key, `ERR ${String(args[0]).toUpperCase()}`)
+    mustBePlain(session, key, `ERR ${String(args[0]).toUpperCase()}`, USE_MULTI)
     return step
   })
 }
@@ -81,7 +83,7 @@ export function watch(session: RespSession, args: Args): void {
   if (transaction.watched.size + added.length > 1)
     throw new RespError(`ERR WATCH of several keys is refused: ${ONE_KEY_ONLY}. ${ALLOWED_LOCALLY}`)
   if (!mayWrite(session.rights, key)) throw notAllowed(AGREED_READ)
-  mustBePlain(session, key, 'ERR WATCH')
+  mustBePlain(session, key, 'ERR WATCH', ALLOWED_LOCALLY)
   readAgreed(session, key, (entry) => {
     transaction.watch(key, entry)
     transaction.hasFailedWatch = hadFailed
@@ -108,7 +110,7 @@ function executeAtomically(session: RespSession, commands: readonly Queued[], wa
   for (const { name } of commands) session.shared.counts.of(name).calls++
   agreeInNextRound(session, key, (held) => {
     if (watched.has(key) && !isSameValue(held, watched.get(key))) return { isRejected: true, reply: replyAborted }
-    mustBePlain(session, key, 'EXECABORT this transaction')
+    mustBePlain(session, key, 'EXECABORT this transaction', ALLOWED_LOCALLY)
     return onDraft(session, key, held, () => {
       session.writer.array(commands.length)
       for (const command of commands) session.runOnDraft(command)
@@ -147,11 +149,11 @@ function onlyKeyOf({ keys }: RespSession, commands: readonly Queued[], watched: 
   return key
 }
 
-/** Throws if the key contains a merged value. The error message begins with `subject`. */
-function mustBePlain({ shared }: RespSession, key: string, subject: string): void {
+/** Throws if the key contains a merged value. The error message begins with `subject` and ends with `advice`. */
+function mustBePlain({ shared }: RespSession, key: string, subject: string, advice: string): void {
   const { reads } = shared.api
   // A counter is stored as the element with the empty name.
   if (reads.type(key) === 'plain' && typeof reads.element(key, '') !== 'number') return
   const reason = 'the key holds a counter, a hash, a set or a sorted set, which nodes merge without agreeing'
-  throw new RespError(`${subject} is refused: ${reason}. ${ALLOWED_LOCALLY}`)
+  throw new RespError(`${subject} is refused: ${reason}. ${advice}`)
 }

@@ -33,4 +33,4 @@ export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong k
 export const SYNTAX = 'ERR syntax error'
 /** Every recommendation of this option must include its risk. */
 export const ALLOWED_LOCALLY =
-  'Allowed for one node with respAllow: local. Warning: that makes SET NX locks unsafe, since each node then grants them by itself'
+  'If all Redis clients use this one node, you can set respAllow: local. Warning: that makes SET NX locks unsafe, since each node then grants them by itself'

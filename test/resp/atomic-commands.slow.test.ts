@@ -168,7 +168,7 @@ describe('a transaction on one key', () => {
       ['WATCH a', 'MULTI', 'SET a 1', 'SADD a m', 'EXEC'],
       ['MULTI', 'SET a 1', 'GETDEL b', 'EXEC'],
       ['MSETNX a 1 b 1'],
-      ['GETSET counter 0'],
+      ['MULTI', 'GETSET counter 0', 'EXEC'],
       ['RENAME counter a'],
     ]
     for (const lines of refused) expect(await last(client, ...lines), String(lines)).toMatch(WARNING)
@@ -178,6 +178,14 @@ describe('a transaction on one key', () => {
     }
     expect(await ask(client, 'KEYS *', 'GET counter')).toEqual([['counter', 'hash'], '1'])
     expect(await last(client, 'WATCH a b', 'UNWATCH', 'MULTI', 'SET a 1', 'EXEC')).toEqual(['OK'])
+  })
+
+  it.each(['GETDEL counter', 'GETSET counter 0'])('replaces %s, as its error advises', async (line) => {
+    const client = await single()
+    const refusal = await last(client, 'INCR counter', line)
+    expect(refusal).toMatch(/^ERR \w+ is refused: .* in one MULTI/)
+    expect(refusal).not.toContain('respAllow')
+    expect(await last(client, 'MULTI', 'GET counter', 'DEL counter', 'EXEC')).toEqual(['1', 1])
   })
 
   it('writes nothing without a quorum, and says so', async () => {

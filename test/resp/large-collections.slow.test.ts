@@ -140,7 +140,7 @@ describe('a command that needs several writes', () => {
     const client = redis((await startRedisNode({ respAllow: ['local'] })).redisUrl)
     const members = [...namesOf(10_000), 'm5'.padEnd(990)]
     await client.sadd('a', members)
-    await expect(client.rename('a', 'a-key-with-a-longer-name')).rejects.toThrow(/1000 bytes together/)
+    await expect(client.rename('a', 'a-key-with-a-longer-name')).rejects.toThrow(/999 bytes together/)
     expect(await client.keys('*')).toEqual(['a'])
     expect(await client.scard('a')).toBe(10_001)
   })

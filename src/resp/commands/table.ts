@@ -21,6 +21,8 @@ import { STRINGS } from './strings.ts'
 
 const FUNCTIONS = 'this port runs no functions'
 const TYPES = 'this port has strings, counters, hashes, sets and sorted sets'
+const FIELD_EXPIRY = 'a hash expires only as a whole; use EXPIRE, or a separate key for each field'
+const FIELD_REMOVAL = 'send HGET and HDEL in one MULTI, which is atomic on this node only'
 const BLOCKING = 'call ZPOPMIN or ZPOPMAX, which reply at once'
 const DATABASES = 'read the value, write it in the other database and delete it here'
 const SERVER = 'this port serves data only; use the hearsay command'
@@ -30,11 +32,12 @@ const REASONS: Readonly<Record<string, readonly string[]>> = {
   [TYPES]: [
     ...['lpush', 'rpush', 'lpushx', 'rpushx', 'lpop', 'rpop', 'lrange', 'llen', 'ltrim', 'lindex', 'linsert', 'lset'],
     ...['lrem', 'lpos', 'lmove', 'lmpop', 'rpoplpush', 'blpop', 'brpop', 'blmove', 'blmpop', 'brpoplpush'],
-    ...['hexpire', 'hpexpire', 'hexpireat', 'hpexpireat', 'hpersist', 'httl', 'hpttl', 'hgetex', 'hsetex', 'hgetdel'],
     ...['xadd', 'xread', 'xreadgroup', 'xgroup', 'xrange', 'xlen', 'xack', 'xdel', 'xtrim', 'xinfo'],
     ...['setbit', 'getbit', 'bitcount', 'bitop', 'bitpos', 'bitfield', 'pfadd', 'pfcount', 'pfmerge'],
     ...['geoadd', 'geosearch', 'geopos', 'geodist', 'sort', 'sort_ro', 'lcs'],
   ],
+  [FIELD_EXPIRY]: ['hexpire', 'hpexpire', 'hexpireat', 'hpexpireat', 'hpersist', 'httl', 'hpttl', 'hgetex', 'hsetex'],
+  [FIELD_REMOVAL]: ['hgetdel'],
   [BLOCKING]: ['bzpopmin', 'bzpopmax', 'bzmpop'],
   [DATABASES]: ['move', 'swapdb'],
   [SERVER]: [

@@ -40,9 +40,19 @@ it('a hidden key sorts after ordinary keys, and outside the ranges of other valu
 })
 
 it('a hidden key never exceeds the key length that logs and peers accept', () => {
-  expect(() => checkElement('k', `f${'x'.repeat(1_000)}`)).toThrow('1000 bytes together')
+  expect(() => checkElement('k', `f${'x'.repeat(1_000)}`)).toThrow('999 bytes together')
   const [key, element] = ['\0'.repeat(300), `f${'\0'.repeat(199)}`]
   checkElement(key, element)
   expect(utf8Length(`${shardPrefixOf(key, element)}0123456789`)).toBeLessThanOrEqual(KEY_BYTES_MAX)
-  expect(() => checkElement(key, `${element}\0`)).toThrow('1000 bytes together')
+  expect(() => checkElement(key, `${element}\0`)).toThrow('999 bytes together')
+})
+
+it('accepts a key and a name of the size that the error states', () => {
+  checkElement('k', `f${'x'.repeat(998)}`)
+  expect(() => checkElement('k', `f${'x'.repeat(999)}`)).toThrow('at most 999 bytes together')
+})
+
+it('accepts a counter whose key has the size that the error states', () => {
+  checkElement('k'.repeat(1_000), '')
+  expect(() => checkElement('k'.repeat(1_001), '')).toThrow('a counter has at most 1000 bytes')
 })
