@@ -4,7 +4,8 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { Subprocess } from '../scripts/support/subprocess.ts'
-import { DocPage, ROOT } from './support/doc-page.ts'
+import { README } from './readme-setup.ts'
+import { ROOT } from './support/doc-page.ts'
 
 // The folder is inside the package, so that the examples can import `hearsay`.
 const FOLDER = join(ROOT, '.hearsay', 'readme-types')
@@ -20,7 +21,7 @@ const COMPILER_OPTIONS = {
 it('compiles the examples of the README as strict TypeScript', async () => {
   mkdirSync(FOLDER, { recursive: true })
   onTestFinished(() => rmSync(FOLDER, { recursive: true }))
-  const examples = new DocPage('README.md').blocks('js')
+  const examples = [...README.blocks('js'), ...README.blocks('javascript')]
   expect(examples.length).toBeGreaterThan(1)
   for (const [at, example] of examples.entries()) writeFileSync(join(FOLDER, `example-${at + 1}.ts`), example)
   writeFileSync(join(FOLDER, 'tsconfig.json'), JSON.stringify({ compilerOptions: COMPILER_OPTIONS }))
