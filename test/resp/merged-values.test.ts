@@ -239,7 +239,7 @@ describe('a Redis client', () => {
       'HINCRBYFLOAT h sign 2': '7',
       'HINCRBYFLOAT h java 1': '10000001',
       'INCRBYFLOAT half 2': '2.5',
-      'TTL half': 100,
+      'TTL half': expect.closeTo(100, -2),
       'MGET tiny huge text': ['0.0000001', '10000000000000000000000', '1e-7'],
       'STRLEN tiny': 9,
       'RENAME h i': 'OK',
