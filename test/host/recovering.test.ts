@@ -9,11 +9,15 @@ import { command, DiskStage, holdReads, put, testOptions, textOf } from './disk-
 /** Values too large for one window of the log reader. */
 const VALUE = 'v'.repeat(900_000)
 const COUNT = 5
+/** So many that a scan must wait until they are sorted. */
+const UNSORTED_KEYS = 5_000
 
-async function withLog() {
+async function withLog(shortKeyCount = 0) {
   const stage = new DiskStage()
   const disk = stage.disk()
   const former = stage.host('a', disk.mount())
+  await stage.time.advance(100)
+  for (let i = 0; i < shortKeyCount; i++) put(former.host, `short/${(i * 7_919) % shortKeyCount}`, '')
   await stage.time.advance(100)
   for (let i = 0; i < COUNT; i++) {
     put(former.host, `k${i}`, VALUE)
@@ -93,6 +97,18 @@ describe('a node that reads its log', () => {
     expect(sync.answers).toEqual(['ERR_NOT_READY'])
     expect(() => node.host.backup()).toThrow(expect.objectContaining({ code: 'ERR_NOT_READY' }))
     expect(node.host.isListening).toBe(false)
+  })
+
+  it('lets no scan or watch wait for its incomplete store, and finishes its start', async () => {
+    const { node, read } = await withLog(UNSORTED_KEYS)
+    let waiting = 0
+    do {
+      expect(waiting).toBe(0)
+      waiting++
+      node.host.reads.whenReadable('range', () => waiting--)
+      await read()
+    } while (node.host.status().state === 'recovering')
+    expect(node.started).toEqual([undefined])
   })
 
   it('logs the size at the start, at most a line a second, and the end', async () => {
