@@ -38,16 +38,16 @@ export function superviseMemory(
 ): () => void {
   if (isAddressSpaceLimited()) disablePages()
   let { availableBytes } = container.initialSize
-  const exact = { availableBytes: () => availableBytes, residentBytes }
-  const measures = { ...exact, residentBytes: lazyResidentBytes(exact, systemClock) }
   const storeBytes = (): number => {
     const { usedBytes, transferBytes } = host.memory
     return usedBytes + transferBytes + host.deadBytes
   }
+  const exact = { availableBytes: () => availableBytes, residentBytes, storeBytes }
+  const measures = { ...exact, residentBytes: lazyResidentBytes(exact, systemClock) }
   const engine = ownsProcess ? engineMemory() : undefined
   const backstop =
     engine &&
-    new MemoryBackstop({ ...measures, storeBytes, engine, budget, clock: systemClock, timers: systemTimers, logger })
+    new MemoryBackstop({ ...measures, engine, budget, clock: systemClock, timers: systemTimers, logger })
   const parts = {
     ...measures,
     host,

@@ -10,21 +10,26 @@ const AGE_MS_MAX = 5_000
 interface ProcessMemory {
   availableBytes(): number
   residentBytes(): number | undefined
+  storeBytes(): number
 }
 
-/** Returns a `residentBytes` that repeats its latest result for as long as memory is sure to stay plentiful. */
+/**
+ * Returns a `residentBytes` that repeats its latest result for as long as memory is sure to stay plentiful. It adds what the
+ * store has grown since, because callers subtract the store to find the rest of the process.
+ */
 export function lazyResidentBytes(memory: ProcessMemory, clock: Pick<Clock, 'monoMs'>): () => number | undefined {
-  let latest: { readonly bytes: number; readonly atMs: number } | undefined
+  let latest: { readonly bytes: number; readonly storeBytes: number; readonly atMs: number } | undefined
   return () => {
     const nowMs = clock.monoMs()
     if (latest !== undefined) {
       const ageMs = nowMs - latest.atMs
       const availableBytes = memory.availableBytes()
       const freeBytesMin = availableBytes - latest.bytes - GROWTH_BYTES_PER_MS * ageMs
-      if (freeBytesMin >= plentifulBytes(availableBytes) && ageMs < AGE_MS_MAX) return latest.bytes
+      if (freeBytesMin >= plentifulBytes(availableBytes) && ageMs < AGE_MS_MAX)
+        return latest.bytes + Math.max(0, memory.storeBytes() - latest.storeBytes)
     }
     const bytes = memory.residentBytes()
-    latest = bytes === undefined ? undefined : { bytes, atMs: nowMs }
+    latest = bytes === undefined ? undefined : { bytes, storeBytes: memory.storeBytes(), atMs: nowMs }
     return bytes
   }
 }

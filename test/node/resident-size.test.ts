@@ -6,7 +6,7 @@ import { lazyResidentBytes } from '../../src/node/resident-size.ts'
 const MIB = 2 ** 20
 
 /** Reads the size every 10 ms for ten seconds, while the process grows from 100 MiB. */
-function run(availableMiB: number, growthMiBPerMs: number) {
+function run(availableMiB: number, growthMiBPerMs: number, isStore = false) {
   let nowMs = 0
   let measurements = 0
   const actualBytes = (): number => (100 + growthMiBPerMs * nowMs) * MIB
@@ -14,7 +14,8 @@ function run(availableMiB: number, growthMiBPerMs: number) {
     measurements++
     return actualBytes()
   }
-  const read = lazyResidentBytes({ availableBytes: () => availableMiB * MIB, residentBytes }, { monoMs: () => nowMs })
+  const memory = { availableBytes: () => availableMiB * MIB, residentBytes, storeBytes: () => (isStore ? actualBytes() : 0) }
+  const read = lazyResidentBytes(memory, { monoMs: () => nowMs })
   const readings = []
   for (; nowMs < 10_000; nowMs += 10) readings.push({ actual: actualBytes(), read: read() })
   return { measurements, readings }
@@ -31,4 +32,9 @@ it('is measured each time in a small container', () => {
 it('is exact once a fast growth has left less than 512 MiB', () => {
   const late = run(8_192, 2).readings.filter(({ actual }) => actual > (8_192 - 512) * MIB)
   expect(late.map(({ read }) => read)).toEqual(late.map(({ actual }) => actual))
+})
+
+it('follows the growth of the store between measurements', () => {
+  const { readings } = run(16_384, 0.25, true)
+  expect(readings.map(({ read }) => read)).toEqual(readings.map(({ actual }) => actual))
 })
