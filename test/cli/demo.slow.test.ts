@@ -100,19 +100,26 @@ describeTogether('the demo', () => {
     const hint = new RegExp(`^From another terminal in this folder: ${assignment}\\n +hearsay get `, 'm')
     const [, url = ''] = hint.exec(script.output) ?? []
     expect(script.output).toContain(`n1  ${url}  redis:`)
-    const [shownStart = '', shownCommands = ''] = TOUR.blocks('text')
+    const [shownStart = '', ...shownSteps] = TOUR.blocks('text')
+    const shownCommands = shownSteps.map((step) => `${step.trimEnd()}\n`).join('')
     const asShown = (text: string): string =>
       masked(text.replaceAll(dir + sep, '.hearsay/').replaceAll(dir, '.hearsay'))
     expect(asShown(script.output.slice(0, script.output.indexOf('\n\nTry:')))).toBe(asShown(shownStart))
     const typed = [...shownCommands.matchAll(/^hearsay> (.*)$/gm)].map(([, line = '']) => line)
     expect(typed.length).toBeGreaterThan(8)
-    expect(typed.pop()).toBe('quit')
+    const [, watchWords = ''] = /^npx hearsay (watch .*) --url \S+:7072$/m.exec(TOUR.text) ?? []
+    const [, thirdUrl = ''] = /n3 {2}(ws:\S+)/.exec(script.output) ?? []
+    const watch = new Subprocess(process.execPath, [PROGRAM, ...watchWords.split(' '), '--url', thirdUrl])
+    atEnd(() => watch.stop(STOP_WAIT_MS))
+    await watch.until(/^ready$/m)
     let said = ''
     for (const line of typed) said += `hearsay> ${line}\n${await script.ask(line)}`
-    expect(asShown(said)).toBe(asShown(shownCommands.slice(0, shownCommands.indexOf('hearsay> quit'))))
+    expect(asShown(said)).toBe(asShown(shownCommands))
+    await watch.until(/flags\/beta/)
+    expect(masked(watch.stdout.text.replaceAll('\t', ' '))).toContain(masked(TOUR.blocks('console').at(-1) ?? '?'))
 
-    await script.ask('del greeting n2')
-    await script.askUntil('get greeting', 'all agree: (nothing)')
+    await script.ask('del flags/theme n2')
+    await script.askUntil('get flags/theme', 'all agree: (nothing)')
     await script.ask('partition n1,n2 | n3')
     await script.ask('put brief 1 n3 --ttl 1h')
     await script.askUntil('get brief n3', '1')
@@ -196,46 +203,55 @@ describeTogether('the demo', () => {
     expect(shell.stdout.text).toContain('n1 has stopped.')
   })
 
-  it('shows a partition, a heal, a crash, a delete and new leaders on the tour', { concurrent: false }, async () => {
+  it('shows a flag, a watch, a partition, a crash and a new leader on the tour', { concurrent: false }, async () => {
     const script = await start(scratchFolder())
     const tour = await script.ask('tour')
-    const seen = [...tour.matchAll(/^(?:hearsay> (.*)|(all agree: .*|they differ|\s+n.*"))$/gm)]
+    const seen = [...tour.matchAll(/^(?:hearsay> (.*)|(all agree: .*|they differ|\[watch .*|\s+n.*"))$/gm)]
     expect(seen.map(([, typed, shown]) => typed ?? shown)).toEqual([
-      'put lamp green n1',
-      'get lamp',
-      'all agree: "green"',
+      'put flags/theme light n1',
+      'get flags/theme',
+      'all agree: "light"',
+      'watch flags/theme n3',
+      '[watch on n3] put flags/theme "light"',
+      '[watch on n3] ready',
+      'put flags/theme dark n1',
+      '[watch on n3] put flags/theme "dark"',
       'partition n1,n2 | n3',
-      'put lamp red n1',
-      'put lamp blue n3',
-      'get lamp',
-      '  n1,n2  "red"',
+      'put flags/theme blue n3',
+      '[watch on n3] put flags/theme "blue"',
+      'put flags/theme green n1',
+      'get flags/theme',
+      '  n1,n2  "green"',
       '  n3     "blue"',
       'they differ',
       'heal',
-      'get lamp',
-      'all agree: "blue"',
-      'conflicts lamp --limit 1',
+      '[watch on n3] put flags/theme "green"',
+      'get flags/theme',
+      'all agree: "green"',
+      'conflicts flags/theme --limit 1',
       'kill n3',
-      'del lamp n1',
-      'put door open n1',
+      'del flags/theme n1',
+      'put flags/beta true n1',
       'restart n3',
-      'get lamp',
+      'get flags/theme',
       'all agree: (nothing)',
-      'get door',
-      'all agree: "open"',
+      'get flags/beta',
+      'all agree: true',
       'lead n3',
       'kill n3',
       'lead n1',
       'restart n3',
-      'partition n1 | n2,n3',
-      'lead n3',
-      'heal',
-      'pause n3 4',
-      'lead n1',
     ])
-    expect(tour.match(/leads after/g)).toHaveLength(4)
-    expect(tour).toMatch(/lamp +"red" +n1 +"blue" +n3/)
+    expect(tour.match(/leads after/g)).toHaveLength(2)
+    expect(tour).toMatch(/flags\/theme +"blue" +n3 +"green" +n1/)
     expect(tour).toContain('That was the tour')
+
+    // A leader also loses its lease if it is partitioned, suspended, or asked to step down.
+    await script.ask('partition n1 | n2,n3')
+    expect(await script.ask('lead n3')).toContain('n3 leads after')
+    await script.ask('heal')
+    await script.ask('pause n3 4')
+    expect(await script.ask('lead n1')).toContain('n1 leads after')
     expect(await script.ask('lead n2')).toContain('n2 leads after')
     await script.quit()
   })
@@ -250,13 +266,15 @@ describeTogether('the demo', () => {
       const terminal = spawnOnTerminal(command, { XDG_STATE_HOME: scratchFolder() })
       await terminal.until(/From another terminal[\s\S]*hearsay> /)
       terminal.write('tour\r')
-      await terminal.until(/1 of 8: Enter continues/)
+      await terminal.until(/1 of 7: Enter continues/)
       terminal.write('\r')
-      await terminal.until(/they differ[\s\S]*2 of 8: Enter continues/)
+      await terminal.until(/watch on n3.*"dark"[\s\S]*2 of 7: Enter continues/)
+      terminal.write('\r')
+      await terminal.until(/they differ[\s\S]*3 of 7: Enter continues/)
       terminal.write('\u0003')
       await terminal.until(/\^C\s[\s\S]*still cut. To heal it: heal[\s\S]*hearsay> /)
       terminal.write('ls\r')
-      await terminal.until(/\nlamp\s[\s\S]*hearsay> /)
+      await terminal.until(/\nflags\/theme\s[\s\S]*hearsay> /)
       terminal.write('\u0003')
       await terminal.until(/Press Ctrl-C again[\s\S]*hearsay> /)
       terminal.write('\u0003')

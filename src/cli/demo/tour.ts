@@ -1,6 +1,6 @@
 /**
- * The verb `tour` shows newcomers what a partition, a heal, a crash, a delete and a new leader do. It types real
- * commands at the prompt, with an explanation before each group. Nothing is staged: the verbs print what has happened.
+ * The verb `tour` shows newcomers a feature flag, a watch, a partition, a crash and a new leader. It types real commands
+ * at the prompt, with an explanation before each group. Nothing is staged: the verbs print what has happened.
  */
 
 import { once } from 'node:events'
@@ -12,14 +12,18 @@ import { EXIT, EXIT_BY_SIGNAL } from '../io/exit-codes.ts'
 import { stopSignal } from '../io/io.ts'
 import { closableOutput } from '../repl/closable-output.ts'
 import { splitLine } from '../terminal/shell-words.ts'
+import { BackgroundWatch, type WatchTarget } from './background-watch.ts'
 import type { LocalCluster } from './local-cluster.ts'
 
 export const PROMPT = 'hearsay> '
 const STEP_SECONDS_MAX = 999
+const FLAG = 'flags/theme'
 
 interface TourStep {
   readonly explanation: readonly string[]
   readonly commands: readonly string[]
+  /** A watch that runs during this step. Consecutive steps share it. */
+  readonly watch?: WatchTarget
 }
 
 /**
@@ -29,71 +33,70 @@ export function tourOf(nodes: readonly string[], isCut: boolean, down: readonly 
   const [first = ''] = nodes
   const last = nodes.at(-1) ?? ''
   const repairs = [...(isCut ? ['heal'] : []), ...down.map((node) => `restart ${node}`)]
+  const watch: WatchTarget = { key: FLAG, node: last }
   return [
     ...(repairs.length === 0 ? [] : [{ explanation: ['First, the tour repairs the cluster:'], commands: repairs }]),
     {
       explanation: [
         'Every node holds every key, and serves reads and writes by itself.',
-        'Write on one node, and read on all:',
+        'Set a feature flag on one node, and read it on all:',
       ],
-      commands: [`put lamp green ${first}`, 'get lamp'],
+      commands: [`put ${FLAG} light ${first}`, `get ${FLAG}`],
     },
     {
-      explanation: [`A network partition isolates ${last}. Both sides keep accepting writes,`, 'even to the same key:'],
+      explanation: [
+        'A watch reports each change, so programs need not poll. The tour keeps one',
+        `running on ${last} in the background, and changes the flag on ${first}:`,
+      ],
+      commands: [`put ${FLAG} dark ${first}`],
+      watch,
+    },
+    {
+      explanation: [
+        `A network partition isolates ${last}. Both sides keep accepting writes, even to`,
+        'the same key. The watch sees only the write on its own side:',
+      ],
       commands: [
         `partition ${nodes.slice(0, -1).join(',')} | ${last}`,
-        `put lamp red ${first}`,
-        `put lamp blue ${last}`,
-        'get lamp',
+        `put ${FLAG} blue ${last}`,
+        `put ${FLAG} green ${first}`,
+        `get ${FLAG}`,
       ],
+      watch,
     },
     {
       explanation: [
-        'When the partition heals, the nodes exchange their writes, and the later one',
-        'wins everywhere. The earlier one is lost, but `conflicts` lists it:',
+        'When the partition heals, the later write wins everywhere, and the watch',
+        'reports it. The earlier write is lost, but `conflicts` lists it:',
       ],
-      commands: ['heal', 'get lamp', 'conflicts lamp --limit 1'],
+      commands: ['heal', `get ${FLAG}`, `conflicts ${FLAG} --limit 1`],
+      watch,
     },
     {
-      explanation: [`${last} crashes. While it is down, you delete one key and write another:`],
-      commands: [`kill ${last}`, `del lamp ${first}`, `put door open ${first}`],
+      explanation: [`${last} crashes. While it is down, you delete the flag and set another one:`],
+      commands: [`kill ${last}`, `del ${FLAG} ${first}`, `put flags/beta true ${first}`],
     },
     {
       explanation: [
-        `${last} restarts with the deleted key still in its log. It receives the`,
-        'changes that it missed, so the key stays deleted:',
+        `${last} restarts with the deleted flag still in its log. It receives the`,
+        'changes that it missed, so the flag stays deleted:',
       ],
-      commands: [`restart ${last}`, 'get lamp', 'get door'],
+      commands: [`restart ${last}`, `get ${FLAG}`, 'get flags/beta'],
     },
-    // Fewer than three nodes have one voter, which the tour would cut off.
-    ...(nodes.length < 3 ? [] : leadersOf(first, nodes.slice(1), last)),
+    // Fewer than three nodes have one voter, and cannot show a quorum that survives a crash.
+    ...(nodes.length < 3 ? [] : [failoverStep(first, last)]),
   ]
 }
 
-function leadersOf(first: string, others: readonly string[], last: string): readonly TourStep[] {
-  return [
-    {
-      explanation: [
-        'Some work must run on one node at a time, such as a scheduler. A quorum',
-        'elects one leader. When the leader crashes, another node takes over:',
-      ],
-      commands: [`lead ${last}`, `kill ${last}`, `lead ${first}`],
-    },
-    {
-      explanation: [
-        'A partition isolates the leader. Its lease expires before another node can',
-        'take over, and each new leader gets a higher fencing token:',
-      ],
-      commands: [`restart ${last}`, `partition ${first} | ${others.join(',')}`, `lead ${last}`],
-    },
-    {
-      explanation: [
-        'The leader is suspended. When it resumes, it may still believe that it leads.',
-        'Other systems can reject its writes, because its token is now too low:',
-      ],
-      commands: ['heal', `pause ${last} 4`, `lead ${first}`],
-    },
-  ]
+function failoverStep(first: string, last: string): TourStep {
+  return {
+    explanation: [
+      'Some work must run on one node at a time, such as a scheduler. A quorum',
+      'elects a leader, and another node takes over when it crashes. Each leader',
+      'gets a higher number, its fencing token, which tells it from earlier ones:',
+    ],
+    commands: [`lead ${last}`, `kill ${last}`, `lead ${first}`, `restart ${last}`],
+  }
 }
 
 interface TourPrompt {
@@ -105,7 +108,7 @@ interface TourPrompt {
 export function tourVerb(cluster: LocalCluster, prompt: () => TourPrompt): Verb {
   return defineVerb({
     name: 'tour',
-    summary: 'Take a guided tour of partitions, crashes, deletes and leader election.',
+    summary: 'Take a guided tour of flags, watches, partitions, crashes and leaders.',
     operands: [{ name: 'SECONDS', describe: 'pause between two steps, instead of waiting for Enter', optional: true }],
     examples: [
       ['tour', 'press Enter for the next step'],
@@ -135,18 +138,35 @@ async function guide(
   const signal = stopSignal(io)
   const output = closableOutput(io.stdout, signal)
   const { paint } = io
+  const verbIo: VerbIo = { ...io, stdout: output, stderr: output }
+  let watching: BackgroundWatch | undefined
+  io.defer(() => watching?.stop())
+  const echo = (line: string): Promise<void> => output.line(`${paint(PROMPT, 'cyan')}${line}`)
+  const showWatch = async (): Promise<void> => {
+    for (const line of (await watching?.newLines()) ?? []) await output.line(paint(line, 'green'))
+  }
+  const switchWatch = async (target: WatchTarget | undefined): Promise<void> => {
+    if (target === watching?.target) return
+    watching?.stop()
+    watching = target && new BackgroundWatch(target, cluster, verbs, io)
+    if (watching !== undefined) await echo(watching.command)
+    await showWatch()
+  }
   const show = async (): Promise<void> => {
     const down = cluster.nodes.filter(({ state }) => state.kind === 'down').map(({ name }) => name)
     const steps = tourOf(cluster.names, cluster.sides.length > 0, down)
-    for (const [index, { explanation, commands }] of steps.entries()) {
+    for (const [index, { explanation, commands, watch }] of steps.entries()) {
       if (index > 0 && everyMs !== undefined) await sleep(everyMs)
       else if (index > 0) await pause?.(`${index} of ${steps.length}: Enter continues, Ctrl-C ends the tour `)
       if (signal.aborted) return
       await output.write(`\n${explanation.map((line) => `${paint(line, 'bold')}\n`).join('')}`)
+      if (signal.aborted) return
+      await switchWatch(watch)
       for (const line of commands) {
         if (signal.aborted) return
-        await output.line(`${paint(PROMPT, 'cyan')}${line}`)
-        await runCommand(verbs, splitLine(line).words, { ...io, stdout: output, stderr: output })
+        await echo(line)
+        await runCommand(verbs, splitLine(line).words, verbIo)
+        await showWatch()
       }
     }
     await output.line('\nThat was the tour. Now it is your turn: help lists the verbs, quit stops the nodes.')
