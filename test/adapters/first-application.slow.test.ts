@@ -9,7 +9,7 @@ import { until } from '../scenarios/served.ts'
 import { HAS_CHROMIUM, startChromium } from '../support/browser.ts'
 import { DocPage, ROOT } from '../support/doc-page.ts'
 import { startClient } from '../support/nodes.ts'
-import { spawnProgram } from '../support/programs.ts'
+import { PROGRAM, spawnProgram } from '../support/programs.ts'
 import { IS_WINDOWS } from '../support/system.ts'
 
 const PAGE = new DocPage('docs/first-application.md')
@@ -67,18 +67,33 @@ describe('the first application', () => {
     expect((await program.ended).code).toBe(0)
   })
 
+  it('opens its dashboard with the token that the page creates', async () => {
+    const { nodeUrl } = await startApplication()
+    const words = /^npx hearsay (token .*)$/m.exec(PAGE.text)?.[1]?.split(' ') ?? []
+    const command = spawnProgram(process.execPath, [PROGRAM, ...words], { cwd: FOLDER })
+    const [, token] = await command.until(/^(\S+)\n/)
+    const headers = { authorization: `Bearer ${token}` }
+    expect((await fetch(`${nodeUrl.replace('ws', 'http')}/nodes`, { headers })).status).toBe(200)
+  })
+
+  it('is bundled with --minify, without which esbuild includes the development build of React and warns', () => {
+    expect(PAGE.text).toMatch(/^npx esbuild .* --minify /m)
+  })
+
   it.runIf(HAS_CHROMIUM)('lists a new note in a browser', async () => {
     const { url } = await startApplication()
     // Preact has the same calls, and is at hand.
     const alias = { 'react-dom/client': 'preact/compat/client', react: 'preact/compat' }
     const output = { dir: join(FOLDER, 'public') }
     await build({ input: join(FOLDER, 'list.jsx'), platform: 'browser', resolve: { alias }, output })
-    writeFileSync(join(FOLDER, 'public/index.html'), /echo '(.*)'/.exec(PAGE.text)?.[1] ?? '')
+    writeFileSync(join(FOLDER, 'public/index.html'), PAGE.blocks('html').join(''))
     const page = await startChromium()
     onTestFinished(() => page.close())
     await page.open(url)
     await until('the form shows', () => page.evaluate('document.forms.length === 1'))
-    await page.evaluate(`{ document.forms[0].text.value = 'hi'; document.forms[0].requestSubmit() }`)
+    expect(await page.evaluate('document.title')).toBe('Team notes')
+    expect(await page.evaluate('document.forms[0].text.placeholder')).not.toBe('')
+    await page.evaluate(`{ document.forms[0].text.value = 'hi'; document.querySelector('button').click() }`)
     await until('the note shows', () => page.evaluate(`document.querySelector('li')?.textContent === 'ada: hi'`))
   })
 })
