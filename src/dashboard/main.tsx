@@ -6,12 +6,13 @@ import type { HearsayError } from '../core/errors.ts'
 import type { NodeAddress } from '../diagnosis/cluster-views.ts'
 import { ChangesView } from './changes-view.tsx'
 import { ClusterView } from './cluster-view.tsx'
+import { divergenceNote } from './health/divergence.ts'
 import { KeysView } from './keys/keys-view.tsx'
 import { keysLink, TABS, useRoute, useScrollRestoration } from './parts/route.ts'
 import { type ClusterAnswer, pageUrl, SETTINGS, usePolled } from './parts/server-call.ts'
 import { SafeText } from './parts/table.tsx'
-import { onTextSubmit } from './parts/text-submit.ts'
 import { Access, useClient } from './parts/use-client.ts'
+import { SignIn } from './sign-in.tsx'
 
 const TOKEN = 'hearsay token'
 /** The demo cluster is polled more often, so that injected faults show immediately. */
@@ -40,6 +41,9 @@ function Dashboard(): JSX.Element {
   const cluster = usePolled<ClusterAnswer>('nodes', token, CLUSTER_EVERY_MS)
   const { client, node, connectCount, failure } = useClient(url, token)
   const needsToken = cluster.failure?.status === 401
+  // A token without the status right may still open the other views.
+  const lacksStatusRight = token !== undefined && cluster.failure?.status === 403
+  const isSigningIn = needsToken || (lacksStatusRight && tab === 'cluster')
   const isRefused = failure?.retryable === false
   const signIn = (typed: string): void => {
     if (typed === '') return
@@ -57,7 +61,7 @@ function Dashboard(): JSX.Element {
     <Access.Provider value={{ client, node, connectCount, token }}>
       <header>
         <h1>{own?.cluster ?? 'hearsay'}</h1>
-        <nav aria-label="Views">
+        <nav aria-label="Views" hidden={needsToken}>
           {TABS.map(([name, label]) => (
             <a
               key={name}
@@ -71,17 +75,18 @@ function Dashboard(): JSX.Element {
         {NODES.length > 1 && tab !== 'cluster' && <NodeSelector url={url} setUrl={setUrl} />}
       </header>
       <main>
-        {needsToken && <TokenForm reason={cluster.failure?.message ?? ''} use={signIn} />}
+        {isSigningIn && cluster.failure !== undefined && <SignIn failure={cluster.failure} signIn={signIn} />}
         {!needsToken && failure !== undefined && (
           <NoConnection
             failure={failure}
             isServerUp={isOwn(url) && connectCount === 0 && cluster.failure === undefined}
           />
         )}
-        <Tab isOpen={!needsToken && tab === 'cluster'}>
+        <Tab isOpen={!isSigningIn && tab === 'cluster'}>
           <ClusterView {...cluster} />
         </Tab>
         <Tab isOpen={!needsToken && !isRefused && tab === 'keys'}>
+          <Divergence nodes={cluster.answer?.nodes ?? []} shown={node} />
           <KeysView prefix={prefix} selected={selected} />
         </Tab>
         <Tab isOpen={!needsToken && !isRefused && tab === 'changes'}>
@@ -156,20 +161,13 @@ function NoConnection({
   )
 }
 
-function TokenForm({ reason, use }: { readonly reason: string; readonly use: (token: string) => void }): JSX.Element {
+function Divergence({ nodes, shown }: Pick<ClusterAnswer, 'nodes'> & { readonly shown: string }): JSX.Element | null {
+  const note = divergenceNote(nodes, shown)
+  if (note === undefined) return null
   return (
-    <form class="token" onSubmit={onTextSubmit((typed) => use(typed.trim()))}>
-      <h2>This cluster needs a token</h2>
-      <p class="quiet">{reason}</p>
-      <p>
-        An operator can create one with <code>hearsay token --name NAME --admin</code>.
-      </p>
-      <label for="token">Token</label>
-      <input id="token" type="password" autocomplete="off" />
-      <button type="submit" class="main">
-        Sign in
-      </button>
-    </form>
+    <p role="status" class="notice warn divergence">
+      <SafeText text={note} />
+    </p>
   )
 }
 

@@ -2,19 +2,20 @@
 
 import type { JSX, RenderableProps } from 'preact'
 import { useState } from 'preact/hooks'
-import type { TimelineEvent } from '../diagnosis/timeline.ts'
 import { namesOrCount } from '../diagnosis/words.ts'
+import { type ToldEvent, tellEvents } from './health/event-sentences.ts'
 import { LostUpdatesOf, useLostUpdates } from './lost-updates.tsx'
 import type { History } from './parts/server-call.ts'
 import { SafeText } from './parts/table.tsx'
 import { Timestamp } from './parts/timestamp.tsx'
 
 const COLLAPSED_EVENTS_MAX = 12
+const REPORTED = { info: 'Reported by', warn: 'Warning from', error: 'Error from' } as const
 
 export function Timeline({ events }: Pick<History, 'events'>): JSX.Element {
   const [isExpanded, setExpanded] = useState(false)
   const found = useLostUpdates(events.findLast(({ isLoss }) => isLoss)?.latestMs)
-  const latest = events.toReversed()
+  const latest = tellEvents(events).toReversed()
   const shown = isExpanded ? latest : latest.slice(0, COLLAPSED_EVENTS_MAX)
   return (
     <section>
@@ -36,22 +37,23 @@ export function Timeline({ events }: Pick<History, 'events'>): JSX.Element {
   )
 }
 
-function EventItem(event: RenderableProps<TimelineEvent>): JSX.Element {
-  const { atMs, latestMs, level, text, about, times, nodes, children } = event
+function EventItem(event: RenderableProps<ToldEvent>): JSX.Element {
+  const { atMs, latestMs, level, sentence, details, times, nodes, children } = event
   return (
     <li class={level}>
       <Timestamp atMs={latestMs} />
       <div>
-        {level !== 'info' && <strong>{level === 'error' ? 'Problem: ' : 'Warning: '}</strong>}
-        <SafeText text={about === '' ? text : `${text}: ${about}`} />
-        {times > 1 && (
-          <>
-            {' '}
-            ({times} times since <Timestamp atMs={atMs} />)
-          </>
-        )}
+        <SafeText text={sentence} />
         {children}
-        <small>reported by {namesOrCount(nodes)}</small>
+        <small>
+          {REPORTED[level]} {namesOrCount(nodes)}
+          {times > 1 && (
+            <>
+              , {times} times since <Timestamp atMs={atMs} />
+            </>
+          )}
+          {details !== '' && <SafeText text={` · ${details}`} />}
+        </small>
       </div>
     </li>
   )

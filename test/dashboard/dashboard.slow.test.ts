@@ -6,6 +6,7 @@ import type { Chromium } from '../../scripts/support/chromium.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
 import { dashboardFiles } from '../../src/node/node-port.ts'
 import { HAS_CHROMIUM, startChromium, untilShown } from '../support/browser.ts'
+import { DocPage } from '../support/doc-page.ts'
 import { fill, SMALL } from '../support/full-store.ts'
 import { eventually, QUIET, startClient, startNode } from '../support/nodes.ts'
 
@@ -66,9 +67,42 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     const full = await startNode(SMALL)
     await fill(full)
     await browser.open(full.url.replace('ws:', 'http:'))
-    await until('.headline.warn', /only active node/)
+    await until('.headline .fail', /^Memory is full.*What to do: Delete keys/s)
     // The page would keep reconnecting after its node has closed.
     await open()
+  })
+
+  it('has the sections of the Cluster view in the order of the manual', async () => {
+    const described = Array.from(
+      new DocPage('docs/dashboard.md').text.matchAll(/^\| \*\*(\w+)\*\* \|/gm),
+      ([, name]) => name,
+    )
+    const voter = await startNode({ voters: ['a'] })
+    await browser.open(voter.url.replace('ws:', 'http:'))
+    await until('main', /Events.*Granted by/s)
+    const headings = "[...document.querySelectorAll('section:not(.headline) h2')].map((one) => one.innerText)"
+    expect(await browser.evaluate(headings)).toEqual(described)
+    await open()
+  })
+
+  it('explains how to get a token, why one is refused, and signs in', async () => {
+    const locked = await startNode({ secret: 'S'.repeat(40) })
+    const signIn = async (token: string): Promise<void> => {
+      await type('#token', token)
+      await click('Sign in')
+    }
+    // The browser logs each refused request, which the other tests must not see.
+    const complaintsBefore = browser.complaints.length
+    await browser.open(locked.url.replace('ws:', 'http:'))
+    expect(await until('.sign-in', /hearsay token --name/)).not.toContain('Authorization')
+    await signIn('nonsense')
+    await until('.sign-in [role=alert]', /not a complete token/)
+    await signIn(await locked.token({ name: 'ada', read: 'notes/' }))
+    await until('.sign-in [role=alert]', /needs the status right/)
+    await signIn(await locked.token({ name: 'ada', status: true, read: '' }))
+    await until('.headline', /only active node/)
+    await open()
+    browser.complaints.length = complaintsBefore
   })
 
   it('reports a server that hangs', async () => {
@@ -129,7 +163,7 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     await fill(full)
     const page = full.url.replace('ws:', 'http:')
     await browser.open(page)
-    await until('main', /writes that add data are refused at a.*of 256 KiB \(10\d %\), full/s)
+    await until('main', /Writes that add data are refused at a.*of 256 KiB \(10\d %\), full/s)
     await click('Show the largest prefixes')
     await until('main', /filler\/\s+2\d\s/)
     await browser.open(`${page}/?edit#/keys?in=&key=new`)

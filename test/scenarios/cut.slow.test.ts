@@ -65,6 +65,8 @@ it.runIf(HAS_CHROMIUM)('cuts and heals the network, and tells what was lost', as
   await browser.call('Emulation.setEmulatedMedia', { features })
   await browser.open(url)
   await until(headline, WHOLE)
+  // An announcement that comes or goes would move the target of a click.
+  await browser.evaluate(`document.querySelector('${headline}').style.cssText = 'height: 8rem; overflow: hidden'`)
 
   // A line between n3, at the lower left, and the others.
   const [top, left] = [await spotOf(disc('n1')), await spotOf(disc('n3'))]
@@ -73,7 +75,7 @@ it.runIf(HAS_CHROMIUM)('cuts and heals the network, and tells what was lost', as
   await mouse('mouseMoved', left.x + 50, above + 50)
   await mouse('mouseMoved', top.x, above + 170)
   await mouse('mouseReleased', top.x, above + 170)
-  await until(headline, /^Network partition: n1 and n2 \| n3/)
+  await until(headline, /^Network partition\s+n3 has been cut off from n1 and n2 .*\s+What to do: .*\s*$/)
   await click(disc('n3'))
   await click(labelled('Write n3'))
   await until(answer, /^n3 stored "from n3" as hello/)
@@ -85,9 +87,13 @@ it.runIf(HAS_CHROMIUM)('cuts and heals the network, and tells what was lost', as
   await click(disc('n1'))
   await click(labelled('Write n1'))
   await until(answer, /^n1 stored "from n1" as hello/)
+  await browser.evaluate("location.hash = '#/keys'")
+  await until('.divergence', /keys of n1, which cannot reach n3.*may differ/)
+  await browser.evaluate("location.hash = '#/cluster'")
+  await until('[aria-current=page]', /Cluster/)
   await click(labelled('Heal the network'))
   await until(headline, WHOLE)
-  await until('.timeline', /1 lost update\s+hello: lost "from n3" \(n3\), kept "from n1" \(n1\)/)
+  await until('.timeline', /1 lost update\.\s+hello: lost "from n3" \(n3\), kept "from n1" \(n1\)/)
   await click(labelled('hello'))
   await until(openKey, /Written[\s\S]* at n1/)
 

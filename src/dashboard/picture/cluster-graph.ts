@@ -83,6 +83,9 @@ function nodeOf(
   const lagging = seen.filter(({ lagMs = 0 }) => lagMs >= LAG_SHOWN_MS)
   const missing = Math.max(0, ...lagging.map(({ lagEntries = 0 }) => lagEntries))
   const stalenessMs = status?.stalenessMs ?? 0
+  const staleness = stalenessMs < LAG_SHOWN_MS ? [] : [`≤ ${duration(stalenessMs)} stale`]
+  // The headline already tells how long a member has been missing.
+  const missesMember = members.some((member) => member.status !== 'alive')
   const zone = escapeUnsafe(status?.zone ?? seen.find((member) => member.zone !== '')?.zone ?? '')
   return {
     name,
@@ -96,10 +99,11 @@ function nodeOf(
       ...(status?.state === 'read-only' ? ['read-only'] : []),
       ...(missing === 0 ? [] : [`${missing.toLocaleString('en-US')}${missing < LAG_ENTRIES_MAX ? '' : '+'} behind`]),
       ...(leases.length > 1 ? [`${leases.length} leases`] : leases.map((lease) => `lease ${lease}`)),
-      ...(stalenessMs < LAG_SHOWN_MS ? [] : [`≤ ${duration(stalenessMs)} stale`]),
+      ...(missesMember ? [] : staleness),
     ],
     facts: [
       ...(status === undefined ? [] : [count(status.keys, 'key')]),
+      ...(missesMember ? staleness : []),
       ...(zone === '' ? [] : [`zone ${zone}`]),
       ...(roundTripMs === undefined ? [] : [`round trip ${roundTripMs.toFixed(1)} ms`]),
       ...(leases.length > 1 ? [`leases ${listWords(leases)}`] : []),

@@ -71,17 +71,21 @@ export function layOut(sides: readonly (readonly Placed[])[], width: number): La
   const cell = isRing ? { ...RING_CELL, width: Math.min(RING_CELL.width, width * RING_CELL_SHARE) } : ROW_CELL
   const hasZones = new Set(sides.flat().map(({ zone }) => zone)).size > 1
   const blocks = isRing
-    ? fromLeft(sides, cell, width).map((side) => ring(side, cell, width))
+    ? inDrawnOrder(sides).map((side) => ring(side, cell, width))
     : sides.map((side) => (hasZones ? zonesOf(side, cell, width) : rows(side, cell, width)))
   const whole = pack(blocks, width, CUT_GAP, true)
   const height = Math.max(HEIGHT_MIN, whole.height)
   return { ...moved(whole, (width - whole.width) / 2, (height - whole.height) / 2), width, height, cell, isRing }
 }
 
-/** Sorts the sides by where their nodes are on the undivided ring, so that a partition moves them little. */
-function fromLeft(sides: readonly (readonly Placed[])[], cell: Cell, width: number): readonly (readonly Placed[])[] {
+/**
+ * The sides from left to right, or from top to bottom on a narrow screen. On a ring they are sorted by where their nodes
+ * are without the partition, so that it moves them little.
+ */
+export function inDrawnOrder(sides: readonly (readonly Placed[])[]): readonly (readonly Placed[])[] {
   const all = sides.flat().sort(byName)
-  const { positions } = ring(all, cell, width)
+  if (all.length > RING_NODES_MAX) return sides
+  const { positions } = ring(all, RING_CELL, Number.POSITIVE_INFINITY)
   const leftOf = (side: readonly Placed[]): number =>
     side.reduce((sum, { name }) => sum + (positions.get(name)?.x ?? 0), 0) / side.length
   return sides
