@@ -93,7 +93,7 @@ function failoverStep(first: string, last: string): TourStep {
     explanation: [
       'Some work must run on one node at a time, such as a scheduler. A quorum',
       'elects a leader, and another node takes over when it crashes. Each leader',
-      'gets a higher number, its fencing token, which tells it from earlier ones:',
+      'gets a higher fencing token, so that other systems can reject an old one:',
     ],
     commands: [`lead ${last}`, `kill ${last}`, `lead ${first}`, `restart ${last}`],
   }
