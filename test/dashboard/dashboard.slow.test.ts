@@ -22,6 +22,8 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
   let browser: Chromium
   let a: HearsayNode
   let b: HearsayNode
+  /** A cluster of its own with a voter. It starts early, because the charts need some seconds of history. */
+  let voter: HearsayNode
 
   const open = (hash = ''): Promise<void> => browser.open(`${a.url.replace('ws:', 'http:')}/?${Math.random()}${hash}`)
   const until = (selector: string, pattern: RegExp): Promise<string> => untilShown(browser, selector, pattern)
@@ -40,12 +42,13 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     const options = { ...QUIET, faults: true, conflictValues: true } as const
     a = await createNode({ name: 'a', ...options })
     b = await createNode({ name: 'b', seeds: [a.url], ...options })
+    voter = await createNode({ name: 'v', voters: ['v'], ...options })
     browser = await startChromium()
   })
 
   afterAll(async () => {
     await browser.close()
-    for (const node of [a, b]) await node.close()
+    for (const node of [a, b, voter]) await node.close()
   })
 
   it('shows the lost update of a partition with both values', async () => {
@@ -69,19 +72,6 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     await browser.open(full.url.replace('ws:', 'http:'))
     await until('.headline .fail', /^Memory is full.*What to do: Delete keys/s)
     // The page would keep reconnecting after its node has closed.
-    await open()
-  })
-
-  it('has the sections of the Cluster view in the order of the manual', async () => {
-    const described = Array.from(
-      new DocPage('docs/dashboard.md').text.matchAll(/^\| \*\*(\w+)\*\* \|/gm),
-      ([, name]) => name,
-    )
-    const voter = await startNode({ voters: ['a'] })
-    await browser.open(voter.url.replace('ws:', 'http:'))
-    await until('main', /Events.*Granted by/s)
-    const headings = "[...document.querySelectorAll('section:not(.headline) h2')].map((one) => one.innerText)"
-    expect(await browser.evaluate(headings)).toEqual(described)
     await open()
   })
 
@@ -309,6 +299,18 @@ describe.runIf(HAS_CHROMIUM)('in Chromium', () => {
     await click('Save')
     await until('.editor form', /Saved/)
     expect(a.getSync('long')).toBe('short')
+  })
+
+  it('has the sections of the Cluster view in the order of the manual', async () => {
+    const described = Array.from(
+      new DocPage('docs/dashboard.md').text.matchAll(/^\| \*\*(\w+)\*\* \|/gm),
+      ([, name]) => name,
+    )
+    await browser.open(voter.url.replace('ws:', 'http:'))
+    await until('main', /Events.*Metrics.*Granted by/s)
+    const headings = "[...document.querySelectorAll('section:not(.headline) h2')].map((one) => one.innerText)"
+    const shown = await browser.evaluate<string[]>(headings)
+    expect(shown.map((heading) => heading.split(',')[0])).toEqual(described)
   })
 
   it('shows markup and hidden characters as text', async () => {
