@@ -14,10 +14,46 @@ export interface Recording {
   readonly clients: readonly string[]
   /** The time at which faults and client operations ended. */
   readonly calmMs: number
+  /** The time at which the simulator began to make calls of its own; undefined if the run failed before. */
+  readonly finalChecksMs: number | undefined
   readonly endedMs: number
   readonly violation: RecordedViolation | undefined
   /** Sorted by `atMs`. */
   readonly events: readonly RecordedEvent[]
+  /** These three lists are in order of time. */
+  readonly isolations: readonly Isolation[]
+  readonly divergences: readonly Divergence[]
+  readonly lostUpdates: readonly RecordedLoss[]
+}
+
+/** A period in which a running node was cut off from the largest part of the cluster. */
+export interface Isolation {
+  readonly node: string
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** A period in which the nodes held different data. */
+export interface Divergence {
+  readonly fromMs: number
+  /** Undefined if they never agreed again. */
+  readonly toMs: number | undefined
+}
+
+/** A lost update that a node has detected, as `hearsay conflicts` lists it. */
+export interface RecordedLoss {
+  readonly key: string
+  readonly lost: ConcurrentWrite
+  readonly kept: ConcurrentWrite
+}
+
+export interface ConcurrentWrite {
+  readonly atMs: number
+  readonly node: string
+  readonly version: string
+  readonly isDelete: boolean
+  /** Undefined for a delete, and for a value that was replaced before any reader could see it. */
+  readonly value: string | undefined
 }
 
 export interface RecordedViolation extends Broken {
@@ -39,6 +75,7 @@ export type RecordedEvent =
       readonly fate: Fate
       /** The kind of message: `push`, `gossip`, `digest`, `pull`, `piece`, `hello`, `get`, `written`, … */
       readonly what: string
+      readonly group: MessageGroup
       /** A summary of its contents. */
       readonly words: string
       readonly keys: readonly string[]
@@ -50,6 +87,8 @@ export type RecordedEvent =
       readonly atMs: number
       readonly untilMs: number
       readonly family: string
+      /** A few words for the picture. `words` has all parameters. */
+      readonly label: string
       readonly words: string
       readonly nodes: readonly string[]
     }
@@ -87,6 +126,9 @@ interface RecordedChange<Kind> {
 
 /** The events of these kinds. */
 export type EventOf<Kind extends RecordedEvent['kind']> = Extract<RecordedEvent, { readonly kind: Kind }>
+
+/** The purpose of a message. The report shows or hides each group as a whole. */
+export type MessageGroup = 'replication' | 'repair' | 'membership' | 'consensus' | 'pubsub' | 'clients' | 'unreadable'
 
 /** How the network treated a frame. */
 export type Fate = 'usual' | 'lost' | 'doubled' | 'late' | 'held' | 'replayed' | 'corrupt'

@@ -28,16 +28,20 @@ const SHEET = `
 .sheet { fill: none; }
 ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value-4', 'value-5'].map((name) => `.${name} { --c: var(--${name}); }`).join('\n')}
 .ok { --c: var(--other); }
-.failed, .maybe, .cross, .violation { --c: var(--broken); }
-.note, .calm, .up { --c: var(--soft); }
+.failed, .maybe, .cross, .violation, .overwritten, .cut { --c: var(--broken); }
+.agreed { --c: var(--held); }
+.note, .checks, .up { --c: var(--soft); }
 .starting, .sheet .paused, .sheet .down { --c: var(--faint); }
 .moment, .chosen, .lit:is(.arrow, .head, .note, .ok) { --c: var(--ink); }
-.arrow, .tick, .lane, .stopped, .calm, .moment, .failed.call, .maybe { stroke: var(--c); }
+.arrow, .tick, .lane, .stopped, .checks, .moment, .failed.call, .maybe { stroke: var(--c); }
 .head, .note, .ok { fill: var(--c); }
 .write { fill: var(--c); stroke: var(--panel); }
 .shown { fill: var(--panel); stroke: var(--c); stroke-width: 1.5; }
-.cross, .lane.up, .arrow.lit, path.violation { stroke: var(--c); stroke-width: 1.75; }
+.cross, .lane.up, .arrow.lit, path:is(.violation, .overwritten, .agreed) { stroke: var(--c); stroke-width: 1.75; }
 .density, .stopped.down { fill: var(--c); fill-opacity: 0.4; }
+.stopped.cut { fill: color-mix(in srgb, var(--c) 12%, var(--panel)); stroke-dasharray: 4 2; }
+.agreement { fill: color-mix(in srgb, var(--held) 18%, var(--panel)); }
+.divergence { fill: color-mix(in srgb, var(--deleted) 40%, var(--panel)); }
 .ribbon { fill: color-mix(in srgb, var(--c) 22%, var(--panel)); stroke: var(--c); }
 .ribbon.deleted { fill: var(--panel); }
 .chosen { stroke: var(--c); stroke-width: 18; stroke-linecap: round; opacity: 0.2; }
@@ -46,7 +50,7 @@ ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value
 .fault { fill: color-mix(in srgb, var(--fault) 24%, var(--panel)); }
 .fault-start { stroke: var(--fault); stroke-width: 3; }
 .fault-edge { stroke: var(--fault); opacity: 0.25; }
-.late, .calm, .lane.paused { stroke-dasharray: 9 4; }
+.late, .checks, path.agreed, .lane.paused { stroke-dasharray: 9 4; }
 .arrow.held, .lane.starting, .fault-edge { stroke-dasharray: 2 3; }
 .maybe, .ribbon.deleted { stroke-dasharray: 3 2; }
 .doubled { stroke-dasharray: 9 3 2 3; }
@@ -57,7 +61,7 @@ ${['news', 'repair', 'other', 'deleted', 'value-1', 'value-2', 'value-3', 'value
 .sheet text { font-size: 11px; dominant-baseline: central; fill: var(--ink); }
 .sheet text:not(.plain) { stroke: var(--panel); stroke-width: 3.5; stroke-linejoin: round; paint-order: stroke; }
 .sheet text.minor:not(.lit) { fill: var(--soft); }
-.sheet text.violation { fill: var(--c); font-weight: 600; }
+.sheet text:is(.violation, .overwritten, .agreed, .cut) { fill: var(--c); font-weight: 600; }
 .sheet text.node { font-size: 13px; font-weight: 600; }`
 
 export const STYLE: string = `
@@ -73,6 +77,7 @@ body { margin: 0; background: var(--paper); color: var(--ink); font: 14px/1.45 v
 h1, h2, p { margin: 0; }
 fieldset { border: 0; margin: 0; min-width: 0; }
 :focus-visible { outline: 2px solid var(--news); outline-offset: 2px; }
+#states td { white-space: nowrap; }
 .mono, code, .time { font-family: var(--mono); font-size: 0.92em; }
 .hint { color: var(--soft); }
 
@@ -84,8 +89,9 @@ h1 { font-size: 21px; font-weight: 650; letter-spacing: -0.01em; display: flex; 
 .verdict { font-size: 14px; font-weight: 600; letter-spacing: 0; padding: 2px 10px 2px 8px; border-radius: 6px; border: 1px solid; }
 .verdict.broken { color: var(--broken); background: var(--broken-ground); }
 .verdict.held { color: var(--held); background: var(--held-ground); }
-.finding { max-width: 92ch; margin-top: 4px; overflow-wrap: anywhere; }
+.finding { max-width: 92ch; margin-top: 4px; overflow-wrap: anywhere; white-space: pre-line; }
 .finding b { font-weight: 600; }
+.finding details > summary { padding: 0; border: 0; }
 .beside { display: flex; flex-direction: column; align-items: flex-end; gap: 8px; min-width: 0; }
 .facts { color: var(--soft); font-size: 13px; text-align: right; }
 .replay { display: flex; align-items: stretch; max-width: 100%; border: 1px solid var(--edge); border-radius: 6px; background: var(--field); overflow: hidden; }
@@ -101,7 +107,6 @@ button:hover:not(:disabled) { border-color: var(--soft); }
 button:disabled { color: var(--soft); border-style: dashed; cursor: default; }
 input[type=checkbox] { accent-color: var(--news); margin: 0; }
 .chip { display: inline-flex; align-items: center; gap: 6px; min-height: 26px; padding: 2px 9px; font-size: 12.5px; border: 1px solid var(--edge); border-radius: 13px; background: var(--field); cursor: pointer; white-space: nowrap; }
-.chip small { color: var(--soft); font-variant-numeric: tabular-nums; font-size: 11.5px; }
 .chip:has(input:not(:checked)) { background: transparent; color: var(--soft); }
 .chip:has(:focus-visible) { outline: 2px solid var(--news); outline-offset: 2px; }
 .chip :focus-visible { outline: none; }
@@ -112,10 +117,26 @@ h2 { font-size: 14px; font-weight: 650; }
 .bar { display: flex; flex-wrap: wrap; align-items: center; gap: 8px 10px; padding: 9px 14px; border-bottom: 1px solid var(--rule); }
 .bar .apart { margin-left: auto; padding: 0; display: flex; gap: 6px; align-items: center; }
 .bar label:not(.chip) { font-weight: 600; font-size: 13px; }
-#key-field { width: 19ch; font-family: var(--mono); }
+#summary { display: grid; grid-template-columns: repeat(4, minmax(0, 1fr)); gap: 14px; margin: 14px 0 0; padding: 0; list-style: none; }
+#summary li { background: var(--panel); border: 1px solid var(--edge); border-radius: 8px; padding: 9px 14px 10px; }
+#summary b { font-size: 16px; font-weight: 650; }
+#summary p { font-size: 13px; white-space: pre-line; }
+#filters { border: 0; border-top: 1px solid var(--rule); column-gap: 28px; }
+#filters fieldset { display: flex; flex-wrap: wrap; align-items: center; gap: 6px; padding: 0; }
+#filters b { font-weight: 600; font-size: 13px; margin-right: 4px; }
+#findings { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 420px), 1fr)); gap: 0 14px; align-items: start; }
+#findings tbody tr { cursor: pointer; }
+#findings tbody tr:hover, #findings [aria-current] { background: var(--paper); }
+#findings td { overflow-wrap: anywhere; }
+#findings td button { border: 0; background: none; padding: 0; min-height: 0; text-align: inherit; }
+#faults :is(td, th):nth-child(-n + 2) { width: 1%; white-space: nowrap; text-align: right; }
+#losses td:first-child { min-width: 9ch; }
+#losses .hint { white-space: nowrap; }
+.more { margin: 6px 14px 10px; }
+#key-field { width: 21ch; font-family: var(--mono); }
 #key-answer { color: var(--soft); font-size: 12.5px; min-width: 9ch; }
 #stage { display: flex; user-select: none; }
-#names { flex: none; width: 76px; border-right: 1px solid var(--rule); text-anchor: end; }
+#names { flex: none; width: 52px; border-right: 1px solid var(--rule); text-anchor: end; }
 #plot { flex: 1; min-width: 0; position: relative; overflow: hidden; touch-action: pan-y; cursor: grab; outline-offset: -3px; }
 #plot.pointing { cursor: pointer; }
 #plot:active { cursor: grabbing; }
@@ -153,6 +174,9 @@ thead th { border-top: 0; padding-top: 8px; }
 .behind { background: var(--lit); }
 .behind small { color: var(--broken); }
 details > summary { padding: 8px 14px; cursor: pointer; font-size: 13px; color: var(--soft); border-top: 1px solid var(--rule); }
+section > details > summary { border-top: 0; color: var(--ink); }
+section > details[open] > summary { border-bottom: 1px solid var(--rule); }
+summary h2 { display: inline; }
 
 #trace td { padding-top: 2px; padding-bottom: 2px; overflow-wrap: anywhere; }
 #trace td:first-child { width: 9ch; }
@@ -171,7 +195,9 @@ kbd { font: 12px var(--mono); border: 1px solid var(--edge); border-bottom-width
   .beside { align-items: flex-start; }
   .facts { text-align: left; }
   header, main, footer { padding-left: 12px; padding-right: 12px; }
-  .bar .apart { margin-left: 0; }
+  .bar .apart { margin-left: 0; flex-wrap: wrap; }
+  #summary { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 8px; }
+  #summary b { font-size: 14px; }
   td, th { padding-left: 8px; padding-right: 8px; }
 }
 @media (prefers-reduced-motion: no-preference) { button, .chip { transition: border-color 0.12s; } }

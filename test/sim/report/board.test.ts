@@ -2,8 +2,9 @@
 
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import type { RecordedEvent, Recording } from '../../../sim/history/recording.ts'
+import type { EventOf, RecordedEvent, Recording } from '../../../sim/history/recording.ts'
 import { Board } from '../../../sim/report/page/board/board.ts'
+import { faultRows, widthOf } from '../../../sim/report/page/board/fault-rows.ts'
 import { TimeScale } from '../../../sim/report/page/board/time-scale.ts'
 import { drawRibbons } from '../../../sim/report/page/drawing/draw-marks.ts'
 import { eventsInWindow } from '../../../sim/report/page/drawing/in-window.ts'
@@ -19,7 +20,7 @@ function evilRecording(): Recording {
   const events: RecordedEvent[] = [
     { kind: 'write', atMs, node: 'n1', key: EVIL, version: EVIL, value: EVIL },
     { kind: 'note', atMs, node: undefined, text: EVIL },
-    { kind: 'fault', atMs, untilMs: 600, family: EVIL, words: EVIL, nodes: [EVIL] },
+    { kind: 'fault', atMs, untilMs: 600, family: EVIL, label: EVIL, words: EVIL, nodes: [EVIL] },
   ]
   const violation = { id: EVIL, rule: EVIL, finding: EVIL, atMs, key: EVIL, node: EVIL }
   return { ...recording, replay: EVIL, clients: [EVIL], violation, events }
@@ -61,9 +62,9 @@ describe('a report', () => {
 describe('the board', () => {
   it('finds all events that overlap a time window, however early they started', () => {
     const board = new Board(recording)
-    board.hiddenWhats.clear()
-    board.withClientFrames = true
-    board.refilter()
+    board.withReceived = true
+    board.withNotes = true
+    for (const group of board.messageCounts().keys()) board.showGroup(group, true)
     for (const [fromMs, toMs] of [
       [12_000, 12_500],
       [30_000, 30_050],
@@ -82,6 +83,10 @@ describe('the board', () => {
     }
   })
 
+  it('hides all messages at first, even those of the key that broke an invariant', () => {
+    expect(new Board(recording).visible.filter(({ kind }) => kind === 'frame')).toEqual([])
+  })
+
   it('highlights exactly the events that mention a key', () => {
     const board = new Board(recording)
     board.highlight('session/42')
@@ -90,6 +95,44 @@ describe('the board', () => {
     )
     expect([...board.lit]).toEqual(mentions)
     expect(mentions.length).toBeGreaterThan(10)
+  })
+})
+
+describe('the rows of faults', () => {
+  const fault = fc.record({
+    atMs: fc.nat(60_000),
+    forMs: fc.nat(30_000),
+    label: fc.string({ minLength: 5, maxLength: 44 }),
+  })
+  const layouts = fc
+    .tuple(fc.array(fault, { maxLength: 60, size: 'max' }), fc.integer({ min: 310, max: 1_800 }))
+    .map(([drawn, width]) => {
+      const faults = drawn
+        .sort((a, b) => a.atMs - b.atMs)
+        .map(({ atMs, forMs, label }): EventOf<'fault'> => {
+          return { kind: 'fault', atMs, untilMs: atMs + forMs, family: 'crash', label, words: label, nodes: [] }
+        })
+      const scale = new TimeScale(60_000)
+      scale.width = width
+      return { faults, width, ...faultRows(faults, scale) }
+    })
+
+  it('give each label room inside the picture, clear of all other bars and labels', () => {
+    fc.assert(
+      fc.property(layouts, ({ bars, width }) => {
+        const edges = new Map<number, number>()
+        for (const { fault, row, x0, x1, labelX } of bars) {
+          const labelEnd = labelX + widthOf(fault.label)
+          expect(Math.min(x0, labelX)).toBeGreaterThanOrEqual(edges.get(row) ?? 0)
+          expect(labelEnd).toBeLessThanOrEqual(width + 0.001)
+          edges.set(row, Math.max(x1, labelEnd))
+        }
+      }),
+    )
+  })
+
+  it('count each fault that they have no room for', () => {
+    fc.assert(fc.property(layouts, ({ faults, bars, omitted }) => bars.length + omitted === faults.length))
   })
 })
 

@@ -9,8 +9,9 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { Chromium, findChromium } from '../../../scripts/support/chromium.ts'
+import { simulate } from '../../../sim/program/simulate.ts'
 import { renderReport } from '../../../sim/report/page.ts'
-import { drawRecording } from './sample-recording.ts'
+import { drawRecording, writeOnBothSides } from './sample-recording.ts'
 
 const file = findChromium()
 if (file === undefined)
@@ -19,10 +20,11 @@ if (file === undefined)
 /** The page draws within the frame that follows a change. */
 const FRAMES = 'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))'
 const READY =
-  'new Promise((done) => { const f = () => (document.querySelector("#states td") ? done(1) : requestAnimationFrame(f)); f() })'
+  'new Promise((done) => { const f = () => (document.querySelector("#picture .grid") ? done(1) : requestAnimationFrame(f)); f() })'
 
 describe.runIf(file !== undefined)('the report page', () => {
   let browser: Chromium
+  let folder: string
   const text = (selector: string): Promise<string> =>
     browser.evaluate(`document.querySelector(${JSON.stringify(selector)}).innerText`)
   const frames = (): Promise<number> => browser.evaluate(FRAMES)
@@ -49,18 +51,26 @@ describe.runIf(file !== undefined)('the report page', () => {
     await frames()
   }
 
-  beforeAll(async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'hearsay-report-'))
+  const open = async (report: string, width: number): Promise<void> => {
     const page = join(folder, 'report.html')
-    const recording = drawRecording(11)
-    expect(recording.events.length).toBeGreaterThan(49_000)
-    writeFileSync(page, renderReport(recording))
-    browser = await Chromium.start(file ?? '', 1400, 900)
-    const screen = { width: 1400, height: 900, deviceScaleFactor: 1, mobile: false }
-    await browser.call('Emulation.setDeviceMetricsOverride', screen)
+    writeFileSync(page, report)
+    await browser.call('Emulation.setDeviceMetricsOverride', {
+      width,
+      height: 900,
+      deviceScaleFactor: 1,
+      mobile: false,
+    })
     await browser.open(pathToFileURL(page).href)
     await browser.evaluate(READY)
     await frames()
+  }
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'hearsay-report-'))
+    const recording = drawRecording(11)
+    expect(recording.events.length).toBeGreaterThan(49_000)
+    browser = await Chromium.start(file ?? '', 1400, 900)
+    await open(renderReport(recording), 1400)
     return async () => {
       await browser.close()
       rmSync(folder, { recursive: true, force: true })
@@ -71,6 +81,7 @@ describe.runIf(file !== undefined)('the report page', () => {
     expect(await text('header')).toContain('I6 broken at 41.237 s at n3')
     expect(await text('#key-answer')).toMatch(/^\d\d events$/)
     expect(await text('#trace tbody')).toContain('writes session/42 = "alice-1"')
+    await click('show-replication')
     for (const look of ['fault', 'density', 'ribbon', 'arrow.lit', 'write.lit', 'call', 'violation'])
       expect(await browser.evaluate(`document.querySelector('#picture path.${look}').getBBox().width`)).toBeGreaterThan(
         0,
@@ -125,6 +136,7 @@ describe.runIf(file !== undefined)('the report page', () => {
     expect(rows[0]).toContain('8c1f02ab77')
     expect(rows[2]).toContain('41d0be55a2')
     expect(rows[4]).toContain('down')
+    await browser.evaluate(`document.querySelector('details:has(> #vectors) > summary').click()`)
     expect(await text('#vectors')).toContain('−10.')
   })
 
@@ -139,6 +151,7 @@ describe.runIf(file !== undefined)('the report page', () => {
   })
 
   it('filters the list by node and words, one page at a time', async () => {
+    await click('show-notes')
     await set('trace-node', 'n5')
     await set('trace-words', 'torn tail')
     expect((await text('#trace tbody')).trim().split('\n').join(' ')).toContain('note: torn tail cut')
@@ -158,6 +171,59 @@ describe.runIf(file !== undefined)('the report page', () => {
     await frames()
     expect(await browser.evaluate(ground)).not.toBe(before[0])
     expect(await browser.evaluate(grid)).not.toBe(before[1])
+  })
+
+  describe('of a program that has passed, on a phone', () => {
+    const isDrawn = (look: string): Promise<boolean> =>
+      browser.evaluate(`!!document.querySelector('#picture path.${look}')`)
+
+    beforeAll(async () => {
+      const { report } = await simulate({ workload: writeOnBothSides })
+      await open(report(), 390)
+    })
+
+    it.each([
+      ['faults', /^1 fault\s+Cut off: n3$/],
+      ['writes', /^3 writes\s+To 2 keys, accepted by 2 nodes/],
+      ['losses', /^1 lost update/],
+      ['agreement', /^Agreed again at [\d.]+\ss\s+[\d.]+\sm?s after the last fault ended/],
+    ])('summarizes the %s', async (part, summary) => {
+      expect(await text(`#summary-${part}`)).toMatch(summary)
+    })
+
+    it.each(['stopped.cut', 'write', 'overwritten', 'divergence', 'agreed'])('draws at first: %s', async (look) => {
+      expect(await isDrawn(look)).toBe(true)
+    })
+
+    it('draws whole labels, and names a counter by its key', async () => {
+      const labels = await browser.evaluate<string[]>(
+        `[...document.querySelectorAll('#picture text')].map((label) => label.textContent)`,
+      )
+      expect(labels).toEqual(expect.arrayContaining(['partition: n3 cut off', 'mode = "day" (lost)', 'change visits']))
+    })
+
+    it('is no wider than the screen', async () => {
+      expect(await browser.evaluate('document.documentElement.scrollWidth')).toBe(390)
+    })
+
+    it('shows messages only after a click on their group', async () => {
+      expect(await isDrawn('arrow')).toBe(false)
+      await click('show-repair')
+      expect(await isDrawn('arrow.repair')).toBe(true)
+      expect(await isDrawn('arrow.news')).toBe(false)
+    })
+
+    it('selects a lost update from the list', async () => {
+      await browser.evaluate(`document.querySelector('#losses tbody tr').click()`)
+      expect(await text('#selected')).toContain('writes mode = ""day""')
+      expect(await isDrawn('ribbon')).toBe(true)
+    })
+  })
+
+  it('shows the error of a program that threw, with its stack trace folded', async () => {
+    const { report } = await simulate({ workload: () => Promise.reject(new Error('milk is missing')) })
+    await open(report(), 1400)
+    expect(await text('.finding')).toMatch(/Found: Error: milk is missing\s+Stack trace$/)
   })
 
   it('has logged no error', () => {

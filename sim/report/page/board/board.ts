@@ -3,13 +3,17 @@
  * The page draws itself again after each change. This file draws nothing.
  */
 
-import type { EventOf, RecordedEvent, Recording } from '../../../history/recording.ts'
+import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
+import type { MessageGroup, RecordedEvent, Recording } from '../../../history/recording.ts'
 import { Lanes, type Segment } from './lanes.ts'
+import { Outcome } from './outcome.ts'
 import { TimeScale } from './time-scale.ts'
-import { eventMentions } from './words.ts'
+import { eventMentions, MESSAGE_GROUPS } from './words.ts'
 
-/** Hidden by default: these messages arrive every second and explain little. */
-const NOISE: ReadonlySet<string> = new Set(['gossip', 'rows', 'digest', 'inSync', 'probe', 'probeAck', 'ping', 'pong'])
+/** The overview of a run that has passed ends this much later than its last event of interest. */
+const OVERVIEW_STRETCH = 1.15
+/** With more calls than this, the lanes of the clients are hidden at first. */
+const FEW_CALLS = 60
 
 /** A lost frame has no arrival time, so its arrow spans this duration and this fraction of the way to the receiver. */
 const LOST_MS = 9
@@ -22,6 +26,7 @@ export function endMs(event: RecordedEvent): number {
 
 export class Board {
   readonly run: Recording
+  readonly outcome: Outcome
   readonly lanes: Lanes
   readonly scale: TimeScale
   /** The key to highlight, as typed; empty for none. */
@@ -30,10 +35,10 @@ export class Board {
   lit: ReadonlySet<RecordedEvent> = new Set()
   /** The events that pass the filters, in order of time. */
   visible: readonly RecordedEvent[] = []
-  /** Hidden kinds of frames between nodes. */
-  readonly hiddenWhats: Set<string> = new Set()
-  withClientFrames = false
-  withReceived = true
+  /** The groups of messages that are shown. */
+  readonly groups: Set<MessageGroup> = new Set()
+  withReceived = false
+  withNotes = false
   selected: RecordedEvent | undefined
   hovered: RecordedEvent | undefined
   momentMs: number
@@ -42,11 +47,17 @@ export class Board {
 
   constructor(run: Recording) {
     this.run = run
+    this.outcome = new Outcome(run)
     this.lanes = new Lanes(run)
-    this.scale = new TimeScale(run.endedMs)
+    const hasFailed = run.violation !== undefined
+    this.scale = new TimeScale(run.endedMs, hasFailed ? run.endedMs : this.outcome.endMs * OVERVIEW_STRETCH)
+    const calls = run.events.filter(({ kind }) => kind === 'call').length
+    // Many violations concern what a client has seen.
+    this.lanes.withClients = run.clients.length > 0 && (hasFailed || calls <= FEW_CALLS)
     this.momentMs = run.violation?.atMs ?? run.endedMs
-    for (const { what } of this.frameKinds()) if (NOISE.has(what)) this.hiddenWhats.add(what)
-    this.highlight(run.violation?.key ?? '')
+    const { keys } = this.outcome
+    const onlyKey = keys.length === 1 ? keys.find((key) => !isHiddenKey(key)) : undefined
+    this.highlight(run.violation?.key ?? onlyKey ?? '')
   }
 
   highlight(key: string): void {
@@ -79,19 +90,20 @@ export class Board {
     return isLit ? 'lit' : this.lit.size > 0 ? 'dim' : ''
   }
 
-  #isClientFrame({ from, to }: EventOf<'frame'>): boolean {
-    return this.lanes.isClient(from) || this.lanes.isClient(to)
+  /** The groups of which this run has messages, with their numbers. */
+  messageCounts(): ReadonlyMap<MessageGroup, number> {
+    const counts = new Map((Object.keys(MESSAGE_GROUPS) as MessageGroup[]).map((group) => [group, 0]))
+    for (const event of this.run.events)
+      if (event.kind === 'frame') counts.set(event.group, (counts.get(event.group) ?? 0) + 1)
+    return new Map([...counts].filter(([, count]) => count > 0))
   }
 
-  /** The kinds of frames between nodes, most frequent first, with those in `NOISE` at the end. */
-  frameKinds(): readonly { readonly what: string; readonly count: number }[] {
-    const counts = new Map<string, number>()
-    for (const event of this.run.events)
-      if (event.kind === 'frame' && !this.#isClientFrame(event))
-        counts.set(event.what, (counts.get(event.what) ?? 0) + 1)
-    return [...counts]
-      .map(([what, count]) => ({ what, count }))
-      .sort((a, b) => Number(NOISE.has(a.what)) - Number(NOISE.has(b.what)) || b.count - a.count)
+  /** The requests of clients need the lanes of the clients. */
+  showGroup(group: MessageGroup, isShown: boolean): void {
+    if (isShown) this.groups.add(group)
+    else this.groups.delete(group)
+    if (isShown && group === 'clients') this.lanes.withClients = true
+    this.refilter()
   }
 
   /** Must be called after a change of the filters. */
@@ -100,21 +112,21 @@ export class Board {
     this.changed()
   }
 
-  /** Events of the highlighted key bypass the filters, unless their lane is hidden. */
+  /** The highlighted key always shows when the nodes received it. */
   #passes(event: RecordedEvent): boolean {
     switch (event.kind) {
       case 'frame':
-        if (!this.lanes.isShown(event.from) || !this.lanes.isShown(event.to)) return false
-        if (this.lit.has(event)) return true
-        return this.#isClientFrame(event) ? this.withClientFrames : !this.hiddenWhats.has(event.what)
+        return this.groups.has(event.group) && this.lanes.isShown(event.from) && this.lanes.isShown(event.to)
       case 'shown':
         return this.withReceived || this.lit.has(event)
       case 'call':
         return this.lanes.isShown(event.client)
-      case 'fault':
       case 'write':
-      case 'process':
+        return this.outcome.writes.has(event) || this.withReceived || this.lit.has(event)
       case 'note':
+        return this.withNotes
+      case 'fault':
+      case 'process':
         return true
       case 'state':
         return false

@@ -1,9 +1,10 @@
 /**
- * The vertical layout of the picture: the time axis, a few rows of faults, a lane for each node, and a thinner lane for
- * each client. Also computes the states of each node's process as time spans.
+ * The vertical layout of the picture: the time axis, a few rows of faults, a lane for each node, the strip of their
+ * agreement, and a thinner lane for each client. Also computes the states of each node's process as time spans.
  */
 
-import type { EventOf, RecordedEvent, Recording } from '../../../history/recording.ts'
+import type { RecordedEvent, Recording } from '../../../history/recording.ts'
+import type { FaultRows } from './fault-rows.ts'
 
 /** A straight line in the picture, px. Both ends of a point are equal. */
 export interface Segment {
@@ -11,15 +12,6 @@ export interface Segment {
   readonly y0: number
   readonly x1: number
   readonly y1: number
-}
-
-export interface FaultBar {
-  readonly fault: EventOf<'fault'>
-  /** The row of the bar, starting with 0. */
-  readonly row: number
-  /** The end of the previous bar in this row, and the start of the next one. */
-  readonly beforeMs: number
-  afterMs: number
 }
 
 interface Stretch {
@@ -30,14 +22,12 @@ interface Stretch {
 
 export const AXIS_PX = 33
 export const FAULT_ROW_PX = 20
-const FAULT_ROWS_MOST = 8
-/** Longer labels are truncated. The tooltip shows them in full. */
-export const FAULT_LETTERS_MOST = 44
-/** The assumed width of a letter, px. */
-export const LETTER_PX = 6.4
+/** The height of the strip that shows whether the nodes agree, with its label, px. */
+const AGREEMENT_PX = 44
 
 export class Lanes {
-  faults: readonly FaultBar[] = []
+  faults: FaultRows = { bars: [], omitted: 0, count: 0 }
+  /** It never shrinks, so that the lanes stay in place while the user zooms in. */
   faultRows = 0
   /** Node → the states of its process. */
   readonly processes: ReadonlyMap<string, readonly Stretch[]>
@@ -60,14 +50,14 @@ export class Lanes {
   }
 
   /** Distributes the lanes over about `roomPx`. */
-  fit(roomPx: number, widthPx: number): void {
-    this.faults = faultBars(this.#run, widthPx)
-    this.faultRows = this.faults.reduce((rows, { row }) => Math.max(rows, row + 1), 0)
+  fit(roomPx: number, faults: FaultRows): void {
+    this.faults = faults
+    this.faultRows = Math.max(this.faultRows, faults.count)
     const clients = this.withClients ? this.#clients.size : 0
     this.clientGap = clients > 12 ? 15 : 22
-    const rest = roomPx - this.firstNodeTop - (clients > 0 ? clients * this.clientGap + 14 : 0)
-    this.nodeGap = Math.min(Math.max(rest / Math.max(this.#nodes.size, 1), 26), 96)
-    this.height = Math.ceil(this.nodesBottom + (clients > 0 ? 14 + clients * this.clientGap : 0))
+    const rest = roomPx - this.firstNodeTop - AGREEMENT_PX - (clients > 0 ? clients * this.clientGap + 14 : 0)
+    this.nodeGap = Math.min(Math.max(rest / Math.max(this.#nodes.size, 1), this.#nodes.size > 8 ? 26 : 50), 76)
+    this.height = Math.ceil(this.agreementBottom + (clients > 0 ? 14 + clients * this.clientGap : 0))
   }
 
   /** The names of all visible lanes. */
@@ -83,6 +73,19 @@ export class Lanes {
     return this.firstNodeTop + this.#nodes.size * this.nodeGap
   }
 
+  get agreementY(): number {
+    return this.nodesBottom + 14
+  }
+
+  get agreementBottom(): number {
+    return this.nodesBottom + AGREEMENT_PX
+  }
+
+  /** The nodes that were in this state at some time. */
+  nodesEver(state: Stretch['state']): readonly string[] {
+    return this.#run.nodes.filter((node) => this.processes.get(node)?.some((stretch) => stretch.state === state))
+  }
+
   isClient(name: string): boolean {
     return this.#clients.has(name)
   }
@@ -96,7 +99,7 @@ export class Lanes {
     const node = this.#nodes.get(name ?? '')
     if (node !== undefined) return this.firstNodeTop + (node + 0.5) * this.nodeGap
     const client = this.#clients.get(name ?? '')
-    return client === undefined ? this.firstNodeTop : this.nodesBottom + 6 + (client + 0.5) * this.clientGap
+    return client === undefined ? this.firstNodeTop : this.agreementBottom + 6 + (client + 0.5) * this.clientGap
   }
 
   /** The distance between this lane and the next one, px. */
@@ -110,36 +113,10 @@ export class Lanes {
 
   /** The y coordinate at which an event starts. */
   yOf(event: RecordedEvent): number {
-    if (event.kind === 'fault') return this.faultY(this.faults.find(({ fault }) => fault === event)?.row ?? 0)
+    if (event.kind === 'fault') return this.faultY(this.faults.bars.find(({ fault }) => fault === event)?.row ?? 0)
     if (event.kind === 'note') return this.y(event.node) - (event.node === undefined ? 3 : 12)
     return this.y(event.kind === 'frame' ? event.from : event.kind === 'call' ? event.client : event.node)
   }
-}
-
-/** Assigns the faults to rows, so that bars and their texts do not overlap when the whole run is visible. */
-function faultBars({ events, endedMs }: Recording, widthPx: number): FaultBar[] {
-  const msPerPx = endedMs / Math.max(widthPx, 200)
-  /** Row → its last bar, and the end of that bar's text. */
-  const rows: { last: FaultBar; wordsEndMs: number }[] = []
-  const bars: FaultBar[] = []
-  for (const fault of events) {
-    if (fault.kind !== 'fault') continue
-    const { atMs, untilMs, words } = fault
-    const letters = Math.min(words.length, FAULT_LETTERS_MOST)
-    let row = rows.findIndex(({ wordsEndMs }) => wordsEndMs <= atMs)
-    if (row === -1 && rows.length < FAULT_ROWS_MOST) row = rows.length
-    // All rows are in use, so the fault shares the row whose bar ended first, and that bar's text is shortened.
-    if (row === -1) {
-      const ends = rows.map(({ last }) => last.fault.untilMs)
-      row = ends.indexOf(Math.min(...ends))
-    }
-    const before = rows[row]?.last
-    if (before !== undefined) before.afterMs = atMs
-    const bar = { fault, row, beforeMs: before?.fault.untilMs ?? 0, afterMs: Infinity }
-    bars.push(bar)
-    rows[row] = { last: bar, wordsEndMs: Math.max(untilMs, atMs + (letters * LETTER_PX + 22) * msPerPx) }
-  }
-  return bars
 }
 
 function stretchesOf({ events, endedMs }: Recording, node: string): Stretch[] {

@@ -14,22 +14,26 @@ const MARGIN = 0.012
 
 export class TimeScale {
   readonly wholeMs: number
+  /** The first window ends at this time. The rest of the run is idle, or belongs to the simulator's checks. */
+  readonly #overviewMs: number
   fromMs = 0
   toMs = 0
   /** The width of the window on the screen, px. */
   width = 1
 
-  constructor(wholeMs: number) {
+  constructor(wholeMs: number, overviewMs: number = wholeMs) {
     this.wholeMs = Math.max(wholeMs, NARROWEST_MS)
-    this.showWhole()
+    this.#overviewMs = Math.min(Math.max(overviewMs, NARROWEST_MS), this.wholeMs)
+    this.fromMs = -this.#overviewMs * MARGIN
+    this.toMs = this.#overviewMs * (1 + MARGIN)
   }
 
   get spanMs(): number {
     return this.toMs - this.fromMs
   }
 
-  get isWhole(): boolean {
-    return this.spanMs >= this.wholeMs * (1 + 2 * MARGIN) * 0.9999
+  get isZoomedIn(): boolean {
+    return this.spanMs < this.#overviewMs * (1 + 2 * MARGIN) * 0.9999
   }
 
   x(ms: number): number {
@@ -85,7 +89,7 @@ export function roundMs(ms: number): number {
 }
 
 export function ticksOf(scale: TimeScale): Tick[] {
-  const step = roundMs((scale.spanMs / scale.width) * 88)
+  const step = roundMs((scale.spanMs / scale.width) * Math.min(88, scale.width / 5))
   const digits = Math.max(0, Math.min(6, -Math.floor(Math.log10(step / 1000) + 1e-9)))
   const ticks: Tick[] = []
   for (let n = Math.ceil(Math.max(scale.fromMs, 0) / step); n * step <= Math.min(scale.toMs, scale.wholeMs); n++)

@@ -1,9 +1,14 @@
-/** The legend of the picture, with a sample of each shape, line and bar. */
+/** The legend of the picture. It has a sample only of the shapes that this run and the current filters can show. */
 
 import type { JSX } from 'preact'
-import { FATE_WORDS } from '../board/words.ts'
+import type { Board } from '../board/board.ts'
+import { FATE_WORDS, MESSAGE_GROUPS } from '../board/words.ts'
+import { MARKS_MOST } from '../drawing/draw-marks.ts'
+import { colourOf } from '../drawing/draw-messages.ts'
 import { svgOf } from '../drawing/picture.tsx'
-import { arrowHead, box, cross, diamond, disc, line, Sheet } from '../drawing/sheet.ts'
+import { arrowHead, box, cross, diamond, disc, flag, line, Sheet } from '../drawing/sheet.ts'
+
+type Samples = Readonly<Record<string, Sheet>>
 
 const ACROSS = { x0: 1, y0: 7, x1: 23, y1: 7 }
 
@@ -16,26 +21,66 @@ function arrow(colour: string, fate = 'usual'): Sheet {
   return fate === 'lost' ? sheet.add('cross', cross(23, 7)) : sheet.add(`head ${colour}`, arrowHead(ACROSS))
 }
 
-const SAMPLES: Readonly<Record<string, Sheet>> = {
-  'a client writes here': sample('write news', disc(18, 7, 4.5)),
-  'a client deletes here': sample('write deleted', diamond(18, 7, 4.5)),
-  'received from another node': sample('shown news', disc(18, 7, 4)),
-  'a delete, received': sample('shown deleted', diamond(18, 7, 4)),
-  push: arrow('news'),
-  'digest, pull, piece': arrow('repair'),
-  ...Object.fromEntries(Object.entries(FATE_WORDS).map(([fate, words]) => [words, arrow('news', fate)])),
-  'number of messages': sample('density news', 'M9 13V8h3v5zM14 13V3h3v10zM19 13V6h3v7z'),
-  down: sample('stopped down', box(ACROSS, 11)),
-  'value that a node holds for the key': sample('ribbon value-1', box(ACROSS, 9)),
+const ALWAYS: Samples = {
+  write: sample('write news', disc(18, 7, 4.5)),
+  delete: sample('write deleted', diamond(18, 7, 4.5)),
+}
+
+const TICKS: Samples = {
+  'many writes (up) and deletes (down)': sample('tick news', 'M9.5 7V0M13.5 7V0M21.5 7V0').add(
+    'tick deleted',
+    'M11.5 7v7M18.5 7v7',
+  ),
+}
+
+const LOSSES: Samples = { 'lost update': sample('write news', disc(18, 7, 3)).add('overwritten', disc(18, 7, 6)) }
+const CUT_OFF: Samples = { 'cut off': sample('stopped cut', box(ACROSS, 11)) }
+const DOWN: Samples = { down: sample('stopped down', box(ACROSS, 11)) }
+const PAUSED: Samples = { paused: sample('stopped paused', box(ACROSS, 11)) }
+
+const STATES: Samples = {
+  starting: sample('lane starting', line(ACROSS)),
+  'all nodes agree': sample('agreement', box(ACROSS, 11)),
+  'their data differs': sample('divergence', box(ACROSS, 11)),
+}
+
+const RECEIVED: Samples = { 'received from another node': sample('shown news', disc(18, 7, 4)) }
+const VALUES: Samples = { 'value of the highlighted key': sample('ribbon value-1', box(ACROSS, 9)) }
+const NOTES: Samples = { 'log line': sample('note', flag(18, 11)) }
+
+const CALLS: Samples = {
   'successful call': sample('call ok', box(ACROSS, 8)),
   'failed call': sample('call failed', box(ACROSS, 8)),
   'call with unknown result': sample('call maybe', box(ACROSS, 8)),
 }
 
-export function Legend(): JSX.Element {
+const FATES: Samples = {
+  ...Object.fromEntries(Object.entries(FATE_WORDS).map(([fate, words]) => [`message ${words}`, arrow('other', fate)])),
+  'number of messages': sample('density news', 'M9 13V8h3v5zM14 13V3h3v10zM19 13V6h3v7z'),
+}
+
+function samplesOf({ run, visible, lit, groups, lanes, withReceived, withNotes }: Board): Samples {
+  return {
+    ...ALWAYS,
+    ...(visible.length > MARKS_MOST && TICKS),
+    ...(run.lostUpdates.length > 0 && LOSSES),
+    ...(run.isolations.length > 0 && CUT_OFF),
+    ...(lanes.nodesEver('down').length > 0 && DOWN),
+    ...(lanes.nodesEver('paused').length > 0 && PAUSED),
+    ...STATES,
+    ...((withReceived || lit.size > 0) && RECEIVED),
+    ...(lit.size > 0 && VALUES),
+    ...(withNotes && NOTES),
+    ...(lanes.withClients && CALLS),
+    ...Object.fromEntries([...groups].map((group) => [MESSAGE_GROUPS[group].name, arrow(colourOf(group))])),
+    ...(groups.size > 0 && FATES),
+  }
+}
+
+export function Legend({ board }: { readonly board: Board }): JSX.Element {
   return (
     <ul class="legend" aria-label="Legend">
-      {Object.entries(SAMPLES).map(([words, sheet]) => (
+      {Object.entries(samplesOf(board)).map(([words, sheet]) => (
         <li key={words}>
           <svg width="28" height="14" aria-hidden="true">
             {svgOf(sheet)}

@@ -31,9 +31,9 @@ export function Moment({ board }: { readonly board: Board }): JSX.Element {
   })
   const letters = lettersOf(believed)
   return (
-    <section aria-labelledby="moment-title">
+    <>
       <div class="bar">
-        <h2 id="moment-title">State of each node at</h2>
+        <label for="moment-time">At</label>
         <input
           id="moment-time"
           type="number"
@@ -62,13 +62,13 @@ export function Moment({ board }: { readonly board: Board }): JSX.Element {
           ))}
         </Table>
       </div>
-      <details open>
+      <details>
         <summary>
           Version vectors: the time up to which each node has seen the writes of each origin, in seconds
         </summary>
         <VersionVectors believed={believed} />
       </details>
-    </section>
+    </>
   )
 }
 

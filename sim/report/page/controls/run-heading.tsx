@@ -3,11 +3,11 @@
 import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
-import type { Recording } from '../../../history/recording.ts'
-import { inSeconds } from '../board/words.ts'
+import type { RecordedViolation, Recording } from '../../../history/recording.ts'
+import { counted, inSeconds, roughSeconds } from '../board/words.ts'
 
 export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
-  const { seed, replay, nodes, clients, calmMs, endedMs, violation, events } = run
+  const { seed, replay, nodes, clients, endedMs, violation } = run
   const at = violation?.node === undefined ? '' : ` at ${violation.node}`
   return (
     <header>
@@ -18,27 +18,47 @@ export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
         <h1>
           Seed {seed}{' '}
           {violation === undefined ? (
-            <span class="verdict held">✓ All invariants held until {inSeconds(endedMs)} s</span>
+            <span class="verdict held">✓ All invariants held</span>
           ) : (
             <span class="verdict broken">
               ✕ {violation.id} broken at {inSeconds(violation.atMs)} s{at}
             </span>
           )}
         </h1>
-        {violation !== undefined && (
-          <p class="finding">
-            <b>{violation.rule}</b> {escapeUnsafe(violation.finding)}
-          </p>
-        )}
+        {violation !== undefined && <Finding violation={violation} />}
       </div>
       <div class="beside">
         <ReplayCommand command={replay} />
         <p class="facts">
-          {nodes.length} nodes, {clients.length} clients, {events.length.toLocaleString('en')} events in{' '}
-          {(endedMs / 1000).toFixed(1)} s; faults ended at {(calmMs / 1000).toFixed(1)} s
+          {counted(nodes.length, 'node')}, {counted(clients.length, 'client').toLowerCase()}, {roughSeconds(endedMs)} of
+          simulated time
         </p>
       </div>
     </header>
+  )
+}
+
+/** The finding of a program that threw is a stack trace. Its frames are one click away. */
+function Finding({ violation: { rule, finding } }: { readonly violation: RecordedViolation }): JSX.Element {
+  const lines = finding.split('\n').map((line) => escapeUnsafe(line))
+  const isFrame = (line: string): boolean => /^ +at /.test(line)
+  const message = lines.filter((line) => line !== '' && !isFrame(line))
+  const frames = lines.filter(isFrame)
+  return (
+    <div class="finding">
+      <p>
+        <b>Rule:</b> {rule}
+      </p>
+      <p>
+        <b>Found:</b> {message.join('\n')}
+      </p>
+      {frames.length > 0 && (
+        <details>
+          <summary>Stack trace</summary>
+          <p class="mono">{frames.join('\n')}</p>
+        </details>
+      )}
+    </div>
   )
 }
 

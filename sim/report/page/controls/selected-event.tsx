@@ -1,9 +1,10 @@
 /** The text of the selected event below the picture. Screen readers read it, and its keys can be highlighted. */
 
 import type { JSX } from 'preact'
+import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
 import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
 import type { Board } from '../board/board.ts'
-import { arrowed, inSeconds, lineOf } from '../board/words.ts'
+import { arrowed, inSeconds, pageLineOf } from '../board/words.ts'
 
 const KEYS_MOST = 12
 
@@ -12,13 +13,12 @@ export function SelectedEvent({ board }: { readonly board: Board }): JSX.Element
   if (selected === undefined)
     return (
       <div id="selected" aria-live="polite">
-        <p class="hint">
-          No event is selected. Click an event, or step through the events with <kbd>.</kbd> and <kbd>,</kbd>
-        </p>
+        <p class="hint">Click a write or a fault for its details.</p>
       </div>
     )
-  const { where, text } = lineOf(selected)
-  const keys = 'keys' in selected ? selected.keys : 'key' in selected ? [selected.key] : []
+  const { where, text } = pageLineOf(selected)
+  const mentioned = 'keys' in selected ? selected.keys : 'key' in selected ? [selected.key] : []
+  const keys = mentioned.filter((key) => !isHiddenKey(key))
   return (
     <div id="selected" aria-live="polite">
       <p>

@@ -7,8 +7,10 @@ import type { JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { RecordedEvent } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
+import { faultRows } from '../board/fault-rows.ts'
 import { AXIS_PX } from '../board/lanes.ts'
-import { arrowed, inSeconds, lineOf } from '../board/words.ts'
+import { arrowed, inSeconds, pageLineOf } from '../board/words.ts'
+import { shadeFault } from '../drawing/draw-ground.ts'
 import { pictureOf, svgOf } from '../drawing/picture.tsx'
 import { flag, line, Sheet, upright } from '../drawing/sheet.ts'
 import { listenForGestures } from './gestures.ts'
@@ -16,7 +18,8 @@ import { listenForGestures } from './gestures.ts'
 /** The height of the window that is reserved for the parts above and below the picture, px. */
 const AROUND_PX = 350
 const LEAST_PX = 330
-const LEAST_WIDTH_PX = 50
+/** The right edge of the names of the lanes, px. */
+const NAMES_X = 44
 
 export function Stage({ board }: { readonly board: Board }): JSX.Element {
   const { lanes, scale, hovered } = board
@@ -28,13 +31,16 @@ export function Stage({ board }: { readonly board: Board }): JSX.Element {
     new ResizeObserver(([box]) => setWidth(box?.contentRect.width ?? 0)).observe(plot.current)
   }, [])
   const picture = useMemo(() => {
-    scale.width = Math.max(width, LEAST_WIDTH_PX)
-    lanes.fit(Math.max(window.innerHeight - AROUND_PX, LEAST_PX), scale.width)
+    // The width is unknown until the first layout.
+    if (width === 0) return undefined
+    scale.width = width
+    lanes.fit(Math.max(window.innerHeight - AROUND_PX, LEAST_PX), faultRows(board.outcome.faults, scale))
     return pictureOf(board)
   }, [board.visible, scale.fromMs, scale.toMs, width])
   const names = new Sheet()
-  if (lanes.faultRows > 0) names.label('minor', 'faults', 64, lanes.faultY(0))
-  for (const name of lanes.names) names.label(lanes.isClient(name) ? 'minor' : 'node', name, 64, lanes.y(name))
+  if (lanes.faultRows > 0) names.label('minor', 'faults', NAMES_X, lanes.faultY(0))
+  names.label('minor', 'data', NAMES_X, lanes.agreementY)
+  for (const name of lanes.names) names.label(lanes.isClient(name) ? 'minor' : 'node', name, NAMES_X, lanes.y(name))
   return (
     <div id="stage">
       <svg id="names" height={lanes.height} aria-hidden="true">
@@ -61,9 +67,13 @@ export function Stage({ board }: { readonly board: Board }): JSX.Element {
 
 function selectionOf(board: Board): Sheet {
   const { run, lanes, scale, momentMs, selected, hovered } = board
-  const sheet = new Sheet().add('note lit', flag(scale.x(momentMs), AXIS_PX - 1))
-  // The violation has its own, more prominent line.
-  if (run.violation?.atMs !== momentMs) sheet.add('moment', upright(scale.x(momentMs), AXIS_PX - 4, lanes.height))
+  const sheet = new Sheet()
+  for (const bar of lanes.faults.bars) if ([selected, hovered].includes(bar.fault)) shadeFault(sheet, board, bar)
+  // The violation has its own, more prominent line, and the end of the run needs none.
+  if (momentMs !== (run.violation?.atMs ?? run.endedMs)) {
+    sheet.add('note lit', flag(scale.x(momentMs), AXIS_PX - 1))
+    sheet.add('moment', upright(scale.x(momentMs), AXIS_PX - 4, lanes.height))
+  }
   for (const event of [selected, hovered]) if (event !== undefined) sheet.add('chosen', line(board.segmentOf(event)))
   return sheet
 }
@@ -77,7 +87,7 @@ function Card({ board, event }: { readonly board: Board; readonly event: Recorde
     ...(x < scale.width / 2 ? { left: beside(x) } : { right: beside(scale.width - x) }),
     ...(y < lanes.height / 2 ? { top: beside(y) } : { bottom: beside(lanes.height - y) }),
   }
-  const { where, text } = lineOf(event)
+  const { where, text } = pageLineOf(event)
   return (
     <div id="card" style={style}>
       <span class="time">{inSeconds(event.atMs)} s</span>

@@ -1,9 +1,10 @@
-/** The controls above the picture: the highlighted key with completion, the window of time, and the filters. */
+/** The controls of the picture: the highlighted key with completion, the window of time, and the filters. */
 
 import type { JSX } from 'preact'
 import { useMemo, useRef } from 'preact/hooks'
+import { isHiddenKey } from '../../../../src/core/model/hidden-key.ts'
 import type { Board } from '../board/board.ts'
-import { inSeconds } from '../board/words.ts'
+import { counted, inSeconds, MESSAGE_GROUPS } from '../board/words.ts'
 import { showViolation } from './gestures.ts'
 
 /** The maximum number of autocomplete suggestions. */
@@ -11,11 +12,8 @@ const OFFERS_MOST = 40
 
 export function KeyField({ board }: { readonly board: Board }): JSX.Element {
   const field = useRef<HTMLInputElement>(null)
-  const { key, lit, run } = board
-  const keys = useMemo(
-    () => [...new Set(run.events.flatMap((event) => ('key' in event ? [event.key] : [])))].sort(),
-    [run],
-  )
+  const { key, lit, outcome } = board
+  const keys = useMemo(() => outcome.keys.filter((each) => !isHiddenKey(each)).sort(), [outcome])
   const offers = keys.filter((each) => each.toLowerCase().includes(key.toLowerCase())).slice(0, OFFERS_MOST)
   return (
     <>
@@ -24,7 +22,7 @@ export function KeyField({ board }: { readonly board: Board }): JSX.Element {
         id="key-field"
         ref={field}
         list="key-offers"
-        placeholder="any key"
+        placeholder="highlight a key"
         autocomplete="off"
         spellcheck={false}
         aria-describedby="key-answer"
@@ -84,38 +82,65 @@ export function WindowButtons({ board }: { readonly board: Board }): JSX.Element
 }
 
 export function Filters({ board }: { readonly board: Board }): JSX.Element {
-  const { lanes, hiddenWhats, run } = board
-  const kinds = useMemo(() => board.frameKinds(), [board])
-  const filter = (text: string, isOn: boolean, set: (on: boolean) => void, count?: number): JSX.Element => (
-    <label class="chip" key={text}>
+  const { lanes, groups, run } = board
+  const counts = useMemo(() => board.messageCounts(), [board])
+  const filtered = (set: (isOn: boolean) => void) => (isOn: boolean) => {
+    set(isOn)
+    board.refilter()
+  }
+  const setClients = filtered((isOn) => {
+    lanes.withClients = isOn
+    if (!isOn) groups.delete('clients')
+  })
+  const setReceived = filtered((isOn) => {
+    board.withReceived = isOn
+  })
+  const setNotes = filtered((isOn) => {
+    board.withNotes = isOn
+  })
+  return (
+    <div class="bar" id="filters">
+      <fieldset id="details" aria-label="Details to show">
+        <b>Details</b>
+        {run.clients.length > 0 && <Filter id="calls" name="Client calls" isOn={lanes.withClients} set={setClients} />}
+        <Filter id="received" name="Received writes" isOn={board.withReceived} set={setReceived} />
+        <Filter id="notes" name="Log lines" isOn={board.withNotes} set={setNotes} />
+      </fieldset>
+      <fieldset id="messages" aria-label="Messages to show">
+        <b>Messages</b>
+        {[...counts].map(([group, count]) => (
+          <Filter
+            key={group}
+            id={group}
+            name={MESSAGE_GROUPS[group].name}
+            title={`${MESSAGE_GROUPS[group].purpose} ${counted(count, 'message')}.`}
+            isOn={groups.has(group)}
+            set={(isOn) => board.showGroup(group, isOn)}
+          />
+        ))}
+      </fieldset>
+    </div>
+  )
+}
+
+interface FilterProps {
+  readonly id: string
+  readonly name: string
+  readonly title?: string
+  readonly isOn: boolean
+  set(isOn: boolean): void
+}
+
+function Filter({ id, name, title, isOn, set }: FilterProps): JSX.Element {
+  return (
+    <label class="chip" title={title}>
       <input
+        id={`show-${id}`}
         type="checkbox"
         checked={isOn}
-        onChange={({ currentTarget }) => {
-          set(currentTarget.checked)
-          board.refilter()
-        }}
+        onChange={({ currentTarget }) => set(currentTarget.checked)}
       />
-      {text}
-      {count !== undefined && <small>{count.toLocaleString('en')}</small>}
+      {name}
     </label>
-  )
-  return (
-    <fieldset class="bar" aria-label="Events to show">
-      {kinds.map(({ what, count }) =>
-        filter(what, !hiddenWhats.has(what), (on) => (on ? hiddenWhats.delete(what) : hiddenWhats.add(what)), count),
-      )}
-      {filter('received entries', board.withReceived, (on) => {
-        board.withReceived = on
-      })}
-      {run.clients.length > 0 &&
-        filter('clients', lanes.withClients, (on) => {
-          lanes.withClients = on
-        })}
-      {run.clients.length > 0 &&
-        filter('messages of clients', board.withClientFrames, (on) => {
-          board.withClientFrames = on
-        })}
-    </fieldset>
   )
 }

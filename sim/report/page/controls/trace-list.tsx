@@ -8,7 +8,7 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { Table } from '../../../../src/dashboard/parts/table.tsx'
 import type { RecordedEvent } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
-import { arrowed, eventInvolves, inSeconds, lineOf } from '../board/words.ts'
+import { arrowed, eventInvolves, inSeconds, pageLineOf } from '../board/words.ts'
 import { goTo } from './picking.ts'
 
 const PAGE_LINES = 60
@@ -45,9 +45,8 @@ export function TraceList({ board }: { readonly board: Board }): JSX.Element {
 
   const line = (event: RecordedEvent, i: number): JSX.Element => <Line key={i} board={board} event={event} />
   return (
-    <section id="trace" aria-labelledby="trace-title">
+    <div id="trace">
       <div class="bar">
-        <h2 id="trace-title">Line by line</h2>
         <FilterFields board={board} filter={filter} change={(part) => setFilter((now) => ({ ...now, ...part }))} />
         <div class="apart">
           <span id="trace-place" role="status" class="hint">
@@ -78,7 +77,7 @@ export function TraceList({ board }: { readonly board: Board }): JSX.Element {
         )}
         {after.map(line)}
       </Table>
-    </section>
+    </div>
   )
 }
 
@@ -88,7 +87,7 @@ function isListed(event: RecordedEvent, { lit }: Board, { place, words, isOnlyKe
   if (isOnlyKey && lit.size > 0 && !isFrame && !lit.has(event)) return false
   if (place !== '' && !eventInvolves(event, place)) return false
   if (words === '') return true
-  const { where, text } = lineOf(event)
+  const { where, text } = pageLineOf(event)
   return `${where} ${text}`.toLowerCase().includes(words.toLowerCase())
 }
 
@@ -140,7 +139,7 @@ function FilterFields({ board: { run, lit }, filter, change }: FilterProps): JSX
 }
 
 function Line({ board, event }: { readonly board: Board; readonly event: RecordedEvent }): JSX.Element {
-  const { where, text } = lineOf(event)
+  const { where, text } = pageLineOf(event)
   return (
     <tr
       class={board.lit.has(event) ? 'lit' : ''}

@@ -4,7 +4,8 @@
  * precedence.
  */
 
-import { LETTER_PX, type Segment } from '../board/lanes.ts'
+import { widthOf } from '../board/fault-rows.ts'
+import type { Segment } from '../board/lanes.ts'
 
 /** More labels would be unreadable, and each is compared with all earlier ones. */
 const LABELS_MOST = 400
@@ -35,11 +36,6 @@ export class Sheet {
     this.labels.push({ look, text, x, y })
     return true
   }
-}
-
-/** The width of a label including trailing padding, px. */
-export function widthOf(text: string): number {
-  return (text.length + 1) * LETTER_PX
 }
 
 export function line({ x0, y0, x1, y1 }: Segment): string {

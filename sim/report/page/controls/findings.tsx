@@ -1,0 +1,93 @@
+/** The lists of the faults and of the lost updates. A click on a row finds it in the picture. */
+
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { SafeText, Table } from '../../../../src/dashboard/parts/table.tsx'
+import type { ConcurrentWrite, RecordedEvent, RecordedLoss } from '../../../history/recording.ts'
+import type { Board } from '../board/board.ts'
+import { counted, keyWords, quotedValue, roughSeconds } from '../board/words.ts'
+import { goTo } from './picking.ts'
+
+/** A list starts with this many rows, and each click adds `MORE_ROWS`. */
+const FIRST_ROWS = 8
+const MORE_ROWS = 100
+
+export function Findings({ board }: { readonly board: Board }): JSX.Element {
+  const { run, outcome } = board
+  return (
+    <div id="findings">
+      <List id="faults" title="Faults" columns={['From', 'For', 'Fault']} items={outcome.faults}>
+        {(fault) => (
+          <tr onClick={() => reveal(board, fault)} aria-current={fault === board.selected ? 'true' : undefined}>
+            <td>
+              <button type="button">{roughSeconds(fault.atMs)}</button>
+            </td>
+            <td>{fault.untilMs > fault.atMs ? roughSeconds(fault.untilMs - fault.atMs) : '–'}</td>
+            <td>{fault.label}</td>
+          </tr>
+        )}
+      </List>
+      <List id="losses" title="Lost updates" columns={['Key', 'Lost', 'Kept']} items={run.lostUpdates}>
+        {(loss) => (
+          <tr onClick={() => revealLoss(board, loss)}>
+            <td>
+              <button type="button">{keyWords(loss.key)}</button>
+            </td>
+            <WriteCell write={loss.lost} />
+            <WriteCell write={loss.kept} />
+          </tr>
+        )}
+      </List>
+    </div>
+  )
+}
+
+interface ListProps<Item> {
+  readonly id: string
+  readonly title: string
+  readonly columns: readonly string[]
+  readonly items: readonly Item[]
+  children(item: Item): JSX.Element
+}
+
+/** An empty list is left out, since the summary says so already. */
+function List<Item>({ id, title, columns, items, children: row }: ListProps<Item>): JSX.Element | null {
+  const [shown, setShown] = useState(FIRST_ROWS)
+  if (items.length === 0) return null
+  return (
+    <section id={id} aria-label={title}>
+      <div class="bar">
+        <h2>{title}</h2>
+      </div>
+      <Table columns={columns}>{items.slice(0, shown).map(row)}</Table>
+      {shown < items.length && (
+        <button type="button" class="more" onClick={() => setShown(shown + MORE_ROWS)}>
+          Show {Math.min(items.length - shown, MORE_ROWS)} more of {counted(items.length, 'row')}
+        </button>
+      )}
+    </section>
+  )
+}
+
+function WriteCell({ write: { isDelete, value, node, atMs } }: { readonly write: ConcurrentWrite }): JSX.Element {
+  const unknown = isDelete ? 'delete' : 'write'
+  return (
+    <td>
+      <SafeText text={value === undefined ? unknown : quotedValue(value)} />{' '}
+      <span class="hint">
+        at {node}, {roughSeconds(atMs)}
+      </span>
+    </td>
+  )
+}
+
+function revealLoss(board: Board, { key, lost }: RecordedLoss): void {
+  board.highlight(key)
+  const write = [...board.outcome.writes].find((one) => one.key === key && one.version === lost.version)
+  reveal(board, write)
+}
+
+function reveal(board: Board, event: RecordedEvent | undefined): void {
+  goTo(board, event)
+  document.getElementById('stage')?.scrollIntoView({ block: 'nearest' })
+}

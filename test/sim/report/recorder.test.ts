@@ -1,0 +1,111 @@
+/** A recording says which nodes were cut off, which updates were lost, and when the nodes agreed again. */
+
+import { beforeAll, describe, expect, it } from 'vitest'
+import type { EventOf, Recording } from '../../../sim/history/recording.ts'
+import { simulate } from '../../../sim/program/simulate.ts'
+import { CutLog } from '../../../sim/report/cut-log.ts'
+import { FingerprintLog } from '../../../sim/report/fingerprint-log.ts'
+import { Outcome } from '../../../sim/report/page/board/outcome.ts'
+import { recordingIn, writeOnBothSides } from './sample-recording.ts'
+
+describe('the recording of a program that writes on both sides of a partition', () => {
+  let run: Recording
+  let outcome: Outcome
+
+  beforeAll(async () => {
+    const { report } = await simulate({ seconds: 1, workload: writeOnBothSides })
+    run = recordingIn(report())
+    outcome = new Outcome(run)
+  })
+
+  it('has the partition as a fault until the program heals it', () => {
+    const faults = outcome.faults.map(({ label, atMs, untilMs }) => ({ label, forMs: Math.round(untilMs - atMs) }))
+    expect(faults).toEqual([{ label: 'partition: n3 cut off', forMs: 8_000 }])
+  })
+
+  it('has the minority as cut off for that time', () => {
+    expect(run.isolations).toEqual([{ node: 'n3', fromMs: outcome.faults[0]?.atMs, toMs: outcome.faultsEndMs }])
+  })
+
+  it('counts the writes of the program, and not those of the final checks', () => {
+    expect([...outcome.writes].map(({ node }) => node)).toEqual(['n1', 'n3', 'n3'])
+  })
+
+  it('has the lost update once, with both values', () => {
+    const lost = { node: 'n1', value: '"day"' }
+    const kept = { node: 'n3', value: '"night"' }
+    expect(run.lostUpdates).toMatchObject([{ key: 'mode', lost, kept }])
+  })
+
+  it('has the nodes agree again when the last of them receives the winning value', () => {
+    const last = run.events.findLast((event) => event.kind === 'shown' && event.key === 'mode')
+    expect(outcome.agreement).toEqual({ kind: 'again', atMs: last?.atMs })
+  })
+})
+
+describe('the recording of a program', () => {
+  it('has its other faults, which last until the end if the program fails', async () => {
+    const { report } = await simulate({
+      async workload(cluster) {
+        cluster.pause('n1')
+        cluster.hold('n2', 'n3')
+        await cluster.sleep(100)
+        cluster.crash('n1')
+        cluster.disconnect(cluster.connect('n2'))
+        await cluster.sleep(200)
+        cluster.start('n1')
+        await cluster.sleep(400)
+        throw new Error('stop')
+      },
+    })
+    const { faults } = new Outcome(recordingIn(report()))
+    expect(faults.map(({ label, atMs, untilMs }) => [label, Math.round(untilMs - atMs)])).toEqual([
+      ['n1 is paused', 100],
+      ['link from n2 to n3 stalls', 700],
+      ['n1 crashes', 200],
+      ['c1 is offline', 600],
+    ])
+  })
+})
+
+describe('the nodes that are cut off', () => {
+  const NODES = ['n1', 'n2', 'n3', 'n4']
+  const started = NODES.map((node): EventOf<'process'> => ({ kind: 'process', atMs: 0, node, state: 'up' }))
+  const cutOffBy = (links: string, processes = started): string[] => {
+    const log = new CutLog()
+    log.begin((from, to) => links.includes(`${from}-${to}`), NODES, 10)(20)
+    return log
+      .isolations(processes, 30)
+      .map(({ node }) => node)
+      .sort()
+  }
+
+  it('are all nodes if both sides are equal', () => {
+    expect(cutOffBy('n1-n3 n1-n4 n2-n3 n2-n4')).toEqual(NODES)
+  })
+
+  it('do not include a node that reaches the others through a bridge', () => {
+    expect(cutOffBy('n1-n3 n1-n4')).toEqual([])
+  })
+
+  it('include that node once its bridge is down', () => {
+    expect(cutOffBy('n1-n3 n1-n4', [...started, { kind: 'process', atMs: 15, node: 'n2', state: 'down' }])).toEqual([
+      'n1',
+    ])
+  })
+})
+
+describe('a node that has missed a write', () => {
+  const log = new FingerprintLog()
+  log.add(0, 'n1', 'old')
+  log.add(0, 'n2', 'old')
+  log.add(10, 'n1', 'new')
+
+  it('keeps the nodes from agreeing while it may return', () => {
+    expect(log.divergences(new Map())).toEqual([{ fromMs: 10, toMs: undefined }])
+  })
+
+  it('no longer counts once it is gone for good', () => {
+    expect(log.divergences(new Map([['n2', 20]]))).toEqual([{ fromMs: 10, toMs: 20 }])
+  })
+})
