@@ -215,7 +215,7 @@ describe.runIf(file !== undefined)('the report page', () => {
 
     it('selects a lost update from the list', async () => {
       await browser.evaluate(`document.querySelector('#losses tbody tr').click()`)
-      expect(await text('#selected')).toContain('writes mode = ""day""')
+      expect(await text('#selected')).toMatch(/writes mode = "day" .*A concurrent write has overwritten it/)
       expect(await isDrawn('ribbon')).toBe(true)
     })
   })

@@ -31,10 +31,20 @@ describe('the recording of a program that writes on both sides of a partition', 
     expect([...outcome.writes].map(({ node }) => node)).toEqual(['n1', 'n3', 'n3'])
   })
 
+  it('calls an addition to a counter a change', () => {
+    const calls = run.events.filter((event) => event.kind === 'call').map(({ words }) => words)
+    expect(calls).toContain('change visits')
+  })
+
   it('has the lost update once, with both values', () => {
     const lost = { node: 'n1', value: '"day"' }
     const kept = { node: 'n3', value: '"night"' }
     expect(run.lostUpdates).toMatchObject([{ key: 'mode', lost, kept }])
+  })
+
+  it('keeps the first agreement after the fault in the summary if steady load makes the nodes differ later', () => {
+    const divergences = [...run.divergences, { fromMs: 50_000, toMs: 52_000 }]
+    expect(new Outcome({ ...run, divergences }).agreement).toEqual(outcome.agreement)
   })
 
   it('has the nodes agree again when the last of them receives the winning value', () => {

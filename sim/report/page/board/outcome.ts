@@ -37,7 +37,7 @@ export class Outcome {
     const writes = firstWrites(events).filter(({ atMs }) => atMs < finalChecksMs)
     this.writes = new Set(writes)
     this.keys = [...new Set(writes.map(({ key }) => key))]
-    this.longDivergences = divergences.filter(({ fromMs, toMs }) => (toMs ?? Infinity) - fromMs >= LONG_DIVERGENCE_MS)
+    this.longDivergences = longDivergencesOf(divergences, this.faultsEndMs ?? 0)
     this.agreement = agreementAfter(this.longDivergences.at(-1))
     const callsMs = events.filter(({ kind, atMs }) => kind === 'call' && atMs < finalChecksMs).map(({ atMs }) => atMs)
     const agreedMs = divergences.map(({ toMs }) => toMs ?? endedMs)
@@ -59,6 +59,16 @@ function firstWrites(events: readonly RecordedEvent[]): EventOf<'write'>[] {
     if (!first.has(id)) first.set(id, event)
   }
   return [...first.values()]
+}
+
+/**
+ * Under steady load some write is always in flight, so the nodes may differ for seconds without a fault. Such periods
+ * after the last fault would hide when the nodes recovered from it, and count only if there are no others.
+ */
+function longDivergencesOf(divergences: readonly Divergence[], faultsEndMs: number): readonly Divergence[] {
+  const long = divergences.filter(({ fromMs, toMs }) => (toMs ?? Infinity) - fromMs >= LONG_DIVERGENCE_MS)
+  const ofFaults = long.filter(({ fromMs, toMs }) => fromMs <= faultsEndMs || toMs === undefined)
+  return ofFaults.length > 0 ? ofFaults : long
 }
 
 function agreementAfter(divergence: Divergence | undefined): Agreement {

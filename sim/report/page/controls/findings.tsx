@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks'
 import { SafeText, Table } from '../../../../src/dashboard/parts/table.tsx'
 import type { ConcurrentWrite, RecordedEvent, RecordedLoss } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
-import { counted, keyWords, quotedValue, roughSeconds } from '../board/words.ts'
+import { counted, keyWords, roughSeconds, valueWords } from '../board/words.ts'
 import { goTo } from './picking.ts'
 
 /** A list starts with this many rows, and each click adds `MORE_ROWS`. */
@@ -73,7 +73,7 @@ function WriteCell({ write: { isDelete, value, node, atMs } }: { readonly write:
   const unknown = isDelete ? 'delete' : 'write'
   return (
     <td>
-      <SafeText text={value === undefined ? unknown : quotedValue(value)} />{' '}
+      <SafeText text={value === undefined ? unknown : valueWords(value)} />{' '}
       <span class="hint">
         at {node}, {roughSeconds(atMs)}
       </span>

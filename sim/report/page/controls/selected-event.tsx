@@ -24,6 +24,7 @@ export function SelectedEvent({ board }: { readonly board: Board }): JSX.Element
       <p>
         <span class="time">{inSeconds(selected.atMs)} s</span>
         <b>{arrowed(where)}</b> {text}
+        {board.outcome.isLost(selected) && '. A concurrent write has overwritten it.'}
       </p>
       {keys.length > 0 && (
         <p class="keys">

@@ -6,6 +6,8 @@ import { roughSeconds } from '../board/words.ts'
 import { box, type Sheet, upright } from './sheet.ts'
 
 const STRIP_PX = 16
+/** With more agreements in the window, only the last one is marked. */
+const MARKED_AGREEMENTS_MOST = 3
 
 export function drawAgreement(sheet: Sheet, board: Board): void {
   const { run, lanes, scale, outcome } = board
@@ -17,7 +19,10 @@ export function drawAgreement(sheet: Sheet, board: Board): void {
     const span = scale.visible(fromMs, toMs)
     if (span !== undefined) sheet.add('divergence', box({ ...span, y0 }, STRIP_PX))
   }
-  if (outcome.agreement.kind === 'again') drawAgreedAgain(sheet, board, outcome.agreement.atMs)
+  const agreementsMs = outcome.longDivergences.flatMap(({ toMs }) => toMs ?? []).filter((ms) => scale.contains(ms))
+  const markedMs = agreementsMs.length <= MARKED_AGREEMENTS_MOST ? agreementsMs : agreementsMs.slice(-1)
+  // The latest label takes precedence.
+  for (const atMs of markedMs.reverse()) drawAgreedAgain(sheet, board, atMs)
   let agreedMs = 0
   const label = (text: string, fromMs: number, toMs: number): void => {
     const { x0 = 0, x1 = 0 } = scale.visible(fromMs, toMs) ?? {}
@@ -34,10 +39,9 @@ export function drawAgreement(sheet: Sheet, board: Board): void {
 
 /** The label is below the strip, and moves left at the right edge. */
 function drawAgreedAgain(sheet: Sheet, { lanes, scale }: Board, atMs: number): void {
-  if (!scale.contains(atMs)) return
   const text = `agreed again at ${roughSeconds(atMs)}`
   const x = scale.x(atMs)
   const textX = Math.max(Math.min(x - widthOf(text) / 2, scale.width - widthOf(text) - 10), 2)
-  sheet.add('agreed', upright(x, lanes.firstNodeTop, lanes.agreementY + STRIP_PX / 2 + 3))
-  sheet.label('agreed', text, textX, lanes.agreementY + STRIP_PX + 3)
+  const hasRoom = sheet.label('agreed', text, textX, lanes.agreementY + STRIP_PX + 3)
+  if (hasRoom) sheet.add('agreed', upright(x, lanes.firstNodeTop, lanes.agreementY + STRIP_PX / 2 + 3))
 }
