@@ -66,13 +66,13 @@ const TEXTS = {
   agreedExpiryByFastestClock:
     'an agreed call finds a value expired early, because the fastest clock has passed its expiry',
   writeBackAfterInterruption:
-    'an agreed call gives a value a new version, because a call was interrupted or a voter has restarted or moved',
+    'an agreed call gives a value a new version, because a call on its key was interrupted, or a voter has restarted or moved',
   conditionOnRewrittenValue:
     'a failed condition on a version is not checked, because the value was written back under a second version',
   deletedCountStays:
     'a deleted count remains, because a crash, a lost disk, a wrong clock or a lack of memory prevented its reset',
   deletedCountShows:
-    'a deleted count reappears, because a marker has not seen its latest shard and no node has reset it again yet',
+    'a deleted count reappears at another node, which has a shard that the marker has not seen, but no new reset yet',
   memberInsertedTwice:
     'a removed member returns, because two nodes have each applied an attempt of its retried insertion',
   versionOfMergedValue:
@@ -80,7 +80,7 @@ const TEXTS = {
   expiryBeforeClockReset: 'a value counts as expired before its time, at a node whose clock an operator has set back',
   expiriesInOneMs:
     'the markers decide the order of two expiries, because clients asked for both in the same millisecond',
-  evictedElement: 'an element lacks its earlier changes, because a node has evicted its value from a cache',
+  evictedElement: 'an element lacks its earlier changes or resets, because a node has evicted its value from a cache',
   contestedExpiry:
     'a total differs from that of a single node, because an expiry passed before the nodes had agreed on it',
   expiryOfForgottenMember:

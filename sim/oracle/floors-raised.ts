@@ -9,7 +9,7 @@ import { isAbove } from '../../src/core/membership/forgotten-runs.ts'
 import { type Entry, REMOVED, type Version, valueVersionOf, type WrittenEntry } from '../../src/core/model/entry.ts'
 import { isHiddenKey, isMarkerKey } from '../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS } from '../../src/core/model/hybrid-clock.ts'
-import { compareRuns, nameOf, type OriginId, parseOrigin } from '../../src/core/model/origin.ts'
+import { compareRuns, lettersOf, nameOf, type OriginId, parseOrigin } from '../../src/core/model/origin.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import type { Message } from '../../src/core/protocol/message.ts'
@@ -73,10 +73,16 @@ export class FloorsRaised {
   readonly #sweeps = new Map<string, Sweep>()
   /** Node → the members according to its log. */
   readonly #members = new Map<string, Map<string, OriginId>>()
+  /** Node → how often it has lost durable records, or an operator has set its clock back. */
+  readonly #setbacks = new Map<string, number>()
+  /** Letters of a run → the number of its node's setbacks before it began. */
+  readonly #setbacksBefore = new Map<string, number>()
 
   logged(node: string, record: LogRecord, replica: Replica | undefined): void {
     const members = this.#membersOf(node)
     updateMembers(members, record)
+    if (record.kind === 'clock') this.setBack(node)
+    if (record.kind === 'origin') this.#setbacksBefore.set(lettersOf(record.origin), this.#setbacks.get(node) ?? 0)
     if (replica === undefined) return
     if (record.kind === 'write' && nameOf(record.origin) === node) this.#recordSweeps(record.entries, members, replica)
     if (record.kind !== 'floor' && record.kind !== 'earlyFloor' && record.kind !== 'cacheFloor') return
@@ -109,6 +115,11 @@ export class FloorsRaised {
     }
   }
 
+  /** The next run of this node may write with timestamps that its earlier runs had promised not to use. */
+  setBack(node: string): void {
+    this.#setbacks.set(node, (this.#setbacks.get(node) ?? 0) + 1)
+  }
+
   /** After recovery the log of a node holds only these records. */
   recovered(node: string, records: readonly LogRecord[]): void {
     const members = new Map<string, OriginId>()
@@ -118,19 +129,30 @@ export class FloorsRaised {
 
   /**
    * Whether `write` may outlive the delete `death`, whose tombstone becomes collectable when the floor reaches `collectableAt`.
-   * This is the case if the first node that collected the tombstone had not seen `write`, and knew neither its run nor
-   * a later one as a member. Parts of a cluster that have forgotten each other each have such a first node. `isStray`
-   * means that the author lost the write with its disk, so its later runs do not know of it.
+   * This is the case if the first node that collected the tombstone had not seen `write`, and knew neither its run, nor
+   * a later one, nor one that it continues. Parts of a cluster that have forgotten each other each have such a first
+   * node. `isStray` means that the author lost the write with its disk, so its later runs do not know of it.
    */
   mayOutlive(write: Version, death: Death, collectableAt: number, isStray: boolean): boolean {
     const awaitedNodes = new Set<string>()
     for (const raise of this.#raises) {
       if (!hasCollected(raise, death, collectableAt)) continue
       const isFirstOfItsPart = !awaitedNodes.has(raise.node)
-      if (isFirstOfItsPart && isUnknownTo(raise, write, isStray)) return true
+      const isAwaited = !isStray && this.#continuesKnownRun(write.origin, raise)
+      if (isFirstOfItsPart && !isAwaited && isUnknownTo(raise, write, isStray)) return true
       for (const name of raise.members.keys()) awaitedNodes.add(name)
     }
     return false
+  }
+
+  /**
+   * Whether only ordinary restarts separate this run from the one that the node knew. The stable time has then waited
+   * until the author had the delete on its disk, so the author cannot make an older write afterwards.
+   */
+  #continuesKnownRun(origin: OriginId, { members }: Knowledge): boolean {
+    const known = members.get(nameOf(origin))
+    const setbacks = this.#setbacksBefore.get(lettersOf(origin))
+    return known !== undefined && setbacks !== undefined && setbacks === this.#setbacksBefore.get(lettersOf(known))
   }
 
   /**
@@ -162,6 +184,10 @@ export class FloorsRaised {
     const forgotten = knowledge.unawaitedRuns.find((run) => nameOf(run) === nameOf(write.origin))
     const isUnawaited = forgotten !== undefined && !isAbove(write.origin, forgotten)
     return isUnawaited || isUnknownTo(knowledge, write, isStray)
+  }
+
+  isRemovedWithout(removal: Version, write: Version): boolean {
+    return this.#sweeps.get(versionKey(removal))?.seen.covers(write) === false
   }
 
   /**

@@ -30,10 +30,19 @@ class LatestShortage {
   }
 }
 
+/** An exchange that a process has answered, with the step and the version vector of its first request. */
+interface Served {
+  readonly isReconciliation: boolean
+  readonly beganAt: number
+  readonly seen: VersionVector
+}
+
 /** Tracks the memory shortages of one process. Time is measured in its steps. */
 class Process {
-  /** The exchanges that it has answered, with the step and the version vector of their first request. */
-  readonly served = new Map<number, { readonly beganAt: number; readonly seen: VersionVector }>()
+  /** By the id of the exchange. */
+  readonly served = new Map<number, Served>()
+  /** The ids of the exchanges that it has committed as their requester. */
+  readonly committed = new Set<number>()
   readonly #replica: Replica
   #step = 0
   readonly #betweenSteps = new LatestShortage()
@@ -51,7 +60,7 @@ class Process {
   }
 
   stepped(input: Input, effects: readonly Effect[]): void {
-    const { memory, coverage } = this.#replica
+    const { memory } = this.#replica
     const body = input.kind === 'message' ? input.message.body : undefined
     this.#step++
     this.#measure(effects)
@@ -59,7 +68,18 @@ class Process {
     if (memory.isExhausted) this.#wasExhausted = true
     const begun = body && exchangeBegunBy(body)
     if (begun === undefined || this.served.has(begun)) return
-    this.served.set(begun, { beganAt: this.#step, seen: new VersionVector(coverage.versionVector.toEntries()) })
+    this.served.set(begun, { isReconciliation: body?.kind === 'cellsRequest', beganAt: this.#step, seen: this.seen() })
+  }
+
+  /** A copy of its current version vector. */
+  seen(): VersionVector {
+    return new VersionVector(this.#replica.coverage.versionVector.toEntries())
+  }
+
+  /** Whether it has committed a reconciliation with a snapshot of `responder` that covered this write. */
+  hasReconciled(responder: Process, write: Version): boolean {
+    const exchanges = [...this.committed].flatMap((id) => responder.served.get(id) ?? [])
+    return exchanges.some(({ isReconciliation, seen }) => isReconciliation && seen.covers(write))
   }
 
   /** For a requester, which checks its memory once per message, before it changes anything. */
@@ -96,8 +116,13 @@ class Process {
 
 /** A responder has collected the successor of an entry in its snapshot, and so reported the key as absent. */
 interface Absence {
+  readonly responder: Process
   /** The version vector of the snapshot. */
   readonly seen: VersionVector
+  /** The responder's version vector when it replied. */
+  readonly seenAtReply: VersionVector
+  /** Whether the responder had removed the key ahead of a commit, so that its version vector lacks the cause. */
+  readonly isRemovedAhead: boolean
   readonly floor: number
 }
 
@@ -121,11 +146,12 @@ export class Shortages {
 
   /**
    * Whether a responder collected `death` during an exchange whose snapshot lacked the older `write`. The requester then
-   * keeps that write until its next reconciliation.
+   * keeps that write, and may pass it on. `holder`, if given, must not have had the chance to drop it yet.
    */
-  isCollectedDuringExchange(write: Version, death: Entry): boolean {
-    const lacksBoth = ({ seen }: Absence): boolean => !seen.covers(write) && !seen.covers(death)
-    return this.#absences.get(death.key)?.some((one) => lacksBoth(one) && collectableFrom(death) <= one.floor) === true
+  isCollectedDuringExchange(write: Version, death: Entry, holder?: Replica): boolean {
+    const process = holder && this.#processes.get(holder)
+    const absences = this.#absences.get(death.key) ?? []
+    return absences.some((absence) => hidesDeath(absence, write, death) && !isRepaired(absence, write, process))
   }
 
   stepped(replica: Replica, input: Input, effects: readonly Effect[]): void {
@@ -138,18 +164,19 @@ export class Shortages {
       if (effect.kind === 'append' && effect.record.kind === 'write')
         for (const { key } of effect.record.entries) this.#keyOfHash.set(replica.store.summary.kOf(key), key)
       if (effect.kind === 'append') this.#logged(replica.options.name, process, effect.record)
-      if (effect.kind === 'send') this.#sent(effect.to, process, effect.message.body, input)
+      if (effect.kind === 'send') this.#sent(replica.options.name, effect.to, process, effect.message.body, input)
     }
   }
 
   #logged(node: string, process: Process, record: LogRecord): void {
     if (record.kind === 'reconciled')
       for (const key of record.removed) if (process.isShortFor(key)) this.#recordRemoval([node], key)
+    if (record.kind === 'commit' && record.exchange !== 0) process.committed.add(record.exchange)
     if (record.kind !== 'commit' || record.exchange !== 0) return
     for (const entry of record.entries) if (process.isShortFor(entry.key)) this.#recordAppliedAhead([node], entry)
   }
 
-  #sent(peers: readonly string[], process: Process, body: Body, input: Input): void {
+  #sent(node: string, peers: readonly string[], process: Process, body: Body, input: Input): void {
     if (body.kind !== 'piece' && body.kind !== 'successorsReply') return
     const served = process.served.get(body.exchange)
     if (served === undefined) return
@@ -161,8 +188,15 @@ export class Shortages {
     const answered = request.keyHashes.slice(0, body.answered).flatMap((k) => this.#keyOfHash.get(k) ?? [])
     const absent = answered.filter((key) => !body.entries.some((entry) => entry.key === key))
     for (const key of absent.filter(wasShortFor)) {
+      const isRemovedAhead = this.removers.get(key)?.has(node) === true
+      const vectors = { seen: served.seen, seenAtReply: process.seen() }
       this.#recordRemoval(peers, key)
-      getOrInsert(this.#absences, key, () => []).push({ seen: served.seen, floor: body.floor })
+      getOrInsert(this.#absences, key, () => []).push({
+        ...vectors,
+        responder: process,
+        isRemovedAhead,
+        floor: body.floor,
+      })
     }
   }
 
@@ -175,6 +209,19 @@ export class Shortages {
   #recordRemoval(nodes: readonly string[], key: string): void {
     for (const node of nodes) getOrInsert(this.removers, key, () => new Set()).add(node)
   }
+}
+
+/** Whether the responder received and collected `death` after its snapshot, which lacked `write` too. */
+function hidesDeath({ seen, seenAtReply, isRemovedAhead, floor }: Absence, write: Version, death: Entry): boolean {
+  const lackedBoth = !seen.covers(write) && !seen.covers(death)
+  const hadReceivedDeath = seenAtReply.covers(death) || isRemovedAhead
+  return lackedBoth && hadReceivedDeath && collectableFrom(death) <= floor
+}
+
+/** A responder that has seen the write never accepts it again, and a later reconciliation with it removes the write. */
+function isRepaired({ responder, seenAtReply }: Absence, write: Version, holder: Process | undefined): boolean {
+  if (holder === undefined || !seenAtReply.covers(write)) return false
+  return holder === responder || holder.hasReconciled(responder, write)
 }
 
 function exchangeBegunBy(body: Body): number | undefined {

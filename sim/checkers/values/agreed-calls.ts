@@ -21,6 +21,7 @@ import { WriteBacks } from './write-backs.ts'
 
 /** An agreed call in progress, and the clocks of its node when it began, in Unix ms. */
 interface OpenCall {
+  readonly key: string
   readonly call: Call
   readonly wallMs: number
   readonly hybridMs: number
@@ -58,7 +59,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
   }
 
   replayed(node: SimNode): void {
-    if (this.#voters.size > 0) this.#writeBacks.forgot(unixMsOf(node))
+    if (this.#voters.size > 0) this.#writeBacks.forgot(node.name, unixMsOf(node))
   }
 
   finish(): void {
@@ -80,7 +81,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
       for (const message of effect.message.body.messages)
         for (const to of effect.to) this.#writeBacks.sent(node.name, to, message)
     } else if (effect.kind === 'append' && effect.record.kind === 'election') {
-      if (this.#byKey.size > 0 && takesSeat(effect.record.change)) this.#writeBacks.forgot(unixMsOf(node))
+      if (this.#byKey.size > 0 && takesSeat(effect.record.change)) this.#writeBacks.forgot(node.name, unixMsOf(node))
       this.#checkFirstVoters(node, effect.record.change)
     } else if (effect.kind === 'append' && effect.record.kind === 'write')
       for (const entry of effect.record.entries) this.#checkWriteBack(node, entry)
@@ -91,7 +92,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
     const ifVersion = changes.find((change) => change.ifVersion !== undefined)?.ifVersion
     const last = changes.at(-1)
     const call = this.#begin(node, key, last && { ...last, ifVersion })
-    this.#open.set(idOf(node, op), { call, wallMs, hybridMs: hybridMsOf(node) })
+    this.#open.set(idOf(node, op), { key, call, wallMs, hybridMs: hybridMsOf(node) })
   }
 
   #beginPlain(node: SimNode, changes: readonly Change[]): void {
@@ -118,6 +119,8 @@ export class AgreedCalls extends SceneChecker implements Checker {
       found: textOf(entry),
       nodeUnixMs: leastUnixMsOf(node, open),
       fastestUnixMs: this.#fastestUnixMs(),
+      writeCount: this.scene.ledger.writesOf(open.key).length,
+      lacksExpected: lacksExpectedVersion(node, open.call),
     }
   }
 
@@ -182,6 +185,12 @@ function leastUnixMsOf(node: SimNode, { call, wallMs, hybridMs }: OpenCall): num
   const leastHybridMs = Math.min(hybridMs, hybridMsOf(node))
   const wasSet = node.clock.changedMs >= call.beginMs
   return wasSet ? leastHybridMs : Math.max(leastHybridMs, Math.floor(wallMs))
+}
+
+function lacksExpectedVersion({ host }: SimNode, { change }: Call): boolean {
+  const expected = change?.ifVersion
+  if (expected === undefined || expected === null) return false
+  return host?.replica.coverage.versionVector.covers(expected) !== true
 }
 
 function takesSeat({ kind }: ElectionChange): boolean {

@@ -4,7 +4,7 @@
  * lifetime of the value has passed.
  */
 
-import { type Entry, isSameWrite, type Version } from '../../../src/core/model/entry.ts'
+import { compareVersions, type Entry, isSameWrite, type Version } from '../../../src/core/model/entry.ts'
 import type { Change, Put } from '../../../src/core/model/write-request.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import type { Ledger } from '../../oracle/ledger.ts'
@@ -32,6 +32,10 @@ export interface CallEnd {
   readonly nodeUnixMs: number
   /** The latest time that any clock had shown until the end of the call, Unix ms. */
   readonly fastestUnixMs: number
+  /** How many writes of the key the nodes had made by then. */
+  readonly writeCount: number
+  /** Whether the call has a condition on a version that its node had not received by then. */
+  readonly lacksExpected: boolean
 }
 
 /** The clock by which a lifetime must have passed before a call may find the value expired. */
@@ -68,7 +72,7 @@ export class AgreedHistory {
       if (end === undefined) return []
       return [registerCall(call, `reads "${end.found}"`, (value) => value === end.found && this.#mayFind(call, value))]
     }
-    if (end?.outcome === 'changed') return this.#failedCondition(call, change.ifVersion)
+    if (end?.outcome === 'changed') return this.#failedCondition(call, end, change.ifVersion)
     if (end === undefined && !this.#entries.has(textOf(change))) return []
     const expiry = change.kind === 'put' ? this.#expiry(call, change, clock) : []
     return [this.#write(call, change), ...expiry]
@@ -83,17 +87,23 @@ export class AgreedHistory {
     return registerCall(call, `writes "${written}" over "${expected}"`, fits, written)
   }
 
-  #failedCondition(call: Call, ifVersion: Version | null | undefined): readonly RegisterCall[] {
+  #failedCondition(call: Call, end: CallEnd, ifVersion: Version | null | undefined): readonly RegisterCall[] {
     if (ifVersion === null || ifVersion === undefined)
       return [registerCall(call, 'finds a value', (value) => value !== NO_VALUE && this.#mayFind(call, value))]
     const expected = this.#ledger.writeAt(ifVersion)
     // A condition on anything but a value of this key always fails.
     if (expected?.kind !== 'live' || expected.key !== this.#key) return []
     const text = textOf(expected)
-    const isOtherVersion = (entry: Entry): boolean => entry.renews === undefined && !isSameWrite(entry, expected)
-    const hasOtherVersion = this.#entriesOf(text).some(isOtherVersion)
-    if (this.#ledger.exemptions.grant('conditionOnRewrittenValue', hasOtherVersion)) return []
+    if (this.#ledger.exemptions.grant('conditionOnRewrittenValue', this.#mayFindOtherVersion(end, expected))) return []
     return [registerCall(call, `does not find "${text}"`, (value) => value !== text)]
+  }
+
+  /** Whether a call can have found the expected value under another version. An older one loses once both have arrived. */
+  #mayFindOtherVersion({ writeCount, lacksExpected }: CallEnd, expected: Entry): boolean {
+    const isOtherVersion = (entry: Entry): boolean =>
+      entry.renews === undefined && textOf(entry) === textOf(expected) && !isSameWrite(entry, expected)
+    const others = this.#ledger.writesOf(this.#key).slice(0, writeCount).filter(isOtherVersion)
+    return others.some((other) => lacksExpected || compareVersions(other, expected) > 0)
   }
 
   /** False if the value had expired by the clock of the call's node when the call began. */

@@ -78,8 +78,7 @@ export class DeletedCounts {
     const mustWait = deleter === undefined || clockState !== 'ok'
     if (this.#orphaned.has(deletion) || mustWait) return later.length > 0
     if (later.some((one) => this.#isGivenUpBefore(deletion, one))) return true
-    const { writes, isNamed } = countOf(ledger, addition)
-    const resets = writes.filter((one) => !isSeen(deletion.seen, one) && isNamed(one) && !isCompaction(one))
+    const resets = resetShards(ledger, addition).filter((one) => !isSeen(deletion.seen, one))
     return this.#starts.some(
       ({ node: started, seen }) =>
         started === node &&
@@ -101,6 +100,12 @@ export function continuedShards(
   return writes
     .filter((one) => !isSeen(deletion.seen, one))
     .filter((one) => (runOf(one.key) === run ? one.shard.since <= at : isCompaction(one) && isNamed(one)))
+}
+
+/** The shards whose reset context cancels an addition. */
+export function resetShards(ledger: Ledger, addition: MadeOperation): readonly ShardWrite[] {
+  const { writes, isNamed } = countOf(ledger, addition)
+  return writes.filter((one) => isNamed(one) && !isCompaction(one))
 }
 
 interface Count {

@@ -8,6 +8,8 @@
  */
 
 import type { Entry, Version } from '../../../src/core/model/entry.ts'
+import type { OriginId } from '../../../src/core/model/origin.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
 import type { Call, WatchEvents } from '../../history/history.ts'
 import type { Checker } from '../../oracle/checker.ts'
@@ -15,7 +17,7 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { elementOfPart, isTraced, type Part, partOf, partsIn } from '../../oracle/traced-values.ts'
 import { hasSeen, isSeen, type MadeOperation, placeOf, writesRemovalOf } from '../../oracle/value-ledger.ts'
 import { isRemovedAheadOf } from '../../oracle/write-fate.ts'
-import { continuedShards } from './deleted-counts.ts'
+import { PendingRecounts, type Source } from './pending-recounts.ts'
 
 interface Sighting {
   readonly state: 'present' | 'removed'
@@ -27,11 +29,16 @@ interface Sighting {
 type Knowledge = Map<string, Map<Part, Sighting>>
 
 /** One value in the answer to a read, or in an event. */
-interface View {
+interface View extends Source {
   readonly key: string
   readonly parts: ReadonlySet<Part>
-  readonly node: string
   readonly askedMs: number
+}
+
+/** The process that a read was sent to, and its version vector at that moment. */
+interface Recipient {
+  readonly host: object
+  readonly seen: ReadonlyMap<OriginId, number>
 }
 
 export class ValueOrder extends SceneChecker implements Checker {
@@ -43,21 +50,31 @@ export class ValueOrder extends SceneChecker implements Checker {
   readonly #watches = new Map<string, Knowledge>()
   /** By the host of a process. */
   readonly #processes = new WeakMap<object, Knowledge>()
-  /** Read in progress → the host of the process that it was sent to. */
-  readonly #hosts = new WeakMap<Call, object>()
+  /** By read in progress. */
+  readonly #recipients = new WeakMap<Call, Recipient>()
+  readonly #pendingRecounts = new PendingRecounts(this.scene)
+
+  replayed(node: SimNode): void {
+    this.#pendingRecounts.replayed(node)
+  }
 
   called(call: Call): void {
     const isRead = call.operation.kind === 'get' || call.operation.kind === 'scan'
     const host = isRead ? this.nodeOf(call.node)?.host : undefined
-    if (host !== undefined) this.#hosts.set(call, host)
+    if (host === undefined) return
+    this.#recipients.set(call, { host, seen: new Map(host.replica.coverage.versionVector.toEntries()) })
   }
 
   ended(call: Call): void {
-    const host = this.#hosts.get(call)
-    if (call.outcome !== 'ok' || host === undefined) return
+    const recipient = this.#recipients.get(call)
+    if (call.outcome !== 'ok' || recipient === undefined) return
+    const { host, seen } = recipient
     const { client, node, calledMs } = call
     for (const [key, entry] of this.#tracedEntriesOf(call)) {
-      const view = { key, parts: partsIn(entry), node, askedMs: calledMs }
+      const isSameProcess = this.nodeOf(node)?.host === host
+      const hadSeen = (version: Version): boolean =>
+        (isSameProcess && isSeen(seen, version)) || this.#implies(entry, version)
+      const view = { key, parts: partsIn(entry), node, askedMs: calledMs, hadSeen }
       this.#checkView(
         `a reader of ${node}`,
         getOrInsert(this.#processes, host, () => new Map()),
@@ -71,7 +88,8 @@ export class ValueOrder extends SceneChecker implements Checker {
     const { nowMs } = this.scene.world
     for (const entry of entries) {
       if (!isTraced(entry.key)) continue
-      const view = { key: entry.key, parts: partsIn(entry), node, askedMs: nowMs }
+      const hadSeen = (version: Version): boolean => this.#implies(entry, version)
+      const view = { key: entry.key, parts: partsIn(entry), node, askedMs: nowMs, hadSeen }
       const watch = knowledgeOf(this.#watches, client)
       this.#checkView(`the watch of ${client}`, watch, view)
       // An event may be older than the reply to a read, so it updates the session but is not checked against it.
@@ -118,6 +136,12 @@ export class ValueOrder extends SceneChecker implements Checker {
     return covered
   }
 
+  /** A node that shows a value has all writes up to its version from the same origin, unless memory was short. */
+  #implies(shown: Entry | undefined, write: Version): boolean {
+    if (shown === undefined || this.scene.ledger.shortages.excuses(shown)) return false
+    return shown.origin === write.origin && shown.time >= write.time
+  }
+
   #learn(client: string, key: string, part: Part, state: Sighting['state']): void {
     const sightings = getOrInsert(knowledgeOf(this.#sessions, client), key, () => new Map())
     const former = sightings.get(part)?.state
@@ -136,7 +160,8 @@ export class ValueOrder extends SceneChecker implements Checker {
         sightings.set(part, { state: 'removed', atMs })
         continue
       }
-      const isExcused = sighting.state === 'present' ? this.#mayBeMissing(attempts, node) : this.#mayReturn(attempts)
+      const isExcused =
+        sighting.state === 'present' ? this.#mayBeMissing(attempts, node) : this.#mayReturn(attempts, view)
       if (!isExcused) {
         const fault = sighting.state === 'present' ? 'lacks it, although no removal has seen it' : 'shows it again'
         throw this.broken(`${observer} has seen "${part}" of ${key} as ${sighting.state}, and now ${node} ${fault}`)
@@ -177,25 +202,13 @@ export class ValueOrder extends SceneChecker implements Checker {
     })
   }
 
-  #mayReturn(attempts: readonly MadeOperation[]): boolean {
+  #mayReturn(attempts: readonly MadeOperation[], source: Source): boolean {
     const { ledger } = this.scene
     if (this.isExempt('memberInsertedTwice', attempts.length > 1 && attempts[0]?.how === 'put')) return true
     return attempts.some((one) => {
-      const markers = this.#removalsOf(one).filter(({ marker }) => marker !== undefined)
-      const isContinued = one.how === 'add' && markers.some((marker) => continuedShards(ledger, marker, one).length > 0)
-      const awaitsRecount = isContinued || this.#hasHiddenReset(one)
+      const awaitsRecount = this.#pendingRecounts.mayShow(one, this.#removalsOf(one), source)
       return this.isExempt('deletedCountShows', awaitsRecount) || ledger.isCornerCase(placeOf(one), one.version)
     })
-  }
-
-  /** Whether a delete marker hides the reset of this addition, but not the addition. The rule `recount` repeats the reset. */
-  #hasHiddenReset(addition: MadeOperation): boolean {
-    if (addition.how !== 'add') return false
-    const resets = this.#removalsOf(addition).filter(({ marker }) => marker === undefined)
-    return this.scene.valueLedger
-      .of(addition.key, '')
-      .filter(({ marker, seen }) => marker !== undefined && !isSeen(seen, addition.version))
-      .some(({ seen }) => resets.some((reset) => isSeen(seen, reset.version)))
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Part of I32: a value keeps its version and its expiry while nobody changes it. An agreed call may write it back under
- * a new version only to override a late write from an interrupted timestamp range. This class observes the voters'
- * messages to find out how far such ranges extend.
+ * a new version only to override a late write from an interrupted timestamp range of its key. This class observes the
+ * voters' messages to find out how far such ranges extend.
  */
 
 import { RANGE_LENGTH } from '../../../src/core/agreement/granted-ranges.ts'
@@ -13,14 +13,27 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { textOf } from './agreed-history.ts'
 
+interface RequestedRange {
+  readonly key: string
+  /** HLC. */
+  readonly end: number
+  /** The number of its request, in the order in which this class saw the requests. */
+  readonly request: number
+}
+
 export class WriteBacks {
   readonly #scene: Scene
-  /** Voter and attempt → the end of a range that the voter was asked for and has not finished, HLC. */
-  readonly #unfinished = new Map<string, number>()
+  /** Voter and attempt → a range that the voter was asked for and has not finished. */
+  readonly #unfinished = new Map<string, RequestedRange>()
+  /** The ranges that ended unfinished. */
+  readonly #interrupted: RequestedRange[] = []
+  /** Key → the number of the latest request for one of its ranges. */
+  readonly #latestRequests = new Map<string, number>()
+  /** Node → the time up to which it must assume an open range for every key, after a restart or in a new seat, HLC. */
+  readonly #assumedUpTo = new Map<string, number>()
   /** The latest end of any requested range, HLC. */
   #latestEnd = 0
-  /** The latest end of any range that was interrupted, or that a voter must assume to be open after a restart, HLC. */
-  #interruptedUpTo = 0
+  #requests = 0
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -29,26 +42,25 @@ export class WriteBacks {
   sent(from: string, to: string, message: AgreementMessage): void {
     if (message.kind === 'confirmed') this.#unfinished.delete(`${from} ${message.attempt}`)
     if (message.kind !== 'ask' || message.begin === undefined) return
-    for (const [id, end] of this.#unfinished) {
-      if (end > message.begin) continue
-      this.#interruptedUpTo = Math.max(this.#interruptedUpTo, end)
+    for (const [id, range] of this.#unfinished) {
+      if (range.end > message.begin) continue
+      this.#interrupted.push(range)
       this.#unfinished.delete(id)
     }
-    this.#unfinished.set(`${to} ${message.attempt}`, message.begin + RANGE_LENGTH)
-    this.#latestEnd = Math.max(this.#latestEnd, message.begin + RANGE_LENGTH)
+    this.#requested(`${to} ${message.attempt}`, message.key, message.begin)
   }
 
   received(voter: string, message: AgreementMessage): void {
     const id = `${voter} ${message.attempt}`
     if (message.kind === 'release') this.#unfinished.delete(id)
     // If the release has overtaken the request, the range stays open.
-    if (message.kind === 'ask' && message.begin !== undefined) this.#unfinished.set(id, message.begin + RANGE_LENGTH)
+    if (message.kind === 'ask' && message.begin !== undefined) this.#requested(id, message.key, message.begin)
   }
 
   /** Called when a node restarts or receives a seat, and so no longer knows which earlier ranges were finished. */
-  forgot(unixMs: number): void {
-    const time = Math.max(hlcFromUnixMs(unixMs), this.#latestEnd)
-    this.#interruptedUpTo = Math.max(this.#interruptedUpTo, time + RANGE_UNLOGGED_MAX)
+  forgot(node: string, unixMs: number): void {
+    const end = Math.max(hlcFromUnixMs(unixMs), this.#latestEnd) + RANGE_UNLOGGED_MAX
+    this.#assumedUpTo.set(node, Math.max(end, this.#assumedUpTo.get(node) ?? 0))
   }
 
   /** What is wrong with a write-back. `former`: the earlier entries of its value, including touches. */
@@ -57,8 +69,33 @@ export class WriteBacks {
     if (!former.some(({ expiresAt }) => expiresAt === entry.expiresAt)) return `${what} with another expiry`
     const known = former.filter((one) => one.renews === undefined && host?.replica.coverage.versionVector.covers(one))
     const replacedTime = Math.max(0, ...known.map(({ time }) => time))
-    const mayMeetLateWrite = replacedTime < this.#interruptedUpTo
+    const mayMeetLateWrite = replacedTime < this.#openUpTo(entry.key)
     if (this.#scene.ledger.exemptions.grant('writeBackAfterInterruption', mayMeetLateWrite)) return undefined
-    return `${what} under a new version, although no range was interrupted since it was written`
+    return `${what} under a new version, although no range of that key was interrupted since it was written`
+  }
+
+  #requested(id: string, key: string, begin: number): void {
+    const range = { key, end: begin + RANGE_LENGTH, request: ++this.#requests }
+    this.#unfinished.set(id, range)
+    this.#latestRequests.set(key, range.request)
+    this.#latestEnd = Math.max(this.#latestEnd, range.end)
+  }
+
+  /** The latest end of a range that a voter may report as open for this key, HLC. */
+  #openUpTo(key: string): number {
+    const { voters } = this.#scene.ledger
+    const assumed = [...voters].map((voter) => this.#assumedUpTo.get(voter) ?? 0)
+    const open = this.#interrupted.filter((range) => range.key === key || this.#mayBeForgotten(range))
+    return Math.max(0, ...assumed, ...open.map(({ end }) => end))
+  }
+
+  /**
+   * The rule `forgotten`: an open range counts for all keys once its voter has dropped it. That happens after a whole
+   * generation of other keys, or when the voter shortens the ranges of a wrong clock.
+   */
+  #mayBeForgotten({ key, request }: RequestedRange): boolean {
+    const { ledger, limits } = this.#scene
+    const laterKeys = [...this.#latestRequests].filter(([other, latest]) => other !== key && latest > request)
+    return laterKeys.length >= limits.replica.grantedRangesKept || ledger.exemptions.wasWrongClockBelieved()
   }
 }

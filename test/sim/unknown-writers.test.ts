@@ -1,0 +1,57 @@
+/** A value may survive its delete only if the node that collected the tombstone could not have waited for its author. */
+
+import { describe, expect, it } from 'vitest'
+import type { SimNode } from '../../sim/cluster/sim-node.ts'
+import { Ledger } from '../../sim/oracle/ledger.ts'
+import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
+import type { LogRecord } from '../../src/core/protocol/log-record.ts'
+import { ReplicaBench } from '../core/replica-bench.ts'
+
+const FIRST_RUN = 'b/1/0/aaaaaaaaaa'
+const SECOND_RUN = 'b/2/0/bbbbbbbbbb'
+const DELETER = 'a/1/0/cccccccccc'
+const OVERWRITTEN = liveEntry('k', 5, DELETER, new Uint8Array(1))
+const SURVIVOR = liveEntry('k', 10, SECOND_RUN, new Uint8Array(1))
+const DELETION = tombstone('k', 20, DELETER)
+
+type Setback = 'nothing' | 'lost disk' | 'clock reset' | 'forgotten'
+
+function writeOf(entry: Entry): LogRecord {
+  return { kind: 'write', origin: entry.origin, upTo: entry.time, entries: [entry] }
+}
+
+/** The node b restarts and writes. The node a has met only its first run, and collects a newer tombstone. */
+function ledgerAfter(setback: Setback): Ledger {
+  const ledger = new Ledger()
+  const { replica } = ReplicaBench.ready('a')
+  const log = (name: 'a' | 'b', record: LogRecord): void => {
+    const node = { name, host: name === 'a' ? { replica } : undefined } as SimNode
+    ledger.stepped(node, { kind: 'turn' }, [{ kind: 'append', index: 0, record }], 0)
+  }
+  log('b', { kind: 'origin', origin: FIRST_RUN })
+  log('a', { kind: 'member', origin: FIRST_RUN, address: '' })
+  if (setback === 'lost disk') ledger.diskReplaced('b', { logged: [], durable: 0 })
+  if (setback === 'clock reset') log('b', { kind: 'clock', to: 0 })
+  if (setback === 'forgotten') log('a', { kind: 'forgottenRuns', runs: [FIRST_RUN] })
+  log('b', { kind: 'origin', origin: SECOND_RUN })
+  log('b', writeOf(SURVIVOR))
+  log('a', writeOf(OVERWRITTEN))
+  log('a', writeOf(DELETION))
+  replica.coverage.noteWrite(DELETER, DELETION.time)
+  log('a', { kind: 'floor', floor: DELETION.time })
+  return ledger
+}
+
+describe('the write of a run that the collecting node has not met', () => {
+  it.each<Setback>(['lost disk', 'clock reset', 'forgotten'])('may survive a delete: %s', (setback) => {
+    expect(ledgerAfter(setback).isCornerCase('k', SURVIVOR)).toBe(true)
+  })
+
+  it('must not survive after an ordinary restart', () => {
+    expect(ledgerAfter('nothing').isCornerCase('k', SURVIVOR)).toBe(false)
+  })
+
+  it('does not excuse the return of an older value', () => {
+    expect(ledgerAfter('forgotten').isCornerCase('k', OVERWRITTEN)).toBe(false)
+  })
+})
