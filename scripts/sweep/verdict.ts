@@ -29,6 +29,8 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
   shutdownWithoutPeer: 0.035,
   upkeepWhileIdle: 0.035,
   diskOfDuplicate: 0.03,
+  // `full-caches`, `sessions` and `combined` evict merged values on purpose, in about 2 % of all runs.
+  evictedElement: 0.03,
   // The plans contain that command: a fifth of the runs of `elections` need it, and a few of `agreed`.
   votersReplacedByOperator: 0.03,
 }

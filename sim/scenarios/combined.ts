@@ -35,11 +35,19 @@ const FAULTS = SWARM_DEFAULTS.faults.filter((kind) => kind !== 'leases')
 const VALUE_LENGTH = 150
 /** The plain keys need about 8 kB, and all other features together about as much. */
 const LIMIT_BYTES = [5_000, 14_000] as const
-/** The merged values are outside the cache, because I30 and I38 could not check them as closely if they were evicted. */
-const CACHE_PREFIXES = ['k', AGREED_PREFIX]
+/** A counter, a map, the ranking and the set are in the cache. I30 checks the other merged values more closely. */
+const CACHE_PREFIXES = ['k', AGREED_PREFIX, 'n0', 'h0', 'r0', 's0']
 const KEEP_MS = [2_000, 5_000] as const
 /** Share of seeds with a limit in which any backlog exceeds the budget. */
 const TINY_BUDGET_SHARE = 0.3
+/** Share of seeds with a limit in which the nodes also have a ceiling. */
+const CEILING_SHARE = 0.6
+/** Their limits are lower, because few runs would reach the ceiling otherwise. */
+const LIMIT_WITH_CEILING_BYTES = [3_000, 7_000] as const
+/** The lowest ceiling that a node can have, as a multiple of its limit. */
+const CEILING_FACTOR = 1.25
+/** The data outside the cache can reach twice these tiny limits, and then only more memory lets the nodes converge. */
+const MORE_MEMORY_AFTER_MS = 10_000
 
 export const combined: StoryFamily = {
   name: 'combined',
@@ -99,17 +107,22 @@ function mergingSteps(rng: Rng, clients: number): readonly Step[] {
   return drawValueOperations(rng, clientNames(clients), BUSY_MS, MERGE_EVERY_MS, drawAnyTarget).map(delayed)
 }
 
-/**
- * The nodes have no ceiling. The data outside the cache can reach twice these tiny limits, and exhausted nodes do not
- * converge. The scenarios `full-caches` and `sessions` cover the ceiling.
- */
 function drawMemory(rng: Rng, nodes: number, features: readonly Feature[]): MemoryPlan {
   const smallestBytes = between(rng, ...LIMIT_BYTES)
-  return {
+  const memory: MemoryPlan = {
     limitsBytes: Array.from({ length: nodes }, () => Math.round(smallestBytes * anyOf(rng, [1, 1, 1.5]))),
     ...(rng() < TINY_BUDGET_SHARE && { backlogBytesMax: 1 }),
     backlogKeepMs: Math.round(between(rng, ...KEEP_MS)),
     evictPrefixes: features.includes('eviction') ? CACHE_PREFIXES : [],
+  }
+  if (rng() >= CEILING_SHARE) return memory
+  // A plan has one ceiling, so these nodes are of equal size.
+  const limitBytes = Math.round(between(rng, ...LIMIT_WITH_CEILING_BYTES))
+  return {
+    ...memory,
+    limitsBytes: memory.limitsBytes.map(() => limitBytes),
+    ceilingBytes: Math.ceil(CEILING_FACTOR * limitBytes),
+    moreMemoryAfterMs: MORE_MEMORY_AFTER_MS,
   }
 }
 

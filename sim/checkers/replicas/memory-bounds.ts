@@ -212,9 +212,10 @@ export class MemoryBounds extends SceneChecker implements Checker {
     if (bytes > bytesMax) throw this.broken(`${name} evicts ${evictedKey}, but keeps ${bytes} bytes of deleted values`)
   }
 
-  #checkCeiling({ name }: SimNode, replica: Replica): void {
+  #checkCeiling({ name, memoryBytesMax }: SimNode, replica: Replica): void {
     const ceilingBytes = this.#memory?.ceilingBytes
-    if (ceilingBytes === undefined) return
+    // Lifting the limit also removes the ceiling.
+    if (ceilingBytes === undefined || memoryBytesMax === 0) return
     const { usedBytes, transferBytes } = replica.memory.report
     if (usedBytes + transferBytes > ceilingBytes + ONE_MORE_BYTES)
       throw this.broken(
