@@ -22,10 +22,12 @@ const TITLES: Readonly<Record<string, string>> = {
     'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
   'pulls-from-every-peer': 'I13: a node of a large cluster starts and pulls from every peer',
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
+  'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
   'late-heartbeat-in-probe': 'I37: a probe delivers a lost heartbeat late, after its clock was set forward',
   'write-ahead-not-durable': 'I37: a write ahead of the clock is not durable at the next heartbeat',
   'deleted-count-during-merge': 'I38: a watch sees no deleted count while a reconciliation is merged',
+  'mirror-keeps-returned-value': 'I39: a deleted value reappears at one node, and a mirror takes it along to another',
   'very-slow-link': 'I39: changes wait on a link of 234 bytes per second',
   'expiry-with-lower-version': 'I39: a resumed watch reports an expiry with a lower version than the value had',
 }

@@ -37,6 +37,8 @@ interface MirrorState extends OpenedMirror {
   forgotten: Set<string>
   /** Key → the time since which the node shows a change that the mirror lacks. */
   readonly missedSinceMs: Map<string, number>
+  /** Key → the connection that delivered its latest change. */
+  readonly deliveredBy: Map<string, Connection | undefined>
   /** The connection on which the mirror was last in sync. */
   source: Connection | undefined
   receivedBytes: number
@@ -64,6 +66,7 @@ export class Mirrors extends SceneChecker implements Checker {
       latest: new Map(),
       forgotten: new Set(),
       missedSinceMs: new Map(),
+      deliveredBy: new Map(),
       source: undefined,
       receivedBytes: 0,
       heardMs: 0,
@@ -72,6 +75,8 @@ export class Mirrors extends SceneChecker implements Checker {
     this.#mirrors.push(state)
     const { mirror } = opened
     mirror.subscribe((key) => {
+      const connection = this.#connections.findLast(({ client }) => client === state.name)
+      state.deliveredBy.set(key, connection)
       state.missedSinceMs.delete(key)
       this.#finding ??= this.#faultOfChange(state, key)
     })
@@ -179,9 +184,18 @@ export class Mirrors extends SceneChecker implements Checker {
       // Reading a merged value steps the replica, which would influence the run while faults are being injected.
       if (phase === 'chaos' && isMerged(this.scene, key)) continue
       const shown = source.host.reads.get(key)
-      if (mirror.get(key) === textOf(shown)) missedSinceMs.delete(key)
+      const isInSync = mirror.get(key) === textOf(shown)
+      const isLeftOver = !isInSync && shown?.kind !== 'live' && this.#mayKeepReturnedValue(state, key)
+      if (isInSync || isLeftOver) missedSinceMs.delete(key)
       else if (!missedSinceMs.has(key)) missedSinceMs.set(key, world.nowMs)
     }
+  }
+
+  /** A deleted value may have reappeared at a previous node of the mirror, and its current node has no event for that. */
+  #mayKeepReturnedValue({ mirror, source, deliveredBy }: MirrorState, key: string): boolean {
+    const value = mirror.get(key)
+    if (value === undefined || deliveredBy.get(key)?.host === source?.host) return false
+    return putsOf(this.scene, key, value).some((write) => this.scene.ledger.isCornerCase(key, write))
   }
 
   #checkAge({ name, mirror, missedSinceMs, heardMs, source }: MirrorState): void {
