@@ -46,8 +46,7 @@ export function superviseMemory(
   const measures = { ...exact, residentBytes: lazyResidentBytes(exact, systemClock) }
   const engine = ownsProcess ? engineMemory() : undefined
   const backstop =
-    engine &&
-    new MemoryBackstop({ ...measures, engine, budget, clock: systemClock, timers: systemTimers, logger })
+    engine && new MemoryBackstop({ ...measures, engine, budget, clock: systemClock, timers: systemTimers, logger })
   const parts = {
     ...measures,
     host,

@@ -14,7 +14,11 @@ function run(availableMiB: number, growthMiBPerMs: number, isStore = false) {
     measurements++
     return actualBytes()
   }
-  const memory = { availableBytes: () => availableMiB * MIB, residentBytes, storeBytes: () => (isStore ? actualBytes() : 0) }
+  const memory = {
+    availableBytes: () => availableMiB * MIB,
+    residentBytes,
+    storeBytes: () => (isStore ? actualBytes() : 0),
+  }
   const read = lazyResidentBytes(memory, { monoMs: () => nowMs })
   const readings = []
   for (; nowMs < 10_000; nowMs += 10) readings.push({ actual: actualBytes(), read: read() })
