@@ -22,7 +22,7 @@ const TIMEOUT_MS = 10_000
 const CATCH_UP_MS = 30_000
 
 /** The calls that it makes, which are the same in all versions. */
-type LoadedStore = Pick<Store<string>, 'get' | 'put' | 'delete' | 'scan' | 'watch'>
+export type LoadedStore = Pick<Store<string>, 'get' | 'put' | 'delete' | 'scan' | 'watch'>
 
 export class FollowedLoad {
   readonly stop: () => Promise<void>

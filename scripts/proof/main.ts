@@ -1,6 +1,6 @@
 /**
  * `npm run proof -- [names…]`: checks with clusters of real processes what the simulator cannot, and prints the measured
- * figures. Topics are failure detection, deploys, bounded memory, merged values, closing pages, shared text, upgrades
+ * figures. Topics are failure detection, everyday events, bounded memory, merged values, closing pages, shared text, upgrades
  * and new secrets. Without a name it runs all proofs.
  */
 
@@ -15,6 +15,7 @@ import { deploys } from './deploys.ts'
 import { FAULT_KINDS } from './memory/fault-plan.ts'
 import { memory } from './memory.ts'
 import { merged } from './merged.ts'
+import { month } from './month.ts'
 import { pages } from './pages.ts'
 import { secrets } from './secrets.ts'
 import { text } from './text.ts'
@@ -51,6 +52,11 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     about: 'counters and maps under cuts, kills and lost disks, 50,000 additions and 5,000 fields a round',
     run: merged,
   },
+  month: {
+    about:
+      'an application lives through an upgrade, deploys, crashes, new disks, partitions and clock steps, for an hour',
+    run: month,
+  },
   pages: {
     about: 'notes written right before a reload, a change of page and a closed tab, in Chromium, Firefox and WebKitGTK',
     run: pages,
@@ -71,11 +77,11 @@ const argv = yargs(hideBin(process.argv))
     type: 'number',
     describe: 'batches, death, merged, pages, text: number of faults; deploys: their number',
   })
-  .option('seconds', { type: 'number', describe: 'memory, upgrade, secrets: duration of the writes, s' })
+  .option('seconds', { type: 'number', describe: 'memory, month, upgrade, secrets: duration of the writes, s' })
   .option('sessions', { type: 'number', describe: 'memory: new sessions of 4 kB a second' })
   .option('cache-kb', { type: 'number', describe: 'memory: writes to the cache, kB a second' })
   .option('faults', { type: 'array', choices: FAULT_KINDS, describe: 'memory: begins with these faults' })
-  .option('seed', { type: 'number', describe: 'memory: repeats the faults of an earlier run' })
+  .option('seed', { type: 'number', describe: 'memory, month: repeats the faults of an earlier run' })
   .option('plot', { type: 'string', describe: 'memory: the file for the plot, SVG (default: in the temporary folder)' })
   .option('release', { type: 'string', describe: 'upgrade, catch-up-mixed: the commit of one release, instead of all' })
   .strictOptions()

@@ -28,6 +28,8 @@ export const RELEASES: readonly Release[] = [
   { commit: 'abd0a28e', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals'] },
 ]
 
+export const LATEST_RELEASE: Release = RELEASES.at(-1) ?? FIRST_RELEASE
+
 export function releasesWith(feature: Feature): readonly Release[] {
   return RELEASES.filter(({ features }) => features.includes(feature))
 }

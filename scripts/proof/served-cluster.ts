@@ -1,4 +1,4 @@
-/** Three nodes n1, n2 and n3 of `hearsay serve`, which keep their addresses and data folders over restarts. */
+/** Nodes of `hearsay serve`, by default n1, n2 and n3, which keep their addresses and data folders over restarts. */
 
 import { type Client, connect, type StatusReport, string } from '../../src/client/index.ts'
 import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../support/local-cluster.ts'
@@ -10,7 +10,7 @@ export const NODES = 3
 const SETTLE_MS = 30_000
 
 /** Options that a node gets at each of its starts, by its index. */
-export type OptionsOf = (at: number) => ServeOptions
+export type OptionsOf = (at: number) => ServeOptions & { readonly isDiskless?: boolean }
 
 export class ServedCluster extends LocalCluster<ServedNode, ServeOptions> {
   readonly #scope: Scope
@@ -22,15 +22,27 @@ export class ServedCluster extends LocalCluster<ServedNode, ServeOptions> {
     this.#optionsOf = optionsOf
   }
 
-  static async start(scope: Scope, options: ServeOptions, optionsOf: OptionsOf = () => ({})): Promise<ServedCluster> {
-    const cluster = new ServedCluster(scope, await freeAddresses(NODES), optionsOf)
+  static async start(
+    scope: Scope,
+    options: ServeOptions,
+    optionsOf: OptionsOf = () => ({}),
+    count: number = NODES,
+  ): Promise<ServedCluster> {
+    const cluster = new ServedCluster(scope, await freeAddresses(count), optionsOf)
     await cluster.startAll(options)
     return cluster
   }
 
   protected launch(settings: NodeSettings, at: number, options: ServeOptions = {}): Promise<ServedNode> {
     const lasting = this.#optionsOf(at)
-    const flags = [...serveFlags(settings), '--log-level', 'warn', ...(lasting.flags ?? []), ...(options.flags ?? [])]
+    const dataDir = lasting.isDiskless ? undefined : settings.dataDir
+    const flags = [
+      ...serveFlags({ ...settings, dataDir }),
+      '--log-level',
+      'warn',
+      ...(lasting.flags ?? []),
+      ...(options.flags ?? []),
+    ]
     return ServedNode.start(this.#scope, { ...lasting, ...options, flags })
   }
 

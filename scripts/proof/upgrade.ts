@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { freePorts } from '../support/free-ports.ts'
-import { messageOf, type Say } from '../support/part.ts'
+import type { Say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
 import { BASE64, contentsOf } from '../support/served-node.ts'
 import { Subprocess } from '../support/subprocess.ts'
@@ -17,7 +17,7 @@ import type { FollowedLoad } from './followed-load.ts'
 import { type Build, CURRENT, RELEASES, type Release } from './release.ts'
 import { startReleaseCluster } from './release-cluster.ts'
 import { NODES, type ServedCluster } from './served-cluster.ts'
-import type { Workload } from './upgrade/workload.ts'
+import { labelled } from './upgrade/workload.ts'
 import { startWorkloads } from './upgrade/workloads.ts'
 
 /** Slows the load of plain keys down where other workloads need processor time too. */
@@ -81,15 +81,6 @@ async function upgradeFrom(release: Release, say: Say, scope: Scope, phaseMs: nu
   for (const summary of await Promise.all(summaries)) say(summary)
   await judgePlainKeys(say, cluster, loads)
   await openBackup(say, released, backup, cluster.folder)
-}
-
-/** Adds the workload and the stage of the upgrade to the error of a check. */
-async function labelled<T>({ name }: Workload, when: string, check: Promise<T>): Promise<T> {
-  try {
-    return await check
-  } catch (error) {
-    throw new Error(`${name}, ${when}: ${messageOf(error)}`, { cause: error })
-  }
 }
 
 async function judgePlainKeys(say: Say, cluster: ServedCluster, loads: readonly FollowedLoad[]): Promise<void> {

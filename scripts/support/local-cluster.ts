@@ -71,7 +71,10 @@ export async function freeAddresses(count: number): Promise<readonly string[]> {
   return (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
 }
 
+type ServeSettings = Omit<NodeSettings, 'dataDir'> & { readonly dataDir: string | undefined }
+
 /** The settings as flags of `hearsay serve`. */
-export function serveFlags({ name, listen, dataDir, seeds }: NodeSettings): readonly string[] {
-  return ['--name', name, '--listen', listen, '--data-dir', dataDir, '--seeds', seeds.join()]
+export function serveFlags({ name, listen, dataDir, seeds }: ServeSettings): readonly string[] {
+  const disk = dataDir === undefined ? [] : ['--data-dir', dataDir]
+  return ['--name', name, '--listen', listen, ...disk, '--seeds', seeds.join()]
 }

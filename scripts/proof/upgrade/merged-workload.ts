@@ -3,6 +3,7 @@
  * increment once, each added element, and no deleted one.
  */
 
+import type { WriteOptions } from '../../../src/client/index.ts'
 import { CallLoops, type StepOutcome } from './call-loops.ts'
 import { Tally } from './tally.ts'
 import { type Caller, PATIENCE_MS, type Workload } from './workload.ts'
@@ -13,14 +14,16 @@ type Expected = Map<string, boolean>
 export class MergedWorkload implements Workload {
   readonly name = 'merged values'
   readonly #callers: readonly Caller[]
+  readonly #options: WriteOptions
   readonly #count = new Tally()
   readonly #score = new Tally()
-  readonly #fields: Expected = new Map()
-  readonly #members: Expected = new Map()
+  /** The map and the set have the same elements. */
+  readonly #elements: Expected = new Map()
   readonly #loops: CallLoops<Caller>
 
-  constructor(callers: readonly Caller[]) {
+  constructor(callers: readonly Caller[], options: WriteOptions = {}) {
     this.#callers = callers
+    this.#options = options
     this.#loops = new CallLoops(callers, (caller, turn) => this.#change(caller, turn))
   }
 
@@ -34,7 +37,7 @@ export class MergedWorkload implements Workload {
     const options = { ack: 'all', timeout: PATIENCE_MS } as const
     await Promise.all(this.#callers.map(({ name, client }) => client.put(`merged/last/${name}`, true, options)))
     for (const caller of this.#callers) await this.#check(caller)
-    return `${outcomes}; ${this.#fields.size} fields and ${this.#members.size} members checked`
+    return `${outcomes}; ${this.#elements.size} fields and as many members checked`
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -45,15 +48,15 @@ export class MergedWorkload implements Workload {
     const map = client.map('merged/map')
     const set = client.set('merged/set')
     const element = `${name}/${turn}`
-    await this.#count.record(client.counter('merged/counter').add(1))
-    await this.#score.record(client.ranking('merged/ranking').add('shared', 1))
-    await map.set(element, element)
-    this.#fields.set(element, true)
-    await set.add(element)
-    this.#members.set(element, true)
+    await this.#count.record(client.counter('merged/counter').add(1, this.#options))
+    await this.#score.record(client.ranking('merged/ranking').add('shared', 1, this.#options))
+    // The calls of a set take no options. The map's call follows immediately, and its `ack` covers both.
+    await Promise.all([set.add(element), map.set(element, element, this.#options)])
+    this.#elements.set(element, true)
     if (turn % 3 === 0) {
-      await remove(this.#fields, element, map.delete(element))
-      await remove(this.#members, element, set.delete(element))
+      this.#elements.delete(element)
+      await Promise.all([set.delete(element), map.delete(element, this.#options)])
+      this.#elements.set(element, false)
     }
     return 'ok'
   }
@@ -63,17 +66,11 @@ export class MergedWorkload implements Workload {
     const ranking = new Map(await client.ranking('merged/ranking').top())
     this.#score.check(`the score of ${name}`, ranking.get('shared') ?? 0)
     const fields = await client.map('merged/map').entries()
-    checkElements(`the map of ${name}`, this.#fields, fields)
+    checkElements(`the map of ${name}`, this.#elements, fields)
     const altered = [...fields].find(([field, value]) => field !== value)
     if (altered !== undefined) throw new Error(`the map of ${name} has a wrong value: ${JSON.stringify(altered)}`)
-    checkElements(`the set of ${name}`, this.#members, await client.set('merged/set').values())
+    checkElements(`the set of ${name}`, this.#elements, await client.set('merged/set').values())
   }
-}
-
-async function remove(expected: Expected, element: string, deletion: Promise<unknown>): Promise<void> {
-  expected.delete(element)
-  await deletion
-  expected.set(element, false)
 }
 
 function checkElements(what: string, expected: Expected, found: { has(element: string): boolean }): void {

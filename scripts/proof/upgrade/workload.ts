@@ -1,6 +1,7 @@
 /** A workload uses one feature during a rolling upgrade, from clients of both versions at every node. */
 
 import type { Client } from '../../../src/client/index.ts'
+import { messageOf } from '../../support/part.ts'
 import type { Build } from '../release.ts'
 
 /** A client that stays at one node. Callers of both versions at all nodes cover every pair of versions. */
@@ -24,3 +25,12 @@ export interface Workload extends AsyncDisposable {
 
 /** The longest wait for anything that must happen. A healthy cluster needs a few seconds at most. */
 export const PATIENCE_MS = 30_000
+
+/** Adds the workload and the stage of the proof to the error of a check. */
+export async function labelled<T>({ name }: Workload, when: string, check: Promise<T>): Promise<T> {
+  try {
+    return await check
+  } catch (error) {
+    throw new Error(`${name}, ${when}: ${messageOf(error)}`, { cause: error })
+  }
+}
