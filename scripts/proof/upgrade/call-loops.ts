@@ -1,6 +1,6 @@
 /**
- * Repeats one step for each caller, and counts the outcomes. While nodes restart, a step may fail with an error that
- * permits a retry. Any other error is a fault, and so is a broken guarantee, which the step throws.
+ * Repeats one step for each caller, and counts the outcomes. While nodes restart or are cut off, a step may fail
+ * with a transient error. Any other error is a fault, and so is a broken guarantee, which the step throws.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -72,9 +72,9 @@ export class CallLoops<C extends { readonly name: string }> {
   }
 }
 
-/** Whether a restart of a node explains this error. Clients of a release have an error class of their own. */
+/** Whether a restart or a partition explains this error. Clients of a release have an error class of their own. */
 export function isTransient(error: unknown): error is HearsayError {
   if (!(error instanceof Error) || error.name !== 'HearsayError') return false
   const { retryable, code } = error as HearsayError
-  return retryable || code === 'ERR_CLOSED' || code === 'ERR_LEASE_LOST'
+  return retryable || ['ERR_CLOSED', 'ERR_LEASE_LOST', 'ERR_NOT_ACKNOWLEDGED'].includes(code)
 }
