@@ -246,6 +246,9 @@ export class RespSession implements Subscriber, Holder {
   }
 
   #run(): void {
+    // Libraries pass an error reply on to the application, but wait for a server that has closed the connection.
+    const isNodeStopping = this.shared.api.notReady !== undefined
+    if (isNodeStopping) this.#isClosing = true
     while (!this.#isClosing && !this.#isPaused && this.#blocks === 0) {
       this.#parser.isTrusted = this.access.isAdmitted
       this.#isPaused = this.#isBusy(1)

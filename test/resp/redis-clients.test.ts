@@ -1,6 +1,8 @@
 /** Redis clients on real nodes: client libraries, and inline commands as a person types them. */
 
 import { once } from 'node:events'
+import type { Socket } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { describe, expect, it } from 'vitest'
@@ -9,12 +11,31 @@ import { eventually, startRedisNode } from '../support/nodes.ts'
 import { ALONE, pair } from './redis-clients-setup.ts'
 import { redis, redisSocket } from './redis-socket.ts'
 
+async function sendUntilClosed(socket: Socket, commands: string): Promise<void> {
+  while (socket.writable) {
+    socket.write(commands)
+    await nextTurn()
+  }
+}
+
 describeTogether('a Redis client', () => {
   it('a client cannot use database 0 after its initial SELECT has failed', async () => {
     const { redisUrl } = await startRedisNode()
     const [early, late] = [await redisSocket(redisUrl), await redisSocket(redisUrl)]
     expect(await early.ask('SELECT 16\nSET k v\n', 'range\r\n')).toMatch(/(-ERR DB index is out of range\r\n){2}/)
     expect(await late.ask('SET k v\nSELECT 16\nGET k\n', 'v\r\n')).toContain('$1\r\nv')
+  })
+
+  it('is disconnected by a stopping node instead of getting errors, so that its library waits and retries', async () => {
+    const node = await startRedisNode({ dataDir: scratchFolder() })
+    const { socket, ask } = await redisSocket(node.redisUrl)
+    await ask('SET k v\n', 'OK\r\n')
+    const replies: string[] = []
+    socket.on('data', (bytes) => replies.push(String(bytes))).on('error', () => {})
+    const closed = new Promise((resolve) => socket.on('close', resolve))
+    const stopped = node.close()
+    await Promise.all([sendUntilClosed(socket, 'GET k\nSET k w\n'), closed, stopped])
+    expect(replies.join('')).not.toContain('LOADING')
   })
 
   it('cannot create a key in a transaction of several keys, unless the node allows it', async () => {
