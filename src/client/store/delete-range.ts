@@ -6,7 +6,7 @@
 import { HearsayError } from '../../core/errors.ts'
 import { type KeyRange, rangeBehind } from '../../core/model/key-range.ts'
 import { asMaybeApplied } from '../calls/call-options.ts'
-import type { Store, WriteOptions } from './store.ts'
+import type { ScanOptions, Store, WriteOptions } from './store.ts'
 
 /** The number of keys per batch. A node deletes this many in less than 10 ms. */
 const STEP_KEYS = 500
@@ -45,7 +45,7 @@ export async function deleteRange(
   try {
     while (deleted < limit) {
       const wanted = Math.min(limit - deleted, STEP_KEYS * STEPS_IN_FLIGHT_MAX)
-      const keys = await store.keys({ ...rest, reverse, limit: wanted, signal, timeout }).toArray()
+      const keys = await readKeys(store, { ...rest, reverse, limit: wanted, signal, timeout })
       const last = keys.at(-1)
       if (last === undefined) break
       const steps = Array.from({ length: Math.ceil(keys.length / STEP_KEYS) }, (_, step) =>
@@ -61,5 +61,16 @@ export async function deleteRange(
   } catch (error) {
     if (deleted === 0 || !(error instanceof HearsayError) || error.maybeApplied) throw error
     throw asMaybeApplied(error)
+  }
+}
+
+/** A failover ends the scan, whose snapshot was on the former node. The deletion needs no particular snapshot. */
+async function readKeys(store: Pick<Store<unknown>, 'keys'>, options: ScanOptions): Promise<readonly string[]> {
+  try {
+    return await store.keys(options).toArray()
+  } catch (error) {
+    const isViewLost = error instanceof HearsayError && error.code === 'ERR_VIEW_LOST'
+    if (!isViewLost) throw error
+    return store.keys(options).toArray()
   }
 }

@@ -37,3 +37,9 @@ it('deletes thousands of keys in a few round trips', async () => {
   expect(await deleteRange(store, {})).toBe(10_000)
   expect(roundTrips).toBeLessThan(10)
 })
+
+it('reads the keys again if a failover has ended their scan', async () => {
+  const scans = [() => Promise.reject(new HearsayError('ERR_VIEW_LOST', 'another node')), async () => ['a', 'b']]
+  const store = { keys: () => ({ toArray: scans.shift() }), batch: async () => {} } as unknown as Store<unknown>
+  expect(await deleteRange(store, {})).toBe(2)
+})
