@@ -31,7 +31,7 @@ export function checkVoters(
   return [...checkMajority(voters, statuses, members, mode), ...fixed, ...differing]
 }
 
-function modeIn(statuses: readonly StatusReport[]): Mode {
+export function modeIn(statuses: readonly StatusReport[]): Mode {
   const reports = statuses.flatMap(({ quorum }) => quorum ?? [])
   if (reports.length === 0) return 'unknown'
   // A node that has just started may not know the mode yet.

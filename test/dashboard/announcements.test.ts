@@ -128,6 +128,27 @@ describe('a missing node', () => {
     expect(titlesOf(announce(cluster([['n1']]), 'n2', 'n3'))).toEqual(['n2 and n3 are not responding', 'No quorum'])
   })
 
+  it('comes with the command that replaces it, if it is a fixed voter', () => {
+    const quorum = { exists: true, available: ['n1', 'n3'], failuresTolerated: 0, isSelfNamed: false }
+    const answers = cluster([['n1', 'n3']]).map((one) => ({ ...one, status: { ...one.status, quorum } }))
+    expect(announce(answers, 'n2')[0]?.remedy).toContain('`hearsay voters replace n2 MEMBER`')
+  })
+
+  it('is a failure if no other node answers either', () => {
+    expect(announce([], ...NAMES)).toMatchObject([{ verdict: 'fail', title: 'No node is responding' }])
+  })
+
+  it('counts as alive and as a voter while one side of a partition reaches it', () => {
+    const answers = cluster([['n1'], ['n2', 'n3']]).slice(0, 2)
+    const linked = answers.map((one) => ({
+      ...one,
+      members: one.members?.map((member) => ({ ...member, linked: member.status === 'alive' })),
+    }))
+    const announcements = announce(linked, 'n3')
+    expect(titlesOf(announcements)).toEqual(['Network partition', 'No answer from n3'])
+    expect(announcements[0]?.sentences).toContain('n1 has no quorum, so leases and agreed calls fail there.')
+  })
+
   it('is not called dead while only the server cannot reach it', () => {
     expect(titlesOf(announce(cluster([NAMES]).slice(0, 2), 'n3'))).toEqual(['No answer from n3'])
   })

@@ -6,10 +6,10 @@
  */
 
 import type { Finding, Verdict } from '../../diagnosis/finding.ts'
-import { votersIn } from '../../diagnosis/voters.ts'
+import { modeIn, votersIn } from '../../diagnosis/voters.ts'
 import { namesOrCount } from '../../diagnosis/words.ts'
 import type { NodeReport } from '../picture/cluster-graph.ts'
-import { type MissingNode, partitionMs, type Reachability, reachabilityOf } from './reachability.ts'
+import { isReached, type MissingNode, partitionMs, type Reachability, reachabilityOf } from './reachability.ts'
 import { adviceSentences, toSentence, wholeSeconds, withVerb } from './sentences.ts'
 
 export interface Announcement {
@@ -22,6 +22,13 @@ export interface Announcement {
 
 const PARTITIONED = /^the network is partitioned/
 const NO_QUORUM = /^no quorum at/
+
+const OUTAGE: Announcement = {
+  verdict: 'fail',
+  title: 'No node is responding',
+  sentences: ['The server of this page cannot query any node.'],
+  remedy: 'Start the nodes, or check that this server can reach their addresses.',
+}
 
 /** The first row that matches a finding gives its title. */
 const TITLES: readonly (readonly [Finding['check'], RegExp, string])[] = [
@@ -52,6 +59,8 @@ const TITLES: readonly (readonly [Finding['check'], RegExp, string])[] = [
 
 /** Returns at least one announcement. Failures precede warnings. */
 export function announcementsOf(nodes: readonly NodeReport[], findings: readonly Finding[]): readonly Announcement[] {
+  const isOutage = nodes.length > 0 && nodes.every(({ status }) => status === undefined)
+  if (isOutage) return [OUTAGE]
   const reachability = reachabilityOf(nodes)
   const names = nodes.map(({ name }) => name)
   const remaining = findings.filter((finding) => finding.verdict !== 'ok' && !isCovered(finding, nodes, reachability))
@@ -83,7 +92,15 @@ function isCovered({ check, what }: Finding, nodes: readonly NodeReport[], reach
 function outvotedNodes({ running, sides }: Reachability): readonly string[] {
   const voters = votersIn(running.map(({ status }) => status))
   if (sides.length < 2 || voters.length === 0) return []
-  return sides.filter((side) => side.filter((name) => voters.includes(name)).length <= voters.length / 2).flat()
+  const lacksQuorum = (side: readonly string[]): boolean => {
+    // A side may reach voters that the server of the page cannot query.
+    const reached = running
+      .filter(({ name }) => side.includes(name))
+      .flatMap(({ members }) => members.filter(isReached))
+    const available = voters.filter((voter) => side.includes(voter) || reached.some(({ name }) => name === voter))
+    return available.length <= voters.length / 2
+  }
+  return sides.filter(lacksQuorum).flat()
 }
 
 function announcePartition(reachability: Reachability, findings: readonly Finding[]): readonly Announcement[] {
@@ -116,26 +133,27 @@ function partitionSentence(reachability: Reachability): string {
 }
 
 function announceMissing({ running, missing }: Reachability): readonly Announcement[] {
-  const voters = votersIn(running.map(({ status }) => status))
   const groups = [
     missing.filter(({ status }) => status === 'dead' || status === 'suspect'),
     missing.filter(({ status }) => status === 'left'),
   ]
-  const absences = groups.filter((group) => group.length > 0).map((group) => announceAbsence(group, voters))
+  const absences = groups.filter((group) => group.length > 0).map((group) => announceAbsence(group, running))
   const unqueried = missing.filter(({ status }) => status === 'alive').map(({ name }) => name)
   if (unqueried.length === 0) return absences
   const [it, its] = unqueried.length === 1 ? ['it', 'its address'] : ['them', 'their addresses']
   const noAnswer: Announcement = {
     verdict: 'warn',
     title: `No answer from ${namesOrCount(unqueried)}`,
-    sentences: [`The server of this page cannot query ${it}, but no node has reported a failure.`],
+    sentences: [`The server of this page cannot query ${it}, but the cluster does not consider ${it} dead.`],
     remedy: `If this lasts, check that ${withVerb(unqueried, 'is', 'are')} running, and that this server can reach ${its}.`,
   }
   return [...absences, noAnswer]
 }
 
 /** `group`: nodes that have all stopped cleanly, or all stopped responding. */
-function announceAbsence(group: readonly MissingNode[], voters: readonly string[]): Announcement {
+function announceAbsence(group: readonly MissingNode[], running: Reachability['running']): Announcement {
+  const statuses = running.map(({ status }) => status)
+  const voters = votersIn(statuses)
   const names = group.map(({ name }) => name)
   const hasStopped = group.every(({ status }) => status === 'left')
   const [it, its, gone, operand] =
@@ -147,11 +165,13 @@ function announceAbsence(group: readonly MissingNode[], voters: readonly string[
   const absentVoters = names.filter((name) => voters.includes(name))
   const votes = `${withVerb(absentVoters, 'is also a voter', 'are also voters')} for leases and agreed calls.`
   const repair = hasStopped ? `Start ${it} again.` : `Start ${it}, or repair the network.`
+  const hasFixedSeat = absentVoters.length > 0 && modeIn(statuses) !== 'automatic'
+  const seat = hasFixedSeat ? `\`hearsay voters replace ${operand} MEMBER\` and ` : ''
   return {
     verdict: group.some(({ status }) => status === 'dead') ? 'fail' : 'warn',
     title: hasStopped ? `${withVerb(names, 'has', 'have')} stopped` : `${withVerb(names, 'is', 'are')} not responding`,
     sentences: [`No node has heard from ${it} for ${since}.`, effect, ...(absentVoters.length === 0 ? [] : [votes])],
-    remedy: `${repair} If ${gone} is permanently gone, run \`hearsay forget ${operand}\`.`,
+    remedy: `${repair} If ${gone} is permanently gone, run ${seat}\`hearsay forget ${operand}\`.`,
   }
 }
 

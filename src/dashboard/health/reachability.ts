@@ -24,7 +24,7 @@ export interface Reachability {
   readonly missing: readonly MissingNode[]
 }
 
-/** If the running nodes disagree about a member, the first of these statuses applies. */
+/** If the running nodes disagree about a member that none of them reaches, the first of these statuses applies. */
 const ABSENT_STATUSES = ['dead', 'left', 'suspect'] as const
 
 export function reachabilityOf(answers: readonly NodeReport[]): Reachability {
@@ -44,10 +44,19 @@ function missingNodes(answers: readonly NodeReport[], running: readonly RunningN
   for (const { name, status } of answers) if (status !== undefined) names.delete(name)
   return Array.from(names, (name) => {
     const seen = reports.filter((report) => report.name === name)
-    const status = ABSENT_STATUSES.find((absent) => seen.some((report) => report.status === absent)) ?? 'alive'
     const silentMs = seen.length === 0 ? undefined : Math.min(...seen.map((report) => report.silentMs))
-    return { name, status, silentMs }
+    return { name, status: statusBy(seen), silentMs }
   })
+}
+
+function statusBy(reports: readonly MemberReport[]): MemberReport['status'] {
+  if (reports.some(isReached)) return 'alive'
+  return ABSENT_STATUSES.find((absent) => reports.some(({ status }) => status === absent)) ?? 'alive'
+}
+
+/** Whether the node that reports about this member has a working link to it. */
+export function isReached({ status, linked }: MemberReport): boolean {
+  return status === 'alive' && linked
 }
 
 /** The time since any side heard from another one; `undefined` if the sides have never met. */
