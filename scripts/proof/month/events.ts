@@ -89,9 +89,9 @@ async function partition(site: Site, rng: Rng): Promise<string> {
 async function stepClock(site: Site, rng: Rng): Promise<string> {
   const victim = anyOf(rng, MACHINES)
   const stepSeconds = anyOf(rng, CLOCK_STEPS_SECONDS)
-  site.setClock(victim, stepSeconds)
+  await site.setClock(victim, stepSeconds)
   const details = await waitOutOutage(site, victim, rng)
-  site.setClock(victim, 0)
+  await site.setClock(victim, 0)
   return `${details}, by ${stepSeconds} s`
 }
 

@@ -48,9 +48,14 @@ export class Site {
     return this.cluster.names[at] ?? ''
   }
 
-  /** Takes effect within a second. An offset of 0 makes the clock right again. */
-  setClock(at: number, offsetSeconds: number): void {
+  /** Resolves when the node has noticed the step. An offset of 0 makes the clock right again. */
+  async setClock(at: number, offsetSeconds: number): Promise<void> {
     writeClockOffset(this.#clockFiles[at] ?? '', offsetSeconds)
+    const isWrong = offsetSeconds !== 0
+    await until(`${this.nameOf(at)} ${isWrong ? 'ignores' : 'follows'} its clock`, PATIENCE_MS, async () => {
+      const { clockIgnoredMs } = await this.cluster.withClient(at, (client) => client.admin.status())
+      return isWrong === (clockIgnoredMs !== undefined)
+    })
   }
 
   /** Waits until all nodes are linked, and none of them still counts a former node as a member. */
