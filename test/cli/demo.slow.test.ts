@@ -228,7 +228,7 @@ describeTogether('the demo', () => {
       '[watch on n3] put flags/theme "green"',
       'get flags/theme',
       'all agree: "green"',
-      'conflicts flags/theme --limit 1',
+      'conflicts flags/theme n3 --limit 1',
       'kill n3',
       'del flags/theme n1',
       'put flags/beta true n1',

@@ -69,7 +69,8 @@ export function tourOf(nodes: readonly string[], isCut: boolean, down: readonly 
         'When the partition heals, the later write wins everywhere, and the watch',
         'reports it. The earlier write is lost, but `conflicts` lists it:',
       ],
-      commands: ['heal', `get ${FLAG}`, `conflicts ${FLAG} --limit 1`],
+      // Only the node whose write was lost is sure to have seen both values.
+      commands: ['heal', `get ${FLAG}`, `conflicts ${FLAG} ${last} --limit 1`],
       watch,
     },
     {
