@@ -111,7 +111,7 @@ function hideAll(value: Transaction): void {
   unmark(value)
 }
 
-function putAndRemove(value: Transaction, content: Uint8Array): void {
+export function putAndRemove(value: Transaction, content: Uint8Array): void {
   value.put(value.key, content)
   removeEachElement(value)
 }

@@ -118,7 +118,9 @@ describe.each([
       const request = decidingRequest(calls, (call, other) => isSeen(call.seen, other.version))
       if (request !== undefined && nodes[0].value(key).type !== undefined) expectEnd(nodes, request.endMs)
     })
-    fc.assert(property, { numRuns: depth(10, 3_000, { ci: 80 }) })
+    // As in the simulator, only the checks before a release use fresh seeds.
+    const seed = depth(1, Date.now(), { ci: 1 })
+    fc.assert(property, { seed, numRuns: depth(10, 3_000, { ci: 80 }) })
   })
 })
 
@@ -158,6 +160,24 @@ describe('concurrent calls', () => {
       ['an earlier request loses to that of a new value', [hit, again], 900_000],
       ['a later delete cancels a request', [[touch(60_000)], [DELETE, put('fx')]], NEVER_MS],
     ])('%s', (_, calls, ttlMs) => expectTtl(first, calls, ttlMs))
+  })
+
+  it('do not erase the touch of a large counter by a put that keeps the expiry', () => {
+    const nodes = cluster(['a', 'b'] as const, { replica: { smallValueEntriesMax: 0 } })
+    const [a, b] = nodes
+    a.change(add('', 200_000))
+    deliverAll(...nodes)
+    b.change(touch(900_000))
+    const endMs = b.wallMs + 900_000
+    b.change(SET_KEEPING)
+    a.change(add())
+    runHeartbeats(12, ...nodes)
+    expectEnd(nodes, endMs)
+  })
+
+  // A known defect: the plain entry is the only record of the first put, and the second put overwrites it.
+  it.fails('do not erase the request of a plain put by a put that keeps the expiry', () => {
+    expectTtl([], [[set(900_000), add()], [add('', 200_000)], [SET_KEEPING]], 900_000)
   })
 
   it('cancel a request by a later removal of the last element', () => {
