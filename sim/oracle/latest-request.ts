@@ -7,14 +7,18 @@ export interface ExpiryCall {
   /** The order of the calls, which is that of their timestamps. */
   readonly time: number
   /**
-   * A `touch` or `put` requests an expiry, even without a time to live. A `plainTouch` is one that found only a plain
-   * value. An `end` is a delete, or the removal of the last element that its node knew.
+   * A `touch` or `put` requests an expiry, even without a time to live. A `keep` is a put that keeps the expiry. An `end`
+   * is a delete, or the removal of the last element that its node knew.
    */
-  readonly role: 'touch' | 'plainTouch' | 'put' | 'end' | 'change'
+  readonly role: 'touch' | 'put' | 'keep' | 'end' | 'change'
+  /** Whether it was an ordinary last-writer-wins write, because its node knew no merged value at the key. */
+  readonly isPlain: boolean
+  /** Whether its node had no value at the key. */
+  readonly begins: boolean
 }
 
 export function isRequest({ role }: ExpiryCall): boolean {
-  return role !== 'end' && role !== 'change'
+  return role === 'touch' || role === 'put'
 }
 
 /**
@@ -28,6 +32,14 @@ export function decidingRequest<Call extends ExpiryCall>(
   const requests = calls.filter(isRequest).sort((a, b) => a.time - b.time)
   const latest = requests.at(-1)
   if (latest === undefined) return undefined
-  const endsItsValue = ({ role }: Call): boolean => role === 'end' || (role === 'put' && latest.role === 'plainTouch')
-  return calls.filter(endsItsValue).every((end) => hasSeen(latest, end)) ? latest : undefined
+  const endsItsValue = (call: Call): boolean => {
+    if (hasSeen(latest, call) || call === latest) return false
+    // A new value does not take the expiry that its node knows from a previous one.
+    if (call.begins && hasSeen(call, latest)) return true
+    if (!latest.isPlain) return call.role === 'end'
+    // Last writer wins: a concurrent put replaces a plain value together with its expiry.
+    const replaces = call.role === 'keep' && !hasSeen(call, latest)
+    return call.role === 'end' || replaces || (call.role === 'put' && latest.role === 'touch')
+  }
+  return calls.some(endsItsValue) ? undefined : latest
 }

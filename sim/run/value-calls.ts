@@ -189,7 +189,8 @@ export class ValueCalls {
       clockMs,
       madeMs: this.#world.nowMs,
       time: last.time,
-      role: isGone ? 'end' : roleOf(operation, isPlain),
+      role: isGone ? 'end' : roleOf(operation),
+      isPlain,
     } as const
     const made = parts.map(({ how, element, number, ttlMs }) => {
       const plain = how === 'add' ? undefined : contentAt(elementKeyOf(key, element))
@@ -202,8 +203,8 @@ export class ValueCalls {
   }
 }
 
-function roleOf({ how }: ValueOperation, isPlain: boolean): MadeOperation['role'] {
-  if (how === 'expire') return isPlain ? 'plainTouch' : 'touch'
+function roleOf({ how }: ValueOperation): MadeOperation['role'] {
+  if (how === 'expire') return 'touch'
   return how === 'set' ? 'put' : 'change'
 }
 

@@ -12,6 +12,7 @@ const TIME = 2 ** 52
 function operation(step: number, origin: string, fields: Partial<MadeOperation>): MadeOperation {
   return {
     how: 'add',
+    isPlain: false,
     key: 'h',
     element: 'fa',
     number: 0,

@@ -106,8 +106,7 @@ function decides(ask: MadeOperation, calls: readonly MadeOperation[]): boolean {
   // The time to live of a new value is not a request, so it is certain only without concurrent calls.
   if (!isRequest(ask)) return ask.begins && unseen.every((call) => knows(call, ask) && !setsExpiry(call))
   const isTied = (call: MadeOperation): boolean => isRequest(call) && ask.time - call.time < ROUNDING_MS * HLC_PER_MS
-  const replacesValue = (call: MadeOperation): boolean => call.begins && (knows(call, ask) || writesExpiryMarker(call))
-  const isReplaced = unseen.some((call) => !isRequest(call) && replacesValue(call))
+  const isReplaced = unseen.some((call) => !isRequest(call) && call.begins && writesExpiryMarker(call))
   return decidingRequest(calls, knows) === ask && !unseen.some(isTied) && !isReplaced
 }
 

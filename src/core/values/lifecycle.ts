@@ -66,14 +66,14 @@ const WRITES: Readonly<Record<Life, Writes>> = {
     join: beginEachEntry,
     expire: nothing,
     clear: removeEachElement,
-    replace: putAndRemove,
+    replace: removeAndPut,
     mend: mendEachEntry,
   },
   small: {
     join: nothing,
     expire: expireSmall,
     clear: clearSmall,
-    replace: putAndRemove,
+    replace: removeAndPut,
     mend: mendEachEntry,
   },
   large: { join: nothing, expire: expireByMarker, clear: hideAll, replace: hideAndPut, mend: mendMarker },
@@ -111,12 +111,13 @@ function hideAll(value: Transaction): void {
   unmark(value)
 }
 
-export function putAndRemove(value: Transaction, content: Uint8Array): void {
-  value.put(value.key, content)
+/** The plain entry is written last, so that the value keeps its version when the removals are collected. */
+export function removeAndPut(value: Transaction, content: Uint8Array): void {
   removeEachElement(value)
+  value.put(value.key, content)
 }
 
-/** The plain entry is written last, so that the value keeps its version when the marker is removed. */
+/** The same with a marker. */
 function hideAndPut(value: Transaction, content: Uint8Array): void {
   hideAll(value)
   value.put(value.key, content)

@@ -65,8 +65,9 @@ function expected(operations: readonly Operation[]): number {
   return added.reduce((sum, { number }) => sum + number, latest?.kind === 'put' ? latest.number : 0)
 }
 
-/** The first entry of a put is its value. */
-function byVersion({ entries: [a] }: Operation, { entries: [b] }: Operation): number {
+/** Compares the writes of the plain entry, or else those of the field, which come first. */
+function byVersion(one: Operation, other: Operation): number {
+  const [a, b] = [one, other].map(({ entries }) => entries.find(({ key }) => key === 'n') ?? entries[0])
   return a === undefined || b === undefined ? 0 : compareVersions(a, b)
 }
 

@@ -63,6 +63,7 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const seen = new Map(versionVector.toEntries())
   const before = latestWrites.get(node.origin)
   const isPlain = node.value(key).size === 0
+  const begins = node.value(key).type === undefined
   const isCounter = node.value(key).hasShards && node.value(key).type === 'plain'
   if (change === SET_KEEPING && !isCounter) return undefined
   node.change(change)
@@ -70,15 +71,14 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   if (version.time === before) return undefined
   const isRequest = change.kind === 'put' || change.kind === 'touch'
   const endMs = isRequest && change.ttlMs !== undefined ? node.wallMs + change.ttlMs : NEVER_MS
-  const role = node.value(key).type === undefined ? 'end' : roleOf(change, isPlain)
-  return { time, role, version, seen, endMs }
+  const role = node.value(key).type === undefined ? 'end' : roleOf(change)
+  return { time, role, isPlain, begins, version, seen, endMs }
 }
 
-function roleOf(change: Change, isPlain: boolean): Call['role'] {
+function roleOf(change: Change): Call['role'] {
   const { kind } = change
-  if (change === SET_KEEPING) return 'change'
-  if (kind === 'touch') return isPlain ? 'plainTouch' : 'touch'
-  return kind === 'put' ? 'put' : 'change'
+  if (change === SET_KEEPING) return 'keep'
+  return kind === 'put' || kind === 'touch' ? kind : 'change'
 }
 
 function exchange(nodes: readonly ReplicaBench[], { at, next }: Step): void {
@@ -123,14 +123,12 @@ describe.each([
     const property = fc.property(smallMax, fc.boolean(), stepsOf(change), (smallValueEntriesMax, exists, steps) => {
       expectModelExpiry(exists || first.length > 1 ? first : [], steps, smallValueEntriesMax)
     })
-    // The fixed seed meets none of the known defects below. The checks before a release use fresh seeds.
-    const seed = depth(3, Date.now(), { ci: 3 })
-    fc.assert(property, { seed, numRuns: depth(10, 3_000, { ci: 80 }) })
+    fc.assert(property, { numRuns: depth(10, 3_000, { ci: 80 }) })
   })
 })
 
-describe('known defects', () => {
-  it.fails('a put that keeps the expiry overwrites the only record of a plain put', () => {
+describe('a request on a plain value', () => {
+  it('survives an addition and a put that keeps the expiry', () => {
     expectModelExpiry(
       [],
       [
@@ -141,7 +139,18 @@ describe('known defects', () => {
     )
   })
 
-  it.fails('a correction by an earlier request overwrites the touch of a plain value that has replaced a set', () => {
+  it('still wins over an earlier marker when its memo is collected', () => {
+    const steps: readonly Step[] = [
+      { at: 1, changes: [add('', 200_000)], next: 'nothing' },
+      { at: 0, changes: [set(200_000)], next: 'all' },
+      { at: 0, changes: [add()], next: 'pair' },
+      { at: 2, changes: [touch(200_000)], next: 'nothing' },
+      { at: 0, changes: [set(), add(), SET_KEEPING], next: 'nothing' },
+    ]
+    expectModelExpiry([], steps, 1)
+  })
+
+  it('wins over an earlier request for the set that the value has replaced', () => {
     expectModelExpiry(
       [],
       [

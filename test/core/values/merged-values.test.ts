@@ -157,6 +157,17 @@ describe('a merged value', () => {
     expect(b.value('h').expiry.expiresAt).toBeUndefined()
   })
 
+  it('keeps the version of a plain value that has replaced it', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const version = (): number | undefined => (a.replica.visible.merged('h') ?? a.replica.store.stored('h'))?.time
+    a.change(put('h', 'fx', '1'), put('h', 'fy', '2'))
+    a.change(set('h', 'plain'))
+    const written = version()
+    runHeartbeats(10, a, b)
+    expect(a.replica.store.tombstoneCount).toBe(0)
+    expect(version()).toBe(written)
+  })
+
   it('keeps the expiry that another node asks for during a removal', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.change(put('h', 'fx', '1'), put('h', 'fy', '2'))
