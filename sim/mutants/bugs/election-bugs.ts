@@ -148,6 +148,16 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   },
   {
     ...AGREED,
+    id: 'both-of-a-pair-excused',
+    rule: 'lone',
+    text: 'Two nodes are partitioned, both sides grow, and each chooses voters without the other.',
+    file: 'src/core/election/changes/first-voters.ts',
+    find: 'filter(isKnown).length >= 2',
+    replace: 'filter(isKnown).length >= 1',
+    scenario: 'first-voters',
+  },
+  {
+    ...AGREED,
     id: 'voters-beside-seed',
     rule: 'seeds',
     text: 'An isolated node that has lost its disk makes itself the voter.',

@@ -169,6 +169,10 @@ export class Election {
     return this.#commands.isNaming
   }
 
+  get wasNominated(): boolean {
+    return this.#voters.hasNominees
+  }
+
   get counters(): Readonly<Record<string, number>> {
     return { voterChanges: this.#voterChanges, ...this.#autopilot.counters }
   }

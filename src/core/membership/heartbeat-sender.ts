@@ -68,6 +68,7 @@ export class HeartbeatSender {
     }
     const keepsPromise = former.origin !== origin || effects.heartbeat.closedTime >= former.closedTime
     invariant(keepsPromise, 'the closed time of a run never decreases')
+    if (isRenewed) members.noteSameViews(effects.heartbeat)
     return isRenewed
   }
 

@@ -52,6 +52,10 @@ export class VoterList {
     return this.#seats
   }
 
+  get hasNominees(): boolean {
+    return this.#nominees.length > 0
+  }
+
   /**
    * `none`: this node knows no voters. `first`: the cluster's first list, which knows of all leases. `successor`: the
    * list has replaced another one. Unless that was a reconfiguration, the previous voters may have granted leases that

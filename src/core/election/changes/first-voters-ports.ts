@@ -12,6 +12,7 @@ export interface FirstVotersPorts extends PeerFacts {
   readonly election: {
     readonly hasVoters: boolean
     readonly isNaming: boolean
+    readonly wasNominated: boolean
     readonly isRestored: boolean
     readonly formerPeers: FormerPeers
     nameVoters(nodes: readonly string[], isAgain: boolean, end: (refusal: Refusal | undefined) => void, now: Now): void

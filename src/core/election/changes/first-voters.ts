@@ -6,7 +6,8 @@
  */
 
 import type { Refusal } from '../../errors.ts'
-import { isPresent } from '../../membership/member-table.ts'
+import { isPresent, type Member } from '../../membership/member-table.ts'
+import { birthOf, nameOf, type OriginId } from '../../model/origin.ts'
 import type { MembersAnswer } from '../../protocol/agreement-message.ts'
 import type { NamingInput, Now } from '../../protocol/step.ts'
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../base/election-ports.ts'
@@ -128,6 +129,15 @@ export class FirstVoters {
     // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
     if (this.#ports.election.hasVoters || this.#obstacle(now) === undefined)
       this.#ports.send(to, { kind: 'members', attempt, names: this.#members })
+    if (!this.#ports.election.hasVoters && this.#mustAskFor(to)) this.ask(now)
+  }
+
+  /** Only a node that has met an absent member can excuse it, so it selects the voters on behalf of younger nodes. */
+  #mustAskFor(name: string): boolean {
+    const asker = this.#ports.node.membership.members.get(name)
+    const isYoungerThan = ({ heartbeat }: Member): boolean =>
+      asker !== undefined && birthOf(asker.heartbeat.origin) > heartbeat.closedTime
+    return this.#absentMembers.some((member) => this.#hasMet(member) && isYoungerThan(member))
   }
 
   answered(from: string, { attempt, names }: MembersAnswer, now: Now): void {
@@ -160,17 +170,39 @@ export class FirstVoters {
     const missing = this.#missing
     const hasMajorityOf = (names: readonly string[]): boolean =>
       names.filter((name) => !missing.includes(name)).length > names.length / 2
-    return hasMajorityOf(this.#members) && hasMajorityOf(chosen) && missing.every((name) => this.#isExcused(name))
+    const isExcused = (name: string): boolean => {
+      const member = this.#ports.node.membership.members.get(name)
+      if (member === undefined || isPresent(member.status) || !this.#hasMet(member)) return false
+      return this.#hasSameView(member) || (missing.length === 1 && this.#knowsTwoOthers(member))
+    }
+    return hasMajorityOf(this.#members) && hasMajorityOf(chosen) && missing.every(isExcused)
+  }
+
+  /** The selection depends on the hello of each member, which tells whether it has a disk. */
+  #hasMet({ name }: Member): boolean {
+    return this.#ports.featureSupport.has(name, 'agree')
   }
 
   /** The rule `absent`: this member knows at least the same members, so it cannot select other voters without asking them. */
-  #isExcused(name: string): boolean {
-    const { node, featureSupport } = this.#ports
-    const { members } = node.membership
-    const member = members.get(name)
-    if (member === undefined || isPresent(member.status) || !featureSupport.has(name, 'agree')) return false
-    const ownView = members.viewHashOf(node.pendingRecords.coverage.versionVector, node.run.origin)
+  #hasSameView(member: Member): boolean {
+    const { membership, pendingRecords, run } = this.#ports.node
+    const ownView = membership.members.viewHashOf(pendingRecords.coverage.versionVector, run.origin)
     return member.heartbeat.viewHash === ownView
+  }
+
+  /** The rule `lone`: the side of this member would miss two of its members, and so could not excuse them. */
+  #knowsTwoOthers({ heartbeat, knownRuns }: Member): boolean {
+    const { node, isVolatile } = this.#ports
+    const knownNames = knownRuns.map(nameOf)
+    // That side may have forgotten a node without a disk when it restarted.
+    const isKnown = (run: OriginId): boolean =>
+      isVolatile(nameOf(run)) ? knownRuns.includes(run) : knownNames.includes(nameOf(run))
+    const others = node.membership.members.runs(node.run.origin).filter((run) => run !== heartbeat.origin)
+    return others.filter(isKnown).length >= 2
+  }
+
+  get #absentMembers(): readonly Member[] {
+    return [...this.#ports.node.membership.members.values()].filter(({ status }) => !isPresent(status))
   }
 
   /** Why this node takes no part in choosing voters now. */
@@ -181,6 +213,9 @@ export class FirstVoters {
     if (voters !== undefined) return `the option voters waits for ${voters.join(', ')}`
     if (election.isNaming) return 'this node is naming them'
     if (election.isRestored && now.monoMs - node.createdMs < LEASES_END_MS) return AFTER_RESTORE
+    // The rule `lone`: the absent member may have a list with this node in it, selected from the members of that time.
+    const outdated = election.wasNominated ? this.#absentMembers.find((one) => !this.#hasSameView(one)) : undefined
+    if (outdated !== undefined) return `${outdated.name} may have selected them: start or forget it, ${ADVICE}`
     // The rule `seeds`: this node may be cut off from a cluster that has voters, and have lost its disk or forgotten them.
     if (silentSeeds.length > 0 && this.#members.length < AUTOMATIC_VOTERS)
       return `no member answers at the seeds ${silentSeeds.join(', ')}: start them, ${ADVICE}`
