@@ -27,8 +27,8 @@ export function checkVoters(
   if (voters.length === 0) return checkUnnamed(inspections, members)
   const mode = modeIn(statuses)
   const differing = inspections.flatMap(({ status }) => checkOption(status, mode))
-  const fixed = mode === 'automatic' ? [] : checkFixed(voters, statuses, members, mode)
-  return [...checkMajority(voters, statuses, members, mode), ...fixed, ...differing]
+  const fragile = mode === 'automatic' ? checkAutomatic(voters, statuses) : checkFixed(voters, statuses, members, mode)
+  return [...checkMajority(voters, statuses, members, mode), ...fragile, ...differing]
 }
 
 export function modeIn(statuses: readonly StatusReport[]): Mode {
@@ -47,6 +47,19 @@ function checkOption({ name, votersWanted: wanted, voters = [] }: StatusReport, 
   return [found('warn', what, `correct the option, or change the voters with: ${mode === 'automatic' ? set : ofFixed}`)]
 }
 
+/** Users who give only some nodes a disk expect those disks to protect the voters. */
+function checkAutomatic(voters: readonly string[], statuses: readonly StatusReport[]): readonly Finding[] {
+  const diskless = withoutDisk(voters, statuses)
+  const hasAnyDisk = statuses.some(({ name, fsync }) => voters.includes(name) && fsync !== 'none')
+  if (!hasAnyDisk || diskless.length <= voters.length / 2) return []
+  const what = `the voters ${listWords(diskless)} have no disk: if they crash together, leases and agreed calls need an operator`
+  return [found('warn', what, 'give another node a data folder, or name a single voter: hearsay voters set MEMBER')]
+}
+
+function withoutDisk(voters: readonly string[], statuses: readonly StatusReport[]): readonly string[] {
+  return voters.filter((voter) => statuses.some(({ name, fsync }) => name === voter && fsync === 'none'))
+}
+
 /** Fixed voters are fragile where the cluster has outgrown them, or where nodes come and go. */
 function checkFixed(
   voters: readonly string[],
@@ -58,9 +71,11 @@ function checkFixed(
   const advice = `${upgrade}let the voters follow the members: ${LET_MOVE}`
   const alive = new Set(members.flatMap(({ name, status }) => (status === 'alive' ? name : [])))
   const [first = ''] = voters
-  if (voters.length === 1 && alive.has(first) && alive.size >= 3)
+  // A voter that has lost its disk cannot change the list, and no longer knows whether it is automatic.
+  const isVoting = alive.has(first) && !statuses.some(({ name, isVoting }) => name === first && isVoting === false)
+  if (voters.length === 1 && isVoting && alive.size >= 3)
     return [found('warn', `${first} is the only voter, so leases and agreed calls fail while it is away`, advice)]
-  const diskless = voters.filter((voter) => statuses.some(({ name, fsync }) => name === voter && fsync === 'none'))
+  const diskless = withoutDisk(voters, statuses)
   const isChosen = statuses.some(({ votersWanted }) => votersWanted !== undefined)
   if (diskless.length === 0 || alive.size < 2 || isChosen) return []
   const what = `the voters are fixed, and ${listWords(diskless)} ${diskless.length === 1 ? 'has' : 'have'} no disk: a deploy with new node names would stop leases and agreed calls`
