@@ -220,10 +220,13 @@ export class Families implements RowObserver {
     if (staysUnlisted && this.#skipRequest(row, is)) return
     const staysLiving = was === 'living' && is === 'living'
     const isRenewed = staysLiving && this.#hasOnlyNewBytes(row)
-    if (is !== 'empty' && !(isRenewed && this.#needsNoUpkeep(row))) this.changedRows.add(row)
+    const isRoutine = isRenewed && this.#needsNoUpkeep(row)
+    if (is !== 'empty' && !isRoutine) this.changedRows.add(row)
     this.#table.selectOwnerOf(row)
     const number = this.#table.find()
-    this.uncounted.add(number)
+    // An addition or an overwritten element cannot end a value that has no markers.
+    const staysCounted = isRoutine && isListed && !this.surplus.has(number)
+    if (!staysCounted) this.uncounted.add(number)
     if (isListed && staysLiving) return
     this.livingRows += Number(is === 'living') - Number(was === 'living')
     const family = number >= FIRST_OBJECT ? this.#objectOf(number) : this.#changeList(number, row, is)
