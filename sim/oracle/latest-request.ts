@@ -11,7 +11,7 @@ export interface ExpiryCall {
    * is a delete, or the removal of the last element that its node knew.
    */
   readonly role: 'touch' | 'put' | 'keep' | 'end' | 'change'
-  /** Whether it was an ordinary last-writer-wins write, because its node knew no merged value at the key. */
+  /** Whether it was an ordinary last-writer-wins write, because its node knew no merged value, or for a put no counter. */
   readonly isPlain: boolean
   /** Whether its node had no value at the key. */
   readonly begins: boolean

@@ -3,7 +3,7 @@
  * never overwrite each other. It may also carry a reset context, which records how much of each run's count was reset.
  *
  * A shard is stored as JSON: `[since, at, count, context, aloneAt]`, omitting missing fields at the end. A context is
- * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …]]`.
+ * `[time, run, compactedAt, sum, isThere, [[run, at, count, isGone, resetAt, resetCount], …], askedAt]`.
  */
 
 import { isNatural, readNaturals, writeNaturals } from '../model/json-text.ts'
@@ -38,6 +38,8 @@ export interface ResetContext {
   readonly isThere: boolean
   /** For each run, the point up to which its count was reset or is included in `sum`. */
   readonly seen: ReadonlyMap<string, Position>
+  /** Set by a put that keeps the expiry: the HLC at which that expiry was requested. */
+  readonly askedAt?: number
 }
 
 /** A point in the count of a run. */
@@ -92,19 +94,23 @@ type PackedContext = [
   sum: number,
   isThere: boolean,
   seen: [run: string, at: number, count: number, isGone: boolean, resetAt?: number, resetCount?: number][],
+  askedAt?: number,
 ]
 
-function packContext({ time, run, compactedAt, sum, isThere, seen }: ResetContext): PackedContext {
+function packContext({ time, run, compactedAt, sum, isThere, seen, askedAt }: ResetContext): PackedContext {
   const positions = [...seen].map(([of, { at, count, isGone, reset }]): PackedContext[5][number] =>
     reset === undefined ? [of, at, count, isGone] : [of, at, count, isGone, reset.at, reset.count],
   )
-  return [time, run, compactedAt, sum, isThere, positions]
+  const packed: PackedContext = [time, run, compactedAt, sum, isThere, positions]
+  if (askedAt !== undefined) packed.push(askedAt)
+  return packed
 }
 
-function readContext([time, run, compactedAt, sum, isThere, seen]: PackedContext): ResetContext {
+function readContext([time, run, compactedAt, sum, isThere, seen, askedAt]: PackedContext): ResetContext {
   const positions = seen.map(([of, at, count, isGone, resetAt, resetCount = 0]) => {
     const reset = resetAt === undefined ? undefined : { at: resetAt, count: resetCount }
     return [of, { at, count, isGone, reset }] as const
   })
-  return { time, run, compactedAt, sum, isThere, seen: new Map(positions) }
+  const context = { time, run, compactedAt, sum, isThere, seen: new Map(positions) }
+  return askedAt === undefined ? context : { ...context, askedAt }
 }

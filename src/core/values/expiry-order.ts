@@ -36,12 +36,6 @@ export function expiryOf({ time, renews, expiresAt }: EntryHead): Expiry {
   return askedAt === 0 && (expiresAt ?? NEVER_MS) >= NEVER_MS ? NO_EXPIRY : { askedAt, expiresAt }
 }
 
-/** Only the put of a client writes the plain entry, and that is a request too. */
-export function expiryOfPlain(entry: EntryHead | undefined): Expiry {
-  if (entry === undefined) return NO_EXPIRY
-  return entry.renews === undefined ? { askedAt: entry.time, expiresAt: entry.expiresAt } : expiryOf(entry)
-}
-
 /** The most recently requested expiry wins, and the longer one on a tie. If neither was requested, the shorter wins. */
 export function winningExpiry<T extends Expiry>(a: T, b: T): T {
   const later = (a.expiresAt ?? NEVER_MS) - (b.expiresAt ?? NEVER_MS)

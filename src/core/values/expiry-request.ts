@@ -5,10 +5,12 @@
  */
 
 import { compareVersions, type Entry, isMemo } from '../model/entry.ts'
-import { requestKeyOf } from '../model/hidden-key.ts'
+import { requestKeyOf, runOf } from '../model/hidden-key.ts'
 import { readNaturals, writeNaturals } from '../model/json-text.ts'
+import { lettersOf } from '../model/origin.ts'
 import type { Store } from '../store/store.ts'
-import { readCounter } from './counter.ts'
+import { type ElementEntries, readCounter } from './counter.ts'
+import { decodeShard } from './counter-shard.ts'
 import { CLOSE_MS, type Expiry, expiryOf, isCorrected, NEVER_MS, NO_EXPIRY } from './expiry-order.ts'
 import type { Value } from './value.ts'
 
@@ -29,6 +31,21 @@ export function requestIn(entry: Entry | undefined, nowMs: number): Expiry {
   if (entry?.kind !== 'live' || !isMemo(entry)) return NO_EXPIRY
   const [expiresAt] = readNaturals(entry.value) ?? []
   return (expiresAt ?? NEVER_MS) > nowMs ? { askedAt: entry.time, expiresAt } : NO_EXPIRY
+}
+
+/**
+ * Only the put of a client writes the plain entry, and that is a request too. A put that keeps the expiry corrects the
+ * entry, and leaves the time of the previous request in its shard.
+ */
+export function expiryOfPlain({ entry, shards }: ElementEntries): Expiry {
+  if (entry === undefined) return NO_EXPIRY
+  if (entry.renews === undefined) return { askedAt: entry.time, expiresAt: entry.expiresAt }
+  const expiry = expiryOf(entry)
+  if (!isCorrected(entry)) return expiry
+  const author = lettersOf(entry.renews.origin)
+  const shard = shards.find(({ key }) => runOf(key) === author)
+  const askedAt = shard && decodeShard(shard.value).context?.askedAt
+  return askedAt === undefined ? expiry : { askedAt, expiresAt: expiry.expiresAt }
 }
 
 /**

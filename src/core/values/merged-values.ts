@@ -63,7 +63,6 @@ export class MergedValues {
       isLarge: (entries) => entries > smallMax && (entries > OLDER_ELEMENTS_MAX || !hasOlderMember()),
       hasOlderMember,
       recordsRequests: () => !isLacked('requests'),
-      floor: () => state.floor,
       seenOf: (origin) => state.coverage.versionVector.get(origin),
       borrowStored: (key) => state.store.borrowStored(key),
     }

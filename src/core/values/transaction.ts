@@ -12,7 +12,7 @@ import { compareKeys } from '../model/key.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import { type Counter, type ElementEntries, isThere, type RunShard, resetOf } from './counter.ts'
 import { type CounterShard, decodeShard, encodeShard, type ResetContext } from './counter-shard.ts'
-import { type Expiry, NO_EXPIRY } from './expiry-order.ts'
+import { NO_EXPIRY } from './expiry-order.ts'
 import { encodeRequest, requestIn } from './expiry-request.ts'
 import { type End, encodeMarker, isDeleted, type Marker, NO_END } from './markers.ts'
 import type { Value } from './value.ts'
@@ -31,8 +31,6 @@ export interface Writer {
     hasOlderMember(): boolean
     /** False while a member has a version that would not replace a recorded request with its own. */
     recordsRequests(): boolean
-    /** HLC up to which garbage was collected. Requests from before it need no record. */
-    floor(): number
     /** The time up to which the node has the writes of an origin. */
     seenOf(origin: string): number
     /** The entry of a key, even if a marker hides it. */
@@ -63,8 +61,8 @@ export class Transaction {
   #counts: Map<keys.ValueType, number> | undefined
   /** A delete marker of this call hides all stored entries. */
   #isCleared = false
-  /** The request in the memo; `undefined` unless this call has changed it. */
-  #changedRequest: Expiry | undefined
+  /** Whether a request is recorded; `undefined` unless this call has changed that. */
+  #hasRequest: boolean | undefined
   /** Caches the stored element that was read last, because applying a change to it reads it again. */
   #lastRead: string | undefined
   #lastEntries = NOTHING
@@ -140,42 +138,35 @@ export class Transaction {
   /** The rule `request`. Call it before the other writes, so that the value does not get the version of the memo. */
   recordRequest(expiresAt: number | undefined): void {
     const key = keys.requestKeyOf(this.key)
-    const memo: ComputedChange = { kind: 'putUntil', key, value: encodeRequest(expiresAt), expiresAt: LONG_AGO_MS }
-    this.#replaceRequests(memo, { askedAt: this.now, expiresAt })
-  }
-
-  /** Whether the memo requests this expiry. */
-  hasRequestFor(expiresAt: number | undefined): boolean {
-    const request = this.#request
-    return request !== NO_EXPIRY && request.expiresAt === expiresAt
-  }
-
-  get #request(): Expiry {
-    return (
-      this.#changedRequest ?? requestIn(this.node.borrowStored(keys.requestKeyOf(this.key)), unixMsFromHlc(this.now))
-    )
+    this.#replaceRequests({ kind: 'putUntil', key, value: encodeRequest(expiresAt), expiresAt: LONG_AGO_MS })
   }
 
   /** Cancels the record of every earlier request, even if this node has not received it yet. */
   cancelRequests(): void {
-    this.#replaceRequests({ kind: 'delete', key: keys.requestKeyOf(this.key) }, NO_EXPIRY)
+    this.#replaceRequests({ kind: 'delete', key: keys.requestKeyOf(this.key) })
   }
 
-  #replaceRequests(change: ComputedChange, request: Expiry): void {
-    // A plain value needs a memo only to replace another, which peers may still be applying.
-    const needsMemo = !this.#isPlain || this.#request !== NO_EXPIRY
+  #replaceRequests(change: ComputedChange): void {
+    // A plain value has a memo only if its put has raced with a touch, which peers may still be applying.
+    const needsMemo = !this.#isPlain || this.#seesRequest
     if (!needsMemo || !this.node.recordsRequests()) {
       this.removeSeenRequest()
       return
     }
     this.#changes.push(change)
-    this.#changedRequest = request
+    this.#hasRequest = change.kind === 'putUntil'
   }
 
-  /** The rule `observed`: a concurrent request still applies. One whose time has passed needs no removal. */
+  /** The rule `observed`: a concurrent request still applies. */
   removeSeenRequest(): void {
-    if (this.#request !== NO_EXPIRY) this.#changes.push({ kind: 'removeVersion', key: keys.requestKeyOf(this.key) })
-    this.#changedRequest = NO_EXPIRY
+    if (this.#seesRequest) this.#changes.push({ kind: 'removeVersion', key: keys.requestKeyOf(this.key) })
+    this.#hasRequest = false
+  }
+
+  /** Whether a request is recorded whose time has not passed. */
+  get #seesRequest(): boolean {
+    const key = keys.requestKeyOf(this.key)
+    return this.#hasRequest ?? requestIn(this.node.borrowStored(key), unixMsFromHlc(this.now)) !== NO_EXPIRY
   }
 
   make(change: ComputedChange): void {

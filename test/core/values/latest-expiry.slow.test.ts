@@ -72,7 +72,7 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const isRequest = change.kind === 'put' || change.kind === 'touch'
   const endMs = isRequest && change.ttlMs !== undefined ? node.wallMs + change.ttlMs : NEVER_MS
   const role = node.value(key).type === undefined ? 'end' : roleOf(change)
-  return { time, role, isPlain, begins, version, seen, endMs }
+  return { time, role, isPlain: change.kind === 'put' ? !isCounter : isPlain, begins, version, seen, endMs }
 }
 
 function roleOf(change: Change): Call['role'] {
@@ -212,6 +212,10 @@ describe('concurrent calls', () => {
     a.change(add())
     runHeartbeats(12, ...nodes)
     expectEnd(nodes, endMs)
+  })
+
+  it('do not give a recreated counter the expiry that a put has kept for the previous one', () => {
+    expectTtl([[set(20_000), add()]], [[SET_KEEPING], [DELETE, add('', 900_000)]], 900_000)
   })
 
   it('cancel a request by a later removal of the last element', () => {

@@ -168,6 +168,13 @@ describe('a merged value', () => {
     expect(version()).toBe(written)
   })
 
+  it('leaves no memo on a plain value that has replaced it', () => {
+    const [a] = cluster(['a', 'b'] as const)
+    a.change(put('h', 'fx', '1'), { kind: 'touch', key: 'h', ttlMs: 10_000 })
+    a.change(set('h', 'plain'))
+    expect(a.replica.store.memoCount).toBe(0)
+  })
+
   it('keeps the expiry that another node asks for during a removal', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.change(put('h', 'fx', '1'), put('h', 'fy', '2'))

@@ -11,8 +11,8 @@ import type { Store } from '../../store/store.ts'
 import { isKeyAt } from '../../store/table/key-bytes.ts'
 import { type Collection, ListedCollection } from '../collection.ts'
 import { type Content, contentOf, type ElementEntries, isThere } from '../counter.ts'
-import { type Expiry, expiryOf, expiryOfPlain, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
-import { expiryOfRestart, recordedRequest } from '../expiry-request.ts'
+import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
+import { expiryOfPlain, expiryOfRestart, recordedRequest } from '../expiry-request.ts'
 import { isUpkeep, type Markers, NO_MARKERS } from '../markers.ts'
 import { laterOf, latestElementOf, typeByCounts, type Value } from '../value.ts'
 import { type Families, NO_ROW } from './families.ts'
@@ -95,7 +95,7 @@ export class ListedValue implements Value {
   get expiry(): Expiry {
     const { records } = this.#store
     const request = recordedRequest(this.#store, this.key, this.#nowMs)
-    let winner = winningExpiry(request, expiryOfPlain(this.element('').entry))
+    let winner = winningExpiry(request, expiryOfPlain(this.element('')))
     for (const row of this.#rows) {
       const mayWin = records.isTouchAt(row) || records.expiryAt(row) < (winner.expiresAt ?? NEVER_MS)
       if (mayWin) winner = winningExpiry(winner, expiryOf(records.headAt(row)))

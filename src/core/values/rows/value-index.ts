@@ -15,8 +15,8 @@ import { keyBytesOf } from '../../store/table/key-bytes.ts'
 import type { RowNumbers } from '../../store/table/row-numbers.ts'
 import type { Collection } from '../collection.ts'
 import { contentOf, type ElementEntries, isThere, scoreOf } from '../counter.ts'
-import { type Expiry, expiryOf, expiryOfPlain, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
-import { expiryOfRestart, recordedRequest } from '../expiry-request.ts'
+import { type Expiry, expiryOf, NEVER_MS, NO_EXPIRY, winningExpiry } from '../expiry-order.ts'
+import { expiryOfPlain, expiryOfRestart, recordedRequest } from '../expiry-request.ts'
 import { hides, isUpkeep, type Markers, readMarkers } from '../markers.ts'
 import { laterOf, latestElementOf, timeOfElement, typeByCounts, type Value } from '../value.ts'
 import { ElementIndex } from './element-index.ts'
@@ -200,7 +200,8 @@ export class ValueIndex implements Value {
     const isLatestDue = plain !== undefined && (latest.expiresAt ?? NEVER_MS) > this.#nowMs
     const marked = isLatestDue ? latest : pending
     const request = recordedRequest(this.#store, this.key, this.#nowMs)
-    const winner = [marked, request, expiryOfPlain(plain)].reduce(winningExpiry, this.#expiries.winner)
+    const ofPlain = plain === undefined ? NO_EXPIRY : expiryOfPlain(this.element(''))
+    const winner = [marked, request, ofPlain].reduce(winningExpiry, this.#expiries.winner)
     return winningExpiry(winner, expiryOfRestart(this, winner))
   }
 
