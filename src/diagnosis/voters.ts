@@ -53,7 +53,7 @@ function checkAutomatic(voters: readonly string[], statuses: readonly StatusRepo
   const hasAnyDisk = statuses.some(({ name, fsync }) => voters.includes(name) && fsync !== 'none')
   if (!hasAnyDisk || diskless.length <= voters.length / 2) return []
   const what = `the voters ${listWords(diskless)} have no disk: if they crash together, leases and agreed calls need an operator`
-  return [found('warn', what, 'give another node a data folder, or name a single voter: hearsay voters set MEMBER')]
+  return [found('warn', what, 'give another node a data folder')]
 }
 
 function withoutDisk(voters: readonly string[], statuses: readonly StatusReport[]): readonly string[] {

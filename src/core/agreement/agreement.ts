@@ -165,6 +165,7 @@ export class Agreement {
         this.firstVoters.answer(from, message.attempt, now)
         break
       case 'members':
+      case 'unnominated':
         this.firstVoters.answered(from, message, now)
         break
     }

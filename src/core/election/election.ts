@@ -391,6 +391,11 @@ export class Election {
     this.command({ kind: 'nameVoters', op, nodes, isAgain }, now)
   }
 
+  /** This node has told `to` which members it knows. */
+  noteReport(to: string): void {
+    this.#commands.reports.add(to)
+  }
+
   /** Bootstraps the first automatic voters. The `absent` ones are a minority, and need not answer. */
   nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void {
     this.#commands.nameFirstVoters(nodes, absent, now)

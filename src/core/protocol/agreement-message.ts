@@ -62,12 +62,15 @@ interface MembersQuery {
   readonly attempt: number
 }
 
-export interface MembersAnswer {
-  readonly kind: 'members'
+interface Members<Kind> {
+  readonly kind: Kind
   readonly attempt: number
   /** Sorted, including the sender. */
   readonly names: readonly string[]
 }
+
+/** `unnominated` also says that the sender has accepted no nomination, and keeps the rule `lone`. */
+export type MembersAnswer = Members<'members'> | Members<'unnominated'>
 
 export type AgreementMessage = Ask | Grant | Denial | Confirm | Confirmed | Release | MembersQuery | MembersAnswer
 

@@ -7,10 +7,18 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
 /**
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
- * change the voters. Without `requests`, it does not record its requests for an expiry. `memory` and `catchUp` enable
- * additional messages.
+ * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp` and
+ * `unnominated` enable additional messages.
  */
-export type Feature = StrictFeature | 'elements' | 'agree' | 'memory' | 'reconfigure' | 'catchUp' | 'requests'
+export type Feature =
+  | StrictFeature
+  | 'elements'
+  | 'agree'
+  | 'memory'
+  | 'reconfigure'
+  | 'catchUp'
+  | 'requests'
+  | 'unnominated'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -19,4 +27,5 @@ export const FEATURES: readonly Feature[] = [
   'reconfigure',
   'catchUp',
   'requests',
+  'unnominated',
 ]

@@ -394,14 +394,15 @@ describe('a cluster without voters', () => {
     expect(votersOf(a)).toEqual(['a', 'b', 'c'])
   })
 
-  it('selects no voters while a member is dead that did not know all members', () => {
-    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
-    isolate(c, a, b)
+  it('selects no voters while two members are dead that did not know all members', () => {
+    const [a, b, c, y, z] = cluster(['a', 'b', 'c', 'y', 'z'] as const)
+    isolate(y, a, b, c)
+    isolate(z, a, b, c)
     const d = ReplicaBench.ready('d')
-    linkAll(a, b, d)
-    run(15_000, a, b, d)
+    linkAll(a, b, c, d)
+    run(15_000, a, b, c, d)
     const op = a.agree('k')
-    run(5_100, a, b, d)
+    run(5_100, a, b, c, d)
     expect(outcome(a, op)).toBe('ERR_NO_VOTERS')
     expect(votersOf(a)).toEqual([])
   })

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
-import { deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
 
 /** Cuts `absent` off until the others have declared it dead. */
@@ -12,8 +12,13 @@ function crash(absent: ReplicaBench, ...others: readonly ReplicaBench[]): void {
   runHeartbeats(25, ...others)
 }
 
-function start(name: string, peers: readonly ReplicaBench[], log: ReplicaBench['records'] = []): ReplicaBench {
-  const node = ReplicaBench.ready(name, { log, wallMs: peers[0]?.wallMs ?? 0, randomSeed: 7 })
+function start(
+  name: string,
+  peers: readonly ReplicaBench[],
+  log: ReplicaBench['records'] = [],
+  randomSeed = 7,
+): ReplicaBench {
+  const node = ReplicaBench.ready(name, { log, wallMs: peers[0]?.wallMs ?? 0, randomSeed })
   for (const peer of peers) linkAll(node, peer)
   runHeartbeats(6, node, ...peers)
   return node
@@ -64,4 +69,40 @@ it('selects none if a member was nominated, since the absent one may have a list
   runHeartbeats(25, a, b)
   const d = start('d', [a, b])
   expect(votersAfterCall(a, b, d)).toEqual([])
+})
+
+/** Node a is cut off from b and c, and two nodes have joined it. Then c begins to select the voters a, b and c. */
+function splitWhileSelecting(): Readonly<Record<'a' | 'b' | 'c', ReplicaBench>> & { readonly side: ReplicaBench[] } {
+  const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+  runHeartbeats(6, a, b, c)
+  isolate(a, b, c)
+  runHeartbeats(25, a)
+  runHeartbeats(25, b, c)
+  const a1 = start('a1', [a])
+  const a2 = start('a2', [a, a1], [], 8)
+  runHeartbeats(12, b, c)
+  c.agree('k')
+  while (!c.replica.election.isNaming) deliverOnce(b, c)
+  return { a, b, c, side: [a, a1, a2] }
+}
+
+it('selects none if a member was nominated, even if that member still reaches the absent one', () => {
+  const { a, b, c, side } = splitWhileSelecting()
+  deliverOnce(b, c)
+  expect(b.replica.election.wasNominated).toBe(true)
+  for (const node of side) linkAll(b, node)
+  a.agree('k')
+  run(1_500, b, ...side)
+  expect(a.replica.membership.members.get('c')?.status).toBe('dead')
+  expect(a.replica.election.wasNominated).toBe(false)
+})
+
+it('refuses a nomination that was selected from an earlier membership', () => {
+  const { b, c, side } = splitWhileSelecting()
+  const nominations = c.sent.splice(0)
+  for (const node of side) linkAll(b, node)
+  deliverAll(b, ...side)
+  c.sent.push(...nominations)
+  deliverOnce(b, c)
+  expect(b.replica.election.wasNominated).toBe(false)
 })

@@ -42,7 +42,7 @@ export class FirstVoters {
   #blockedMs = 0
   #attempt = 0
   /** Each member answers with the members that it knows. Answers get stale, so each attempt has a new round. */
-  #round: Round<string> | undefined
+  #round: Round<MembersAnswer> | undefined
 
   constructor(ports: FirstVotersPorts) {
     this.#ports = ports
@@ -126,24 +126,30 @@ export class FirstVoters {
   }
 
   answer(to: string, attempt: number, now: Now): void {
+    const { election, featureSupport, node } = this.#ports
     // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
-    if (this.#ports.election.hasVoters || this.#obstacle(now) === undefined)
-      this.#ports.send(to, { kind: 'members', attempt, names: this.#members })
-    if (!this.#ports.election.hasVoters && this.#mustAskFor(to)) this.ask(now)
+    if (!election.hasVoters && this.#obstacle(now) !== undefined) return
+    const readsUnnominated = to === node.options.name || featureSupport.has(to, 'unnominated')
+    const kind = readsUnnominated && !election.wasNominated ? 'unnominated' : 'members'
+    election.noteReport(to)
+    this.#ports.send(to, { kind, attempt, names: this.#members })
+    if (!election.hasVoters && this.#mustAskFor(to)) this.ask(now)
   }
 
   /** Only a node that has met an absent member can excuse it, so it selects the voters on behalf of younger nodes. */
   #mustAskFor(name: string): boolean {
-    const asker = this.#ports.node.membership.members.get(name)
+    const { members } = this.#ports.node.membership
+    const asker = members.get(name)
     const isYoungerThan = ({ heartbeat }: Member): boolean =>
       asker !== undefined && birthOf(asker.heartbeat.origin) > heartbeat.closedTime
-    return this.#absentMembers.some((member) => this.#hasMet(member) && isYoungerThan(member))
+    const absent = [...members.values()].filter(({ status }) => !isPresent(status))
+    return absent.some((member) => this.#hasMet(member) && isYoungerThan(member))
   }
 
-  answered(from: string, { attempt, names }: MembersAnswer, now: Now): void {
+  answered(from: string, answer: MembersAnswer, now: Now): void {
     const { election } = this.#ports
-    if (attempt !== this.#attempt || election.hasVoters) return
-    this.#round?.answered(from, names.join(' '))
+    if (answer.attempt !== this.#attempt || election.hasVoters) return
+    this.#round?.answered(from, answer)
     const chosen = chooseFirstVoters(this.#members, this.#ports.isVolatile)
     if (!this.#haveEnoughAnswered(chosen) || this.#obstacle(now) !== undefined) return
     const absent = this.#missing.filter((name) => chosen.includes(name))
@@ -173,7 +179,7 @@ export class FirstVoters {
     const isExcused = (name: string): boolean => {
       const member = this.#ports.node.membership.members.get(name)
       if (member === undefined || isPresent(member.status) || !this.#hasMet(member)) return false
-      return this.#hasSameView(member) || (missing.length === 1 && this.#knowsTwoOthers(member))
+      return this.#hasSameView(member) || (missing.length === 1 && this.#cannotSelectAlone(member))
     }
     return hasMajorityOf(this.#members) && hasMajorityOf(chosen) && missing.every(isExcused)
   }
@@ -190,7 +196,16 @@ export class FirstVoters {
     return member.heartbeat.viewHash === ownView
   }
 
-  /** The rule `lone`: the side of this member would miss two of its members, and so could not excuse them. */
+  /** The rule `lone`. A version without `reconfigure` does not mark its nominations as automatic. */
+  #cannotSelectAlone(member: Member): boolean {
+    const answers = [...(this.#round?.answers.values() ?? [])]
+    const isNobodyNominated = answers.every(({ kind }) => kind === 'unnominated')
+    return (
+      isNobodyNominated && this.#ports.featureSupport.has(member.name, 'reconfigure') && this.#knowsTwoOthers(member)
+    )
+  }
+
+  /** The side of this member would then miss two of its members, and so could not excuse them. */
   #knowsTwoOthers({ heartbeat, knownRuns }: Member): boolean {
     const { node, isVolatile } = this.#ports
     const knownNames = knownRuns.map(nameOf)
@@ -201,10 +216,6 @@ export class FirstVoters {
     return others.filter(isKnown).length >= 2
   }
 
-  get #absentMembers(): readonly Member[] {
-    return [...this.#ports.node.membership.members.values()].filter(({ status }) => !isPresent(status))
-  }
-
   /** Why this node takes no part in choosing voters now. */
   #obstacle(now: Now): string | undefined {
     const { node, election } = this.#ports
@@ -213,9 +224,6 @@ export class FirstVoters {
     if (voters !== undefined) return `the option voters waits for ${voters.join(', ')}`
     if (election.isNaming) return 'this node is naming them'
     if (election.isRestored && now.monoMs - node.createdMs < LEASES_END_MS) return AFTER_RESTORE
-    // The rule `lone`: the absent member may have a list with this node in it, selected from the members of that time.
-    const outdated = election.wasNominated ? this.#absentMembers.find((one) => !this.#hasSameView(one)) : undefined
-    if (outdated !== undefined) return `${outdated.name} may have selected them: start or forget it, ${ADVICE}`
     // The rule `seeds`: this node may be cut off from a cluster that has voters, and have lost its disk or forgotten them.
     if (silentSeeds.length > 0 && this.#members.length < AUTOMATIC_VOTERS)
       return `no member answers at the seeds ${silentSeeds.join(', ')}: start them, ${ADVICE}`
@@ -279,6 +287,6 @@ export class FirstVoters {
   get #missing(): readonly string[] {
     const members = this.#members
     const known = members.join(' ')
-    return members.filter((name) => this.#round?.answers.get(name) !== known)
+    return members.filter((name) => this.#round?.answers.get(name)?.names.join(' ') !== known)
   }
 }

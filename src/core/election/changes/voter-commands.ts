@@ -7,6 +7,7 @@ import { COMMAND_MS_MAX, type ElectionPorts } from '../base/election-ports.ts'
 import type { VoterCall } from '../base/voter-call.ts'
 import type { Standings } from '../status/standings.ts'
 import { Bootstrap, type BootstrapRequest } from './bootstrap.ts'
+import { MembershipReports } from './membership-reports.ts'
 import type { Goal, Outcome, ReconfigurationRequest } from './reconfiguration.ts'
 import { VoterPoll } from './voter-poll.ts'
 import { refusalOf, VoterReplacement } from './voter-replacement.ts'
@@ -29,11 +30,13 @@ interface VoterCommandsPorts extends ElectionPorts {
 }
 
 export class VoterCommands {
+  readonly reports: MembershipReports
   readonly #ports: VoterCommandsPorts
   #bootstrap: Bootstrap | undefined
 
   constructor(ports: VoterCommandsPorts) {
     this.#ports = ports
+    this.reports = new MembershipReports(ports.node.membership.members)
   }
 
   get isNaming(): boolean {
@@ -94,6 +97,8 @@ export class VoterCommands {
     }
     // The rule `peers`: this node may have forgotten the voters. The sender repeats its request.
     if (!isAgain && this.#ports.formerPeers.mayStillArrive(now)) return
+    // The rule `lone`: another node may have selected other voters from a later report.
+    if (isAutomatic && !this.reports.isCurrentAt(from)) return
     const { incarnation, index = 0 } = voters.nominated(epoch, seat, () => {
       const nominee = { epoch, seat, incarnation: this.#ports.timestamp(now), isAgain, isAutomatic }
       return { ...nominee, index: append({ kind: 'nominee', ...nominee }) }
