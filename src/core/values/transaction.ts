@@ -147,7 +147,7 @@ export class Transaction {
   }
 
   #replaceRequests(change: ComputedChange): void {
-    // A plain value has a memo only if its put has raced with a touch, which peers may still be applying.
+    // If the put of a plain value has raced with a touch, peers may still be applying its memo. Touches then renew it.
     const needsMemo = !this.#isPlain || this.#seesRequest
     if (!needsMemo || !this.node.recordsRequests()) {
       this.removeSeenRequest()

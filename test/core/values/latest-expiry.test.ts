@@ -88,6 +88,16 @@ describe('a request for an expiry', () => {
     expect(holdsRequest(a)).toBe(false)
   })
 
+  it('stays a request on a plain text, which a peer may still have a memo for', () => {
+    const [a] = cluster(['a', 'b'] as const)
+    a.change({ kind: 'add', key: 'other', element: '', by: 1 })
+    a.write('k', 'text')
+    for (const ttlMs of [60_000, 60_001]) {
+      a.change(touch(ttlMs))
+      expect((a.replica.store.stored('k')?.expiresAt ?? 1) % 2).toBe(0)
+    }
+  })
+
   it('is not recorded while a member has a version that would not replace the record', () => {
     const [a, b] = cluster(['a', 'b'] as const)
     b.features = FEATURES.filter((feature) => feature !== 'requests')
