@@ -152,8 +152,8 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     rule: 'lone',
     text: 'Two nodes are partitioned, both sides grow, and each chooses voters without the other.',
     file: 'src/core/election/changes/first-voters.ts',
-    find: 'filter(isKnown).length >= 2',
-    replace: 'filter(isKnown).length >= 1',
+    find: 'knownRuns.length >= 3',
+    replace: 'knownRuns.length >= 2',
     scenario: 'first-voters',
   },
   {

@@ -15,10 +15,10 @@ function crash(absent: ReplicaBench, ...others: readonly ReplicaBench[]): void {
 function start(
   name: string,
   peers: readonly ReplicaBench[],
-  log: ReplicaBench['records'] = [],
+
   randomSeed = 7,
 ): ReplicaBench {
-  const node = ReplicaBench.ready(name, { log, wallMs: peers[0]?.wallMs ?? 0, randomSeed })
+  const node = ReplicaBench.ready(name, { wallMs: peers[0]?.wallMs ?? 0, randomSeed })
   for (const peer of peers) linkAll(node, peer)
   runHeartbeats(6, node, ...peers)
   return node
@@ -44,12 +44,12 @@ it('selects voters for a call at the new node, which has never met the crashed o
   expect(votersAfterCall(d, a, b)).toHaveLength(3)
 })
 
-it('selects voters after another member has restarted', () => {
+it('selects none after another member has restarted, since it may have lost the voters with its disk', () => {
   const [a, b, c] = cluster(['a', 'b', 'c'] as const)
   crash(c, a, b)
   a.unlink(b)
-  const restarted = start('b', [a], b.records)
-  expect(votersAfterCall(restarted, a)).toHaveLength(3)
+  const restarted = start('b', [a])
+  expect(votersAfterCall(a, restarted)).toEqual([])
 })
 
 it('selects none if the absent member knew only one other, since its side may have grown too', () => {
@@ -79,7 +79,7 @@ function splitWhileSelecting(): Readonly<Record<'a' | 'b' | 'c', ReplicaBench>> 
   runHeartbeats(25, a)
   runHeartbeats(25, b, c)
   const a1 = start('a1', [a])
-  const a2 = start('a2', [a, a1], [], 8)
+  const a2 = start('a2', [a, a1], 8)
   runHeartbeats(12, b, c)
   c.agree('k')
   while (!c.replica.election.isNaming) deliverOnce(b, c)

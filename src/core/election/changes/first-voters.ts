@@ -7,7 +7,7 @@
 
 import type { Refusal } from '../../errors.ts'
 import { isPresent, type Member } from '../../membership/member-table.ts'
-import { birthOf, nameOf, type OriginId } from '../../model/origin.ts'
+import { nameOf } from '../../model/origin.ts'
 import type { MembersAnswer } from '../../protocol/agreement-message.ts'
 import type { NamingInput, Now } from '../../protocol/step.ts'
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../base/election-ports.ts'
@@ -29,6 +29,13 @@ const AFTER_RESTORE = 'a lease from before the restore may still be held'
 const ABORTED: Refusal = { code: 'ERR_ABORTED', reason: 'the caller aborted the call' }
 const CLOSED: Refusal = { code: 'ERR_CLOSED', reason: 'the node is not running' }
 
+/** A member's answer to the question which members it knows. */
+interface Report {
+  /** Sorted, and joined by spaces. */
+  readonly members: string
+  readonly isUnnominated: boolean
+}
+
 export class FirstVoters {
   readonly #ports: FirstVotersPorts
   /** Command id → its deadline, monotonic ms. The host limits their number. */
@@ -42,7 +49,7 @@ export class FirstVoters {
   #blockedMs = 0
   #attempt = 0
   /** Each member answers with the members that it knows. Answers get stale, so each attempt has a new round. */
-  #round: Round<MembersAnswer> | undefined
+  #round: Round<Report> | undefined
 
   constructor(ports: FirstVotersPorts) {
     this.#ports = ports
@@ -136,20 +143,19 @@ export class FirstVoters {
     if (!election.hasVoters && this.#mustAskFor(to)) this.ask(now)
   }
 
-  /** Only a node that has met an absent member can excuse it, so it selects the voters on behalf of younger nodes. */
-  #mustAskFor(name: string): boolean {
-    const { members } = this.#ports.node.membership
-    const asker = members.get(name)
-    const isYoungerThan = ({ heartbeat }: Member): boolean =>
-      asker !== undefined && birthOf(asker.heartbeat.origin) > heartbeat.closedTime
-    const absent = [...members.values()].filter(({ status }) => !isPresent(status))
-    return absent.some((member) => this.#hasMet(member) && isYoungerThan(member))
+  /** A node that has joined since cannot excuse an absent member, so the first of the older members selects for it. */
+  #mustAskFor(asker: string): boolean {
+    const { membership, run } = this.#ports.node
+    const [absent, ...more] = [...membership.members.values()].filter(({ status }) => !isPresent(status))
+    if (absent === undefined || more.length > 0) return false
+    const older = absent.knownRuns.filter((one) => one !== absent.heartbeat.origin).sort()
+    return older[0] === run.origin && !older.map(nameOf).includes(asker)
   }
 
-  answered(from: string, answer: MembersAnswer, now: Now): void {
+  answered(from: string, { kind, attempt, names }: MembersAnswer, now: Now): void {
     const { election } = this.#ports
-    if (answer.attempt !== this.#attempt || election.hasVoters) return
-    this.#round?.answered(from, answer)
+    if (attempt !== this.#attempt || election.hasVoters) return
+    this.#round?.answered(from, { members: names.join(' '), isUnnominated: kind === 'unnominated' })
     const chosen = chooseFirstVoters(this.#members, this.#ports.isVolatile)
     if (!this.#haveEnoughAnswered(chosen) || this.#obstacle(now) !== undefined) return
     const absent = this.#missing.filter((name) => chosen.includes(name))
@@ -197,23 +203,14 @@ export class FirstVoters {
   }
 
   /** The rule `lone`. A version without `reconfigure` does not mark its nominations as automatic. */
-  #cannotSelectAlone(member: Member): boolean {
-    const answers = [...(this.#round?.answers.values() ?? [])]
-    const isNobodyNominated = answers.every(({ kind }) => kind === 'unnominated')
-    return (
-      isNobodyNominated && this.#ports.featureSupport.has(member.name, 'reconfigure') && this.#knowsTwoOthers(member)
-    )
-  }
-
-  /** The side of this member would then miss two of its members, and so could not excuse them. */
-  #knowsTwoOthers({ heartbeat, knownRuns }: Member): boolean {
-    const { node, isVolatile } = this.#ports
-    const knownNames = knownRuns.map(nameOf)
-    // That side may have forgotten a node without a disk when it restarted.
-    const isKnown = (run: OriginId): boolean =>
-      isVolatile(nameOf(run)) ? knownRuns.includes(run) : knownNames.includes(nameOf(run))
-    const others = node.membership.members.runs(node.run.origin).filter((run) => run !== heartbeat.origin)
-    return others.filter(isKnown).length >= 2
+  #cannotSelectAlone({ name, knownRuns }: Member): boolean {
+    const { node, featureSupport } = this.#ports
+    const runs = new Set(node.membership.members.runs(node.run.origin))
+    // A node that has restarted may have lost a list of voters with its disk.
+    const hasOnlyGrown = knownRuns.every((run) => runs.has(run))
+    const knowsTwoOthers = knownRuns.length >= 3
+    const isNobodyNominated = [...(this.#round?.answers.values() ?? [])].every(({ isUnnominated }) => isUnnominated)
+    return hasOnlyGrown && knowsTwoOthers && isNobodyNominated && featureSupport.has(name, 'reconfigure')
   }
 
   /** Why this node takes no part in choosing voters now. */
@@ -287,6 +284,6 @@ export class FirstVoters {
   get #missing(): readonly string[] {
     const members = this.#members
     const known = members.join(' ')
-    return members.filter((name) => this.#round?.answers.get(name)?.names.join(' ') !== known)
+    return members.filter((name) => this.#round?.answers.get(name)?.members !== known)
   }
 }
