@@ -47,9 +47,12 @@ const keysOf = (comparison: Awaited<ReturnType<typeof compareBySketch>>) =>
 describe('a comparison by sketches', () => {
   it('takes one read and about 3 kB for two equal nodes', async () => {
     const { compare, settles, traffic } = twoNodes(many(0, 3_000))
+    // The first comparison also connects, and the hellos grow with each feature.
+    await compare()
+    const formerBytes = traffic()
     expect(await compare()).toEqual([])
     expect(settles).toEqual([])
-    expect(traffic()).toBeLessThan(3_100)
+    expect(traffic() - formerBytes).toBeLessThan(3_000)
   })
 
   it('finds all differences in order, and which node is newer', async () => {
