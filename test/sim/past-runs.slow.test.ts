@@ -5,6 +5,7 @@
 
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
+import { scenarioPlan } from '../../sim/scenarios/index.ts'
 
 /** The fields that the shrinker leaves in most plans. */
 const USUAL = {
@@ -598,4 +599,8 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
 
 it.each(Object.entries(RUNS))('%s', (_, plan) => {
   expect(runPlan({ ...USUAL, ...plan }).violation?.message).toBeUndefined()
+})
+
+it('I30: the marker of an expired value may outlast its removals by two visits of the upkeep', () => {
+  expect(runPlan(scenarioPlan('expiring-values', 810_000_519)).violation?.message).toBeUndefined()
 })

@@ -14,8 +14,11 @@ import { SIM_EPOCH_MS } from '../../time/world.ts'
 
 /** How long the upkeep may need to remove all that a value's markers hide, after convergence and its last change. */
 const SWEPT_MS = 13_000
-/** How long a marker may remain after those removals are collected: until the upkeep next visits the value. */
-const VISITED_MS = 3_000
+/**
+ * How long a marker may remain after those removals are collected. The upkeep visits the value about every 3 s. It
+ * notices the removals only at the next visit, and so may need two more visits afterwards.
+ */
+const VISITED_MS = 6_000
 /** A value may still expire while its delete marker waits, and then needs another sweep, ms. */
 const AWAITED_MS_MAX = 3 * SWEPT_MS
 
