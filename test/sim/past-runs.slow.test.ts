@@ -601,6 +601,9 @@ it.each(Object.entries(RUNS))('%s', (_, plan) => {
   expect(runPlan({ ...USUAL, ...plan }).violation?.message).toBeUndefined()
 })
 
-it('I30: the marker of an expired value may outlast its removals by two visits of the upkeep', () => {
-  expect(runPlan(scenarioPlan('expiring-values', 810_000_519)).violation?.message).toBeUndefined()
+it.each([
+  ['the marker of an expired value may outlast its removals by two visits of the upkeep', 810_000_519],
+  ['a reset may expire during a partition, while the other side continues the count', 810_000_844],
+])('I30: %s', (_, seed) => {
+  expect(runPlan(scenarioPlan('expiring-values', seed)).violation?.message).toBeUndefined()
 })

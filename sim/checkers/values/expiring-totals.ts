@@ -113,16 +113,28 @@ export class ExpiringTotals {
 
   /**
    * A reset does not cover an addition that has expired at its node, and another node may extend that expiry. So it is
-   * certain only if the nodes had finished all earlier changes of the expiry.
+   * certain only if the nodes had finished all earlier changes of the expiry. It may also expire before the shard.
    */
   #wasReset(addition: MadeOperation): boolean {
     const isCertain = (reset: MadeOperation): boolean => {
       const rivals = this.#setters.filter((call) => call !== reset && !knows(call, reset))
       const isFinished = (call: MadeOperation): boolean =>
         knows(reset, call) && this.#agreement.isSpreadBefore(call, reset)
-      return this.#view.covers(reset.version) && isFinished(addition) && rivals.every(isFinished)
+      const isKept = !this.#setters.some((ask) => knows(ask, reset) && this.#outlives(addition, ask))
+      return this.#view.covers(reset.version) && isFinished(addition) && rivals.every(isFinished) && isKept
     }
     return this.#scene.valueLedger.resetsOf(this.#key, addition.element).some(isCertain)
+  }
+
+  /** Whether the shard of an addition was rewritten without an expiry that passed before the nodes had agreed on it. */
+  #outlives(addition: MadeOperation, ask: MadeOperation): boolean {
+    const run = lettersOf(addition.version.origin)
+    const rewrites = (call: MadeOperation): boolean =>
+      call.element === addition.element &&
+      lettersOf(call.version.origin) === run &&
+      !knows(ask, call) &&
+      !knows(call, ask)
+    return this.#hasPassed(ask) && !this.#agreedMs.has(ask) && this.#calls.some(rewrites)
   }
 
   #hasPassed(call: MadeOperation): boolean {
