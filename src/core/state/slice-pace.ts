@@ -6,6 +6,8 @@ import type { Store } from '../store/store.ts'
 const SLICE_FACTOR_MAX = 32
 
 export class SlicePace {
+  /** The size of a slice at the highest write rates. */
+  readonly longest: number
   readonly #store: Store
   readonly #usual: number
   #writesBefore = 0
@@ -14,12 +16,13 @@ export class SlicePace {
   constructor(store: Store, usual: number) {
     this.#store = store
     this.#usual = usual
+    this.longest = SLICE_FACTOR_MAX * usual
   }
 
   /** The size of the next slice: twice the number of writes since `restart`, within the limits. */
   get entriesMax(): number {
     const written = this.#store.writes - this.#writesBefore
-    return Math.min(Math.max(this.#usual, 2 * written), SLICE_FACTOR_MAX * this.#usual)
+    return Math.min(Math.max(this.#usual, 2 * written), this.longest)
   }
 
   /** Call it after each slice, and when the job begins. */

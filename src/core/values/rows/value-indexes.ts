@@ -8,7 +8,7 @@
 import { invariant } from '../../errors.ts'
 import { isCacheKey } from '../../model/cache-keys.ts'
 import type { Entry } from '../../model/entry.ts'
-import { hiddenPrefixOf, isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
+import { hiddenPrefixOf, isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import { isDeleted } from '../markers.ts'
@@ -32,7 +32,7 @@ export interface ArrivedShard {
 
 export class ValueIndexes {
   readonly families: Families
-  /** `Upkeep` drains these shards after the pull or push that delivered them, or once the node may write again. */
+  /** `Upkeep` drains these shards in the step that completes their value, or once the node may write again. */
   readonly arrived: Map<string, ArrivedShard> = new Map()
   /** The memory used by living entries that markers hide. Read-only for other classes. */
   hiddenBytes = 0
@@ -135,11 +135,13 @@ export class ValueIndexes {
     return own
   }
 
-  /** Removes up to `max` shards from `arrived`, and returns them. */
-  takeArrived(max: number): readonly ArrivedShard[] {
+  /** Looks at the first `max` shards of `arrived`. Removes and returns those whose values are due. */
+  takeArrived(max: number, isDue: (valueKey: string) => boolean = () => true): readonly ArrivedShard[] {
     const taken: ArrivedShard[] = []
+    let left = max
     for (const shard of this.arrived.values()) {
-      if (taken.length >= max) break
+      if (left-- === 0) break
+      if (!isDue(ownerOf(shard.key))) continue
       this.arrived.delete(shard.key)
       taken.push(shard)
     }

@@ -125,7 +125,7 @@ export class Upkeep implements RowObserver {
 
   /** Does the work that belongs to a step with this input. Returns whether background work should follow. */
   step(input: Input['kind'], now: Now): boolean {
-    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.takeArrived(this.#pace.entriesMax), now)
+    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.takeArrived(this.#pace.longest), now)
     if (input === 'tick') this.#tick(now)
     if (input === 'backgroundWork' && this.#isBusy) this.#runSlices(now)
     const hasChanges = this.#families.changedRows.size > 0
@@ -133,10 +133,22 @@ export class Upkeep implements RowObserver {
     return input === 'tick' ? this.#isBusy : this.#isInRound || (hasChanges && this.#isBehind)
   }
 
-  /** Recounts these values before a read. Their entries are merged, although the store is still merging others. */
-  recountAhead(keys: readonly string[], now: Now): void {
-    const shards = keys.flatMap((key) => this.#ports.values.indexes.takeArrivedOf(key))
+  /**
+   * While the store merges an exchange, recounts the values that are already complete, before watchers see them.
+   * `readKeys` are complete values that a read is waiting for, so no limit applies to them.
+   */
+  recountAhead(readKeys: readonly string[], now: Now): void {
+    const { state, values } = this.#ports
+    const isComplete = (key: string): boolean => state.store.committed?.affects(key) !== true
+    const shards = readKeys
+      .flatMap((key) => values.indexes.takeArrivedOf(key))
+      .concat(values.indexes.takeArrived(this.#pace.longest, isComplete))
     if (shards.length > 0) this.#recount(() => shards, now)
+  }
+
+  /** Keeps the writes so far from enlarging the next slice. The size of an exchange says nothing about the write rate. */
+  restartPace(): void {
+    this.#pace.restart()
   }
 
   get #hasRecounts(): boolean {

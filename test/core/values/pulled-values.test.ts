@@ -1,0 +1,55 @@
+/** The upkeep of merged values while a node merges a pull in slices, and right after it. */
+
+import { expect, it } from 'vitest'
+import type { Change } from '../../../src/core/model/write-request.ts'
+import { contentOf } from '../../../src/core/values/counter.ts'
+import { cluster, isolate } from '../clusters.ts'
+import { deliverSent, linkAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+
+const SLICE = 10
+const replica = { smallValueEntriesMax: 0, sliceEntriesMax: SLICE }
+
+const add = (by: number): Change => ({ kind: 'add', key: 'hits', element: 'fa', by })
+const many = (count: number, change: (at: number) => Change): Change[] =>
+  Array.from({ length: count }, (_, at) => change(at))
+
+/** Returns when `node` has merged the first slice. */
+function beginPull(node: ReplicaBench, source: ReplicaBench): void {
+  source.sync()
+  source.sent = []
+  linkAll(node, source)
+  for (const one of [node, source]) one.advance(1_200)
+  while (!node.replica.store.isApplying) {
+    source.runBackgroundWork()
+    expect(deliverSent(node, source), 'the pull continues').toBe(true)
+  }
+}
+
+it('resets a deleted count in the slice that merges its next shard, so that no watcher sees it again', () => {
+  const [a, b] = cluster(['a', 'b'] as const, { replica })
+  b.writeAll([add(100)])
+  runHeartbeats(2, a, b)
+  isolate(a, b)
+  a.writeAll([{ kind: 'delete', key: 'hits' }])
+  b.writeAll([add(1)])
+  b.writeAll(many(5 * SLICE, (at) => ({ kind: 'put', key: `other/${at}`, value: Buffer.from('v') })))
+  beginPull(a, b)
+  expect(contentOf(a.value('hits').element('fa'))).toBe(1)
+})
+
+it('checks the elements of a large pull in slices of the usual size', () => {
+  const [a, b] = cluster(['a', 'b'] as const, { replica })
+  isolate(a, b)
+  b.writeAll(many(1_000, (at) => ({ kind: 'putElement', key: 'map', element: `f${at}`, value: Buffer.from('1') })))
+  beginPull(a, b)
+  const { store, values } = a.replica
+  const { changedRows } = values.families
+  let mostChecked = 0
+  while (store.isApplying || changedRows.size > 0) {
+    const formerCount = changedRows.size
+    a.step({ kind: 'backgroundWork' })
+    mostChecked = Math.max(mostChecked, formerCount - changedRows.size)
+  }
+  expect(mostChecked).toBeGreaterThan(0)
+  expect(mostChecked).toBeLessThanOrEqual(2 * SLICE)
+})
