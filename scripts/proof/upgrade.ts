@@ -66,8 +66,10 @@ async function upgradeFrom(release: Release, say: Say, scope: Scope, phaseMs: nu
 
   await runPhase(0)
   await Promise.all([upgradeNode(0), run(released.main, ['backup', last, backup])])
-  // Now the first node runs this version, and the last one the release.
-  await Promise.all([runPhase(1), runVerbs(released, first), runVerbs(CURRENT, last)])
+  // Now the first node runs this version, and the last one the release. By default `doctor` reads the node's log, but a
+  // release may refuse the records of a later version.
+  const otherFolder = `--data-dir ${join(cluster.folder, 'unused')}`
+  await Promise.all([runPhase(1), runVerbs(released, first, otherFolder), runVerbs(CURRENT, last)])
   for (let at = 1; at < NODES; at++) {
     await upgradeNode(at)
     await runPhase(at + 1)
@@ -97,10 +99,10 @@ async function judgePlainKeys(say: Say, cluster: ServedCluster, loads: readonly 
 }
 
 /** Runs common verbs with the command of one version. */
-function runVerbs({ name, main }: Build, url: string): Promise<void> {
+function runVerbs({ name, main }: Build, url: string, doctorFlags = ''): Promise<void> {
   const key = `command/${name}`
   const ofKey = [`put ${key} text --ack majority`, `get ${key}`, `ls ${key} --values`, `export ${key}`]
-  const ofCluster = ['status --all', 'members', 'sync', 'conflicts', 'doctor']
+  const ofCluster = ['status --all', 'members', 'sync', 'conflicts', `doctor ${doctorFlags}`]
   return run(main, ['repl', '--url', url], [...ofKey, ...ofCluster, `del ${key}`])
 }
 
