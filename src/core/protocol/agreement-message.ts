@@ -69,7 +69,7 @@ interface Members<Kind> {
   readonly names: readonly string[]
 }
 
-/** `unnominated` also says that the sender has accepted no nomination, and keeps the rule `lone`. */
+/** `unnominated` also says that the sender keeps the rule `lone`, and has no objection to it. */
 export type MembersAnswer = Members<'members'> | Members<'unnominated'>
 
 export type AgreementMessage = Ask | Grant | Denial | Confirm | Confirmed | Release | MembersQuery | MembersAnswer

@@ -12,12 +12,7 @@ function crash(absent: ReplicaBench, ...others: readonly ReplicaBench[]): void {
   runHeartbeats(25, ...others)
 }
 
-function start(
-  name: string,
-  peers: readonly ReplicaBench[],
-
-  randomSeed = 7,
-): ReplicaBench {
+function start(name: string, peers: readonly ReplicaBench[], randomSeed = 7): ReplicaBench {
   const node = ReplicaBench.ready(name, { wallMs: peers[0]?.wallMs ?? 0, randomSeed })
   for (const peer of peers) linkAll(node, peer)
   runHeartbeats(6, node, ...peers)
@@ -50,6 +45,23 @@ it('selects none after another member has restarted, since it may have lost the 
   a.unlink(b)
   const restarted = start('b', [a])
   expect(votersAfterCall(a, restarted)).toEqual([])
+})
+
+it('selects none after a node that had joined has lost its disk, although only one member ever saw it', () => {
+  const [m, x, y] = cluster(['m', 'x', 'y'] as const)
+  crash(x, m, y)
+  runHeartbeats(25, x)
+  const joined = start('a', [m, y])
+  runHeartbeats(6, x)
+  m.agree('k')
+  while (!m.replica.election.isNaming) deliverOnce(m, joined, y)
+  isolate(y, m, joined)
+  run(1_000, m, joined)
+  expect(m.replica.election.hasVoters).toBe(true)
+  linkAll(x, y)
+  const restarted = start('a', [x, y], 9)
+  runHeartbeats(25, x, y, restarted)
+  expect(votersAfterCall(x, y, restarted)).toEqual([])
 })
 
 it('selects none if the absent member knew only one other, since its side may have grown too', () => {

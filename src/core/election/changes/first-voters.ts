@@ -1,8 +1,10 @@
 /**
  * Decides when a cluster without voters gets its first ones. They come from the option `voters` or a pending
- * `setVoters`, or are selected automatically at the first agreed call or on request. Invariant: two nodes never select
- * different voters. The selection is a function of the membership, and a node makes it only after the members have
- * reported the same membership. A node that is already naming voters does not report.
+ * `setVoters`, or are selected automatically at the first agreed call or on request. Invariant: two automatic
+ * selections of different voters never both complete; `../README.md` lists the exceptions. The selection is a function
+ * of the membership. A node makes it only after every member has reported the same membership, or is excused by the
+ * rule `absent` or `lone`. A node that is naming voters does not report, and a nominee refuses a selection that was made
+ * before its membership changed.
  */
 
 import type { Refusal } from '../../errors.ts'
@@ -137,10 +139,16 @@ export class FirstVoters {
     // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
     if (!election.hasVoters && this.#obstacle(now) !== undefined) return
     const readsUnnominated = to === node.options.name || featureSupport.has(to, 'unnominated')
-    const kind = readsUnnominated && !election.wasNominated ? 'unnominated' : 'members'
+    const kind = readsUnnominated && !this.#suspectsNomination ? 'unnominated' : 'members'
     election.noteReport(to)
     this.#ports.send(to, { kind, attempt, names: this.#members })
     if (!election.hasVoters && this.#mustAskFor(to)) this.ask(now)
+  }
+
+  /** Whether this node was nominated, or a run may have ended with a nomination that only an absent member knows of. */
+  get #suspectsNomination(): boolean {
+    const { election, node } = this.#ports
+    return election.wasNominated || [...node.membership.members.values()].some(({ hasMissedRunEnd }) => hasMissedRunEnd)
   }
 
   /** A node that has joined since cannot excuse an absent member, so the first of the older members selects for it. */
@@ -205,12 +213,13 @@ export class FirstVoters {
   /** The rule `lone`. A version without `reconfigure` does not mark its nominations as automatic. */
   #cannotSelectAlone({ name, knownRuns }: Member): boolean {
     const { node, featureSupport } = this.#ports
-    const runs = new Set(node.membership.members.runs(node.run.origin))
-    // A node that has restarted may have lost a list of voters with its disk.
-    const hasOnlyGrown = knownRuns.every((run) => runs.has(run))
+    // A member with another view may not have noticed a restart yet.
+    const others = [...node.membership.members.values()].filter((member) => member.name !== name)
+    const haveSameView = others.every((member) => this.#hasSameView(member))
+    // The runs include that of the member itself.
     const knowsTwoOthers = knownRuns.length >= 3
     const isNobodyNominated = [...(this.#round?.answers.values() ?? [])].every(({ isUnnominated }) => isUnnominated)
-    return hasOnlyGrown && knowsTwoOthers && isNobodyNominated && featureSupport.has(name, 'reconfigure')
+    return haveSameView && knowsTwoOthers && isNobodyNominated && featureSupport.has(name, 'reconfigure')
   }
 
   /** Why this node takes no part in choosing voters now. */
