@@ -94,7 +94,8 @@ export class StagedEntries {
 
   /** Whether the value at this key has entries or removals left to merge. */
   affects(key: string): boolean {
-    return this.hiddenCountOf(key) > 0 || this.borrow(key) !== undefined || this.removals.get(key) !== undefined
+    const hasHiddenKeys = this.#families.hasRowsOf(key) || this.removals.families.hasRowsOf(key)
+    return hasHiddenKeys || this.borrow(key) !== undefined || this.removals.get(key) !== undefined
   }
 
   /** Whether the remaining entries of the values at these keys are small enough to be merged in one step. */

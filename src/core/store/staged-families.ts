@@ -51,6 +51,16 @@ export class StagedFamilies {
     return head < 0 ? 0 : this.#lengths.get(head)
   }
 
+  /** Whether the table still has an entry of the value. The latest rows are merged last, so this is rarely a long search. */
+  hasRowsOf(owner: string): boolean {
+    let row = this.#heads.rowAt(this.#hashOf(owner), 0)
+    for (let left = row < 0 ? 0 : this.#lengths.get(row); left > 0; left--) {
+      if (this.#records.isUsed(row)) return true
+      row = this.#previousRows.get(row)
+    }
+    return false
+  }
+
   /** The size of the value's entries that are still in the table. The count stops once it exceeds `bytesMax`. */
   bytesOf(owner: string, bytesMax: number): number {
     let row = this.#heads.rowAt(this.#hashOf(owner), 0)

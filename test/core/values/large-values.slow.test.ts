@@ -413,7 +413,10 @@ it('queues one recount per shard while the clock is wrong, and applies it afterw
     b.writeAll([add('x')])
     deliverAll(a, b, c)
   }
-  expect(a.replica.values.indexes.arrived.size).toBe(1)
+  const { arrived } = a.replica.values.indexes
+  const queued = arrived.takeOf(key)
+  expect(queued).toHaveLength(1)
+  for (const shard of queued) arrived.add(shard, true)
   a.wallMs += 3_600_000
   runHeartbeats(5, a, b, c)
   expect(contentOf(b.replica.values.at(key).element('zx'))).toBe(21)

@@ -9,7 +9,9 @@ import { deliverSent, linkAll, type ReplicaBench, runHeartbeats } from '../repli
 const SLICE = 10
 const replica = { smallValueEntriesMax: 0, sliceEntriesMax: SLICE }
 
-const add = (by: number): Change => ({ kind: 'add', key: 'hits', element: 'fa', by })
+const DELETE: Change = { kind: 'delete', key: 'hits' }
+const add = (by: number, element = 'fa'): Change => ({ kind: 'add', key: 'hits', element, by })
+const putOther = (at: number): Change => ({ kind: 'put', key: `other/${at}`, value: Buffer.from('v') })
 const many = (count: number, change: (at: number) => Change): Change[] =>
   Array.from({ length: count }, (_, at) => change(at))
 
@@ -25,16 +27,30 @@ function beginPull(node: ReplicaBench, source: ReplicaBench): void {
   }
 }
 
-it('resets a deleted count in the slice that merges its next shard, so that no watcher sees it again', () => {
+it('resets a deleted count in the slice that merges its next shard', () => {
   const [a, b] = cluster(['a', 'b'] as const, { replica })
   b.writeAll([add(100)])
   runHeartbeats(2, a, b)
   isolate(a, b)
-  a.writeAll([{ kind: 'delete', key: 'hits' }])
+  a.writeAll([DELETE])
   b.writeAll([add(1)])
-  b.writeAll(many(5 * SLICE, (at) => ({ kind: 'put', key: `other/${at}`, value: Buffer.from('v') })))
+  b.writeAll(many(5 * SLICE, putOther))
   beginPull(a, b)
   expect(contentOf(a.value('hits').element('fa'))).toBe(1)
+})
+
+it('resets the deleted counts of a value that takes several slices in the last of them', () => {
+  const [a, b] = cluster(['a', 'b'] as const, { replica: { sliceEntriesMax: 100 } })
+  b.writeAll(many(600, (at) => add(100, `f${at}`)))
+  runHeartbeats(2, a, b)
+  isolate(a, b)
+  a.writeAll([DELETE])
+  b.writeAll(many(600, (at) => add(1, `f${at}`)))
+  b.writeAll(many(500, putOther))
+  beginPull(a, b)
+  while (a.replica.store.committed?.affects('hits')) a.step({ kind: 'backgroundWork' })
+  expect(a.replica.store.isApplying).toBe(true)
+  expect(['f0', 'f599'].map((field) => contentOf(a.value('hits').element(field)))).toEqual([1, 1])
 })
 
 it('checks the elements of a large pull in slices of the usual size', () => {

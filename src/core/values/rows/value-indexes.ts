@@ -7,12 +7,12 @@
 
 import { invariant } from '../../errors.ts'
 import { isCacheKey } from '../../model/cache-keys.ts'
-import type { Entry } from '../../model/entry.ts'
-import { hiddenPrefixOf, isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
+import { isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
 import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import { isDeleted } from '../markers.ts'
 import type { Value } from '../value.ts'
+import { ArrivedShards } from './arrived-shards.ts'
 import { Families, type FamilyChange, type IndexedFamily } from './families.ts'
 import { ListedValue } from './listed-value.ts'
 import { type IndexSources, ValueIndex } from './value-index.ts'
@@ -24,16 +24,10 @@ const SLICE_ROWS = 2_000
  */
 const CACHED_MAX = 2_000
 
-/** A shard that has arrived for a value with a delete marker, and the entry that it has replaced. */
-export interface ArrivedShard {
-  readonly key: string
-  readonly former: Entry | undefined
-}
-
 export class ValueIndexes {
   readonly families: Families
   /** `Upkeep` drains these shards in the step that completes their value, or once the node may write again. */
-  readonly arrived: Map<string, ArrivedShard> = new Map()
+  readonly arrived: ArrivedShards = new ArrivedShards()
   /** The memory used by living entries that markers hide. Read-only for other classes. */
   hiddenBytes = 0
   /** The part of `hiddenBytes` that belongs to cache keys. */
@@ -125,29 +119,6 @@ export class ValueIndexes {
     return keys
   }
 
-  /** Removes the shards of one value from `arrived`, and returns them. */
-  takeArrivedOf(key: string): readonly ArrivedShard[] {
-    const hasMarkers = (this.families.indexedOf(key)?.markers.length ?? 0) > 0
-    if (!hasMarkers) return []
-    const prefix = hiddenPrefixOf(key)
-    const own = [...this.arrived.values()].filter((shard) => shard.key.startsWith(prefix))
-    for (const shard of own) this.arrived.delete(shard.key)
-    return own
-  }
-
-  /** Looks at the first `max` shards of `arrived`. Removes and returns those whose values are due. */
-  takeArrived(max: number, isDue: (valueKey: string) => boolean = () => true): readonly ArrivedShard[] {
-    const taken: ArrivedShard[] = []
-    let left = max
-    for (const shard of this.arrived.values()) {
-      if (left-- === 0) break
-      if (!isDue(ownerOf(shard.key))) continue
-      this.arrived.delete(shard.key)
-      taken.push(shard)
-    }
-    return taken
-  }
-
   /** Applies the store's recent changes to the indexes. */
   update(nowMs: number): void {
     if (!this.#hasBegun) this.#createLargeIndexes(nowMs)
@@ -194,9 +165,8 @@ export class ValueIndexes {
     index.update(row, key, isRenewed ? 'renewed' : 'changed')
     const mayRecount = index.markers.deleted.size > 0 && isShardKey(key)
     if (!mayRecount) return
-    // A recount needs only the latest hidden state of a shard, however often the shard changes meanwhile.
     const wasHidden = former?.kind === 'live' && isDeleted(index.markers, former)
-    if (wasHidden || !this.arrived.has(key)) this.arrived.set(key, { key, former })
+    this.arrived.add({ key, former }, wasHidden)
   }
 
   /** Returns the index of a family, replacing it if it is outdated, or `undefined` if the family needs none yet. */

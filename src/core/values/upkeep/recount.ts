@@ -11,7 +11,7 @@ import { type Counter, readCounter } from '../counter.ts'
 import type { Dot } from '../counter-shard.ts'
 import { isDeleted } from '../markers.ts'
 import { resetUpTo } from '../removals.ts'
-import type { ArrivedShard } from '../rows/value-indexes.ts'
+import type { ArrivedShard } from '../rows/arrived-shards.ts'
 import type { Transaction } from '../transaction.ts'
 
 export function resetDeletedCount(value: Transaction, { key, former }: ArrivedShard, store: Store): void {

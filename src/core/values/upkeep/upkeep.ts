@@ -26,8 +26,8 @@ import { endsAsWhole } from '../expiry.ts'
 import { writesFor } from '../lifecycle.ts'
 import type { MergedValues } from '../merged-values.ts'
 import { isEmpty, leaveEmptyShard } from '../removals.ts'
+import type { ArrivedShard } from '../rows/arrived-shards.ts'
 import { type Families, type IndexedFamily, NO_ROW } from '../rows/families.ts'
-import type { ArrivedShard } from '../rows/value-indexes.ts'
 import { Transaction, type Writer } from '../transaction.ts'
 import type { Value } from '../value.ts'
 import { compact, mayCompact } from './compaction.ts'
@@ -125,7 +125,7 @@ export class Upkeep implements RowObserver {
 
   /** Does the work that belongs to a step with this input. Returns whether background work should follow. */
   step(input: Input['kind'], now: Now): boolean {
-    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.takeArrived(this.#pace.longest), now)
+    if (this.#hasRecounts) this.#recount(() => this.#ports.values.indexes.arrived.take(this.#pace.longest), now)
     if (input === 'tick') this.#tick(now)
     if (input === 'backgroundWork' && this.#isBusy) this.#runSlices(now)
     const hasChanges = this.#families.changedRows.size > 0
@@ -141,8 +141,8 @@ export class Upkeep implements RowObserver {
     const { state, values } = this.#ports
     const isComplete = (key: string): boolean => state.store.committed?.affects(key) !== true
     const shards = readKeys
-      .flatMap((key) => values.indexes.takeArrivedOf(key))
-      .concat(values.indexes.takeArrived(this.#pace.longest, isComplete))
+      .flatMap((key) => values.indexes.arrived.takeOf(key))
+      .concat(values.indexes.arrived.take(this.#pace.longest, isComplete))
     if (shards.length > 0) this.#recount(() => shards, now)
   }
 
@@ -152,7 +152,7 @@ export class Upkeep implements RowObserver {
   }
 
   get #hasRecounts(): boolean {
-    return this.#ports.values.indexes.arrived.size > 0
+    return !this.#ports.values.indexes.arrived.isEmpty
   }
 
   get #isInRound(): boolean {
