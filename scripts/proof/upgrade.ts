@@ -8,6 +8,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
+import { quoteWord } from '../../src/cli/terminal/shell-words.ts'
 import { freePorts } from '../support/free-ports.ts'
 import type { Say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'
@@ -68,7 +69,7 @@ async function upgradeFrom(release: Release, say: Say, scope: Scope, phaseMs: nu
   await Promise.all([upgradeNode(0), run(released.main, ['backup', last, backup])])
   // Now the first node runs this version, and the last one the release. By default `doctor` reads the node's log, but a
   // release may refuse the records of a later version.
-  const otherFolder = `--data-dir ${join(cluster.folder, 'unused')}`
+  const otherFolder = `--data-dir ${quoteWord(join(cluster.folder, 'unused'))}`
   await Promise.all([runPhase(1), runVerbs(released, first, otherFolder), runVerbs(CURRENT, last)])
   for (let at = 1; at < NODES; at++) {
     await upgradeNode(at)
