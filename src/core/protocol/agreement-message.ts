@@ -1,6 +1,7 @@
 /** Messages about agreed calls, between coordinators and voters. `../agreement/README.md` has the rules. Times are HLC. */
 
 import type { Version } from '../model/entry.ts'
+import type { OriginId } from '../model/origin.ts'
 import type { Seats } from './election-message.ts'
 
 /** The reply echoes these fields. */
@@ -62,15 +63,22 @@ interface MembersQuery {
   readonly attempt: number
 }
 
-interface Members<Kind> {
-  readonly kind: Kind
+interface Members {
+  readonly kind: 'members'
   readonly attempt: number
   /** Sorted, including the sender. */
   readonly names: readonly string[]
 }
 
-/** `unnominated` also says that the sender keeps the rule `lone`, and has no objection to it. */
-export type MembersAnswer = Members<'members'> | Members<'unnominated'>
+/** Sent instead of `members` by a node that lets the rule `lone` excuse a member. */
+interface Unnominated {
+  readonly kind: 'unnominated'
+  readonly attempt: number
+  /** The current runs of the members, sorted, including that of the sender. */
+  readonly runs: readonly OriginId[]
+}
+
+export type MembersAnswer = Members | Unnominated
 
 export type AgreementMessage = Ask | Grant | Denial | Confirm | Confirmed | Release | MembersQuery | MembersAnswer
 

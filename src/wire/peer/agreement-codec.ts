@@ -19,7 +19,6 @@ import {
 
 const NUMBER = integer(0)
 const OF_ATTEMPT = { key: KEY, attempt: NUMBER }
-const MEMBERS = { attempt: NUMBER, names: list(NODE_NAME, MEMBERS_MAX + 1) }
 const VERSION = struct<Version>({ time: TIME, origin: ORIGIN })
 
 export const AGREEMENT_MESSAGE: Field<AgreementMessage> = union<AgreementMessage>('an agreement message', {
@@ -30,6 +29,6 @@ export const AGREEMENT_MESSAGE: Field<AgreementMessage> = union<AgreementMessage
   confirmed: { ...OF_ATTEMPT, incarnation: optional(TIME) },
   release: OF_ATTEMPT,
   membersQuery: { attempt: NUMBER },
-  members: MEMBERS,
-  unnominated: MEMBERS,
+  members: { attempt: NUMBER, names: list(NODE_NAME, MEMBERS_MAX + 1) },
+  unnominated: { attempt: NUMBER, runs: list(ORIGIN, MEMBERS_MAX + 1) },
 })

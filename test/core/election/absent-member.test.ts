@@ -1,7 +1,7 @@
 /** The rule `lone`: a crashed member does not keep a cluster from selecting its first voters. */
 
 import { expect, it } from 'vitest'
-import { cluster, isolate } from '../clusters.ts'
+import { cluster, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
 
@@ -47,21 +47,47 @@ it('selects none after another member has restarted, since it may have lost the 
   expect(votersAfterCall(a, restarted)).toEqual([])
 })
 
-it('selects none after a node that had joined has lost its disk, although only one member ever saw it', () => {
+/** While x was cut off, the node a joined, and m selected voters with it. Then m and a vanished, before y got the list. */
+function loseSelectedNewcomer(): Readonly<Record<'x' | 'y', ReplicaBench>> {
   const [m, x, y] = cluster(['m', 'x', 'y'] as const)
   crash(x, m, y)
-  runHeartbeats(25, x)
-  const joined = start('a', [m, y])
-  runHeartbeats(6, x)
+  const a = start('a', [m, y])
   m.agree('k')
-  while (!m.replica.election.isNaming) deliverOnce(m, joined, y)
-  isolate(y, m, joined)
-  run(1_000, m, joined)
+  while (!m.replica.election.isNaming) deliverOnce(m, a, y)
+  isolate(y, m, a)
+  run(1_000, m, a)
   expect(m.replica.election.hasVoters).toBe(true)
+  runAlone(52, x)
+  runAlone(21, y)
+  return { x, y }
+}
+
+it('selects none after a newcomer has lost its disk, although only one member ever saw it', () => {
+  const { x, y } = loseSelectedNewcomer()
   linkAll(x, y)
   const restarted = start('a', [x, y], 9)
-  runHeartbeats(25, x, y, restarted)
   expect(votersAfterCall(x, y, restarted)).toEqual([])
+})
+
+it('selects none if that member answers before it notices the restart', () => {
+  const { x, y } = loseSelectedNewcomer()
+  const restarted = ReplicaBench.ready('a', { wallMs: x.wallMs, randomSeed: 9 })
+  for (const node of [x, y, restarted]) {
+    runAlone(20, node)
+    // The next heartbeats then fall between the two answers.
+    run(600, node)
+    node.sent = []
+  }
+  linkAll(x, y)
+  linkAll(x, restarted)
+  x.agree('k')
+  const delayed = x.sent.filter(({ to }) => to.includes('a'))
+  deliverAll(x, y)
+  linkAll(y, restarted)
+  run(800, x, y, restarted)
+  x.sent.push(...delayed)
+  run(3_000, x, y, restarted)
+  expect(x.replica.election.hasVoters).toBe(false)
 })
 
 it('selects none if the absent member knew only one other, since its side may have grown too', () => {

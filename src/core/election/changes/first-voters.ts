@@ -1,15 +1,15 @@
 /**
  * Decides when a cluster without voters gets its first ones. They come from the option `voters` or a pending
- * `setVoters`, or are selected automatically at the first agreed call or on request. Invariant: two automatic
- * selections of different voters never both complete; `../README.md` lists the exceptions. The selection is a function
- * of the membership. A node makes it only after every member has reported the same membership, or is excused by the
- * rule `absent` or `lone`. A node that is naming voters does not report, and a nominee refuses a selection that was made
- * before its membership changed.
+ * `setVoters`, or are selected automatically at the first agreed call or on request. Invariant: automatic selections
+ * never create two independent lists, which could grant the same lease; `../README.md` lists the exceptions. The
+ * selection is a function of the membership. A node makes it only after every member has reported the same membership,
+ * or is excused by the rule `absent` or `lone`. A node that is naming voters does not report, and a nominee refuses a
+ * selection that was made before its membership changed.
  */
 
 import type { Refusal } from '../../errors.ts'
 import { isPresent, type Member } from '../../membership/member-table.ts'
-import { nameOf } from '../../model/origin.ts'
+import { nameOf, type OriginId } from '../../model/origin.ts'
 import type { MembersAnswer } from '../../protocol/agreement-message.ts'
 import type { NamingInput, Now } from '../../protocol/step.ts'
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../base/election-ports.ts'
@@ -35,7 +35,8 @@ const CLOSED: Refusal = { code: 'ERR_CLOSED', reason: 'the node is not running' 
 interface Report {
   /** Sorted, and joined by spaces. */
   readonly members: string
-  readonly isUnnominated: boolean
+  /** Their runs in the same form. `undefined` if the member does not let the rule `lone` apply. */
+  readonly runs: string | undefined
 }
 
 export class FirstVoters {
@@ -139,9 +140,10 @@ export class FirstVoters {
     // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
     if (!election.hasVoters && this.#obstacle(now) !== undefined) return
     const readsUnnominated = to === node.options.name || featureSupport.has(to, 'unnominated')
-    const kind = readsUnnominated && !this.#suspectsNomination ? 'unnominated' : 'members'
     election.noteReport(to)
-    this.#ports.send(to, { kind, attempt, names: this.#members })
+    if (readsUnnominated && !this.#suspectsNomination)
+      this.#ports.send(to, { kind: 'unnominated', attempt, runs: this.#runs })
+    else this.#ports.send(to, { kind: 'members', attempt, names: this.#members })
     if (!election.hasVoters && this.#mustAskFor(to)) this.ask(now)
   }
 
@@ -160,10 +162,10 @@ export class FirstVoters {
     return older[0] === run.origin && !older.map(nameOf).includes(asker)
   }
 
-  answered(from: string, { kind, attempt, names }: MembersAnswer, now: Now): void {
+  answered(from: string, answer: MembersAnswer, now: Now): void {
     const { election } = this.#ports
-    if (attempt !== this.#attempt || election.hasVoters) return
-    this.#round?.answered(from, { members: names.join(' '), isUnnominated: kind === 'unnominated' })
+    if (answer.attempt !== this.#attempt || election.hasVoters) return
+    this.#round?.answered(from, reportOf(answer))
     const chosen = chooseFirstVoters(this.#members, this.#ports.isVolatile)
     if (!this.#haveEnoughAnswered(chosen) || this.#obstacle(now) !== undefined) return
     const absent = this.#missing.filter((name) => chosen.includes(name))
@@ -212,14 +214,12 @@ export class FirstVoters {
 
   /** The rule `lone`. A version without `reconfigure` does not mark its nominations as automatic. */
   #cannotSelectAlone({ name, knownRuns }: Member): boolean {
-    const { node, featureSupport } = this.#ports
-    // A member with another view may not have noticed a restart yet.
-    const others = [...node.membership.members.values()].filter((member) => member.name !== name)
-    const haveSameView = others.every((member) => this.#hasSameView(member))
+    // A member that has reported other runs may have answered before it noticed a restart.
+    const ownRuns = this.#runs.join(' ')
+    const doAllAgree = [...(this.#round?.answers.values() ?? [])].every(({ runs }) => runs === ownRuns)
     // The runs include that of the member itself.
     const knowsTwoOthers = knownRuns.length >= 3
-    const isNobodyNominated = [...(this.#round?.answers.values() ?? [])].every(({ isUnnominated }) => isUnnominated)
-    return haveSameView && knowsTwoOthers && isNobodyNominated && featureSupport.has(name, 'reconfigure')
+    return doAllAgree && knowsTwoOthers && this.#ports.featureSupport.has(name, 'reconfigure')
   }
 
   /** Why this node takes no part in choosing voters now. */
@@ -289,10 +289,21 @@ export class FirstVoters {
     return [options.name, ...Array.from(membership.members.values(), ({ name }) => name)].sort()
   }
 
+  /** The current runs of all members including this node, sorted. */
+  get #runs(): readonly OriginId[] {
+    const { membership, run } = this.#ports.node
+    return membership.members.runs(run.origin).sort()
+  }
+
   /** The members that have not reported the same membership as this node has. */
   get #missing(): readonly string[] {
     const members = this.#members
     const known = members.join(' ')
     return members.filter((name) => this.#round?.answers.get(name)?.members !== known)
   }
+}
+
+function reportOf(answer: MembersAnswer): Report {
+  if (answer.kind === 'members') return { members: answer.names.join(' '), runs: undefined }
+  return { members: answer.runs.map(nameOf).sort().join(' '), runs: answer.runs.join(' ') }
 }
