@@ -51,13 +51,14 @@ export class StagedFamilies {
     return head < 0 ? 0 : this.#lengths.get(head)
   }
 
-  /** Whether the table still has an entry of the value. The latest rows are merged last, so this is rarely a long search. */
+  /** Whether the table still has an entry of the value. If not, the list is dropped, so that it is searched only once. */
   hasRowsOf(owner: string): boolean {
     let row = this.#heads.rowAt(this.#hashOf(owner), 0)
     for (let left = row < 0 ? 0 : this.#lengths.get(row); left > 0; left--) {
       if (this.#records.isUsed(row)) return true
       row = this.#previousRows.get(row)
     }
+    this.take(owner, Number.POSITIVE_INFINITY)
     return false
   }
 

@@ -1,4 +1,4 @@
-/** The shards that wait for the rule `recount`. They are grouped by value, since a value is recounted only as a whole. */
+/** The shards that wait for the rule `recount`. They are grouped by value, since each waits until its value is merged. */
 
 import type { Entry } from '../../model/entry.ts'
 import { ownerOf } from '../../model/hidden-key.ts'

@@ -134,8 +134,8 @@ export class Upkeep implements RowObserver {
   }
 
   /**
-   * While the store merges an exchange, recounts the values that are already complete, before watchers see them.
-   * `readKeys` are complete values that a read is waiting for, so no limit applies to them.
+   * While the store merges an exchange, recounts one long slice of the values that are already complete, before
+   * watchers see them. `readKeys` are complete values that a read is waiting for, so no limit applies to them.
    */
   recountAhead(readKeys: readonly string[], now: Now): void {
     const { state, values } = this.#ports
