@@ -607,3 +607,7 @@ it.each([
 ])('I30: %s', (_, seed) => {
   expect(runPlan(scenarioPlan('expiring-values', seed)).violation?.message).toBeUndefined()
 })
+
+it('I38: a watch on the deleting node does not see a deleted count while a pull is merged', () => {
+  expect(runPlan(scenarioPlan('counting', 810_000_033)).violation?.message).toBeUndefined()
+})
