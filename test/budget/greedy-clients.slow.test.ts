@@ -3,7 +3,7 @@
 import { connect, type Socket } from 'node:net'
 import { describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
-import { BUDGET_BYTES_MIN } from '../../src/budget/budget-size.ts'
+import { BUDGET_BYTES_MIN, CONNECTION_BYTES, SMALL_BYTES } from '../../src/budget/budget-size.ts'
 import { ConnectionAccount } from '../../src/budget/connection-account.ts'
 import { bytes } from '../../src/client/codecs/codec.ts'
 import { ClusterViews } from '../../src/diagnosis/cluster-views.ts'
@@ -107,7 +107,9 @@ it.each(Object.entries(STALLS))('clients with %s make way for others', async (_,
   const node = await start()
   for (const _ of CROWD) begin(node)
   await eventually(async () => (await node.metric('clients_disconnected_total')) > 0)
-  expect(await node.metric('connection_memory_bytes')).toBeLessThanOrEqual(BUDGET_BYTES_MIN)
+  // The request for the metric counts too, and is accepted even if the budget is used up.
+  const scrapeBytes = CONNECTION_BYTES + SMALL_BYTES
+  expect(await node.metric('connection_memory_bytes')).toBeLessThanOrEqual(BUDGET_BYTES_MIN + scrapeBytes)
   const lengths = await Promise.all(Object.values(ROUND_TRIPS).map((roundTrip) => roundTrip(node, VALUE)))
   expect(new Set(lengths)).toEqual(new Set([VALUE.length]))
 })
