@@ -5,6 +5,7 @@
 
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
+import { withShortMemory } from '../../sim/plan/short-memory.ts'
 import { scenarioPlan } from '../../sim/scenarios/index.ts'
 
 /** The fields that the shrinker leaves in most plans. */
@@ -610,4 +611,8 @@ it.each([
 
 it('I38: a watch on the deleting node does not see a deleted count while a pull is merged', () => {
   expect(runPlan(scenarioPlan('counting', 810_000_033)).violation?.message).toBeUndefined()
+})
+
+it('I34: a new node that has corrected its clock keeps garbage for the whole time', () => {
+  expect(runPlan(withShortMemory(scenarioPlan('agreed', 810_000_137))).violation?.message).toBeUndefined()
 })

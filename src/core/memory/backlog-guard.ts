@@ -139,6 +139,8 @@ export class BacklogGuard {
     const runMs = former === undefined ? 0 : former.runMs + Math.min(passedMs, PAUSE_MS)
     const cuts = members.map(({ heartbeat: { origin } }): Cut => [origin, state.coverage.versionVector.get(origin)])
     this.#latest = { runMs, time: Math.min(state.clock.last, ...limits), cuts }
+    // Samples from before the hybrid clock was set back would end the wait too early.
+    while ((this.#samples.at(-1)?.time ?? 0) > state.clock.last) this.#samples.pop()
     const sinceSampleMs = runMs - (this.#samples.at(-1)?.runMs ?? Number.NEGATIVE_INFINITY)
     if (sinceSampleMs >= options.backlogKeepMs / SAMPLES_MAX) this.#samples.push(this.#latest)
     while ((this.#samples[1]?.runMs ?? runMs) <= runMs - options.backlogKeepMs) this.#samples.shift()
