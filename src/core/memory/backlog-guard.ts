@@ -70,6 +70,8 @@ export class BacklogGuard {
   readonly #samples: Sample[] = []
   #latest: Sample | undefined
   #monoMs = 0
+  /** This node's hybrid clock at the latest sample. */
+  #clockTime = 0
 
   constructor(context: ReplicaContext, limits: MemoryLimits, parts: Parts) {
     this.#parts = parts
@@ -140,7 +142,8 @@ export class BacklogGuard {
     const cuts = members.map(({ heartbeat: { origin } }): Cut => [origin, state.coverage.versionVector.get(origin)])
     this.#latest = { runMs, time: Math.min(state.clock.last, ...limits), cuts }
     // Samples from before the hybrid clock was set back would end the wait too early.
-    while ((this.#samples.at(-1)?.time ?? 0) > state.clock.last) this.#samples.pop()
+    if (state.clock.last < this.#clockTime) this.#samples.length = 0
+    this.#clockTime = state.clock.last
     const sinceSampleMs = runMs - (this.#samples.at(-1)?.runMs ?? Number.NEGATIVE_INFINITY)
     if (sinceSampleMs >= options.backlogKeepMs / SAMPLES_MAX) this.#samples.push(this.#latest)
     while ((this.#samples[1]?.runMs ?? runMs) <= runMs - options.backlogKeepMs) this.#samples.shift()

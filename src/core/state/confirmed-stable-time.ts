@@ -13,8 +13,9 @@ export class ConfirmedStableTime {
    * Returns the latest confirmed time. `stable` is the new candidate, at most `stableTime`. `clock` is the current HLC.
    */
   confirm(stable: number, stableTime: number, clock: number): number {
-    // If the clock was reset, do not wait for `#knownAt`, which may now be far in the future.
-    if (stableTime >= this.#knownAt || this.#knownAt > clock) {
+    // If the clock was reset, `#knownAt` may be far in the future, so the wait for the candidate begins again.
+    this.#knownAt = Math.min(this.#knownAt, clock)
+    if (stableTime >= this.#knownAt) {
       this.#confirmed = this.#next
       this.#next = stable
       this.#knownAt = clock

@@ -1,9 +1,10 @@
 /** The rules of the backlog in `src/core/memory/README.md`. */
 
 import { describe, expect, it } from 'vitest'
+import { HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
 import type { Body } from '../../../src/core/protocol/message.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
-import { deliverAll, deliverOnce, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import {
   absentMember,
   bringBack,
@@ -165,6 +166,28 @@ describe('the rule `clocks`', () => {
     a.wallMs += 3_600_000
     runHeartbeats(2 * KEEP_HEARTBEATS, ...(isLinked ? [a, b] : [a]))
     expect(heldKeysOf(a)).toEqual(['known', 'session'])
+  })
+
+  it('keeps garbage for the whole time after a reset of the clock', () => {
+    const replica = { backlogKeepMs: 30_000, backlogBytesMax: 1 }
+    const [former, b, c] = cluster(['a', 'b', 'c'] as const, { replica })
+    runHeartbeats(6, former, b, c)
+    unlinkAll(former, b, c)
+    const a = ReplicaBench.ready('a', { log: former.records, wallMs: former.wallMs + 3_600_000, replica })
+    for (const node of [a, b]) runAlone(10, node)
+    linkAll(a, b)
+    runHeartbeats(3, a, b)
+    a.wallMs = b.wallMs
+    a.command({ kind: 'resetClock' })
+    const agesMs: number[] = []
+    for (let second = 0; second < 40; second++) {
+      b.write(`k${second}`)
+      runHeartbeats(1, a, b)
+      const floor = a.replica.memory.backlog.overdueGarbage()?.floor
+      if (floor !== undefined) agesMs.push((b.replica.state.clock.last - floor) / HLC_PER_MS)
+    }
+    expect(agesMs.length).toBeGreaterThan(0)
+    expect(Math.min(...agesMs)).toBeGreaterThanOrEqual(replica.backlogKeepMs)
   })
 })
 
