@@ -391,9 +391,9 @@ export class Election {
     this.command({ kind: 'nameVoters', op, nodes, isAgain }, now)
   }
 
-  /** This node has told `to` which members it knows. */
-  noteReport(to: string): void {
-    this.#commands.reports.add(to)
+  /** Called before this node tells `to` which members it knows. Returns false if it must ignore that query. */
+  noteReport(to: string, attempt: number): boolean {
+    return this.#commands.reports.add(to, attempt)
   }
 
   /** Bootstraps the first automatic voters. The `absent` ones are a minority, and need not answer. */

@@ -30,6 +30,7 @@ import {
   EVICTS,
   formatFeatures,
   formatProof,
+  KNOWS_VOTERS,
   parseFounders,
   parseProof,
   RENEWALS,
@@ -169,6 +170,7 @@ interface PeerLinksOptions extends OwnNode {
   readonly isVolatile?: boolean
   /** Whether this node has `evictPrefixes`. */
   evicts?(): boolean
+  knowsVoters?(): boolean
   isEstablished(): boolean
 }
 
@@ -415,6 +417,7 @@ export class PeerLinks {
     const features = formatFeatures({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed })
     const more = this.#options.isVolatile ? [VOLATILE] : []
     if (this.#options.evicts?.()) more.push(EVICTS)
+    if (this.#options.knowsVoters?.()) more.push(KNOWS_VOTERS)
     connection.hasSentUnestablished = !this.#options.isEstablished()
     if (connection.hasSentUnestablished) more.push(UNESTABLISHED)
     // A repeated hello must not overtake a digest that describes the node before it was established.

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { cluster, isolate, runAlone } from '../clusters.ts'
-import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
 
 /** Cuts `absent` off until the others have declared it dead. */
@@ -110,7 +110,7 @@ it('selects none if a member was nominated, since the absent one may have a list
 })
 
 /** Node a is cut off from b and c, and two nodes have joined it. Then c begins to select the voters a, b and c. */
-function splitWhileSelecting(): Readonly<Record<'a' | 'b' | 'c', ReplicaBench>> & { readonly side: ReplicaBench[] } {
+function splitWhileSelecting() {
   const [a, b, c] = cluster(['a', 'b', 'c'] as const)
   runHeartbeats(6, a, b, c)
   isolate(a, b, c)
@@ -120,8 +120,9 @@ function splitWhileSelecting(): Readonly<Record<'a' | 'b' | 'c', ReplicaBench>> 
   const a2 = start('a2', [a, a1], 8)
   runHeartbeats(12, b, c)
   c.agree('k')
+  const queries = c.sent.filter(({ message }) => message.body.kind === 'agreement')
   while (!c.replica.election.isNaming) deliverOnce(b, c)
-  return { a, b, c, side: [a, a1, a2] }
+  return { a, b, c, side: [a, a1, a2], queries }
 }
 
 it('selects none if a member was nominated, even if that member still reaches the absent one', () => {
@@ -135,12 +136,46 @@ it('selects none if a member was nominated, even if that member still reaches th
   expect(a.replica.election.wasNominated).toBe(false)
 })
 
-it('refuses a nomination that was selected from an earlier membership', () => {
-  const { b, c, side } = splitWhileSelecting()
+it.each([
+  ['', false],
+  [', even behind a copy of the query', true],
+])('refuses a nomination that was selected from an earlier membership%s', (_, isQueryRepeated) => {
+  const { b, c, side, queries } = splitWhileSelecting()
   const nominations = c.sent.splice(0)
   for (const node of side) linkAll(b, node)
   deliverAll(b, ...side)
-  c.sent.push(...nominations)
+  c.sent.push(...(isQueryRepeated ? queries : []), ...nominations)
   deliverOnce(b, c)
   expect(b.replica.election.wasNominated).toBe(false)
+})
+
+/** A link opens and breaks again, so that each side receives only the other's hello. */
+function exchangeHellos(one: ReplicaBench, other: ReplicaBench): void {
+  linkAll(one, other)
+  unlinkAll(one, other)
+}
+
+it('selects none if only the hello of an absent member with voters has arrived', () => {
+  const [m, x, y] = cluster(['m', 'x', 'y'] as const)
+  runHeartbeats(6, m, x, y)
+  m.agree('k')
+  while (!m.replica.election.hasVoters) {
+    for (const node of [m, x, y]) node.sync()
+    deliverOnce(m, x, y)
+  }
+  unlinkAll(m, x, y)
+  const restarted = ReplicaBench.ready('y', { wallMs: x.wallMs, randomSeed: 9 })
+  linkAll(x, restarted)
+  const runApart = (ms: number): void => {
+    run(ms, x, restarted)
+    run(ms, m)
+  }
+  // The first hello tells m of the restart, and the second one shows that m now has the same view as the others.
+  for (let hellos = 0; hellos < 2; hellos++) {
+    runApart(3_000)
+    exchangeHellos(m, restarted)
+  }
+  runApart(25_000)
+  expect(x.replica.membership.members.get('m')?.heartbeat.viewHash).toBe(x.replica.heartbeat.viewHash)
+  expect(votersAfterCall(x, restarted)).toEqual([])
 })

@@ -5,6 +5,7 @@
 
 import type { ReplicaContext } from '../../context/replica-context.ts'
 import { REDIAL_MS_MAX } from '../../membership/dialer.ts'
+import { nameOf, type OriginId } from '../../model/origin.ts'
 import type { Now } from '../../protocol/step.ts'
 
 /** The time within which running nodes reconnect to a restarted seed. */
@@ -22,6 +23,8 @@ export class FormerPeers {
   #memberCount = 0
   /** When the wait for former peers ends, monotonic ms; `undefined` before the first tick, when no peer can connect yet. */
   #foundMs: number | undefined
+  /** The runs whose hello said that they know voters. */
+  #runsWithVoters: readonly OriginId[] = []
 
   constructor(node: ReplicaContext) {
     this.#node = node
@@ -30,6 +33,17 @@ export class FormerPeers {
   /** The seed addresses at which no member answered, as of the latest tick. */
   get silentSeeds(): readonly string[] {
     return this.#silentSeeds
+  }
+
+  /** A member whose current run has said that it knows voters. */
+  get memberWithVoters(): string | undefined {
+    const run = this.#runsWithVoters.find((one) => this.#node.membership.members.isCurrent(one))
+    return run === undefined ? undefined : nameOf(run)
+  }
+
+  metRunWithVoters(run: OriginId): void {
+    const others = this.#runsWithVoters.filter((one) => one !== run && this.#node.membership.members.isCurrent(one))
+    this.#runsWithVoters = [...others, run]
   }
 
   tick(silentSeeds: readonly string[], { monoMs }: Now): void {

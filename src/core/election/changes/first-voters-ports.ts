@@ -15,7 +15,7 @@ export interface FirstVotersPorts extends PeerFacts {
     readonly wasNominated: boolean
     readonly isRestored: boolean
     readonly formerPeers: FormerPeers
-    noteReport(to: string): void
+    noteReport(to: string, attempt: number): boolean
     nameVoters(nodes: readonly string[], isAgain: boolean, end: (refusal: Refusal | undefined) => void, now: Now): void
     nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void
   }

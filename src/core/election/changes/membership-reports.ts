@@ -1,26 +1,38 @@
 /** Remembers to which nodes this one has reported its current membership, for the rule `lone`. */
 
 import type { MemberTable } from '../../membership/member-table.ts'
+import type { OriginId } from '../../model/origin.ts'
 
 export class MembershipReports {
   readonly #members: MemberTable
   /** The membership that all `#receivers` were told. */
   #reported = ''
   readonly #receivers = new Set<string>()
+  /** The latest query of each member's current run. The attempts of one run increase. */
+  readonly #queries = new Map<string, { readonly run: OriginId | undefined; readonly attempt: number }>()
 
   constructor(members: MemberTable) {
     this.#members = members
   }
 
-  add(receiver: string): void {
+  /** Returns false for a repeated or overtaken query, whose sender may already have selected voters from an earlier report. */
+  add(receiver: string, attempt: number): boolean {
+    for (const [name, { run }] of this.#queries) if (run !== this.#runOf(name)) this.#queries.delete(name)
+    if (attempt <= (this.#queries.get(receiver)?.attempt ?? -1)) return false
+    this.#queries.set(receiver, { run: this.#runOf(receiver), attempt })
     const current = this.#current
     if (current !== this.#reported) this.#receivers.clear()
     this.#reported = current
     this.#receivers.add(receiver)
+    return true
   }
 
   isCurrentAt(receiver: string): boolean {
     return this.#receivers.has(receiver) && this.#reported === this.#current
+  }
+
+  #runOf(name: string): OriginId | undefined {
+    return this.#members.get(name)?.heartbeat.origin
   }
 
   get #current(): string {
