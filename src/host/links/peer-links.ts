@@ -414,14 +414,15 @@ export class PeerLinks {
 
   #sendHello(connection: Connection): void {
     connection.sentFounders = this.#options.founders()
-    const features = formatFeatures({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed })
-    const more = this.#options.isVolatile ? [VOLATILE] : []
+    const more = [SIGNALS, RENEWALS, ELECTION, AGREED_FLAG]
+    if (this.#options.isVolatile) more.push(VOLATILE)
     if (this.#options.evicts?.()) more.push(EVICTS)
     if (this.#options.knowsVoters?.()) more.push(KNOWS_VOTERS)
     connection.hasSentUnestablished = !this.#options.isEstablished()
     if (connection.hasSentUnestablished) more.push(UNESTABLISHED)
+    const features = formatFeatures({ founders: connection.sentFounders, isSeedDial: connection.purpose.isSeed }, more)
     // A repeated hello must not overtake a digest that describes the node before it was established.
-    connection.sendQueue.send(this.#hello([...features, SIGNALS, RENEWALS, ELECTION, AGREED_FLAG, ...more]), false)
+    connection.sendQueue.send(this.#hello(features), false)
   }
 
   #hello(features: readonly string[]): Uint8Array {
