@@ -6,6 +6,7 @@
 
 import { FirstVoters } from '../election/changes/first-voters.ts'
 import type { Refusal } from '../errors.ts'
+import type { OriginId } from '../model/origin.ts'
 import { type Delete, MOVE_AFTER_MS, type Put, WAIT_MS_MAX } from '../model/write-request.ts'
 import { AGREEMENT_MESSAGES_MAX, type AgreementBody, type AgreementMessage } from '../protocol/agreement-message.ts'
 import type { AgreeInput, Input, Now } from '../protocol/step.ts'
@@ -84,10 +85,12 @@ export class Agreement {
     this.#active.add(coordinator)
   }
 
-  receive(from: string, { clock, seats, messages }: AgreementBody, now: Now): void {
+  receive(from: string, run: OriginId, { clock, seats, messages }: AgreementBody, now: Now): void {
     this.#parts.node.state.clock.observe(clock, now.wallMs)
     this.#parts.election.learn(seats, now)
-    for (const message of messages) this.#handle(from, message, now)
+    // The rule `lone`: a late query of an ended run must not count as one of its successor.
+    const isCurrent = this.#parts.node.membership.members.isCurrent(run)
+    for (const message of messages) if (isCurrent || message.kind !== 'membersQuery') this.#handle(from, message, now)
   }
 
   /**

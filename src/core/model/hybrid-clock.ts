@@ -59,7 +59,7 @@ export class HybridClock {
     if (time > this.#last && time <= limit) this.#last = time
   }
 
-  /** Sets the clock on an operator's command, even if it has already issued or observed later times. */
+  /** Sets the clock when it is known to be wrong, even if it has already issued or observed later times. */
   reset(to: number): void {
     this.#last = to
   }

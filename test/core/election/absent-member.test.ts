@@ -179,3 +179,15 @@ it('selects none if only the hello of an absent member with voters has arrived',
   expect(x.replica.membership.members.get('m')?.heartbeat.viewHash).toBe(x.replica.heartbeat.viewHash)
   expect(votersAfterCall(x, restarted)).toEqual([])
 })
+
+it('answers a restarted node after a late query of its former run', () => {
+  const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+  runHeartbeats(6, a, b, c)
+  a.agree('k')
+  const late = a.sent.filter(({ to, message }) => to.includes('b') && message.body.kind === 'agreement')
+  isolate(a, b, c)
+  const restarted = start('a', [b, c], 1)
+  for (const { message } of late) b.step({ kind: 'message', from: 'a', message })
+  expect(late).not.toEqual([])
+  expect(votersAfterCall(restarted, b, c)).toHaveLength(3)
+})

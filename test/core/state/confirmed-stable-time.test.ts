@@ -1,3 +1,5 @@
+/** A stable time is confirmed only by a later one. */
+
 import { expect, it } from 'vitest'
 import { ConfirmedStableTime } from '../../../src/core/state/confirmed-stable-time.ts'
 

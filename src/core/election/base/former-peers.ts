@@ -23,7 +23,7 @@ export class FormerPeers {
   #memberCount = 0
   /** When the wait for former peers ends, monotonic ms; `undefined` before the first tick, when no peer can connect yet. */
   #foundMs: number | undefined
-  /** The runs whose hello said that they know voters. */
+  /** The runs whose hello said that they know voters. At most one for each member. */
   #runsWithVoters: readonly OriginId[] = []
 
   constructor(node: ReplicaContext) {
@@ -41,6 +41,7 @@ export class FormerPeers {
     return run === undefined ? undefined : nameOf(run)
   }
 
+  /** Called when the hello of this run announces voters. */
   metRunWithVoters(run: OriginId): void {
     const others = this.#runsWithVoters.filter((one) => one !== run && this.#node.membership.members.isCurrent(one))
     this.#runsWithVoters = [...others, run]

@@ -139,7 +139,8 @@ export class FirstVoters {
     const { election, featureSupport, node } = this.#ports
     // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
     if (!election.hasVoters && this.#obstacle(now) !== undefined) return
-    if (!election.noteReport(to, attempt)) return
+    const isNewQuery = election.noteReport(to, attempt)
+    if (!isNewQuery) return
     const readsUnnominated = to === node.options.name || featureSupport.has(to, 'unnominated')
     if (readsUnnominated && !this.#suspectsNomination)
       this.#ports.send(to, { kind: 'unnominated', attempt, runs: this.#runs })
@@ -231,7 +232,7 @@ export class FirstVoters {
     if (election.isNaming) return 'this node is naming them'
     // The rule `absent`: the hello of this member has carried its view here, but the link broke before the list followed.
     if (memberWithVoters !== undefined)
-      return `${memberWithVoters} knows voters, and has not sent them: start or forget it`
+      return `${memberWithVoters} knows voters, but its list has not arrived: reconnect it, or forget it if it is gone for good`
     if (election.isRestored && now.monoMs - node.createdMs < LEASES_END_MS) return AFTER_RESTORE
     // The rule `seeds`: this node may be cut off from a cluster that has voters, and have lost its disk or forgotten them.
     if (silentSeeds.length > 0 && this.#members.length < AUTOMATIC_VOTERS)
