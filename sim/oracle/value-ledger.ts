@@ -28,10 +28,7 @@ export interface MadeOperation extends ExpiryCall, Pick<ValueOperation, 'how' | 
   readonly plain: Version | undefined
   /** The node's version vector before the operation. */
   readonly seen: ReadonlyMap<OriginId, number>
-  /**
-   * Key → version of the entries that were visible at the node although `seen` did not cover them (the rule `room`). A
-   * marker does not hide them.
-   */
+  /** Key → version of the entries that were visible at the node although `seen` did not cover them (the rule `room`). */
   readonly seenAhead: ReadonlyMap<string, Version>
   /** The marker that it wrote: an expiry marker for `expire`, otherwise a delete marker. */
   readonly marker: Entry | undefined
@@ -214,8 +211,7 @@ function contentWriteOf({ key, writes, marker, version }: MadeOperation, element
  */
 export function hasSeen(reset: MadeOperation, change: MadeOperation, write: Version): boolean {
   if (isSeen(reset.seen, write)) return true
-  const isMarked = reset.element === '' && reset.marker !== undefined
-  const shown = isMarked ? undefined : reset.seenAhead.get(placeOf(change))
+  const shown = reset.seenAhead.get(placeOf(change))
   return shown !== undefined && compareVersions(shown, write) >= 0
 }
 

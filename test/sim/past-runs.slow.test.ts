@@ -6,7 +6,7 @@
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
 import { withShortMemory } from '../../sim/plan/short-memory.ts'
-import { scenarioPlan } from '../../sim/scenarios/index.ts'
+import { runScenario, scenarioPlan } from '../../sim/scenarios/index.ts'
 
 /** The fields that the shrinker leaves in most plans. */
 const USUAL = {
@@ -615,4 +615,9 @@ it('I38: a watch on the deleting node does not see a deleted count while a pull 
 
 it('I34: a new node that has corrected its clock keeps garbage for the whole time', () => {
   expect(runPlan(withShortMemory(scenarioPlan('agreed', 810_000_137))).violation?.message).toBeUndefined()
+})
+
+it('I30: a delete marker leaves no count that its node had ahead of its version vector', async () => {
+  const { violation } = await runScenario('combined', scenarioPlan('combined', 810_000_273))
+  expect(violation?.message).toBeUndefined()
 })

@@ -7,7 +7,7 @@
  * removals. "Small" and "large" only determine whether a value uses markers; `rows/` decides whether it has an index.
  */
 
-import { EXPIRY_MARKER } from '../model/hidden-key.ts'
+import { EXPIRY_MARKER, elementOf } from '../model/hidden-key.ts'
 import {
   beginByMarker,
   beginEachEntry,
@@ -105,9 +105,11 @@ function isRenewedByMarker({ expiresAt, stored, node }: Transaction): boolean {
   return expiresAt !== undefined && stored.size > LISTED_ROWS_MAX && !node.hasOlderMember()
 }
 
-/** The rule `hiding`: one marker hides the entries that this node has seen. */
+/** The rule `hiding`: one marker hides the entries that this node has seen, except those of the rule `uncovered`. */
 function hideAll(value: Transaction): void {
-  value.hide()
+  const uncovered = new Set(value.node.uncoveredKeysOf(value.stored).map(elementOf))
+  removeEachElement(value, uncovered)
+  value.hide(uncovered)
   unmark(value)
 }
 

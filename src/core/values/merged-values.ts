@@ -26,6 +26,7 @@ import { RewriteCost } from './rewrite-cost.ts'
 import type { Families } from './rows/families.ts'
 import { ValueIndexes } from './rows/value-indexes.ts'
 import { Transaction, type Writer } from './transaction.ts'
+import { uncoveredKeysOf } from './uncovered-keys.ts'
 import type { Value } from './value.ts'
 
 /**
@@ -64,6 +65,7 @@ export class MergedValues {
       hasOlderMember,
       recordsRequests: () => !isLacked('requests'),
       seenOf: (origin) => state.coverage.versionVector.get(origin),
+      uncoveredKeysOf: (value) => uncoveredKeysOf(state, value),
       borrowStored: (key) => state.store.borrowStored(key),
     }
     this.rewriteCost = new RewriteCost(state.store, this, this.#node)

@@ -11,9 +11,9 @@ export function removeElement(value: Transaction, element: string): boolean {
   return resetCounts(value, element, entries)
 }
 
-/** Removes all visible elements and resets all counts. The caller handles the plain entry. */
-export function removeEachElement(value: Transaction): void {
-  for (const element of value.allElements()) {
+/** Removes the elements, by default all, and resets their counts. The caller handles the plain entry. */
+export function removeEachElement(value: Transaction, elements: Iterable<string> = value.allElements()): void {
+  for (const element of elements) {
     if (element === '') resetCounts(value, element, value.element(element))
     else removeElement(value, element)
   }

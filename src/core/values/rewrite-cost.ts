@@ -75,9 +75,17 @@ export class RewriteCost {
       // A marker does not hide the entries that its own write has touched.
       const extent = extents.get(key) ?? (usesMarker ? NO_EXTENT : this.#extentOf(key))
       bytes += rewriteBytesOf(change, extent) + (usesMarker ? MARKER_BYTES : 0)
+      if (kind !== 'touch' && extent === NO_EXTENT) bytes += this.#uncoveredBytesOf(key)
       extents.set(key, usesMarker ? NO_EXTENT : extent)
     }
     return bytes
+  }
+
+  /** The rule `uncovered`. */
+  #uncoveredBytesOf(key: string): number {
+    if (this.#values.indexes.isPreparing(key)) return 0
+    const keys = this.#node.uncoveredKeysOf(this.#values.at(key))
+    return keys.reduce((sum, { length }) => sum + elementWriteBytes(length), 0)
   }
 
   #extentOf(key: string): Readonly<Extent> {

@@ -33,6 +33,8 @@ export interface Writer {
     recordsRequests(): boolean
     /** The time up to which the node has the writes of an origin. */
     seenOf(origin: string): number
+    /** The keys of a value's elements and shards that the node has although they are later than that. */
+    uncoveredKeysOf(value: Value): readonly string[]
     /** The entry of a key, even if a marker hides it. */
     borrowStored(key: string): Entry | undefined
   }
@@ -233,14 +235,15 @@ export class Transaction {
     this.putMarker(keys.DELETE_MARKER, { seen: [...all], formerEnd, deletedAt: this.deletedAt })
   }
 
-  /** Hides everything that this node has seen of the value, except the plain entry. */
-  hide(): void {
+  /** Hides everything that this node has seen of the value, except the plain entry. The resets of `removed` elements stay. */
+  hide(removed: ReadonlySet<string>): void {
+    const stays = (element: string): boolean => isMarker(element) || removed.has(element)
     // No version vector covers this call's entries yet, so they must be removed individually.
-    const changed = this.#entriesOf([...(this.#updateElements()?.keys() ?? [])].filter((element) => !isMarker(element)))
+    const changed = this.#entriesOf([...(this.#updateElements()?.keys() ?? [])].filter((element) => !stays(element)))
     for (const { key, origin } of changed) if (origin === this.run && key !== this.key) this.remove(key)
     const { entry } = this.element('')
-    const markers = [...(this.#elements ?? [])].filter(([element]) => isMarker(element))
-    this.#elements = new Map([...markers, ['', { entry, shards: [] }]])
+    const staying = [...(this.#elements ?? [])].filter(([element]) => stays(element))
+    this.#elements = new Map([['', { entry, shards: [] }], ...staying])
     this.#counts = new Map([['plain', Number(entry !== undefined)]])
     this.#isCleared = true
     this.deletedAt = Math.max(this.now, this.deletedAt + 1)

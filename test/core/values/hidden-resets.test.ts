@@ -14,7 +14,7 @@ function afterHiddenReset(): Readonly<Record<'resetter' | 'reader', MemoryNode>>
   const reset = resetter.write(deleteAll)
   adder.take(reset)
   reader.take([...addition, ...reset])
-  resetter.take(adder.write((value) => value.hide()))
+  resetter.take(adder.write((value) => value.hide(new Set())))
   return { resetter, reader }
 }
 
