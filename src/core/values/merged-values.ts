@@ -65,7 +65,7 @@ export class MergedValues {
       hasOlderMember,
       recordsRequests: () => !isLacked('requests'),
       seenOf: (origin) => state.coverage.versionVector.get(origin),
-      uncoveredKeysOf: (value) => uncoveredKeysOf(state, value),
+      uncoveredKeysOf: (value) => uncoveredKeysOf(value, this.families, state),
       borrowStored: (key) => state.store.borrowStored(key),
     }
     this.rewriteCost = new RewriteCost(state.store, this, this.#node)

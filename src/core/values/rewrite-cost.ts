@@ -1,6 +1,7 @@
 /**
- * Deleting, replacing or touching a small value rewrites each of its entries. This file estimates the memory that a write
- * needs for that, so that a session can decide beforehand whether it fits.
+ * Deleting, replacing or touching a small value rewrites each of its entries, and deleting a large one its uncovered
+ * entries. This file estimates the memory that a write needs for that, so that a session can decide beforehand whether it
+ * fits.
  */
 
 import type { Change } from '../model/write-request.ts'
@@ -75,7 +76,8 @@ export class RewriteCost {
       // A marker does not hide the entries that its own write has touched.
       const extent = extents.get(key) ?? (usesMarker ? NO_EXTENT : this.#extentOf(key))
       bytes += rewriteBytesOf(change, extent) + (usesMarker ? MARKER_BYTES : 0)
-      if (kind !== 'touch' && extent === NO_EXTENT) bytes += this.#uncoveredBytesOf(key)
+      const mayHide = kind !== 'touch' && extent.writeBytes === 0
+      if (mayHide) bytes += this.#uncoveredBytesOf(key)
       extents.set(key, usesMarker ? NO_EXTENT : extent)
     }
     return bytes

@@ -33,7 +33,7 @@ export interface Writer {
     recordsRequests(): boolean
     /** The time up to which the node has the writes of an origin. */
     seenOf(origin: string): number
-    /** The keys of a value's elements and shards that the node has although they are later than that. */
+    /** The keys of a value's elements and shards that the node's version vector does not cover. */
     uncoveredKeysOf(value: Value): readonly string[]
     /** The entry of a key, even if a marker hides it. */
     borrowStored(key: string): Entry | undefined
@@ -235,7 +235,10 @@ export class Transaction {
     this.putMarker(keys.DELETE_MARKER, { seen: [...all], formerEnd, deletedAt: this.deletedAt })
   }
 
-  /** Hides everything that this node has seen of the value, except the plain entry. The resets of `removed` elements stay. */
+  /**
+   * Hides everything that this node has seen of the value, except the plain entry. `removed`: the elements that this call
+   * has already removed one by one. Their resets must stay visible.
+   */
   hide(removed: ReadonlySet<string>): void {
     const stays = (element: string): boolean => isMarker(element) || removed.has(element)
     // No version vector covers this call's entries yet, so they must be removed individually.
