@@ -51,8 +51,8 @@ it('expects a removal to cover exactly the additions that were visible ahead of 
   expect(totalAfter({ how: 'remove' })).toBe(9)
 })
 
-it('expects a delete marker to hide only what its version vector covers', () => {
-  expect(totalAfter({ how: 'delete', element: '', marker: tombstone('marker', TIME + 3, REMOVER) })).toBe(13)
+it('expects the same of a delete that writes a marker', () => {
+  expect(totalAfter({ how: 'delete', element: '', marker: tombstone('marker', TIME + 3, REMOVER) })).toBe(9)
 })
 
 const CONTENT = liveEntry('h', TIME + 1, ADDER, Buffer.from('46'))
