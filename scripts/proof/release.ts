@@ -10,7 +10,14 @@ import { createNode } from '../../src/index.ts'
 import { offline } from '../../src/offline/index.ts'
 
 /** Features that the first release lacks. `agreement` means leases, agreed writes and Redis locks. */
-export type Feature = 'merged values' | 'agreement' | 'devices' | 'Yjs' | 'memory limit' | 'staged removals'
+export type Feature =
+  | 'merged values'
+  | 'agreement'
+  | 'devices'
+  | 'Yjs'
+  | 'memory limit'
+  | 'staged removals'
+  | 'establishment'
 
 export interface Release {
   /** Also the name of its folder in `test/release`. */
@@ -26,6 +33,10 @@ export const RELEASES: readonly Release[] = [
   { commit: 'e2cbd113', features: ['merged values', 'agreement', 'devices', 'Yjs'] },
   { commit: '4caf57d4', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit'] },
   { commit: 'abd0a28e', features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals'] },
+  {
+    commit: '9463a512',
+    features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals', 'establishment'],
+  },
 ]
 
 export const LATEST_RELEASE: Release = RELEASES.at(-1) ?? FIRST_RELEASE

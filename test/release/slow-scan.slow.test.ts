@@ -1,4 +1,4 @@
-/** The nodes of a release do not know the request that renews a scan. Their refusal must not disturb the reader. */
+/** Nodes before 0.5.0 do not know the request that renews a scan. Their refusal must not disturb the reader. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
