@@ -87,8 +87,7 @@ const TEXTS = {
     'an element outlives its value, because the expiry marker was removed without waiting for a forgotten member',
   markerAheadOfClocks:
     'a marker of a merged value is not removed, because a write of that value has a timestamp far in the future',
-  mirrorAtNodeBehind:
-    'a mirror reverts to an older state, because its client has accepted the state of a node that is behind',
+  mirrorAtNodeBehind: 'a mirror reverts to an older state, after it has told the program that its node is behind',
   mirrorBehindSlowLink: 'a mirror lags by more than its age, because its link is slower than the changes',
   messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
   unsavedDeviceChange: 'a change of a device is not checked, because its page or disk was lost before it was saved',

@@ -2,6 +2,7 @@
 
 import { string } from '../../src/client/codecs/codec.ts'
 import type { StatusChange } from '../../src/client/connection/connection.ts'
+import type { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
 import { anyOf, between, shuffled } from '../faults/family/draw.ts'
 import type { Program } from './program.ts'
@@ -25,7 +26,10 @@ async function read(program: Program, rng: Rng, forMs: number): Promise<void> {
   const client = program.connect<string>(shuffled(rng, program.nodes), { codec: string, discover: false, onStatus })
   const open = (): Disposable => {
     const prefix = anyOf(rng, PREFIXES)
-    const mirror = client.mirror(prefix)
+    const onReset = (error: HearsayError | undefined): void => {
+      if (error?.code === 'ERR_BEHIND') program.tell((listener) => listener.mirrorFellBehind?.(mirror))
+    }
+    const mirror = client.mirror({ prefix, onReset })
     mirror.subscribe(() => program.count('mirrorChanges'))
     program.tell((listener) => listener.mirrorOpened?.({ name: program.placeOf(client), client, prefix, mirror }))
     return mirror

@@ -116,7 +116,7 @@ class MirroredBatches {
   async #mirror(rng: Rng): Promise<void> {
     await this.#program.sleep(between(rng, 0, 3_000))
     const client = this.#connectReader(rng)
-    const mirror = client.mirror(PREFIX)
+    const mirror = client.mirror({ prefix: PREFIX, onReset: () => this.#program.count('mirrorResets') })
     mirror.subscribe(() => this.#check('a mirror', mirror))
     await disturbLine(this.#program, rng, client, this.#untilMs)
   }

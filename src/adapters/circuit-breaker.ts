@@ -6,6 +6,7 @@
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { asInternalRead } from '../client/calls/internal-read.ts'
 import type { Store } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { askAnyNode, settingsOf } from './store-settings.ts'
@@ -68,7 +69,7 @@ export class CircuitBreaker {
     this.#silentMs += intervalMs
     if (this.#silentMs < this.#timeoutMs) {
       // A read that misses its deadline makes the client check its link, and switch away from a frozen node.
-      this.#store.has('probe', { timeout: PROBE_MS }).catch(() => {})
+      this.#store.has('probe', asInternalRead({ timeout: PROBE_MS })).catch(() => {})
       return
     }
     for (const reject of this.#waiting) {

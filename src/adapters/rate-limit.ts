@@ -8,6 +8,7 @@
  * @module hearsay/rate-limit
  */
 
+import { asInternalRead } from '../client/calls/internal-read.ts'
 import { json } from '../client/codecs/codec.ts'
 import { nearestTtl } from '../client/store/batch-operations.ts'
 import type { Store } from '../client/store/store.ts'
@@ -134,7 +135,9 @@ export class RateLimitStore {
   #beginRefund(name: string): Refund {
     const { deadline } = this.#breaker
     const counter = this.#store.counter(name)
-    const read = this.#unsent.after(name, () => counter.get(deadline)).finally(() => this.#refunds.delete(name))
+    const read = this.#unsent
+      .after(name, () => counter.get(asInternalRead(deadline)))
+      .finally(() => this.#refunds.delete(name))
     const subtract = async (totalHits: number): Promise<void> => {
       const hits = Math.min(refund.hits, totalHits)
       // If the window has ended since the read, `add` creates a new counter, which must not survive into the next window.
@@ -147,7 +150,7 @@ export class RateLimitStore {
 
   /** Reads the window of a hit. `added` resolves with the total after that hit, or with `undefined` if that is unknown. */
   async #readWindow(name: string, added: Promise<number | undefined>): Promise<ClientHits> {
-    const { deadline } = this.#breaker
+    const deadline = asInternalRead(this.#breaker.deadline)
     // A store usually serves the calls in their order, so one round trip is enough for both.
     const [sum, first] = await Promise.all([added, this.#store.getEntry(name, deadline).catch(ignoreLaggingNode)])
     // Read again if the first read failed after a failover, or overtook the addition. It can overtake because a node
@@ -184,7 +187,7 @@ function ignoreUnknownOutcome(error: HearsayError): undefined {
   if (!isUnknown) throw error
 }
 
-/** After this error the client accepts the state of its node, so the next read succeeds. */
+/** A wrapper of the store may drop the options of an internal read. After this error, the next read succeeds. */
 function ignoreLaggingNode(error: HearsayError): undefined {
   if (error.code !== 'ERR_BEHIND') throw error
 }

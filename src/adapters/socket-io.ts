@@ -20,6 +20,7 @@ import {
   MessageType,
 } from 'socket.io-adapter'
 import { inCallerContext } from '../client/calls/caller-context.ts'
+import { asInternalRead } from '../client/calls/internal-read.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import type { ByteMessage } from '../client/store/byte-store.ts'
 import type { Store } from '../client/store/store.ts'
@@ -190,7 +191,9 @@ class HearsayAdapter extends ClusterAdapterWithHeartbeat {
   async #ask<T>(question: () => Promise<T>): Promise<T> {
     const { deadline } = this.#breaker
     this.#listen()
-    const asked = this.#breaker.run(() => Promise.all([question(), this.#store.has(this.#channel, deadline)]))
+    const asked = this.#breaker.run(() =>
+      Promise.all([question(), this.#store.has(this.#channel, asInternalRead(deadline))]),
+    )
     this.#questions.add(asked)
     try {
       const [answer] = await asked

@@ -1,6 +1,7 @@
 /** What an adapter needs from its store beyond the public calls, with fallbacks for an application's wrapper of a store. */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { asInternalRead } from '../client/calls/internal-read.ts'
 import type { Store } from '../client/store/store.ts'
 import { type FoundEntry, STORE_PARTS, type StoreParts } from '../client/store/store-parts.ts'
 import type { HearsayError } from '../core/errors.ts'
@@ -17,7 +18,7 @@ export interface StoreSettings {
 /** Settles as soon as a node responds. Unlike a read, it does not wait for the node to catch up after a failover. */
 export function askAnyNode(store: Pick<Store<unknown>, 'has'>): Promise<unknown> {
   const options = { timeout: Number.POSITIVE_INFINITY }
-  return partsOf(store)?.bytes.cover([], options) ?? store.has('probe', options)
+  return partsOf(store)?.bytes.cover([], options) ?? store.has('probe', asInternalRead(options))
 }
 
 /** An application may pass its own wrapper of a store. All settings of such a store are `undefined`. */

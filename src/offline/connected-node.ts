@@ -4,6 +4,7 @@
  */
 
 import type { CallOptions } from '../client/calls/call-options.ts'
+import { asInternalRead } from '../client/calls/internal-read.ts'
 import type { HearsayError } from '../core/errors.ts'
 import { hasCommon } from '../core/lifecycle/cluster-identity.ts'
 import { type Entry, tombstone, type Version } from '../core/model/entry.ts'
@@ -35,7 +36,7 @@ export class ConnectedNode {
     this.hello = hello
     this.device = device
     this.sinceMs = device.clock.monoMs()
-    this.options = { signal: this.#ended.signal, timeout: Number.POSITIVE_INFINITY }
+    this.options = asInternalRead({ signal: this.#ended.signal, timeout: Number.POSITIVE_INFINITY })
     this.prefixes = [device.prefix.prefix]
   }
 

@@ -33,7 +33,7 @@ interface Connection {
 interface MirrorState extends OpenedMirror {
   /** Key → the latest value that the mirror has shown, even if it has removed the key since. */
   readonly latest: Map<string, string>
-  /** The keys that have had no value since the client accepted the state of a node that was behind. */
+  /** The keys that have had no value since the mirror reported that its node was behind. */
   forgotten: Set<string>
   /** Key → the time since which the node shows a change that the mirror lacks. */
   readonly missedSinceMs: Map<string, number>
@@ -91,9 +91,8 @@ export class Mirrors extends SceneChecker implements Checker {
     if (node !== undefined) this.#connections.push({ client, openedMs: this.scene.world.nowMs, node, host: node.host })
   }
 
-  /** The client has learned that its new node is behind, and accepts the state of that node. */
-  fellBehind(client: string): void {
-    for (const state of this.#mirrors) if (state.name === client) state.forgotten = new Set(state.latest.keys())
+  mirrorFellBehind(mirror: OpenedMirror['mirror']): void {
+    for (const state of this.#mirrors) if (state.mirror === mirror) state.forgotten = new Set(state.latest.keys())
   }
 
   /** A node may undo a change that the mirror has missed, and change the key again before the next sample. */

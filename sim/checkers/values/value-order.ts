@@ -2,7 +2,7 @@
  * I38: reads of a merged value are monotonic. An addition or member that an observer has seen stays visible until it is
  * removed by a node that had seen it, and never reappears afterwards. There are three kinds of observers: a session
  * across all its nodes, which also knows its own changes and its events; the watches of a session; and all readers of
- * one process. A session starts afresh after `ERR_BEHIND`.
+ * one process. A session starts afresh when a read fails with `ERR_BEHIND`.
  *
  * Only the values of `oracle/traced-values.ts` are checked. I10 checks that a watch reaches the latest state.
  */
@@ -114,8 +114,12 @@ export class ValueOrder extends SceneChecker implements Checker {
     }
   }
 
-  fellBehind(client: string): void {
+  readFellBehind(client: string): void {
     this.#sessions.delete(client)
+    this.#watches.delete(client)
+  }
+
+  watchFellBehind(client: string): void {
     this.#watches.delete(client)
   }
 

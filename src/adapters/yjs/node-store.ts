@@ -3,6 +3,7 @@
  * accepts.
  */
 
+import { asInternalRead } from '../../client/calls/internal-read.ts'
 import type { Codec } from '../../client/codecs/codec.ts'
 import type { BatchOperation, Store } from '../../client/store/store.ts'
 import { type StoreParts, storePartsOf } from '../../client/store/store-parts.ts'
@@ -99,7 +100,7 @@ export class NodeStore {
 
   /** The client may have switched to a node that lacks pieces which an earlier node has acknowledged. */
   async #confirm(pieces: readonly Piece[]): Promise<void> {
-    const found = await Promise.all(pieces.map(({ key }) => this.#store.has(key)))
+    const found = await Promise.all(pieces.map(({ key }) => this.#store.has(key, asInternalRead())))
     if (found.includes(false)) throw new HearsayError('ERR_BEHIND', 'the node lacks pieces of a compacted update')
   }
 

@@ -13,9 +13,10 @@ import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { entrySize } from '../../core/model/entry.ts'
 import { closedError } from '../calls/call-options.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
+import { warn } from '../calls/console-warning.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
-import type { SnapshotMirror } from './store.ts'
+import type { MirrorOptions, SnapshotMirror } from './store.ts'
 import { isCursor } from './watch-stream.ts'
 
 /** Default of `bytesMax`. */
@@ -43,6 +44,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   readonly #followed: Followed<V>
   readonly #bytesMax: number
   readonly #owner: MirrorOwner
+  readonly #onReset: (error: HearsayError | undefined) => void
   /** Each listener, and the function that calls it in the context of its `subscribe`. */
   readonly #listeners = new Map<(key: string) => void, (key: string) => void>()
   /** The changes since the latest boundary. `LEFT_OUT` removes a key that the mirror shows. */
@@ -51,14 +53,20 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   readonly #sizes = new Map<string, number>()
   /** Their sum. */
   #bytes = 0
+  /** Set from a `reset` until the new state is complete. */
+  #reload: { readonly error?: HearsayError } | undefined
   #isOver = false
   #snapshot: ReadonlyMap<string, V> | undefined
   #setReady = (_: this): void => {}
   #setClosed = (_: HearsayError): void => {}
 
-  constructor(followed: Followed<V>, bytesMax: number, owner: MirrorOwner) {
+  constructor(followed: Followed<V>, options: MirrorOptions, owner: MirrorOwner) {
     super()
+    const bytesMax = options.bytesMax ?? MIRROR_BYTES_MAX
+    const onReset = options.onReset ?? warnIfBehind
     if (!(bytesMax >= 0)) throw invalidArgument('bytesMax must be a number of bytes')
+    if (typeof onReset !== 'function') throw invalidArgument('onReset must be a function')
+    this.#onReset = inCallerContext(onReset)
     this.#followed = followed
     this.#bytesMax = bytesMax
     this.#owner = owner
@@ -163,6 +171,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
   push(item: WatchItem): void {
     if (this.#isOver || isCursor(item)) return
     if (item === 'reset') {
+      this.#reload ??= {}
       this.#staged.clear()
       this.#sizes.clear()
       this.#bytes = 0
@@ -170,6 +179,7 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     }
     if (item === 'ready') {
       for (const key of super.keys()) if (!this.#sizes.has(key)) this.#stage(key, LEFT_OUT)
+      this.#reportReload()
       this.#owner.onReady()
       this.#setReady(this)
       return
@@ -192,6 +202,10 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     }
   }
 
+  fellBehind(error: HearsayError): void {
+    this.#reload = { error }
+  }
+
   boundary(): void {
     if (this.#staged.size > 0) this.#snapshot = undefined
     for (const [key, value] of this.#staged) {
@@ -206,6 +220,13 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
     this.#isOver = true
     this.#staged.clear()
     this.#setClosed(error)
+  }
+
+  /** `onReset` runs in a microtask, ahead of the listeners and of code that awaits `ready`. */
+  #reportReload(): void {
+    if (this.#reload === undefined) return
+    void Promise.resolve(this.#reload.error).then(this.#onReset)
+    this.#reload = undefined
   }
 
   get #isBehindReads(): boolean {
@@ -244,4 +265,9 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
       void Promise.resolve().then(() => this.#listeners.has(listener) && call(key))
     }
   }
+}
+
+function warnIfBehind(error: HearsayError | undefined): void {
+  if (error !== undefined)
+    warn(`a mirror may show an older state than its client has seen: ${error.message} (${error.code})`)
 }
