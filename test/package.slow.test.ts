@@ -7,6 +7,7 @@ import { publint } from 'publint'
 import { beforeAll, expect, it } from 'vitest'
 import { ROOT, read, runIn } from './package-setup.ts'
 import { describeTogether, scratchFolder } from './support/cleanup.ts'
+import { allPages, DocPage } from './support/doc-page.ts'
 import { spawnProgram, urlOf } from './support/programs.ts'
 
 const COMMAND = 'dist/src/program/main.js'
@@ -26,9 +27,19 @@ beforeAll(() => {
 })
 
 function packedPaths(): string[] {
-  return readdirSync(packed, { recursive: true, withFileTypes: true })
+  return pathsBelow(packed, '.')
+}
+
+/** The files in a folder of `root`, relative to `root`. */
+function pathsBelow(root: string, folder: string): string[] {
+  return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
     .filter((file) => file.isFile())
-    .map((file) => relative(packed, join(file.parentPath, file.name)).replaceAll(sep, '/'))
+    .map((file) => relative(root, join(file.parentPath, file.name)).replaceAll(sep, '/'))
+}
+
+function missingInPackage(paths: readonly string[]): string[] {
+  const present = new Set(packedPaths())
+  return paths.filter((path) => !present.has(path))
 }
 
 describeTogether('the package', () => {
@@ -36,7 +47,10 @@ describeTogether('the package', () => {
     const allowed = [
       /^dist\/(src|sim|browser)\/.*\.(c?js|d\.c?ts)$/,
       /^dist\/src\/(dashboard\/(page\.(html|json)|text\.html)|commit\.json)$/,
-      /^docs\/([a-zA-Z-]+\.md|monitoring\/[a-z]+\.(yml|json))$/,
+      /^(docs|scripts|sim|src)\/.*\.md$/,
+      /^docs\/(pictures\/[a-z-]+\.png|monitoring\/[a-z]+\.(yml|json))$/,
+      /^scripts\/(deploy|examples|frameworks\/apps)\//,
+      /^sim\/scenarios\/partitions\.ts$/,
       /^((README|CHANGELOG|SECURITY)\.md|LICENSE|package\.json)$/,
     ]
     expect(packedPaths().filter((path) => !allowed.some((pattern) => pattern.test(path)))).toEqual([])
@@ -47,8 +61,22 @@ describeTogether('the package', () => {
     expect(packedPaths().filter((path) => bundled.test(path))).toEqual([])
   })
 
+  it('contains every page of the manual', () => {
+    expect(missingInPackage(allPages().map(({ path }) => path))).toEqual([])
+  })
+
+  it('has no page with a dead link, picture or anchor', () => {
+    const pages = packedPaths().filter((path) => path.endsWith('.md'))
+    const dead = pages.flatMap((path) => new DocPage(path, packed).brokenLinks().map((link) => `${path}: ${link}`))
+    expect(dead).toEqual([])
+  })
+
   it('contains the files that the manual tells users to copy', () => {
-    expect(packedPaths()).toEqual(expect.arrayContaining(['dist/browser/hearsay.js', 'docs/monitoring/alerts.yml']))
+    const folders = ['docs/monitoring', 'scripts/deploy', 'scripts/examples', 'scripts/frameworks/apps']
+    const files = folders.flatMap((folder) => pathsBelow(ROOT, folder))
+    // Whoever has followed docs/deploy.md has a secret in one of these files.
+    const toCopy = files.filter((path) => !/\/(\.\w+|secret)$/.test(path))
+    expect(missingInPackage([...toCopy, 'dist/browser/hearsay.js', 'dist/browser/msgpack.js'])).toEqual([])
   })
 
   it.each([COMMAND, 'dist/src/cli/main.js'])('serves a node and its dashboard through %s', async (command) => {

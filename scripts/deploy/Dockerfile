@@ -10,9 +10,9 @@ COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
 COPY . .
 RUN npm pack --pack-destination /tmp
-# The packed files, with the locked versions of the packages that a node needs at run time.
+# The packed code, with the locked versions of the packages that a node needs at run time.
 WORKDIR /opt/hearsay
-RUN tar -xzf /tmp/hearsay-*.tgz --strip-components=1 --exclude=package/docs \
+RUN tar -xzf /tmp/hearsay-*.tgz --strip-components=1 package/dist package/package.json package/LICENSE \
   && cp /source/package-lock.json /source/.npmrc . \
   && npm ci --omit=dev --omit=optional --ignore-scripts \
   && chmod 755 dist/src/program/main.js

@@ -5,16 +5,19 @@ import { dirname, join, sep } from 'node:path'
 
 export const ROOT: string = join(import.meta.dirname, '../..')
 
-/** Path of a page → the anchors in it. */
+/** Absolute path of a page → the anchors in it. */
 const ANCHORS = new Map<string, readonly string[]>()
 
 export class DocPage {
   readonly path: string
   readonly text: string
+  readonly #root: string
 
-  constructor(path: string) {
+  /** `path` is relative to `root`, which is the repository or an unpacked package. */
+  constructor(path: string, root: string = ROOT) {
     this.path = path
-    this.text = readFileSync(join(ROOT, path), 'utf8')
+    this.#root = root
+    this.text = readFileSync(join(root, path), 'utf8')
   }
 
   /** Returns the code blocks of this language. */
@@ -47,7 +50,7 @@ export class DocPage {
     return new Map(parts.map((part) => [part.slice(0, part.indexOf('\n')), part.slice(part.indexOf('\n')).trim()]))
   }
 
-  /** Returns all links to missing files or headings of the repository. */
+  /** Returns all links and pictures whose file or heading is missing. */
   brokenLinks(): readonly string[] {
     const prose = this.text.replace(/^```[\s\S]*?^```/gm, '')
     return [...prose.matchAll(/\]\(([^)\s]+)\)/g)]
@@ -57,10 +60,10 @@ export class DocPage {
 
   #leadsSomewhere(target: string): boolean {
     const [file = '', heading] = target.split('#')
-    const path = file === '' ? this.path : join(dirname(this.path), file)
-    if (!existsSync(join(ROOT, path))) return false
+    const path = join(this.#root, file === '' ? this.path : join(dirname(this.path), file))
+    if (!existsSync(path)) return false
     if (heading === undefined) return true
-    const known = ANCHORS.get(path) ?? anchors(new DocPage(path).text)
+    const known = ANCHORS.get(path) ?? anchors(readFileSync(path, 'utf8'))
     ANCHORS.set(path, known)
     return known.includes(heading)
   }
