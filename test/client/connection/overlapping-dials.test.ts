@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
 import { type ConnectOptions, connectOver } from '../../../src/client/client.ts'
-import { DIALS_MAX, HEAD_START_MS } from '../../../src/client/connection/reconnecting-link.ts'
+import { DIALS_MAX, HEAD_START_MS } from '../../../src/client/connection/node-search.ts'
 import { HearsayError } from '../../../src/core/errors.ts'
 import type { Transport } from '../../../src/core/ports.ts'
 import { decodeClientFrame } from '../../../src/wire/client/codec.ts'
