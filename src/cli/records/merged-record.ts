@@ -1,11 +1,13 @@
 /**
  * The format of merged values in `export` and `import`: `{"key":…,"type":"map","value":{…}}`. A map is an object of its
- * fields, a set is an array of members, and a ranking is an array of `[member, score]`. Three more properties restore
+ * fields, a set is an array of members, and a ranking is an array of `[member, score]`. Four more properties restore
  * every field of a map byte for byte:
  * - `text` lists the fields that are written as strings, because they are not JSON or have surrounding whitespace.
  * - `base64` contains the binary fields.
- * - `counted` lists, for MessagePack, the fields that have been incremented, so that they can still be incremented
- *   after an import.
+ * - `exactBase64` contains a copy of the MessagePack fields that their JSON does not restore.
+ * - `counted` lists the fields that have been incremented. They are stored as numbers rather than bytes, which makes a
+ *   difference to MessagePack and Redis readers. It is called `countedText` if the codec writes them as strings, which
+ *   older imports would refuse under the other name.
  */
 
 import type { Client } from '../../client/client.ts'
@@ -17,7 +19,8 @@ import { toElement } from '../../core/model/hidden-key.ts'
 import type { Content, MergedType } from '../../core/values/reading.ts'
 import { fieldJson } from '../../core/values/value-json.ts'
 import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
-import { splitJson } from './json-splitter.ts'
+import { EXACT_FIELD, exactCopy } from './exact-bytes.ts'
+import { misreadNumber, splitJson } from './json-splitter.ts'
 
 const TYPES: readonly MergedType[] = ['counter', 'map', 'set', 'ranking']
 
@@ -86,14 +89,16 @@ function bytesOf(content: Content): Buffer {
 
 function mapMember(fields: Elements, codec: CodecName): string {
   const [value, texts, counted, base64]: [string[], string[], string[], string[]] = [[], [], [], []]
+  const copies: string[] = []
   for (const [element, content] of fields) {
     const [name, stored] = [JSON.stringify(element.slice(1)), bytesOf(content)]
-    // A number cannot be incremented once it is encoded as MessagePack.
-    const isCounted = codec === 'msgpack' && typeof content === 'number'
+    const isCounted = typeof content === 'number'
     const text = textOf(stored)
-    const json = isCounted ? text : toJsonText(codec, stored)
+    const json = isCounted && codec === 'msgpack' ? text : toJsonText(codec, stored)
     // A record keeps neither line breaks in JSON nor spaces around it.
     const isExact = json !== undefined && (codec !== 'json' || json.trim() === text)
+    const copy = isExact && !isCounted ? exactCopy(codec, stored, json) : undefined
+    if (copy !== undefined) copies.push(`${name}:${copy}`)
     if (isCounted) counted.push(name)
     if (isExact) value.push(`${name}:${json}`)
     else if (text === undefined) base64.push(`${name}:"${stored.toString('base64')}"`)
@@ -103,34 +108,47 @@ function mapMember(fields: Elements, codec: CodecName): string {
     }
   }
   const textMember = texts.length === 0 ? '' : `,"text":[${texts.join()}]`
-  const countedMember = counted.length === 0 ? '' : `,"counted":[${counted.join()}]`
+  const countedName = codec === 'json' || codec === 'msgpack' ? 'counted' : 'countedText'
+  const countedMember = counted.length === 0 ? '' : `,"${countedName}":[${counted.join()}]`
   const base64Member = base64.length === 0 ? '' : `,"base64":{${base64.join()}}`
-  return `"value":{${value.join()}}${textMember}${countedMember}${base64Member}`
+  const copiesMember = copies.length === 0 ? '' : `,"${EXACT_FIELD}":{${copies.join()}}`
+  return `"value":{${value.join()}}${textMember}${countedMember}${base64Member}${copiesMember}`
 }
 
 /**
- * Parses the elements of a record. `json` is the source text of its `value`, and `toBytes` encodes one field. Throws
- * `ERR_INVALID_VALUE`.
+ * Parses the elements of a record. `json` is the source text of its `value`, and `toBytes` encodes one field, given
+ * its exact copy if it has one. Throws `ERR_INVALID_VALUE`.
  */
 export function parseElements(
   type: MergedType,
-  { value, text = [], counted = [], base64 = {} }: Readonly<Record<string, unknown>>,
+  {
+    value,
+    text = [],
+    counted = [],
+    countedText = [],
+    base64 = {},
+    [EXACT_FIELD]: copies,
+  }: Readonly<Record<string, unknown>>,
   json: string,
-  toBytes: (json: string) => Uint8Array,
+  toBytes: (json: string, copy: unknown) => Uint8Array,
 ): Elements {
   if (type === 'counter') return new Map([['', toNumber(value, 'the "value" of a counter')]])
   if (type !== 'map' && Array.isArray(value)) return new Map(value.map((item) => parseMember(type, item)))
   if (type !== 'map') throw wrong(`the "value" of a ${type} is an array`)
   if (!isObject(value) || !isObject(base64)) throw wrong('the "value" of a map is an object of its fields')
-  if (!Array.isArray(text) || !Array.isArray(counted)) throw wrong('"text" and "counted" are arrays of names of fields')
+  if (!Array.isArray(text) || !Array.isArray(counted) || !Array.isArray(countedText))
+    throw wrong('"text", "counted" and "countedText" are arrays of names of fields')
   const [texts, sums] = [new Set(text), new Set(counted)]
+  const textSums = new Set(countedText)
   const elements = new Map<string, Content>()
   for (const item of splitJson(json, 0)) {
     const name: string = JSON.parse(item.name ?? '""')
-    const toContent = sums.has(name) ? toSum : texts.has(name) ? toText : toBytes
-    elements.set(toElement('map', name), toContent(item.text))
+    const sum = sums.has(name) ? toSum(item.text) : textSums.has(name) ? textToSum(value[name]) : undefined
+    const toContent = texts.has(name) ? toText : toBytes
+    elements.set(toElement('map', name), sum ?? toContent(item.text, isObject(copies) ? copies[name] : undefined))
   }
   for (const [name, encoded] of Object.entries(base64)) {
+    if (Object.hasOwn(value, name)) throw wrong(`the field ${JSON.stringify(name)} is in both "value" and "base64"`)
     const bytes = fromBase64(encoded)
     if (bytes === undefined) throw wrong(`the field ${JSON.stringify(name)} in "base64" must be a base64 string`)
     elements.set(toElement('map', name), bytes)
@@ -143,8 +161,15 @@ function toNumber(value: unknown, what: string): number {
   throw wrong(`${what} must be a finite number`)
 }
 
-function toSum(json: string): number {
-  return toNumber(JSON.parse(json), 'a field that "counted" names')
+/** Returns `undefined` if the field has been edited to something that a number cannot represent. */
+function toSum(json: string): number | undefined {
+  const sum = Number(json)
+  return Number.isFinite(sum) && misreadNumber(`[${json}]`) === undefined ? sum : undefined
+}
+
+/** Like `toSum`, for a string, which must keep its spelling. */
+function textToSum(text: unknown): number | undefined {
+  return typeof text === 'string' && String(Number(text)) === text ? toSum(text) : undefined
 }
 
 function toText(json: string): Uint8Array {

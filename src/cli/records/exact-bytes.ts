@@ -1,0 +1,26 @@
+/**
+ * Preserves the stored bytes that the `value` of a record cannot express: line breaks in JSON, whitespace around it, and
+ * MessagePack floats that look like integers. Such a record also has the bytes in `exactBase64`. They are imported only
+ * while they still match `value`, so they never override an edit.
+ */
+
+import { toMsgpack } from '../terminal/msgpack-form.ts'
+import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
+import { compactJson } from './json-splitter.ts'
+
+export const EXACT_FIELD = 'exactBase64'
+
+/** Returns the bytes as a JSON string in base64, or `undefined` if an import of `json` alone restores them. */
+export function exactCopy(codec: CodecName, stored: Uint8Array, json: string): string | undefined {
+  if (codec !== 'json' && codec !== 'msgpack') return undefined
+  const imported = codec === 'json' ? Buffer.from(json.trim()) : toMsgpack(JSON.parse(json))
+  return Buffer.compare(imported, stored) === 0 ? undefined : `"${Buffer.from(stored).toString('base64')}"`
+}
+
+/** Decodes the result of `exactCopy`. Returns `undefined` if it differs from `json` in more than whitespace. */
+export function matchingCopy(codec: CodecName, copy: unknown, json: string): Uint8Array | undefined {
+  const bytes = typeof copy === 'string' ? fromBase64(copy) : undefined
+  const exported = bytes && toJsonText(codec, bytes)
+  // Comparing parsed values would miss an edit in the last digits of a long number.
+  return exported !== undefined && compactJson(exported) === compactJson(json) ? bytes : undefined
+}
