@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { formOf, preview, toEdited, toStored } from '../../src/dashboard/parts/value-text.ts'
+import { formOf, preview, toEdited, toSaved, toStored } from '../../src/dashboard/parts/value-text.ts'
 import { aCharacter } from '../core/arbitraries.ts'
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -41,4 +41,10 @@ describe('the text of a value', () => {
     for (const damaged of ['{', '[1', '"said "no""']) expect(toStored(damaged, 'json')).toMatch(/choose Text/)
     expect(toStored('0g', 'bytes')).toMatch(/hexadecimal/)
   })
+})
+
+it.each(['{\n  "on": true\n}', '1e400', ' 42', 'a\r\nb'])('saving %j without an edit keeps its bytes', (text) => {
+  const stored = new TextEncoder().encode(text)
+  const form = formOf(stored)
+  expect(toSaved(toEdited(stored, form), form, stored)).toEqual(stored)
 })

@@ -15,7 +15,7 @@ import { count, duration } from '../../diagnosis/words.ts'
 import { Fact, SafeText } from '../parts/table.tsx'
 import { Timestamp } from '../parts/timestamp.tsx'
 import { Access, type PageClient } from '../parts/use-client.ts'
-import { formOf, preview, toEdited, toStored, type ValueForm } from '../parts/value-text.ts'
+import { formOf, preview, toEdited, toSaved, type ValueForm } from '../parts/value-text.ts'
 import { KeyComparison } from './key-comparison.tsx'
 import { ElementTable, isLarge, mergedWords } from './merged-value.tsx'
 import { type CurrentValue, type DeletedKey, type Outcome, useKeyValue, useWrites } from './use-key-value.ts'
@@ -98,7 +98,8 @@ function useEditor({ name, onWritten, onDeleted }: KeyEditorProps) {
   }
   const save = (event: Event): void => {
     event.preventDefault()
-    const stored = toStored(shown.text, shown.form)
+    const original = current && !isLongValue(current.value) ? current.value : undefined
+    const stored = toSaved(shown.text, shown.form, original)
     if (typeof stored === 'string') setOutcome({ kind: 'fail', text: stored })
     else void write(() => putDraft(client, name, stored, shown).then(onSaved), 'Saved.')
   }

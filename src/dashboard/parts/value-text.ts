@@ -56,6 +56,12 @@ export function toStored(edited: string, form: ValueForm): Uint8Array | string {
   }
 }
 
+/** Like `toStored`, but keeps the exact bytes of a value that was not edited, as when only its expiry changes. */
+export function toSaved(edited: string, form: ValueForm, stored: Uint8Array | undefined): Uint8Array | string {
+  const isUnchanged = stored !== undefined && form === formOf(stored) && edited === toEdited(stored, form)
+  return isUnchanged ? stored : toStored(edited, form)
+}
+
 /** Escapes invisible characters, which reveals them without changing the JSON value. */
 function indented(value: unknown): string {
   return escapeUnsafe(JSON.stringify(value, undefined, 2), '\n')
