@@ -122,6 +122,8 @@ interface RecordedChange<Kind> {
   readonly version: string
   /** Undefined for a delete. */
   readonly value: string | undefined
+  /** For increments of a counter, field or score: the amount that is new to this node. */
+  readonly added?: number | undefined
 }
 
 /** The events of these kinds. */

@@ -82,7 +82,7 @@ fieldset { border: 0; margin: 0; min-width: 0; }
 .hint { color: var(--soft); }
 
 header, main, footer { max-width: 1800px; margin: 0 auto; padding: 0 24px; }
-header { padding-top: 16px; display: grid; grid-template-columns: minmax(0, 1fr) auto; gap: 4px 32px; }
+header { padding-top: 16px; display: grid; grid-template-columns: minmax(0, 1fr) fit-content(55%); gap: 4px 32px; }
 .brand { color: var(--soft); font-size: 12px; letter-spacing: 0.02em; }
 .brand b { color: var(--ink); font-weight: 650; }
 h1 { font-size: 21px; font-weight: 650; letter-spacing: -0.01em; display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px; }
@@ -130,7 +130,7 @@ h2 { font-size: 14px; font-weight: 650; }
 #findings td { overflow-wrap: anywhere; }
 #findings td button { border: 0; background: none; padding: 0; min-height: 0; text-align: inherit; }
 #faults :is(td, th):nth-child(-n + 2) { width: 1%; white-space: nowrap; text-align: right; }
-#losses td:first-child { min-width: 9ch; }
+#losses td button { width: max-content; max-width: 40ch; }
 #losses .hint { white-space: nowrap; }
 .more { margin: 6px 14px 10px; }
 #key-field { width: 21ch; font-family: var(--mono); }
@@ -199,6 +199,15 @@ kbd { font: 12px var(--mono); border: 1px solid var(--edge); border-bottom-width
   #summary { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 8px; }
   #summary b { font-size: 14px; }
   td, th { padding-left: 8px; padding-right: 8px; }
+}
+@media (max-width: 600px) {
+  :is(#losses, #trace) tr { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); border-top: 1px solid var(--rule); }
+  :is(#losses, #trace) :is(td, th) { border-top: 0; }
+  #losses td:first-child, #trace td:last-child { grid-column: 1 / -1; }
+  #losses th:first-child, #trace th:last-child { position: absolute; clip-path: inset(50%); }
+  #losses td button { width: auto; max-width: 100%; font-weight: 600; }
+  #losses .hint { display: block; }
+  #trace tr { grid-template-columns: auto minmax(0, 1fr); }
 }
 @media (prefers-reduced-motion: no-preference) { button, .chip { transition: border-color 0.12s; } }
 @media print { .bar, footer { display: none; } section { border: 0; } }

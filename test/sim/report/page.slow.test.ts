@@ -199,7 +199,9 @@ describe.runIf(file !== undefined)('the report page', () => {
       const labels = await browser.evaluate<string[]>(
         `[...document.querySelectorAll('#picture text')].map((label) => label.textContent)`,
       )
-      expect(labels).toEqual(expect.arrayContaining(['partition: n3 cut off', 'mode = "day" (lost)', 'change visits']))
+      expect(labels).toEqual(
+        expect.arrayContaining(['partition: n3 cut off', 'mode = "day" (lost)', 'add 1 to visits']),
+      )
     })
 
     it('is no wider than the screen', async () => {
@@ -218,6 +220,21 @@ describe.runIf(file !== undefined)('the report page', () => {
       expect(await text('#selected')).toMatch(/writes mode = "day" .*A concurrent write has overwritten it/)
       expect(await isDrawn('ribbon')).toBe(true)
     })
+  })
+
+  it.each([390, 1000])('keeps the key of a lost update on one line at %i px', async (width) => {
+    const { report } = await simulate({
+      async workload(cluster) {
+        await cluster.sleep(2_000)
+        cluster.partition(['n1', 'n2'])
+        for (const node of ['n1', 'n3'])
+          await cluster.connect(node).put('customers/1042/shippingAddress', { node, street: 'Long Street '.repeat(4) })
+      },
+    })
+    await open(report(), width)
+    const lines = await browser.evaluate(`(() => { const range = new Range()
+      range.selectNodeContents(document.querySelector('#losses td button')); return range.getClientRects().length })()`)
+    expect(lines).toBe(1)
   })
 
   it('shows the error of a program that threw, with its stack trace folded', async () => {

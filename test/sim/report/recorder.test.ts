@@ -2,7 +2,7 @@
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { EventOf, Recording } from '../../../sim/history/recording.ts'
-import { simulate } from '../../../sim/program/simulate.ts'
+import { type Cluster, type SimulateResult, simulate } from '../../../sim/program/simulate.ts'
 import { CutLog } from '../../../sim/report/cut-log.ts'
 import { FingerprintLog } from '../../../sim/report/fingerprint-log.ts'
 import { Outcome } from '../../../sim/report/page/board/outcome.ts'
@@ -75,6 +75,45 @@ describe('the recording of a program', () => {
       ['n1 crashes', 200],
       ['c1 is offline', 600],
     ])
+  })
+})
+
+describe('the trace of a program', () => {
+  let result: SimulateResult
+
+  async function workload(cluster: Cluster): Promise<void> {
+    const client = cluster.connect('n1')
+    for (const value of [{ on: true }, 42, '42']) await client.put('k', value)
+    for (const amount of [5, 7, -2]) await client.counter('visits').add(amount)
+    await client.counter('visits').set(100)
+    await client.counter('visits').add(3)
+    await client.map('cart').add('eggs', 6)
+    await client.map('cart').set('milk', 2)
+    await client.set('banned').add('eve')
+  }
+
+  beforeAll(async () => {
+    result = await simulate({ seed: 5, nodes: 2, seconds: 1, fsync: 'interval', workload })
+  })
+
+  it.each([
+    'writes k = {"on":true}',
+    'writes k = 42',
+    'writes k = "42"',
+    'adds 6 to cart [eggs]',
+    'writes cart [milk] = 2',
+    'inserts banned [eve]',
+  ])('says: %s', (words) => {
+    expect(result.trace()).toContain(`${words} (version`)
+  })
+
+  it('has the amount of each increment', () => {
+    expect(result.trace().match(/(?<=adds )\S+(?= to visits)/g)).toEqual(['5', '7', '-2', '3'])
+  })
+
+  it('has a call that repeats the run', async () => {
+    const replay = new Function('simulate', 'workload', `return ${recordingIn(result.report()).replay}`)
+    expect((await replay(simulate, workload)).traceHash).toBe(result.traceHash)
   })
 })
 
