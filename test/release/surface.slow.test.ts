@@ -14,6 +14,10 @@ import { EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
 import { ROOT } from '../support/doc-page.ts'
 import { PROGRAM } from '../support/programs.ts'
 
+interface Surface {
+  readonly verbs: Record<string, { operands: unknown }>
+}
+
 let present: object
 
 beforeAll(async () => {
@@ -23,6 +27,13 @@ beforeAll(async () => {
 })
 
 it.each(RELEASES)('has all exports, verbs, flags, exit codes, JSON fields and HTTP routes of $commit', ({ commit }) => {
-  const released: object = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
+  const released: Surface = JSON.parse(readFileSync(join(ROOT, folderOf(commit), 'surface.json'), 'utf8'))
+  for (const verb of Object.values(released.verbs)) verb.operands = sameOrOptional(String(verb.operands))
   expect(present).toMatchObject(released)
 })
+
+/** A required operand may become optional, since every released command line stays valid. */
+function sameOrOptional(operands: string): unknown {
+  const literals = operands.split(' ').map((word) => word.replace(/[[\].|]/g, '\\$&'))
+  return expect.stringMatching(new RegExp(`^${literals.map((word) => `(${word}|\\[${word}\\])`).join(' ')}$`))
+}

@@ -15,6 +15,8 @@ export interface Difference {
   readonly kind: 'only-a' | 'only-b' | 'newer-a' | 'newer-b'
   readonly a: Side
   readonly b: Side
+  /** Each node has changes of a merged value that the other lacks. `kind` tells which has the latest of them. */
+  readonly isConcurrent?: boolean
 }
 
 /** Yields every key that has a value in one of the scans, with the difference if there is one. */
