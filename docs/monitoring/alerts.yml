@@ -23,7 +23,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Dead members: {{ $value }}'
-          description: Tombstones stay until the member returns, or until they exceed the backlog budget. If it is permanently gone, run `hearsay forget NAME`. `hearsay status --all` shows the name.
+          description: Tombstones stay until the member returns, or until they exceed the backlog budget. If it is permanently gone, run `hearsay forget NAME`. Forgetting a member that still runs can create a second set of voters. `hearsay status --all` shows the name.
       - alert: HearsayDisk
         expr: label_replace(hearsay_disk_state{state="ok"} == 0, "node", "$1", "exported_node", "(.+)")
         for: 1m
@@ -103,7 +103,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Members that node {{ $labels.node }} reports as out of sync: {{ $value }}'
-          description: A member catches up by itself once it is reachable and has disk space. If it is permanently gone, run `hearsay forget NAME`. `hearsay status` shows the name.
+          description: A member catches up by itself once it is reachable and has disk space. If it is permanently gone, run `hearsay forget NAME`. Forgetting a member that still runs can create a second set of voters. `hearsay status` shows the name.
       - alert: HearsayHeap
         expr: label_replace(hearsay_heap_used_ratio > 0.85, "node", "$1", "exported_node", "(.+)")
         for: 5m

@@ -1,6 +1,7 @@
 /**
  * Situations in which a cluster could choose its first voters twice: it is partitioned before it has voters, or nodes
- * restart with no record of the voters and receive calls before their previous peers have reconnected.
+ * restart with no record of the voters and receive calls before their previous peers have reconnected, or while
+ * these reject them.
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
@@ -22,6 +23,8 @@ const KEY_MS = 2_000
 const NAMED_MS = 5_000
 /** Consecutive seeds cycle through these plans. */
 const PLANS = [split, emptyRestart, lostVoterCutOff, emptyRestart, split, oldSingleVoter, emptyRestart, lateSeed]
+/** What asks for voters in a rejected deploy. Consecutive seeds cycle through these too. */
+const TRIGGERS = ['option', 'agreedCall', 'auto', 'set'] as const
 
 export const firstVoters: StoryFamily = {
   name: 'first-voters',
@@ -29,6 +32,30 @@ export const firstVoters: StoryFamily = {
   draw(seed) {
     const draw = PLANS[seed % PLANS.length] ?? split
     return draw(seed, new World(seed).rng('first voters'))
+  },
+}
+
+export const rejectedDeploy: StoryFamily = {
+  name: 'rejected-deploy',
+  text: 'A deploy replaces all nodes but one with empty ones that have a wrong secret. They find each other, but get no voters of their own from an agreed call, a command or the voters option.',
+  draw(seed) {
+    const rng = new World(seed).rng('rejected deploy')
+    const nodes = anyOf(rng, [3, 4, 4, 5, 6])
+    const replaced = nodeNames(nodes).slice(1)
+    const trigger = TRIGGERS[seed % TRIGGERS.length] ?? 'agreedCall'
+    // The option waits 66 s for a seed that is merely silent.
+    const forMs = trigger === 'option' ? 80_000 : 20_000
+    const lengthMs = NAMED_MS + forMs + 5_000
+    const deploy: Step[] = [{ kind: 'otherSecret', atMs: NAMED_MS, forMs, node: 'n2', sharedWith: replaced.slice(1) }]
+    for (const node of replaced)
+      deploy.push({ kind: 'emptyDisk', atMs: NAMED_MS + 1, forMs: Math.round(between(rng, 100, 2_000)), node })
+    const plan = { seed, nodes, clients: 0, lengthMs }
+    if (trigger === 'option') return planWith({ ...plan, voters: ['n2'], steps: deploy })
+    const atMs = NAMED_MS + Math.round(between(rng, 3_000, 9_000))
+    const voters = trigger === 'set' ? [anyOf(rng, replaced)] : []
+    const command: Step = { kind: 'voterCommand', atMs, forMs: 0, node: anyOf(rng, replaced), voters }
+    const requests = trigger === 'agreedCall' ? calls(rng, nodeNames(nodes), atMs, lengthMs) : [command]
+    return planWith({ ...plan, steps: [competition(lengthMs, ['n1']), ...deploy, ...requests] })
   },
 }
 

@@ -11,7 +11,7 @@ export function isVoterCount(names: readonly string[]): boolean {
 export interface VotersOptions extends CallOptions {
   /**
    * Replaces the existing voters after a majority of their disks was lost. All leases end, their saved state is lost,
-   * and leases and agreed calls pause for 78 s.
+   * and leases and agreed calls pause for 78 s. Stop the former voters first, or both sets can grant the same lease.
    */
   readonly again?: boolean | undefined
 }
@@ -27,6 +27,9 @@ export interface VoterCommands {
    * that a member did not respond, and nothing has changed unless the error has `maybeApplied`. If the node has ever
    * seen automatic voters, even a repeated call needs a quorum. An embedded node waits until `timeout`, by default
    * without a limit, and then finishes the attempt in progress.
+   *
+   * A node that a seed rejects names no first voters: a client gets `ERR_NO_VOTERS`, and an embedded node waits. On a node
+   * that is merely cut off from its cluster, this call can create a second set of voters.
    */
   setVoters(names: readonly string[], options?: VotersOptions): Promise<void>
   /**

@@ -2,7 +2,7 @@
 
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeInspection } from './node-inspection.ts'
-import { duration, listWords, moment } from './words.ts'
+import { byNumber, duration, listWords, moment } from './words.ts'
 
 /** A certificate or token should be renewed at least this long before it expires. */
 export const RENEWAL_MS_LEAST: number = 14 * 86_400_000
@@ -20,7 +20,9 @@ export function checkSecrets(inspections: readonly NodeInspection[]): readonly F
   }
   const [words = 'none'] = kinds
   if (words === 'none') return []
-  return [found('ok', `${listWords(nodes.map(({ name }) => name))} accept the secrets ${words}`)]
+  const names = nodes.map(({ name }) => name)
+  const secrets = byNumber(words.split(', '), 'secret', 'secrets')
+  return [found('ok', `${listWords(names)} ${byNumber(names, 'accepts', 'accept')} the ${secrets} ${words}`)]
 }
 
 export function checkCertificates(inspections: readonly NodeInspection[]): readonly Finding[] {

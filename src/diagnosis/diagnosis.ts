@@ -1,5 +1,6 @@
 /** Finds the problems of a cluster in the reports of its nodes, and gives advice. */
 
+import { FORGET_RISK } from '../core/election/base/advice.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
@@ -9,21 +10,22 @@ import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
 import { checkSlowLinks } from './slow-links.ts'
-import { checkVoters } from './voters.ts'
+import { checkVoters, isForgettingRisky } from './voters.ts'
 
 /** `voters`: the statuses of voters that are not among the inspected nodes. */
 export function diagnose(
   inspections: readonly NodeInspection[],
   voters: readonly StatusReport[] = [],
 ): readonly Finding[] {
+  const statuses = inspections.map(({ status }) => status)
   const ofVoters = checkVoters(inspections, voters)
   const isMajorityMissing = ofVoters.some(({ verdict }) => verdict === 'fail')
-  return [
+  const findings = [
     ...checkSeeds(inspections),
     ...checkReadiness(inspections),
     ...checkMembers(inspections),
     ...ofVoters,
-    ...(isMajorityMissing ? [] : checkQuorum(inspections.map(({ status }) => status))),
+    ...(isMajorityMissing ? [] : checkQuorum(statuses)),
     ...checkSecrets(inspections),
     ...checkCertificates(inspections),
     ...checkClocks(inspections),
@@ -32,4 +34,10 @@ export function diagnose(
     ...checkSlowLinks(inspections),
     ...checkMemory(inspections),
   ]
+  return isForgettingRisky(statuses) ? findings.map(withForgetRisk) : findings
+}
+
+function withForgetRisk(finding: Finding): Finding {
+  const { advice = '' } = finding
+  return /\bforget\b/.test(advice) ? { ...finding, advice: `${advice}; ${FORGET_RISK}` } : finding
 }

@@ -1,10 +1,11 @@
 /** Checks the cluster as the answering nodes report it: missing members, staleness and disks. */
 
+import { SECOND_SET } from '../core/election/base/advice.ts'
 import type { MemberStatus } from '../core/protocol/message.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import { type NodeInspection, sidesOf } from './node-inspection.ts'
-import { duration, listWords, namesOrCount, statusWord } from './words.ts'
+import { byNumber, count, duration, listWords, namesOrCount, statusWord } from './words.ts'
 
 /** Members exchange heartbeats about once a second, so a healthy node is much less stale. */
 const STALE_MS = 10_000
@@ -19,8 +20,7 @@ function isMissing({ status, statusForMs }: MemberReport): boolean {
 const ADVICE: Readonly<Record<Exclude<MemberStatus, 'alive'>, (name: string) => string>> = {
   suspect: () => 'it does not answer its peers; check again in a moment',
   dead: (name) => `start it, or repair the network; if it is permanently gone, run: hearsay forget ${name}`,
-  left: (name) =>
-    `start it, because the other members wait for it; if it is permanently gone, run: hearsay forget ${name}`,
+  left: (name) => `start it, because the cluster waits for it; if it is permanently gone, run: hearsay forget ${name}`,
 }
 
 /** Finds nodes that could not join a cluster through their seeds. */
@@ -31,7 +31,7 @@ export function checkSeeds(inspections: readonly NodeInspection[]): readonly Fin
       return found('fail', `a seed refuses ${name}: ${refusal}`, 'give both nodes the same secret')
     if (unmetSeeds === undefined) return []
     const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
-    const advice = 'correct its seeds; if it is the first node of a new cluster, add its own address to them'
+    const advice = `correct its seeds, secret or cluster name; if it is the first node of a new cluster, add its own address to them; beside a running cluster, that can create ${SECOND_SET}`
     return found('fail', what, advice)
   })
 }
@@ -82,7 +82,7 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
   const cut = found(
     apart.some(({ status }) => status === 'dead') ? 'fail' : 'warn',
     `the network is partitioned: these nodes have not reached each other for ${duration(cutMs)}: ${sides.map(namesOrCount).join(' | ')}`,
-    'repair the network between them; until then each side lacks the writes of the others',
+    'repair the network between them; until then each side lacks the writes made elsewhere',
   )
   return [cut, ...lost]
 }
@@ -133,6 +133,7 @@ function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Fin
     return found('warn', `${name} waits more than a second for its disk`, advice)
   }
   if (salvage === undefined) return undefined
-  const what = `${name} holds back ${salvage.entries} entries salvaged from its damaged log`
-  return found('warn', `${what} until it has asked ${listWords(salvage.awaits)}`, 'start these members, or forget them')
+  const what = `${name} holds back ${count(salvage.entries, 'entry', 'entries')} salvaged from its damaged log`
+  const advice = byNumber(salvage.awaits, 'start this member, or forget it', 'start these members, or forget them')
+  return found('warn', `${what} until it has asked ${listWords(salvage.awaits)}`, advice)
 }

@@ -3,7 +3,7 @@
 import type { MemoryReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
-import { count, listWords, namesOrCount, size } from './words.ts'
+import { byNumber, count, listWords, namesOrCount, size } from './words.ts'
 
 /** Above this share of the heap limit, V8 spends much of its time on garbage collection. */
 export const HEAP_SHARE_HIGH = 0.85
@@ -148,7 +148,7 @@ function checkOutOfSync(all: readonly Reporting[]): readonly Finding[] {
   const reporters = all.filter(({ outOfSync = [] }) => outOfSync.length > 0)
   const members = [...new Set(reporters.flatMap(({ outOfSync = [] }) => outOfSync))].sort()
   if (members.length === 0) return []
-  const what = `${namesOrCount(members)} ${members.length === 1 ? 'is' : 'are'} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
+  const what = `${namesOrCount(members)} ${byNumber(members, 'is', 'are')} out of sync: ${namesOrCount(reporters.map(({ name }) => name))} collected deleted and expired entries without waiting any longer`
   const name = members.length === 1 ? members[0] : 'NAME'
   const advice = `a member that is reachable and has disk space catches up by itself, but a key that it wrote meanwhile may outlive a later delete; if it is permanently gone, run: hearsay forget ${name}`
   return [found('warn', what, advice)]

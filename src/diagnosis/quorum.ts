@@ -2,10 +2,9 @@
 
 import type { QuorumReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
-import { count, listWords, namesOrCount } from './words.ts'
+import { byNumber, count, listWords, namesOrCount } from './words.ts'
 
 const found = findingsOf('voters')
-const ADVICE = 'check the network between these nodes and the voters, and the disks of the voters'
 
 /** `a, b and c available; tolerates 1 more failure` */
 export function quorumWords({ exists, available, failuresTolerated }: QuorumReport): string {
@@ -27,8 +26,10 @@ export function modeWords(isAutomatic: boolean): string {
 export function checkQuorum(statuses: readonly StatusReport[]): readonly Finding[] {
   const reports = statuses.flatMap(({ name, state, quorum }) => (state === 'running' && quorum ? { name, quorum } : []))
   const without = reports.filter(({ quorum }) => !quorum.exists).map(({ name }) => name)
-  if (without.length > 0)
-    return [found('fail', `no quorum at ${namesOrCount(without)}, so leases and agreed calls fail there`, ADVICE)]
+  if (without.length > 0) {
+    const advice = `check the network between ${byNumber(without, 'this node', 'these nodes')} and the voters, and the disks of the voters`
+    return [found('fail', `no quorum at ${namesOrCount(without)}, so leases and agreed calls fail there`, advice)]
+  }
   const [weakest] = reports.toSorted((one, other) => one.quorum.failuresTolerated - other.quorum.failuresTolerated)
   if (weakest === undefined) return []
   const isAutomatic = reports.some(({ quorum }) => quorum.isSelfNamed)

@@ -3,11 +3,18 @@
  * voters gets a finding only if a node wants some.
  */
 
-import { TRUST_DISK_ADVICE } from '../core/election/base/election-ports.ts'
+import {
+  FIRST_VOTERS_RISK,
+  onlyVoterAdvice,
+  SECOND_SET,
+  SET_AGAIN_RISK,
+  TRUST_DISK_ADVICE,
+} from '../core/election/base/advice.ts'
+import { MESH_MAX } from '../core/membership/topology.ts'
 import type { LeaseVote, MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
-import { listWords } from './words.ts'
+import { byNumber, count, listWords, namesOrCount } from './words.ts'
 
 const found = findingsOf('voters')
 const LET_MOVE = 'hearsay voters auto (and remove the option voters, if the nodes have it)'
@@ -28,7 +35,8 @@ export function checkVoters(
   const mode = modeIn(statuses)
   const differing = inspections.flatMap(({ status }) => checkOption(status, mode))
   const fragile = mode === 'automatic' ? checkAutomatic(voters, statuses) : checkFixed(voters, statuses, members, mode)
-  return [...checkMajority(voters, statuses, members, mode), ...fragile, ...differing]
+  const placement = mode === 'automatic' ? checkZones(voters, members) : []
+  return [...checkMajority(voters, statuses, members, mode), ...fragile, ...placement, ...differing]
 }
 
 export function modeIn(statuses: readonly StatusReport[]): Mode {
@@ -56,6 +64,13 @@ function checkAutomatic(voters: readonly string[], statuses: readonly StatusRepo
   return [found('warn', what, 'give another node a data folder')]
 }
 
+/** This is no warning, because most clusters run in one location. */
+function checkZones(voters: readonly string[], members: readonly MemberReport[]): readonly Finding[] {
+  const hasChoice = voters.length > 1 && members.some(({ name }) => !voters.includes(name))
+  if (!hasChoice || members.some(({ zone }) => zone !== '')) return []
+  return [found('ok', 'no member has the option zone, so all voters may be in one region; set it if you use several')]
+}
+
 function withoutDisk(voters: readonly string[], statuses: readonly StatusReport[]): readonly string[] {
   return voters.filter((voter) => statuses.some(({ name, fsync }) => name === voter && fsync === 'none'))
 }
@@ -78,7 +93,7 @@ function checkFixed(
   const diskless = withoutDisk(voters, statuses)
   const isChosen = statuses.some(({ votersWanted }) => votersWanted !== undefined)
   if (diskless.length === 0 || alive.size < 2 || isChosen) return []
-  const what = `the voters are fixed, and ${listWords(diskless)} ${diskless.length === 1 ? 'has' : 'have'} no disk: a deploy with new node names would stop leases and agreed calls`
+  const what = `${byNumber(voters, 'the only voter is', 'the voters are')} fixed, and ${listWords(diskless)} ${byNumber(diskless, 'has', 'have')} no disk: a deploy with new node names would stop leases and agreed calls`
   return [found('warn', what, advice)]
 }
 
@@ -88,7 +103,7 @@ function checkUnnamed(inspections: readonly NodeView[], members: readonly Member
   const wanted = wishes.find(({ length }) => length > 0) ?? []
   const missing = notAlive(wanted, members)
   const start = missing.length === 0 ? '' : `start ${listWords(missing)}; `
-  const advice = `${start}give the nodes the option voters, or once all voters are up, run: hearsay voters set ${wanted.join(' ') || 'NAME…'}`
+  const advice = `${start}${FIRST_VOTERS_RISK}; then give the nodes the option voters, or once all voters are up, run: hearsay voters set ${wanted.join(' ') || 'NAME…'}`
   return [found('warn', 'no voters are set, so nobody can get a lease', advice)]
 }
 
@@ -108,12 +123,13 @@ function checkMajority(
   if (absent.length === 0) return [found('ok', `${listWords(voters)} can decide on leases and agreed calls`)]
   const present = voters.length - absent.length
   if (present <= voters.length / 2) {
-    const what = `only ${present} of ${voters.length} voters can vote, so leases and agreed calls fail`
+    const few = `${present === 0 ? 'none' : `only ${present}`} of ${voters.length} voters can vote`
+    const what = `${byNumber(voters, 'the only voter cannot vote', few)}, so leases and agreed calls fail`
     return [found('fail', what, adviceWithoutQuorum(voters, missing, members))]
   }
   return absent.map((voter) => {
     if (!missing.includes(voter)) {
-      return found('warn', `the voter ${voter} does not vote yet`, 'if this lasts, start the missing voters')
+      return found('warn', `the voter ${voter} does not vote yet`, 'if this lasts, start any voter that is missing')
     }
     const what = members.some(({ name }) => name === voter) ? 'is not alive' : 'is no member any more'
     const advice =
@@ -134,9 +150,30 @@ function adviceWithoutQuorum(
   const start = missing.length === 0 ? [] : [`start ${listWords(missing)}${why}`]
   const doesMajorityRun = missing.length < voters.length / 2
   const trust = missing.length > 0 && doesMajorityRun ? [TRUST_DISK_ADVICE] : []
-  const wait =
-    'new voters vote after about 80 s; if this lasts, the disks of most voters are lost: hearsay voters set --again MEMBER…'
-  return [...start, ...trust, wait].join('; ')
+  const single = voters.length === 1 ? missing.map(onlyVoterAdvice) : []
+  const disks = byNumber(voters, 'the disk of the voter is', 'the disks of most voters are')
+  const wait = `new voters vote after about 80 s; if ${disks} lost, run: hearsay voters set --again MEMBER…`
+  return [...start, ...single, ...trust, wait, SET_AGAIN_RISK].join('; ')
+}
+
+/** A node without voters may select its own once it has forgotten the members that it cannot reach. */
+export function isForgettingRisky(statuses: readonly StatusReport[]): boolean {
+  return statuses.some(({ voters = [] }) => voters.length === 0)
+}
+
+/**
+ * The warning for an operator who creates voters on this node, unless it reaches a majority. Silent seeds count as
+ * nodes, because a node that has lost its disk knows no members.
+ */
+export function minorityWarning({ status: { name, silentSeeds = [] }, members }: NodeView): string | undefined {
+  // In a mesh, a missing link shows a partition before the failure detector does.
+  const isReached = ({ self, status, linked }: MemberReport): boolean =>
+    self || (status === 'alive' && (linked || members.length > MESH_MAX))
+  const reached = members.filter(isReached).length
+  const unreached = [...members.filter((member) => !isReached(member)).map((member) => member.name), ...silentSeeds]
+  if (unreached.length === 0 || reached > unreached.length) return undefined
+  const share = `${reached} of ${count(reached + unreached.length, 'node')}`
+  return `${name} may be in a minority (${share}), because it does not reach ${namesOrCount(unreached)}; if the cluster runs there too, this command creates ${SECOND_SET}`
 }
 
 /** A node that has just started may not know the voters yet. */

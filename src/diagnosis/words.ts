@@ -16,6 +16,11 @@ export function count(n: number, one: string, many: string = `${one}s`): string 
   return `${n.toLocaleString('en-US')} ${n === 1 ? one : many}`
 }
 
+/** The form that agrees with the number of items, as in `byNumber(names, 'has', 'have')`. */
+export function byNumber(items: readonly unknown[], one: string, many: string): string {
+  return items.length === 1 ? one : many
+}
+
 /** `n1, n2 and n3` */
 export function listWords(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`

@@ -217,3 +217,33 @@ describe('a single automatic voter that restarts', () => {
     expect(await votesAfter(4_500, [], 'stops')).toBe(true)
   })
 })
+
+it('states the risk when it advises `voters set` on an isolated node', async () => {
+  const stage = new DiskStage()
+  const a = stage.host('a', undefined, ALL)
+  await stage.time.advance(6_000)
+  const outcome = command(a.host, { kind: 'autoVoters' })
+  await stage.time.advance(10_000)
+  expect(outcome.error?.message).toMatch(/hearsay voters set.*second set of voters/)
+})
+
+it('tells that the last node to stop is the only voter, in its log and in the errors of the others', async () => {
+  const stage = new DiskStage()
+  const disks = ALL.map(() => stage.disk())
+  const nodes = ALL.map((name, at) => stage.host(name, disks[at]?.mount(), ALL))
+  await stage.time.advance(3_000)
+  for (const node of nodes) read(node)
+  for (const { host } of nodes) {
+    await stage.time.advance(5_000)
+    host.close(() => {})
+  }
+  await stage.time.advance(5_000)
+  const words = 'c is the only voter, and must return with its disk'
+  expect(nodes.map((node) => linesOf(node, words))).toEqual([0, 0, 1])
+  const b = stage.host('b', disks[1]?.mount(), ALL)
+  await stage.time.advance(3_000)
+  const answered = vi.fn()
+  b.host.readAgreed('k', 1_000, answered)
+  await stage.time.advance(2_000)
+  expect(answered.mock.calls[0]?.[0].message).toContain(words)
+})

@@ -8,6 +8,7 @@ import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Scene, serving } from '../../oracle/checker.ts'
+import { sharesWrongSecret } from '../../oracle/wrong-secret.ts'
 import { isOperation, type Step } from '../../plan/plan.ts'
 
 /** The number of recent samples whose writes a ready node may lack. Samples are one second apart. */
@@ -48,7 +49,8 @@ export class ReadyNodes {
     const atStart = this.#atStart.get(node)
     if (atStart === undefined) return undefined
     this.#atStart.delete(node)
-    if (this.#sharesWrongSecret(node)) return `${node.name} is ready, although it has a wrong secret and started empty`
+    if (sharesWrongSecret(node, this.#scene))
+      return `${node.name} is ready, although it has a wrong secret and started empty`
     for (const { node: other, replica: peer } of serving(this.#scene.nodes)) {
       const known = replica.members.get(other.name)?.heartbeat
       // The link under this name may lead to a duplicate node.
@@ -63,16 +65,6 @@ export class ReadyNodes {
         return `${node.name} is ready, but lacks the write of ${lacked.join(' at ')}, which ${other.name} has`
     }
     return undefined
-  }
-
-  #sharesWrongSecret({ name, startedMs }: SimNode): boolean {
-    const { plan, world } = this.#scene
-    return plan.steps.some((step) => {
-      if (step.kind !== 'otherSecret' || step.sharedWith === undefined) return false
-      const isActiveSinceStart = step.atMs < startedMs && world.nowMs < step.atMs + step.forMs
-      const wasEmptied = plan.steps.some((other) => other.kind === 'emptyDisk' && other.node === name)
-      return isActiveSinceStart && wasEmptied && [step.node, ...step.sharedWith].includes(name)
-    })
   }
 
   #olderWritesOf(peer: Replica, replica: Replica): VectorEntries {

@@ -1,6 +1,7 @@
 /**
  * I35: the lists of voters. Each epoch has one list. Voters that an operator has named stay, and automatic ones end up
- * on running members: three if there are three, with disks and in different zones as far as possible.
+ * on running members: three if there are three, with disks and in different zones as far as possible. New nodes that their
+ * cluster rejects have no voters.
  */
 
 import type { Seats } from '../../../src/core/protocol/election-message.ts'
@@ -10,6 +11,7 @@ import { getOrInsert } from '../../get-or-insert.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { sharesWrongSecret } from '../../oracle/wrong-secret.ts'
 
 /** The voters that a command requests. Demands are compared by identity, so each command has its own object. */
 type Demand = { readonly kind: 'automatic' } | { readonly kind: 'fixed'; readonly nodes: readonly string[] }
@@ -81,8 +83,11 @@ export class VoterLists extends SceneChecker implements Checker {
     else if (outcome === 'refused') this.#possible = this.#possible.filter((other) => other !== demand)
   }
 
-  #checkList({ name }: SimNode, { epoch, holders }: Seats): void {
-    const voters = holders.map(({ node }) => node)
+  #checkList(node: SimNode, { epoch, holders }: Seats): void {
+    const { name } = node
+    const voters = holders.map((holder) => holder.node)
+    if (sharesWrongSecret(node, this.scene))
+      throw this.broken(`${name} has the voters ${voters.join(', ')}, although it has a wrong secret and started empty`)
     const known = getOrInsert(this.#lists, epoch, () => voters)
     if (`${known}` === `${voters}`) return
     const isExplained = (voter: string, seat: number): boolean => voter === known[seat] || this.#replacements.has(voter)

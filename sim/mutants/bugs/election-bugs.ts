@@ -166,6 +166,16 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'voters-outside-cluster',
+    rule: 'outside',
+    text: 'New nodes with a wrong secret find each other, and create voters although a seed rejects them.',
+    file: 'src/core/election/base/former-peers.ts',
+    find: 'this.#rejectingSeeds.length > 0',
+    replace: 'false',
+    checker: 'I35',
+    scenario: 'rejected-deploy',
+  },
+  {
     ...AGREED,
     id: 'voters-before-peers',
     rule: 'peers',

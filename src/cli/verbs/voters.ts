@@ -2,9 +2,10 @@
 
 import { isLoopback } from '../../access/host-name.ts'
 import type { Client } from '../../client/client.ts'
+import { FIRST_VOTERS_RISK } from '../../core/election/base/advice.ts'
 import { VOTES_MAX } from '../../core/election/base/election-ports.ts'
 import { HearsayError } from '../../core/errors.ts'
-import { heldLeases } from '../../diagnosis/voters.ts'
+import { heldLeases, minorityWarning } from '../../diagnosis/voters.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { CLIENT_FLAGS, clientOf, statusesOf } from '../connection/node-client.ts'
@@ -17,7 +18,7 @@ export const voters: Verb = defineVerb({
   name: 'voters',
   summary: 'Show or name the members that decide on leases and agreed calls.',
   details:
-    'Shows the voters, and who holds which lease. Leader election, locks and agreed calls need a quorum of the voters. A cluster selects its own at its first agreed call, and they follow its members through deployments, crashes and scaling.\n\n`set` configures fixed voters instead: 1, 3, 5 or 7 members that fail independently and keep their data on disk. `auto` returns to automatic selection. Both keep all leases and saved state. `replace` gives the seat of a voter to another member, and needs the other voters to be healthy. A voter that has lost its disk recovers from the others without a command.\n\nUse `set --again` only after a majority of the voters have lost their disks. It ends all leases, and leases and agreed calls pause for about 80 s.',
+    'Shows the voters, and who holds which lease. Leader election, locks and agreed calls need a quorum of the voters. A cluster selects its own at its first agreed call, and they follow its members through deployments, crashes and scaling. Unless the nodes have the option zone, all voters may be in one region.\n\n`set` configures fixed voters instead: 1, 3, 5 or 7 members that fail independently and keep their data on disk. `auto` returns to automatic selection. Both keep all leases and saved state. `replace` gives the seat of a voter to another member, and needs the other voters to be healthy. A voter that has lost its disk recovers from the others without a command.\n\nOn a node that is cut off from its cluster and knows no voters, `set` and `auto` can create a second set of voters, which can grant the same lease or unique key twice. `set` warns if its node reaches no majority.\n\nUse `set --again` only after a majority of the voters have lost their disks. It always creates a second set, so first stop the former voters that you do not name. It ends all leases, and leases and agreed calls pause for about 80 s.',
   operands: [
     {
       name: 'WHAT',
@@ -28,7 +29,7 @@ export const voters: Verb = defineVerb({
     { name: 'NAME', describe: 'names of members', optional: true, many: true },
   ],
   flags: {
-    again: { type: 'boolean', default: false, describe: 'set: although the cluster has voters' },
+    again: { type: 'boolean', default: false, describe: 'set: create a second set of voters, to replace a lost one' },
     ...YES_FLAG,
     ...CLIENT_FLAGS,
   },
@@ -42,6 +43,7 @@ export const voters: Verb = defineVerb({
     const client = await clientOf(args, io)
     if (args.again && what !== 'set') throw usage('--again belongs to `hearsay voters set`')
     if (what === 'set') {
+      await warnOfMinority(client, args.again, io)
       const loss = 'give up the former voters, with all leases and the state saved under them'
       if (args.again && !(await confirm(loss, args.yes, io))) return EXIT.no
       await client.admin.setVoters(names, { again: args.again })
@@ -62,6 +64,15 @@ export const voters: Verb = defineVerb({
   },
 })
 
+/** Without --again, a node that knows voters changes them only with their quorum, which is safe on any side. */
+async function warnOfMinority({ admin }: Pick<Client<unknown>, 'admin'>, isAgain: boolean, io: VerbIo): Promise<void> {
+  const members = await admin.members()
+  const status = await admin.status()
+  const createsVoters = isAgain || (status.voters ?? []).length === 0
+  const warning = createsVoters ? minorityWarning({ status, members }) : undefined
+  if (warning !== undefined) io.warn(warning)
+}
+
 async function show(
   { admin }: Pick<Client<unknown>, 'admin'>,
   args: RemoteArgs & { readonly json: boolean },
@@ -75,7 +86,7 @@ async function show(
   if (all.length === 0 && !args.json)
     throw new HearsayError(
       'ERR_NO_VOTERS',
-      'no voters are set: name them with `hearsay voters set NAME…` or `hearsay voters auto`, or the first agreed call does',
+      `no voters are set: the first agreed call selects them, or run \`hearsay voters auto\` or \`hearsay voters set NAME…\`; ${FIRST_VOTERS_RISK}`,
     )
   const answers = await statusesOf(all, args, io)
   const holders = new Set(heldLeases(names, answers).map(({ holder }) => holder))

@@ -19,6 +19,7 @@ import type {
 } from '../protocol/election-message.ts'
 import type { LeaseVote, QuorumReport } from '../protocol/report.ts'
 import { type LeaseInput, machineMsOf, type Now, type OperatorCommand } from '../protocol/step.ts'
+import { FIRST_VOTERS_RISK, onlyVoterAdvice } from './base/advice.ts'
 import {
   CONFIGURATION_LEASE,
   type ElectionPorts,
@@ -46,11 +47,7 @@ const CLOCK_JUMP_MS = 1_000
 const VOTERS_DISCOVERY_MS = 2_000
 /** The ids of internal calls start here, to avoid collisions with the ids that the host assigns. */
 const FIRST_OWN_CALL: number = 2 ** 50
-const NO_VOTERS: Refusal = {
-  code: 'ERR_NO_VOTERS',
-  reason:
-    'no voters are set: start the nodes with the option `voters`, or run `hearsay voters set NAME…` or `hearsay voters auto`',
-}
+const NO_VOTERS_ADVICE = `run \`hearsay voters auto\` or \`hearsay voters set NAME…\`, or start the nodes with the option \`voters\`; ${FIRST_VOTERS_RISK}`
 const RESERVED: Refusal = {
   code: 'ERR_INVALID_ARGUMENT',
   reason: `the voters use the lease ${CONFIGURATION_LEASE} themselves`,
@@ -316,6 +313,10 @@ export class Election {
   close(): void {
     const standings = this.#standings
     this.#ownSeat.close((voter) => standings.mode.isAutomatic && standings.hasStoppedAlongside(voter))
+    const { membership, options, effects } = this.#node
+    const isLastVoter = this.hasMovableSeat && this.#voters.names.length === 1 && membership.members.size > 0
+    if (isLastVoter && options.isVolatile !== true)
+      effects.log('info', {}, `Leases and agreed calls stop with this node: ${onlyVoterAdvice(options.name)}`)
   }
 
   /** The changes that recreate the current state, for a checkpoint. */
@@ -446,7 +447,8 @@ export class Election {
       if (this.#isDiscoveryOver(untilMs, now) && !expectsVoters) {
         this.#awaitingVoters.delete(op)
         this.#hasLackedVoters = true
-        this.#end(op, NO_VOTERS)
+        const advice = this.formerPeers.signOfOtherVoters ?? NO_VOTERS_ADVICE
+        this.#end(op, { code: 'ERR_NO_VOTERS', reason: `no voters are set: ${advice}` })
       }
     this.#ownSeat.tick(now)
     this.#mailbox.tick(now)

@@ -5,8 +5,9 @@
  * Findings are recognized by their wording, which is stable because scripts parse it.
  */
 
+import { FORGET_RISK } from '../../core/election/base/advice.ts'
 import type { Finding, Verdict } from '../../diagnosis/finding.ts'
-import { modeIn, votersIn } from '../../diagnosis/voters.ts'
+import { isForgettingRisky, modeIn, votersIn } from '../../diagnosis/voters.ts'
 import { namesOrCount } from '../../diagnosis/words.ts'
 import type { NodeReport } from '../picture/cluster-graph.ts'
 import { isReached, type MissingNode, partitionMs, type Reachability, reachabilityOf } from './reachability.ts'
@@ -36,7 +37,7 @@ const TITLES: readonly (readonly [Finding['check'], RegExp, string])[] = [
   ['members', /is not ready/, 'A node is catching up'],
   ['members', /cannot catch up/, 'A link is too slow'],
   ['members', /^/, 'Some nodes cannot reach each other'],
-  ['voters', /^no quorum|voters can vote/, 'No quorum'],
+  ['voters', /^no quorum|voters can vote|voter cannot vote/, 'No quorum'],
   ['voters', /^no voters/, 'No voters'],
   ['voters', /^the voter /, 'A voter is unavailable'],
   ['voters', /^/, 'The voters should be reconfigured'],
@@ -167,11 +168,12 @@ function announceAbsence(group: readonly MissingNode[], running: Reachability['r
   const repair = hasStopped ? `Start ${it} again.` : `Start ${it}, or repair the network.`
   const hasFixedSeat = absentVoters.length > 0 && modeIn(statuses) !== 'automatic'
   const seat = hasFixedSeat ? `\`hearsay voters replace ${operand} MEMBER\` and ` : ''
+  const risk = isForgettingRisky(statuses) ? ` ${toSentence(FORGET_RISK)}` : ''
   return {
     verdict: group.some(({ status }) => status === 'dead') ? 'fail' : 'warn',
     title: hasStopped ? `${withVerb(names, 'has', 'have')} stopped` : `${withVerb(names, 'is', 'are')} not responding`,
     sentences: [`No node has heard from ${it} for ${since}.`, effect, ...(absentVoters.length === 0 ? [] : [votes])],
-    remedy: `${repair} If ${gone} is permanently gone, run ${seat}\`hearsay forget ${operand}\`.`,
+    remedy: `${repair} If ${gone} is permanently gone, run ${seat}\`hearsay forget ${operand}\`.${risk}`,
   }
 }
 

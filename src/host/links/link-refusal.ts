@@ -122,6 +122,22 @@ export function refusalOf(
   }
 }
 
+/** Reasons of failed dials: TLS, certificates, the wire protocol, and a proxy that denies access. */
+const MISMATCHES: readonly RegExp[] = [
+  /^EPROTO:|SSL routines/,
+  /(^| )certificate[ ;']| certificate$/i,
+  /protocol error/,
+  /response: (400|401|403|421|426)\b/,
+]
+
+/**
+ * Whether a dial reached a running server, and failed because the settings of the two sides differ. A proxy's 404 or 5xx
+ * does not count, since it may only mean that the node behind it is down.
+ */
+export function isMismatch(reason: string): boolean {
+  return MISMATCHES.some((pattern) => pattern.test(reason))
+}
+
 /** The host in `host:port`. The port of an incoming connection changes each time. */
 export function hostOf(remote: string): string {
   return remote.replace(/:\d+$/, '')

@@ -22,7 +22,7 @@ export interface ElectionPorts extends PeerFacts {
   /** Read-only: only `Election` changes the list, because each change must be logged and sent to the peers. */
   readonly voters: Omit<VoterList, 'replay' | 'distrusted' | 'replaced' | 'learned'>
   readonly ranges: SeatRanges
-  readonly formerPeers: Pick<FormerPeers, 'mayStillArrive'>
+  readonly formerPeers: Pick<FormerPeers, 'mayStillArrive' | 'signOfOtherVoters'>
   /** Logs the change, and returns the index of its record. */
   append(change: ElectionChange): number
   send(to: string, message: ElectionMessage): void
@@ -72,7 +72,3 @@ export const VOTES_MAX = 100
 export const LEASES_MAX = 750
 /** The maximum size of the state that a holder saves. */
 export const STATE_BYTES_MAX = 4_096
-
-/** Advice for operators whose restarted voters are waiting for one that does not return. */
-export const TRUST_DISK_ADVICE =
-  'if the missing voters are gone for good, and no data folder was replaced by an older copy, restart the remaining voters with the option trustDisk (--trust-disk)'

@@ -1,12 +1,13 @@
 /**
- * Tells whether this node may belong to a cluster that has not found it yet. A node that starts with an empty or old disk
- * does not know its former peers, but those that have it as a seed keep dialling its address.
+ * Tells whether this node may belong to a cluster that has not found it yet, or rejects it. A node that starts with an
+ * empty or old disk does not know its former peers, but those that have it as a seed keep dialling its address.
  */
 
 import type { ReplicaContext } from '../../context/replica-context.ts'
 import { REDIAL_MS_MAX } from '../../membership/dialer.ts'
 import { nameOf, type OriginId } from '../../model/origin.ts'
-import type { Now } from '../../protocol/step.ts'
+import type { Now, SeedStates } from '../../protocol/step.ts'
+import { FORGET_RISK, firstFew } from './advice.ts'
 
 /** The time within which running nodes reconnect to a restarted seed. */
 export const FOUND_BY_PEERS_MS: number = REDIAL_MS_MAX + 1_000
@@ -20,6 +21,7 @@ const SELECTION_MS = 1_500
 export class FormerPeers {
   readonly #node: ReplicaContext
   #silentSeeds: readonly string[] = []
+  #rejectingSeeds: readonly string[] = []
   #memberCount = 0
   /** When the wait for former peers ends, monotonic ms; `undefined` before the first tick, when no peer can connect yet. */
   #foundMs: number | undefined
@@ -35,10 +37,17 @@ export class FormerPeers {
     return this.#silentSeeds
   }
 
-  /** A member whose current run has said that it knows voters. */
-  get memberWithVoters(): string | undefined {
+  /**
+   * The rule `outside`: why the cluster may have voters that this node does not know, with the remedy. `undefined` if
+   * there is no such evidence.
+   */
+  get signOfOtherVoters(): string | undefined {
+    if (this.#rejectingSeeds.length > 0)
+      return `this node may be outside its cluster, because it is rejected at ${firstFew(this.#rejectingSeeds)}: correct the secret, the cluster name, the TLS settings or the seeds`
     const run = this.#runsWithVoters.find((one) => this.#node.membership.members.isCurrent(one))
-    return run === undefined ? undefined : nameOf(run)
+    if (run === undefined) return undefined
+    // The link broke between the hello and the list.
+    return `${nameOf(run)} knows voters, but its list has not arrived: reconnect it, or forget it if it is gone for good; ${FORGET_RISK}`
   }
 
   /** Called when the hello of this run announces voters. */
@@ -47,12 +56,13 @@ export class FormerPeers {
     this.#runsWithVoters = [...others, run]
   }
 
-  tick(silentSeeds: readonly string[], { monoMs }: Now): void {
+  tick({ silentSeeds = [], rejectingSeeds = [] }: SeedStates, { monoMs }: Now): void {
     const memberCount = this.#node.membership.members.size
     // The seed may have just restarted, and the former peers of this node may know only its address.
     const mayHaveMetSeed = this.#silentSeeds.length > 0 && memberCount > this.#memberCount
     if (this.#foundMs === undefined || mayHaveMetSeed) this.#foundMs = monoMs + FOUND_BY_PEERS_MS
     this.#silentSeeds = silentSeeds
+    this.#rejectingSeeds = rejectingSeeds
     this.#memberCount = memberCount
   }
 

@@ -46,7 +46,7 @@ export class Bootstrap {
     if (this.#round.isLate(now) || this.#isOutdated) return this.#refusal()
     // The rule `peers`.
     const awaitsPeers = this.request.kind === 'first' && this.#ports.formerPeers.mayStillArrive(now)
-    if (!awaitsPeers) this.#round.askIfDue(now)
+    if (!awaitsPeers && this.#signOfOtherVoters === undefined) this.#round.askIfDue(now)
     return undefined
   }
 
@@ -76,7 +76,15 @@ export class Bootstrap {
     return this.request.kind === 'automatic' && this.#ports.node.membership.members.size !== this.#memberCount
   }
 
+  /** The rule `outside`. `voters set --again` replaces other voters on purpose. */
+  get #signOfOtherVoters(): string | undefined {
+    return this.request.kind === 'again' ? undefined : this.#ports.formerPeers.signOfOtherVoters
+  }
+
   #refusal(): Refusal {
+    const sign = this.#signOfOtherVoters
+    if (sign !== undefined)
+      return { code: 'ERR_NO_VOTERS', reason: `no voters are set, since they could be a second set of voters: ${sign}` }
     const unknown = this.#round.missing.find((name) => this.#ports.statusOf(name) === undefined)
     return unknown === undefined
       ? { code: 'ERR_TIMEOUT', reason: `${this.#round.missing.join(', ')} did not answer; no voters are set` }

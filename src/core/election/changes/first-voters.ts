@@ -12,6 +12,7 @@ import { isPresent, type Member } from '../../membership/member-table.ts'
 import { nameOf, type OriginId } from '../../model/origin.ts'
 import type { MembersAnswer } from '../../protocol/agreement-message.ts'
 import type { NamingInput, Now } from '../../protocol/step.ts'
+import { FIRST_VOTERS_RISK, firstFew } from '../base/advice.ts'
 import { LEASE_MS_MAX, VOTER_MARGIN } from '../base/election-ports.ts'
 import { Round } from '../base/round.ts'
 import type { FirstVotersPorts } from './first-voters-ports.ts'
@@ -25,7 +26,7 @@ const REQUEST_MS = 8_000
 const LEASES_END_MS: number = LEASE_MS_MAX * VOTER_MARGIN
 /** Nodes with the option `voters` start their bootstraps this far apart, ordered by name, so that only one list is created. */
 const STAGGER_MS = 500
-const ADVICE = 'or name the voters with `hearsay voters set NAME…`'
+const SET_ADVICE = `name the voters with \`hearsay voters set NAME…\`, but ${FIRST_VOTERS_RISK}`
 const AWAITS_PEERS = 'this node has just started, and waits a few seconds for members of a former cluster'
 const AFTER_RESTORE = 'a lease from before the restore may still be held'
 const ABORTED: Refusal = { code: 'ERR_ABORTED', reason: 'the caller aborted the call' }
@@ -84,11 +85,12 @@ export class FirstVoters {
       return
     }
     const { op, nodes, isAgain, withinMs } = input
+    const { formerPeers } = this.#ports.election
     const naming = new PendingNaming(this.#ports, {
       nodes,
       isAgain,
       untilMs: now.monoMs + withinMs,
-      obstacle: () => this.#absence(nodes),
+      obstacle: () => (isAgain ? undefined : formerPeers.signOfOtherVoters) ?? this.#absence(nodes),
       end: (refusal) => {
         this.#namings.delete(op)
         this.#end(op, refusal)
@@ -176,10 +178,18 @@ export class FirstVoters {
 
   /** Why the cluster has no voters yet. */
   reason(now: Now): string {
-    const missing = this.#missing.join(', ')
-    const absent = `it names them when its members answer, and ${missing} did not: start, upgrade or forget them, ${ADVICE}`
     const awaited = this.#namings.size > 0 ? 'a call of setVoters waits for its members' : undefined
-    return `the cluster has no voters yet: ${this.#obstacle(now) ?? awaited ?? absent}`
+    return `the cluster has no voters yet: ${this.#obstacle(now) ?? awaited ?? this.#missingAnswers}`
+  }
+
+  get #missingAnswers(): string {
+    const missing = this.#missing
+    const [them, theyAre, their] = missing.length === 1 ? ['it', 'it is', 'its'] : ['them', 'they are', 'their']
+    return [
+      `it selects them when its members answer, and ${firstFew(missing)} did not: start or upgrade ${them}, or check ${their} network and seeds`,
+      `if ${theyAre} gone for good, forget ${them} or ${SET_ADVICE}`,
+      'running `hearsay voters auto` during the set-up, while all members are up, avoids this wait',
+    ].join('; ')
   }
 
   #end(op: number, refusal: Refusal | undefined): void {
@@ -226,17 +236,16 @@ export class FirstVoters {
   /** Why this node takes no part in choosing voters now. */
   #obstacle(now: Now): string | undefined {
     const { node, election } = this.#ports
-    const { silentSeeds, memberWithVoters } = election.formerPeers
+    const { silentSeeds, signOfOtherVoters } = election.formerPeers
     const { voters } = node.options
+    // The rule `outside`.
+    if (signOfOtherVoters !== undefined) return signOfOtherVoters
     if (voters !== undefined) return `the option voters waits for ${voters.join(', ')}`
     if (election.isNaming) return 'this node is naming them'
-    // The rule `absent`: the hello of this member has carried its view here, but the link broke before the list followed.
-    if (memberWithVoters !== undefined)
-      return `${memberWithVoters} knows voters, but its list has not arrived: reconnect it, or forget it if it is gone for good`
     if (election.isRestored && now.monoMs - node.createdMs < LEASES_END_MS) return AFTER_RESTORE
     // The rule `seeds`: this node may be cut off from a cluster that has voters, and have lost its disk or forgotten them.
     if (silentSeeds.length > 0 && this.#members.length < AUTOMATIC_VOTERS)
-      return `no member answers at the seeds ${silentSeeds.join(', ')}: start them, ${ADVICE}`
+      return `no member answers at the seeds ${firstFew(silentSeeds)}: start them, or repair the network; if they are gone for good, ${SET_ADVICE}`
     return node.run.isActive ? this.#awaitedPeers(now) : 'this node is joining'
   }
 
@@ -247,7 +256,8 @@ export class FirstVoters {
     // The rule `option`: previous voters have granted nothing since all listed nodes became reachable.
     const mayLeasesLast = monoMs - this.#absentMs < LEASES_END_MS
     const formerLeases = mayLeasesLast ? this.#formerLeases() : undefined
-    const obstacle = absence ?? formerLeases ?? this.#awaitedPeers(now)
+    const { signOfOtherVoters } = this.#ports.election.formerPeers
+    const obstacle = signOfOtherVoters ?? absence ?? formerLeases ?? this.#awaitedPeers(now)
     if (obstacle !== undefined) {
       this.#blockedMs = monoMs
       return obstacle

@@ -97,6 +97,8 @@ export class VoterCommands {
     }
     // The rule `peers`: this node may have forgotten the voters. The sender repeats its request.
     if (!isAgain && this.#ports.formerPeers.mayStillArrive(now)) return
+    // The rule `outside`: the sender may have other seeds, which do not reject it.
+    if (this.#ports.formerPeers.signOfOtherVoters !== undefined && !isAgain) return
     // The rule `lone`: another node may have selected other voters from a later report.
     if (isAutomatic && !this.reports.isCurrentAt(from)) return
     const { incarnation, index = 0 } = voters.nominated(epoch, seat, () => {

@@ -18,6 +18,7 @@ import type {
   SnapshotQuery,
 } from '../../protocol/election-message.ts'
 import { machineMsOf, type Now } from '../../protocol/step.ts'
+import { TRUST_DISK_ADVICE } from '../base/advice.ts'
 import { decodeConfiguration, firstConfigurationLease } from '../base/configuration.ts'
 import {
   COMMAND_MS_MAX,
@@ -25,7 +26,6 @@ import {
   type ElectionPorts,
   LEASE_MS_MAX,
   LEASE_MS_MIN,
-  TRUST_DISK_ADVICE,
   VOTER_MARGIN,
 } from '../base/election-ports.ts'
 import { mergePromises } from '../base/promises.ts'

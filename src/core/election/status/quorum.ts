@@ -3,13 +3,13 @@
 import type { VoteState } from '../../protocol/election-message.ts'
 import type { QuorumReport } from '../../protocol/report.ts'
 import type { Now } from '../../protocol/step.ts'
-import { type ElectionPorts, TRUST_DISK_ADVICE } from '../base/election-ports.ts'
+import { onlyVoterAdvice, SET_AGAIN_RISK, TRUST_DISK_ADVICE } from '../base/advice.ts'
+import type { ElectionPorts } from '../base/election-ports.ts'
 import type { Standings } from './standings.ts'
 
 type Availability = VoteState | 'unreachable'
 
-const SET_AGAIN_ADVICE =
-  'if this lasts, most voters have lost their disks: name others with `hearsay voters set --again`'
+const SET_AGAIN_ADVICE = `if this lasts, most voters may have lost their disks: name others with \`hearsay voters set --again\`, but ${SET_AGAIN_RISK}`
 
 export class Quorum {
   readonly #ports: ElectionPorts
@@ -56,7 +56,7 @@ export class Quorum {
     const texts: Readonly<Record<Exclude<Availability, 'ready'>, (names: string) => string>> = {
       unreachable: (names) => `this node has no link to ${names}`,
       recovering: (names) => `${names} must first learn from the other voters which votes a restart may have lost`,
-      silent: (names) => `${names} were named again, and vote 78 s after that`,
+      silent: (names) => `${names} must wait until 78 s after the voters were named again`,
       failed: (names) => `the disk of ${names} has failed or is full`,
     }
     for (const [state, text] of Object.entries(texts)) {
@@ -75,6 +75,7 @@ export class Quorum {
     const isPermanentlyGone = (voter: string): boolean => statusOf(voter) === undefined || isVolatile(voter)
     const mayBeLost =
       recovering.length + unreachable.filter(isPermanentlyGone).length > voters.names.length - voters.quorumSize
+    if (voters.names.length === 1) yield* unreachable.filter((voter) => !isVolatile(voter)).map(onlyVoterAdvice)
     if (isTrustEnough) yield TRUST_DISK_ADVICE
     // A node without any link cannot tell lost voters from a partition.
     else if (mayBeLost && (node.linked.size > 0 || unreachable.length === 0)) yield SET_AGAIN_ADVICE

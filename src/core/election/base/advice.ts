@@ -1,0 +1,33 @@
+/**
+ * Advice about voters that errors, logs, `hearsay doctor` and the dashboard share. A text that recommends a command which
+ * can create a second set of voters must state that risk.
+ */
+
+/** The end of every such warning. */
+export const SECOND_SET = 'a second set of voters, which can grant the same lease or unique key twice'
+
+/** For any way to get first voters. */
+export const FIRST_VOTERS_RISK: string = `first check that no unreachable node has voters, or you create ${SECOND_SET}`
+
+/** For `voters set --again`. */
+export const SET_AGAIN_RISK: string = `first stop the former voters that you do not name, or you create ${SECOND_SET}`
+
+/** For `forget`, after which the selection of the first voters no longer waits for that member. */
+export const FORGET_RISK: string = `forgetting a member that still runs, while no voters are known, can create ${SECOND_SET}`
+
+/** For operators whose restarted voters are waiting for one that does not return. */
+export const TRUST_DISK_ADVICE =
+  'if the missing voters are gone for good, and no data folder was replaced by an older copy, restart the remaining voters with the option trustDisk (--trust-disk)'
+
+/** For a single voter that is down. A node that has restarted since cannot tell whether that voter is automatic. */
+export function onlyVoterAdvice(voter: string): string {
+  return `${voter} is the only voter, and must return with its disk; automatic voters shrink to one when nodes stop one after the other, which three fixed voters avoid`
+}
+
+const LISTED_MAX = 3
+
+/** `a, b, c and 4 more`. A long error is truncated on its way to a client, and must not lose the warning at its end. */
+export function firstFew(items: readonly string[]): string {
+  const listed = items.slice(0, LISTED_MAX).join(', ')
+  return items.length > LISTED_MAX ? `${listed} and ${items.length - LISTED_MAX} more` : listed
+}
