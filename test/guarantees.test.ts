@@ -1,6 +1,6 @@
 /**
  * Every guarantee of `docs/guarantees.md` must lead to a check that exists, and every exemption of the simulator to its
- * place in the manual. `src/ARCHITECTURE.md` has a table for each.
+ * place in the manual. `src/INVARIANTS.md` has a table for each.
  */
 
 import { existsSync } from 'node:fs'
@@ -17,8 +17,8 @@ interface Guarantee {
 }
 
 const SECTIONS = new DocPage('docs/guarantees.md').sections()
-const ARCHITECTURE = new DocPage('src/ARCHITECTURE.md')
-const ROWS = ARCHITECTURE.table('| topic | guarantee | checked by |')
+const INVARIANTS = new DocPage('src/INVARIANTS.md')
+const ROWS = INVARIANTS.table('| topic | guarantee | checked by |')
 const CHECKS = checksOf(ROWS)
 const SECTION_OF_GUARANTEES = 'What hearsay guarantees'
 const SECTIONS_WITHOUT_GUARANTEES = ['Assumptions', 'What hearsay does not guarantee', 'How the guarantees are checked']
@@ -59,7 +59,7 @@ describe('the table of checks', () => {
 
 describe('the table of exemptions', () => {
   it('lists each exemption of the simulator once', () => {
-    const rows = ARCHITECTURE.table('| place in the manual | exemptions |')
+    const rows = INVARIANTS.table('| place in the manual | exemptions |')
     const listed = rows.flatMap(([, exemptions = '']) => named(exemptions, /`(\w+)`/g))
     expect(listed.toSorted()).toEqual(Object.keys(EXEMPTIONS).toSorted())
   })
