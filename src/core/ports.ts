@@ -13,7 +13,7 @@ export interface Clock {
   monoMs(): number
   /** Grows by the time for which the machine was suspended, if `monoMs` does not. May be slow. */
   suspendedMs?(): number
-  /** Whether the program has ever replaced the source of `wallMs`, as tests do. */
+  /** Whether the program has ever made `wallMs` differ from the machine's clock, as tests do. */
   isDateReplaced?(): boolean
 }
 
