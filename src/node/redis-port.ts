@@ -9,9 +9,9 @@ import type { Host } from '../host/host.ts'
 import { systemClock, systemTimers } from '../platform/clock.ts'
 import { residentBytes } from '../platform/memory.ts'
 import { programVersion } from '../platform/program-version.ts'
-import { prepareRespPort } from '../resp/resp-port.ts'
+import { prepareRespPort, type RespSessions } from '../resp/resp-port.ts'
 import type { RespOptions } from '../resp/resp-shared.ts'
-import { listenTcp } from '../transport/tcp-listener.ts'
+import { listenTcp, type TcpListening } from '../transport/tcp-listener.ts'
 import type { TlsOptions } from '../transport/tls-port.ts'
 import type { Listening } from '../transport/ws-listener.ts'
 import { warnIfOpen } from './node-access.ts'
@@ -19,13 +19,21 @@ import { type NodeSettings, parseListen } from './node-options.ts'
 
 const CONNECTIONS_MAX = 10_000
 
+export interface RedisPort extends Listening {
+  /**
+   * Refuses new clients, and disconnects the others once their commands are answered. Resolves with a function that
+   * reopens the port, unless another caller has drained or closed it too.
+   */
+  drain(): Promise<() => void>
+}
+
 export async function openRedisPort(
   host: Host,
   settings: NodeSettings,
   budget: ConnectionBudget,
   logger: Logger,
   tls: TlsOptions | undefined,
-): Promise<Listening | undefined> {
+): Promise<RedisPort | undefined> {
   const { resp, respPrefix, respAllow } = settings
   const options: RespOptions = {
     prefix: respPrefix ?? '',
@@ -50,10 +58,11 @@ export async function openRedisPort(
     budget,
   })
   if (resp === undefined) return undefined
+  const sessions = createSessions()
   const listening = await listenTcp({
     ...parseListen(resp),
     connectionsMax: CONNECTIONS_MAX,
-    onConnection: createSessions(),
+    onConnection: sessions.open,
     refusal: '-ERR max number of clients reached\r\n',
     budget,
     tls,
@@ -66,7 +75,30 @@ export async function openRedisPort(
       { host: listening.host },
       'Tokens and data of Redis clients are not encrypted: set tlsCert and tlsKey, or keep the port on a private network',
     )
-  return listening
+  return redisPortOf(listening, sessions)
+}
+
+function redisPortOf(listening: TcpListening, sessions: RespSessions): RedisPort {
+  /** The number of callers that want the port closed. */
+  let closers = 0
+  const reopen = (): void => {
+    closers--
+    if (closers === 0) listening.resume()
+  }
+  return {
+    host: listening.host,
+    port: listening.port,
+    async drain() {
+      closers++
+      listening.pause()
+      await sessions.drain()
+      return reopen
+    },
+    close() {
+      closers++
+      return listening.close()
+    },
+  }
 }
 
 function usage(): ReturnType<RespOptions['usage']> {

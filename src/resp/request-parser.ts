@@ -85,6 +85,11 @@ export class RequestParser {
     return this.#bytes.length - this.#at + this.#chunkBytes + this.#argBytes + BUFFER_OBJECT_BYTES * objects
   }
 
+  /** Whether the input ends in the middle of a command. Valid after `next` has returned `undefined`. */
+  get isWithinCommand(): boolean {
+    return this.#missing > 0 || this.heldBytes > 0
+  }
+
   push(chunk: Buffer): void {
     if (this.#at === this.#bytes.length && this.#chunks.length === 0) {
       this.#bytes = chunk

@@ -27,6 +27,14 @@ export function errorText(error: unknown): string {
   return `${WORDS[error.code] ?? 'ERR'} ${error.message}`
 }
 
+const UNAVAILABLE: readonly ErrorCode[] = ['ERR_NOT_READY', 'ERR_CLOSED', 'ERR_NO_MAJORITY', 'ERR_NO_VOTERS']
+
+/** Whether the command had no effect, and may succeed after a restart or on another node. */
+export function isSafeToResend(error: unknown): boolean {
+  const cause = error instanceof RespError ? error.cause : error
+  return cause instanceof HearsayError && UNAVAILABLE.includes(cause.code) && !cause.maybeApplied
+}
+
 export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
 export const NOT_A_FLOAT = 'ERR value is not a valid float'
 export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value'

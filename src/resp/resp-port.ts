@@ -10,6 +10,7 @@ import type { Signals } from '../host/messages/signals.ts'
 import { COMMANDS } from './commands/table.ts'
 import { DatabaseSizes } from './database-sizes.ts'
 import { PortCounts } from './port-counts.ts'
+import { drainSessions } from './port-drain.ts'
 import { Channels } from './pubsub/channels.ts'
 import { ClusterSubscribers } from './pubsub/cluster-subscribers.ts'
 import { KeyNotices } from './pubsub/key-notices.ts'
@@ -21,20 +22,24 @@ type RespPortOptions = Pick<RespShared, 'api' | 'clock' | 'timers' | 'logger' | 
   readonly signals: Signals
 }
 
-/** Starts a session for a new connection. */
-type OnConnection = (link: RespLink, account: ConnectionAccount) => LinkEvents & Pick<RespSession, 'inputEnded'>
+export interface RespSessions {
+  /** Starts a session for a new connection. */
+  open(link: RespLink, account: ConnectionAccount): LinkEvents & Pick<RespSession, 'inputEnded'>
+  /** Lets the current sessions answer their commands, and closes them. Resolves within three seconds. */
+  drain(): Promise<void>
+}
 
 /**
  * Starts responding to other nodes' requests for subscriber counts. A node with a Redis port also calls the returned
  * function, once. From then on it counts the keys of each database, which adds a small cost to every write.
  */
-export function prepareRespPort(port: RespPortOptions): () => OnConnection {
+export function prepareRespPort(port: RespPortOptions): () => RespSessions {
   const channels = new Channels(port.api.messages, port.options.prefix)
   const subscribers = new ClusterSubscribers(channels, port.signals, port.timers, port.options.prefix)
   return () => createSessions(port, channels, subscribers)
 }
 
-function createSessions(port: RespPortOptions, channels: Channels, subscribers: ClusterSubscribers): OnConnection {
+function createSessions(port: RespPortOptions, channels: Channels, subscribers: ClusterSubscribers): RespSessions {
   const { api, clock, options } = port
   const shared: RespShared = {
     ...port,
@@ -51,7 +56,7 @@ function createSessions(port: RespPortOptions, channels: Channels, subscribers: 
   }
   const all = new Set<RespSession>()
   let count = 0
-  return (link, account) => {
+  const open: RespSessions['open'] = (link, account) => {
     shared.counts.connections++
     const session = new RespSession(++count, link, account, shared, all, COMMANDS)
     all.add(session)
@@ -66,4 +71,5 @@ function createSessions(port: RespPortOptions, channels: Channels, subscribers: 
       },
     }
   }
+  return { open, drain: () => drainSessions([...all], port.timers) }
 }

@@ -23,8 +23,9 @@ import { Subscriptions } from './pubsub/subscriptions.ts'
 import { BUFFER_BYTES, type Reply, ReplyWriter } from './reply-writer.ts'
 import { type Args, type Parsed, RequestParser } from './request-parser.ts'
 import { RespAccess } from './resp-access.ts'
-import { ALLOWED_LOCALLY, errorText, RespError } from './resp-error.ts'
+import { ALLOWED_LOCALLY, errorText, isSafeToResend, RespError } from './resp-error.ts'
 import type { RespLink, RespShared } from './resp-shared.ts'
+import { SessionDrain } from './session-drain.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
 import { Transaction } from './transaction.ts'
@@ -114,6 +115,7 @@ export class RespSession implements Subscriber, Holder {
   readonly #parser: RequestParser
   readonly #commands: ReadonlyMap<string, CommandDefinition>
   #isClosing = false
+  #drain: SessionDrain | undefined
   #hasInputEnded = false
   #isPaused = false
   /** The number of blocking commands that have not replied yet. */
@@ -202,7 +204,8 @@ export class RespSession implements Subscriber, Holder {
   }
 
   get arrivingBytes(): number {
-    return this.#parser.heldBytes + this.transaction.queuedBytes + (this.#postponed?.bytes ?? 0)
+    const waitingBytes = (this.#postponed?.bytes ?? 0) + (this.#drain?.lateBytes ?? 0)
+    return this.#parser.heldBytes + this.transaction.queuedBytes + waitingBytes
   }
 
   get workingBytes(): number {
@@ -222,7 +225,8 @@ export class RespSession implements Subscriber, Holder {
 
   frame(chunk: Buffer): void {
     if (this.#isClosing) return
-    this.#parser.push(chunk)
+    if (this.#drain === undefined) this.#parser.push(chunk)
+    else this.#drain.setAside(chunk)
     if (this.#isRequestTooLarge()) this.#parser.dropCommand()
     this.#run()
   }
@@ -243,6 +247,21 @@ export class RespSession implements Subscriber, Holder {
     this.access.close()
     this.subscriptions.keep(() => false)
     for (const listener of this.closeListeners) listener()
+    this.#drain?.finish()
+  }
+
+  /** Answers the commands that have arrived, and closes the connection. Resolves after the last reply. */
+  drain(): Promise<void> {
+    this.#drain ??= new SessionDrain()
+    if (this.isDisconnected) this.#drain.finish()
+    else this.#run()
+    return this.#drain.finished
+  }
+
+  /** Like `drain`, but answers only the commands that are already running. */
+  stopCommands(): void {
+    this.#isClosing = true
+    void this.drain()
   }
 
   #run(): void {
@@ -253,7 +272,10 @@ export class RespSession implements Subscriber, Holder {
       this.#parser.isTrusted = this.access.isAdmitted
       this.#isPaused = this.#isBusy(1)
       const parsed = this.#isPaused ? undefined : this.#nextCommand()
-      if (parsed === undefined) break
+      if (parsed === undefined) {
+        if (this.#continueDrain()) continue
+        break
+      }
       this.#receive(parsed)
       if (!this.transaction.isOpen) this.#account.requestServed()
       if (this.#replies.bytes > BUFFER_BYTES) this.#replies.flush()
@@ -265,6 +287,23 @@ export class RespSession implements Subscriber, Holder {
     this.shared.counts.measure(undefined)
     this.#replies.flush()
     this.#endIfAnswered()
+  }
+
+  /**
+   * Closes a draining session that has run out of commands, unless a command or transaction is incomplete, since
+   * libraries cannot resend a part of one. Returns true if it has passed further input to the parser.
+   */
+  #continueDrain(): boolean {
+    if (this.#drain === undefined || this.hasWaitingRequests) return false
+    const { isOpen, watched } = this.transaction
+    const needsInput = this.#parser.isWithinCommand || isOpen || watched.size > 0
+    if (!needsInput) {
+      this.#isClosing = true
+      return false
+    }
+    const chunk = this.#drain.takeChunk()
+    if (chunk !== undefined) this.#parser.push(chunk)
+    return chunk !== undefined
   }
 
   #nextCommand(): Parsed | undefined {
@@ -315,7 +354,9 @@ export class RespSession implements Subscriber, Holder {
 
   /** A client that quits still gets the replies to its writes. */
   #endIfAnswered(): void {
-    if (this.#isClosing && this.#replies.waiting === 0) this.link.end()
+    if (!this.#isClosing || this.#replies.waiting > 0) return
+    this.link.end()
+    this.#drain?.finish()
   }
 
   /**
@@ -647,12 +688,25 @@ export class RespSession implements Subscriber, Holder {
   /** Like `later`, but also suspends the client's further commands until the slot is filled. */
   block(bytesMin = 0): (reply: Reply) => void {
     const fill = this.later(bytesMin)
+    const isLastReply = !this.isExecuting
     this.#blocks++
     return (reply) => {
-      fill(reply)
+      fill(this.#drain !== undefined && isLastReply ? this.#unlessSafeToResend(reply) : reply)
       this.memory.end(false)
       this.#blocks--
       this.#run()
+    }
+  }
+
+  /** Closes the connection instead of reporting an error that the client can avoid by resending the command. */
+  #unlessSafeToResend(reply: Reply): Reply {
+    return (writer) => {
+      try {
+        reply(writer)
+      } catch (error) {
+        if (!isSafeToResend(error)) throw error
+        this.#isClosing = true
+      }
     }
   }
 

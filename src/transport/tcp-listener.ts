@@ -26,12 +26,24 @@ interface TcpListenOptions extends PortOptions {
   onConnection(connection: TcpConnection, account: ConnectionAccount): TcpEvents
 }
 
+export interface TcpListening extends Listening {
+  /** Refuses new connections, and keeps the open ones. */
+  pause(): void
+  /** Listens again after `pause`, or logs why it cannot. */
+  resume(): void
+}
+
 /** Rejects with `ERR_ADDRESS_IN_USE` or `ERR_ADDRESS_UNAVAILABLE`. */
-export async function listenTcp(options: TcpListenOptions): Promise<Listening> {
+export async function listenTcp(options: TcpListenOptions): Promise<TcpListening> {
   const { logger, budget } = options
   const handshakes = new UnidentifiedConnections(logger, budget, true)
   const connections = new Set<TcpConnection>()
   const server = createServer(SERVER_OPTIONS, (socket) => {
+    // A TLS handshake may complete after `pause`.
+    if (!server.listening) {
+      socket.destroy()
+      return
+    }
     const connection = new TcpConnection(socket)
     const { account } = new MeteredSocket(socket, budget)
     socket.on('error', (error) => logger.debug({ remote: connection.remote, error }, 'A connection broke'))
@@ -54,8 +66,14 @@ export async function listenTcp(options: TcpListenOptions): Promise<Listening> {
   })
   const tls = options.tls && new TlsPort(server, options.tls, logger, true)
   if (tls !== undefined) server.on('connection', (socket) => handshakes.add(socket))
-  return listen(server, options, () => {
-    for (const connection of connections) connection.cut()
+  const listening = await listen(server, options, async () => {
+    await Promise.all([...connections].map((connection) => connection.close()))
     tls?.endConnections()
   })
+  const { host, port } = listening
+  return {
+    ...listening,
+    pause: () => void server.close(),
+    resume: () => void server.listen({ host, port, exclusive: true }),
+  }
 }

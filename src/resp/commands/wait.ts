@@ -1,6 +1,7 @@
 /** `WAIT`: waits until this node's writes are durable, and therefore visible, on the given number of other nodes. */
 
 import { type Ledger, OVERDUE_WRITE_BYTES } from '../../budget/ledger.ts'
+import { HearsayError } from '../../core/errors.ts'
 import { WAIT_MS_MAX } from '../../core/model/write-request.ts'
 import type { WriteDone } from '../../host/host-api.ts'
 import type { Reply } from '../reply-writer.ts'
@@ -35,7 +36,8 @@ class Wait {
   readonly answer: WriteDone = (error, written) => {
     if (this.#client === undefined) this.#ledger.overdueBytes -= OVERDUE_WRITE_BYTES
     this.#end((writer) => {
-      if (error !== undefined) throw error
+      // The host takes the call for a write that may have been applied, but it changes nothing.
+      if (error !== undefined) throw new HearsayError(error.code, error.message, { cause: error })
       writer.integer(Math.max(0, (written?.acks ?? 1) - 1))
     })
   }
