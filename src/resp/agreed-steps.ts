@@ -51,6 +51,7 @@ export function agreeOn(session: RespSession, key: string, decide: (held: LiveEn
   const held = keys.readKey(key)
   // An invalid argument throws here, before the command blocks.
   const first = decide(held)
+  if (first.isRejected === true) session.refreshIfStale(key)
   // With `allowsLocal`, the operator promises that all clients of these keys use this node. A draft is agreed on later,
   // as a whole.
   const decidesAlone = shared.options.allowsLocal || session.draft !== undefined

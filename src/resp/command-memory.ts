@@ -20,7 +20,7 @@ const MARGIN_BYTES = 512 * 1024
 const READ_IN_PARTS = '. Read in parts, as with SCAN, HSCAN, SSCAN or ZSCAN'
 
 /** Thrown to abandon a command, which is retried when the session resumes. */
-export const RETRY_LATER: Error = new Error('the connection budget has no room for the reply yet')
+export const RETRY_LATER: Error = new Error('the command cannot run yet')
 
 export class CommandMemory {
   /** Whether the running command has no side effects, and is therefore safe to retry. */

@@ -16,6 +16,7 @@ import { CommandMemory, RETRY_LATER } from './command-memory.ts'
 import { checkUndisputed, scopeOf } from './command-scope.ts'
 import { incrementedKey, writesZero } from './counter-start.ts'
 import type { Draft } from './draft.ts'
+import { KeyRefresh } from './key-refresh.ts'
 import { Keyspace } from './keyspace.ts'
 import { OrderedReplies, type ReplySlot } from './ordered-replies.ts'
 import type { Subscriber } from './pubsub/channels.ts'
@@ -125,7 +126,7 @@ export class RespSession implements Subscriber, Holder {
   #argumentBytes = 0
   /** The size of the replies that were still unsent when the running command began. */
   #earlierBytes = 0
-  /** A command that will be retried when the budget has capacity for its reply, and the size of its arguments. */
+  /** A command that will be retried after `RETRY_LATER`, and the size of its arguments. */
   #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
   /** While a transaction runs: the keys that it increments. */
   #incremented: ReadonlySet<string | undefined> | undefined
@@ -135,6 +136,7 @@ export class RespSession implements Subscriber, Holder {
   #latestWord: Buffer | undefined
   #latestName = ''
   readonly #messages: MessageQueue
+  readonly #refresh: KeyRefresh
 
   constructor(
     id: number,
@@ -151,6 +153,7 @@ export class RespSession implements Subscriber, Holder {
     this.#account = account
     this.memory = new CommandMemory(account, shared)
     this.#messages = new MessageQueue(account)
+    this.#refresh = new KeyRefresh(shared)
     this.#commands = commands
     this.access = new RespAccess(shared, link.remote, () => link.cut())
     this.keys = new Keyspace(shared, this)
@@ -277,10 +280,12 @@ export class RespSession implements Subscriber, Holder {
         break
       }
       this.#receive(parsed)
+      this.#refresh.commandEnded()
       if (!this.transaction.isOpen) this.#account.requestServed()
       if (this.#replies.bytes > BUFFER_BYTES) this.#replies.flush()
     }
     if (this.#hasInputEnded && !this.hasWaitingRequests) this.#isClosing = true
+    if (!this.hasWaitingRequests && !this.#parser.isWithinCommand) this.#refresh.sessionIdle()
     this.#parser.trim()
     this.keys.forgetLatestArg()
     this.writes.end()
@@ -523,6 +528,17 @@ export class RespSession implements Subscriber, Holder {
     if (this.#incremented !== undefined) return this.#incremented.has(String(args[1]))
     const next = this.#parser.peek()
     return typeof next === 'object' && 'args' in next && incrementedKey(next.args) === String(args[1])
+  }
+
+  /** Call this before rejecting a command because its key exists. It may abandon the command, and retry it later. */
+  refreshIfStale(key: string): void {
+    if (this.isExecuting || this.draft !== undefined || !this.#refresh.isNeeded) return
+    this.#blocks++
+    this.#refresh.fetch(key, () => {
+      this.#isPaused = false
+      this.#unblock()
+    })
+    throw RETRY_LATER
   }
 
   toQueued(args: Args): Queued {

@@ -200,6 +200,7 @@ export class Coordinator {
     const former = store.borrow(this.key)
     const refusal = this.#ports.refusalOf(this.key, now)
     if (refusal !== undefined) this.calls.refuse(phase.calls, refusal)
+    this.calls.finishRefreshes(phase.calls)
     this.calls.run(phase.calls, endOf(phase), now)
     if (isSameEntry(former, store.borrow(this.key))) this.#decideWithoutWrite(phase, tally, now)
     else this.#confirm(phase, now)

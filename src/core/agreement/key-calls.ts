@@ -54,6 +54,15 @@ export class KeyCalls {
     }
   }
 
+  /** Answers the calls that only waited for the writes of a quorum. They have no result that needs confirmation. */
+  finishRefreshes(calls: readonly Call[]): void {
+    for (const call of calls) {
+      if (call.isRefresh !== true || !this.waiting.has(call)) continue
+      this.waiting.delete(call)
+      this.#ports.node.effects.done(call.op)
+    }
+  }
+
   /** Executes the calls in order, and stops at the first write whose timestamp would be after `end`. */
   run(calls: readonly Call[], end: number, now: Now): void {
     const { writes } = this.#ports

@@ -50,6 +50,7 @@ function setWith(session: RespSession, args: Args, options: Options): void {
   const held = isNew || isOld || keepsTtl ? keys.read(at(args, 1)) : undefined
   const old = returnsOld || comparison !== undefined ? keys.readText(at(args, 1))?.value : undefined
   const isRuledOut = comparison !== undefined && !matchesComparison(comparison, old)
+  if (isNew && held !== undefined && !session.startsCounter(args)) session.refreshIfStale(key)
   if (isRuledOut || (isNew && held !== undefined) || (isOld && held === undefined)) {
     writer.bulk(returnsOld ? old : undefined)
     return

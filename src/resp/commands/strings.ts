@@ -50,7 +50,9 @@ export const STRINGS: CommandTable = {
   setnx: writing(3, (session, args) => {
     const key = session.keys.keyOf(at(args, 1))
     const put = { kind: 'put', key, value: copyOf(at(args, 2)) } as const
-    if (session.keys.readKey(key) !== undefined) session.writer.integer(0)
+    const exists = session.keys.readKey(key) !== undefined
+    if (exists && !session.startsCounter(args)) session.refreshIfStale(key)
+    if (exists) session.writer.integer(0)
     else create(session, args, put, (writer, isNew) => writer.integer(isNew ? 1 : 0))
   }),
   setex: settingFor('ex', 'setex'),
