@@ -427,3 +427,35 @@ describe('a cluster without voters', () => {
     expect(votersOf(node)).toEqual(['a'])
   })
 })
+
+describe('a refresh', () => {
+  const op = 1_000
+
+  function refresh(node: ReplicaBench): void {
+    node.step({ kind: 'agree', op, key: 'k', changes: [], withinMs: 5_000, isRefresh: true })
+    node.step({ kind: 'turn' })
+  }
+
+  it('ends only when the node has the write that it missed', () => {
+    const [a, b, c] = voters()
+    isolate(c, a, b)
+    a.agree('k', create('v'))
+    run(500, a, b)
+    refresh(c)
+    expect(c.done).not.toContain(op)
+    linkAll(a, b, c)
+    run(500, a, b, c)
+    expect(c.done).toContain(op)
+    expect(c.read('k')).toBe('v')
+  })
+
+  it('writes nothing back, even if a range is open', () => {
+    const [a, b, c] = voters()
+    writeUnheard(a, b, c)
+    isolate(a, b, c)
+    refresh(b)
+    run(2_000, b, c)
+    expect(b.done).toContain(op)
+    expect(b.replica.store.borrow('k')).toBeUndefined()
+  })
+})
