@@ -54,11 +54,10 @@ describe.each(['json', 'string', 'bytes', 'msgpack'])('a copy with the codec %s'
     })
   })
 
-  it('keeps an incremented field a number', async () => {
-    const store = node.sub('', msgpack)
-    await store.map('a/cart').add('eggs', 6)
+  it('can still increment an incremented field', async () => {
+    await node.map('a/cart').add('eggs', 6)
     await copy(codec)
-    expect(await store.map('b/a/cart').get('eggs')).toBe(6)
+    expect(await node.map('b/a/cart').add('eggs', 1)).toBe(7)
   })
 })
 
@@ -85,8 +84,8 @@ describe('an exported record', () => {
   it('is imported with its edited fields', async () => {
     await node.sub('', bytes).map('a/k').set('float', LARGE_FLOAT)
     await node.map('a/k').add('sum', 6)
-    await copy('msgpack', (text) => JSON.stringify({ ...JSON.parse(text), value: { float: 1, sum: 'none' } }))
-    expect(Object.fromEntries(await node.sub('', msgpack).map('b/a/k').entries())).toEqual({ float: 1, sum: 'none' })
+    await copy('msgpack', (text) => JSON.stringify({ ...JSON.parse(text), value: { float: 1, sum: 2 } }))
+    expect(Object.fromEntries(await node.sub('', msgpack).map('b/a/k').entries())).toEqual({ float: 1, sum: 2 })
   })
 
   it('is refused if an edit gives a binary field a second value', async () => {

@@ -164,6 +164,10 @@ describe('export and import', () => {
     ['{"key":"a","type":"ranking","value":[["x",true]]}', 'a member of a ranking is an array of a text and a number'],
     ['{"key":"a","type":"map","value":{},"base64":{"x":"/w=*="}}', 'the field "x" in "base64" must be a base64 string'],
     ['{"key":"a","type":"map","value":{"x":5},"text":["x"]}', 'a field that "text" names is a text'],
+    [
+      '{"key":"a","type":"map","value":{"x":"5"},"counted":["x"]}',
+      'a field that "counted" names must be a finite number',
+    ],
     ['{"key":"a","type":"counter","value":1e400}', 'the "value" of a counter must be a finite number'],
     ['{"key":"a","type":"map","value":[1]}', 'the "value" of a map is an object of its fields'],
     ['{"key":"a","type":"counter","value":"5"}', 'the "value" of a counter must be a finite number'],

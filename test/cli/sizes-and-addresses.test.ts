@@ -31,6 +31,10 @@ describe('with HEARSAY_URL', () => {
       expect(await run(['backup', source], { env })).toEqual(ends(2, 'backup needs a FILE'))
   })
 
+  it('diff does not compare that node with itself', async () => {
+    expect(await run(['diff', url], { env })).toEqual(ends(2, 'diff needs two nodes'))
+  })
+
   it('diff needs only the other node', async () => {
     const other = await startNode({ name: 'b' })
     await node.put('k', 1)

@@ -5,9 +5,8 @@
  * - `text` lists the fields that are written as strings, because they are not JSON or have surrounding whitespace.
  * - `base64` contains the binary fields.
  * - `exactBase64` contains a copy of the MessagePack fields that their JSON does not restore.
- * - `counted` lists the fields that have been incremented. They are stored as numbers rather than bytes, which makes a
- *   difference to MessagePack and Redis readers. It is called `countedText` if the codec writes them as strings, which
- *   older imports would refuse under the other name.
+ * - `counted` lists, for MessagePack, the fields that have been incremented, so that they can still be incremented
+ *   after an import. Other codecs import them as text, so that two concurrent imports do not add up.
  */
 
 import type { Client } from '../../client/client.ts'
@@ -20,7 +19,7 @@ import type { Content, MergedType } from '../../core/values/reading.ts'
 import { fieldJson } from '../../core/values/value-json.ts'
 import { type CodecName, fromBase64, toJsonText } from '../terminal/value-form.ts'
 import { EXACT_FIELD, exactCopy } from './exact-bytes.ts'
-import { misreadNumber, splitJson } from './json-splitter.ts'
+import { splitJson } from './json-splitter.ts'
 
 const TYPES: readonly MergedType[] = ['counter', 'map', 'set', 'ranking']
 
@@ -92,9 +91,10 @@ function mapMember(fields: Elements, codec: CodecName): string {
   const copies: string[] = []
   for (const [element, content] of fields) {
     const [name, stored] = [JSON.stringify(element.slice(1)), bytesOf(content)]
-    const isCounted = typeof content === 'number'
+    // A number cannot be incremented once it is encoded as MessagePack.
+    const isCounted = codec === 'msgpack' && typeof content === 'number'
     const text = textOf(stored)
-    const json = isCounted && codec === 'msgpack' ? text : toJsonText(codec, stored)
+    const json = isCounted ? text : toJsonText(codec, stored)
     // A record keeps neither line breaks in JSON nor spaces around it.
     const isExact = json !== undefined && (codec !== 'json' || json.trim() === text)
     const copy = isExact && !isCounted ? exactCopy(codec, stored, json) : undefined
@@ -108,8 +108,7 @@ function mapMember(fields: Elements, codec: CodecName): string {
     }
   }
   const textMember = texts.length === 0 ? '' : `,"text":[${texts.join()}]`
-  const countedName = codec === 'json' || codec === 'msgpack' ? 'counted' : 'countedText'
-  const countedMember = counted.length === 0 ? '' : `,"${countedName}":[${counted.join()}]`
+  const countedMember = counted.length === 0 ? '' : `,"counted":[${counted.join()}]`
   const base64Member = base64.length === 0 ? '' : `,"base64":{${base64.join()}}`
   const copiesMember = copies.length === 0 ? '' : `,"${EXACT_FIELD}":{${copies.join()}}`
   return `"value":{${value.join()}}${textMember}${countedMember}${base64Member}${copiesMember}`
@@ -121,14 +120,7 @@ function mapMember(fields: Elements, codec: CodecName): string {
  */
 export function parseElements(
   type: MergedType,
-  {
-    value,
-    text = [],
-    counted = [],
-    countedText = [],
-    base64 = {},
-    [EXACT_FIELD]: copies,
-  }: Readonly<Record<string, unknown>>,
+  { value, text = [], counted = [], base64 = {}, [EXACT_FIELD]: copies }: Readonly<Record<string, unknown>>,
   json: string,
   toBytes: (json: string, copy: unknown) => Uint8Array,
 ): Elements {
@@ -136,16 +128,13 @@ export function parseElements(
   if (type !== 'map' && Array.isArray(value)) return new Map(value.map((item) => parseMember(type, item)))
   if (type !== 'map') throw wrong(`the "value" of a ${type} is an array`)
   if (!isObject(value) || !isObject(base64)) throw wrong('the "value" of a map is an object of its fields')
-  if (!Array.isArray(text) || !Array.isArray(counted) || !Array.isArray(countedText))
-    throw wrong('"text", "counted" and "countedText" are arrays of names of fields')
+  if (!Array.isArray(text) || !Array.isArray(counted)) throw wrong('"text" and "counted" are arrays of names of fields')
   const [texts, sums] = [new Set(text), new Set(counted)]
-  const textSums = new Set(countedText)
   const elements = new Map<string, Content>()
   for (const item of splitJson(json, 0)) {
     const name: string = JSON.parse(item.name ?? '""')
-    const sum = sums.has(name) ? toSum(item.text) : textSums.has(name) ? textToSum(value[name]) : undefined
-    const toContent = texts.has(name) ? toText : toBytes
-    elements.set(toElement('map', name), sum ?? toContent(item.text, isObject(copies) ? copies[name] : undefined))
+    const toContent = sums.has(name) ? toSum : texts.has(name) ? toText : toBytes
+    elements.set(toElement('map', name), toContent(item.text, isObject(copies) ? copies[name] : undefined))
   }
   for (const [name, encoded] of Object.entries(base64)) {
     if (Object.hasOwn(value, name)) throw wrong(`the field ${JSON.stringify(name)} is in both "value" and "base64"`)
@@ -161,15 +150,8 @@ function toNumber(value: unknown, what: string): number {
   throw wrong(`${what} must be a finite number`)
 }
 
-/** Returns `undefined` if the field has been edited to something that a number cannot represent. */
-function toSum(json: string): number | undefined {
-  const sum = Number(json)
-  return Number.isFinite(sum) && misreadNumber(`[${json}]`) === undefined ? sum : undefined
-}
-
-/** Like `toSum`, for a string, which must keep its spelling. */
-function textToSum(text: unknown): number | undefined {
-  return typeof text === 'string' && String(Number(text)) === text ? toSum(text) : undefined
+function toSum(json: string): number {
+  return toNumber(JSON.parse(json), 'a field that "counted" names')
 }
 
 function toText(json: string): Uint8Array {
