@@ -168,7 +168,8 @@ export function storeLaws(open: OpenStore): readonly StoreLaw[] {
     expect(touched.time).toBeGreaterThan(version.time)
     const entry = await kv.getEntry('a')
     expect(entry).toMatchObject({ value: '1', version })
-    expect((entry?.expiresAt ?? 0) - first).toBeGreaterThanOrEqual(3_600_000)
+    // A number may become a counter, so its expiry is rounded down to an even millisecond.
+    expect(entry?.expiresAt).toBeGreaterThanOrEqual(first - (first % 2) + 3_600_000)
     expect((await collect(kv.scan()))[0]).toMatchObject({ version, expiresAt: entry?.expiresAt })
     await kv.batch([
       { type: 'touch', key: 'a', ttl: null },
