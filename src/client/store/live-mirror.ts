@@ -268,6 +268,5 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
 }
 
 function warnIfBehind(error: HearsayError | undefined): void {
-  if (error !== undefined)
-    warn(`a mirror may show an older state than its client has seen: ${error.message} (${error.code})`)
+  if (error !== undefined) warn(`a mirror was reset: ${error.message} (${error.code})`)
 }

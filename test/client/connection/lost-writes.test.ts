@@ -50,6 +50,13 @@ describe('a read after an idle failover', () => {
     expect(await time.result(kv.get('order'))).toBe('paid')
   })
 
+  it('is not overtaken by a later write', async () => {
+    const { time, a, b, kv } = await afterLoss()
+    b.copy('order', a)
+    const [read] = await time.result(Promise.all([kv.get('order'), kv.delete('order')]))
+    expect(read).toBe('paid')
+  })
+
   it('fails after a further failover', async () => {
     const { time, net, kv, serve } = await afterLoss()
     net.kill(B)
