@@ -13,14 +13,21 @@ const SECRET_LENGTH = 32
 /** Nodes accept the current secret and the previous one. */
 const SECRETS_MAX = 2
 
+/** What checkers know about the token of a session. */
+export interface PresentedToken {
+  readonly name: string
+  /** In Unix ms. A token signed by a retired secret has already expired. */
+  readonly endMs: number
+}
+
 export class SimAccess implements Access {
   readonly #world: World
   #secrets: Secrets = OPEN
   #count = 0
   /** The token lifetimes of all active faults. */
-  readonly #lifetimes = new Set<{ readonly ms: number }>()
-  /** Token → its expiry and the id of the secret that signed it. */
-  readonly #issued = new Map<string, { readonly endMs: number; readonly secretId: string }>()
+  readonly #lifetimes = new Set<{ readonly ms: number; readonly admin: string | undefined }>()
+  /** Token → its name, its expiry and the id of the secret that signed it. */
+  readonly #issued = new Map<string, PresentedToken & { readonly secretId: string }>()
 
   constructor(world: World) {
     this.#world = world
@@ -37,8 +44,8 @@ export class SimAccess implements Access {
   }
 
   /** Issues tokens with this lifetime until the returned function is called. */
-  issue(lifeMs: number): () => void {
-    const life = { ms: lifeMs }
+  issue(lifeMs: number, admin?: string): () => void {
+    const life = { ms: lifeMs, admin }
     this.#lifetimes.add(life)
     return () => this.#lifetimes.delete(life)
   }
@@ -50,18 +57,17 @@ export class SimAccess implements Access {
     if (secret === undefined || life === undefined) return undefined
     const nowMs = SIM_EPOCH_MS + this.#world.nowMs
     const [issuedAt, endMs] = [nowMs / 1_000, nowMs + life.ms]
-    const rights = { read: [], write: [''], status: false, admin: false, peer: false }
+    const rights = { read: [], write: [''], status: false, admin: client === life.admin, peer: false }
     const times = { issuedAt, firstIssuedAt: issuedAt, expiresAt: endMs / 1_000 }
     const token = signToken({ name: client, ...rights, ...times }, CLUSTER, secret)
-    this.#issued.set(token, { endMs, secretId: secret.id })
+    this.#issued.set(token, { name: client, endMs, secretId: secret.id })
     return token
   }
 
-  /**
-   * The expiry of a token that is presented now, in Unix ms. A token signed by a retired secret has already expired.
-   */
-  endOf(token: string): number | undefined {
-    const { endMs, secretId } = this.#issued.get(token) ?? {}
-    return this.#secrets.all.some(({ id }) => id === secretId) ? endMs : Number.NEGATIVE_INFINITY
+  /** Describes a token that is presented now. */
+  presented(token: string): PresentedToken {
+    const issued = this.#issued.get(token)
+    if (issued !== undefined && this.#secrets.all.some(({ id }) => id === issued.secretId)) return issued
+    return { name: issued?.name ?? '', endMs: Number.NEGATIVE_INFINITY }
   }
 }

@@ -3,10 +3,11 @@
  * Unix seconds. It revokes all tokens issued up to that time for NAME and for the names under it.
  */
 
-import { RESERVED_PREFIX } from '../core/model/key.ts'
+import { REVOKED_PREFIX } from '../core/model/key.ts'
 import { AHEAD_SECONDS_MAX, TOKEN_SECONDS_MAX, type Token } from './token.ts'
 
-export const REVOKED_PREFIX: string = `${RESERVED_PREFIX}revoked/`
+export { REVOKED_PREFIX }
+
 /** How long a revocation is kept after the last affected token has expired, to allow for clock skew. */
 const MARGIN_SECONDS = 86_400
 

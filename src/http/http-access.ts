@@ -28,6 +28,8 @@ export interface HttpAccessOptions {
 /** The current rights of the client that sent a request. */
 export interface Admitted {
   readonly rights: Rights
+  /** Set if the node could not tell yet whether the client's token is revoked. */
+  readonly notReady: HearsayError | undefined
   /** For a streaming response: calls `ended` when the client loses its access. */
   follow(ended: () => void): void
   close(): void
@@ -67,6 +69,7 @@ export function httpAccess(options: HttpAccessOptions): Admit {
     }
     let cancel = (): void => {}
     return {
+      notReady: access.notReady,
       get rights() {
         return access.rights
       },

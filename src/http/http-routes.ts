@@ -92,6 +92,7 @@ async function serve(
     if (route !== 'metrics' && !request.admit())
       throw new HearsayError('ERR_OVERLOADED', 'the node has reached its maximum of connections')
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady
+    if (client.notReady !== undefined) throw client.notReady
     if (request.path === KEY_PATH) return answerList(request, client, api, options.timers)
     if (route === 'key') return await answerKey(request, client, store, api, options.timers, options.rewrites)
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)

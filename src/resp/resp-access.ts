@@ -5,6 +5,7 @@
 
 import { LOCAL_PAGES } from '../access/pages.ts'
 import type { Rights } from '../access/rights.ts'
+import type { HearsayError } from '../core/errors.ts'
 import { SessionAccess, TIMER_MS_MAX } from '../server/session-access.ts'
 import type { RespShared } from './resp-shared.ts'
 
@@ -34,10 +35,15 @@ export class RespAccess {
     return this.#access.rights
   }
 
+  /** Set while the node cannot tell whether the client's token is revoked. */
+  get notReady(): HearsayError | undefined {
+    return this.#access.notReady
+  }
+
   /** Whether the client may see other clients and the size of the store. */
   get seesStatus(): boolean {
     const { status, admin } = this.rights
-    return status || admin
+    return (status || admin) && this.notReady === undefined
   }
 
   /** Returns whether the client may use the node. */

@@ -85,6 +85,9 @@ export interface Queued {
   readonly args: Args
 }
 
+/** The commands with which clients connect, and then wait until `INFO` no longer reports `loading`. */
+const HANDSHAKE: ReadonlySet<string> = new Set(['hello', 'auth', 'client', 'select', 'info', 'ping', 'reset', 'quit'])
+
 export class RespSession implements Subscriber, Holder {
   readonly protocol = 'redis'
   /** Reading ahead could reach the end of the stream, after which the waiting commands have only a limited time. */
@@ -486,6 +489,7 @@ export class RespSession implements Subscriber, Holder {
     if (refusal !== undefined) throw new RespError(refusal)
     if (arity > 0 ? args.length !== arity : args.length < -arity)
       throw new RespError(`ERR wrong number of arguments for '${name}' command`)
+    if (this.access.notReady !== undefined && !HANDSHAKE.has(name)) throw this.access.notReady
     if (needs === 'local') this.mustAllowLocal(name)
     const needsFlush = needs === 'flush' || (needs === 'flushOfShared' && this.keys.database === 0)
     if (needsFlush && !this.shared.options.allowsFlush)

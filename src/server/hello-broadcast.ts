@@ -27,7 +27,8 @@ import {
 
 /** The features that the node announces in its hello to clients. */
 const OFFERED = [
-  ...FEATURES,
+  // Every word displaces the address of a member, and this one means nothing to clients.
+  ...FEATURES.filter((feature) => feature !== 'revocations'),
   ELECTION,
   MESSAGES,
   MERGED_TYPES,

@@ -5,15 +5,15 @@
 
 import { issueToken } from '../access/delegation.ts'
 import { type PageRule, refusalOfPage } from '../access/pages.ts'
-import { isRevoked, REVOKED_PREFIX, revokedUntil } from '../access/revocation.ts'
+import { isRevoked, revokedUntil } from '../access/revocation.ts'
 import { AGREED_READ, ALL_RIGHTS, NO_RIGHTS, notAllowed, type Rights } from '../access/rights.ts'
 import { accepts } from '../access/secret.ts'
 import { checkToken, shortNameOf, type Token } from '../access/token.ts'
 import { HearsayError } from '../core/errors.ts'
-import { prefixRange } from '../core/model/key-range.ts'
-import type { Clock, Link, Logger, Timers } from '../core/ports.ts'
+import type { Clock, Link, Logger } from '../core/ports.ts'
 import type { HostApi } from '../host/host-api.ts'
 import type { Request } from '../wire/client/messages.ts'
+import { REQUESTS } from '../wire/client/requests.ts'
 import { allows } from './request-rights.ts'
 
 /** The maximum delay of a timer. `leftMs` may be longer. */
@@ -27,7 +27,6 @@ interface SessionAccessOptions {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly logger: Logger
   readonly pageRule: PageRule
-  readonly timers: Pick<Timers, 'afterTurn'>
   /** Authenticates the client again, and ends its session if that fails. */
   readonly changed: () => void
 }
@@ -43,10 +42,10 @@ export class SessionAccess {
   namespace = ''
   /** The node had not read all revocations when it admitted the client. */
   #isEarly = false
+  #isClosed = false
   readonly #unsubscribe: (() => void) | undefined
-  /** Set from the first valid token until `close`. */
-  #stopRevocations: (() => void) | undefined
-  readonly #read = (key: string): Uint8Array | undefined => this.#options.api.reads.get(key)?.value
+  /** The number of changes of the revocations at the latest check. */
+  #revocationChanges = 0
 
   constructor(options: SessionAccessOptions) {
     this.#options = options
@@ -62,6 +61,7 @@ export class SessionAccess {
     this.#rights = NO_RIGHTS
     this.namespace = ''
     this.#isEarly = api.notReady !== undefined
+    this.#revocationChanges = api.revocations.changes
     // The secret allows everything, whatever token comes with it.
     if (text === undefined || secrets.all.length === 0 || this.#hasSecret()) {
       const refusal = this.#refusalWithoutToken()
@@ -79,7 +79,7 @@ export class SessionAccess {
     // The namespace must be equal on all nodes with a secret, even while `none` is listed, because a client may retry a
     // write on any of them.
     this.namespace = `${shortNameOf(checked.token)}:`
-    this.#stopRevocations ??= this.#followRevocations()
+    if (!this.#isClosed) api.revocations.listeners.add(this.#options.changed)
     return undefined
   }
 
@@ -95,19 +95,31 @@ export class SessionAccess {
       : this.#token.expiresAt * 1_000 - this.#options.clock.wallMs()
   }
 
+  /** `ERR_NOT_READY` while the node cannot tell whether the client's token is revoked. Every port must ask. */
+  get notReady(): HearsayError | undefined {
+    const { api } = this.#options
+    if (this.#token === undefined || !api.revocations.areAwaited) return undefined
+    return api.notReady ?? new HearsayError('ERR_NOT_READY', 'the node is still learning which tokens are revoked')
+  }
+
   /** The current rights of the client. */
   get rights(): Rights {
     if (this.#rights === ALL_RIGHTS) return this.#rights
     // After a pause of this process, requests arrive before timers fire.
     const isOver = this.leftMs <= 0 || (this.#isEarly && this.#options.api.notReady === undefined)
-    if (isOver) this.#options.changed()
+    const mayBeRevoked = this.#revocationChanges !== this.#options.api.revocations.changes
+    if (isOver || mayBeRevoked) this.#options.changed()
     return this.#rights
   }
 
-  /** Throws `ERR_NOT_ALLOWED`. */
+  /** Throws `ERR_NOT_ALLOWED` or `ERR_NOT_READY`. */
   check(request: Request): void {
     // The fast path, for nearly every request.
     if (this.#rights === ALL_RIGHTS) return
+    const { notReady } = this
+    const { right, isAnsweredAlways } = REQUESTS[request.kind]
+    const isHousekeeping = right === 'none' && isAnsweredAlways
+    if (notReady !== undefined && !isHousekeeping) throw notReady
     if (allows(this.rights, request)) return
     throw notAllowed(request.kind === 'getAgreed' ? AGREED_READ : `this request: ${request.kind}`)
   }
@@ -126,28 +138,14 @@ export class SessionAccess {
       cluster: api.cluster,
       secrets: api.access.secrets(),
       nowMs: clock.wallMs(),
-      revokedUntil: (name) => revokedUntil(name, this.#read),
+      revokedUntil: (name) => revokedUntil(name, api.revocations.read),
     })
   }
 
   close(): void {
     this.#unsubscribe?.()
-    this.#stopRevocations?.()
-    this.#stopRevocations = undefined
-  }
-
-  #followRevocations(): () => void {
-    const { api, timers, changed } = this.#options
-    const tell = (): void => {
-      if (this.#stopRevocations !== undefined) changed()
-    }
-    try {
-      return api.reads.subscribe(prefixRange(REVOKED_PREFIX), () => timers.afterTurn(tell))
-    } catch (error) {
-      // A node that has lost its disk learns of no further changes.
-      if (error instanceof HearsayError) return () => {}
-      throw error
-    }
+    this.#isClosed = true
+    this.#options.api.revocations.listeners.delete(this.#options.changed)
   }
 
   #hasSecret(): boolean {
@@ -164,6 +162,6 @@ export class SessionAccess {
 
   #refusalOf(token: Token): string | undefined {
     if (token.peer) return 'it is for nodes'
-    return isRevoked(token, this.#read) ? 'it is revoked' : undefined
+    return isRevoked(token, this.#options.api.revocations.read) ? 'it is revoked' : undefined
   }
 }

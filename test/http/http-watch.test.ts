@@ -17,7 +17,7 @@ it('keep-alives add no callbacks to the pending promise, and lose no event', asy
   const next = () => results.pop() ?? ended
   const watch = { cursor: 'c', next, return: () => ended } as unknown as Watch<Uint8Array>
   const store: Pick<Store<Uint8Array>, 'watch'> = { watch: () => watch }
-  const client = { rights: ALL_RIGHTS, follow: () => {}, close: () => {} }
+  const client = { rights: ALL_RIGHTS, notReady: undefined, follow: () => {}, close: () => {} }
   const request = { query: new URLSearchParams(), headers: {} } as HttpRequest
   let silence = (): void => {}
   const timers = {

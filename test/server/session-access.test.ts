@@ -1,6 +1,6 @@
 /** Each client of a cluster with a secret gets the part that its token names, as long as the token is valid. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { REVOKED_PREFIX } from '../../src/access/revocation.ts'
 import { type Access, OPEN, readSecrets, type Secrets } from '../../src/access/secret.ts'
 import { signToken, type Token } from '../../src/access/token.ts'
@@ -240,12 +240,18 @@ describe('a revocation', () => {
     const node = aNode()
     const names = ['shop', 'shop/ada', 'shopping', 'other']
     const sessions = await Promise.all(names.map((name) => enter(node, tokenFor({ name }))))
-    const { listeners } = node.host
     node.host.merge([revoke('shop')])
     await node.time.settle()
     expect(sessions.map(({ closed }) => closed.length)).toEqual([1, 1, 0, 0])
-    expect(node.host.listeners).toBe(listeners - 2)
+    expect(node.host.revocations.listeners.size).toBe(2)
     expect((await enter(node, tokenFor({ name: 'shop/ada' }))).closed).toHaveLength(1)
+  })
+
+  it('that a starting node may lack makes requests fail with ERR_NOT_READY', async () => {
+    const node = aNode()
+    vi.spyOn(node.host.revocations, 'areAwaited', 'get').mockReturnValue(true)
+    const { ask } = await enter(node, tokenFor({ write: [''] }))
+    expect(await ask(put(2, 'a'), get(3, 'a'))).toEqual(['ERR_NOT_READY', 'ERR_NOT_READY'])
   })
 
   it('spares tokens that are issued later, unless they descend from a revoked one', async () => {

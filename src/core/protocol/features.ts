@@ -7,8 +7,8 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
 /**
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
- * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp` and
- * `unnominated` enable additional messages.
+ * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
+ * `unnominated` and `revocations` enable additional messages.
  */
 export type Feature =
   | StrictFeature
@@ -19,6 +19,7 @@ export type Feature =
   | 'catchUp'
   | 'requests'
   | 'unnominated'
+  | 'revocations'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -28,4 +29,5 @@ export const FEATURES: readonly Feature[] = [
   'catchUp',
   'requests',
   'unnominated',
+  'revocations',
 ]

@@ -95,9 +95,11 @@ interface PeerLinksEvents {
 /** These messages flow over every open link. All others belong to an exchange, and keep an otherwise idle link open. */
 const BACKGROUND_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
   ...(['gossip', 'probe', 'probeAck', 'forgottenRuns', 'digest', 'inSync', 'push', 'ihave', 'graft', 'prune'] as const),
+  'revocationsOffer',
 ])
 const URGENT_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
   ...(['gossip', 'probe', 'probeAck', 'election', 'pausePushes'] as const),
+  ...(['revocationsOffer', 'revocationsRequest', 'revocationsReply'] as const),
 ])
 
 /** Maximum of remembered pairs of peer and error. Repeated errors are counted, and logged at level `debug` only. */

@@ -90,8 +90,8 @@ const SECTIONS: Readonly<Record<string, (session: RespSession, reports: Reports)
       ['hearsay_backlog_bytes', backlogBytes],
     ]
   },
-  Persistence: ({ shared: { api } }, { status }) => [
-    ['loading', Number(api.notReady !== undefined)],
+  Persistence: ({ shared: { api }, access }, { status }) => [
+    ['loading', Number((api.notReady ?? access.notReady) !== undefined)],
     ['rdb_bgsave_in_progress', 0],
     ['aof_enabled', Number(status().dataDir !== undefined)],
     ['aof_rewrite_in_progress', Number(api.isWritingCheckpoint)],

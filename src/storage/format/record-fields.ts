@@ -80,6 +80,7 @@ export const RECORD_FIELDS: Readonly<Record<StoredRecord['kind'], Field<StoredRe
     held: { entries: ENTRIES },
     end: { through: TIME },
     establishment: { isEstablished: FLAG },
+    revocations: { revocations: ENTRIES },
     election: { change: ELECTION_CHANGE },
   }),
 }

@@ -173,6 +173,9 @@ const BODIES: Rows = {
   pausePushes: [33, { exchange: EXCHANGE }],
   slowLink: [34, { sentBytesPerSecond: AMOUNT, writtenBytesPerSecond: AMOUNT }],
   successorsReply: [35, { ...ENTRIES_REPLY, omitted: ENTRIES, correction: HASH, floor: TIME }],
+  revocationsOffer: [36, { latest: VECTOR }],
+  revocationsRequest: [37, { number: QUERY_NUMBER, after: VECTOR }],
+  revocationsReply: [38, { number: QUERY_NUMBER, revocations: ENTRIES, isComplete: BOOLEAN }],
 }
 
 /** Returns the number of the message, and its packed fields. */

@@ -133,6 +133,8 @@ class Body {
       }
       case 17:
         return { kind: 'establishment', isEstablished: this.#varint() === 1 }
+      case 18:
+        return { kind: 'revocations', revocations: this.#entries() }
       default:
         throw new Error(`type ${type}`)
     }
