@@ -17,10 +17,18 @@ async function awaitingNode() {
 }
 
 describe('a node that awaits revocations', () => {
-  it.each(['/kv/a', '/kv/', '/watch', '/memory', '/metrics', '/nodes'])('serves no token at %s', async (path) => {
+  it.each(['/kv/a', '/kv/', '/memory', '/metrics', '/nodes'])('serves no token at %s', async (path) => {
     const { node, token } = await awaitingNode()
     const answer = await fetch(node.url.replace('ws', 'http') + path, { headers: { authorization: `Bearer ${token}` } })
     expect(await answer.text()).toContain('which tokens are revoked')
+  })
+
+  it('breaks a watch over HTTP, so that a browser retries it', async () => {
+    const { node, token } = await awaitingNode()
+    const answer = await fetch(`${node.url.replace('ws', 'http')}/watch`, {
+      headers: { authorization: `Bearer ${token}` },
+    })
+    await expect(answer.text()).rejects.toThrow()
   })
 
   it.each(['GET a', 'SET a 1', 'PUBLISH a 1', 'SUBSCRIBE a'])('answers %s with LOADING', async (command) => {

@@ -56,7 +56,7 @@ export class RevocationExchange {
     return this.#sources.get(peer)?.isInitial === true
   }
 
-  /** The rule `revocationsFirst`. Later offers do not count, because a stream of them would starve the pulls. */
+  /** Pieces would slow the replies. Later offers do not count, because a stream of them would starve the pulls. */
   get delaysPulls(): boolean {
     if (this.#sources.size === 0 || this.#table.isFull) return false
     return [...this.#sources.values()].some(({ isInitial }) => isInitial)
