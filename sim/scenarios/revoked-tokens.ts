@@ -58,7 +58,7 @@ export const revokedTokens: StoryFamily = {
         kind: 'bandwidth',
         atMs: slowMs,
         forMs: LENGTH_MS - slowMs,
-        nodes: ['n2', 'n3'],
+        nodes: ['n1', 'n2'],
         bytesPerSecond: BYTES_PER_SECOND,
       },
       ...(STORIES[seed % STORIES.length] ?? []),
