@@ -8,7 +8,9 @@ import { puts } from './stuck-source.ts'
 
 const AWAY_MS = 3_000
 const RETURN_MS = 14_000
-const LENGTH_MS = 30_000
+const WRITES_END_MS = 30_000
+/** Long enough for a catch-up that begins again. */
+const LENGTH_MS = 45_000
 /** The backlog then takes more than ten seconds. */
 const BYTES_PER_SECOND = 6_000
 const BACKLOG_PUTS = 200
@@ -76,7 +78,7 @@ function revoke(name: string, atMs: number): Step {
 
 function writesAtN3(client: string, reconnects: boolean): readonly Step[] {
   const steps: Step[] = []
-  for (let atMs = RETURN_MS - 2_000; atMs < LENGTH_MS; atMs += 1_000) {
+  for (let atMs = RETURN_MS - 2_000; atMs < WRITES_END_MS; atMs += 1_000) {
     if (reconnects || steps.length === 0) steps.push({ kind: 'move', atMs, client, node: 'n3' })
     steps.push({ kind: 'put', atMs: atMs + 600, client, key: client, value: `${client} ${atMs}` })
   }
