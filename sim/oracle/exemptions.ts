@@ -87,6 +87,8 @@ const TEXTS = {
     'an element outlives its value, because the expiry marker was removed without waiting for a forgotten member',
   markerAheadOfClocks:
     'a marker of a merged value is not removed, because a write of that value has a timestamp far in the future',
+  writeBelowClockAhead:
+    'a write is older than a version that its client has seen, because the clock of its node may not follow that far',
   mirrorAtNodeBehind: 'a mirror reverts to an older state, after it has told the program that its node is behind',
   mirrorBehindSlowLink: 'a mirror lags by more than its age, because its link is slower than the changes',
   messageAtFullDisk: 'a node delivers a message without the writes before it, because its disk refuses writes',
