@@ -46,7 +46,7 @@ export class KeySnapshot implements OpenSnapshot {
     if (replica.store.isApplying) complete([key])
     if (!this.#keys.has(key)) throw new HearsayError('ERR_VIEW_LOST', 'the snapshot of this getMany has expired')
     this.askedMs = now().monoMs
-    if (!this.#former.has(key)) return replica.visible.read(key, now)
+    if (!this.#former.has(key)) return replica.values.visible.read(key, now)
     const former = this.#former.get(key)
     const hasExpired = former?.kind === 'live' && isExpired(former, replica.advanceReadClock(now()))
     return hasExpired ? removalEvent(former, former.expiresAt) : former
@@ -63,8 +63,8 @@ export class KeySnapshot implements OpenSnapshot {
   noteChange(storedKey: string): void {
     const key = shownKeyOf(storedKey)
     if (!this.#keys.has(key) || this.#former.has(key)) return
-    const { visible, store } = this.#ports.replica
-    const entry = visible.merged(key) ?? store.stored(key)
+    const { values, store } = this.#ports.replica
+    const entry = values.visible.merged(key) ?? store.stored(key)
     const former = entry && detachedEntry(withValue(shownEntry(entry)))
     this.#former.set(key, former)
     if (former !== undefined) this.bytesKept += entrySize(former)

@@ -31,7 +31,7 @@ export class UrgentMerges {
 
   /** Merges as much as the latest writes to a full cache require. */
   keepPace(now: Now): void {
-    this.#mergeWhile((replica) => replica.isMergeOverdue, now)
+    this.#mergeWhile((replica) => replica.memory.eviction.isMergeOverdue, now)
   }
 
   finish(now: Now): void {

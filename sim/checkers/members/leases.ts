@@ -180,7 +180,7 @@ export class Leases extends SceneChecker implements Checker {
 }
 
 function votersOf({ host }: SimNode): readonly string[] {
-  return host?.replica.election.seats.holders.map(({ node }) => node) ?? []
+  return host?.replica.voting.election.seats.holders.map(({ node }) => node) ?? []
 }
 
 function isBelievedHeld({ node, host, isOver, deadlineMs }: Grant): boolean {

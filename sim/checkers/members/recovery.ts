@@ -69,7 +69,7 @@ export class Recovery extends SceneChecker {
     yield* this.#until(() => (stopping.host === undefined ? undefined : `${stopping.name} does not stop`))
     yield world.nowMs + FORGOTTEN_WITHIN_MS
     for (const { node, replica } of serving(nodes)) {
-      const isVoter = replica.election.seats.holders.some((holder) => holder.node === stopping.name)
+      const isVoter = replica.voting.election.seats.holders.some((holder) => holder.node === stopping.name)
       const isMember = replica.members.get(stopping.name) !== undefined
       if (isMember === (!stopping.isDiskless || isVoter)) continue
       throw this.broken(

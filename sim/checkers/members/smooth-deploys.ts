@@ -48,7 +48,7 @@ export class SmoothDeploys extends SceneChecker implements Checker {
     if (!this.#isSmooth || this.scene.phase !== 'chaos') return
     const idOf = (op: number): string => `${node.name} ${op}`
     const waiting = { node, sinceMs: this.scene.world.nowMs }
-    if (node.host?.replica.election.hasVoters === true) this.#namedMs = Math.min(this.#namedMs, waiting.sinceMs)
+    if (node.host?.replica.voting.election.hasVoters === true) this.#namedMs = Math.min(this.#namedMs, waiting.sinceMs)
     if (input.kind === 'agree') this.#calls.set(idOf(input.op), waiting)
     else if (input.kind === 'resign') this.#removeCandidate(idOf(input.op))
     else if (input.kind === 'compete') {

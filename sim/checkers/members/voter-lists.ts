@@ -101,7 +101,7 @@ export class VoterLists extends SceneChecker implements Checker {
   #findMismatch(): string | undefined {
     if (this.#lists.size === 0) return undefined
     for (const { node, replica } of serving(this.scene.nodes)) {
-      const voters = replica.election.seats.holders.map((holder) => holder.node)
+      const voters = replica.voting.election.seats.holders.map((holder) => holder.node)
       const troubles = this.#possible.map((demand) => this.#mismatchOf(voters, demand))
       if (troubles.includes(undefined)) continue
       const hasReplacement = voters.some((voter) => this.#replacements.has(voter))

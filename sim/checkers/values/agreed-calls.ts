@@ -157,7 +157,7 @@ export class AgreedCalls extends SceneChecker implements Checker {
 
   #checkFirstVoters({ name, host }: SimNode, change: ElectionChange): void {
     if (change.kind === 'incoming') this.#successors.add(change.epoch)
-    const { epoch = 0, holders = [] } = host?.replica.election.seats ?? {}
+    const { epoch = 0, holders = [] } = host?.replica.voting.election.seats ?? {}
     if (epoch === 0 || this.#voters.has(epoch) || this.#successors.has(epoch)) return
     const voters = holders.map(({ node }) => node).join(', ')
     const other = [...this.#voters.values()].find((former) => former !== voters)

@@ -35,7 +35,7 @@ export const voters: FaultFamily<VotersFault> = {
   strike: ({ nodes }, stage) =>
     repeat(stage.world, NAME_EVERY_MS, () => {
       const { host, isServing, isPaused } = stage.node(nodes[0] ?? '')
-      if (isServing && !isPaused && host?.replica.election.hasVoters === false)
+      if (isServing && !isPaused && host?.replica.voting.election.hasVoters === false)
         host.command({ kind: 'nameVoters', nodes, isAgain: false }, () => {})
     }),
 }

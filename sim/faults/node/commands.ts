@@ -105,7 +105,7 @@ export const seat: FaultFamily<SeatFault> = {
   words: ({ seat: at, node }) => `${node} takes the seat ${at} of a voter`,
   strike({ seat: at, node }, { nodes, world }) {
     const asked = nodes.find(({ isServing, isPaused }) => isServing && !isPaused)?.host
-    const holders = asked?.replica.election.seats.holders ?? []
+    const holders = asked?.replica.voting.election.seats.holders ?? []
     const former = holders[at % Math.max(1, holders.length)]
     const isVoter = (name: string): boolean => holders.some((holder) => holder.node === name)
     const next = [node, ...nodes.map(({ name }) => name)].find((name) => !isVoter(name))

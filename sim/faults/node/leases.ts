@@ -57,7 +57,7 @@ export const leases: FaultFamily<LeasesFault> = {
         const { host } = node
         if (host === undefined || !node.isServing || node.isPaused) continue
         // Imitates applications that call `setVoters` at each start.
-        if (voters.includes(node.name) && host.replica.election.seats.epoch === 0)
+        if (voters.includes(node.name) && host.replica.voting.election.seats.epoch === 0)
           host.command({ kind: 'nameVoters', nodes: voters, isAgain: false }, () => {})
         const present = candidates.get(node.name)
         if (present?.host === host && !present.isOver) continue

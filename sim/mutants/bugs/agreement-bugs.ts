@@ -225,8 +225,8 @@ export const AGREEMENT_BUGS: readonly Mutant[] = [
     id: 'restart-without-slices',
     rule: 'clock',
     text: 'Voters that restart together forget where their granted timestamp ranges end.',
-    file: 'src/core/replica.ts',
-    find: 'if (this.election.hasVoters && this.members.size > 0)',
+    file: 'src/core/agreement/voting.ts',
+    find: 'if (this.election.hasVoters && membership.members.size > 0)',
     replace: 'if (false)',
   },
 ]

@@ -92,7 +92,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I7',
     text: 'A node drops the keys of a cache from its own store, without a delete.',
     file: EVICTION,
-    find: 'writes.writeOwn(() => changes, now);',
+    find: 'writes().writeOwn(() => changes, now);',
     replace: 'for (const { key } of changes) state.store.clear(key);',
   },
   {

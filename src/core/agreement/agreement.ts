@@ -29,7 +29,8 @@ const STOPPING: Refusal = { code: 'ERR_NOT_READY', reason: 'this node is shuttin
 
 export interface AgreementParts extends Omit<AgreementPorts, 'send' | 'nextAttempt'> {
   readonly ranges: GrantedRanges
-  stableTime(): number | undefined
+  /** A random number. */
+  readonly firstAttempt: number
   /** Appends this node's pending writes and its clock to the log, and pushes the writes to the peers. */
   publish(): void
 }
@@ -50,17 +51,16 @@ export class Agreement {
   /** Whether the host must step `turn` at the end of this turn of the event loop. */
   needsTurn = false
 
-  /** `firstAttempt`: a random number. */
-  constructor(parts: AgreementParts, firstAttempt: number) {
+  constructor(parts: AgreementParts) {
     this.#parts = parts
-    this.#attempt = firstAttempt
+    this.#attempt = parts.firstAttempt
     const send = (to: string, message: AgreementMessage): void => {
       const queued = this.#outbox.get(to)
       if (queued === undefined) this.#outbox.set(to, [message])
       else queued.push(message)
     }
     this.#ports = { ...parts, send, nextAttempt: () => ++this.#attempt }
-    this.#voter = new RangeVoter(this.#ports, parts.ranges, parts.stableTime)
+    this.#voter = new RangeVoter(this.#ports, parts.ranges, () => parts.node.stableTime())
     this.firstVoters = new FirstVoters(this.#ports)
   }
 

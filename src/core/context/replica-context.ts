@@ -62,6 +62,9 @@ export class ReplicaContext {
     if (this.#knowsMembers) this.#staleness.remember(this.effects.heartbeat, now)
   }
 
+  /** The current runs of all members, this node included. */
+  readonly runs = (): OriginId[] => this.membership.members.runs(this.run.origin)
+
   /** Whether an origin is the current run of a member or of this node. */
   readonly isCurrent = (origin: OriginId): boolean =>
     origin === this.run.origin || this.membership.members.isCurrent(origin)

@@ -41,7 +41,7 @@ interface Growth {
 const NO_GROWTH: Growth = { kind: 'inPlace', bytes: 0 }
 
 export interface AdmissionParts {
-  values(): MergedValues
+  readonly values: MergedValues
   /** The memory that eviction can free. */
   reclaimableBytes(): number
 }
@@ -138,7 +138,7 @@ export class Admission {
     const { state, run } = this.#context
     const { store } = state
     const { key } = change
-    const isMerged = this.#parts.values().families.has(key)
+    const isMerged = this.#parts.values.families.has(key)
     const bytes = newEntryBytes(change)
     switch (change.kind) {
       case 'removeElement':
@@ -176,7 +176,7 @@ export class Admission {
    */
   #entriesWithoutExpiry(key: string): number {
     const { state, options } = this.#context
-    const values = this.#parts.values()
+    const { values } = this.#parts
     const { families } = values
     const held = state.store.heldWithoutValue(key)
     let count = held?.kind === 'live' && held.expiresAt === undefined ? 1 : 0

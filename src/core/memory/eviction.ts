@@ -16,10 +16,11 @@ import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Input, Now } from '../protocol/step.ts'
 import type { TombstoneCollector } from '../state/tombstone-collector.ts'
 import type { MergedValues } from '../values/merged-values.ts'
-import { BACKLOG_SHARE } from './backlog-guard.ts'
+import { BACKLOG_SHARE, type BacklogGuard } from './backlog-guard.ts'
 import { EvictionOrder } from './eviction-order.ts'
 import { EvictionWrites } from './eviction-writes.ts'
-import type { MemoryGuard } from './memory-guard.ts'
+import type { MemoryLimits } from './memory-limits.ts'
+import type { TransferRoom } from './transfer-room.ts'
 
 /**
  * The shares of the limit at which eviction begins: after writes of clients, at a tick, and after any other input. The
@@ -40,18 +41,18 @@ const UNPAID_SHARE_MAX = 1 / 32
 /** To keep pace, a step may visit one row per this many added bytes. Freeing 70 bytes takes up to five visits. */
 const BYTES_PER_VISIT = 7
 
-interface Parts {
-  readonly memory: MemoryGuard
+export interface EvictionParts {
+  readonly memory: { readonly limits: MemoryLimits; readonly backlog: BacklogGuard; readonly transfers: TransferRoom }
   readonly values: MergedValues
   readonly collector: TombstoneCollector
-  readonly writes: { writeOwn(read: () => readonly EntryChange[], now: Now): void; endTurn(): void }
+  writes(): { writeOwn(read: () => readonly EntryChange[], now: Now): void; endTurn(): void }
   mayWrite(isForClient: boolean): boolean
 }
 
 export class Eviction {
   readonly counters: EvictionWrites['counters']
   readonly #context: ReplicaContext
-  readonly #parts: Parts
+  readonly #parts: EvictionParts
   readonly #order: EvictionOrder
   readonly #evictionWrites: EvictionWrites
   /** Whether eviction has begun, and has not reached `TARGET_SHARE` yet. */
@@ -63,7 +64,7 @@ export class Eviction {
   /** The bytes that clients have added to a full cache while a pull was being merged. */
   #unpaidBytes = 0
 
-  constructor(context: ReplicaContext, parts: Parts) {
+  constructor(context: ReplicaContext, parts: EvictionParts) {
     const { store } = context.state
     this.#context = context
     this.#parts = parts
@@ -150,7 +151,7 @@ export class Eviction {
       const collection = this.#nextCollection()
       if (collection === undefined) return 0
       // All writes that the collection sees must precede its record in the log, so that a replay has the same result.
-      writes.endTurn()
+      writes().endTurn()
       collector.collectEarly(collection)
     }
     return 1 + store.changes - changesBefore
@@ -184,9 +185,9 @@ export class Eviction {
     values.indexes.update(unixMsFromHlc(state.clock.last))
     const bytes = this.#excessBytes(TARGET_SHARE)
     if (bytes <= 0 || !this.#evictionWrites.hasMore) return 0
-    writes.endTurn()
+    writes().endTurn()
     const { changes, rowsLeft } = this.#evictionWrites.nextSlice(bytes, options.sliceEntriesMax, now)
-    writes.writeOwn(() => changes, now)
+    writes().writeOwn(() => changes, now)
     return options.sliceEntriesMax - rowsLeft
   }
 

@@ -1,6 +1,7 @@
 /**
  * Keeps a node within its memory limit. At the limit it refuses the writes of clients that add data. Replication
- * continues up to the ceiling, beyond which the process would be killed. `README.md` in this folder has the rules.
+ * continues up to the ceiling, beyond which the process would be killed. The guard owns the limits, eviction and the
+ * budget of the backlog. `README.md` in this folder has the rules.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -8,13 +9,16 @@ import type { Refusal } from '../errors.ts'
 import { size } from '../model/byte-size.ts'
 import type { WrittenEntry } from '../model/entry.ts'
 import type { Change } from '../model/write-request.ts'
+import type { LogRecord } from '../protocol/log-record.ts'
 import type { MemoryReport } from '../protocol/report.ts'
-import type { Now } from '../protocol/step.ts'
+import type { MemoryInput, Now } from '../protocol/step.ts'
 import { deadShareMaxAt } from '../store/table/dead-space.ts'
-import { Admission, type AdmissionParts } from './admission.ts'
+import { Admission } from './admission.ts'
 import { BacklogGuard } from './backlog-guard.ts'
+import { Eviction, type EvictionParts } from './eviction.ts'
 import { MemoryLimits } from './memory-limits.ts'
 import type { TransferDemand } from './staging.ts'
+import { StartingLimit } from './starting-limit.ts'
 import { TransferRoom } from './transfer-room.ts'
 
 /** Transfers may exceed the limit by this share. A cache is always nearly full, and must be able to serve a new node. */
@@ -33,9 +37,7 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
     'Memory is exhausted: the node accepts no more values from other nodes, and falls behind. Delete keys, or give it more memory',
 }
 
-interface Parts extends AdmissionParts {
-  /** The memory of all entries of the cache. */
-  cacheBytes(): number
+interface Parts extends Omit<EvictionParts, 'memory'> {
   /** The memory of the pull or reconciliation that this node receives. */
   stagedBytes(): number
 }
@@ -48,13 +50,16 @@ interface AbandonedTransfer {
 }
 
 export class MemoryGuard {
-  readonly counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
   readonly limits: MemoryLimits
   readonly backlog: BacklogGuard
   readonly transfers: TransferRoom
+  readonly eviction: Eviction
+  readonly startingLimit: StartingLimit
   /** The host sets this while the container has little free memory. It affects only compaction. */
   isCrowded = false
   readonly #context: ReplicaContext
+  readonly #parts: Parts
+  readonly #counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
   readonly #admission: Admission
   /** Peer → the latest transfer from it that was abandoned at the ceiling. */
   readonly #abandoned = new Map<string, AbandonedTransfer>()
@@ -63,15 +68,23 @@ export class MemoryGuard {
   #loggedMs = Number.NEGATIVE_INFINITY
 
   constructor(context: ReplicaContext, parts: Parts) {
+    const reclaimableBytes = (): number => this.eviction.reclaimableBytes
     this.#context = context
+    this.#parts = parts
     this.#containerCeilingBytes = context.options.memoryCeilingBytes
     this.limits = new MemoryLimits(context)
-    this.transfers = new TransferRoom(context, this.limits, parts)
+    this.transfers = new TransferRoom(context, this.limits, { stagedBytes: parts.stagedBytes, reclaimableBytes })
     this.backlog = new BacklogGuard(context, this.limits, {
-      cacheBytes: parts.cacheBytes,
+      cacheBytes: () => this.eviction.cacheBytes,
       blockedBytes: () => this.#blockedBytes,
     })
-    this.#admission = new Admission(context, this.limits, this.transfers, parts)
+    this.#admission = new Admission(context, this.limits, this.transfers, { values: parts.values, reclaimableBytes })
+    this.eviction = new Eviction(context, { ...parts, memory: this })
+    this.startingLimit = new StartingLimit(context, this.limits, () => this.isExhausted)
+  }
+
+  get counters(): Readonly<Record<string, number>> {
+    return { ...this.#counters, ...this.eviction.counters }
   }
 
   get isExhausted(): boolean {
@@ -84,10 +97,12 @@ export class MemoryGuard {
     return Math.max(this.#containerCeilingBytes, (1 + TRANSFER_SHARE) * this.limits.ownBytes)
   }
 
-  /** The container has a new size. */
-  resize(defaultLimitBytes: number, ceilingBytes: number): void {
-    this.#containerCeilingBytes = ceilingBytes
-    this.limits.setDefault(defaultLimitBytes)
+  take(input: MemoryInput): void {
+    if (input.kind === 'resizeMemory') {
+      this.#containerCeilingBytes = input.ceilingBytes
+      this.limits.setDefault(input.defaultLimitBytes)
+    } else if (input.isTemporary) this.limits.setTemporary(input.bytes)
+    else this.limits.setOwn(input.bytes)
   }
 
   /** Abandoning a transfer frees its memory, so a node can be below its ceiling and still unable to catch up. */
@@ -167,7 +182,7 @@ export class MemoryGuard {
       ({ kind, key }) => kind === 'live' || (kind === 'tombstone' && store.rowOf(key) < 0),
     )
     if (!needsMemory) return false
-    this.counters.contentsShedForMemory++
+    this.#counters.contentsShedForMemory++
     return true
   }
 
@@ -177,13 +192,43 @@ export class MemoryGuard {
   }
 
   /**
-   * Updates the compaction threshold before each replayed record. A replay overwrites as much as a running node, but
-   * has no ticks.
+   * Recovers logged limits, and updates the compaction threshold before each replayed record. A replay overwrites as
+   * much as a running node, but has no ticks.
    */
-  beforeReplay(): void {
+  beforeReplay(record?: LogRecord): void {
+    if (record?.kind === 'memberNotes' && record.topic !== 'silenceMs') this.limits.recover(record)
     const { store } = this.#context.state
     const { ownBytes } = this.limits
     store.records.deadShareMax = deadShareMaxAt(ownBytes > 0 ? store.memoryBytes / ownBytes : 0)
+  }
+
+  settleStart(isServing: boolean, isReady: boolean): void {
+    if (!this.startingLimit.isHeldBack) return
+    this.startingLimit.settle({ isServing, isReady, stagedBytes: this.#parts.stagedBytes() })
+  }
+
+  linked(peer: string): void {
+    this.limits.sendTo(peer)
+    this.startingLimit.sendUsageTo(peer)
+  }
+
+  beforeHeartbeat(now: Now): void {
+    this.limits.renew()
+    this.backlog.sample(now)
+  }
+
+  /** Collects garbage above the stable floor if the backlog exceeds its budget. */
+  collectEarly(stableFloor: number | undefined): void {
+    const early = this.backlog.earlyCollection(stableFloor)
+    if (early !== undefined) this.#parts.collector.collectEarly(early)
+  }
+
+  /** Runs on every tick, because the collection that a heartbeat starts may have to finish first. */
+  collectCacheGarbage(): void {
+    const early = this.backlog.earlyCacheCollection()
+    if (early === undefined) return
+    this.#parts.writes().endTurn()
+    this.#parts.collector.collectEarly(early)
   }
 
   tick({ monoMs }: Now): void {
@@ -203,7 +248,7 @@ export class MemoryGuard {
   }
 
   #refusal(): Refusal {
-    this.counters.writesRefusedForMemory++
+    this.#counters.writesRefusedForMemory++
     const { options, state } = this.#context
     const { bytes, member } = this.limits.smallest
     const owner = member === options.name ? 'this node' : `the member ${member}`

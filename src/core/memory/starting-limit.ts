@@ -7,8 +7,7 @@
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { size } from '../model/byte-size.ts'
 import type { MemoryUse } from '../protocol/message.ts'
-import type { MemoryGuard } from './memory-guard.ts'
-import { SAME_SHARE } from './memory-limits.ts'
+import { type MemoryLimits, SAME_SHARE } from './memory-limits.ts'
 
 /** A restart may lower the limit to this share of the data. A missing digit or unit is far below it. */
 const LOWERED_SHARE_MIN = 0.5
@@ -27,7 +26,8 @@ interface Progress {
 
 export class StartingLimit {
   readonly #context: ReplicaContext
-  readonly #memory: MemoryGuard
+  readonly #limits: MemoryLimits
+  readonly #isExhausted: () => boolean
   #state: State = 'decided'
   /** The node started without data, and is not yet part of the cluster that its seeds lead to. */
   #isNewcomer = false
@@ -36,19 +36,20 @@ export class StartingLimit {
   /** The smallest limit that the log or a peer has reported. */
   #reportedLimitBytes = Number.POSITIVE_INFINITY
 
-  constructor(context: ReplicaContext, memory: MemoryGuard) {
+  constructor(context: ReplicaContext, limits: MemoryLimits, isExhausted: () => boolean) {
     this.#context = context
-    this.#memory = memory
+    this.#limits = limits
+    this.#isExhausted = isExhausted
   }
 
   get isHeldBack(): boolean {
-    return this.#state !== 'decided' && this.#memory.limits.isHeldBack
+    return this.#state !== 'decided' && this.#limits.isHeldBack
   }
 
   /** Called once the log has been replayed, before the node has any links. */
   start(): void {
     const { options, state, membership, run } = this.#context
-    const { limits } = this.#memory
+    const limits = this.#limits
     if (limits.ownBytes === 0) return
     this.#isNewcomer = run.isJoining || (membership.isAlone && state.store.heldCount === 0)
     const previousBytes = this.#isNewcomer ? 0 : limits.loggedOwn.bytes
@@ -63,7 +64,7 @@ export class StartingLimit {
     const { effects, featureSupport, run } = this.#context
     const dataBytes = this.#ownDataBytes
     if (run.isJoining || dataBytes <= 0 || !featureSupport.has(peer, 'catchUp')) return
-    const { limits } = this.#memory
+    const limits = this.#limits
     // The limit of the peer's previous run has just ceased to apply, but the store may have been filled up to it.
     const leastBytes = Math.min(limits.smallest.bytes, limits.latestOf(peer))
     effects.send([peer], { kind: 'memoryUse', dataBytes, limitBytes: Number.isFinite(leastBytes) ? leastBytes : 0 })
@@ -76,7 +77,7 @@ export class StartingLimit {
 
   /** After each step while the limit is held back: applies it, raises it, or stops the node. */
   settle(progress: Progress): void {
-    const { limits } = this.#memory
+    const limits = this.#limits
     const dataBytes = this.#dataBytes(progress)
     this.#raiseAfterUpgrade(dataBytes)
     this.#keepPreviousLimit(dataBytes)
@@ -84,7 +85,7 @@ export class StartingLimit {
     const isNoLower = limits.ownBytes >= SAME_SHARE * this.#clusterLimitBytes
     const fits = limits.ownBytes >= this.#neededBytes(dataBytes)
     // An exhausted cache can only catch up once the limit makes it evict.
-    const isDue = progress.isReady || this.#memory.isExhausted
+    const isDue = progress.isReady || this.#isExhausted()
     if (isNoLower || (fits && isDue)) this.#apply()
     else if (!fits && progress.isServing) this.#warn(dataBytes)
     else if (!fits) this.#stop(dataBytes)
@@ -97,7 +98,7 @@ export class StartingLimit {
 
   get #clusterLimitBytes(): number {
     const { membership } = this.#context
-    const appliedBytes = membership.members.size > 0 ? this.#memory.limits.smallest.bytes : Number.POSITIVE_INFINITY
+    const appliedBytes = membership.members.size > 0 ? this.#limits.smallest.bytes : Number.POSITIVE_INFINITY
     return Math.min(this.#reportedLimitBytes, appliedBytes)
   }
 
@@ -126,7 +127,7 @@ export class StartingLimit {
   /** The rule `raise`, if `memory.high` has lowered the default. */
   #keepPreviousLimit(dataBytes: number): void {
     const { raisedLimitBytesMin, keptLimitBytesMax } = this.#context.options
-    const { limits } = this.#memory
+    const limits = this.#limits
     // The store of a new node also counts the copy that it is still merging, so a peer's figure is more exact.
     const reportedBytes = this.#isNewcomer ? this.#reportedDataBytes : 0
     const neededBytes = Math.ceil(reportedBytes / UPGRADED_SHARE_MAX) || this.#writableLimitBytes(dataBytes)
@@ -138,7 +139,7 @@ export class StartingLimit {
   /** The rule `raise`. */
   #raiseAfterUpgrade(dataBytes: number): void {
     const { options } = this.#context
-    const { limits } = this.#memory
+    const limits = this.#limits
     const neededBytes = this.#writableLimitBytes(dataBytes)
     if (neededBytes <= limits.ownBytes || !this.#isUpgrade) return
     // Only a node that has replayed its data knows that its container can take more than the minimum raised limit.
@@ -158,7 +159,7 @@ export class StartingLimit {
     const clusterBytes = this.#clusterLimitBytes
     const isLimitedAnyway = memoryBytesMax >= SAME_SHARE * clusterBytes
     if (raisedLimitBytesMin === 0 || evictPrefixes.length > 0 || isLimitedAnyway) return false
-    const { loggedOwn } = this.#memory.limits
+    const { loggedOwn } = this.#limits
     if (!this.#isNewcomer) return loggedOwn.bytes === 0 || loggedOwn.isRaised
     // Without a disk, a node recognizes an upgrade by its peers: they know no limits, or have raised theirs.
     const havePeersRaised = Math.abs(clusterBytes / raisedLimitBytesMin - 1) <= 1 - SAME_SHARE
@@ -167,7 +168,7 @@ export class StartingLimit {
 
   #apply(): void {
     const { effects, options } = this.#context
-    const { limits } = this.#memory
+    const limits = this.#limits
     const memoryLimit = size(limits.ownBytes)
     if (limits.isRaised && limits.ownBytes > options.memoryBytesMax) {
       const text =
@@ -184,7 +185,7 @@ export class StartingLimit {
   #warn(dataBytes: number): void {
     if (this.#state === 'overdue') return
     this.#state = 'overdue'
-    const fields = { memoryLimit: size(this.#memory.limits.ownBytes), data: size(dataBytes) }
+    const fields = { memoryLimit: size(this.#limits.ownBytes), data: size(dataBytes) }
     const text =
       'The memory limit of this node is below the data of its cluster, so it does not apply. Raise memoryBytesMax'
     this.#context.effects.log('warn', fields, text)
@@ -195,7 +196,7 @@ export class StartingLimit {
     this.#state = 'decided'
     // As a dead member, the node would hold back garbage collection and count in every majority.
     if (this.#isNewcomer) membership.forget(run.origin, 'its memory limit is too small')
-    const limit = size(this.#memory.limits.ownBytes)
+    const limit = size(this.#limits.ownBytes)
     const data = `${run.isJoining && this.#reportedDataBytes === 0 ? 'at least ' : ''}${size(dataBytes)}`
     const advice = this.#isNewcomer
       ? 'give it the same memory and memoryBytesMax as the other members'

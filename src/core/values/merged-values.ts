@@ -5,6 +5,7 @@
  * rules.
  */
 
+import type { ReplicaContext } from '../context/replica-context.ts'
 import { invalidArgument } from '../errors.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { typeOf, VALUE_TYPES } from '../model/hidden-key.ts'
@@ -12,7 +13,6 @@ import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { lettersOf } from '../model/origin.ts'
 import type { Change, ChangeResult, PlainChange } from '../model/write-request.ts'
 import type { Feature } from '../protocol/features.ts'
-import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
@@ -35,8 +35,6 @@ import type { Value } from './value.ts'
  */
 const OLDER_ELEMENTS_MAX = 10_000
 
-type ValueOptions = Pick<ReplicaOptions, 'smallValueEntriesMax' | 'evictPrefixes'>
-
 export interface ComputedChanges {
   readonly changes: readonly EntryChange[]
   readonly results: readonly ChangeResult[] | undefined
@@ -52,7 +50,8 @@ export class MergedValues {
   readonly #run: OwnRun
   readonly #node: Writer['node']
 
-  constructor(state: ReplicaState, run: OwnRun, options: ValueOptions, isLacked: (feature: Feature) => boolean) {
+  constructor({ state, run, options, featureSupport, membership }: ReplicaContext) {
+    const isLacked = (feature: Feature): boolean => featureSupport.isLacked(feature, membership.members)
     const smallMax = options.smallValueEntriesMax
     const hasOlderMember = (): boolean => isLacked('elements')
     this.#state = state

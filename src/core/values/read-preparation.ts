@@ -3,34 +3,27 @@
  * updating the sketch. A plain key depends on none of it, and a merged value only on its own entries.
  */
 
-import type { Entry } from '../model/entry.ts'
+import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Now, ReadScope } from '../protocol/step.ts'
-import type { ReplicaState } from '../state/replica-state.ts'
 import type { MergedValues } from './merged-values.ts'
 
-interface PreparationPorts {
-  readonly state: ReplicaState
-  readonly values: MergedValues
-  readonly sliceEntriesMax: number
-  /** Passes changed entries to watchers. */
-  notify(entries: readonly Entry[]): void
-  /** Merges the next slice of the committed exchange. */
-  mergeSlice(now: Now): void
-}
-
 export class ReadPreparation {
-  readonly #ports: PreparationPorts
+  readonly #context: ReplicaContext
+  readonly #values: MergedValues
+  /** Merges the next slice of the committed exchange. */
+  readonly #mergeSlice: (now: Now) => void
 
-  constructor(ports: PreparationPorts) {
-    this.#ports = ports
+  constructor(context: ReplicaContext, values: MergedValues, mergeSlice: (now: Now) => void) {
+    this.#context = context
+    this.#values = values
+    this.#mergeSlice = mergeSlice
   }
 
   /** Whether a read has at most one slice of work to do first. */
   isCheap(scope: ReadScope): boolean {
-    const { state, values } = this.#ports
-    const { store } = state
+    const { store } = this.#context.state
     if (scope === 'sketch') return !store.isApplying && store.summary.isPrepared
-    const areAllValuesCheap = !store.isApplying && !values.indexes.isBuilding
+    const areAllValuesCheap = !store.isApplying && !this.#values.indexes.isBuilding
     if (scope === 'values') return areAllValuesCheap
     if (scope === 'range') return areAllValuesCheap && store.isWalkPrepared
     return areAllValuesCheap || this.#areKeysCheap(scope)
@@ -38,25 +31,24 @@ export class ReadPreparation {
 
   /** Does one slice of that work. */
   advance(scope: ReadScope, now: Now): void {
-    const { state, values, mergeSlice } = this.#ports
+    const { state } = this.#context
     if (typeof scope !== 'string') this.#advanceKeys(scope, now)
-    else if (state.store.isApplying) mergeSlice(now)
+    else if (state.store.isApplying) this.#mergeSlice(now)
     else if (scope === 'sketch') state.store.summary.prepare()
-    else if (values.indexes.isBuilding) values.indexes.build()
+    else if (this.#values.indexes.isBuilding) this.#values.indexes.build()
     else if (scope === 'range') state.store.prepareWalk()
   }
 
   /** Whether the rows of the store may lack changes of the merged value at this key, which a reader must see. */
   isIncomplete(key: string): boolean {
-    const { state, values } = this.#ports
-    const { committed } = state.store
-    if (committed === undefined) return values.joinedAdditions.isWaiting && values.families.has(key)
-    return committed.hiddenCountOf(key) > 0 || values.families.has(key)
+    const { committed } = this.#context.state.store
+    if (committed === undefined) return this.#values.joinedAdditions.isWaiting && this.#values.families.has(key)
+    return committed.hiddenCountOf(key) > 0 || this.#values.families.has(key)
   }
 
   /** Merges the committed entries of these keys ahead of all others. */
   mergeAhead(keys: readonly string[], now: Now): void {
-    const { committed } = this.#ports.state.store
+    const { committed } = this.#context.state.store
     if (committed === undefined) return
     const hiddenKeys = keys.flatMap((owner) => committed.takeHiddenKeysOf(owner, Number.POSITIVE_INFINITY))
     this.#merge(keys.concat(hiddenKeys), now)
@@ -64,32 +56,31 @@ export class ReadPreparation {
 
   /** Does one slice of `mergeAhead`. */
   mergeSliceOf(keys: readonly string[], now: Now): void {
-    const { state, sliceEntriesMax } = this.#ports
-    this.#merge(state.store.committed?.takeSliceKeysOf(keys, sliceEntriesMax) ?? [], now)
+    const { state, options } = this.#context
+    this.#merge(state.store.committed?.takeSliceKeysOf(keys, options.sliceEntriesMax) ?? [], now)
   }
 
   #merge(storedKeys: readonly string[], now: Now): void {
-    const { state, notify } = this.#ports
+    const { state, effects } = this.#context
     const due = storedKeys.map((key) => ({ key }))
-    notify(state.mergeCommittedOf(due, now))
+    effects.notify(state.mergeCommittedOf(due, now))
   }
 
   #areKeysCheap(keys: readonly string[]): boolean {
-    const { state, values, sliceEntriesMax } = this.#ports
+    const { state, options } = this.#context
     let entries = 0
     for (const key of keys) {
-      if (values.indexes.isPreparing(key)) return false
+      if (this.#values.indexes.isPreparing(key)) return false
       const unmerged = state.store.committed?.hiddenCountOf(key) ?? 0
       // A single marker among the unmerged entries makes the node index the whole value again.
-      if (unmerged > 0) entries += unmerged + (values.families.indexedOf(key)?.rows.size ?? 0)
+      if (unmerged > 0) entries += unmerged + (this.#values.families.indexedOf(key)?.rows.size ?? 0)
     }
-    return entries <= sliceEntriesMax
+    return entries <= options.sliceEntriesMax
   }
 
   #advanceKeys(keys: readonly string[], now: Now): void {
-    const { values } = this.#ports
-    const unindexed = keys.find((key) => values.indexes.isPreparing(key))
+    const unindexed = keys.find((key) => this.#values.indexes.isPreparing(key))
     if (unindexed === undefined) this.mergeSliceOf(keys, now)
-    else values.indexes.build(unindexed)
+    else this.#values.indexes.build(unindexed)
   }
 }

@@ -34,8 +34,8 @@ export class DisputedReads {
   /** Throws `ERR_CLOCK_SKEW` if the value is disputed. */
   checkKey(key: string): void {
     if (!this.isPossible) return
-    const { visible, store } = this.#replica()
-    const entry = visible.merged(key) ?? store.heldWithoutValue(key)
+    const { values, store } = this.#replica()
+    const entry = values.visible.merged(key) ?? store.heldWithoutValue(key)
     if (entry !== undefined && this.#isDisputed(entry, this.#contraryTimeMs(entry))) throw this.#error()
   }
 
@@ -47,15 +47,15 @@ export class DisputedReads {
 
   /** One peer cannot outvote this node, so only a majority stops scans and watches. */
   refusalOfRange(range: KeyRange): HearsayError | undefined {
-    const { clockSkewDetector, visible } = this.#replica()
+    const { clockSkewDetector, values } = this.#replica()
     const { dispute } = clockSkewDetector
     if (dispute?.kind !== 'outvoted') return undefined
     const contraryMs = this.#now().monoMs + dispute.offsetMs
-    const owner = visible.merged(collectionKeyOf(range) ?? '')
+    const owner = values.visible.merged(collectionKeyOf(range) ?? '')
     if (owner !== undefined) return this.#isDisputed(owner, contraryMs) ? this.#error() : undefined
     let checked = 0
     let isDisputed = false
-    visible.walk(range, false, (entry) => {
+    values.visible.walk(range, false, (entry) => {
       checked++
       isDisputed = checked > CHECKED_ENTRIES_MAX ? this.#isAnyDisputed(contraryMs) : this.#isDisputed(entry, contraryMs)
       return !isDisputed && checked <= CHECKED_ENTRIES_MAX

@@ -42,7 +42,7 @@ function outcome(node: ReplicaBench, op: number): string | undefined {
 }
 
 const votersOf = ({ replica }: ReplicaBench): readonly string[] =>
-  replica.election.seats.holders.map(({ node }) => node)
+  replica.voting.election.seats.holders.map(({ node }) => node)
 
 describe('an agreed write', () => {
   it('succeeds on exactly one of three nodes that create a key concurrently', () => {

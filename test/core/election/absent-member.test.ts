@@ -22,7 +22,7 @@ function start(name: string, peers: readonly ReplicaBench[], randomSeed = 7): Re
 function votersAfterCall(caller: ReplicaBench, ...others: readonly ReplicaBench[]): readonly string[] {
   caller.agree('k')
   run(3_000, caller, ...others)
-  return caller.replica.election.seats.holders.map(({ node }) => node)
+  return caller.replica.voting.election.seats.holders.map(({ node }) => node)
 }
 
 it('selects voters after a node has replaced the crashed one under a new name', () => {
@@ -53,10 +53,10 @@ function loseSelectedNewcomer(): Readonly<Record<'x' | 'y', ReplicaBench>> {
   crash(x, m, y)
   const a = start('a', [m, y])
   m.agree('k')
-  while (!m.replica.election.isNaming) deliverOnce(m, a, y)
+  while (!m.replica.voting.election.isNaming) deliverOnce(m, a, y)
   isolate(y, m, a)
   run(1_000, m, a)
-  expect(m.replica.election.hasVoters).toBe(true)
+  expect(m.replica.voting.election.hasVoters).toBe(true)
   runAlone(52, x)
   runAlone(21, y)
   return { x, y }
@@ -87,7 +87,7 @@ it('selects none if that member answers before it notices the restart', () => {
   run(800, x, y, restarted)
   x.sent.push(...delayed)
   run(3_000, x, y, restarted)
-  expect(x.replica.election.hasVoters).toBe(false)
+  expect(x.replica.voting.election.hasVoters).toBe(false)
 })
 
 it('selects none if the absent member knew only one other, since its side may have grown too', () => {
@@ -121,19 +121,19 @@ function splitWhileSelecting() {
   runHeartbeats(12, b, c)
   c.agree('k')
   const queries = c.sent.filter(({ message }) => message.body.kind === 'agreement')
-  while (!c.replica.election.isNaming) deliverOnce(b, c)
+  while (!c.replica.voting.election.isNaming) deliverOnce(b, c)
   return { a, b, c, side: [a, a1, a2], queries }
 }
 
 it('selects none if a member was nominated, even if that member still reaches the absent one', () => {
   const { a, b, c, side } = splitWhileSelecting()
   deliverOnce(b, c)
-  expect(b.replica.election.wasNominated).toBe(true)
+  expect(b.replica.voting.election.wasNominated).toBe(true)
   for (const node of side) linkAll(b, node)
   a.agree('k')
   run(1_500, b, ...side)
   expect(a.replica.membership.members.get('c')?.status).toBe('dead')
-  expect(a.replica.election.wasNominated).toBe(false)
+  expect(a.replica.voting.election.wasNominated).toBe(false)
 })
 
 it.each([
@@ -146,7 +146,7 @@ it.each([
   deliverAll(b, ...side)
   c.sent.push(...(isQueryRepeated ? queries : []), ...nominations)
   deliverOnce(b, c)
-  expect(b.replica.election.wasNominated).toBe(false)
+  expect(b.replica.voting.election.wasNominated).toBe(false)
 })
 
 /** A link opens and breaks again, so that each side receives only the other's hello. */
@@ -159,7 +159,7 @@ it('selects none if only the hello of an absent member with voters has arrived',
   const [m, x, y] = cluster(['m', 'x', 'y'] as const)
   runHeartbeats(6, m, x, y)
   m.agree('k')
-  while (!m.replica.election.hasVoters) {
+  while (!m.replica.voting.election.hasVoters) {
     for (const node of [m, x, y]) node.sync()
     deliverOnce(m, x, y)
   }

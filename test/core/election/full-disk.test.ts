@@ -8,8 +8,8 @@ import { run } from './run-nodes.ts'
 
 const ignore = (): void => {}
 const put = (text: string) => ({ kind: 'put', key: 'k', value: Buffer.from(text), ttlMs: undefined }) as const
-const votersOf = ({ replica }: ReplicaBench) => replica.election.seats.holders.map(({ node }) => node).toSorted()
-const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election.quorumReport({ wallMs, monoMs })
+const votersOf = ({ replica }: ReplicaBench) => replica.voting.election.seats.holders.map(({ node }) => node).toSorted()
+const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.voting.election.quorumReport({ wallMs, monoMs })
 
 function fillDisk(node: ReplicaBench): DiskHealth {
   const disk = new DiskHealth({ debug: ignore, info: ignore, warn: ignore, error: ignore }, ignore)
@@ -90,6 +90,6 @@ describe('two of three voters with full disks', () => {
 
   it('are no reason to turn away the candidates for a lease', () => {
     const { replica, wallMs, monoMs } = healthyVoterAfter(2_000)
-    expect(replica.election.leaseTrouble({ wallMs, monoMs })).toBeUndefined()
+    expect(replica.voting.election.leaseTrouble({ wallMs, monoMs })).toBeUndefined()
   })
 })

@@ -62,7 +62,7 @@ it('completes a replacement only when the new voter answers under its current in
   const [a, b, c, d] = voters()
   const op = a.command({ kind: 'replaceVoter', former: 'c', next: 'd' })
   const hasEnded = (): boolean => a.done.includes(op)
-  const holder = (): { node: string; incarnation: number } | undefined => a.replica.election.seats.holders[2]
+  const holder = (): { node: string; incarnation: number } | undefined => a.replica.voting.election.seats.holders[2]
   for (let round = 0; holder()?.node === 'c' && round < 100; round++) {
     deliverOnce(a, b, c)
     for (const bench of [a, b, c]) bench.sync()
@@ -73,7 +73,7 @@ it('completes a replacement only when the new voter answers under its current in
   )
   expect(questions).toHaveLength(1)
   for (const { name, candidate, attempt, sentMs } of questions) {
-    const { seats } = a.replica.election
+    const { seats } = a.replica.voting.election
     const incarnation = (holder()?.incarnation ?? 0) - 1
     const vote = {
       isVote: false,
@@ -118,7 +118,7 @@ it('refuses a replacement if too few voters are available for the recovery of th
   const op = a.command({ kind: 'replaceVoter', former: 'b', next: 'd' })
   run(LEASE_MS, a, b, d)
   expect(a.refusals).toEqual([{ op, code: 'ERR_NO_MAJORITY' }])
-  expect(a.replica.election.seats.holders.map(({ node }) => node)).toEqual(['a', 'b', 'c'])
+  expect(a.replica.voting.election.seats.holders.map(({ node }) => node)).toEqual(['a', 'b', 'c'])
 })
 
 it('grants no lease for the longest lease time after a `voters set --again`, and then a greater token', () => {

@@ -9,14 +9,14 @@ import { type BenchOptions, linkAll, passTime, ReplicaBench } from '../replica-b
 import { run } from './run-nodes.ts'
 
 const votersOf = ({ replica }: ReplicaBench): string =>
-  replica.election.seats.holders
+  replica.voting.election.seats.holders
     .map(({ node }) => node)
     .sort()
     .join('')
 
-const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.election.quorumReport({ wallMs, monoMs })
+const quorumOf = ({ replica, wallMs, monoMs }: ReplicaBench) => replica.voting.election.quorumReport({ wallMs, monoMs })
 
-const failuresOf = ({ replica }: ReplicaBench): number => replica.election.counters.voterChangesFailed ?? 0
+const failuresOf = ({ replica }: ReplicaBench): number => replica.voting.election.counters.voterChangesFailed ?? 0
 
 /** A cluster whose first agreed call has named its voters. */
 function automatic<Names extends readonly string[]>(names: Names, options?: BenchOptions) {
@@ -192,14 +192,14 @@ describe('a reconfiguration', () => {
   it('does not replace a new voter because it has missed an earlier invitation', () => {
     const nodes = automatic(['a', 'b', 'c', 'd', 'e'] as const, { replica: { voterPatienceMs: 1_000 } })
     const [a, , c] = nodes
-    const { epoch } = a.replica.election.seats
+    const { epoch } = a.replica.voting.election.seats
     c.step({ kind: 'logEnded' })
     for (let ms = 0; ms < 10_000; ms += 100) {
       for (const node of nodes) node.advance(100)
       deliverOnly(nodes, (to, { kind }) => kind !== 'invite' || to === 'b' || failuresOf(a) > 0)
     }
     expect(failuresOf(a)).toBe(1)
-    expect(a.replica.election.seats.epoch).toBe(epoch + 1)
+    expect(a.replica.voting.election.seats.epoch).toBe(epoch + 1)
   })
 
   it('thaws the voters immediately if a next voter stops after it has accepted the invitation', () => {
@@ -210,11 +210,11 @@ describe('a reconfiguration', () => {
       for (const node of nodes) node.advance(100)
       deliverOnly(nodes, (_to, { kind }) => kind !== 'install')
     }
-    expect(a.replica.election.mayGrant).toBe(false)
+    expect(a.replica.voting.election.mayGrant).toBe(false)
     d.step({ kind: 'shutdown' })
     deliverOnly(nodes, () => true)
     run(100, a, b, c)
-    expect(a.replica.election.mayGrant).toBe(true)
+    expect(a.replica.voting.election.mayGrant).toBe(true)
   })
 
   it('uses a lease that applications cannot acquire', () => {

@@ -174,7 +174,7 @@ it('recovers from all other voters if a witness never returns', () => {
   voters.stop(gone, false)
   voters.start('a')
   voters.run(5_000)
-  expect(voters.node('a').replica.election.votingIncarnation(Number.MAX_SAFE_INTEGER) !== undefined).toBe(true)
+  expect(voters.node('a').replica.voting.election.votingIncarnation(Number.MAX_SAFE_INTEGER) !== undefined).toBe(true)
 })
 
 it.each([
@@ -192,7 +192,7 @@ it.each([
   voters.start('c')
   voters.run(3_000)
   for (const name of ['a', 'b', 'c', 'd'])
-    expect(voters.node(name).replica.election.seats.holders.map(({ node }) => node)).toEqual(['a', 'd', 'c'])
+    expect(voters.node(name).replica.voting.election.seats.holders.map(({ node }) => node)).toEqual(['a', 'd', 'c'])
 })
 
 it('votes immediately after a crash of all voters, and for a single voter', () => {

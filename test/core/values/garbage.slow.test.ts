@@ -122,7 +122,7 @@ describe('the upkeep above the backlog budget', () => {
     runHeartbeats(8 * KEEP_HEARTBEATS, a, b)
     bringBack(c, a, b)
     runHeartbeats(10, a, b, c)
-    expect(Buffer.from(a.replica.visible.merged('n')?.value ?? []).toString()).toBe('1')
+    expect(Buffer.from(a.replica.values.visible.merged('n')?.value ?? []).toString()).toBe('1')
   })
 })
 
@@ -130,7 +130,7 @@ it('the upkeep preserves the version of a plain value that has replaced a large 
   const [a] = cluster(['a'] as const)
   a.change(...members('key', ''))
   a.change({ kind: 'put', key: 'key', value: NO_BYTES })
-  const { time } = a.replica.visible.merged('key') ?? {}
+  const { time } = a.replica.values.visible.merged('key') ?? {}
   runHeartbeats(60, a)
   expect(a.replica.store.all()).toMatchObject([{ key: 'key', time }])
 })

@@ -171,7 +171,7 @@ describe('a large value', () => {
     b.shown.length = 0
     runHeartbeats(3, a, b)
     expect(sizes(a, b)).toEqual([0, 0])
-    expect(b.replica.events.ofStep(b.shown, (one) => one === key)).toMatchObject([
+    expect(b.replica.values.events.ofStep(b.shown, (one) => one === key)).toMatchObject([
       { kind: 'tombstone', expiresAt: expect.any(Number) },
     ])
     runHeartbeats(40, a, b)

@@ -79,7 +79,7 @@ describe('a request for an expiry', () => {
     for (const node of [a, b]) node.shown.length = 0
     a.change(touch(60_000))
     runHeartbeats(10, a, b)
-    expect([a, b].flatMap(({ replica, shown }) => replica.events.ofStep(shown, () => true))).toEqual([])
+    expect([a, b].flatMap(({ replica, shown }) => replica.values.events.ofStep(shown, () => true))).toEqual([])
   })
 
   it('is not recorded for a plain value, even in a batch with a merged value', () => {

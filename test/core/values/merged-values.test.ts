@@ -139,7 +139,7 @@ describe('a merged value', () => {
 
   it('never reverts to an earlier version after a removal, even once the removal is collected', () => {
     const [a, b] = cluster(['a', 'b'] as const)
-    const version = (node: ReplicaBench): number => node.replica.visible.merged('h')?.time ?? 0
+    const version = (node: ReplicaBench): number => node.replica.values.visible.merged('h')?.time ?? 0
     for (const at of [0, 1, 2, 3]) a.change(put('h', `f${at}`, 'x'))
     a.change(add('h', 1, 'fn'))
     for (const element of ['f3', 'fn', 'f0']) {
@@ -159,7 +159,8 @@ describe('a merged value', () => {
 
   it('keeps the version of a plain value that has replaced it', () => {
     const [a, b] = cluster(['a', 'b'] as const)
-    const version = (): number | undefined => (a.replica.visible.merged('h') ?? a.replica.store.stored('h'))?.time
+    const version = (): number | undefined =>
+      (a.replica.values.visible.merged('h') ?? a.replica.store.stored('h'))?.time
     a.change(put('h', 'fx', '1'), put('h', 'fy', '2'))
     a.change(set('h', 'plain'))
     const written = version()

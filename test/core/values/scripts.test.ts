@@ -96,8 +96,8 @@ class Stage {
 }
 
 function show(node: ReplicaBench): string {
-  const { visible, store } = node.replica
-  const entry = visible.merged(KEY)
+  const { values, store } = node.replica
+  const entry = values.visible.merged(KEY)
   const text = entry?.kind === 'live' ? Buffer.from(entry.value).toString() : 'nothing'
   const seconds = Math.round(((entry?.expiresAt ?? 0) - node.wallMs) / 1_000)
   const end = entry?.kind === 'live' && entry.expiresAt !== undefined ? ` for ${seconds} s` : ''

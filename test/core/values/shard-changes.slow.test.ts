@@ -7,7 +7,7 @@ import { cluster } from '../clusters.ts'
 import { deliverAll, type ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const key = 'k'
-const takeEvents = ({ replica, shown }: ReplicaBench) => replica.events.ofStep(shown.splice(0), () => true)
+const takeEvents = ({ replica, shown }: ReplicaBench) => replica.values.events.ofStep(shown.splice(0), () => true)
 const additions = (elements: readonly string[]): Change[] =>
   elements.map((element) => ({ kind: 'add', key, element, by: 1 }))
 
@@ -33,8 +33,8 @@ it.each([
 it('reports the removal of a shard to a node that has missed the delete', () => {
   const [a] = cluster(['a'] as const)
   a.change(...additions(['']))
-  const { state, events } = a.replica
+  const { state, values } = a.replica
   const shard = a.shown.at(-1)!
   const changed = state.merge([tombstone(shard.key, shard.time + 1, shard.origin)], { wallMs: a.wallMs, monoMs: 0 })
-  expect(events.ofStep(changed, (one) => one === key)).toMatchObject([{ kind: 'tombstone', key }])
+  expect(values.events.ofStep(changed, (one) => one === key)).toMatchObject([{ kind: 'tombstone', key }])
 })

@@ -14,7 +14,7 @@ const add = (key: string, element = ''): Change => ({ kind: 'add', key, element,
 
 function keysOf({ replica }: ReplicaBench, range = {}, reverse = false): string[] {
   const keys: string[] = []
-  replica.visible.walk(range, reverse, ({ key }) => keys.push(key) > 0)
+  replica.values.visible.walk(range, reverse, ({ key }) => keys.push(key) > 0)
   return keys
 }
 
@@ -33,16 +33,16 @@ it('a scan of elements distinguishes a sum from a field with the same bytes', ()
   const node = ReplicaBench.ready('a')
   node.change(add('m', 'fa'), { kind: 'putElement', key: 'm', element: 'fb', value: Buffer.from('1') })
   const priors: number[] = []
-  node.replica.visible.walk(prefixRange(elementKeyOf('m', 'f')), false, ({ prior }) => priors.push(prior) > 0)
+  node.replica.values.visible.walk(prefixRange(elementKeyOf('m', 'f')), false, ({ prior }) => priors.push(prior) > 0)
   expect(priors).toEqual([1, 0])
 })
 
 it('watchers of elements see a removal as a delete, not as an expiry', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('m', 'fa'))
-  const { origin, events } = node.replica
+  const { origin, values } = node.replica
   const key = elementKeyOf('m', 'fb')
-  expect(events.ofStep([tombstone(key, 5, origin, 0, 0)], (wanted) => wanted !== 'm')).toEqual([
+  expect(values.events.ofStep([tombstone(key, 5, origin, 0, 0)], (wanted) => wanted !== 'm')).toEqual([
     tombstone(key, 5, origin),
   ])
 })
@@ -50,15 +50,15 @@ it('watchers of elements see a removal as a delete, not as an expiry', () => {
 it('an open scan does not see later changes of merged values, including additions to a plain number', () => {
   const node = ReplicaBench.ready('a')
   for (const key of ['a', 'b', 'c']) node.write(key, '7')
-  const { store, visible } = node.replica
+  const { store, values } = node.replica
   const view = {
     range: {},
     reverse: false,
     tombstones: false,
     atMs: 0,
-    view: { shownKeyOf, composedAt: visible.merged },
+    view: { shownKeyOf, composedAt: values.visible.merged },
   }
-  const scan = store.scanSnapshots.open((range, visit) => visible.walk(range, false, visit), view)
+  const scan = store.scanSnapshots.open((range, visit) => values.visible.walk(range, false, visit), view)
   const limits = { limit: 1, bytesMax: 1_000 }
   scan.next(limits, 0)
   node.change(add('b'), add('c'), add('d'))
@@ -72,9 +72,9 @@ it('an open scan does not see later changes of merged values, including addition
 it('watchers see the delete of a value whose last entry is already gone', () => {
   const node = ReplicaBench.ready('a')
   node.change(add('c'))
-  const { origin, events } = node.replica
+  const { origin, values } = node.replica
   const isKey = (key: string): boolean => key.length === 1
-  expect(events.ofStep([tombstone(elementKeyOf('m', 'fx'), 5, origin)], isKey)).toMatchObject([
+  expect(values.events.ofStep([tombstone(elementKeyOf('m', 'fx'), 5, origin)], isKey)).toMatchObject([
     { kind: 'tombstone', key: 'm' },
   ])
 })
@@ -83,10 +83,10 @@ it('the event of a plain key is unchanged, even if a later write follows in the 
   const node = ReplicaBench.ready('a')
   node.change(add('c'))
   node.write('k', 'later')
-  const { origin, events } = node.replica
+  const { origin, values } = node.replica
   const former = tombstone('k', 5, origin)
-  expect(events.sinceCursor([former])).toEqual([former])
-  expect(events.ofStep([tombstone(elementKeyOf('k', 'fx'), 5, origin)], (key) => key === 'k')).toMatchObject([
+  expect(values.events.sinceCursor([former])).toEqual([former])
+  expect(values.events.ofStep([tombstone(elementKeyOf('k', 'fx'), 5, origin)], (key) => key === 'k')).toMatchObject([
     { kind: 'live', key: 'k' },
   ])
 })
@@ -94,7 +94,7 @@ it('the event of a plain key is unchanged, even if a later write follows in the 
 it('invalid UTF-8 is rendered as U+FFFD, so that any JSON parser accepts it', () => {
   const node = ReplicaBench.ready('a')
   node.change({ kind: 'putElement', key: 'm', value: Buffer.from('M\xfcller \xac\xed', 'latin1'), element: 'fx' })
-  const { value } = node.replica.visible.merged('m') ?? {}
+  const { value } = node.replica.values.visible.merged('m') ?? {}
   expect(Buffer.from(value ?? []).toString()).toBe('{"x":"M\ufffdller \ufffd\ufffd"}')
 })
 

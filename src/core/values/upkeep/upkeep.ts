@@ -8,16 +8,15 @@
  * duplicate work. All work is done in slices that grow with the write rate.
  */
 
+import type { ReplicaContext } from '../../context/replica-context.ts'
 import { isCacheKey } from '../../model/cache-keys.ts'
 import type { Collection } from '../../model/collection.ts'
 import type { EntryChange } from '../../model/entry-change.ts'
 import { elementOf, isHiddenKey, isMarkerKey, ownerOf, runOf, shownKeyOf } from '../../model/hidden-key.ts'
 import { unixMsFromHlc } from '../../model/hybrid-clock.ts'
 import { lettersOf, type OriginId } from '../../model/origin.ts'
-import type { ReplicaOptions } from '../../protocol/options.ts'
 import type { Input, Now } from '../../protocol/step.ts'
 import { ConfirmedStableTime } from '../../state/confirmed-stable-time.ts'
-import type { ReplicaState } from '../../state/replica-state.ts'
 import { SlicePace } from '../../state/slice-pace.ts'
 import type { RowObserver } from '../../store/row-observer.ts'
 import { RowSet } from '../../store/table/row-set.ts'
@@ -43,25 +42,24 @@ const MARKS_PER_CHECK = 16
 /** The estimated memory of a shard with a reset context. */
 const RESET_SHARD_BYTES = 220
 
-export interface UpkeepPorts {
-  readonly options: ReplicaOptions
-  readonly state: ReplicaState
-  readonly values: MergedValues
-  /** The current runs of all members, including this node. */
-  runs(): readonly OriginId[]
-  /** HLC; `undefined` while unknown. */
-  stableTime(): number | undefined
+interface Backlog {
   /** The garbage to collect without waiting for members, because the backlog exceeds its budget. */
   overdueGarbage(): Collection | undefined
   overdueCacheGarbage(): Collection | undefined
   /** The removal of a small element needs more memory than the element, until it is collected. */
-  hasRoomForRemovals(): boolean
+  readonly hasRoomForRemovals: boolean
+}
+
+export interface UpkeepPorts {
+  readonly values: MergedValues
+  backlog(): Backlog
   /** Applies all pending client writes, then calls `read` and writes the changes that it returns. */
   writeOwn(read: () => readonly EntryChange[], now: Now): void
 }
 
 export class Upkeep implements RowObserver {
   readonly holds: Holds
+  readonly #context: ReplicaContext
   readonly #ports: UpkeepPorts
   readonly #families: Families
   readonly #pace: SlicePace
@@ -96,11 +94,12 @@ export class Upkeep implements RowObserver {
   /** The entries that sweeps have removed since the latest tick, although the node had no room for removals. */
   #sweptWithoutRoom = 0
 
-  constructor(ports: UpkeepPorts) {
-    const { state, values, options } = ports
+  constructor(context: ReplicaContext, ports: UpkeepPorts) {
+    const { state, options } = context
+    this.#context = context
     this.#ports = ports
-    this.#families = values.families
-    this.holds = new Holds(state, values.families)
+    this.#families = ports.values.families
+    this.holds = new Holds(state, this.#families)
     this.#pace = new SlicePace(state.store, options.sliceEntriesMax)
     state.store.observe(this)
   }
@@ -138,7 +137,8 @@ export class Upkeep implements RowObserver {
    * watchers see them. `readKeys` are complete values that a read is waiting for, so no limit applies to them.
    */
   recountAhead(readKeys: readonly string[], now: Now): void {
-    const { state, values } = this.#ports
+    const { state } = this.#context
+    const { values } = this.#ports
     const isComplete = (key: string): boolean => state.store.committed?.affects(key) !== true
     const shards = readKeys
       .flatMap((key) => values.indexes.arrived.takeOf(key))
@@ -165,7 +165,7 @@ export class Upkeep implements RowObserver {
   }
 
   #recount(takeShards: () => readonly ArrivedShard[], now: Now): void {
-    const { state } = this.#ports
+    const { state } = this.#context
     this.#write(now, (transactionOf) => {
       for (const shard of takeShards()) resetDeletedCount(transactionOf(ownerOf(shard.key)), shard, state.store)
     })
@@ -173,13 +173,13 @@ export class Upkeep implements RowObserver {
 
   /** Updates the horizon, and starts a round if one is due. */
   #tick(now: Now): void {
-    const { options } = this.#ports
-    const runs = this.#ports.runs()
+    const { options } = this.#context
+    const runs = this.#context.runs()
     const formerUpTo = waitedUpTo(this.#cacheHorizon)
     this.#noteRuns(runs)
     this.#sweptWithoutRoom = 0
     this.#horizon = this.#computeHorizon()
-    this.#cacheHorizon = { ...this.#horizon, early: this.#ports.overdueCacheGarbage() ?? this.#horizon.early }
+    this.#cacheHorizon = { ...this.#horizon, early: this.#ports.backlog().overdueCacheGarbage() ?? this.#horizon.early }
     const holdChanges = this.holds.takeChanges(runs, this.#horizon.stable)
     if (holdChanges.length > 0) this.#ports.writeOwn(() => holdChanges, now)
     const upTo = waitedUpTo(this.#cacheHorizon)
@@ -234,29 +234,29 @@ export class Upkeep implements RowObserver {
   }
 
   #computeHorizon(): Horizon {
-    const { clock } = this.#ports.state
-    const stableTime = this.#ports.stableTime()
+    const { clock } = this.#context.state
+    const stableTime = this.#context.stableTime()
     // The rule `confirmed`: a stable time is used only once a later one has confirmed it.
     const stable = stableTime === undefined ? 0 : this.#stableTime.confirm(stableTime, stableTime, clock.last)
     const isHeld = stableTime === undefined || this.holds.exist
     const hasEnded = (run: string): boolean => !isHeld && !this.#runs.has(run) && this.#endOf(run) <= stable
-    return { stable, isHeld, early: this.#ports.overdueGarbage(), hasEnded }
+    return { stable, isHeld, early: this.#ports.backlog().overdueGarbage(), hasEnded }
   }
 
   #horizonOf(key: string): Horizon {
-    return isCacheKey(this.#ports.options.evictPrefixes, key) ? this.#cacheHorizon : this.#horizon
+    return isCacheKey(this.#context.options.evictPrefixes, key) ? this.#cacheHorizon : this.#horizon
   }
 
   #endOf(run: string): number {
     const known = this.#endedAt.get(run)
     if (known !== undefined) return known
     if (this.#endedAt.size >= ENDED_RUNS_MAX) this.#endedAt.clear()
-    this.#endedAt.set(run, this.#ports.state.clock.last)
+    this.#endedAt.set(run, this.#context.state.clock.last)
     return Number.POSITIVE_INFINITY
   }
 
   #markShards(max: number): void {
-    const { rowsEnd } = this.#ports.state.store.records
+    const { rowsEnd } = this.#context.state.store.records
     const end = Math.min(rowsEnd, this.#nextRecheckedRow + max)
     for (let row = this.#nextRecheckedRow; row < end; row++) this.#families.markIfShard(row)
     this.#nextRecheckedRow = end < rowsEnd ? end : Number.POSITIVE_INFINITY
@@ -264,7 +264,7 @@ export class Upkeep implements RowObserver {
 
   #checkChanged(transactionOf: TransactionOf, writer: Writer, max: number): void {
     const { changedRows } = this.#families
-    const { records } = this.#ports.state.store
+    const { records } = this.#context.state.store
     const mended = new Set<string>()
     let value: Value | undefined
     for (let left = max; left > 0 && changedRows.size > 0; left--) {
@@ -295,7 +295,7 @@ export class Upkeep implements RowObserver {
   #noteMarkers({ key, markers }: Value, { run }: Writer): void {
     const family = markers.entries.length === 0 ? undefined : this.#families.indexedOf(key)
     if (family === undefined) return
-    const sweep = this.#sweeps.get(family) ?? new Sweep(family, this.#ports.state.store)
+    const sweep = this.#sweeps.get(family) ?? new Sweep(family, this.#context.state.store)
     this.#sweeps.set(family, sweep)
     const isOwn = markers.hidingId !== '' && markers.entries.some((entry) => runOf(entry.key) === run)
     if (isOwn) this.#ownSweeps.add(sweep)
@@ -307,18 +307,18 @@ export class Upkeep implements RowObserver {
     const counter = readCounter(value.element(element))
     // Two nodes may have removed the last two elements at the same time.
     const isTraceOnly = element === '' && counter.shards.some(isEmpty) && value.type === undefined
-    if (!isTraceOnly && !mayCompact(counter, this.#runs, this.#ports.options.endedShardsMax)) return
+    if (!isTraceOnly && !mayCompact(counter, this.#runs, this.#context.options.endedShardsMax)) return
     const isDeleted = !counter.isThere && counter.latest !== undefined
     for (const { key } of counter.shards) {
-      const row = this.#ports.state.store.rowOf(key)
+      const row = this.#context.state.store.rowOf(key)
       this.#dueRows.add(row)
       if (isDeleted) this.#deletedRows.add(row)
-      if (isDeleted && isCacheKey(this.#ports.options.evictPrefixes, key)) this.#deletedCacheRows.add(row)
+      if (isDeleted && isCacheKey(this.#context.options.evictPrefixes, key)) this.#deletedCacheRows.add(row)
     }
   }
 
   #visitCounters(transactionOf: TransactionOf, max: number): void {
-    const { state, options } = this.#ports
+    const { state, options } = this.#context
     const visited = new Set<string>()
     for (let left = max; left > 0 && this.#nextDueRow !== NO_ROW; left--) {
       const row = this.#dueRows.takeFrom(this.#nextDueRow)
@@ -341,7 +341,8 @@ export class Upkeep implements RowObserver {
   }
 
   #advanceSweeps(transactionOf: TransactionOf, writer: Writer, max: number): void {
-    const { values, state, options } = this.#ports
+    const { state, options } = this.#context
+    const { values } = this.#ports
     let left = max
     for (const sweep of this.#dueSweeps) {
       if (left <= 0) return
@@ -355,7 +356,7 @@ export class Upkeep implements RowObserver {
       const value = transactionOf(family.key)
       const { hiddenCount } = values.indexes.indexOf(family, unixMsFromHlc(state.clock.last))
       // The rule `overshoot` of the memory limit: sweeps beyond one slice per tick continue in a later round.
-      const lacksRoom = hiddenCount > 0 && !this.#ports.hasRoomForRemovals()
+      const lacksRoom = hiddenCount > 0 && !this.#ports.backlog().hasRoomForRemovals
       if (lacksRoom && this.#sweptWithoutRoom + hiddenCount > options.sliceEntriesMax) {
         this.#dueSweeps.delete(sweep)
         continue

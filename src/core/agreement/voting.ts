@@ -1,0 +1,74 @@
+/**
+ * Owns everything that a quorum of voters decides: the voter list and leases (`../election`), and agreed calls (this
+ * folder). The two share the timestamp ranges that this node has granted.
+ */
+
+import { Election } from '../election/election.ts'
+import type { AgreeInput, Input, LeaseInput, NamingInput, Now, TickInput } from '../protocol/step.ts'
+import { Agreement, type AgreementParts } from './agreement.ts'
+import { GrantedRanges } from './granted-ranges.ts'
+import { RANGE_UNLOGGED_MAX } from './range-voter.ts'
+
+type Parts = Omit<AgreementParts, 'featureSupport' | 'election' | 'ranges'>
+
+export class Voting {
+  readonly election: Election
+  readonly agreement: Agreement
+  readonly #node: Parts['node']
+  readonly #ranges: GrantedRanges
+
+  constructor(parts: Parts) {
+    const { node, isVolatile, roundTripMs } = parts
+    const { featureSupport, options, state } = node
+    const ranges = new GrantedRanges(options.grantedRangesKept)
+    this.#node = node
+    this.#ranges = ranges
+    this.election = new Election(node, {
+      featureSupport,
+      isVolatile,
+      roundTripMs,
+      ranges: {
+        factsFor: (peer) =>
+          featureSupport.has(peer, 'agree')
+            ? { latestEnd: ranges.latestEnd, latestWrites: state.coverage.latestWrites.toEntries() }
+            : undefined,
+        exactEnd: () => ranges.exactEnd(),
+        assume: (end) => ranges.assume(end),
+      },
+    })
+    this.agreement = new Agreement({ ...parts, featureSupport, election: this.election, ranges })
+  }
+
+  readonly isVoter = (name: string): boolean => this.election.seats.holders.some(({ node }) => node === name)
+
+  /** Called before the new run begins. The previous one may have granted timestamp ranges to other nodes. */
+  finishReplay(): void {
+    const { membership, state, run } = this.#node
+    if (this.election.hasVoters && membership.members.size > 0)
+      this.#ranges.assume(state.coverage.versionVector.get(run.origin) + RANGE_UNLOGGED_MAX)
+  }
+
+  take(input: AgreeInput | NamingInput | LeaseInput, now: Now): void {
+    if (input.kind === 'agree') this.agreement.call(input, now)
+    else if (input.kind === 'beginNaming' || input.kind === 'abortNaming') this.agreement.firstVoters.take(input, now)
+    else this.election.take(input, now)
+  }
+
+  tick(input: TickInput, now: Now): void {
+    this.election.isDiskFull = input.isDiskFull === true
+    this.election.formerPeers.tick(input, now)
+    this.election.tick(now)
+  }
+
+  /** Runs after each step of the replica. */
+  settle(input: Input, now: Now): void {
+    this.election.settle(now)
+    this.agreement.settle(input, now)
+  }
+
+  stop(cause: 'handOver' | 'shutdown' | 'logEnded'): void {
+    this.agreement.stop(cause === 'handOver')
+    if (cause === 'shutdown') this.election.close()
+    if (cause === 'logEnded') this.election.diskFailed()
+  }
+}
