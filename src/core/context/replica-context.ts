@@ -30,8 +30,6 @@ export class ReplicaContext {
   readonly linked: ReadonlySet<string> = this.links
   /** The linked peers that have not reported yet that they are established (`lifecycle/establishment.ts`). */
   readonly unestablishedPeers: Set<string> = new Set()
-  /** Set by the host while a starting node must hear more members to judge its machine's clock. It admits no clients then. */
-  isTimeInDoubt = false
   readonly #staleness: Staleness
 
   constructor(options: ReplicaOptions, { monoMs }: Now) {

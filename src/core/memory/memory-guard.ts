@@ -11,7 +11,8 @@ import type { WrittenEntry } from '../model/entry.ts'
 import type { Change } from '../model/write-request.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
 import type { MemoryReport } from '../protocol/report.ts'
-import type { MemoryInput, Now } from '../protocol/step.ts'
+import type { MemoryInput, Now, TickInput } from '../protocol/step.ts'
+import { SNAPSHOT_BYTES_MAX } from '../store/scan-snapshots.ts'
 import { deadShareMaxAt } from '../store/table/dead-space.ts'
 import { Admission } from './admission.ts'
 import { BacklogGuard } from './backlog-guard.ts'
@@ -55,8 +56,6 @@ export class MemoryGuard {
   readonly transfers: TransferRoom
   readonly eviction: Eviction
   readonly startingLimit: StartingLimit
-  /** The host sets this while the container has little free memory. It affects only compaction. */
-  isCrowded = false
   readonly #context: ReplicaContext
   readonly #parts: Parts
   readonly #counters = { writesRefusedForMemory: 0, contentsShedForMemory: 0 }
@@ -72,6 +71,7 @@ export class MemoryGuard {
     this.#context = context
     this.#parts = parts
     this.#containerCeilingBytes = context.options.memoryCeilingBytes
+    context.state.store.scanSnapshots.bytesMax = context.options.scanSnapshotBytesMax ?? SNAPSHOT_BYTES_MAX
     this.limits = new MemoryLimits(context)
     this.transfers = new TransferRoom(context, this.limits, { stagedBytes: parts.stagedBytes, reclaimableBytes })
     this.backlog = new BacklogGuard(context, this.limits, {
@@ -100,6 +100,7 @@ export class MemoryGuard {
   take(input: MemoryInput): void {
     if (input.kind === 'resizeMemory') {
       this.#containerCeilingBytes = input.ceilingBytes
+      this.#context.state.store.scanSnapshots.bytesMax = input.scanSnapshotBytesMax
       this.limits.setDefault(input.defaultLimitBytes)
     } else if (input.isTemporary) this.limits.setTemporary(input.bytes)
     else this.limits.setOwn(input.bytes)
@@ -231,11 +232,11 @@ export class MemoryGuard {
     this.#parts.collector.collectEarly(early)
   }
 
-  tick({ monoMs }: Now): void {
+  tick({ isCrowded }: TickInput, { monoMs }: Now): void {
     const { state, effects } = this.#context
     const { store } = state
     const fullness = (store.memoryBytes + this.transfers.usedBytes) / this.limits.smallest.bytes
-    store.records.deadShareMax = deadShareMaxAt(fullness, this.isCrowded)
+    store.records.deadShareMax = deadShareMaxAt(fullness, isCrowded)
     this.#admission.tick(monoMs)
     for (const [peer, { atMs }] of this.#abandoned)
       if (!this.#context.linked.has(peer) && monoMs - atMs > ABANDONED_FOR_MS) this.#abandoned.delete(peer)

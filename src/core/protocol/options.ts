@@ -27,6 +27,8 @@ export interface ReplicaOptions {
   readonly voters?: readonly string[] | undefined
   /** Whether this node keeps nothing on disk. */
   readonly isVolatile?: boolean
+  /** The size of the keys and values that all scan snapshots together may keep. */
+  readonly scanSnapshotBytesMax?: number
   /** The hybrid clock ignores timestamps that are more than this far ahead of the machine's clock. */
   readonly maxClockSkewMs: number
   /** How long a member has to answer a probe. It is extended while the local health is poor. */

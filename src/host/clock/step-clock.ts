@@ -39,7 +39,7 @@ export class StepClock {
     this.#latest = this.now()
   }
 
-  now(): Required<Now> {
+  now(): Instant {
     if (this.#isStopped) return this.#latest
     this.#writes = 0
     const monoMs = this.#clock.monoMs()

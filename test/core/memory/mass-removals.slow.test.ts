@@ -26,7 +26,7 @@ it.each([
   for (const key of REMOVED) a.replica.store.clear(key)
   a.replica.state.adoptFloor(a.replica.state.clock.last)
   b.step({ kind: 'setMemoryLimit', bytes: limitShare * DATA_BYTES })
-  b.replica.memory.isCrowded = true
+  b.isCrowded = true
   b.advance(100)
   const growthBytes = growthDuring(() => {
     linkAll(a, b)
@@ -58,7 +58,7 @@ it.each<[string, (key: string) => Change, (key: string) => Change]>([
   for (const key of KEYS) a.writeAll([create(key)])
   // An expiry gives the large map a marker, so that its changes are tracked.
   a.writeAll([{ kind: 'touch', key: 'map', ttlMs: 600_000 }])
-  a.replica.memory.isCrowded = true
+  a.isCrowded = true
   a.advance(100)
   const growthBytes = growthDuring(() => {
     a.writeAll(REMOVED.map(remove))

@@ -198,7 +198,12 @@ describe.each([[[]], [['k']]])('a default limit that memory.high has lowered, wi
 
 describe('a resized container', () => {
   const resize = (node: ReplicaBench, defaultLimitBytes: number): void =>
-    void node.step({ kind: 'resizeMemory', defaultLimitBytes, ceilingBytes: defaultLimitBytes })
+    void node.step({
+      kind: 'resizeMemory',
+      defaultLimitBytes,
+      ceilingBytes: defaultLimitBytes,
+      scanSnapshotBytesMax: 0,
+    })
 
   it.each([
     [30_000, 60_000],
