@@ -8,41 +8,14 @@ import type { Clock, Timers } from '../core/ports.ts'
 import { FEATURES } from '../core/protocol/features.ts'
 import type { HostApi } from '../host/host-api.ts'
 import { encodeNodeFrame } from '../wire/client/codec.ts'
+import { REQUESTS } from '../wire/client/requests.ts'
 import { WIRE_VERSION } from '../wire/encoding/checked-fields.ts'
-import {
-  ABRIDGING,
-  BOUNDARIES,
-  ELECTION,
-  FAILOVER,
-  GET_MANY,
-  HISTORY,
-  MERGED_TYPES,
-  MESSAGES,
-  PACING,
-  PREFIXES,
-  SERIALS,
-  TRACKING,
-  TYPED_SCAN,
-} from '../wire/peer/hello-features.ts'
 
+/** Every word displaces the address of a member, and `revocations` means nothing to clients. */
+const PEER_FEATURES = FEATURES.filter((feature) => feature !== 'revocations')
+const REQUEST_FEATURES = Object.values(REQUESTS).flatMap(({ needs }) => needs ?? [])
 /** The features that the node announces in its hello to clients. */
-const OFFERED = [
-  // Every word displaces the address of a member, and this one means nothing to clients.
-  ...FEATURES.filter((feature) => feature !== 'revocations'),
-  ELECTION,
-  MESSAGES,
-  MERGED_TYPES,
-  HISTORY,
-  PACING,
-  PREFIXES,
-  ABRIDGING,
-  BOUNDARIES,
-  FAILOVER,
-  SERIALS,
-  TRACKING,
-  GET_MANY,
-  TYPED_SCAN,
-]
+const OFFERED = [...new Set([...PEER_FEATURES, ...REQUEST_FEATURES])]
 
 export interface Hello {
   /** The parts that can change, as text. A client needs another hello only if it differs. */

@@ -11,7 +11,7 @@ import { toElement } from '../../core/model/hidden-key.ts'
 import { rangeBehind } from '../../core/model/key-range.ts'
 import type { MergedType, PageEntry } from '../../core/model/page-entry.ts'
 import { decodeElementList } from '../../wire/client/element-list.ts'
-import { TYPED_SCAN } from '../../wire/peer/hello-features.ts'
+import { REQUESTS } from '../../wire/client/requests.ts'
 import { mergedKeys, scanToEnd, withTypes } from './key-pages.ts'
 
 type Range = Omit<ScanOptions, 'limit' | 'reverse'>
@@ -51,7 +51,7 @@ export async function* typedScan(client: Client<Uint8Array>, options: Range): As
       return
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
-      if (error.cause === TYPED_SCAN) return yield* scanOlderNode(client, { ...rest, signal })
+      if (error.cause === REQUESTS.typedScan.needs) return yield* scanOlderNode(client, { ...rest, signal })
       if (error.code !== 'ERR_VIEW_LOST') throw error
     } finally {
       pages.close()

@@ -7,8 +7,8 @@ import type { Clock, Timers } from '../../core/ports.ts'
 import { joinBytes } from '../../core/store/table/copy-bytes.ts'
 import { encodeClientFrame } from '../../wire/client/codec.ts'
 import type { NodeHello, Reply, Request } from '../../wire/client/messages.ts'
+import { supports } from '../../wire/client/requests.ts'
 import { FRAME_BYTES_MAX } from '../../wire/encoding/limits.ts'
-import { PACING, TRACKING } from '../../wire/peer/hello-features.ts'
 import type { Dial } from './node-search.ts'
 
 /**
@@ -69,8 +69,8 @@ export class OpenLink {
     this.#owner = owner
     this.#scheduleCheck(SILENCE_CHECK_MS)
     const settings: Request[] = []
-    if (node.features.includes(PACING)) settings.push(PACE)
-    if (node.features.includes(TRACKING)) settings.push(TRACK)
+    if (supports(node.features, 'pace')) settings.push(PACE)
+    if (supports(node.features, 'track')) settings.push(TRACK)
     if (settings.length > 0) this.send(encodeClientFrame(...settings))
   }
 

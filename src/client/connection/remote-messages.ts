@@ -6,7 +6,7 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import type { Reply } from '../../wire/client/messages.ts'
-import { SERIALS } from '../../wire/peer/hello-features.ts'
+import { supports } from '../../wire/client/requests.ts'
 import type { MessageSink } from '../store/byte-store.ts'
 import type { RequestBatcher } from './request-batcher.ts'
 
@@ -101,7 +101,7 @@ export class RemoteMessages {
   #subscribe(subscription: RemoteSubscription): void {
     const link = this.#requestBatcher.getLink()
     const isFirst = this.#byId.size === 0
-    if (isFirst && link.node?.features.includes(SERIALS))
+    if (isFirst && supports(link.node?.features, 'serials'))
       this.#requestBatcher.add({ kind: 'serials', id: link.nextId() })
     const id = link.nextId()
     this.#requestBatcher.add({ kind: 'subscribe', id, prefix: subscription.prefix })
