@@ -4,7 +4,7 @@ import type { HearsayError } from '../../src/core/errors.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import type { Host } from '../../src/host/host.ts'
 
-/** `done` is called once, with the first error if the node has refused a command. */
+/** Throws if the node refuses the batch. Otherwise `done` is called once, with the first error of a command. */
 export function writeTransaction(
   host: Host,
   commands: readonly (readonly Change[])[],
@@ -17,8 +17,13 @@ export function writeTransaction(
     waiting--
     if (waiting === 0) done(failure)
   }
-  host.reads.asOneBatch(() => {
-    for (const [at, changes] of commands.entries())
-      host.write(changes, answered, { isAdmitted: true, isLaterPart: at > 0 })
+  const changes = commands.flat()
+  const batch = host.admitBatch({
+    keys: () => changes.map(({ key }) => key),
+    growth: changes,
+    writesValues: changes.some(({ kind }) => kind !== 'delete'),
+  })
+  batch.run(() => {
+    for (const command of commands) host.write(command, answered, batch.nextPart())
   })
 }

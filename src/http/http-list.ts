@@ -10,7 +10,7 @@ import { HearsayError } from '../core/errors.ts'
 import type { Entry } from '../core/model/entry.ts'
 import { prefixRange } from '../core/model/key-range.ts'
 import type { Timers } from '../core/ports.ts'
-import type { HostApi, HostReads, Scan } from '../host/host-api.ts'
+import type { GuardedReads, HostReads, Scan } from '../host/host-api.ts'
 import type { HttpAnswer, HttpRequest } from '../transport/http-requests.ts'
 import type { Admitted } from './http-access.ts'
 import { errorLine, READ_METHODS, SAFE_HEADERS, wrongMethod } from './http-error.ts'
@@ -23,7 +23,7 @@ const PAGE_ENTRIES = 200
 export function answerList(
   request: HttpRequest,
   client: Pick<Admitted, 'rights'>,
-  { reads }: Pick<HostApi, 'reads'>,
+  { reads }: { readonly reads: GuardedReads },
   timers: Pick<Timers, 'afterTurn'>,
 ): HttpAnswer {
   const { method, query, connection } = request
@@ -39,18 +39,18 @@ export function answerList(
   checkRights()
   const range = new KeyPrefix().range({ prefix, ...(after !== null && { gt: after }) })
   // The status can report this only before the first page.
-  if (reads.isReadable('range')) reads.disputed.checkRange(range)
+  reads.check(range)
   let scan: Scan | undefined
 
   const readPage = (): string => {
     try {
       // The token of the client may have expired since the last page.
       checkRights()
-      reads.disputed.checkRange(scan?.rest ?? range)
-      scan ??= reads.scan(range, { reverse: false, tombstones: false })
+      const checked = reads.checkNow(scan?.rest ?? range)
+      scan ??= checked.scan(range, { reverse: false, tombstones: false })
       const { entries, more } = scan.next({ limit: Math.min(left, PAGE_ENTRIES), bytesMax: PAGE_BYTES })
       left = more ? left - entries.length : 0
-      return entries.map((entry) => lineOf(entry, reads)).join('')
+      return entries.map((entry) => lineOf(entry, checked)).join('')
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error
       // The status has already been sent, so the error is reported in the last line.

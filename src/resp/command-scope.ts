@@ -2,7 +2,7 @@
 
 import { KEY_BYTES_MAX } from '../core/model/key.ts'
 import type { ReadScope } from '../core/protocol/step.ts'
-import type { HostReads } from '../host/host-api.ts'
+import type { ReadTarget } from '../host/clock/disputed-reads.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
 
@@ -19,11 +19,8 @@ export function scopeOf(args: Args, queued: readonly Args[], keys: Keyspace): Re
   return queued.flatMap((command) => possibleKeysOf(command, keys))
 }
 
-/** Throws `ERR_CLOCK_SKEW` if a wrong clock would falsify what the command reads. */
-export function checkUndisputed({ disputed }: Pick<HostReads, 'disputed'>, args: Args, keys: Keyspace): void {
-  if (!disputed.isPossible) return
-  if (READS_OTHER_KEYS.test(String(args[0]))) disputed.checkRange({})
-  else for (const key of possibleKeysOf(args, keys)) disputed.checkKey(key)
+export function readTargetOf(args: Args, keys: Keyspace): ReadTarget {
+  return READS_OTHER_KEYS.test(String(args[0])) ? {} : possibleKeysOf(args, keys)
 }
 
 /**

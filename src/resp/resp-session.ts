@@ -11,9 +11,10 @@ import { MessageQueue } from '../budget/message-queue.ts'
 import { invariant } from '../core/errors.ts'
 import type { Change } from '../core/model/write-request.ts'
 import { detachedValue } from '../core/store/table/detached-values.ts'
+import { ELEMENT_WRITE_BYTES } from '../core/values/element-cost.ts'
 import type { WriteReply } from './command-batch.ts'
 import { CommandMemory, RETRY_LATER } from './command-memory.ts'
-import { checkUndisputed, scopeOf } from './command-scope.ts'
+import { readTargetOf, scopeOf } from './command-scope.ts'
 import { incrementedKey, writesZero } from './counter-start.ts'
 import type { Draft } from './draft.ts'
 import { KeyRefresh } from './key-refresh.ts'
@@ -29,8 +30,8 @@ import type { RespLink, RespShared } from './resp-shared.ts'
 import { SessionDrain } from './session-drain.ts'
 import { SessionWrites } from './session-writes.ts'
 import { commandTooLarge, SizeRefusal, sizeAdviceFor, valueTooLarge } from './size-refusal.ts'
-import { Transaction } from './transaction.ts'
-import { checkLimits, weighCopiedElements, weighNamedElements, weighRewrittenElements } from './transaction-limits.ts'
+import { type Execution, Transaction } from './transaction.ts'
+import { checkLimits, rewritingChangesOf, weighCopiedElements, weighNamedElements } from './transaction-limits.ts'
 import { isWrite, type PlannedWrite, planOf, repeatedBytesOf, writesOf } from './transaction-plan.ts'
 import { checkRoomForElements, turnWeightMax } from './write-parts.ts'
 
@@ -114,6 +115,7 @@ export class RespSession implements Subscriber, Holder {
   silence: 'none' | 'next' | 'all' = 'none'
   /** While this is set, commands use the draft instead of the store, and reply to its writer. */
   draft: Draft | undefined = undefined
+  execution: Execution | undefined
   readonly #account: ConnectionAccount
   readonly #replies: OrderedReplies
   readonly #parser: RequestParser
@@ -131,8 +133,6 @@ export class RespSession implements Subscriber, Holder {
   #earlierBytes = 0
   /** A command that will be retried after `RETRY_LATER`, and the size of its arguments. */
   #postponed: { readonly parsed: Parsed; readonly bytes: number } | undefined
-  /** While a transaction runs: the keys that it increments. */
-  #incremented: ReadonlySet<string | undefined> | undefined
   /** While a transaction runs: the weight of the elements in its arguments, and of those that it has reserved so far. */
   #changedWeight = 0
   /** Caches the decoded name of the previous command. The parser returns the same object if the name is repeated. */
@@ -187,7 +187,7 @@ export class RespSession implements Subscriber, Holder {
 
   /** Whether `EXEC` is running. Each command must then see the writes of earlier commands, and none of later ones. */
   get isExecuting(): boolean {
-    return this.#incremented !== undefined
+    return this.execution !== undefined
   }
 
   get rights(): Rights {
@@ -495,10 +495,10 @@ export class RespSession implements Subscriber, Holder {
     if (needsFlush && !this.shared.options.allowsFlush)
       throw refused(name, 'it deletes keys on all nodes. Allowed with respAllow: flush')
     if (flags?.includes('readonly') || flags?.includes('write')) {
-      const { notReady } = this.shared.api
+      const { notReady, reads } = this.shared.api
       if (notReady !== undefined) throw notReady
       if (!this.hasDatabase) throw new RespError('ERR DB index is out of range')
-      if (flags.includes('readonly')) checkUndisputed(this.shared.api.reads, args, this.keys)
+      if (reads.isTimeDisputed && flags.includes('readonly')) reads.checkNow(readTargetOf(args, this.keys))
       this.hasUsedKeys = true
       if (this.transaction.isOpen && flags.includes('denyoom')) this.#checkMemoryLimit()
     }
@@ -529,7 +529,7 @@ export class RespSession implements Subscriber, Holder {
   /** Whether the running `SET NX` initializes a counter instead of acquiring a lock. */
   startsCounter(args: Args): boolean {
     if (!writesZero(args) || this.draft !== undefined) return false
-    if (this.#incremented !== undefined) return this.#incremented.has(String(args[1]))
+    if (this.execution !== undefined) return this.execution.incremented.has(String(args[1]))
     const next = this.#parser.peek()
     return typeof next === 'object' && 'args' in next && incrementedKey(next.args) === String(args[1])
   }
@@ -554,49 +554,44 @@ export class RespSession implements Subscriber, Holder {
 
   /** Runs the commands of a transaction on this node, in one turn and without the voters. */
   executeHere(commands: readonly Queued[], incremented: ReadonlySet<string | undefined>): void {
-    const { api } = this.shared
     const writes = writesOf(commands, this.keys)
     const written = writes.flatMap(({ keys }) => keys)
     try {
       if (!written.every((key) => mayWrite(this.rights, key))) throw notAllowed('writing one of these keys')
-      this.#checkWrites(writes)
+      this.execution = this.#admitWrites(writes, incremented)
     } catch (cause) {
       throw new RespError(`EXECABORT Transaction discarded because of: ${errorText(cause)}`, { cause })
     }
-    this.#incremented = incremented
-    this.transaction.batchKeys = api.reads.hasTimesAhead ? written : undefined
     try {
       this.writer.array(commands.length)
-      api.reads.asOneBatch(() => {
+      this.execution.batch.run(() => {
         for (const { args } of commands) this.#runCommand(args, false)
         // The last commands may still be in an open batch, which belongs to the transaction too.
         this.writes.end()
       })
     } finally {
-      this.#incremented = undefined
-      this.transaction.batchKeys = undefined
+      this.execution = undefined
     }
   }
 
   /** Throws if the node might refuse one of the writes of a transaction, or lacks the memory to make them in one turn. */
-  #checkWrites(writes: readonly PlannedWrite[]): void {
+  #admitWrites(writes: readonly PlannedWrite[], incremented: Execution['incremented']): Execution {
     const { api, budget } = this.shared
     for (const write of writes) checkLimits(write, api)
     const namedWeight = weighNamedElements(writes)
-    const fullWeight = namedWeight + weighRewrittenElements(writes, api.reads, false)
-    const prefersMarkers = fullWeight > turnWeightMax(budget)
-    this.transaction.prefersMarkers = prefersMarkers
-    this.#changedWeight = prefersMarkers ? namedWeight + weighRewrittenElements(writes, api.reads, true) : fullWeight
+    const roomBytes = (turnWeightMax(budget) - namedWeight) * ELEMENT_WRITE_BYTES
+    const { prefersMarkers, bytes } = api.reads.planRewrite(rewritingChangesOf(writes), roomBytes)
+    this.#changedWeight = namedWeight + bytes / ELEMENT_WRITE_BYTES
     let weight = this.#changedWeight
     checkRoomForElements(weight, budget)
     for (const copied of weighCopiedElements(writes, api.reads)) {
       weight += copied
       checkRoomForElements(weight, budget)
     }
-    const refusal = api.refusalOfBatch(planOf(writes, api.reads))
-    if (refusal !== undefined) throw refusal
+    const batch = api.admitBatch(planOf(writes, api.reads))
     const repeatedBytes = repeatedBytesOf(writes, api.reads)
     if (repeatedBytes > budget.frameBytesMax) this.memory.mustFit(repeatedBytes, 'the values of the transaction need')
+    return { batch, incremented, prefersMarkers, rewriteBytes: 0 }
   }
 
   /** Throws unless this turn has room to change additional elements of this total weight. */

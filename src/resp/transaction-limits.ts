@@ -5,7 +5,6 @@
 
 import { type CollectionType, checkElement } from '../core/model/hidden-key.ts'
 import type { Change } from '../core/model/write-request.ts'
-import { ELEMENT_WRITE_BYTES } from '../core/values/element-cost.ts'
 import type { HostApi, HostReads } from '../host/host-api.ts'
 import { elementOf } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
@@ -40,17 +39,12 @@ export function weighNamedElements(writes: readonly PlannedWrite[]): number {
   return weight
 }
 
-/** The total weight of the stored elements that the commands rewrite by deleting, replacing or touching their value. */
-export function weighRewrittenElements(
-  writes: readonly PlannedWrite[],
-  reads: Pick<HostReads, 'rewriteBytes'>,
-  prefersMarkers: boolean,
-): number {
-  const changes = writes.flatMap(({ name, keys }): readonly Change[] => {
+/** The changes by which the commands rewrite stored elements, when they delete, replace or touch a value. */
+export function rewritingChangesOf(writes: readonly PlannedWrite[]): readonly Change[] {
+  return writes.flatMap(({ name, keys }): readonly Change[] => {
     if (CHANGES_EXPIRY.test(name)) return keys.map((key) => ({ kind: 'touch', key, ttlMs: undefined }))
     return REMOVES_VALUES.test(name) ? keys.map((key) => ({ kind: 'delete', key })) : []
   })
-  return reads.rewriteBytes(changes, prefersMarkers) / ELEMENT_WRITE_BYTES
 }
 
 function addedNamesOf(write: PlannedWrite): Args {

@@ -5,7 +5,8 @@
 
 import type { Feature } from '../core/protocol/features.ts'
 import { CollectionEntry } from '../core/values/visible-entries.ts'
-import type { BatchPlan, HostReads } from '../host/host-api.ts'
+import type { BatchPlan } from '../host/batch.ts'
+import type { HostReads } from '../host/host-api.ts'
 import { DATABASES } from './databases.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { Args } from './request-parser.ts'
@@ -47,7 +48,8 @@ export function planOf(writes: readonly PlannedWrite[], reads: Reads): BatchPlan
   const features: Feature[] = []
   if (growing.some(({ name }) => WRITES_MERGED_VALUE.test(name))) features.push('values')
   if (touches) features.push('touch')
-  return { growthBytes: growthBytesOf(growing), writesValues: growing.length > 0 || touches, features }
+  const keys = (): readonly string[] => writes.flatMap((write) => write.keys)
+  return { keys, growth: growthBytesOf(growing), writesValues: growing.length > 0 || touches, features }
 }
 
 export function mayGrow({ definition }: Command): boolean {

@@ -2,6 +2,7 @@
 
 import { type EntryHead, type LiveEntry, withoutValue } from '../core/model/entry.ts'
 import { ValueSlab } from '../core/store/table/value-slab.ts'
+import type { Batch } from '../host/batch.ts'
 import type { Args } from './request-parser.ts'
 import { RespError } from './resp-error.ts'
 import { SizeRefusal } from './size-refusal.ts'
@@ -22,19 +23,23 @@ interface Queue {
 /** Maps each watched key of the store to its version at the time of `WATCH`, or to `undefined` if it had no value. */
 export type Watched = ReadonlyMap<string, EntryHead | undefined>
 
+/** The writes of a running `EXEC`. */
+export interface Execution {
+  readonly batch: Batch
+  /** The keys that it increments. */
+  readonly incremented: ReadonlySet<string | undefined>
+  /** Chosen once for all its commands. */
+  readonly prefersMarkers: boolean
+  /** The memory for the elements that it has rewritten so far. */
+  rewriteBytes: number
+}
+
 export class Transaction {
   watched: Map<string, EntryHead | undefined> = new Map()
   /** The client relies on a `WATCH` that failed, so its next transaction must not run. */
   hasFailedWatch = false
   /** The memory of `watched`. */
   watchedBytes = 0
-  /** Whether an earlier command of the running `EXEC` has written. Later writes continue its batch. */
-  hasWritten = false
-  /** The memory for the elements that the running `EXEC` has rewritten. */
-  rewriteBytes = 0
-  /** The options of these names for the writes of the running `EXEC`. */
-  prefersMarkers = false
-  batchKeys: readonly string[] | undefined
   #queue: Queue | undefined
   /** In the pool of `Buffer`, each queued argument could retain a whole block of other clients' garbage. */
   #slab: ValueSlab | undefined
@@ -113,9 +118,6 @@ export class Transaction {
 
   clear(): void {
     this.#queue = undefined
-    this.hasWritten = false
-    this.rewriteBytes = 0
-    this.prefersMarkers = false
     this.unwatch()
   }
 }

@@ -17,6 +17,9 @@ import type { Replica } from '../../core/replica.ts'
 /** A range with more entries is refused if any value of the store is disputed. */
 const CHECKED_ENTRIES_MAX = 1_000
 
+/** A key, several keys or a range. */
+export type ReadTarget = string | readonly string[] | KeyRange
+
 export class DisputedReads {
   readonly #replica: () => Replica
   readonly #now: () => Now
@@ -31,18 +34,21 @@ export class DisputedReads {
     return this.#replica().clockSkewDetector.dispute !== undefined
   }
 
-  /** Throws `ERR_CLOCK_SKEW` if the value is disputed. */
-  checkKey(key: string): void {
+  /** Throws `ERR_CLOCK_SKEW` if one of the values is disputed. */
+  check(target: ReadTarget): void {
     if (!this.isPossible) return
+    if (typeof target === 'string') this.#checkKey(target)
+    else if ('length' in target) for (const key of target) this.#checkKey(key)
+    else {
+      const refusal = this.refusalOfRange(target)
+      if (refusal !== undefined) throw refusal
+    }
+  }
+
+  #checkKey(key: string): void {
     const { values, store } = this.#replica()
     const entry = values.visible.merged(key) ?? store.heldWithoutValue(key)
     if (entry !== undefined && this.#isDisputed(entry, this.#contraryTimeMs(entry))) throw this.#error()
-  }
-
-  /** Throws `ERR_CLOCK_SKEW` if a value in the range is disputed. */
-  checkRange(range: KeyRange): void {
-    const refusal = this.refusalOfRange(range)
-    if (refusal !== undefined) throw refusal
   }
 
   /** One peer cannot outvote this node, so only a majority stops scans and watches. */
