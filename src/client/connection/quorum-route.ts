@@ -9,7 +9,7 @@
 import { HearsayError } from '../../core/errors.ts'
 import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
 import type { NodeHello } from '../../wire/client/messages.ts'
-import { AGREE } from '../../wire/peer/hello-features.ts'
+import { supports } from '../../wire/client/requests.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 import { Deadline, type InitialDelay } from '../calls/deadline.ts'
 import type { CallsOptions, PendingCalls } from './pending-calls.ts'
@@ -158,6 +158,6 @@ export class QuorumRoute {
 
 /** Whether `node` is a different member of the same cluster as `home`, and supports agreed calls. */
 function isOtherMember(node: NodeHello | undefined, home: NodeHello | undefined): boolean {
-  if (node === undefined || home === undefined || !node.features.includes(AGREE)) return false
+  if (node === undefined || home === undefined || !supports(node.features, 'getAgreed')) return false
   return node.name !== home.name && node.cluster === home.cluster && hasCommon(node.founders ?? [], home.founders ?? [])
 }
