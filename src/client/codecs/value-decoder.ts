@@ -5,7 +5,6 @@
  */
 
 import { HearsayError, invalidArgument } from '../../core/errors.ts'
-import { warn } from '../calls/console-warning.ts'
 import type { Codec } from './codec.ts'
 
 /** Options of the calls that return many values. */
@@ -16,6 +15,12 @@ export interface DecodeOptions {
    */
   readonly onError?: ((error: HearsayError, key: string) => void) | undefined
 }
+
+/** This many distinct values are logged to the console. After that, the gaps between warnings double. */
+const WARNINGS_MAX = 100
+
+const warned = new Set<string>()
+let unwarned = 0
 
 /** Adds the key to a codec's error, and for a map also the field. */
 export function undecodable({ message, cause }: HearsayError, key: string, field?: string): HearsayError {
@@ -34,7 +39,7 @@ export function decodeValue<V>(codec: Codec<V>, stored: Uint8Array, key: string)
 
 /** Returns the function to which a call reports skipped values. */
 export function reporterOf(options: DecodeOptions | undefined): NonNullable<DecodeOptions['onError']> {
-  const onError = options?.onError ?? warnOfSkip
+  const onError = options?.onError ?? warn
   if (typeof onError !== 'function') throw invalidArgument('onError must be a function')
   return onError
 }
@@ -57,6 +62,11 @@ export function lenientDecode<V>(codec: Codec<V>, prefix: string, options?: Deco
   }
 }
 
-function warnOfSkip({ message }: HearsayError): void {
-  warn(`${message}, so it is skipped`)
+/** Warnings are limited, so that a server that scans on every request does not flood its log. */
+function warn({ message }: HearsayError): void {
+  if (warned.has(message)) return
+  if (warned.size < WARNINGS_MAX) warned.add(message)
+  else if (!Number.isInteger(Math.log2(++unwarned))) return
+  // biome-ignore lint/suspicious/noConsole: a client has no log, and the program has named no other place.
+  console.warn(`hearsay: ${message}, so it is skipped`)
 }

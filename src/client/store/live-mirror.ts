@@ -13,7 +13,6 @@ import { type HearsayError, invalidArgument } from '../../core/errors.ts'
 import { entrySize } from '../../core/model/entry.ts'
 import { closedError } from '../calls/call-options.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
-import { warn } from '../calls/console-warning.ts'
 import { LEFT_OUT } from '../codecs/value-decoder.ts'
 import type { Followed, WatchItem, WatchSink } from './byte-store.ts'
 import type { MirrorOptions, SnapshotMirror } from './store.ts'
@@ -268,5 +267,6 @@ export class LiveMirror<V> extends Map<string, V> implements SnapshotMirror<V>, 
 }
 
 function warnIfBehind(error: HearsayError | undefined): void {
-  if (error !== undefined) warn(`a mirror was reset: ${error.message} (${error.code})`)
+  // biome-ignore lint/suspicious/noConsole: a client has no log, and the program has named no other place.
+  if (error !== undefined) console.warn(`hearsay: a mirror was reset: ${error.message} (${error.code})`)
 }
