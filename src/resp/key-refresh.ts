@@ -7,8 +7,8 @@
 import { HEARTBEAT_INTERVAL_MS } from '../core/protocol/message.ts'
 import type { RespShared } from './resp-shared.ts'
 
-/** A node that hears from all members stays below this staleness. */
-const STALENESS_MS_MAX = 2 * HEARTBEAT_INTERVAL_MS
+/** A node that hears from all running members stays below this lag. */
+const LAG_MS_MAX = 2 * HEARTBEAT_INTERVAL_MS
 /** Long enough to reconnect, and shorter than the usual timeouts of libraries. */
 const WAIT_MS = 500
 
@@ -28,8 +28,7 @@ export class KeyRefresh {
   get isNeeded(): boolean {
     const { api, options } = this.#shared
     if (this.#state !== 'none' || options.allowsLocal || !api.hasVoters) return false
-    const stalenessMs = api.reads.stalenessMs() ?? Number.POSITIVE_INFINITY
-    return stalenessMs > STALENESS_MS_MAX || api.quorumTrouble() !== undefined
+    return api.estimatedLagMs() > LAG_MS_MAX || api.quorumTrouble() !== undefined
   }
 
   fetch(key: string, done: () => void): void {

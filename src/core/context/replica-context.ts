@@ -56,6 +56,10 @@ export class ReplicaContext {
     return this.#knowsMembers ? this.#staleness.boundMs(this.effects.heartbeat, now) : undefined
   }
 
+  liveLagMs(now: Now): number {
+    return this.#staleness.liveLagMs(now)
+  }
+
   protected rememberStaleness(now: Now): void {
     if (this.#knowsMembers) this.#staleness.remember(this.effects.heartbeat, now)
   }

@@ -9,7 +9,7 @@ import { parseOrigin } from '../model/origin.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Coverage } from '../state/coverage.ts'
-import type { Member, MemberTable } from './member-table.ts'
+import { isPresent, type Member, type MemberTable } from './member-table.ts'
 
 const UNKNOWN = Number.POSITIVE_INFINITY
 
@@ -27,6 +27,14 @@ export class Staleness {
   boundMs(own: Heartbeat, now: Now): number | undefined {
     const boundMs = Math.min(this.#measuredMs(own, now), this.#continuedMs(now))
     return boundMs === UNKNOWN ? undefined : Math.round(boundMs)
+  }
+
+  /** The lag behind the members that are neither dead nor stopped. Unlike `boundMs`, it guarantees nothing. */
+  liveLagMs(now: Now): number {
+    let lagMs = 0
+    for (const member of this.#members.values())
+      if (isPresent(member.status)) lagMs = Math.max(lagMs, this.#ofCurrentRunMs(member, now))
+    return lagMs
   }
 
   /** Keeps the current bound for the time in which none can be measured. */
