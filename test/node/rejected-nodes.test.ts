@@ -88,3 +88,16 @@ it.each([
   await stage.time.advance(waitMs)
   expect((await outcomeOf(stage, a, AUTO)).answers).toEqual(['done'])
 })
+
+it('disregards the rejection by a seed that has become a member, even before any node is ready', async () => {
+  const stage = new DiskStage()
+  const old = startOld(stage)
+  stage.host('far', undefined, [], { cluster: 'third' })
+  const a = stage.host('a', undefined, ['a', 'old', 'far'])
+  await stage.time.advance(6_000)
+  old.host.close(() => {})
+  await stage.time.advance(1_000)
+  stage.host('old', undefined, ['a', 'far'])
+  await stage.time.advance(6_000)
+  expect(a.host.peering.rejectingSeeds).toEqual(['far (it belongs to cluster third)'])
+})
