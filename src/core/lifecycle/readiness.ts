@@ -100,6 +100,11 @@ export class Readiness {
     if (now.monoMs >= this.#nextPullMs) this.#pull(now)
   }
 
+  /** A comparison alone is not enough, because a long pull lacks the writes that were made meanwhile. */
+  hasCaughtUpWith(peer: string): boolean {
+    return this.#antiEntropy.compared.has(peer) && !this.awaited.includes(peer)
+  }
+
   /** The live members whose writes have been missing here for seconds. This also finds a ready node that is stuck. */
   get behind(): readonly string[] {
     const { membership } = this.#context

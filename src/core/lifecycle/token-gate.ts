@@ -6,10 +6,12 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { RevocationExchange } from '../sync/revocation-exchange.ts'
+import type { Readiness } from './readiness.ts'
 
 interface Progress {
   readonly isServing: boolean
   readonly isReady: boolean
+  readonly readiness: Readiness
 }
 
 export class TokenGate {
@@ -32,16 +34,13 @@ export class TokenGate {
     if (!this.#staysOpen) this.#awaited.set(peer, nowMs)
   }
 
-  /** From an earlier version, revocations arrive only with the rest of its data. */
-  caughtUpWith(peers: ReadonlySet<string>): void {
-    for (const peer of peers) if (!this.#revocations.isBehind(peer)) this.#awaited.delete(peer)
-  }
-
   /** Called after each step. */
-  settle({ isServing, isReady }: Progress, nowMs: number): void {
+  settle({ isServing, isReady, readiness }: Progress, nowMs: number): void {
     if (this.#staysOpen) return
     for (const [peer, linkedMs] of this.#awaited) {
-      const isAwaited = this.#revocations.isBehind(peer) || (!isReady && this.#mayHaveMore(peer, nowMs - linkedMs))
+      // From an earlier version, revocations arrive only with the rest of its data.
+      const hasCaughtUp = isReady || readiness.hasCaughtUpWith(peer)
+      const isAwaited = this.#revocations.isBehind(peer) || (!hasCaughtUp && this.#mayHaveMore(peer, nowMs - linkedMs))
       if (!isAwaited) this.#awaited.delete(peer)
       else if (this.#context.linked.has(peer)) this.#awaited.set(peer, nowMs)
     }

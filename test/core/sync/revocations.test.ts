@@ -138,6 +138,24 @@ describe('clients with a token', () => {
     expect(b.replica.awaitsRevocations).toBe(false)
   })
 
+  it('wait for what an earlier version has revoked during a long pull', () => {
+    const [a, b] = afterAbsence()
+    a.features = FEATURES.filter((feature) => feature !== 'revocations')
+    b.features = a.features
+    linkAll(a, b)
+    while (a.bodies('piece').length === 0 && deliverOnce(a, b));
+    const delayed = a.sent.splice(0)
+    a.write(`${KEY}2`, '1')
+    runWithoutData(3, a, b)
+    a.sent = delayed
+    deliverOnce(a, b)
+    expect(b.read(KEY)).toBe('1')
+    expect(b.read(`${KEY}2`)).toBeUndefined()
+    expect(b.replica.awaitsRevocations).toBe(true)
+    runHeartbeats(3, a, b)
+    expect(b.replica.awaitsRevocations).toBe(false)
+  })
+
   it('are not interrupted by a new link', () => {
     const [a, b] = afterAbsence()
     linkAll(a, b)
