@@ -249,9 +249,10 @@ export class NodeEntries {
 
   /** The keys that the watch must confirm after the next start, or `undefined` if there are too many for a record. */
   #keysToConfirm(): readonly string[] | undefined {
-    if (Math.max(this.#recent.size, this.#unconfirmed.size - this.#staged.size) > UNCONFIRMED_MAX) return undefined
+    if (Math.max(this.#recent.size, this.#expected.size, this.#unconfirmed.size - this.#staged.size) > UNCONFIRMED_MAX)
+      return undefined
     const unstaged = [...this.#unconfirmed.keys()].filter((key) => !this.#staged.has(key))
-    const keys = [...unstaged, ...this.#recent, ...this.#revived.keys()]
+    const keys = [...new Set([...unstaged, ...this.#recent, ...this.#expected, ...this.#revived.keys()])]
     return keys.length > UNCONFIRMED_MAX ? undefined : keys
   }
 
