@@ -1,7 +1,7 @@
 /** Submits several writes to a node as one batch, as the Redis port does for `MULTI`. */
 
 import type { HearsayError } from '../../src/core/errors.ts'
-import type { Change } from '../../src/core/model/write-request.ts'
+import { type Change, changeSize } from '../../src/core/model/write-request.ts'
 import type { Host } from '../../src/host/host.ts'
 
 /** Throws if the node refuses the batch. Otherwise `done` is called once, with the first error of a command. */
@@ -20,7 +20,7 @@ export function writeTransaction(
   const changes = commands.flat()
   const batch = host.admitBatch({
     keys: () => changes.map(({ key }) => key),
-    growth: changes,
+    growth: changes.reduce((bytes, change) => bytes + changeSize(change), 0),
     writesValues: changes.some(({ kind }) => kind !== 'delete'),
   })
   batch.run(() => {
