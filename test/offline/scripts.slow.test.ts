@@ -150,7 +150,9 @@ class Stage {
     const unsent = mirror.unsent.size > 0 ? `; unsent ${[...mirror.unsent].join(' ')}` : ''
     const errors = [mirror.storageError, mirror.clusterError].map((error) => (error ? `; ${error.code}` : '')).join('')
     this.lines.push(`device: ${list([...mirror])}${unsent}${errors}`)
-    const held = await this.#online.scan(PREFIX).toArray()
+    const scan = () => this.#online.scan(PREFIX).toArray()
+    // The online client is told once that a wiped or restored server lacks its writes.
+    const held = await scan().catch((error) => (error.code === 'ERR_BEHIND' ? scan() : Promise.reject(error)))
     this.lines.push(`server: ${list(held.map(({ key, value }) => [key.slice(PREFIX.length), value]))}`)
   }
 }
