@@ -179,7 +179,7 @@ export class StoredSessions {
   async #extend(id: string, session: Session, loaded: Lifetime, ifVersion?: Version): Promise<void> {
     const key = LIVE + this.#keyOf(id)
     const options = { ...this.#deadline, ttl: this.#ttlOf(session) }
-    // A cluster refuses its first touch while a member is away.
+    // A cluster with nodes of older versions may refuse its first touch.
     const touched = await this.#store.touch(key, { ...options, ifVersion }).catch(ignore('ERR_UNREACHABLE'))
     const isTouched = touched !== undefined
     // A put may replace a change that this node has not seen yet, so it is the last resort.

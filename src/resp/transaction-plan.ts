@@ -3,7 +3,7 @@
  * that would refuse some of the writes must refuse all. Otherwise it might delete a value and fail to replace it.
  */
 
-import type { Feature } from '../core/protocol/features.ts'
+import type { StrictFeature } from '../core/protocol/features.ts'
 import { CollectionEntry } from '../core/values/visible-entries.ts'
 import type { BatchPlan } from '../host/batch.ts'
 import type { HostReads } from '../host/host-api.ts'
@@ -45,7 +45,7 @@ export function planOf(writes: readonly PlannedWrite[], reads: Reads): BatchPlan
   const growing = writes.filter(mayGrow)
   const created = new Set(growing.flatMap(({ keys }) => keys))
   const touches = writes.some((write) => mayTouch(write, created, reads))
-  const features: Feature[] = []
+  const features: StrictFeature[] = []
   if (growing.some(({ name }) => WRITES_MERGED_VALUE.test(name))) features.push('values')
   if (touches) features.push('touch')
   const keys = (): readonly string[] => writes.flatMap((write) => write.keys)

@@ -9,6 +9,7 @@ import { SessionStore, type SessionStoreOptions } from '../../src/adapters/sessi
 import type { Client } from '../../src/client/client.ts'
 import { string } from '../../src/client/codecs/codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
+import { FeatureSupport } from '../../src/core/membership/feature-support.ts'
 import { unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
 import { until } from '../scenarios/served.ts'
@@ -171,6 +172,8 @@ describe('hearsay/session', () => {
   })
 
   it('does not put an old copy back while the first touch is refused and the session has time left', async () => {
+    const outdated = vi.spyOn(FeatureSupport.prototype, 'outdatedMember').mockReturnValue('old')
+    onTestFinished(() => outdated.mockRestore())
     const [one, two] = [open(a), open(client)]
     await one.set('id', sessionOf('admin'))
     await client.admin.fault(['a'])

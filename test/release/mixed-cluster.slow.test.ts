@@ -81,6 +81,22 @@ describe('a cluster with a node of the first release', () => {
     await expect(program.get('k')).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })
   })
 
+  it('disconnects that node instead of relaying the counter of a member that has never met it', async () => {
+    const relay = await startNode({ name: 'relay' })
+    const author = await startNode({ name: 'author', seeds: [relay.url], faults: true })
+    const client = connect(author.url, { discover: false })
+    atEnd(() => client.close())
+    await client.admin.fault(['old'])
+    const old = await released().createNode({ ...QUIET, name: 'old', seeds: [relay.url] })
+    atEnd(() => old.close())
+    await old.get('k', { after: await relay.put('k', 1) })
+    await author.counter('hits').add(1)
+    await expect.poll(async () => (await relay.status()).counters.linksRefused).toBeGreaterThan(0)
+    const keys: string[] = []
+    for await (const { key } of old.scan()) keys.push(key)
+    expect(keys).toEqual(['k'])
+  })
+
   it('has no leases at a node of the release, and says so without breaking the link', async () => {
     const [, client] = clients as [Client, Client]
     const refusal = { code: 'ERR_UNREACHABLE', message: expect.stringContaining('older version') }

@@ -81,9 +81,6 @@ describe('two nodes', () => {
 
   it('can both initialize one expiring counter, and their counts add up', async () => {
     const [one, two, cut] = await pair()
-    // The first merged value needs every member.
-    await ask(one.client, 'INCR other')
-    await expect.poll(() => ask(two.client, 'GET other')).toEqual(['1'])
     await cut(true)
     const begin = 'SET calls 0 EX 60 NX'
     expect(await Promise.all([one, two].map(({ client }) => ask(client, begin, 'INCR calls', begin)))).toEqual([

@@ -76,10 +76,10 @@ describe('a transaction with a token', () => {
   )
 })
 
-describe('a transaction while a member has not linked', () => {
+describe('a transaction while a member has an older version', () => {
   it.each(['expire other 9', 'hset new f 1', 'incr new'])('deletes nothing before the first %s', async (line) => {
     const client = await connectWithValues()
-    vi.spyOn(FeatureSupport.prototype, 'missing').mockReturnValue(['b'])
+    vi.spyOn(FeatureSupport.prototype, 'outdatedMember').mockReturnValue('b')
     await expect(execute(client, 'del old', line)).rejects.toThrow(/^EXECABORT .* needs every member/)
     expect(await client.get('old')).toBe('1')
   })
@@ -87,7 +87,7 @@ describe('a transaction while a member has not linked', () => {
   it('can set expiries once the cluster has a merged value', async () => {
     const client = await connectWithValues()
     await client.incr('hits')
-    vi.spyOn(FeatureSupport.prototype, 'missing').mockReturnValue(['b'])
+    vi.spyOn(FeatureSupport.prototype, 'outdatedMember').mockReturnValue('b')
     expect(await execute(client, 'incr hits', 'expire hits 9', 'expire old 9')).toEqual([2, 1, 1])
   })
 })

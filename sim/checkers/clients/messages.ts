@@ -4,6 +4,7 @@
  */
 
 import type { ChannelEvent } from '../../../src/client/store/store.ts'
+import { nameOf } from '../../../src/core/model/origin.ts'
 import type { VectorEntries } from '../../../src/core/model/version-vector.ts'
 import type { Host } from '../../../src/host/host.ts'
 import type { Serial } from '../../../src/host/messages/signals.ts'
@@ -73,9 +74,17 @@ export class Messages extends SceneChecker implements Checker {
   }
 
   /** The publisher's node is the first that delivers a message. */
-  #checkDelivery({ name }: SimNode, host: Host, { serial, text }: Message, delivered: readonly Message[]): void {
+  #checkDelivery(
+    { name, nodeName }: SimNode,
+    host: Host,
+    { serial, text }: Message,
+    delivered: readonly Message[],
+  ): void {
     const { nowMs } = this.scene.world
     if (delivered.some((message) => message.text === text)) throw this.broken(`${name} delivers "${text}" twice`)
+    // A process that I45 starts at the end of the run is not observed, so what was visible there is unknown.
+    const isUnobserved = !this.#publications.has(text) && nameOf(serial.author) !== nodeName
+    if (isUnobserved && this.scene.phase === 'last') return
     const publish = (): Publication => ({
       node: name,
       atMs: nowMs,

@@ -4,6 +4,7 @@ import { HearsayError } from '../../../src/core/errors.ts'
 import { toElement } from '../../../src/core/model/hidden-key.ts'
 import { prefixRange } from '../../../src/core/model/key-range.ts'
 import type { Change, WriteRequestOptions } from '../../../src/core/model/write-request.ts'
+import type { StrictFeature } from '../../../src/core/protocol/features.ts'
 import type { Host } from '../../../src/host/host.ts'
 
 /** The default timeout of a client, ms. */
@@ -16,9 +17,10 @@ type Done = (failure?: HearsayError | string) => void
 
 export interface LastCall {
   readonly name: string
-  readonly needsVoters?: true
-  /** The first such call of a cluster needs a link to every member. */
-  readonly needsAllLinks?: true
+  /** Whose answers the call waits for: a quorum of the voters, a majority of the members, or all members. */
+  readonly needs?: 'voters' | 'majority' | 'all'
+  /** The feature that the call uses, if old versions cannot store its entries. */
+  readonly feature?: StrictFeature
   /** No other call uses `key`, or keys that begin with it. `peer` is another node, unless there is only one. */
   make(host: Host, key: string, done: Done, peer: Host): void
 }
@@ -31,28 +33,34 @@ export const LAST_CALLS: readonly LastCall[] = [
   { name: 'a scan', make: afterPut(scan) },
   { name: 'a watch', make: watch },
   { name: 'a message', make: publish },
-  { name: 'a touch', needsAllLinks: true, make: afterPut(writing((key) => [{ kind: 'touch', key, ttlMs: TTL_MS }])) },
-  { name: 'an increment', needsAllLinks: true, make: writing((key) => [{ kind: 'add', key, element: '', by: 1 }]) },
+  { name: 'a touch', feature: 'touch', make: afterPut(writing((key) => [{ kind: 'touch', key, ttlMs: TTL_MS }])) },
+  { name: 'an increment', feature: 'values', make: writing((key) => [{ kind: 'add', key, element: '', by: 1 }]) },
   {
     name: 'a change of a map',
-    needsAllLinks: true,
+    feature: 'values',
     make: writing((key) => [{ kind: 'putElement', key, element: toElement('map', 'field'), value: VALUE }]),
   },
   {
+    name: 'a put that a majority acknowledges',
+    needs: 'majority',
+    make: writing((key) => [putOf(key)], { ack: 'majority', withinMs: CALL_MS }),
+  },
+  {
     name: 'a put that all members acknowledge',
+    needs: 'all',
     make: writing((key) => [putOf(key)], { ack: 'all', withinMs: CALL_MS }),
   },
   {
     name: 'an agreed put',
-    needsVoters: true,
+    needs: 'voters',
     make: writing((key) => [putOf(key)], { agree: true, withinMs: CALL_MS }),
   },
   {
     name: 'an agreed read',
-    needsVoters: true,
+    needs: 'voters',
     make: (host, key, done) => host.readAgreed(key, CALL_MS, (error) => done(error)),
   },
-  { name: 'a lease', needsVoters: true, make: lead },
+  { name: 'a lease', needs: 'voters', make: lead },
 ]
 
 function putOf(key: string): Change {

@@ -1,10 +1,10 @@
 /**
  * I45: once the faults have stopped, the cluster needs no operator. The members are exactly those that the manual
  * promises, and each node serves one call of every kind. For most runs, these calls are the first use of some feature.
+ * In some runs one member then stays away, and the others must serve every call that does not need it.
  */
 
 import type { HearsayError } from '../../../src/core/errors.ts'
-import { MESH_MAX } from '../../../src/core/membership/topology.ts'
 import { SMALL_LIMITS } from '../../cluster/sim-limits.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
@@ -13,12 +13,12 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 
 const POLL_MS = 100
-/** Enough for a node to link to all members. */
 const RETRY_MS = 2_000
 /** Agreed calls may pause for `maxClockSkewMs` and a few seconds after a voter has believed a clock that was far ahead. */
 const PAUSE_MS = 65_000
-/** The share of runs that end with the shutdown of a node. */
+/** The shares of runs that end without one member, after its shutdown or its crash. */
 const STOPPED_SHARE = 0.25
+const KILLED_SHARE = 0.25
 /** Peers wait three seconds for the restart of a node without a disk, and act at their next heartbeat. */
 const FORGOTTEN_WITHIN_MS = 5_000
 /** The staleness of a healthy cluster is about a second. A member whose clock is behind adds one or two. */
@@ -27,31 +27,74 @@ const STALENESS_MS_MAX = 5_000
 export class Recovery extends SceneChecker {
   readonly id = 'I45'
   readonly rule =
-    'after the last fault, and without an operator, the members are right and each node serves every kind of call';
+    'after the last fault, and without an operator, the members are right and each node serves every kind of call that needs no absent member'
+  #absent: SimNode | undefined;
 
   *probe(): Generator<number, void> {
     yield* this.#until(() => this.#wrongMembership() ?? this.#wrongStaleness())
     const rng = this.scene.world.rng('last calls')
-    const calls = LAST_CALLS.filter(({ needsVoters }) => !needsVoters || !this.scene.mayVotersBeStuck)
-    // The first merged value also enables touches, so a touch is a first use only if it comes first.
-    const first = rng() < 0.5 ? calls.filter(({ name }) => name === 'a touch') : []
-    yield* this.#serve(first)
-    yield* this.#serve(calls.filter((call) => !first.includes(call)))
-    if (rng() < STOPPED_SHARE) yield* this.#stopOne(anyOf(rng, this.scene.nodes))
+    const { nodes } = this.scene
+    const calls = LAST_CALLS.filter(({ needs }) => needs !== 'voters' || !this.scene.mayVotersBeStuck)
+    const isTouchFirst = rng() < 0.5
+    const ending = rng()
+    const absent = anyOf(rng, nodes)
+    if (ending >= STOPPED_SHARE + KILLED_SHARE || nodes.length === 1) {
+      yield* this.#serveInOrder(calls, isTouchFirst)
+      if (ending < STOPPED_SHARE) yield* this.#stopOne(absent)
+      return
+    }
+    // The first use of a feature is left to the nodes that remain.
+    yield* this.#serve(calls.filter(({ feature }) => feature === undefined))
+    this.#absent = absent
+    if (ending < STOPPED_SHARE) yield* this.#stopOne(absent)
+    else absent.crash('none', rng() < 0.5)
+    // These calls precede the restart, because a voter that has crashed may need all other voters.
+    yield* this.#serve(calls.filter((call) => this.#hasQuorumFor(call)))
+    yield* this.#restart(anyOf(rng, this.#present))
+    const plainCalls = calls.filter(({ needs }) => needs === undefined)
+    yield* this.#serveInOrder(plainCalls, isTouchFirst)
   }
 
-  /** Makes these calls on all nodes concurrently. */
+  get #present(): readonly SimNode[] {
+    return this.scene.nodes.filter((node) => node !== this.#absent)
+  }
+
+  /** Whether the call waits for a quorum that the present nodes can form. */
+  #hasQuorumFor({ needs }: LastCall): boolean {
+    if (needs === 'majority') return 2 * this.#present.length > this.scene.nodes.length
+    if (needs !== 'voters') return false
+    return [...serving(this.#present)].every(({ replica }) => {
+      const { holders } = replica.voting.election.seats
+      const present = holders.filter(({ node }) => this.#present.some(({ name }) => name === node))
+      return 2 * present.length > holders.length
+    })
+  }
+
+  /** The new process has never had a link to the absent member. */
+  *#restart(node: SimNode): Generator<number, void> {
+    node.crash('none', false)
+    node.start()
+    yield* this.#until(() => (node.isServing ? this.#wrongMembership() : `${node.name} does not serve after a restart`))
+  }
+
+  /** The first merged value also enables touches, so a touch is a first use only if it comes first. */
+  *#serveInOrder(calls: readonly LastCall[], isTouchFirst: boolean): Generator<number, void> {
+    const first = isTouchFirst ? calls.filter(({ feature }) => feature === 'touch') : []
+    yield* this.#serve(first)
+    yield* this.#serve(calls.filter((call) => !first.includes(call)))
+  }
+
+  /** Makes these calls on all present nodes concurrently. */
   *#serve(calls: readonly LastCall[]): Generator<number, void> {
-    const { nodes, world } = this.scene
+    const { world } = this.scene
     const pending = new Set<string>()
     const failures: string[] = []
-    // Beyond a full mesh, a node refuses the cluster's first touch or merged value once, while it links to all members.
-    const isLinking = nodes.length > MESH_MAX
-    for (const node of nodes) {
+    const absence = this.#absent === undefined ? '' : ` without ${this.#absent.name}`
+    for (const node of this.#present) {
       for (const call of calls) {
-        const what = `${call.name} on ${node.name}`
+        const what = `${call.name} on ${node.name}${absence}`
         pending.add(what)
-        this.#make(call, node, isLinking, (failure) => {
+        this.#make(call, node, `last/${what}.`, (failure) => {
           if (pending.delete(what) && failure !== undefined) failures.push(`${what} fails: ${failure}`)
         })
       }
@@ -88,24 +131,23 @@ export class Recovery extends SceneChecker {
     }
   }
 
-  #make(call: LastCall, node: SimNode, isLinking: boolean, done: (failure: string | undefined) => void): void {
-    const { nodes, world, limits } = this.scene
+  #make(call: LastCall, node: SimNode, key: string, done: (failure: string | undefined) => void): void {
+    const { world, limits } = this.scene
+    const nodes = this.#present
     const peer = nodes[(nodes.indexOf(node) + 1) % nodes.length]?.host
     if (node.host === undefined || peer === undefined) {
       done('a node does not run')
       return
     }
-    const retry = (isStillLinking: boolean): void =>
-      world.schedule(RETRY_MS, () => this.#make(call, node, isStillLinking, done))
+    const retry = (): void => world.schedule(RETRY_MS, () => this.#make(call, node, key, done))
     const end = (failure?: HearsayError | string): void => {
       if (typeof failure !== 'object') done(failure)
       // The calls of many nodes can exceed the small limits of a scenario. A lasting refusal ends as "no answer".
-      else if (failure.code === 'ERR_OVERLOADED' && limits === SMALL_LIMITS) retry(isLinking)
-      else if (failure.code === 'ERR_NO_MAJORITY' && this.scene.wasAnyClockFarAhead) retry(isLinking)
-      else if (failure.code === 'ERR_UNREACHABLE' && isLinking && call.needsAllLinks) retry(false)
+      else if (failure.code === 'ERR_OVERLOADED' && limits === SMALL_LIMITS) retry()
+      else if (failure.code === 'ERR_NO_MAJORITY' && this.scene.wasAnyClockFarAhead) retry()
       else done(this.#isExcused(failure) ? undefined : `${failure.code}, ${failure.message}`)
     }
-    call.make(node.host, `last/${node.name}/${call.name}.`, end, peer)
+    call.make(node.host, key, end, peer)
   }
 
   #isExcused({ code }: HearsayError): boolean {
@@ -123,14 +165,15 @@ export class Recovery extends SceneChecker {
   /** Each node that a plan removes has left, has stopped cleanly without a disk, or was forgotten by an operator. */
   #wrongMembership(): string | undefined {
     const running = [...serving(this.scene.nodes)]
+    const expected = new Set([...running.map(({ node }) => node.name), this.#absent?.name])
     for (const { node, replica } of running) {
       for (const { node: other, replica: peer } of running) {
         const member = replica.members.get(other.name)
         const isKnown = member?.status === 'alive' && member.heartbeat.origin === peer.origin
         if (other !== node && !isKnown) return `${node.name} does not list the running ${other.name} as alive`
       }
-      const absent = [...replica.members.values()].find(({ name }) => !running.some((one) => one.node.name === name))
-      if (absent !== undefined) return `${node.name} still lists ${absent.name}, which has ended permanently`
+      const ended = [...replica.members.values()].find(({ name }) => !expected.has(name))
+      if (ended !== undefined) return `${node.name} still lists ${ended.name}, which has ended permanently`
     }
     return undefined
   }

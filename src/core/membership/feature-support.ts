@@ -1,12 +1,13 @@
 /**
  * Tracks which protocol features each member supports. For example, an older version cannot store a touch: it would
  * order entries by the time of the touch, and delete newer values on other nodes. The first touch or merged value
- * therefore waits until every member has announced the feature. From then on, nodes refuse links to older versions.
+ * is refused while a member is known to lack the feature, because it would shut that member out. A member whose version
+ * is unknown delays nothing. The rule `shielded` protects it if it is too old (`host/links/link-refusal.ts`).
  */
 
 import type { Refusal } from '../errors.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
-import type { Feature } from '../protocol/features.ts'
+import type { Feature, StrictFeature } from '../protocol/features.ts'
 import { isAbove } from './forgotten-runs.ts'
 import type { Member, MemberTable } from './member-table.ts'
 
@@ -44,24 +45,25 @@ export class FeatureSupport {
     return this.#known.get(peer)?.features.includes(feature) === false
   }
 
-  /** Whether a member has linked with a version that lacks the feature. */
+  /** Whether a member has linked with a version that lacks the feature, even if it has restarted since. */
   isLacked(feature: Feature, members: MemberTable): boolean {
-    return this.missing(feature, members).some((name) => this.lacks(name, feature))
+    return this.#lacking(feature, members).length > 0
   }
 
-  /** The members whose current run has not announced the feature, except for stopped ones. */
-  missing(feature: Feature, members: MemberTable): readonly string[] {
-    const hasAnnounced = (member: Member): boolean => this.isCurrent(member) && this.has(member.name, feature)
-    const unsure = [...members.values()].filter((member) => member.status !== 'left' && !hasAnnounced(member))
-    return unsure.map(({ name }) => name)
+  /** The name of a member whose current run is known to lack the feature. A later run may have been upgraded. */
+  outdatedMember(feature: StrictFeature, members: MemberTable): string | undefined {
+    return this.#lacking(feature, members).find((member) => this.isCurrent(member))?.name
+  }
+
+  #lacking(feature: Feature, members: MemberTable): readonly Member[] {
+    return [...members.values()].filter(({ name, status }) => status !== 'left' && this.lacks(name, feature))
   }
 }
 
-/** The error for the first touch or merged value, unless `oldMembers` is empty. */
-export function refusalOfFeature(feature: Feature, oldMembers: readonly string[]): Refusal | undefined {
-  if (oldMembers.length === 0) return undefined
+/** The error for the first touch or merged value. */
+export function refusalByOutdated(member: string, feature: StrictFeature): Refusal {
   const what = feature === 'touch' ? 'a touch' : 'the first merged value'
-  const reason = `${what} needs every member, and ${oldMembers[0]} has an older version or has not linked yet`
+  const reason = `${what} needs every member to support it, and ${member} has an older version`
   // After `ERR_NOT_READY`, clients would leave this node, and the next one would refuse the touch too.
   return { code: 'ERR_UNREACHABLE', reason }
 }

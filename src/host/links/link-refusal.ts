@@ -1,14 +1,17 @@
 /**
  * Decides whether to refuse a link. If the cluster has a secret, both nodes must share one. Their clusters must have
- * the same name, and also a common founder unless one node dialled the other as a seed.
+ * the same name, and also a common founder unless one node dialled the other as a seed. A peer must also be able
+ * to store this node's entries, which can change while the link is open.
  */
 
 import { type Access, accepts } from '../../access/secret.ts'
 import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
+import type { WrittenEntry } from '../../core/model/entry.ts'
+import { isHiddenKey } from '../../core/model/hidden-key.ts'
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import { type Link, REFUSED } from '../../core/ports.ts'
 import { STRICT_FEATURES, type StrictFeature } from '../../core/protocol/features.ts'
-import type { Heartbeat } from '../../core/protocol/message.ts'
+import type { Body, Heartbeat } from '../../core/protocol/message.ts'
 import type { PeerHello } from '../../wire/peer/codec.ts'
 import { parseFeatures } from '../../wire/peer/hello-features.ts'
 
@@ -46,7 +49,7 @@ const FEATURE_WORDS: Readonly<Record<StrictFeature, readonly [reason: string, va
 }
 
 /** `reason` is sent to the peer, and `outcome` is passed to the dialer. `text` is logged once per `subject`. */
-type Refusal = Record<'reason' | 'outcome' | 'subject' | 'text', string> & { readonly fields: object }
+export type Refusal = Record<'reason' | 'outcome' | 'subject' | 'text', string> & { readonly fields: object }
 
 /** The part of a connection that the rules need. `dialled`: the address, if this node has dialled it. */
 interface Candidate {
@@ -71,6 +74,32 @@ export function hasProof({ dialled, secretId }: Pick<Candidate, 'dialled' | 'sec
 export function isProofValid(candidate: Pick<Candidate, 'dialled' | 'secretId' | 'link'>, access: Access): boolean {
   const { dialled, secretId, link } = candidate
   return dialled?.startsWith('wss:') === true || accepts(access.secrets(), secretId ?? link.secretId)
+}
+
+/**
+ * The rule `shielded`: refuses a peer that could not store the entries of this node, or those in `outgoing`. A node also
+ * passes on entries that it has never stored, such as a relayed touch of a value that it has already replaced.
+ */
+export function refusalOfVersion(
+  peer: string,
+  features: ReadonlySet<string>,
+  own: OwnNode,
+  outgoing?: Body,
+): Refusal | undefined {
+  for (const feature of STRICT_FEATURES) {
+    if (features.has(feature)) continue
+    const entries = outgoing !== undefined && 'entries' in outgoing ? outgoing.entries : []
+    const isNeeded = own.hasHeld(feature) || entries.some((entry) => needsFeature(entry, feature))
+    if (!isNeeded) continue
+    const [reason, values] = FEATURE_WORDS[feature]
+    const text = `Refused a link to a node of an older version, which cannot hold ${values}: upgrade it`
+    return { reason, outcome: 'it has an older version', subject: `${peer} without ${values}`, text, fields: {} }
+  }
+  return undefined
+}
+
+function needsFeature({ key, renews }: WrittenEntry, feature: StrictFeature): boolean {
+  return feature === 'touch' ? renews !== undefined : isHiddenKey(key)
 }
 
 /** Validates the first hello of a peer. Returns `undefined` if the link is accepted. */
@@ -98,12 +127,8 @@ export function refusalOf(
       text: 'Refused a link to a node of another cluster',
       fields: { theirs: cluster, mine: own.cluster },
     }
-  const lacked = STRICT_FEATURES.find((feature) => own.hasHeld(feature) && !features.includes(feature))
-  if (lacked !== undefined) {
-    const [reason, values] = FEATURE_WORDS[lacked]
-    const text = `Refused a link to a node of an older version, which cannot hold ${values}: upgrade it`
-    return { reason, outcome: 'it has an older version', subject: `${name} without ${values}`, text, fields: {} }
-  }
+  const tooOld = refusalOfVersion(name, new Set(features), own)
+  if (tooOld !== undefined) return tooOld
   const { founders, isSeedDial } = parseFeatures(features)
   const ownFounders = own.founders()
   const { isSeed, member } = purpose

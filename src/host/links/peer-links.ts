@@ -40,7 +40,16 @@ import {
 } from '../../wire/peer/hello-features.ts'
 import { withoutAgreedFlags } from '../../wire/peer/older-peers.ts'
 import { LinkChoice, type PeerLink } from './link-choice.ts'
-import { type DialPurpose, hasProof, hostOf, isProofValid, type OwnNode, refusalOf } from './link-refusal.ts'
+import {
+  type DialPurpose,
+  hasProof,
+  hostOf,
+  isProofValid,
+  type OwnNode,
+  type Refusal,
+  refusalOf,
+  refusalOfVersion,
+} from './link-refusal.ts'
 import { LinkSilence, type SilenceLimits, SilentLinks } from './link-silence.ts'
 import { PeerProof } from './peer-proof.ts'
 import { SendQueue } from './send-queue.ts'
@@ -277,6 +286,11 @@ export class PeerLinks {
     for (const peer of to) {
       const connection = this.#choice.current.get(peer)
       if (connection === undefined) continue
+      const tooOld = refusalOfVersion(peer, connection.words, this.#options, body)
+      if (tooOld !== undefined) {
+        if (!connection.isClosing) this.#closeRefused(connection, peer, tooOld)
+        continue
+      }
       const { queuedBytes } = connection.sendQueue
       if (queuedBytes > this.#options.limits.linkQueueBytesMax) {
         this.#close(connection, 'its send queue is full')
@@ -477,9 +491,15 @@ export class PeerLinks {
     connection.link.close(reason)
   }
 
+  #closeRefused(connection: Connection, peer: string, { subject, fields, text, reason }: Refusal): void {
+    this.counters.linksRefused++
+    this.#warnOnce(subject, { remote: connection.link.remote, peer, ...fields }, text)
+    this.#close(connection, reason)
+  }
+
   #helloReceived(connection: Connection, hello: PeerHello): void {
     const name = nameOf(hello.heartbeat.origin)
-    const { link, dialled } = connection
+    const { dialled } = connection
     if (connection.isClosing) return
     const token = parseProof(hello.features)
     const isProven = hasProof(connection, this.#options.access)
@@ -499,11 +519,9 @@ export class PeerLinks {
     }
     const refusal = refusalOf(hello, connection, this.#options)
     if (refusal !== undefined) {
-      this.counters.linksRefused++
-      this.#warnOnce(refusal.subject, { remote: link.remote, peer: name, ...refusal.fields }, refusal.text)
       connection.isSettled = true
       if (dialled !== undefined) this.#events.failed(dialled, refusal.outcome, true)
-      this.#close(connection, refusal.reason)
+      this.#closeRefused(connection, name, refusal)
     } else if (name === this.#options.name) {
       const isSelf = this.#announcedRuns.has(hello.heartbeat.origin)
       connection.isSettled = true

@@ -23,17 +23,6 @@ function afterEmptyRestart(): readonly [ReplicaBench, ReplicaBench] {
 }
 
 describe('the peer of a node that has replaced its run', () => {
-  it('accepts the first touch', () => {
-    const [a] = afterEmptyRestart()
-    a.write('k', undefined, 60_000)
-    expect(a.refusals).toEqual([])
-  })
-
-  it('accepts the first increment', () => {
-    const [a] = afterEmptyRestart()
-    expect(a.change({ kind: 'add', key: 'visits', element: '', by: 1 })).toEqual([1])
-  })
-
   it('forgets that node when it has no disk and shuts down', () => {
     const [a, b] = afterEmptyRestart()
     b.step({ kind: 'shutdown' })

@@ -3,15 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { valueVersionOf } from '../../../src/core/model/entry.ts'
 import { cluster, contentHash, isolate, runAlone } from '../clusters.ts'
-import {
-  deliverAll,
-  deliverUntilMerging,
-  linkAll,
-  memberUpdateOf,
-  ReplicaBench,
-  runHeartbeats,
-  unlinkAll,
-} from '../replica-bench.ts'
+import { deliverAll, deliverUntilMerging, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
 const HOUR = 3_600_000
 
@@ -198,7 +190,7 @@ describe('a touch', () => {
     expect(a.replica.store.held('k')).toBeUndefined()
   })
 
-  it('requires the support of every member only until the first touch is stored', () => {
+  it('is refused because of an older member only until the first touch is stored', () => {
     const [a, b] = [ReplicaBench.ready('a'), ReplicaBench.ready('b')]
     a.step({ kind: 'linkUp', peer: 'b', heartbeat: b.replica.heartbeat, features: [] })
     b.step({ kind: 'linkUp', peer: 'a', heartbeat: a.replica.heartbeat, features: ['touch'] })
@@ -212,19 +204,5 @@ describe('a touch', () => {
     touch(a, 'k', 2 * HOUR)
     expect(a.refusals).toHaveLength(1)
     expect(expiryOf(a, 'k')).toBeGreaterThan(a.wallMs + HOUR)
-  })
-
-  it('dials all members without a link when one of them may have an older version', () => {
-    const [a, b, ...others] = ['a', 'b', 'c', 'd', 'e'].map((name) => ReplicaBench.ready(name)) as [
-      ReplicaBench,
-      ReplicaBench,
-      ...ReplicaBench[],
-    ]
-    linkAll(a, b)
-    const updates = others.map(({ replica }) => memberUpdateOf(replica.heartbeat))
-    a.receive(b, { kind: 'gossip', updates })
-    a.dialled.clear()
-    touch(a, 'k', HOUR)
-    expect([...a.dialled]).toEqual(['c', 'd', 'e'])
   })
 })
