@@ -3,7 +3,7 @@
  * large plan may run slowly.
  */
 
-export const NODES_MAX = 50
+export const NODES_MAX = 500
 export const CLIENTS_MAX = 1_000
 export const STEPS_MAX = 1_000_000
 /** Client operations per simulated second. */

@@ -60,6 +60,8 @@ const TEXTS = {
     'a list of voters is not checked, because an operator has given one of its seats to another node',
   votersNamedApart:
     'nodes disagree about the first voters, because operators named different ones in a run without agreed calls',
+  firstVoterAwaitsSeed:
+    'no first voters are selected, because a removed seed has rejected a node, or fewer than three nodes remain to miss it',
   waitForFirstVoters: 'an agreed call or a candidate waits long or fails, because the cluster has no voters yet',
   agreedCallAfterCrash: 'an agreed call waits long or fails during a deploy, because a node has just crashed',
   agreedCallAtStoppingNode: 'an agreed call is refused during a deploy, because its node is stopping or leaving',

@@ -17,7 +17,8 @@ interface Disk {
   readonly seen: Map<OriginId, number>
 }
 
-export function acknowledgements({ nodes, ledger, duplicatedNames }: Scene): Checker {
+export function acknowledgements(scene: Scene): Checker {
+  const { nodes, ledger, duplicatedNames } = scene
   const disks = new Map<string, Disk>()
   /** Process → operation number of a pending write → its requested `ack`. */
   const asked = new WeakMap<object, Map<number, Ack>>()
@@ -49,7 +50,9 @@ export function acknowledgements({ nodes, ledger, duplicatedNames }: Scene): Che
           )
         // An `ack` of 1 depends on the fsync mode: I4 checks it.
         if (ack === 1) continue
-        const holders = nodes.filter(({ name }) => (diskOf(name).seen.get(version.origin) ?? 0) >= version.time)
+        const holders = scene.machines.filter(
+          ({ name }) => (diskOf(name).seen.get(version.origin) ?? 0) >= version.time,
+        )
         const unread = nodes.filter((node) => duplicatedNames.has(node.name) && !holders.includes(node))
         const isTooFew = holders.length < acks
         if (isTooFew && !ledger.exemptions.grant('diskOfDuplicate', holders.length + unread.length >= acks))

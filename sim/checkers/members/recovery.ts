@@ -5,6 +5,7 @@
  */
 
 import type { HearsayError } from '../../../src/core/errors.ts'
+import { MEMBERS_PER_HEARTBEAT } from '../../../src/core/membership/membership.ts'
 import { SMALL_LIMITS } from '../../cluster/sim-limits.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
@@ -21,7 +22,7 @@ const STOPPED_SHARE = 0.25
 const KILLED_SHARE = 0.25
 /** Peers wait three seconds for the restart of a node without a disk, and act at their next heartbeat. */
 const FORGOTTEN_WITHIN_MS = 5_000
-/** The staleness of a healthy cluster is about a second. A member whose clock is behind adds one or two. */
+/** The staleness of a healthy cluster is about a second per hundred members. A member whose clock is behind adds one or two. */
 const STALENESS_MS_MAX = 5_000
 
 export class Recovery extends SceneChecker {
@@ -155,9 +156,10 @@ export class Recovery extends SceneChecker {
   }
 
   #wrongStaleness(): string | undefined {
+    const limitMs = STALENESS_MS_MAX * Math.ceil(this.scene.nodes.length / MEMBERS_PER_HEARTBEAT)
     for (const { name, host } of this.scene.nodes) {
       const stalenessMs = host?.reads.stalenessMs() ?? Number.POSITIVE_INFINITY
-      if (stalenessMs > STALENESS_MS_MAX) return `${name} refuses reads with maxStaleness: it reports ${stalenessMs} ms`
+      if (stalenessMs > limitMs) return `${name} refuses reads with maxStaleness: it reports ${stalenessMs} ms`
     }
     return undefined
   }

@@ -104,6 +104,7 @@ export class VoterLists extends SceneChecker implements Checker {
       const voters = replica.voting.election.seats.holders.map((holder) => holder.node)
       const troubles = this.#possible.map((demand) => this.#mismatchOf(voters, demand))
       if (troubles.includes(undefined)) continue
+      if (this.isExempt('votersWithLostDisks', this.scene.hasProgramWipedQuorum)) continue
       const hasReplacement = voters.some((voter) => this.#replacements.has(voter))
       if (this.isExempt('votersReplacedByOperator', hasReplacement)) continue
       return `${node.name} knows the voters ${voters.join(', ')}, ${troubles[0]}`

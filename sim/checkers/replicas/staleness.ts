@@ -3,6 +3,7 @@
  * true time. The bound is also useful: it is small again once all faults are over.
  */
 
+import { MEMBERS_PER_HEARTBEAT } from '../../../src/core/membership/membership.ts'
 import type { Entry } from '../../../src/core/model/entry.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
@@ -14,7 +15,7 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 /** Clocks and the reported staleness are rounded to whole milliseconds. */
 const ROUNDING_MS = 2
-/** In a cluster without faults, the staleness of every node is at most this, ms. */
+/** In a cluster without faults, the staleness of every node is at most this per hundred members, ms. */
 const CALM_STALENESS_MS_MAX = 5_000
 /** After the end of the run, every node must report such a staleness within this time, ms. */
 const CALM_WITHIN_MS = 15_000
@@ -97,7 +98,8 @@ export class Staleness extends SceneChecker implements Checker {
   }
 
   #checkCalm(node: SimNode, stalenessMs: number | undefined): void {
-    if (stalenessMs !== undefined && stalenessMs <= CALM_STALENESS_MS_MAX) this.#awaited.delete(node)
+    const limitMs = CALM_STALENESS_MS_MAX * Math.ceil(this.scene.nodes.length / MEMBERS_PER_HEARTBEAT)
+    if (stalenessMs !== undefined && stalenessMs <= limitMs) this.#awaited.delete(node)
     else if (this.scene.world.nowMs - this.#finishedMs > CALM_WITHIN_MS)
       throw this.broken(`all faults are over, but ${node.name} still reports a staleness of ${stalenessMs} ms`)
   }

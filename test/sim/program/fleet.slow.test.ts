@@ -1,0 +1,54 @@
+/** Programs under `simulate` add nodes, and remove them permanently. */
+
+import { describe, expect, it } from 'vitest'
+import { addNode, killNode, stopNode } from '../../../sim/program/fleet.ts'
+import { holds } from './simulate-setup.ts'
+
+describe('a program with changing nodes', () => {
+  it.each([true, false])('replaces all nodes by fewer, with isDiskless: %s', async (isDiskless) => {
+    await holds({
+      isDiskless,
+      seconds: 5,
+      async workload(cluster) {
+        await cluster.connect('n1').put('k', 'v')
+        expect(addNode(cluster)).toBe('n4')
+        addNode(cluster, { isDiskless: !isDiskless })
+        await cluster.sleep(3_000)
+        killNode(cluster, 'n3')
+        cluster.pause('n2')
+        await Promise.all([stopNode(cluster, 'n1'), stopNode(cluster, 'n2')])
+        await cluster.sleep(10_000)
+        expect(cluster.nodes).toEqual(['n4', 'n5'])
+        const client = cluster.connect()
+        expect(await client.get('k')).toBe('v')
+        const members = (await client.admin.members()).map(({ name }) => name)
+        expect(members.sort()).toEqual([...(isDiskless ? [] : ['n1', 'n2']), 'n3', 'n4', 'n5'])
+      },
+    })
+  })
+
+  it('breaks no invariant by killing most voters', async () => {
+    await holds({
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.connect().put('k', 'v', { agree: true })
+        for (const name of ['n1', 'n2']) killNode(cluster, name)
+      },
+    })
+  })
+
+  it('cannot restart a removed node, remove the last one, or misspell an option', async () => {
+    await holds({
+      nodes: 2,
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.sleep(2_000)
+        cluster.crash('n2')
+        killNode(cluster, 'n2')
+        expect(() => cluster.start('n2')).toThrow(/unknown node n2/)
+        await expect(stopNode(cluster, 'n1')).rejects.toThrow(/last node/)
+        expect(() => addNode(cluster, { diskless: true } as never)).toThrow(/only option/)
+      },
+    })
+  })
+})
