@@ -11,8 +11,8 @@ import { encodeNodeFrame } from '../wire/client/codec.ts'
 import { REQUESTS } from '../wire/client/requests.ts'
 import { WIRE_VERSION } from '../wire/encoding/checked-fields.ts'
 
-/** Every word displaces the address of a member, and `revocations` means nothing to clients. */
-const PEER_FEATURES = FEATURES.filter((feature) => feature !== 'revocations')
+/** Every word displaces the address of a member, and these two mean nothing to clients. */
+const PEER_FEATURES = FEATURES.filter((feature) => feature !== 'revocations' && feature !== 'stopping')
 const REQUEST_FEATURES = Object.values(REQUESTS).flatMap(({ needs }) => needs ?? [])
 /** The features that the node announces in its hello to clients. */
 const OFFERED = [...new Set([...PEER_FEATURES, ...REQUEST_FEATURES])]

@@ -1,47 +1,110 @@
 /**
- * I26: a clean shutdown never leaves the only copy of a write on the node's own disk. The node waits until another node
- * has all writes that it acknowledged. It may stop waiting only if it has no live peer, or after its timeout.
+ * I26: a clean shutdown never takes the last copy of a write with it. This covers the node's own acknowledged writes,
+ * and those that it has from nodes that shut down before it. While a node that stays can be reached, a copy on another
+ * stopping node counts only if it was there when that shutdown began, since that node is then checked for it in turn.
+ * A node may stop waiting only if it has no live peer, or after its timeout.
  */
 
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
-import { Violation } from '../../history/violation.ts'
-import type { Checker, Scene } from '../../oracle/checker.ts'
+import type { Entry } from '../../../src/core/model/entry.ts'
+import { nameOf } from '../../../src/core/model/origin.ts'
+import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
+import type { Checker, Handles } from '../../oracle/checker.ts'
+import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
 
 /** Within this time a node notices that its peer has crashed, and hands its writes to another one. */
 const CRASH_NOTICED_MS = 10_000
 
-export function lastWrites({ world, nodes, ledger }: Scene): Checker {
-  /** Node → the call that hands over its writes, and when it began by the node's own clock, ms. */
-  const began = new Map<string, { readonly op: number; readonly atMs: number }>()
-  /** The version vectors of recently crashed nodes, which may have confirmed a handover before their crash. */
-  let crashed: { readonly atMs: number; readonly seen: ReturnType<typeof seenIn> }[] = []
-  const checker: Checker = {
-    id: 'I26',
-    rule: 'a node that shuts down cleanly while it is linked first hands its acknowledged writes to another node',
-    handles: { inputs: ['handOver'], effects: ['done'] },
-    stepped({ name, host }, now, input, effects) {
-      if (input.kind === 'handOver') began.set(name, { op: input.op, atMs: now.monoMs })
-      const { op, atMs: sinceMs = 0 } = began.get(name) ?? {}
-      if (!effects.some((effect) => effect.kind === 'done' && effect.op === op)) return
-      began.delete(name)
-      const isLinked = host?.members().some(({ linked, status }) => linked && status === 'alive')
-      const isTimeUp = now.monoMs - sinceMs >= SHUTDOWN_MS_MAX
-      const others = nodes.filter((node) => node.name !== name).map((node) => seenIn(ledger.recordsOf(node.name)))
-      const justCrashed = crashed.filter(({ atMs }) => world.nowMs < atMs + CRASH_NOTICED_MS).map(({ seen }) => seen)
-      for (const { key, origin, time } of ledger.promisedWrites(new Set([name]))) {
-        const hasWrite = (seen: ReturnType<typeof seenIn>): boolean => (seen.get(origin) ?? 0) >= time
-        if (others.some(hasWrite)) continue
-        if (ledger.exemptions.grant('shutdownWithoutPeer', isLinked !== true || isTimeUp)) return
-        if (ledger.exemptions.grant('handOverToCrashedNode', justCrashed.some(hasWrite))) continue
-        throw new Violation(checker, `${name} stops, but no other node has its write of ${key} at ${time}`)
-      }
-    },
-    crashed({ name }) {
-      began.delete(name)
-      crashed = crashed.filter(({ atMs }) => world.nowMs < atMs + CRASH_NOTICED_MS)
-      crashed.push({ atMs: world.nowMs, seen: seenIn(ledger.recordsOf(name)) })
-    },
+type Seen = ReturnType<typeof seenIn>
+
+interface Stop {
+  readonly op: number
+  /** When it began by the node's own clock, ms. */
+  readonly atMs: number
+  /** The node's version vector at that time. */
+  readonly seen: Seen
+  /** The node has relied on others to keep these writes, so they must not rely on it. */
+  hasHandedOver: boolean
+}
+
+export class LastWrites extends SceneChecker implements Checker {
+  readonly id = 'I26'
+  readonly rule = 'a node that shuts down cleanly first hands its own and inherited writes to a node that stays'
+  readonly handles: Handles = { inputs: ['handOver'], effects: ['done'] }
+  /** The shutdowns in progress, by node. */
+  readonly #stops = new Map<string, Stop>()
+  /** All nodes that have ever begun a shutdown. */
+  readonly #authors = new Set<string>()
+  /** The processes that have recently ended, and may have confirmed a hand-over before. */
+  #ended: { readonly atMs: number; readonly seen: Seen; readonly hasHandedOver: boolean }[] = []
+
+  stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
+    const { name } = node
+    if (input.kind === 'handOver') {
+      this.#stops.set(name, { op: input.op, atMs: now.monoMs, seen: this.#seenBy(name), hasHandedOver: false })
+      this.#authors.add(name)
+    }
+    const stop = this.#stops.get(name)
+    if (stop === undefined || !effects.some((effect) => effect.kind === 'done' && effect.op === stop.op)) return
+    this.#check(node, stop, now.monoMs - stop.atMs >= SHUTDOWN_MS_MAX)
   }
-  return checker
+
+  crashed({ name }: SimNode): void {
+    const hasHandedOver = this.#stops.get(name)?.hasHandedOver === true
+    this.#stops.delete(name)
+    this.#dropOldEnds()
+    this.#ended.push({ atMs: this.scene.world.nowMs, seen: this.#seenBy(name), hasHandedOver })
+  }
+
+  #check(node: SimNode, stop: Stop, isTimeUp: boolean): void {
+    const { nodes, ledger } = this.scene
+    const hasSuccessor = this.#reachesStayingNode(node)
+    const hasPeer = hasSuccessor || node.host?.members().some(({ linked, status }) => linked && status === 'alive')
+    const vectors = new Map<string, Seen>()
+    const keeps = (name: string, write: Entry): boolean => {
+      const other = this.#stops.get(name)
+      if (hasSuccessor && other !== undefined) return !other.hasHandedOver && covers(other.seen, write)
+      const seen = getOrInsert(vectors, name, () => this.#seenBy(name))
+      return covers(seen, write)
+    }
+    this.#dropOldEnds()
+    const crashed = this.#ended.filter(({ hasHandedOver }) => !hasSuccessor || !hasHandedOver)
+    for (const write of ledger.promisedWrites(this.#authors)) {
+      const author = nameOf(write.origin)
+      const isOwed = author === node.name || (hasSuccessor && covers(stop.seen, write))
+      if (!isOwed || nodes.some(({ name }) => name !== node.name && keeps(name, write))) continue
+      if (this.isExempt('shutdownWithoutPeer', hasPeer !== true || isTimeUp)) return
+      const wasOnCrashedNode = crashed.some(({ seen }) => covers(seen, write))
+      if (this.isExempt('handOverToCrashedNode', wasOnCrashedNode)) continue
+      throw this.broken(
+        `${node.name} stops, but no node that stays has ${author}'s write of ${write.key} at ${write.time}`,
+      )
+    }
+    stop.hasHandedOver = hasSuccessor && !isTimeUp
+  }
+
+  /** A link is not required, since the node can dial. No peer answers a node that has left, which I21 checks. */
+  #reachesStayingNode({ host }: SimNode): boolean {
+    if (host === undefined || host.replica.membership.forgottenRuns.covers(host.replica.origin)) return false
+    return this.scene.nodes.some((other) => {
+      const member = host.replica.members.get(other.name)
+      const isHeard = member?.status === 'alive' && member.heardMs > member.knownMs
+      return other.isServing && isHeard && member.heartbeat.origin === other.host?.replica.origin
+    })
+  }
+
+  #dropOldEnds(): void {
+    this.#ended = this.#ended.filter(({ atMs }) => this.scene.world.nowMs < atMs + CRASH_NOTICED_MS)
+  }
+
+  #seenBy(name: string): Seen {
+    return seenIn(this.scene.ledger.recordsOf(name))
+  }
+}
+
+function covers(seen: Seen, { origin, time }: Entry): boolean {
+  return (seen.get(origin) ?? 0) >= time
 }

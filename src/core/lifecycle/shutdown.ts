@@ -1,19 +1,29 @@
 /**
- * Shuts a node down cleanly. Its disk may never be read again, so the node first waits until another member has all of
- * its writes. It does not wait if no member is alive, and never longer than `SHUTDOWN_MS_MAX`; in those cases it logs
- * how many writes may exist only on this node. An automatic voter hands over its seat within the same time.
+ * Shuts a node down cleanly. Its disk may never be read again, so the node first waits until a member that stays has
+ * every write that it knows. It does not wait if no member is alive, and never longer than `SHUTDOWN_MS_MAX`; in those
+ * cases it logs how many writes may exist only on this node. An automatic voter hands over its seat within the same
+ * time. `README.md` in this folder explains the rules.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Election } from '../election/election.ts'
-import { isPresent } from '../membership/member-table.ts'
+import { isPresent, type Member } from '../membership/member-table.ts'
+import type { StoppingRuns } from '../membership/stopping-runs.ts'
 import { nameOf, type OriginId } from '../model/origin.ts'
+import type { StoppingRun } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { HandOver } from './hand-over.ts'
 import { MEET_MS } from './readiness.ts'
 
 /** The timeout of the hand-over. Supervisors kill a process that takes much longer to stop. */
 export const SHUTDOWN_MS_MAX = 3_000
+/** A peer of an older version does not announce its shutdown, but that rarely lasts this long. */
+export const OLDER_PEER_MS = 300
+/** The number of members that one round of the search dials. */
+const SEARCH_DIALS = 3
+/** The interval of these rounds while no peer stays, and while one stays but has not confirmed. */
+const SEARCH_MS = 50
+const SLOW_SEARCH_MS = 1_000
 
 type StoppingElection = Pick<Election, 'depart' | 'isHandingOver'>
 
@@ -21,40 +31,71 @@ export class Shutdown {
   readonly #context: ReplicaContext
   readonly #handOver: HandOver
   readonly #election: StoppingElection
+  readonly #stoppingRuns: StoppingRuns
+  /** The stopping runs of other members that all peers have been sent. */
+  readonly #announced = new Set<OriginId>()
+  /** Peer of an older version → when it confirmed the writes, monotonic ms. */
+  readonly #confirmedMs = new Map<string, number>()
   #op: number | undefined
   #untilMs = 0
+  #searchedMs = 0
 
-  constructor(context: ReplicaContext, handOver: HandOver, election: StoppingElection) {
+  constructor(context: ReplicaContext, handOver: HandOver, election: StoppingElection, stoppingRuns: StoppingRuns) {
     this.#context = context
     this.#handOver = handOver
     this.#election = election
+    this.#stoppingRuns = stoppingRuns
   }
 
   begin(op: number, now: Now): void {
-    const { run, state, membership, options } = this.#context
+    const { run, state, membership, options, linked } = this.#context
     this.#op = op
     this.#untilMs = now.monoMs + SHUTDOWN_MS_MAX
-    const writes = state.coverage.latestWrites.toEntries().filter(([origin]) => this.#isOwn(origin))
+    this.#searchedMs = now.monoMs
     // Peers do not answer a forgotten run, which has handed over everything when it left.
     if (membership.forgottenRuns.covers(run.origin)) {
       this.#end()
       return
     }
-    if (writes.length > 0) this.#handOver.begin(writes, now)
+    this.#announce([...linked], this.#takeNews())
+    // The rule `inherit`.
+    const writes = state.coverage.latestWrites.toEntries()
+    // Even without writes, a member that stays must learn of this shutdown.
+    const isKnownToAll = this.#staying(now).every(({ name }) => linked.has(name))
+    if (writes.length > 0 || !isKnownToAll) this.#handOver.begin(writes, now)
     this.#election.depart(options.isVolatile === true ? 'retiring' : 'stopping', now)
+  }
+
+  linked(peer: string): void {
+    if (this.#op !== undefined) this.#announce([peer], this.#stoppingRuns.all())
+  }
+
+  /** A peer of an older version would mistake this node for one that stays. */
+  mayConfirmTo(peer: string): boolean {
+    return this.#op === undefined || this.#context.featureSupport.has(peer, 'stopping')
+  }
+
+  tick(): void {
+    if (this.#op !== undefined) this.#announce([...this.#context.linked], this.#takeNews())
   }
 
   /** Called after each step. Completes the shutdown when there is nothing left to wait for, or at the timeout. */
   settle(now: Now): void {
     if (this.#op === undefined) return
-    const isConfirmed = !this.#handOver.isInProgress || this.#isConfirmed
-    const awaitsWrites = !isConfirmed && this.#hasLivingMember(now)
+    const staying = this.#staying(now)
+    const isConfirmed = !this.#handOver.isInProgress || staying.some(({ name }) => this.#isSuccessor(name, now))
+    const awaitsWrites = !isConfirmed && (staying.length > 0 || this.#awaitsStoppingPeer)
     // The rule `depart`.
     const awaitsVoters = this.#election.isHandingOver(now)
-    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) return
-    if (!isConfirmed) this.#logOwnWrites()
+    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) {
+      if (awaitsWrites) this.#search(staying, now)
+      return
+    }
+    if (!isConfirmed) this.#logUnconfirmedWrites()
     if (awaitsVoters)
       this.#context.effects.log('warn', {}, 'This node stops before the voters have finished their change')
+    const news = this.#takeNews()
+    if (news.length > 0) this.#announce([...this.#context.linked], news)
     this.#end()
   }
 
@@ -64,41 +105,79 @@ export class Shutdown {
     this.#op = undefined
   }
 
-  /** Whether a member has confirmed all writes of this node. */
-  get #isConfirmed(): boolean {
-    const members = [...this.#context.membership.members.values()]
-    return members.some(({ name, status }) => status !== 'dead' && this.#handOver.isConfirmedBy(name))
+  #announce(peers: readonly string[], others: readonly StoppingRun[]): void {
+    const { effects, featureSupport, run, options } = this.#context
+    const readers = peers.filter((peer) => featureSupport.has(peer, 'stopping'))
+    const own = { run: run.origin, isVolatile: options.isVolatile === true }
+    effects.send(readers, { kind: 'stopping', runs: [own, ...others] })
+  }
+
+  #takeNews(): StoppingRun[] {
+    const news = this.#stoppingRuns.all().filter(({ run }) => !this.#announced.has(run))
+    for (const { run } of news) this.#announced.add(run)
+    return news
   }
 
   /**
-   * Whether any member is worth waiting for. An alive or suspect member may reconnect soon. One that is known only from
-   * the log may be long gone, so it counts only just after this node has started.
+   * The rule `successor`: the members that are worth waiting for. An alive or suspect member may reconnect soon. One
+   * that is known only from the log may be long gone, so it counts only just after this node has started.
    */
-  #hasLivingMember({ monoMs }: Now): boolean {
-    const members = [...this.#context.membership.members.values()]
-    return (
-      this.#handOver.peers().length > 0 ||
-      members.some(
-        ({ status, heardMs, knownMs }) => isPresent(status) && (heardMs > knownMs || monoMs < knownMs + MEET_MS),
-      )
-    )
+  #staying({ monoMs }: Now): Member[] {
+    const mayRun = ({ status, heartbeat, heardMs, knownMs }: Member): boolean =>
+      isPresent(status) && (heartbeat.sequence > 0 || heardMs > knownMs || monoMs < knownMs + MEET_MS)
+    return this.#members.filter((member) => mayRun(member) && !this.#stoppingRuns.has(member))
   }
 
-  #logOwnWrites(): void {
-    const { membership, state, effects } = this.#context
-    const members = [...membership.members.values()]
-    if (members.length === 0) return
-    const heldUpTo = Math.max(...members.map(({ comparedUpTo }) => comparedUpTo))
-    const get = (origin: OriginId): number => (this.#isOwn(origin) ? heldUpTo : Number.POSITIVE_INFINITY)
+  /** Whether this member, which is not known to be stopping, has taken over the writes. */
+  #isSuccessor(name: string, { monoMs }: Now): boolean {
+    const { featureSupport, linked } = this.#context
+    if (!this.#handOver.isConfirmedBy(name)) return false
+    if (featureSupport.has(name, 'stopping')) return true
+    const confirmedMs = this.#confirmedMs.get(name) ?? monoMs
+    this.#confirmedMs.set(name, confirmedMs)
+    return linked.has(name) && monoMs - confirmedMs >= OLDER_PEER_MS
+  }
+
+  /** If no member stays, a second disk is the best that this node can get. */
+  get #awaitsStoppingPeer(): boolean {
+    return !this.#hasSecondCopy && this.#handOver.peers().length > 0
+  }
+
+  get #hasSecondCopy(): boolean {
+    return this.#members.some(({ name, status }) => status !== 'dead' && this.#handOver.isConfirmedBy(name))
+  }
+
+  /** Dials members that may stay, since all neighbours may be stopping or silent. */
+  #search(staying: readonly Member[], { monoMs }: Now): void {
+    const { linked, effects, options } = this.#context
+    const unlinked = staying.filter(({ name }) => !linked.has(name))
+    const intervalMs = unlinked.length === staying.length ? SEARCH_MS : SLOW_SEARCH_MS
+    if (monoMs - this.#searchedMs < intervalMs) return
+    this.#searchedMs = monoMs
+    for (let dials = 0; dials < SEARCH_DIALS && unlinked.length > 0; dials++) {
+      const [member] = unlinked.splice(Math.floor(options.rng() * unlinked.length), 1)
+      if (member !== undefined) effects.dial(member.name)
+    }
+  }
+
+  #logUnconfirmedWrites(): void {
+    const { state, effects, options } = this.#context
+    const members = this.#members
+    const remaining = members.filter((member) => !this.#stoppingRuns.has(member))
+    // A cluster that stops as a whole has no member that could take over.
+    const isWholeCluster = remaining.length === 0
+    if (members.length === 0 || (isWholeCluster && this.#hasSecondCopy)) return
+    const heldUpTo = Math.max(...(isWholeCluster ? members : remaining).map(({ comparedUpTo }) => comparedUpTo))
+    const inherited = new Set(isWholeCluster ? [] : this.#stoppingRuns.all().map(({ run }) => run))
+    const get = (origin: OriginId): number =>
+      nameOf(origin) === options.name || inherited.has(origin) ? heldUpTo : Number.POSITIVE_INFINITY
     const writes = state.store.originIndex.countNotCoveredBy({ get })
     if (writes === 0) return
-    // The last node of a cluster that stops as a whole has no member to ask.
-    const level = members.every(({ status }) => status === 'left') ? 'info' : 'warn'
     const text = 'No other member has confirmed the latest writes of this node: they may be on this node alone'
-    effects.log(level, { writes }, text)
+    effects.log(isWholeCluster ? 'info' : 'warn', { writes }, text)
   }
 
-  #isOwn(origin: OriginId): boolean {
-    return nameOf(origin) === this.#context.options.name
+  get #members(): Member[] {
+    return [...this.#context.membership.members.values()]
   }
 }

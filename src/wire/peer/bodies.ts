@@ -13,6 +13,7 @@ import type {
   MemoryLimit,
   PullScope,
   Silence,
+  StoppingRun,
 } from '../../core/protocol/message.ts'
 import { skipNils } from '../encoding/checked-fields.ts'
 import {
@@ -103,6 +104,7 @@ const ENTRIES_REPLY = { exchange: EXCHANGE, responder: ORIGIN, batch: INDEX, ans
 
 const AMOUNT = integer(0, 2 ** 52)
 const MEMORY_LIMIT = struct<MemoryLimit>({ run: ORIGIN, sequence: AMOUNT, bytes: AMOUNT })
+const STOPPING_RUN = struct<StoppingRun>({ run: ORIGIN, isVolatile: BOOLEAN })
 const SILENCE = struct<Silence>({ run: ORIGIN, silenceMs: AMOUNT })
 
 // A range at the maximum depth cannot be split, and listing the range of depth 0 would return every key hash.
@@ -176,6 +178,7 @@ const BODIES: Rows = {
   revocationsOffer: [36, { latest: VECTOR }],
   revocationsRequest: [37, { number: QUERY_NUMBER, after: VECTOR }],
   revocationsReply: [38, { number: QUERY_NUMBER, revocations: ENTRIES, isComplete: BOOLEAN }],
+  stopping: [39, { runs: list(STOPPING_RUN, MEMBERS_MAX + 1) }],
 }
 
 /** Returns the number of the message, and its packed fields. */

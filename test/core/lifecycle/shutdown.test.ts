@@ -1,7 +1,7 @@
-/** A node that shuts down cleanly first hands over its own writes. */
+/** A node that shuts down cleanly first hands over the writes that it knows. */
 
 import { describe, expect, it } from 'vitest'
-import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
+import { OLDER_PEER_MS, SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
 import { cluster } from '../clusters.ts'
 import { deliverAll, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
@@ -14,6 +14,94 @@ function beginToStop(bench: ReplicaBench): void {
 function mayStop(bench: ReplicaBench): boolean {
   return bench.done.includes(OP)
 }
+
+/** Delivers the queries among these nodes, and their confirmations. */
+function confirmAmong(...benches: readonly ReplicaBench[]): void {
+  deliverAll(...benches)
+  for (const bench of benches) bench.sync()
+  deliverAll(...benches)
+}
+
+function withOlderPeer(): readonly [ReplicaBench, ReplicaBench] {
+  const [node, older] = cluster(['a', 'b'] as const)
+  older.features = older.features.filter((feature) => feature !== 'stopping')
+  node.link(older)
+  node.write('k', 'v')
+  return [node, older]
+}
+
+describe('nodes that shut down together', () => {
+  it('do not rely on each other, but dial a member that stays', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    unlinkAll(a, c)
+    a.dialled.clear()
+    a.write('k', 'v')
+    for (const bench of [a, b]) beginToStop(bench)
+    confirmAmong(a, b)
+    a.advance(100)
+    expect(mayStop(a)).toBe(false)
+    expect([...a.dialled]).toEqual(['c'])
+    linkAll(a, c)
+    confirmAmong(a, c)
+    expect(mayStop(a)).toBe(true)
+  })
+
+  it('warn if the member that stays never confirms', () => {
+    const [a, b] = cluster(['a', 'b', 'c'] as const)
+    a.write('k', 'v')
+    for (const bench of [a, b]) beginToStop(bench)
+    confirmAmong(a, b)
+    a.advance(SHUTDOWN_MS_MAX)
+    expect(a.logTexts.at(-1)).toMatch(/may be on this node alone/)
+  })
+
+  it('pass on the writes that they have just confirmed', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    a.write('k', 'v')
+    beginToStop(a)
+    confirmAmong(a, b)
+    beginToStop(b)
+    expect(mayStop(b)).toBe(false)
+    confirmAmong(b, c)
+    expect(mayStop(b)).toBe(true)
+    expect(c.read('k')).toBe('v')
+  })
+
+  it('wait for no timeout if they are the whole cluster', () => {
+    const all = cluster(['a', 'b', 'c'] as const)
+    for (const bench of all) bench.write(bench.name, 'v')
+    for (const bench of all) beginToStop(bench)
+    expect(all.some(mayStop)).toBe(false)
+    confirmAmong(...all)
+    expect(all.every(mayStop)).toBe(true)
+  })
+
+  it('are forgotten without a disk, even if their last announcement is lost', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    c.receive(b, { kind: 'stopping', runs: [{ run: a.origin, isVolatile: true }] })
+    unlinkAll(a, b, c)
+    c.step({ kind: 'dialRefused', address: 'ws://a' })
+    runHeartbeats(30, c)
+    expect(c.replica.members.get('a')).toBeUndefined()
+  })
+
+  it('trust a peer of an older version only if it keeps running', () => {
+    const [node, older] = withOlderPeer()
+    beginToStop(node)
+    expect(node.bodies('stopping')).toEqual([])
+    confirmAmong(node, older)
+    expect(mayStop(node)).toBe(false)
+    node.advance(OLDER_PEER_MS)
+    expect(mayStop(node)).toBe(true)
+  })
+
+  it('confirm nothing to a peer of an older version', () => {
+    const [node, older] = withOlderPeer()
+    beginToStop(node)
+    node.receive(older, { kind: 'durabilityQuery', number: 1, writes: [] })
+    expect(node.bodies('durabilityReply')).toEqual([])
+  })
+})
 
 describe('a node that shuts down', () => {
   it('trusts no comparison from before a reset of its clock', () => {
@@ -52,12 +140,11 @@ describe('a node that shuts down', () => {
     expect(a.read('k')).toBe('v')
   })
 
-  it('does not wait if it has written nothing, has no live member, or has left the cluster', () => {
+  it('does not wait if it knows no write, has no live member, or has left the cluster', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
-    a.write('k', 'v')
-    runHeartbeats(1, a, b, c)
     beginToStop(b)
     expect(mayStop(b)).toBe(true)
+    a.write('k', 'v')
     const alone = ReplicaBench.ready('d')
     alone.write('k', 'v')
     beginToStop(alone)
