@@ -91,7 +91,7 @@ export class Shutdown {
       if (awaitsWrites) this.#search(staying, now)
       return
     }
-    if (!isConfirmed) this.#logUnconfirmedWrites()
+    if (!isConfirmed) this.#logUnconfirmedWrites(staying.length > 0)
     if (awaitsVoters)
       this.#context.effects.log('warn', {}, 'This node stops before the voters have finished their change')
     const news = this.#takeNews()
@@ -160,19 +160,21 @@ export class Shutdown {
     }
   }
 
-  #logUnconfirmedWrites(): void {
+  #logUnconfirmedWrites(doesMemberStay: boolean): void {
     const { state, effects, options } = this.#context
     const members = this.#members
     const remaining = members.filter((member) => !this.#stoppingRuns.has(member))
     // A cluster that stops as a whole has no member that could take over.
     const isWholeCluster = remaining.length === 0
-    if (members.length === 0 || (isWholeCluster && this.#hasSecondCopy)) return
+    if (members.length === 0 || (!doesMemberStay && this.#hasSecondCopy)) return
     const heldUpTo = Math.max(...(isWholeCluster ? members : remaining).map(({ comparedUpTo }) => comparedUpTo))
     const inherited = new Set(isWholeCluster ? [] : this.#stoppingRuns.all().map(({ run }) => run))
     const get = (origin: OriginId): number =>
       nameOf(origin) === options.name || inherited.has(origin) ? heldUpTo : Number.POSITIVE_INFINITY
     const writes = state.store.originIndex.countNotCoveredBy({ get })
-    if (writes === 0) return
+    // An inherited write may have arrived after the latest comparison, with an older time, so the count can be too low.
+    const mayHaveMore = doesMemberStay && inherited.size > 0
+    if (writes === 0 && !mayHaveMore) return
     const text = 'No other member has confirmed the latest writes of this node: they may be on this node alone'
     effects.log(isWholeCluster ? 'info' : 'warn', { writes }, text)
   }

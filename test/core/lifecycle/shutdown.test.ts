@@ -55,6 +55,17 @@ describe('nodes that shut down together', () => {
     expect(a.logTexts.at(-1)).toMatch(/may be on this node alone/)
   })
 
+  it('do not warn if the only other member is dead', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    for (const bench of [a, b]) unlinkAll(bench, c)
+    runHeartbeats(30, a, b)
+    a.write('k', 'v')
+    for (const bench of [a, b]) beginToStop(bench)
+    confirmAmong(a, b)
+    expect(mayStop(a)).toBe(true)
+    expect(a.logTexts.join()).not.toMatch(/may be on this node alone/)
+  })
+
   it('pass on the writes that they have just confirmed', () => {
     const [a, b, c] = cluster(['a', 'b', 'c'] as const)
     a.write('k', 'v')
