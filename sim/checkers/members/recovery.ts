@@ -14,6 +14,8 @@ import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 
 const POLL_MS = 100
+/** Enough for two handshakes on the slowest links. */
+const LINK_CHOICE_MS = 2_000
 const RETRY_MS = 2_000
 /** Agreed calls may pause for `maxClockSkewMs` and a few seconds after a voter has believed a clock that was far ahead. */
 const PAUSE_MS = 65_000
@@ -53,7 +55,11 @@ export class Recovery extends SceneChecker {
     yield* this.#serve(calls.filter((call) => this.#hasQuorumFor(call)))
     yield* this.#restart(anyOf(rng, this.#present))
     const plainCalls = calls.filter(({ needs }) => needs === undefined)
-    yield* this.#serveInOrder(plainCalls, isTouchFirst)
+    const writes = plainCalls.filter(({ name }) => name !== 'a message')
+    yield* this.#serveInOrder(writes, isTouchFirst)
+    // Nodes that dial each other concurrently close one link, and a message on it is lost, as "at most once" allows.
+    yield this.scene.world.nowMs + LINK_CHOICE_MS
+    yield* this.#serve(plainCalls.filter((call) => !writes.includes(call)))
   }
 
   get #present(): readonly SimNode[] {
