@@ -53,7 +53,8 @@ export class Recovery extends SceneChecker {
     else absent.crash('none', rng() < 0.5)
     // These calls precede the restart, because a voter that has crashed may need all other voters.
     yield* this.#serve(calls.filter((call) => this.#hasQuorumFor(call)))
-    yield* this.#restart(anyOf(rng, this.#present))
+    const restarted = anyOf(rng, this.#present)
+    if (this.#canRejoin(restarted)) yield* this.#restart(restarted)
     const plainCalls = calls.filter(({ needs }) => needs === undefined)
     const writes = plainCalls.filter(({ name }) => name !== 'a message')
     yield* this.#serveInOrder(writes, isTouchFirst)
@@ -75,6 +76,11 @@ export class Recovery extends SceneChecker {
       const present = holders.filter(({ node }) => this.#present.some(({ name }) => name === node))
       return 2 * present.length > holders.length
     })
+  }
+
+  /** Only a seed admits an empty node to a cluster (I25), and the absent member may be its only one. */
+  #canRejoin(node: SimNode): boolean {
+    return !node.isDiskless || this.#present.some((other) => other !== node && other.isSeed)
   }
 
   /** The new process has never had a link to the absent member. */
