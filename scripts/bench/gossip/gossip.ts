@@ -1,6 +1,6 @@
 /**
- * Measures gossip on simulated nodes that run the shipped core: the traffic of an idle cluster, and the cost and delay of
- * a write. Simulated time is exact, so one round is enough. The table shows the goals beside the figures.
+ * Measures gossip on simulated nodes that run the shipped core: the traffic and staleness of an idle cluster, and the
+ * cost of a write and of a published message. Simulated time is exact, so one round is enough.
  */
 
 import type { Say } from '../../support/part.ts'
@@ -10,12 +10,13 @@ import { Crowd } from './crowd.ts'
 
 /** After all nodes know each other, they close the links that only the start needed, ms. */
 const SETTLE_MS = 20_000
-const IDLE_MS = 10_000
+const IDLE_MS = 20_000
 const WRITES = 200
 /** After this many writes the broadcast tree no longer changes. */
 const MENDING = 550
-/** Bytes a second and node. The tests of chitchat allow twice as much. */
-const IDLE_GOALS: Readonly<Record<number, number>> = { 10: 7_500, 20: 12_500, 40: 25_000, 100: 60_000 }
+const MESSAGES = 10
+/** The type number of a signal, which is the second byte of its frame. */
+const SIGNAL = 26
 
 export const gossip: Bench = {
   name: 'gossip',
@@ -29,19 +30,44 @@ export const gossip: Bench = {
 function crowd(count: number, say: Say): void {
   const all = new Crowd({ nodes: count, seed: 1, delayMs: [0.5, 1.5] })
   const gatheredMs = all.gather()
-  // The first pushes build the tree; heartbeats follow it from then on.
-  spread(all, 30)
+  say(`${count} nodes: know each other after ${(gatheredMs / 1_000).toFixed(0)} s`)
   all.pass(SETTLE_MS)
-  const before = all.network.traffic.bytes
-  all.pass(IDLE_MS)
-  const idle = ((all.network.traffic.bytes - before) * 1_000) / IDLE_MS / count
-  const goal = IDLE_GOALS[count]
-  const words = goal === undefined ? '' : ` (goal ${goal}: ${idle <= goal ? 'met' : 'short'})`
-  say(
-    `${count} nodes: know each other after ${(gatheredMs / 1_000).toFixed(0)} s; idle ${idle.toFixed(0)} bytes/s a node${words}`,
-  )
+  say(`  idle before the first write: ${idle(all)}`)
+  // The first pushes build the tree; heartbeats follow it from then on.
   spread(all, MENDING)
   say(`  a write: ${spread(all, WRITES)}`)
+  all.pass(SETTLE_MS)
+  say(`  idle: ${idle(all)}`)
+  const quiet = messageBytes(all)
+  for (let at = 0; at < count; at++) all.put(at, `everyone ${at}`)
+  all.pass(100)
+  say(`  a message of 20 bytes: ${quiet} bytes a node, and ${messageBytes(all)} when all nodes have just written`)
+}
+
+function idle(all: Crowd): string {
+  const bytesBefore = all.network.traffic.bytes
+  const stalenessesMs: number[] = []
+  for (let ms = 0; ms < IDLE_MS; ms += 500) {
+    all.pass(500)
+    stalenessesMs.push(...all.stalenessesMs())
+  }
+  const kilobytesPerSecond = (all.network.traffic.bytes - bytesBefore) / IDLE_MS / all.nodes.length
+  const [median, most] = [0.5, 1].map((share) => (quantile(stalenessesMs, share) / 1_000).toFixed(1))
+  return `${kilobytesPerSecond.toFixed(1)} kB/s a node, staleness ${median} s, at most ${most}`
+}
+
+/** The bytes that one published message costs each other node. */
+function messageBytes(all: Crowd): number {
+  let bytes = 0
+  all.network.traffic.observe = (_from, _to, frame) => {
+    if (frame[1] === SIGNAL) bytes += frame.length
+  }
+  for (let i = 0; i < MESSAGES; i++) {
+    all.publish(i % all.nodes.length)
+    all.pass(20)
+  }
+  all.network.traffic.observe = undefined
+  return Math.round(bytes / MESSAGES / (all.nodes.length - 1))
 }
 
 /** Makes this many writes, 20 ms apart, and describes their cost. */
