@@ -5,11 +5,12 @@ import type { StatusReport } from '../core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
-import { checkDisks, checkMembers, checkReadiness, checkSeeds, checkStaleness } from './members.ts'
+import { checkDisks, checkMembers, checkPastRuns, checkReadiness, checkSeeds } from './members.ts'
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
 import { checkSlowLinks } from './slow-links.ts'
+import { checkStaleness } from './staleness.ts'
 import { checkVoters, isForgettingRisky } from './voters.ts'
 
 /** `voters`: the statuses of voters that are not among the inspected nodes. */
@@ -24,6 +25,7 @@ export function diagnose(
     ...checkSeeds(inspections),
     ...checkReadiness(inspections),
     ...checkMembers(inspections),
+    ...checkPastRuns(inspections),
     ...ofVoters,
     ...(isMajorityMissing ? [] : checkQuorum(statuses)),
     ...checkSecrets(inspections),

@@ -1,19 +1,20 @@
-/** Checks the cluster as the answering nodes report it: missing members, staleness and disks. */
+/** Checks the cluster as the answering nodes report it: missing members and disks. */
 
 import { SECOND_SET } from '../core/election/base/advice.ts'
+import { RUNS_MAX } from '../core/membership/forgotten-runs.ts'
+import { NO_ROOM_FOR_MEMBER } from '../core/membership/member-table.ts'
 import type { MemberStatus } from '../core/protocol/message.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import { type NodeInspection, sidesOf } from './node-inspection.ts'
 import { byNumber, count, duration, listWords, namesOrCount, statusWord } from './words.ts'
 
-/** Members exchange heartbeats about once a second, so a healthy node is much less stale. */
-const STALE_MS = 10_000
+const PAST_RUNS_WARNING_SHARE = 0.75
 
 /** A member that stopped less than this long ago may just be restarting. */
 const RESTART_MS = 10_000
 
-function isMissing({ status, statusForMs }: MemberReport): boolean {
+export function isMissing({ status, statusForMs }: MemberReport): boolean {
   return status !== 'alive' && (status !== 'left' || statusForMs >= RESTART_MS)
 }
 
@@ -27,8 +28,11 @@ const ADVICE: Readonly<Record<Exclude<MemberStatus, 'alive'>, (name: string) => 
 export function checkSeeds(inspections: readonly NodeInspection[]): readonly Finding[] {
   const found = findingsOf('seeds')
   return inspections.flatMap(({ status: { name, refusal, unmetSeeds } }) => {
-    if (refusal !== undefined)
-      return found('fail', `a seed refuses ${name}: ${refusal}`, 'give both nodes the same secret')
+    if (refusal !== undefined) {
+      const isFull = refusal.endsWith(NO_ROOM_FOR_MEMBER)
+      const remedy = isFull ? 'forget the members that will not return' : 'give both nodes the same secret'
+      return found('fail', `a seed refuses ${name}: ${refusal}`, remedy)
+    }
     if (unmetSeeds === undefined) return []
     const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
     const advice = `correct its seeds, secret or cluster name; if it is the first node of a new cluster, add its own address to them; beside a running cluster, that can create ${SECOND_SET}`
@@ -87,24 +91,14 @@ export function checkMembers(inspections: readonly NodeInspection[]): readonly F
   return [cut, ...lost]
 }
 
-/** Finds stale nodes, unless the cause is a missing member, which has its own finding. */
-export function checkStaleness(inspections: readonly NodeInspection[]): readonly Finding[] {
-  const up = inspections.filter(({ members }) => members.length > 0)
-  if (up.length === 0) return []
-  const stale = up.filter(({ status }) => (status.stalenessMs ?? Number.POSITIVE_INFINITY) > STALE_MS)
-  const worst = Math.max(...up.map(({ status }) => status.stalenessMs ?? 0))
-  const found = findingsOf('staleness')
-  if (stale.length === 0) return [found('ok', `reads are stale by at most ${duration(worst)}`)]
-  return stale.flatMap(({ members, status: { name, stalenessMs, stableTimeAwaits, uptimeMs } }) => {
-    const missing = members.filter(isMissing).map((member) => member.name)
-    if (stableTimeAwaits.length > 0 && stableTimeAwaits.every((awaited) => missing.includes(awaited))) return []
-    if (stalenessMs === undefined && uptimeMs < STALE_MS)
-      return found('ok', `${name} has just started and does not know its staleness yet`)
-    const bound = stalenessMs === undefined ? 'does not know how stale it is' : `may be ${duration(stalenessMs)} behind`
-    const awaits = stableTimeAwaits.length === 0 ? '' : `; it waits for ${listWords(stableTimeAwaits)}`
-    const advice = 'it catches up by itself once all members are back and their clocks are correct'
-    return found('warn', `${name} ${bound}${awaits}`, advice)
-  })
+/** Warns long before the cluster has seen too many runs, because no new node can join then. */
+export function checkPastRuns(inspections: readonly NodeInspection[]): readonly Finding[] {
+  const runs = Math.max(0, ...inspections.map(({ status }) => status.pastRuns ?? 0))
+  if (runs < RUNS_MAX * PAST_RUNS_WARNING_SHARE) return []
+  const what = `the cluster remembers ${count(runs, 'start')} of nodes, and can remember ${count(RUNS_MAX, 'start')}`
+  const advice =
+    'move the data to a new cluster with `hearsay export` and `hearsay import`, and let short-lived pods be clients'
+  return [findingsOf('members')(runs < RUNS_MAX ? 'warn' : 'fail', what, advice)]
 }
 
 export function checkDisks(inspections: readonly NodeInspection[]): readonly Finding[] {

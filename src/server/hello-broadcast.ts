@@ -5,14 +5,15 @@
 
 import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import type { Clock, Timers } from '../core/ports.ts'
-import { FEATURES } from '../core/protocol/features.ts'
+import { FEATURES, type Feature } from '../core/protocol/features.ts'
 import type { HostApi } from '../host/host-api.ts'
 import { encodeNodeFrame } from '../wire/client/codec.ts'
 import { REQUESTS } from '../wire/client/requests.ts'
 import { WIRE_VERSION } from '../wire/encoding/checked-fields.ts'
 
-/** Every word displaces the address of a member, and these two mean nothing to clients. */
-const PEER_FEATURES = FEATURES.filter((feature) => feature !== 'revocations' && feature !== 'stopping')
+/** Every word displaces the address of a member, and these mean nothing to clients. */
+const FOR_PEERS_ONLY: readonly Feature[] = ['revocations', 'stopping', 'absences']
+const PEER_FEATURES = FEATURES.filter((feature) => !FOR_PEERS_ONLY.includes(feature))
 const REQUEST_FEATURES = Object.values(REQUESTS).flatMap(({ needs }) => needs ?? [])
 /** The features that the node announces in its hello to clients. */
 const OFFERED = [...new Set([...PEER_FEATURES, ...REQUEST_FEATURES])]

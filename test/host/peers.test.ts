@@ -1,6 +1,7 @@
 /** Which peers does a node find through its seeds? */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { MEMBERS_MAX, NO_ROOM_FOR_MEMBER } from '../../src/core/membership/member-table.ts'
 import { REFUSED } from '../../src/core/ports.ts'
 import { DiskStage, NO_OP_EVENTS, put, type Started, textOf } from './disk-stage.ts'
 
@@ -14,6 +15,19 @@ it('a seed that refuses the node appears without its password in the status, and
   expect(host.notReady?.message).toMatch(/^the node is joining: a seed refuses it/)
   expect(host.notReady?.message).not.toContain('seeds.test')
   expect(JSON.stringify([host.status(), logged])).not.toContain('pass')
+})
+
+it('a node that a full cluster refuses stays joining and says why, until a member is forgotten', async () => {
+  const stage = new DiskStage()
+  const { host: seed } = stage.host('a', undefined)
+  await stage.time.advance(1_000)
+  const hasRoom = vi.spyOn(seed.replica.members, 'size', 'get').mockReturnValue(MEMBERS_MAX)
+  const { host } = stage.host('b', undefined, ['a'])
+  await stage.time.advance(20_000)
+  expect(host.status()).toMatchObject({ state: 'joining', refusal: `a: ${NO_ROOM_FOR_MEMBER}` })
+  hasRoom.mockRestore()
+  await stage.time.advance(10_000)
+  expect(host.unready).toBeUndefined()
 })
 
 describe('a member that an operator forgets while it is dead', () => {

@@ -2,7 +2,7 @@
  * I26: a clean shutdown never takes the last copy of a write with it. This covers the node's own acknowledged writes,
  * and those that it has from nodes that shut down before it. While a node that stays can be reached, a copy on another
  * stopping node counts only if it was there when that shutdown began, since that node is then checked for it in turn.
- * A node may stop waiting only if it has no live peer, or after its timeout.
+ * A node may stop waiting only if it has no live peer, or after its timeout if a fault may have delayed it.
  */
 
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
@@ -14,6 +14,7 @@ import { getOrInsert } from '../../get-or-insert.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { seenIn } from '../../oracle/wiped-writes.ts'
+import { isOperation, type Plan } from '../../plan/plan.ts'
 
 /** Within this time a node notices that its peer has crashed, and hands its writes to another one. */
 const CRASH_NOTICED_MS = 10_000
@@ -34,6 +35,7 @@ export class LastWrites extends SceneChecker implements Checker {
   readonly id = 'I26'
   readonly rule = 'a node that shuts down cleanly first hands its own and inherited writes to a node that stays'
   readonly handles: Handles = { inputs: ['handOver'], effects: ['done'] }
+  readonly #hasOnlyTurnover = hasOnlyTurnover(this.scene.plan)
   /** The shutdowns in progress, by node. */
   readonly #stops = new Map<string, Stop>()
   /** All nodes that have ever begun a shutdown. */
@@ -63,6 +65,7 @@ export class LastWrites extends SceneChecker implements Checker {
     const { nodes, ledger } = this.scene
     const hasSuccessor = this.#reachesStayingNode(node)
     const hasPeer = hasSuccessor || node.host?.members().some(({ linked, status }) => linked && status === 'alive')
+    const mayTimeOut = isTimeUp && !(hasSuccessor && this.#hasOnlyTurnover)
     const vectors = new Map<string, Seen>()
     const keeps = (name: string, write: Entry): boolean => {
       const other = this.#stops.get(name)
@@ -76,7 +79,7 @@ export class LastWrites extends SceneChecker implements Checker {
       const author = nameOf(write.origin)
       const isOwed = author === node.name || (hasSuccessor && covers(stop.seen, write))
       if (!isOwed || nodes.some(({ name }) => name !== node.name && keeps(name, write))) continue
-      if (this.isExempt('shutdownWithoutPeer', hasPeer !== true || isTimeUp)) return
+      if (this.isExempt('shutdownWithoutPeer', hasPeer !== true || mayTimeOut)) return
       const wasOnCrashedNode = crashed.some(({ seen }) => covers(seen, write))
       if (this.isExempt('handOverToCrashedNode', wasOnCrashedNode)) continue
       throw this.broken(
@@ -103,6 +106,12 @@ export class LastWrites extends SceneChecker implements Checker {
   #seenBy(name: string): Seen {
     return seenIn(this.scene.ledger.recordsOf(name))
   }
+}
+
+/** Whether nodes join and are removed, and nothing else happens. */
+function hasOnlyTurnover({ steps }: Plan): boolean {
+  const faults = steps.filter((step) => !isOperation(step))
+  return faults.length > 0 && faults.every(({ kind }) => kind === 'join' || kind === 'remove')
 }
 
 function covers(seen: Seen, { origin, time }: Entry): boolean {

@@ -1,12 +1,14 @@
 /**
  * I11: peers soon notice that a node has crashed, and soon notice that it is back, after any network fault. The time
- * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance.
+ * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance,
+ * and a partition does not disturb the nodes within one of its sides.
  */
 
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Fault } from '../../faults/index.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { lonePartitionOf, partOf } from '../../oracle/lone-partition.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation } from '../../plan/plan.ts'
 
@@ -40,13 +42,16 @@ export class FailureDetection extends SceneChecker implements Checker {
   readonly #since = new Map<SimNode, { readonly state: string; readonly ms: number }>()
   /** A node and a member → when that node first knew of the member. */
   readonly #metMs = new Map<string, number>()
+  readonly #partition = lonePartitionOf(this.scene.plan)
   #cutMs = 0
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
     for (const effect of effects) {
-      if (effect.kind !== 'log' || effect.text !== 'A member is dead') continue
+      if (effect.kind !== 'log' || !effect.text.startsWith('A member is dead')) continue
       const { member: name } = effect.fields as { readonly member: string }
-      if (this.nodeOf(name)?.host === undefined) continue
+      if (this.#partition !== undefined && partOf(this.#partition, node.name).includes(name))
+        throw this.broken(`${node.name} considers ${name} dead, although no fault has come between them`)
+      if (effect.text !== 'A member is dead' || this.nodeOf(name)?.host === undefined) continue
       const ms = this.#undisturbedMs(node, name, PAUSE_TOLERATED_MS)
       if (this.isExempt('deathAfterDisturbance', ms <= AFTER_DISTURBANCE_MS)) continue
       const pausedMs = Math.round(this.nodeOf(name)?.pausedMs ?? 0)

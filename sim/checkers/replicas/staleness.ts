@@ -1,6 +1,7 @@
 /**
  * I37: `stalenessMs` is an upper bound. A node has every write that a member accepted longer ago than that, measured in
- * true time. The bound is also useful: it is small again once all faults are over.
+ * true time. That includes the writes of a forgotten member that another one has, and in a minority all writes of the
+ * other side. The bound is also useful: it is small again once all faults are over.
  */
 
 import { MEMBERS_PER_HEARTBEAT } from '../../../src/core/membership/membership.ts'
@@ -10,7 +11,9 @@ import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { DepartedWrites } from '../../oracle/departed-writes.ts'
 import { HeartbeatDelays } from '../../oracle/heartbeat-delays.ts'
+import { lonePartitionOf, partOf } from '../../oracle/lone-partition.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 /** Clocks and the reported staleness are rounded to whole milliseconds. */
@@ -24,8 +27,10 @@ export class Staleness extends SceneChecker implements Checker {
   readonly id = 'I37'
   readonly rule =
     'a node has every write that a member accepted longer ago than the staleness that it reports, and that staleness is small once all faults are over'
-  readonly handles: Handles = { inputs: ['tick', 'message', 'linkUp'], effects: ['write', 'gossip'] }
+  readonly handles: Handles = { inputs: ['tick', 'message', 'linkUp'], effects: ['write', 'gossip', 'forgottenRuns'] }
   readonly #delays = new HeartbeatDelays()
+  readonly #departed = new DepartedWrites()
+  readonly #partition = lonePartitionOf(this.scene.plan, ['rollingRestart'])
   /** Write → the true time at which its author logged it, ms. */
   readonly #acceptedMs = new WeakMap<Entry, number>()
   /** Nodes that have not reported a small staleness since the end of the run. */
@@ -39,7 +44,10 @@ export class Staleness extends SceneChecker implements Checker {
     if (hasHeartbeat) this.#delays.noteReceived(node, input.from, world.nowMs)
     if (input.kind === 'linkUp') this.#delays.noteReceived(node, input.peer, world.nowMs)
     for (const effect of effects) {
-      if (effect.kind !== 'append' || effect.record.kind !== 'write') continue
+      if (effect.kind !== 'append') continue
+      if (effect.record.kind === 'forgottenRuns')
+        for (const run of effect.record.runs) this.#departed.forgotten(run, node, this.scene.nodes)
+      if (effect.record.kind !== 'write') continue
       if (nameOf(effect.record.origin) !== node.name) continue
       for (const written of effect.record.entries) {
         const write = ledger.writeAt(written)
@@ -74,20 +82,38 @@ export class Staleness extends SceneChecker implements Checker {
     if (stalenessMs === undefined) return
     const { ledger, world } = this.scene
     for (const [origin, promised] of ledger.promised) {
-      const member = replica.members.get(nameOf(origin))
+      const name = nameOf(origin)
       const write = ledger.firstWriteAfter(origin, replica.coverage.versionVector.get(origin))
-      if (member === undefined || write === undefined || write.time > promised) continue
+      if (write === undefined || write.time > promised || !this.#mustCover(node, replica, write)) continue
       const acceptedMs = this.#acceptedMs.get(write) ?? world.nowMs
       const errorMs = world.nowMs - acceptedMs - stalenessMs - ROUNDING_MS
       if (errorMs <= 0) continue
-      const unmeasurableMs = this.#delays.unmeasurableMs(node, member.name, acceptedMs, world.nowMs)
+      const unmeasurableMs = this.#unmeasurableMs(node, name, acceptedMs)
       if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
-      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, node, member.heartbeat.origin))) continue
+      const run = replica.members.get(name)?.heartbeat.origin ?? origin
+      if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, node, run))) continue
       const ageMs = Math.round(world.nowMs - acceptedMs)
       throw this.broken(
         `${node.name} reports a staleness of ${stalenessMs} ms, but lacks the write of ${write.key} that ${origin} accepted ${ageMs} ms ago`,
       )
     }
+  }
+
+  #mustCover(node: SimNode, replica: Replica, { origin, time }: Entry): boolean {
+    const name = nameOf(origin)
+    const { stalenessFrom, nodes } = this.scene.plan
+    if (stalenessFrom !== undefined) return name !== node.name && stalenessFrom.includes(name)
+    if (replica.members.get(name) !== undefined || this.#departed.isAtMemberOf(replica, origin, time)) return true
+    const side = this.#partition === undefined ? undefined : partOf(this.#partition, node.name)
+    const hasMet = replica.membership.forgottenRuns.of(name) !== undefined
+    return side !== undefined && side.length <= nodes / 2 && !side.includes(name) && hasMet
+  }
+
+  /** A node that has started since the write may have adopted the bound of a peer, and with it that peer's error. */
+  #unmeasurableMs(node: SimNode, name: string, acceptedMs: number): number {
+    const { nodes, world } = this.scene
+    const observers = node.startedMs > acceptedMs ? nodes : [node]
+    return Math.max(...observers.map((one) => this.#delays.unmeasurableMs(one, name, acceptedMs, world.nowMs)))
   }
 
   /** Whether the node relies on the heartbeats of another run of the author's name, which cannot account for the write. */

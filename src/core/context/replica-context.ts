@@ -30,16 +30,20 @@ export class ReplicaContext {
   readonly linked: ReadonlySet<string> = this.links
   /** The linked peers that have not reported yet that they are established (`lifecycle/establishment.ts`). */
   readonly unestablishedPeers: Set<string> = new Set()
-  readonly #staleness: Staleness
+  readonly staleness: Staleness
+  /** The other nodes in the option `stalenessFrom`; `undefined` without it. */
+  readonly #stalenessFrom: readonly string[] | undefined
 
   constructor(options: ReplicaOptions, { monoMs }: Now) {
     this.options = options
     this.createdMs = monoMs
     this.state = new ReplicaState(options)
     this.run = new OwnRun(options, this.state, this.effects)
-    this.membership = new Membership(options, this.state.coverage, this.effects, this.linked)
+    this.membership = new Membership(options, this.state.coverage, this.effects, this.linked, this.featureSupport)
     this.schedule = new GossipSchedule(options.rng, monoMs)
-    this.#staleness = new Staleness(this.membership.members, this.state.coverage)
+    this.staleness = new Staleness(this.membership.members, this.state.coverage)
+    const { stalenessFrom, name } = options
+    this.#stalenessFrom = stalenessFrom.length === 0 ? undefined : stalenessFrom.filter((one) => one !== name)
   }
 
   /** The stable time (HLC): every write of every member up to it is on every member's disk. `undefined` while unknown. */
@@ -53,15 +57,16 @@ export class ReplicaContext {
 
   /** This node has every write that a member accepted longer ago than the result. `undefined` while that is unknown. */
   stalenessMs(now: Now): number | undefined {
-    return this.#knowsMembers ? this.#staleness.boundMs(this.effects.heartbeat, now) : undefined
+    if (!this.#knowsMembers) return undefined
+    if (this.#stalenessFrom !== undefined) return this.staleness.ofMembersMs(this.#stalenessFrom, now)
+    const boundMs = this.staleness.ofAllMs(now)
+    return boundMs !== undefined && this.membership.forgetting.minority.allowsBound(boundMs, now.monoMs)
+      ? boundMs
+      : undefined
   }
 
-  liveLagMs(now: Now): number {
-    return this.#staleness.liveLagMs(now)
-  }
-
-  protected rememberStaleness(now: Now): void {
-    if (this.#knowsMembers) this.#staleness.remember(this.effects.heartbeat, now)
+  protected updateStaleness(now: Now): void {
+    this.staleness.update(this.effects.heartbeat, this.#knowsMembers, now)
   }
 
   /** The current runs of all members, this node included. */

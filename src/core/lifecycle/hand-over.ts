@@ -53,11 +53,6 @@ export class HandOver {
     return [...this.#context.linked].filter((peer) => members.get(peer)?.status === 'alive')
   }
 
-  /** The live peers that have not yet confirmed all of the writes. */
-  lacking(): string[] {
-    return this.peers().filter((peer) => !this.isConfirmedBy(peer))
-  }
-
   /** Whether this member has confirmed that the writes are on its disk. */
   isConfirmedBy(member: string): boolean {
     return this.#durabilityQueries.hasConfirmed(member, this.query)
@@ -68,7 +63,7 @@ export class HandOver {
     this.#retryMs = now.monoMs + RETRY_MS
     // Peers of older versions may have replaced this node's link with one to a duplicate node.
     if (this.peers().length === 0) for (const name of membership.topology.names) effects.dial(name)
-    const lacking = this.lacking()
+    const lacking = this.peers().filter((peer) => !this.isConfirmedBy(peer))
     this.#durabilityQueries.ask(lacking)
     for (const peer of lacking) this.#antiEntropy.sendDigest(peer, now)
   }

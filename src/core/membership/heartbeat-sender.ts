@@ -12,6 +12,8 @@ import type { MembershipContext } from './membership-context.ts'
 
 /** After this many heartbeats one peer gets all updates again, in case a message was lost. */
 const FULL_GOSSIP_HEARTBEATS = 60
+/** Random gossip would only repeat what the broadcast tree delivers, so it then happens this many times less often. */
+const GOSSIP_BESIDE_TREE_EVERY = 10
 
 export class HeartbeatSender {
   readonly #context: MembershipContext
@@ -110,13 +112,14 @@ export class HeartbeatSender {
   }
 
   /** `gossipTargets`: peers that also get updates about other members. */
-  send(gossipTargets: readonly string[]): void {
+  send(gossipTargets: readonly string[], now: Now): void {
     const { effects, membership, linked } = this.#context
     const [first] = gossipTargets
     if (first === undefined) return
     const { memberGossip, heartbeatsPerRelay: every } = membership
     if (effects.heartbeat.sequence % (FULL_GOSSIP_HEARTBEATS * every) === 0) memberGossip.forgetPeer(first)
-    const recipients = effects.heartbeat.sequence % every === 0 ? gossipTargets : []
+    const interval = membership.doesTreeCarryHeartbeats(now.monoMs) ? every * GOSSIP_BESIDE_TREE_EVERY : every
+    const recipients = effects.heartbeat.sequence % interval === 0 ? gossipTargets : []
     for (const peer of recipients) effects.send([peer], { kind: 'gossip', updates: memberGossip.updatesFor(peer) })
     effects.send(
       [...linked].filter((peer) => !recipients.includes(peer)),

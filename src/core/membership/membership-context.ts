@@ -1,10 +1,11 @@
-/** The part of `ReplicaContext` that the failure detector and the heartbeat sender use. */
+/** The part of `ReplicaContext` that the classes of this folder use. */
 
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Effects } from '../state/effects.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { PendingRecords } from '../state/pending-records.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
+import type { FeatureSupport } from './feature-support.ts'
 import type { Membership } from './membership.ts'
 
 export interface MembershipContext {
@@ -12,6 +13,7 @@ export interface MembershipContext {
   readonly run: OwnRun
   readonly state: ReplicaState
   readonly membership: Membership
+  readonly featureSupport: FeatureSupport
   readonly pendingRecords: PendingRecords
   readonly effects: Effects
   /** The peers with an open link. */

@@ -1,35 +1,72 @@
 /**
  * An upper bound on replication lag: this node has every write that a member accepted longer ago than its staleness.
  *
- * The node can measure that only while the members agree on their runs, and they disagree for a second or two after each
- * restart or join. A bound stays true if the elapsed time is added to it, so the node continues from its latest one.
+ * Each member has its own bound, and the staleness is the greatest of them. A bound stays true if the elapsed time is
+ * added to it, so the members need not all agree at the same moment, which they rarely do during a deploy. `README.md` in
+ * this folder explains the rules.
  */
 
 import { parseOrigin } from '../model/origin.ts'
-import type { Heartbeat } from '../protocol/message.ts'
+import type { Heartbeat, MemberBound } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Coverage } from '../state/coverage.ts'
 import { isPresent, type Member, type MemberTable } from './member-table.ts'
+import { RecentViews } from './recent-views.ts'
 
 const UNKNOWN = Number.POSITIVE_INFINITY
+/** Beyond this many former members, their bounds are combined into one. */
+export const DEPARTED_MAX = 256
+
+/** A past instant on both clocks of this node, because the monotonic one stops while the machine is suspended. */
+export type Instant = Pick<Now, 'monoMs' | 'wallMs'>
+const NEVER: Instant = { monoMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATIVE_INFINITY }
+
+interface Bound {
+  /** This node has all writes that any run of this name accepted before that instant. */
+  since: Instant
+  /** The rule `newcomer`: heartbeats with an unknown view can advance `since` up to this instant. */
+  readonly newcomerSince: Instant
+  /** The version of the latest view of this node that the member has shared. */
+  sharedVersion: number
+  /** The version of the first view without this member; `undefined` while it is one. */
+  goneVersion: number | undefined
+}
 
 export class Staleness {
   readonly #members: MemberTable
   readonly #coverage: Coverage
-  #latest: { readonly boundMs: number; readonly at: Now } | undefined
+  readonly #views: RecentViews
+  /** By name: the members, and the former members that the rule `departed` still counts. */
+  readonly #bounds = new Map<string, Bound>()
+  /** The earliest `since` of all bounds, as of the latest `update`. */
+  #allSince = NEVER
+  #membershipVersion = -1
 
   constructor(members: MemberTable, coverage: Coverage) {
     this.#members = members
     this.#coverage = coverage
+    this.#views = new RecentViews(members, coverage)
   }
 
-  /** `own` is this node's heartbeat. Returns `undefined` if the node may lack writes of any age. */
-  boundMs(own: Heartbeat, now: Now): number | undefined {
-    const boundMs = Math.min(this.#measuredMs(own, now), this.#continuedMs(now))
-    return boundMs === UNKNOWN ? undefined : Math.round(boundMs)
+  /** The bound for the writes of all members; `undefined` if the node may lack writes of any age. */
+  ofAllMs(now: Now): number | undefined {
+    let boundMs = 0
+    for (const [name, bound] of this.#bounds) boundMs = Math.max(boundMs, this.#boundMs(name, bound, now))
+    return reported(boundMs)
   }
 
-  /** The lag behind the members that are neither dead nor stopped. Unlike `boundMs`, it guarantees nothing. */
+  /** The same for the writes of these other nodes. It is unknown if one of them is not a member. */
+  ofMembersMs(names: readonly string[], now: Now): number | undefined {
+    let boundMs = 0
+    for (const name of names) {
+      const bound = this.#bounds.get(name)
+      if (bound === undefined || bound.goneVersion !== undefined) return undefined
+      boundMs = Math.max(boundMs, this.#boundMs(name, bound, now))
+    }
+    return reported(boundMs)
+  }
+
+  /** The lag behind the members that are neither dead nor stopped. Unlike the bounds, it guarantees nothing. */
   liveLagMs(now: Now): number {
     let lagMs = 0
     for (const member of this.#members.values())
@@ -37,39 +74,117 @@ export class Staleness {
     return lagMs
   }
 
-  /** Keeps the current bound for the time in which none can be measured. */
-  remember(own: Heartbeat, now: Now): void {
-    const measuredMs = this.#measuredMs(own, now)
-    if (measuredMs < this.#continuedMs(now)) this.#latest = { boundMs: measuredMs, at: now }
+  /** Called after each step, so that every member has a bound. */
+  followMembers(): void {
+    const { membershipVersion } = this.#members
+    if (membershipVersion === this.#membershipVersion) return
+    this.#membershipVersion = membershipVersion
+    for (const member of this.#members.values()) {
+      const bound = this.#bounds.get(member.name)
+      if (bound === undefined) this.#bounds.set(member.name, this.#firstBoundOf(member))
+      else bound.goneVersion = undefined
+    }
+    for (const [name, bound] of this.#bounds)
+      if (this.#members.get(name) === undefined) bound.goneVersion ??= membershipVersion
   }
 
-  #measuredMs(own: Heartbeat, now: Now): number {
-    let boundMs = 0
-    for (const member of this.#members.values()) {
-      const { joining, viewHash, localStableTime } = member.heartbeat
-      // Otherwise this node may be unaware of a member, or lack the writes of a previous run.
-      const hasSameView = viewHash === own.viewHash && localStableTime >= 0 && own.localStableTime >= 0
-      if (!hasSameView && !joining) return UNKNOWN
-      boundMs = Math.max(boundMs, this.#ofCurrentRunMs(member, now))
+  /**
+   * Called on each tick. Keeps the bounds that can be measured now, for the time in which they cannot. `own` is this
+   * node's heartbeat, and `knowsMembers` says whether its list of members is that of the cluster.
+   */
+  update(own: Heartbeat, knowsMembers: boolean, now: Now): void {
+    this.followMembers()
+    this.#views.record(own)
+    let sharedByAllVersion = Number.POSITIVE_INFINITY
+    for (const [name, bound] of this.#bounds) {
+      const member = this.#members.get(name)
+      if (member === undefined) continue
+      const measuredMs = this.#measuredMs(member, bound, now)
+      if (measuredMs < ageOf(bound.since, now)) bound.since = before(now, measuredMs)
+      bound.sharedVersion = Math.max(bound.sharedVersion, this.#sharedVersionOf(member) ?? -1)
+      // A member that has stopped cleanly has handed over what it knew.
+      if (member.status !== 'left') sharedByAllVersion = Math.min(sharedByAllVersion, bound.sharedVersion)
     }
-    return boundMs
+    this.#dropDeparted(sharedByAllVersion, now)
+    this.#allSince = knowsMembers ? before(now, this.ofAllMs(now) ?? UNKNOWN) : NEVER
   }
 
-  #continuedMs(now: Now): number {
-    if (this.#latest === undefined) return UNKNOWN
-    const { at } = this.#latest
-    // The monotonic clock stops while the machine is suspended.
-    let boundMs = this.#latest.boundMs + Math.max(now.monoMs - at.monoMs, now.wallMs - at.wallMs)
-    for (const member of this.#members.values()) {
-      const mayBringOlderWrites = member.knownMs >= at.monoMs && !member.wasJoining
-      if (!mayBringOlderWrites) continue
-      const hasPreviousRuns = parseOrigin(member.heartbeat.origin)?.run !== 1
-      boundMs = Math.max(boundMs, hasPreviousRuns ? UNKNOWN : this.#ofCurrentRunMs(member, now))
+  /** All bounds, for a peer that has just started. */
+  toSend(now: Now): MemberBound[] {
+    this.followMembers()
+    return Array.from(this.#bounds, ([name, bound]) => ({ name, boundMs: reported(this.#boundMs(name, bound, now)) }))
+  }
+
+  /** The rule `vouch`: this node has every write that a peer had when it reported these bounds, after `askedAt`. */
+  adopt(bounds: readonly MemberBound[], askedAt: Instant, now: Now): void {
+    this.followMembers()
+    for (const { name, boundMs = UNKNOWN } of bounds) {
+      const since = before(askedAt, boundMs)
+      const bound = this.#bounds.get(name)
+      const goneVersion = this.#membershipVersion
+      if (bound === undefined) this.#bounds.set(name, { since, newcomerSince: NEVER, sharedVersion: -1, goneVersion })
+      else if (ageOf(since, now) < ageOf(bound.since, now)) bound.since = since
     }
-    return boundMs
+  }
+
+  #boundMs(name: string, bound: Bound, now: Now): number {
+    const member = this.#members.get(name)
+    const keptMs = ageOf(bound.since, now)
+    return member === undefined ? keptMs : Math.min(keptMs, this.#measuredMs(member, bound, now))
+  }
+
+  #measuredMs(member: Member, { newcomerSince }: Bound, now: Now): number {
+    const lagMs = this.#ofCurrentRunMs(member, now)
+    const hasSharedView = this.#sharedVersionOf(member) !== undefined
+    return hasSharedView ? lagMs : Math.max(lagMs, ageOf(newcomerSince, now))
+  }
+
+  /** The rule `view`. A joining member has no writes, so its view does not matter. */
+  #sharedVersionOf({ heartbeat }: Member): number | undefined {
+    if (heartbeat.joining) return this.#membershipVersion
+    return heartbeat.localStableTime < 0 ? undefined : this.#views.versionOf(heartbeat.viewHash)
+  }
+
+  /** The rule `newcomer`. Any other new member may bring writes of any age. */
+  #firstBoundOf({ firstHeartbeat, heartbeat }: Member): Bound {
+    const wasJoining = firstHeartbeat.joining
+    const isFirstRun = parseOrigin(heartbeat.origin)?.run === 1
+    return {
+      since: wasJoining ? this.#allSince : NEVER,
+      newcomerSince: isFirstRun ? this.#allSince : NEVER,
+      sharedVersion: wasJoining ? this.#membershipVersion : -1,
+      goneVersion: undefined,
+    }
+  }
+
+  /** The rule `departed`. An absent member shares no new view, so former members accumulate until it is back. */
+  #dropDeparted(sharedByAllVersion: number, now: Now): void {
+    let oldest: Bound | undefined
+    for (const [name, bound] of this.#bounds) {
+      if (bound.goneVersion === undefined) continue
+      if (bound.goneVersion <= sharedByAllVersion) this.#bounds.delete(name)
+      else if (oldest === undefined) oldest = bound
+      else if (this.#bounds.size - this.#members.size > DEPARTED_MAX) {
+        if (ageOf(bound.since, now) > ageOf(oldest.since, now)) oldest.since = bound.since
+        oldest.goneVersion = Math.max(oldest.goneVersion ?? 0, bound.goneVersion)
+        this.#bounds.delete(name)
+      }
+    }
   }
 
   #ofCurrentRunMs({ heartbeat, ages }: Member, now: Now): number {
-    return ages.lagMs(this.#coverage.versionVector.get(heartbeat.origin), now)
+    return Math.max(0, ages.lagMs(this.#coverage.versionVector.get(heartbeat.origin), now))
   }
+}
+
+function ageOf({ monoMs, wallMs }: Instant, now: Now): number {
+  return Math.max(now.monoMs - monoMs, now.wallMs - wallMs)
+}
+
+function before({ monoMs, wallMs }: Instant, ms: number): Instant {
+  return { monoMs: monoMs - ms, wallMs: wallMs - ms }
+}
+
+function reported(boundMs: number): number | undefined {
+  return boundMs === UNKNOWN ? undefined : Math.round(boundMs)
 }

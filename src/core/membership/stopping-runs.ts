@@ -34,6 +34,11 @@ export class StoppingRuns {
     return status === 'left' || this.#runs.has(heartbeat.origin)
   }
 
+  hasName(name: string): boolean {
+    const member = this.#membership.members.get(name)
+    return member !== undefined && this.has(member)
+  }
+
   all(): StoppingRun[] {
     const members = [...this.#membership.members.values()].filter((member) => this.has(member))
     return members.map((member) => ({ run: member.heartbeat.origin, isVolatile: this.#volatileRuns.hasRunOf(member) }))

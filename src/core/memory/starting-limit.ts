@@ -195,7 +195,7 @@ export class StartingLimit {
     const { effects, membership, run } = this.#context
     this.#state = 'decided'
     // As a dead member, the node would hold back garbage collection and count in every majority.
-    if (this.#isNewcomer) membership.forget(run.origin, 'its memory limit is too small')
+    if (this.#isNewcomer) membership.forgetting.forget(run.origin, 'its memory limit is too small')
     const limit = size(this.#limits.ownBytes)
     const data = `${run.isJoining && this.#reportedDataBytes === 0 ? 'at least ' : ''}${size(dataBytes)}`
     const advice = this.#isNewcomer

@@ -8,7 +8,7 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
  * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
- * `unnominated`, `revocations` and `stopping` enable additional messages.
+ * `unnominated`, `revocations`, `stopping` and `absences` enable additional messages.
  */
 export type Feature =
   | StrictFeature
@@ -21,6 +21,7 @@ export type Feature =
   | 'unnominated'
   | 'revocations'
   | 'stopping'
+  | 'absences'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -32,4 +33,5 @@ export const FEATURES: readonly Feature[] = [
   'unnominated',
   'revocations',
   'stopping',
+  'absences',
 ]

@@ -39,6 +39,8 @@ export interface ReplicaOptions {
   readonly refusedMs: number
   /** A member is forgotten permanently after this much silence; 0 means never. */
   readonly forgetAfterMs: number
+  /** The nodes whose writes the staleness covers; empty for all members. */
+  readonly stalenessFrom: readonly string[]
   /**
    * The memory use of entries at which clients can add no more data; 0 means no limit. The smallest limit of all
    * members applies.

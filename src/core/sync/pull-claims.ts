@@ -4,13 +4,12 @@
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import { RUNS_MAX } from '../membership/forgotten-runs.ts'
 import type { VectorEntries } from '../model/version-vector.ts'
 import type { PullClaim } from '../protocol/message.ts'
 
 /** Up to this many origins the vector is sent in full, since a shorter one would save little. */
 const FULL_VECTOR_MAX = 64
-/** The maximum number of origins in a version vector, including past runs. Such a vector still fits into a message. */
-const ORIGINS_KNOWN_MAX = 200_000
 
 /** A damaged peer may keep declining to send its salvaged entries. After this many requests, an ordinary pull gets a turn. */
 const SALVAGE_REQUESTS_MAX = 3
@@ -65,7 +64,7 @@ export class PullClaims {
     const known = this.#context.state.coverage.versionVector
     let size = known.size
     for (const [origin] of versionVector) if (!known.has(origin)) size++
-    if (size <= ORIGINS_KNOWN_MAX) return true
+    if (size <= RUNS_MAX) return true
     this.#context.effects.log(
       'warn',
       { origins: size },

@@ -6,6 +6,7 @@
 
 import { type Access, accepts } from '../../access/secret.ts'
 import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
+import { MEMBERS_MAX, NO_ROOM_FOR_MEMBER } from '../../core/membership/member-table.ts'
 import type { WrittenEntry } from '../../core/model/entry.ts'
 import { isHiddenKey } from '../../core/model/hidden-key.ts'
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
@@ -38,6 +39,8 @@ export interface OwnNode {
   founders(): readonly OriginId[] | undefined
   /** Whether this node has stored entries that versions without this feature cannot store. */
   hasHeld(feature: StrictFeature): boolean
+  /** Whether a node of this name is a member, or can become one. */
+  hasRoomFor(name: string): boolean
 }
 
 /**
@@ -47,6 +50,9 @@ const FEATURE_WORDS: Readonly<Record<StrictFeature, readonly [reason: string, va
   touch: ['this cluster uses touch, which needs a newer version', 'touched values'],
   values: ['this cluster has merged values, which need a newer version', 'merged values'],
 }
+
+/** The reason with which a node closes the link of a peer that it cannot add to its members. */
+export const CLUSTER_IS_FULL: string = REFUSED + NO_ROOM_FOR_MEMBER
 
 /** `reason` is sent to the peer, and `outcome` is passed to the dialer. `text` is logged once per `subject`. */
 export type Refusal = Record<'reason' | 'outcome' | 'subject' | 'text', string> & { readonly fields: object }
@@ -129,6 +135,14 @@ export function refusalOf(
     }
   const tooOld = refusalOfVersion(name, new Set(features), own)
   if (tooOld !== undefined) return tooOld
+  if (!own.hasRoomFor(name))
+    return {
+      reason: CLUSTER_IS_FULL,
+      outcome: NO_ROOM_FOR_MEMBER,
+      subject: 'too many members',
+      text: `Refused a link to a new member: this node knows ${MEMBERS_MAX} already. Forget members that will not return`,
+      fields: {},
+    }
   const { founders, isSeedDial } = parseFeatures(features)
   const ownFounders = own.founders()
   const { isSeed, member } = purpose

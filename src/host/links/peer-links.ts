@@ -41,6 +41,7 @@ import {
 import { withoutAgreedFlags } from '../../wire/peer/older-peers.ts'
 import { LinkChoice, type PeerLink } from './link-choice.ts'
 import {
+  CLUSTER_IS_FULL,
   type DialPurpose,
   hasProof,
   hostOf,
@@ -104,7 +105,7 @@ interface PeerLinksEvents {
 /** These messages flow over every open link. All others belong to an exchange, and keep an otherwise idle link open. */
 const BACKGROUND_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
   ...(['gossip', 'probe', 'probeAck', 'forgottenRuns', 'digest', 'inSync', 'push', 'ihave', 'graft', 'prune'] as const),
-  'revocationsOffer',
+  ...(['revocationsOffer', 'missedRuns', 'volatileRuns'] as const),
 ])
 const URGENT_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
   ...(['gossip', 'probe', 'probeAck', 'election', 'pausePushes'] as const),
@@ -581,8 +582,10 @@ export class PeerLinks {
   #closed(connection: Connection, reason: string): void {
     if (!this.#connections.delete(connection)) return
     const { peer, dialled } = connection
-    if (dialled !== undefined && !connection.isSettled) this.#events.failed(dialled, reason)
     if (peer !== undefined) this.#linkDown(connection, peer, reason)
+    // A node may send its hello before it has judged the one of this node.
+    const isRefusedLate = peer !== undefined && reason === CLUSTER_IS_FULL
+    if (dialled !== undefined && (!connection.isSettled || isRefusedLate)) this.#events.failed(dialled, reason)
   }
 
   #linkDown(connection: Connection, peer: string, reason: string): void {

@@ -12,8 +12,9 @@ import type { LostUpdate } from '../../core/state/lost-updates.ts'
 
 type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'floorMs' | 'conflicts' | 'fingerprint'
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
-type OtherFacts = 'origin' | 'parked' | 'salvage' | 'members' | 'memory' | 'outOfSync' | 'slowLinks'
-type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | OtherFacts>
+type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'pastRuns'
+type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks'
+type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | OtherFacts>
 
 /**
  * No member is reported as blocking the stable time until it lags by this much. Some lag is normal, because heartbeats
@@ -52,7 +53,8 @@ export const RECOVERING_STATUS: ReplicaStatus = {
 
 /** The part of a status that comes from the replica. */
 export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
-  const { store, members } = replica
+  const { store, members, options } = replica
+  const { forgetting, forgottenRuns } = replica.membership
   const clock = replica.clockSkewDetector.state
   const counts = { alive: 1, suspect: 0, dead: 0, left: 0 }
   for (const { status } of members.values()) counts[status]++
@@ -83,6 +85,9 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
         ? []
         : members.blockingStableTime(expectedStableTime, replica.heartbeat, replica.coverage.versionVector),
     members: counts,
+    stalenessFrom: options.stalenessFrom.length === 0 ? undefined : options.stalenessFrom,
+    missedMembers: forgetting.minority.missedRuns.map(nameOf).sort(),
+    pastRuns: Math.max(forgottenRuns.size, replica.coverage.versionVector.size),
     memory: replica.memory.report,
     slowLinks: replica.slowLinks.reports,
     outOfSync: members.outOfSync(replica.memory.backlog.outOfSyncFloor, replica.coverage.versionVector),

@@ -75,6 +75,7 @@ export const RECORD_FIELDS: Readonly<Record<StoredRecord['kind'], Field<StoredRe
     floor: { floor: TIME },
     cacheFloor: { floor: TIME, cuts: list(TIME), slack: TIME, cachePrefixes: list(TEXT) },
     forgottenRuns: { runs: RUNS },
+    missedRuns: { runs: RUNS },
     clock: { to: TIME },
     base: { records: TIME },
     held: { entries: ENTRIES },

@@ -8,6 +8,7 @@ import { AGREEMENT_MESSAGES_MAX } from '../../core/protocol/agreement-message.ts
 import type {
   Body,
   Cutoff,
+  MemberBound,
   MemberStatus,
   MemberUpdate,
   MemoryLimit,
@@ -105,6 +106,7 @@ const ENTRIES_REPLY = { exchange: EXCHANGE, responder: ORIGIN, batch: INDEX, ans
 const AMOUNT = integer(0, 2 ** 52)
 const MEMORY_LIMIT = struct<MemoryLimit>({ run: ORIGIN, sequence: AMOUNT, bytes: AMOUNT })
 const STOPPING_RUN = struct<StoppingRun>({ run: ORIGIN, isVolatile: BOOLEAN })
+const MEMBER_BOUND = struct<MemberBound>({ name: NODE_NAME, boundMs: optional(AMOUNT) })
 const SILENCE = struct<Silence>({ run: ORIGIN, silenceMs: AMOUNT })
 
 // A range at the maximum depth cannot be split, and listing the range of depth 0 would return every key hash.
@@ -179,6 +181,9 @@ const BODIES: Rows = {
   revocationsRequest: [37, { number: QUERY_NUMBER, after: VECTOR }],
   revocationsReply: [38, { number: QUERY_NUMBER, revocations: ENTRIES, isComplete: BOOLEAN }],
   stopping: [39, { runs: list(STOPPING_RUN, MEMBERS_MAX + 1) }],
+  missedRuns: [40, { runs: list(ORIGIN, MEMBERS_MAX) }],
+  volatileRuns: [41, { runs: list(ORIGIN, MEMBERS_MAX) }],
+  stalenessBounds: [42, { bounds: list(MEMBER_BOUND, 2 * MEMBERS_MAX) }],
 }
 
 /** Returns the number of the message, and its packed fields. */

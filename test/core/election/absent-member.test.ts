@@ -1,6 +1,6 @@
 /** The rule `lone`: a crashed member does not keep a cluster from selecting its first voters. */
 
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { cluster, isolate, runAlone } from '../clusters.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 import { run } from './run-nodes.ts'
@@ -129,6 +129,8 @@ it('selects none if a member was nominated, even if that member still reaches th
   const { a, b, c, side } = splitWhileSelecting()
   deliverOnce(b, c)
   expect(b.replica.voting.election.wasNominated).toBe(true)
+  // The heartbeats that b passes on would end the verdict, and a would then simply wait for c.
+  vi.spyOn(b.replica.membership.memberGossip, 'updatesFor').mockReturnValue([])
   for (const node of side) linkAll(b, node)
   a.agree('k')
   run(1_500, b, ...side)

@@ -1,6 +1,8 @@
 /** The staleness stays known while members restart and join, and also bounds writes with timestamps ahead of the clock. */
 
 import { describe, expect, it, vi } from 'vitest'
+import { DEPARTED_MAX } from '../../../src/core/membership/staleness.ts'
+import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
 import { cluster, isolate, returningNode } from '../clusters.ts'
 import { deliverAll, linkAll, passTime, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
@@ -111,4 +113,51 @@ describe('the staleness after a write ahead of the clock', () => {
     runHeartbeats(3, a, b, c)
     expect(stalenessOf(b)).toBeLessThan(2_500)
   })
+})
+
+describe('the staleness of a new node', () => {
+  it('is known right after its copy, although a member has stopped', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const)
+    isolate(c, a, b)
+    runHeartbeats(3, a, b)
+    const joiner = ReplicaBench.ready('d', { wallMs: a.wallMs, replica: { hasSeeds: true } })
+    linkAll(a, joiner)
+    runHeartbeats(1, a, b, joiner)
+    expect(stalenessOf(joiner)).toBeGreaterThanOrEqual(stalenessOf(a))
+    expect(stalenessOf(joiner)).toBeLessThan(stalenessOf(a) + 1_500)
+  })
+})
+
+describe('the staleness with stalenessFrom', () => {
+  const options = { replica: { stalenessFrom: ['a'] } }
+
+  it('ignores other members that are absent', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, options)
+    isolate(c, a, b)
+    runHeartbeats(20, a, b)
+    expect(stalenessOf(b)).toBeLessThan(2_500)
+  })
+
+  it('grows while the named node is absent', () => {
+    const [a, b, c] = cluster(['a', 'b', 'c'] as const, options)
+    isolate(a, b, c)
+    runHeartbeats(20, b, c)
+    expect(stalenessOf(b)).toBeGreaterThanOrEqual(24_000)
+  })
+
+  it('is 0 on the named node itself', () => {
+    expect(stalenessOf(cluster(['a', 'b'] as const, options)[0])).toBe(0)
+  })
+})
+
+it('the bounds of former members do not accumulate while a member is absent', () => {
+  const [a, b] = cluster(['a', 'b'] as const)
+  isolate(b, a)
+  for (let i = 0; i < 2 * DEPARTED_MAX; i++) {
+    const heartbeat = initialHeartbeat(`pod${i}/1/1/aaaaaaaaaa`, 1, '', 1)
+    a.receive(heartbeat, { kind: 'gossip', updates: [] })
+    if (i > 0) a.command({ kind: 'forget', name: `pod${i}` })
+  }
+  a.advance(100)
+  expect(a.replica.staleness.toSend(a)).toHaveLength(DEPARTED_MAX + 2)
 })

@@ -110,7 +110,12 @@ it('every node computes the correct total after every step', () => {
                 ? node.write(set, new Uint8Array(Buffer.from(`${number}`)))
                 : what === 'delete'
                   ? node.write(deleteAll)
-                  : node.write(compact, '', { stable, isHeld: false, early: undefined, hasEnded }, 0)
+                  : node.write(
+                      compact,
+                      '',
+                      { stable, isHeld: false, early: undefined, hasEnded: ({ run }) => hasEnded(run) },
+                      0,
+                    )
           // The shards of a reset tell its node what the former ones had seen.
           const told = [...known].filter(isReset).flatMap((one) => [...one.seen])
           const seen = new Set([...known, ...told])
@@ -141,7 +146,7 @@ it('a count stays reset when a later compaction loses to a concurrent reset that
   const compacted = first.write(
     compact,
     '',
-    { stable, isHeld: false, early: undefined, hasEnded: (run) => run === 'r0' },
+    { stable, isHeld: false, early: undefined, hasEnded: ({ run }) => run === 'r0' },
     0,
   )
   expect(compacted).toHaveLength(1)

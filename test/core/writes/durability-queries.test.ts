@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { seededRng } from '../../../sim/seeded-rng.ts'
+import { FeatureSupport } from '../../../src/core/membership/feature-support.ts'
 import { Membership } from '../../../src/core/membership/membership.ts'
 import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
 import { Coverage } from '../../../src/core/state/coverage.ts'
@@ -14,7 +15,11 @@ const options = { name: 'a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasS
 it('a query that arrives before its write triggers one fsync when the write arrives', () => {
   const effects = new Effects(new PendingRecords())
   const received = new Coverage()
-  const queries = new DurabilityQueries(new Membership(options, received, effects, new Set()), effects, 0)
+  const queries = new DurabilityQueries(
+    new Membership(options, received, effects, new Set(), new FeatureSupport()),
+    effects,
+    0,
+  )
   const origin = 'b/1/1/aaaaaaaaaa'
   queries.receive('b', { kind: 'durabilityQuery', number: 1, writes: [[origin, 2 ** 50]] }, received.versionVector)
   queries.hurry(received.versionVector)
@@ -28,7 +33,7 @@ it('a query that arrives before its write triggers one fsync when the write arri
 describe('the replies to durability queries', () => {
   it('are kept only for members, and only while a query needs them', () => {
     const effects = new Effects(new PendingRecords())
-    const membership = new Membership(options, new Coverage(), effects, new Set())
+    const membership = new Membership(options, new Coverage(), effects, new Set(), new FeatureSupport())
     const queries = new DurabilityQueries(membership, effects, 0)
     const number = queries.next([])
     const now = { wallMs: 1, monoMs: 1 }
@@ -39,7 +44,7 @@ describe('the replies to durability queries', () => {
       queries.receiveReply(run.slice(0, 1), number)
     }
     expect(queries.answered()).toEqual([number, number, number])
-    membership.forget(runs[0] ?? '', 'by a test')
+    membership.forgetting.forget(runs[0] ?? '', 'by a test')
     queries.forgetBefore(number)
     expect(queries.answered()).toEqual([number, number])
     queries.forgetBefore(number + 1)

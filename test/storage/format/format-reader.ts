@@ -135,6 +135,8 @@ class Body {
         return { kind: 'establishment', isEstablished: this.#varint() === 1 }
       case 18:
         return { kind: 'revocations', revocations: this.#entries() }
+      case 19:
+        return { kind: 'missedRuns', runs: this.#table }
       default:
         throw new Error(`type ${type}`)
     }

@@ -21,7 +21,7 @@ export function compact(value: Transaction, element: string, horizon: Horizon, e
   const earlyFloor = isThere ? 0 : (horizon.early?.floor ?? 0)
   if (horizon.isHeld && earlyFloor === 0) return
   const stable = Math.max(horizon.isHeld ? 0 : horizon.stable, earlyFloor)
-  const ended = shards.filter(({ run }) => horizon.hasEnded(run))
+  const ended = shards.filter(horizon.hasEnded)
   const context = latest?.shard.context
   // The rule `contained`: a shard is deleted only once every member has the context that includes its count.
   if (context !== undefined && isStable(context, stable)) {

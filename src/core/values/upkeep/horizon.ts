@@ -2,6 +2,7 @@
 
 import type { Collection } from '../../model/collection.ts'
 import { HLC_PER_MS } from '../../model/hybrid-clock.ts'
+import type { RunShard } from '../counter.ts'
 
 /** How far the timestamp of a write may exceed the clock reading used to compute it, in HLC units. */
 export const STAMP_SLACK: number = 4 * HLC_PER_MS
@@ -15,8 +16,8 @@ export interface Horizon {
    * The rule `backlog`: set while the backlog exceeds its budget. Garbage up to its floor is removed without waiting.
    */
   readonly early: Collection | undefined
-  /** Whether this run has stopped, and every member has its last write. */
-  hasEnded(run: string): boolean
+  /** Whether the run of this shard has stopped, and no node that may return can have a later write of it. */
+  hasEnded(shard: RunShard): boolean
 }
 
 /** The HLC up to which garbage may be removed, because every member has it or the budget is exceeded. */

@@ -20,7 +20,7 @@ import { ConfirmedStableTime } from '../../state/confirmed-stable-time.ts'
 import { SlicePace } from '../../state/slice-pace.ts'
 import type { RowObserver } from '../../store/row-observer.ts'
 import { RowSet } from '../../store/table/row-set.ts'
-import { readCounter } from '../counter.ts'
+import { type RunShard, readCounter } from '../counter.ts'
 import { endsAsWhole } from '../expiry.ts'
 import { writesFor } from '../lifecycle.ts'
 import type { MergedValues } from '../merged-values.ts'
@@ -238,8 +238,12 @@ export class Upkeep implements RowObserver {
     const stableTime = this.#context.stableTime()
     // The rule `confirmed`: a stable time is used only once a later one has confirmed it.
     const stable = stableTime === undefined ? 0 : this.#stableTime.confirm(stableTime, stableTime, clock.last)
-    const isHeld = stableTime === undefined || this.holds.exist
-    const hasEnded = (run: string): boolean => !isHeld && !this.#runs.has(run) && this.#endOf(run) <= stable
+    // If both sides of a partition compacted a counter, one of the sums would be lost.
+    const mayBeCutOff = this.#context.membership.forgetting.minority.missesMembers
+    const isCompactable = stableTime === undefined || mayBeCutOff ? undefined : this.holds.compactable()
+    const isHeld = isCompactable === undefined
+    const hasEnded = (one: RunShard): boolean =>
+      isCompactable?.(one) === true && !this.#runs.has(one.run) && this.#endOf(one.run) <= stable
     return { stable, isHeld, early: this.#ports.backlog().overdueGarbage(), hasEnded }
   }
 

@@ -1,0 +1,44 @@
+/** The writes of forgotten runs that the remaining members had when the cluster began to forget these runs. */
+
+import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
+import type { Replica } from '../../src/core/replica.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+
+interface Holder {
+  readonly node: SimNode
+  readonly run: OriginId
+  /** The time up to which it had the writes on disk. */
+  readonly time: number
+}
+
+export class DepartedWrites {
+  readonly #holders = new Map<OriginId, readonly Holder[]>()
+  /** Forgotten run → the replicas in which it was a member at that moment. */
+  readonly #witnesses = new Map<OriginId, WeakSet<Replica>>()
+
+  /** `by` has just forgotten the run. Only the first call for each run counts. */
+  forgotten(run: OriginId, by: SimNode, nodes: readonly SimNode[]): void {
+    if (this.#holders.has(run)) return
+    const holders: Holder[] = []
+    const witnesses = new WeakSet<Replica>()
+    for (const node of nodes) {
+      const replica = node.host?.replica
+      if (replica === undefined || (node !== by && !replica.members.isCurrent(run))) continue
+      witnesses.add(replica)
+      holders.push({ node, run: replica.origin, time: replica.pendingRecords.coverage.latestWrites.get(run) })
+    }
+    this.#holders.set(run, holders)
+    this.#witnesses.set(run, witnesses)
+  }
+
+  /** Whether the replica knew the author as a member, and one of its running members has had the write since then. */
+  isAtMemberOf(replica: Replica, origin: OriginId, time: number): boolean {
+    if (this.#witnesses.get(origin)?.has(replica) !== true) return false
+    return (this.#holders.get(origin) ?? []).some((holder) => {
+      const isRunning = holder.node.isServing && holder.node.host?.replica.origin === holder.run
+      return (
+        isRunning && holder.time >= time && replica.members.get(nameOf(holder.run))?.heartbeat.origin === holder.run
+      )
+    })
+  }
+}

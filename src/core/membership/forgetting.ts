@@ -1,0 +1,197 @@
+/**
+ * Forgets runs, and spreads that knowledge. A node forwards the news of a forgotten member once. The whole list is sent
+ * only to a joining node, and to a peer whose hash of it has differed for a while, so a departure costs one name.
+ */
+
+import { nameOf, type OriginId } from '../model/origin.ts'
+import type { Heartbeat } from '../protocol/message.ts'
+import type { ReplicaOptions } from '../protocol/options.ts'
+import type { Now } from '../protocol/step.ts'
+import type { Effects } from '../state/effects.ts'
+import type { FeatureSupport } from './feature-support.ts'
+import { ForgottenRuns, isAbove, RUNS_MAX } from './forgotten-runs.ts'
+import { type Member, type MemberTable, silenceOf } from './member-table.ts'
+import { Minority } from './minority.ts'
+
+/** The maximum number of forgotten runs in one message. */
+const RUNS_SENT_MAX = 4_096
+/** More new runs in one message are a history, of which only the members are news to other peers. */
+const NEWS_MAX = 64
+/** A peer may report a previous hash of this node for this long, because its heartbeat is not renewed at once. */
+const HASH_DELAY_MS = 3_000
+/** A peer gets the whole list once it has reported other hashes for this long. */
+const LASTING_DIFFERENCE_MS = 2_000
+const NO_RUNS_HASH = new ForgottenRuns().hash()
+
+interface Parts {
+  readonly options: Pick<ReplicaOptions, 'name' | 'forgetAfterMs'>
+  readonly members: MemberTable
+  readonly forgottenRuns: ForgottenRuns
+  readonly featureSupport: FeatureSupport
+  readonly effects: Effects
+  readonly linked: ReadonlySet<string>
+  /** Adds the run to `forgottenRuns`, and removes its member. Returns whether it was newly forgotten. */
+  markForgotten(run: OriginId): boolean
+}
+
+export class Forgetting {
+  readonly minority: Minority
+  readonly #parts: Parts
+  /** The hashes of the forgotten runs that were replaced since the latest heartbeat. */
+  readonly #replacedHashes: string[] = []
+  /** Earlier hashes → when they were replaced, in monotonic ms. */
+  readonly #previousHashes = new Map<string, number>()
+  /** Peer → since when its hash has been none of this node's, in monotonic ms. */
+  readonly #differsSinceMs = new Map<string, number>()
+  #hasLoggedLimit = false
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.minority = new Minority(parts.members, parts.effects, parts.options.forgetAfterMs)
+  }
+
+  /** Forgets this run and all earlier runs of its name, because it is known to be gone. */
+  forget(run: OriginId, why: string): void {
+    this.#confirm([run], undefined)
+    this.#forget(run, why, 'info')
+  }
+
+  /** Forgets the members that have been silent for too long, and returns them. */
+  forgetSilent(now: Now): readonly Member[] {
+    const { options, members, effects } = this.#parts
+    const isSilent = (member: Member): boolean => silenceOf(member, now.monoMs) >= options.forgetAfterMs
+    const silent = options.forgetAfterMs > 0 ? [...members.values()].filter(isSilent) : []
+    if (silent.length === 0 && !this.minority.missesMembers) return []
+    if (this.minority.hearsMajority(effects.heartbeat.origin, now)) this.#confirm(this.minority.missedRuns, undefined)
+    else this.#miss(silent.map(({ heartbeat }) => heartbeat.origin))
+    return silent.filter(({ heartbeat }) => this.#forget(heartbeat.origin, 'silent for too long', 'warn'))
+  }
+
+  /** Records runs that a peer has forgotten. With `isMissed`, it has done so in a minority. */
+  receive(runs: readonly OriginId[], from: string, isMissed: boolean): void {
+    const { members, forgottenRuns, featureSupport, effects } = this.#parts
+    if (isMissed) {
+      const confirmed = runs.filter((run) => forgottenRuns.covers(run) && !this.#isMissed(run))
+      this.#send([from], confirmed)
+      this.#miss(runs)
+    } else if (featureSupport.has(from, 'absences')) this.#confirm(runs, from)
+    const ofMembers = runs.filter((run) => members.isCurrent(run))
+    const newRuns = runs.filter((run) => this.#mark(run))
+    if (newRuns.length === 0) return
+    for (const run of ofMembers) {
+      const fields = { member: nameOf(run), run, by: from }
+      effects.log('info', fields, 'A member has left permanently, or was forgotten')
+    }
+    effects.append({ kind: 'forgottenRuns', runs: newRuns })
+    // The other peers already have the history that a new or returning node receives.
+    this.#send(this.#peersExcept(from), newRuns.length > NEWS_MAX ? ofMembers : newRuns)
+  }
+
+  /** Tells a peer that the run of a heartbeat that it has sent is forgotten. */
+  notify(peer: string, name: string): void {
+    const run = this.#parts.forgottenRuns.of(name)
+    if (run !== undefined) this.#send([peer], [run])
+  }
+
+  /** A missed member is back. */
+  returned(name: string): void {
+    const run = this.minority.missedRunOf(name)
+    if (run !== undefined) this.minority.confirm([run])
+  }
+
+  linked(peer: string, hello: Heartbeat): void {
+    const isNewNode = hello.joining && hello.forgottenHash === NO_RUNS_HASH
+    if (isNewNode) this.#send([peer], this.#parts.forgottenRuns.all())
+    else if (this.#parts.featureSupport.has(peer, 'absences')) this.#send([peer], this.minority.missedRuns)
+  }
+
+  forgetPeer(peer: string): void {
+    this.#differsSinceMs.delete(peer)
+  }
+
+  /** Called with each heartbeat. Only `chosen` can get the whole list, so that not all of its peers send it at once. */
+  repair(chosen: string | undefined, nowMs: number): void {
+    const { members, forgottenRuns, linked } = this.#parts
+    this.#expireHashes(nowMs)
+    const ownHash = forgottenRuns.hash()
+    for (const peer of linked) {
+      const hash = members.get(peer)?.heartbeat.forgottenHash ?? ownHash
+      if (hash === ownHash || this.#previousHashes.has(hash)) this.#differsSinceMs.delete(peer)
+      else if (!this.#differsSinceMs.has(peer)) this.#differsSinceMs.set(peer, nowMs)
+    }
+    if (chosen === undefined || nowMs - (this.#differsSinceMs.get(chosen) ?? nowMs) < LASTING_DIFFERENCE_MS) return
+    this.#differsSinceMs.delete(chosen)
+    this.#send([chosen], forgottenRuns.all())
+  }
+
+  #expireHashes(nowMs: number): void {
+    for (const hash of this.#replacedHashes.splice(0)) this.#previousHashes.set(hash, nowMs)
+    for (const [hash, replacedMs] of this.#previousHashes)
+      if (nowMs - replacedMs > HASH_DELAY_MS) this.#previousHashes.delete(hash)
+  }
+
+  #forget(run: OriginId, why: string, level: 'info' | 'warn'): boolean {
+    const { effects, linked } = this.#parts
+    if (!this.#mark(run)) return false
+    effects.append({ kind: 'forgottenRuns', runs: [run] })
+    this.#send([...linked], [run])
+    const text = 'A member was forgotten; if it returns, it rejoins as a new instance'
+    effects.log(level, { member: nameOf(run), run, why }, text)
+    return true
+  }
+
+  #mark(run: OriginId): boolean {
+    const { forgottenRuns, markForgotten } = this.#parts
+    if (!forgottenRuns.hasRoomFor(run)) this.#logLimit(run)
+    const hash = forgottenRuns.hash()
+    const isNew = markForgotten(run)
+    if (isNew && this.#replacedHashes.length < NEWS_MAX) this.#replacedHashes.push(hash)
+    return isNew
+  }
+
+  /** Misses those of the runs that are about to be forgotten, unless a later run of their name is a member. */
+  #miss(runs: readonly OriginId[]): void {
+    const { options, members, forgottenRuns, effects } = this.#parts
+    const isMissed = (run: OriginId): boolean => {
+      const isBack = isAbove(members.get(nameOf(run))?.heartbeat.origin ?? run, run)
+      return nameOf(run) !== options.name && !isBack && forgottenRuns.accepts(run)
+    }
+    const wasMinority = this.minority.missesMembers
+    this.minority.miss(runs.filter(isMissed))
+    if (wasMinority || !this.minority.missesMembers) return
+    const text = 'Members were forgotten without a majority, so this node may be cut off: its staleness is unknown'
+    effects.log('warn', { members: this.minority.missedRuns.map(nameOf) }, text)
+  }
+
+  #confirm(runs: readonly OriginId[], from: string | undefined): void {
+    this.#send(this.#peersExcept(from), this.minority.confirm(runs))
+  }
+
+  #isMissed(run: OriginId): boolean {
+    return this.minority.missedRunOf(nameOf(run)) !== undefined
+  }
+
+  /** The message `forgottenRuns` confirms its runs, so peers that know the difference get missed ones separately. */
+  #send(peers: readonly string[], runs: readonly OriginId[]): void {
+    const { effects, featureSupport } = this.#parts
+    const missed = runs.filter((run) => this.#isMissed(run))
+    const confirmed = runs.filter((run) => !this.#isMissed(run))
+    for (const peer of missed.length > 0 ? peers : []) {
+      const kind = featureSupport.has(peer, 'absences') ? 'missedRuns' : 'forgottenRuns'
+      effects.send([peer], { kind, runs: missed })
+    }
+    for (let at = 0; at < confirmed.length; at += RUNS_SENT_MAX)
+      effects.send(peers, { kind: 'forgottenRuns', runs: confirmed.slice(at, at + RUNS_SENT_MAX) })
+  }
+
+  #peersExcept(from: string | undefined): string[] {
+    return [...this.#parts.linked].filter((peer) => peer !== from)
+  }
+
+  #logLimit(run: OriginId): void {
+    if (this.#hasLoggedLimit) return
+    this.#hasLoggedLimit = true
+    const text = `This node cannot forget a member, because the cluster has already forgotten ${RUNS_MAX} names`
+    this.#parts.effects.log('warn', { member: nameOf(run) }, text)
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * The rule `minority`: a node that forgets silent members without hearing a majority may itself be the one that is cut
+ * off. It keeps their runs as *missed*, and claims no staleness while it misses any. `README.md` in this folder says how
+ * that state spreads and ends.
+ */
+
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import { nameOf, type OriginId, parseOrigin } from '../model/origin.ts'
+import type { LogRecord } from '../protocol/log-record.ts'
+import type { Now } from '../protocol/step.ts'
+import type { Effects } from '../state/effects.ts'
+import { isAbove } from './forgotten-runs.ts'
+import { isPresent, MEMBERS_MAX, type MemberTable, silenceOf } from './member-table.ts'
+
+/** A new node counts towards a majority after this time at the latest. A deploy adds nodes for less than that. */
+const NEW_NODE_MS_MAX = 10 * 60_000
+
+export class Minority {
+  readonly #members: MemberTable
+  readonly #effects: Effects
+  readonly #forgetAfterMs: number
+  /** Name → its forgotten run. Further runs than `MEMBERS_MAX` would not change any verdict. */
+  #missed = new Map<string, OriginId>()
+  /** The latest step that began with missed members, in monotonic ms. */
+  #missedMs = Number.NEGATIVE_INFINITY
+
+  constructor(members: MemberTable, effects: Effects, forgetAfterMs: number) {
+    this.#members = members
+    this.#effects = effects
+    this.#forgetAfterMs = forgetAfterMs === 0 ? Number.POSITIVE_INFINITY : forgetAfterMs
+  }
+
+  get missesMembers(): boolean {
+    return this.#missed.size > 0
+  }
+
+  get missedRuns(): OriginId[] {
+    return [...this.#missed.values()]
+  }
+
+  beforeStep(nowMs: number): void {
+    if (this.missesMembers) this.#missedMs = nowMs
+  }
+
+  /**
+   * Whether a bound on the writes of the members also holds for the cluster. When a partition heals, the confirmations may
+   * arrive before the members of the other side, so it must rest on heartbeats that were made since.
+   */
+  allowsBound(boundMs: number, nowMs: number): boolean {
+    return !this.missesMembers && boundMs <= nowMs - this.#missedMs
+  }
+
+  missedRunOf(name: string): OriginId | undefined {
+    return this.#missed.get(name)
+  }
+
+  recover(record: LogRecord): void {
+    if (record.kind === 'missedRuns') this.#missed = new Map(record.runs.map((run) => [nameOf(run), run]))
+  }
+
+  /** The records for a checkpoint. */
+  records(): readonly LogRecord[] {
+    return this.missesMembers ? [{ kind: 'missedRuns', runs: this.missedRuns }] : []
+  }
+
+  /** Must be called before the runs are logged as forgotten, or a crash could confirm them. */
+  miss(runs: readonly OriginId[]): void {
+    const added = runs.slice(0, MEMBERS_MAX - this.#missed.size)
+    if (added.length === 0) return
+    for (const run of added) this.#missed.set(nameOf(run), run)
+    this.#log()
+  }
+
+  /** Stops missing the runs that these cover, and returns them. */
+  confirm(runs: readonly OriginId[]): OriginId[] {
+    const confirmed: OriginId[] = []
+    for (const run of this.missesMembers ? runs : []) {
+      const missed = this.#missed.get(nameOf(run))
+      if (missed === undefined || isAbove(missed, run)) continue
+      this.#missed.delete(nameOf(run))
+      confirmed.push(missed)
+    }
+    if (confirmed.length > 0) this.#log()
+    return confirmed
+  }
+
+  /** Whether this node and the members that it hears outnumber the silent and the missed ones. */
+  hearsMajority(self: OriginId, now: Now): boolean {
+    let heard = this.#isNew(self, now) ? 0 : 1
+    let unheard = this.#missed.size
+    for (const member of this.#members.values()) {
+      const isSilent = member.status === 'dead' || silenceOf(member, now.monoMs) >= this.#forgetAfterMs / 2
+      if (isSilent) unheard++
+      else if (isPresent(member.status) && !this.#isNew(member.heartbeat.origin, now)) heard++
+    }
+    return heard > unheard
+  }
+
+  #isNew(origin: OriginId, { wallMs }: Now): boolean {
+    const { run = 0, birth = 0 } = parseOrigin(origin) ?? {}
+    const ageMs = Math.abs(wallMs - unixMsFromHlc(birth))
+    return run === 1 && ageMs < Math.min(this.#forgetAfterMs / 2, NEW_NODE_MS_MAX)
+  }
+
+  #log(): void {
+    this.#effects.append({ kind: 'missedRuns', runs: this.missedRuns })
+  }
+}
