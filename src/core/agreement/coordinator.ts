@@ -207,7 +207,7 @@ export class Coordinator {
   }
 
   /** The results depend on the existing entry. Unless a quorum already agrees on it, it must be confirmed or written back. */
-  #decideWithoutWrite(phase: Asking, { covered, awaited }: Tally, now: Now): void {
+  #decideWithoutWrite(phase: Asking, { covered, denials, awaited }: Tally, now: Now): void {
     const { node, election } = this.#ports
     const { state } = node
     const held = state.store.borrow(this.key)
@@ -239,8 +239,11 @@ export class Coordinator {
     // The rule `lagging`: these voters have compared their open ranges with an older value than this one.
     const outdated = [...covered].filter(([, grant]) => grant.isOpen && isOlderThan(grant, held))
     const lagging = outdated.filter(([voter]) => election.canStoreWrites(voter, now))
+    // A voter with a full disk cannot catch up, but one that has just denied the range may take its place.
+    const substitutes = Math.min(outdated.length - lagging.length, denials)
+    const mayKeepLater = settled.length + lagging.length + substitutes >= election.quorumSize
     if (canKeep) this.#confirm(phase, now, agreeing)
-    else if (settled.length + lagging.length >= election.quorumSize) this.#replicateAndRetry(phase, held, now)
+    else if (mayKeepLater) this.#replicateAndRetry(phase, held, now)
     else this.#writeBack(phase, now)
   }
 
