@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: 'Dead members: {{ $value }}'
           description: Tombstones stay until the member returns, or until they exceed the backlog budget. If it is permanently gone, run `hearsay forget NAME`. Forgetting a member that still runs can create a second set of voters. `hearsay status --all` shows the name.
+      - alert: HearsayMemberUnreachable
+        expr: label_replace(hearsay_members_unreachable > 0, "node", "$1", "exported_node", "(.+)")
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Node {{ $labels.node }} reaches live members neither directly nor through a relay'
+          description: Writes still replicate, but votes and acknowledgements between these nodes fail. `hearsay doctor` shows the names.
       - alert: HearsayDisk
         expr: label_replace(hearsay_disk_state{state="ok"} == 0, "node", "$1", "exported_node", "(.+)")
         for: 1m

@@ -33,10 +33,13 @@ export class HeartbeatDelays {
   readonly #departures = new Map<OriginId, Map<number, Departure>>()
   /** Process → run of a member → its heartbeats in the order of their arrival. */
   readonly #arrivals = new WeakMap<object, Map<OriginId, Arrival[]>>()
+  /** Process → its monotonic clock minus true time at its first step, ms. */
+  readonly #startOffsetsMs = new WeakMap<object, number>()
 
   /** Records the node's own heartbeat if it is new. `nowMs` is the true time. */
   noteOwn({ host, clock }: SimNode, nowMs: number): void {
     if (host === undefined) return
+    getOrInsert(this.#startOffsetsMs, host, () => clock.monoMs() - nowMs)
     const { heartbeat } = host.replica
     const own = getOrInsert(this.#departures, heartbeat.origin, () => new Map())
     if (!own.has(heartbeat.sequence)) own.set(heartbeat.sequence, { atMs: nowMs, senderOffsetMs: clock.offMs })
@@ -79,11 +82,12 @@ export class HeartbeatDelays {
     const arrivals = (host && this.#arrivals.get(host)?.get(run)) ?? []
     const earlier = arrivals.filter(({ departure }) => departure.atMs <= beforeMs)
     const last = earlier.at(-1)
-    // A single relayed heartbeat may be of any age, so the node must not rely on it.
+    // A single relayed heartbeat may be of any age, so the node can only rely on a bound that it adopted at its start.
     const isOnlyRelayed = arrivals.length === 1 && last?.isDirect === false
-    if (last === undefined || isOnlyRelayed) return 0
+    const lostSinceMs = (offsetMs = 0): number => Math.max(0, offsetMs - (clock.monoMs() - nowMs))
+    if (last === undefined || isOnlyRelayed) return lostSinceMs(host && this.#startOffsetsMs.get(host))
     const steady = earlier.slice(earlier.findLastIndex((arrival) => !haveSameClocks(arrival, last)) + 1)
-    const lostMs = Math.max(0, last.receiverOffsetMs - (clock.monoMs() - nowMs))
+    const lostMs = lostSinceMs(last.receiverOffsetMs)
     const delaysMs = steady.map(({ departure, delayMs }) => delayMs + CLOCK_DRIFT_MAX * (beforeMs - departure.atMs))
     return Math.min(...delaysMs) + lostMs
   }

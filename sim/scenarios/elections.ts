@@ -40,7 +40,13 @@ export const elections: StoryFamily = {
     if (seed % RETURN_EVERY === 0) return replacedWhileReturning(seed)
     const nodes = 3 + (seed % 3)
     const names = nodeNames(nodes)
-    const plan = drawPlan({ ...SWARM_DEFAULTS, seed, nodes, seconds: SECONDS, opsPerSecond: OPS_PER_SECOND })
+    const plan = drawPlan({
+      seed,
+      nodes,
+      seconds: SECONDS,
+      opsPerSecond: OPS_PER_SECOND,
+      faults: SWARM_DEFAULTS.faults,
+    })
     const drawn = familyOf('leases').draw(new World(seed).rng('leases'), { names, fsync: plan.fsync })
     const lost = lostPromises(new World(seed).rng('lost disk'), names)
     const rng = new World(seed).rng('elections')

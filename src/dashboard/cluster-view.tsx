@@ -108,7 +108,8 @@ function Collapsible({ title, length, children }: RenderableProps<{ title: strin
 function MemberCell({ member }: { readonly member: Answering['members'][number] | undefined }): JSX.Element {
   if (member === undefined) return <td class="quiet">unknown</td>
   if (member.self) return <td class="quiet">self</td>
-  const { status, roundTripMs, lagEntries, silentMs, linked } = member
+  const { status, roundTripMs, lagEntries, silentMs, linked, relay } = member
+  const withoutLink = relay === undefined ? 'no direct link' : `through ${relay}`
   return (
     <td class={`member ${status}`}>
       <span aria-hidden="true">{SIGNS[status]}</span> {statusWord(status)}
@@ -117,7 +118,7 @@ function MemberCell({ member }: { readonly member: Answering['members'][number] 
           ? [
               roundTripMs === undefined ? undefined : `${roundTripMs.toFixed(1)} ms`,
               lagEntries === undefined || lagEntries === 0 ? undefined : `${lagEntries.toLocaleString('en-US')} behind`,
-              linked ? undefined : 'no direct link',
+              linked ? undefined : withoutLink,
             ]
               .filter((word) => word !== undefined)
               .join(', ')

@@ -8,8 +8,9 @@ import { bytes } from '../client/codecs/codec.ts'
 import type { StoreEntry } from '../client/store/store.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
-import type { ConflictReport, HistoryReport } from '../core/protocol/report.ts'
+import type { ConflictReport, HistoryReport, MemberReport } from '../core/protocol/report.ts'
 import { inspectNode, type NodeInspection } from './node-inspection.ts'
+import { isShop } from './relays.ts'
 
 /** The maximum number of nodes that are queried. */
 const VIEWS_MAX = 64
@@ -41,6 +42,14 @@ interface ClusterViewsOptions {
   readonly timers: Pick<Timers, 'after'>
   readonly cluster: string
   nodes(): readonly NodeAddress[]
+}
+
+/** The members that a node can query. Those that may be behind NAT come last, since only `VIEWS_MAX` are asked. */
+export function addressesToQuery(members: readonly MemberReport[], ownUrl: string): readonly NodeAddress[] {
+  const mayAnswer = ({ self, address, relay }: MemberReport): boolean => self || (address !== '' && relay === undefined)
+  const rank = (member: MemberReport): number => Number(!member.self && isShop(member))
+  const sorted = members.filter(mayAnswer).sort((one, other) => rank(one) - rank(other))
+  return sorted.map(({ name, address }) => ({ name, url: address || ownUrl }))
 }
 
 export class ClusterViews {

@@ -9,6 +9,7 @@ import { checkDisks, checkMembers, checkPastRuns, checkReadiness, checkSeeds } f
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
 import { checkQuorum } from './quorum.ts'
+import { checkRelays } from './relays.ts'
 import { checkSlowLinks } from './slow-links.ts'
 import { checkStaleness } from './staleness.ts'
 import { checkVoters, isForgettingRisky } from './voters.ts'
@@ -25,6 +26,7 @@ export function diagnose(
     ...checkSeeds(inspections),
     ...checkReadiness(inspections),
     ...checkMembers(inspections),
+    ...checkRelays(inspections),
     ...checkPastRuns(inspections),
     ...ofVoters,
     ...(isMajorityMissing ? [] : checkQuorum(statuses)),

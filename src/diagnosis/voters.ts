@@ -167,8 +167,8 @@ export function isForgettingRisky(statuses: readonly StatusReport[]): boolean {
  */
 export function minorityWarning({ status: { name, silentSeeds = [] }, members }: NodeView): string | undefined {
   // In a mesh, a missing link shows a partition before the failure detector does.
-  const isReached = ({ self, status, linked }: MemberReport): boolean =>
-    self || (status === 'alive' && (linked || members.length > MESH_MAX))
+  const isReached = ({ self, status, linked, relay }: MemberReport): boolean =>
+    self || (status === 'alive' && (linked || relay !== undefined || members.length > MESH_MAX))
   const reached = members.filter(isReached).length
   const unreached = [...members.filter((member) => !isReached(member)).map((member) => member.name), ...silentSeeds]
   if (unreached.length === 0 || reached > unreached.length) return undefined

@@ -128,6 +128,16 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   gauge('hearsay_members', 'Members of the cluster by status, this node included.', ({ status }) =>
     status.recovery === undefined ? labelled('status', status.members) : [],
   ),
+  gauge(
+    'hearsay_members_relayed',
+    'Live members that this node reaches through a relay instead of a link.',
+    ({ status }) => status.relayedMembers,
+  ),
+  gauge(
+    'hearsay_members_unreachable',
+    'Live members that this node needs to reach, but reaches neither by a link nor through a relay.',
+    ({ status }) => status.unreachableMembers?.length,
+  ),
   gauge('hearsay_links', 'Open connections to other nodes.', ({ status }) => status.links),
   gauge('hearsay_round_trip_seconds', 'Round-trip time of the latest probe of a peer.', ({ activity }) =>
     labelled('peer', activity.roundTripsMs, 1_000),

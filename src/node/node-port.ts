@@ -11,7 +11,7 @@ import type { ConnectionBudget } from '../budget/connection-budget.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import { connectWith } from '../client/connect-with-secrets.ts'
 import type { Link, LinkEvents, Logger } from '../core/ports.ts'
-import { ClusterViews, type DashboardSettings } from '../diagnosis/cluster-views.ts'
+import { addressesToQuery, ClusterViews, type DashboardSettings } from '../diagnosis/cluster-views.ts'
 import type { Host } from '../host/host.ts'
 import { READ_METHODS, SAFE_HEADERS, wrongMethod } from '../http/http-error.ts'
 import type { DashboardPage } from '../http/http-page.ts'
@@ -77,7 +77,7 @@ export class NodePort {
       connect: connectWith(access),
       timers: systemTimers,
       cluster: host.cluster,
-      nodes: () => host.members().flatMap(({ name, address }) => (address === '' ? [] : [{ name, url: address }])),
+      nodes: () => addressesToQuery(host.members(), pageRule.address),
     })
     this.#host = host
     this.#serveClient = createSessions({ ...common, budget: this.#budget, frameBytesMax: FRAME_BYTES_MAX })

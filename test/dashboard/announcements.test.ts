@@ -35,7 +35,7 @@ function cluster(sides: readonly string[][], names = NAMES, absent: Partial<Memb
         stableTimeAwaits: awaited,
       }
       const members = names.map((other) =>
-        memberReport({ name: other, origin: other, address: '', ...(awaited.includes(other) ? absent : {}) }),
+        memberReport({ name: other, origin: other, address: 'ws://node', ...(awaited.includes(other) ? absent : {}) }),
       )
       return { name, url: '', roundTripMs: 1, aheadMs: 0, status: status as StatusReport, members }
     }),
@@ -194,5 +194,31 @@ describe('the Keys view', () => {
 
   it('has no note about a node that has stopped cleanly', () => {
     expect(divergenceNote(cluster([['n1', 'n2']], NAMES, { status: 'left' }), 'n1')).toBeUndefined()
+  })
+})
+
+describe('a star', () => {
+  const hubs = (shop: Partial<MemberReport>): Answer[] =>
+    cluster([NAMES], [...NAMES, 'shop'], { linked: true, ...shop }).map((one) => ({
+      ...one,
+      status: { ...one.status, stalenessMs: 500, stableTimeAwaits: [] },
+    }))
+
+  it('is healthy with a dial-only shop', () => {
+    expect(announce(hubs({ address: '' }))).toMatchObject([{ verdict: 'ok', title: 'All 4 nodes are connected' }])
+  })
+
+  it('is healthy if a shop without the option cannot be queried', () => {
+    expect(titlesOf(announce(hubs({ needsRelayForMs: 60_000 }), 'shop'))).toEqual(['All 4 nodes are connected'])
+  })
+
+  it('gets the advice to set dialOnly on such a shop', () => {
+    const advised = diagnose(hubs({ needsRelayForMs: 60_000 })).filter(({ advice }) => advice?.includes('--dial-only'))
+    expect(advised).toMatchObject([{ verdict: 'ok', what: 'shop reaches other members through a relay' }])
+  })
+
+  it('warns about a live member without a relay', () => {
+    const answers = withStatus(hubs({ address: '' }), { unreachableMembers: ['shop'] })
+    expect(titlesOf(announce(answers))).toEqual(['Some nodes cannot reach each other'])
   })
 })

@@ -12,11 +12,11 @@ import { memberReport } from '../support/peer.ts'
 const placed = (...names: string[]) => names.map((name) => ({ name, zone: '' }))
 
 it('places all nodes within the picture, and no two cells upon each other', () => {
-  const node = fc.record({ side: fc.nat(3), zone: fc.constantFrom('', 'east', 'west', 'north') })
+  const node = fc.record({ side: fc.nat(3), zone: fc.constantFrom('', 'east', 'west', 'north'), isShop: fc.boolean() })
   const nodes = fc.array(node, { minLength: 1, maxLength: 64 })
   fc.assert(
-    fc.property(nodes, fc.integer({ min: 290, max: 1_400 }), (all, width) => {
-      const named = all.map(({ side, zone }, at) => ({ name: `n${at}`, side, zone }))
+    fc.property(nodes, fc.integer({ min: 290, max: 1_400 }), fc.boolean(), (all, width, isStar) => {
+      const named = all.map((one, at) => ({ ...one, name: `n${at}`, isShop: isStar && one.isShop }))
       const sides = [0, 1, 2, 3]
         .map((side) => named.filter((one) => one.side === side))
         .filter(({ length }) => length > 0)
@@ -87,7 +87,7 @@ it('shortens a label in the middle, until it fits', () => {
 })
 
 const member = (name: string, known: Partial<MemberReport> = {}) =>
-  memberReport({ name, origin: name, address: '', linked: true, ...known })
+  memberReport({ name, origin: name, address: 'ws://node', linked: true, ...known })
 const answer = (name: string, members: readonly MemberReport[], status: Partial<StatusReport> = {}) => ({
   name,
   status: { name, state: 'running', keys: 1, stalenessMs: 500, zone: '', ...status } as StatusReport,
@@ -131,4 +131,15 @@ it('leaves a node without an answer with the side that heard from it last', () =
   expect(names(4_010, 4_000)).toEqual([['a', 'c'], ['b']])
   expect(graphOf([{ name: 'a' }, { name: 'b' }]).sides).toHaveLength(1)
   expect(layOut(graphOf([]).sides, 900).height).toBeGreaterThan(0)
+})
+
+it('draws the shops that a hub reports, although the server of the page cannot query them', () => {
+  const shops = [member('shop1', { address: '' }), member('shop2', { address: '', status: 'dead', linked: false })]
+  const { sides, links } = graphOf([answer('hub', shops)])
+  expect(sides.flat().map(({ name, isShop, condition }) => [name, isShop, condition])).toEqual([
+    ['hub', false, 'up'],
+    ['shop1', true, 'up'],
+    ['shop2', true, 'dead'],
+  ])
+  expect(links).toEqual([['hub', 'shop1']])
 })

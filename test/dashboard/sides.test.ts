@@ -8,7 +8,12 @@ import { memberReport } from '../support/peer.ts'
 const view = (name: string, ...alive: string[]) => ({
   status: { name } as StatusReport,
   members: ['a', 'b', 'c', 'd'].map((other) =>
-    memberReport({ name: other, origin: other, address: '', status: alive.includes(other) ? 'alive' : 'dead' }),
+    memberReport({
+      name: other,
+      origin: other,
+      address: 'ws://node',
+      status: alive.includes(other) ? 'alive' : 'dead',
+    }),
   ),
 })
 

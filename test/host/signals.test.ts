@@ -16,6 +16,7 @@ function cluster(...pairs: readonly string[]) {
       author: () => `${name}/1/0/0123456789`,
       peers: () => peersOf(name),
       members: () => names.filter((other) => other !== name),
+      forwardsTo: () => true,
       hasRoomFor: () => true,
       send(signal, to) {
         for (const peer of to) {

@@ -32,8 +32,8 @@ it.each(RELEASES)('has all exports, verbs, flags, exit codes, JSON fields and HT
   expect(present).toMatchObject(released)
 })
 
-/** A required operand may become optional, since every released command line stays valid. */
+/** A required operand may become optional or repeatable, since every released command line stays valid. */
 function sameOrOptional(operands: string): unknown {
   const literals = operands.split(' ').map((word) => word.replace(/[[\].|]/g, '\\$&'))
-  return expect.stringMatching(new RegExp(`^${literals.map((word) => `(${word}|\\[${word}\\])`).join(' ')}$`))
+  return expect.stringMatching(new RegExp(`^${literals.map((word) => `(${word}…?|\\[${word}\\])`).join(' ')}$`))
 }

@@ -27,6 +27,14 @@ async function end(program: Subprocess, signal: NodeJS.Signals): Promise<number 
   return (await program.ended).code
 }
 
+it('the example shops runs a chain, whose shops keep selling without their office', async () => {
+  const program = example('shops', [])
+  await program.until(/west has the order of north: two crates/)
+  await program.until(/west holds the lock/)
+  await program.until(/without the office, north counts 5\nwith the office, north counts 15/)
+  expect((await program.ended).code).toBe(0)
+})
+
 describe('the example', () => {
   let nodes: readonly HearsayNode<unknown>[]
   let urls: readonly string[]

@@ -30,7 +30,7 @@ function observedRun(plan: Plan) {
 
 describe('the checker of merged values', () => {
   it('expects all elements at a node that has missed their delete, and none elsewhere', () => {
-    const runs = [1, 2, 3, 4, 5, 6].map((seed) =>
+    const runs = Array.from({ length: 16 }, (_, i) => i + 1).map((seed) =>
       observedRun(
         planWith({
           seed,

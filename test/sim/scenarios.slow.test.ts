@@ -7,6 +7,7 @@ import { runPlan } from '../../sim/run/run.ts'
 import { runScenario, SCENARIOS, STORY_FAMILIES, scenarioOf, scenarioPlan } from '../../sim/scenarios/index.ts'
 import { planOf } from '../../sim/scenarios/scenario.ts'
 import { runSeed } from '../../sim/soak/soak.ts'
+import { MESH_MAX } from '../../src/core/membership/topology.ts'
 import { depth } from '../support/depth.ts'
 
 const SEED = 20
@@ -42,7 +43,7 @@ describe('scenarios', () => {
   })
 
   it.each(SCENARIOS.filter(({ off }) => off === undefined))('satisfy all invariants: $name', (scenario) => {
-    for (const seed of scenario.name === 'large' ? [1] : SEEDS) {
+    for (const seed of scenario.nodes > MESH_MAX ? [1] : SEEDS) {
       const { violation, counts, acknowledged } = runPlan(
         planOf({ ...scenario, opsPerSecond: LIGHT_OPS_PER_SECOND }, seed),
       )

@@ -9,6 +9,7 @@ import { MEMBERS_PER_HEARTBEAT } from '../../../src/core/membership/membership.t
 import { SMALL_LIMITS } from '../../cluster/sim-limits.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
+import { isShop } from '../../network/sites.ts'
 import { serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
@@ -40,7 +41,7 @@ export class Recovery extends SceneChecker {
     const calls = LAST_CALLS.filter(({ needs }) => needs !== 'voters' || !this.scene.mayVotersBeStuck)
     const isTouchFirst = rng() < 0.5
     const ending = rng()
-    const absent = anyOf(rng, nodes)
+    const absent = anyOf(rng, this.#dispensable)
     if (ending >= STOPPED_SHARE + KILLED_SHARE || nodes.length === 1) {
       yield* this.#serveInOrder(calls, isTouchFirst)
       if (ending < STOPPED_SHARE) yield* this.#stopOne(absent)
@@ -61,6 +62,13 @@ export class Recovery extends SceneChecker {
     // Nodes that dial each other concurrently close one link, and a message on it is lost, as "at most once" allows.
     yield this.scene.world.nowMs + LINK_CHOICE_MS
     yield* this.#serve(plainCalls.filter((call) => !writes.includes(call)))
+  }
+
+  /** Without their only hub, shops are partitioned from each other. */
+  get #dispensable(): readonly SimNode[] {
+    const { nodes, plan } = this.scene
+    const shops = nodes.filter(({ name }) => isShop(plan.sites, name))
+    return shops.length > 0 && shops.length === nodes.length - 1 ? shops : nodes
   }
 
   get #present(): readonly SimNode[] {
@@ -97,8 +105,16 @@ export class Recovery extends SceneChecker {
     yield* this.#serve(calls.filter((call) => !first.includes(call)))
   }
 
-  /** Makes these calls on all present nodes concurrently. */
+  /** The other calls could fill the small queue of a slow line, which then drops a message, as "at most once" allows. */
   *#serve(calls: readonly LastCall[]): Generator<number, void> {
+    const hasSlowLine = this.scene.plan.sites?.some(({ bytesPerSecond }) => bytesPerSecond !== undefined) === true
+    const later = hasSlowLine ? calls.filter(({ name }) => name === 'a message') : []
+    yield* this.#serveConcurrently(calls.filter((call) => !later.includes(call)))
+    yield* this.#serveConcurrently(later)
+  }
+
+  /** Makes these calls on all present nodes. */
+  *#serveConcurrently(calls: readonly LastCall[]): Generator<number, void> {
     const { world } = this.scene
     const pending = new Set<string>()
     const failures: string[] = []

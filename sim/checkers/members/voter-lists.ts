@@ -1,6 +1,6 @@
 /**
  * I35: the lists of voters. Each epoch has one list. Voters that an operator has named stay, and automatic ones end up
- * on running members: three if there are three, with disks and in different zones as far as possible. New nodes that their
+ * on running members without the option `dialOnly`: three if there are three, with disks and in different zones as far as possible. New nodes that their
  * cluster rejects have no voters.
  */
 
@@ -8,6 +8,7 @@ import type { Seats } from '../../../src/core/protocol/election-message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
+import { siteOf } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { nodesThatLosePromises } from '../../oracle/lost-promises.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -124,9 +125,9 @@ export class VoterLists extends SceneChecker implements Checker {
   }
 
   #mismatchOfAutomatic(names: readonly string[]): string | undefined {
-    const { nodes } = this.scene
+    const nodes = this.scene.nodes.filter(({ name }) => siteOf(this.scene.plan.sites, name)?.dialOnly !== true)
     const voters = nodes.filter(({ name }) => names.includes(name))
-    if (voters.length < names.length) return 'and one of them is gone'
+    if (voters.length < names.length) return 'and one of them is gone, or has the option dialOnly'
     const withDisks = nodes.filter(({ isDiskless }) => !isDiskless)
     const disks = voters.filter(({ isDiskless }) => !isDiskless).length
     // A single voter with a disk grows to three only if they all have disks.

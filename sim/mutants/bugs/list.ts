@@ -18,6 +18,7 @@ import { ORDER_BUGS } from './order-bugs.ts'
 import { PRESENCE_BUGS } from './presence-bugs.ts'
 import { READINESS_BUGS } from './readiness-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
+import { RELAY_BUGS } from './relay-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
 import { STALENESS_BUGS } from './staleness-bugs.ts'
@@ -43,6 +44,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   readiness: READINESS_BUGS,
   membership: PRESENCE_BUGS,
   staleness: STALENESS_BUGS,
+  relays: RELAY_BUGS,
   getMany: GET_MANY_BUGS,
   sessions: SESSION_BUGS,
   watches: WATCH_BUGS,

@@ -9,6 +9,16 @@ const SMOOTH = { checker: 'I36', scenario: 'deploys' } as const
 
 export const RECONFIGURATION_BUGS: readonly Mutant[] = [
   {
+    id: 'shop-keeps-seat',
+    rule: 'shop',
+    checker: 'I35',
+    scenario: 'sites',
+    text: 'A node with the option dialOnly remains an automatic voter.',
+    file: 'src/core/election/changes/autopilot.ts',
+    find: 'return isShop && ',
+    replace: 'return false && ',
+  },
+  {
     ...LISTS,
     id: 'fixed-voters-move',
     rule: 'configuration',

@@ -142,7 +142,7 @@ export class Agreement {
     const { node, election } = this.#parts
     if (!election.hasVoters) this.firstVoters.ask(now)
     for (const { node: voter } of election.seats.holders)
-      if (voter !== node.options.name && !node.linked.has(voter)) node.effects.dial(voter)
+      if (voter !== node.options.name && !node.reaches(voter)) node.effects.dial(voter)
   }
 
   #handle(from: string, message: AgreementMessage, now: Now): void {
@@ -214,7 +214,7 @@ export class Agreement {
     const { node, election, publish } = this.#parts
     if (this.#outbox.size > 0) publish()
     for (const [to, all] of this.#outbox) {
-      for (let at = 0; at < all.length && node.linked.has(to); at += AGREEMENT_MESSAGES_MAX) {
+      for (let at = 0; at < all.length && node.reaches(to); at += AGREEMENT_MESSAGES_MAX) {
         const messages = all.slice(at, at + AGREEMENT_MESSAGES_MAX)
         node.effects.send([to], { kind: 'agreement', clock: node.state.clock.last, seats: election.seats, messages })
       }

@@ -305,7 +305,7 @@ export class Coordinator {
   /** The number of reachable voters that have not answered yet. */
   #awaited({ answers }: { readonly answers: ReadonlyMap<string, unknown> }): number {
     const { node, election } = this.#ports
-    const canAnswer = (voter: string): boolean => voter === node.options.name || node.linked.has(voter)
+    const canAnswer = (voter: string): boolean => voter === node.options.name || node.reaches(voter)
     return election.seats.holders.filter(({ node: voter }) => !answers.has(voter) && canAnswer(voter)).length
   }
 

@@ -116,7 +116,7 @@ export class RangeVoter {
     const { node, antiEntropy } = this.#ports
     this.#awaitingWrites = this.#awaitingWrites.filter(({ sinceMs }) => now.monoMs < sinceMs + RANGE_MS)
     for (const [from, { version }] of new Map(this.#awaitingWrites.map(({ from, confirm }) => [from, confirm])))
-      if (node.run.isActive && node.linked.has(from))
+      if (node.run.isActive && node.reaches(from))
         antiEntropy.pullFrom(from, now, () => !node.state.coverage.versionVector.covers(version))
   }
 

@@ -7,6 +7,7 @@ import { Staleness } from '../membership/staleness.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
 import type { Now } from '../protocol/step.ts'
+import { Routes } from '../relay/routes.ts'
 import { Effects } from '../state/effects.ts'
 import { OwnRun } from '../state/own-run.ts'
 import { PendingRecords } from '../state/pending-records.ts'
@@ -30,6 +31,7 @@ export class ReplicaContext {
   readonly linked: ReadonlySet<string> = this.links
   /** The linked peers that have not reported yet that they are established (`lifecycle/establishment.ts`). */
   readonly unestablishedPeers: Set<string> = new Set()
+  readonly routes: Routes = new Routes(this)
   readonly staleness: Staleness
   /** The other nodes in the option `stalenessFrom`; `undefined` without it. */
   readonly #stalenessFrom: readonly string[] | undefined
@@ -44,6 +46,11 @@ export class ReplicaContext {
     this.staleness = new Staleness(this.membership.members, this.state.coverage)
     const { stalenessFrom, name } = options
     this.#stalenessFrom = stalenessFrom.length === 0 ? undefined : stalenessFrom.filter((one) => one !== name)
+  }
+
+  /** Whether a message that is addressed to this member can be delivered now. Otherwise `effects.dial` may help. */
+  reaches(name: string): boolean {
+    return this.linked.has(name) || this.routes.relayTo(name) !== undefined
   }
 
   /** The stable time (HLC): every write of every member up to it is on every member's disk. `undefined` while unknown. */

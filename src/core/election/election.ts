@@ -407,7 +407,7 @@ export class Election {
     this.#standings.linked(peer, now)
     if (this.hasVoters) this.#node.effects.send([peer], { kind: 'election', message: this.#listMessage() })
     // Messages to this peer were dropped while there was no link, so resend them.
-    this.#mailbox.linked(peer, now)
+    this.#mailbox.sendReleases(now)
     this.#ownSeat.linked(peer)
     const seat = this.#voters.seatOf(peer)
     if (seat !== undefined) for (const call of this.#calls.values()) call.offered?.(seat, now)

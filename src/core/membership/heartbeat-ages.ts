@@ -50,6 +50,7 @@ export class HeartbeatAges {
   /** Later heartbeats, oldest first. */
   readonly #uncovered: UncoveredHeartbeat[] = []
   #hasRecentHeartbeat = false
+  #wasJoining = false
   /** This node's time when it sent the latest answered probe, until the next heartbeat arrives. */
   #probedAtMs: number | undefined
   /** The member's timestamps are at least this far behind this node's time. */
@@ -60,7 +61,9 @@ export class HeartbeatAges {
     const { wallMs, lastWrite, closedTime } = heartbeat
     if (this.#probedAtMs !== undefined) this.#behindMs = Math.max(0, this.#probedAtMs - unixMsFromHlc(closedTime) - 1)
     this.#probedAtMs = undefined
-    const isFirst = this.#latestWallMs === undefined
+    // Gossip sends the heartbeats from before and after a join together, so the second one proves nothing more.
+    const isFirst = this.#latestWallMs === undefined || (this.#wasJoining && !heartbeat.joining)
+    this.#wasJoining = heartbeat.joining
     if (source === 'member' || (source === 'peerThatHearsIt' && !isFirst)) this.#hasRecentHeartbeat = true
     const byMembersClockMs = this.#latestMs + this.#elapsedUntil(wallMs)
     this.#latestWallMs = wallMs

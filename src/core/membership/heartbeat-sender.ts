@@ -8,12 +8,15 @@ import { invariant } from '../errors.ts'
 import { type VectorEntries, VersionVector } from '../model/version-vector.ts'
 import { machineMsOf, type Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
+import { isDialOnly } from './member-table.ts'
 import type { MembershipContext } from './membership-context.ts'
 
 /** After this many heartbeats one peer gets all updates again, in case a message was lost. */
 const FULL_GOSSIP_HEARTBEATS = 60
 /** Random gossip would only repeat what the broadcast tree delivers, so it then happens this many times less often. */
 const GOSSIP_BESIDE_TREE_EVERY = 10
+/** A relay sends updates about all members with one in this many heartbeats. */
+const NEWS_EVERY = 2
 
 export class HeartbeatSender {
   readonly #context: MembershipContext
@@ -111,19 +114,30 @@ export class HeartbeatSender {
     })
   }
 
-  /** `gossipTargets`: peers that also get updates about other members. */
+  /** `gossipTargets`: random peers that may also get updates about other members. */
   send(gossipTargets: readonly string[], now: Now): void {
-    const { effects, membership, linked } = this.#context
+    const { effects, membership, linked, routes } = this.#context
     const [first] = gossipTargets
     if (first === undefined) return
     const { memberGossip, heartbeatsPerRelay: every } = membership
-    if (effects.heartbeat.sequence % (FULL_GOSSIP_HEARTBEATS * every) === 0) memberGossip.forgetPeer(first)
-    const interval = membership.doesTreeCarryHeartbeats(now.monoMs) ? every * GOSSIP_BESIDE_TREE_EVERY : every
-    const recipients = effects.heartbeat.sequence % interval === 0 ? gossipTargets : []
+    const { sequence } = effects.heartbeat
+    if (sequence % (FULL_GOSSIP_HEARTBEATS * every) === 0) memberGossip.forgetPeer(first)
+    // The rule `news`.
+    const served = sequence % NEWS_EVERY === 0 ? routes.served : []
+    const recipients = [...this.#dueForGossip(gossipTargets, now), ...served]
     for (const peer of recipients) effects.send([peer], { kind: 'gossip', updates: memberGossip.updatesFor(peer) })
     effects.send(
       [...linked].filter((peer) => !recipients.includes(peer)),
       { kind: 'gossip', updates: [] },
     )
+  }
+
+  /** A dial-only node has no news that its peers lack, and a node gets no random gossip from its relay. */
+  #dueForGossip(targets: readonly string[], now: Now): readonly string[] {
+    const { effects, membership, options, routes } = this.#context
+    const every = membership.heartbeatsPerRelay
+    const interval = membership.doesTreeCarryHeartbeats(now.monoMs) ? every * GOSSIP_BESIDE_TREE_EVERY : every
+    if (isDialOnly(options) || effects.heartbeat.sequence % interval !== 0) return []
+    return targets.filter((peer) => !routes.served.has(peer))
   }
 }

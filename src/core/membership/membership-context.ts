@@ -18,4 +18,9 @@ export interface MembershipContext {
   readonly effects: Effects
   /** The peers with an open link. */
   readonly linked: ReadonlySet<string>
+  /** The part of `relay/routes.ts` that gossip and probes use. */
+  readonly routes: {
+    readonly served: ReadonlySet<string>
+    mayHaveLink(peer: string, name: string): boolean
+  }
 }

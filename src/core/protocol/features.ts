@@ -8,7 +8,7 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
  * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
- * `unnominated`, `revocations`, `stopping` and `absences` enable additional messages.
+ * `unnominated`, `revocations`, `stopping`, `absences` and `relay` enable additional messages.
  */
 export type Feature =
   | StrictFeature
@@ -22,6 +22,7 @@ export type Feature =
   | 'revocations'
   | 'stopping'
   | 'absences'
+  | 'relay'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -34,4 +35,5 @@ export const FEATURES: readonly Feature[] = [
   'revocations',
   'stopping',
   'absences',
+  'relay',
 ]

@@ -9,8 +9,8 @@ import { FORGET_RISK } from '../../core/election/base/advice.ts'
 import type { Finding, Verdict } from '../../diagnosis/finding.ts'
 import { isForgettingRisky, modeIn, votersIn } from '../../diagnosis/voters.ts'
 import { namesOrCount } from '../../diagnosis/words.ts'
-import type { NodeReport } from '../picture/cluster-graph.ts'
-import { isReached, type MissingNode, partitionMs, type Reachability, reachabilityOf } from './reachability.ts'
+import { isReached, type NodeReport } from '../picture/cluster-graph.ts'
+import { type MissingNode, partitionMs, type Reachability, reachabilityOf } from './reachability.ts'
 import { adviceSentences, toSentence, wholeSeconds, withVerb } from './sentences.ts'
 
 export interface Announcement {
@@ -146,7 +146,7 @@ function announceMissing({ running, missing }: Reachability): readonly Announcem
     verdict: 'warn',
     title: `No answer from ${namesOrCount(unqueried)}`,
     sentences: [`The server of this page cannot query ${it}, but the cluster does not consider ${it} dead.`],
-    remedy: `If this lasts, check that ${withVerb(unqueried, 'is', 'are')} running, and that this server can reach ${its}.`,
+    remedy: `If this lasts, check that ${withVerb(unqueried, 'is', 'are')} running, and that this server can reach ${its}. Start a node behind NAT with \`--dial-only\`.`,
   }
   return [...absences, noAnswer]
 }
@@ -184,11 +184,15 @@ function announceFinding({ check, verdict, what, advice }: Finding, names: reado
   return { verdict, title, sentences: [toSentence(what, names)], remedy }
 }
 
-function announceHealth({ running }: Reachability): Announcement {
+function announceHealth({ running, shops }: Reachability): Announcement {
   const names = running.map(({ name }) => name)
   if (names.length === 0) return { verdict: 'warn', title: 'No node is ready', sentences: [], remedy: undefined }
   const title = withVerb(names, 'is the only active node', 'are connected')
-  return { verdict: 'ok', title, sentences: [stalenessSentence(running)], remedy: undefined }
+  const sentences = [stalenessSentence(running)]
+  if (shops.length === 0) return { verdict: 'ok', title, sentences, remedy: undefined }
+  const unqueried = `${withVerb(shops, 'only dials', 'only dial')} out, so this page queries only ${namesOrCount(names)}.`
+  const all = `All ${names.length + shops.length} nodes are connected`
+  return { verdict: 'ok', title: all, sentences: [unqueried, ...sentences], remedy: undefined }
 }
 
 function stalenessSentence(nodes: Reachability['running']): string {

@@ -2,7 +2,7 @@
 
 import type { MemberReport } from '../../core/protocol/report.ts'
 import type { NodeView } from '../../diagnosis/node-inspection.ts'
-import { byName, graphOf, type NodeReport } from '../picture/cluster-graph.ts'
+import { byName, graphOf, isHealthyShop, isReached, type NodeReport } from '../picture/cluster-graph.ts'
 import { inDrawnOrder } from '../picture/layout.ts'
 
 export type RunningNode = NodeReport & NodeView
@@ -22,6 +22,8 @@ export interface Reachability {
   /** The names of the running nodes on each side, in the order of the diagram. Without a partition there is one side. */
   readonly sides: readonly (readonly string[])[]
   readonly missing: readonly MissingNode[]
+  /** The members that work according to the running nodes, although the server of the page cannot query them. */
+  readonly shops: readonly string[]
 }
 
 /** If the running nodes disagree about a member that none of them reaches, the first of these statuses applies. */
@@ -33,7 +35,17 @@ export function reachabilityOf(answers: readonly NodeReport[]): Reachability {
     .map((side) => running.filter(({ name }) => side.some((drawn) => drawn.name === name)))
     .filter((side) => side.length > 0)
     .map((side) => side.map(({ name }) => name))
-  return { running, sides, missing: missingNodes(answers, running) }
+  const shops = healthyShops(running)
+  const missing = missingNodes(answers, running).filter(({ name }) => !shops.includes(name))
+  return { running, sides, missing, shops }
+}
+
+function healthyShops(running: readonly RunningNode[]): readonly string[] {
+  const reportsByName = new Map<string, MemberReport[]>()
+  for (const report of running.flatMap(({ members }) => members))
+    reportsByName.set(report.name, [...(reportsByName.get(report.name) ?? []), report])
+  for (const { name } of running) reportsByName.delete(name)
+  return [...reportsByName].filter(([, reports]) => isHealthyShop(reports)).map(([name]) => name)
 }
 
 function missingNodes(answers: readonly NodeReport[], running: readonly RunningNode[]): readonly MissingNode[] {
@@ -52,11 +64,6 @@ function missingNodes(answers: readonly NodeReport[], running: readonly RunningN
 function statusBy(reports: readonly MemberReport[]): MemberReport['status'] {
   if (reports.some(isReached)) return 'alive'
   return ABSENT_STATUSES.find((absent) => reports.some(({ status }) => status === absent)) ?? 'alive'
-}
-
-/** Whether the node that reports about this member has a working link to it. */
-export function isReached({ status, linked }: MemberReport): boolean {
-  return status === 'alive' && linked
 }
 
 /** The time since any side heard from another one; `undefined` if the sides have never met. */

@@ -2,6 +2,7 @@
 
 import { LAG_ENTRIES_MAX, type MemberReport } from '../../core/protocol/report.ts'
 import { type NodeInspection, type NodeView, sidesOf } from '../../diagnosis/node-inspection.ts'
+import { isShop } from '../../diagnosis/relays.ts'
 import { escapeUnsafe } from '../../diagnosis/safe-text.ts'
 import { heldLeases, votersIn } from '../../diagnosis/voters.ts'
 import { count, duration, listWords, statusWord } from '../../diagnosis/words.ts'
@@ -20,6 +21,8 @@ export interface GraphNode {
   readonly name: string
   readonly zone: string
   readonly condition: Condition
+  /** It only dials out, or depends on a relay. */
+  readonly isShop: boolean
   /** Missing if the node does not answer. */
   readonly keys: number | undefined
   readonly leases: readonly string[]
@@ -51,7 +54,7 @@ export function byName(one: Pick<GraphNode, 'name'>, other: Pick<GraphNode, 'nam
 }
 
 export function graphOf(answers: readonly NodeReport[]): ClusterGraph {
-  const reports = answers.toSorted(byName)
+  const reports = withUnqueriedShops(answers).sort(byName)
   const views = reports.filter((report): report is Answering => (report.members ?? []).length > 0)
   const statuses = views.map(({ status }) => status)
   const held = heldLeases(votersIn(statuses), statuses)
@@ -59,7 +62,9 @@ export function graphOf(answers: readonly NodeReport[]): ClusterGraph {
     reports.map((report) => {
       const seen = views.flatMap(({ members }) => members.filter(({ name, self }) => name === report.name && !self))
       const leases = held.filter(({ holder }) => holder === report.name).map(({ name }) => escapeUnsafe(name))
-      return [report.name, nodeOf(report, seen, leases)]
+      const peers = views.filter(({ members }) => members.some(({ name, linked }) => name === report.name && linked))
+      const peerNames = peers.map(({ name }) => name)
+      return [report.name, nodeOf(report, seen, leases, peerNames)]
     }),
   )
   const sides = views.length === 0 ? [[]] : sidesOf(views).map((names) => [...names])
@@ -74,12 +79,32 @@ export function graphOf(answers: readonly NodeReport[]): ClusterGraph {
   }
 }
 
+/** The server of the page cannot query these members, so their peers speak for them. */
+function withUnqueriedShops(answers: readonly NodeReport[]): NodeReport[] {
+  const reports = answers.flatMap(({ members = [] }) => members)
+  const names = new Set(reports.filter((one) => isShop(one) || one.relay !== undefined).map(({ name }) => name))
+  for (const { name } of answers) names.delete(name)
+  return [...answers, ...Array.from(names, (name) => ({ name }))]
+}
+
+/** Whether the node that reports about this member reaches it, by a link or through a relay. */
+export function isReached({ status, linked, relay }: MemberReport): boolean {
+  return status === 'alive' && (linked || relay !== undefined)
+}
+
+/** Whether these reports about one member show that it works, although it cannot be dialled. */
+export function isHealthyShop(seen: readonly MemberReport[]): boolean {
+  return seen.some(isReached) && seen.some((one) => isShop(one) || one.relay !== undefined)
+}
+
 function nodeOf(
   { name, status, members = [], roundTripMs }: NodeReport,
   seen: readonly MemberReport[],
   leases: readonly string[],
+  peers: readonly string[],
 ): GraphNode {
   const condition = conditionOf(status?.state, seen)
+  const isUnqueried = status === undefined && condition === 'up' && peers.length > 0
   const lagging = seen.filter(({ lagMs = 0 }) => lagMs >= LAG_SHOWN_MS)
   const missing = Math.max(0, ...lagging.map(({ lagEntries = 0 }) => lagEntries))
   const stalenessMs = status?.stalenessMs ?? 0
@@ -91,6 +116,7 @@ function nodeOf(
     name,
     zone,
     condition,
+    isShop: [...seen, ...members.filter(({ self }) => self)].some(isShop),
     keys: status?.keys,
     leases,
     lastWriteMs: members.find(({ self }) => self)?.lastWriteMs,
@@ -103,6 +129,7 @@ function nodeOf(
     ],
     facts: [
       ...(status === undefined ? [] : [count(status.keys, 'key')]),
+      ...(isUnqueried ? [`only dials out, linked to ${listWords(peers)}`] : []),
       ...(missesMember ? staleness : []),
       ...(zone === '' ? [] : [`zone ${zone}`]),
       ...(roundTripMs === undefined ? [] : [`round trip ${roundTripMs.toFixed(1)} ms`]),
@@ -113,7 +140,7 @@ function nodeOf(
 
 function conditionOf(state: string | undefined, seen: readonly MemberReport[]): Condition {
   if (state === 'recovering' || state === 'joining') return 'starting'
-  if (state !== undefined) return 'up'
+  if (state !== undefined || isHealthyShop(seen)) return 'up'
   const statuses = new Set(seen.map(({ status }) => status))
   return (['dead', 'left', 'suspect'] as const).find((status) => statuses.has(status)) ?? 'silent'
 }

@@ -60,7 +60,7 @@ export function Drawing({
         {layout.frames.map(zoneMark)}
         {graph.links
           .map(([one, other]) => ({ one, other, isHighlighted: one === highlighted || other === highlighted }))
-          .filter(({ isHighlighted }) => layout.isRing || isHighlighted)
+          .filter(({ isHighlighted }) => layout.showsAllLinks || isHighlighted)
           .map(({ one, other, isHighlighted }) => (
             <Stroke
               key={`${one} ${other}`}
@@ -69,6 +69,9 @@ export function Drawing({
               to={positionOf(other)}
             />
           ))}
+        {layout.trunks.map((trunk) => (
+          <Stroke key={JSON.stringify(trunk)} kind="link trunk" {...trunk} />
+        ))}
         {layout.cuts.map((mark) => (
           <CutMark key={JSON.stringify(mark)} {...mark} />
         ))}

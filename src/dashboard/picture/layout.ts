@@ -41,15 +41,17 @@ interface Block {
   readonly frames: readonly Frame[]
   /** Lines between the sides of a partition. */
   readonly cuts: readonly Line[]
+  /** Lines that stand for all links between hubs and shops. */
+  readonly trunks: readonly Line[]
 }
 
 export interface Layout extends Block {
   readonly cell: Cell
-  /** On a ring there is room for all links. */
-  readonly isRing: boolean
+  /** There is room for all links on a ring, and in a star whose shops fit into one row. */
+  readonly showsAllLinks: boolean
 }
 
-type Placed = Pick<GraphNode, 'name' | 'zone'>
+type Placed = Pick<GraphNode, 'name' | 'zone'> & Partial<Pick<GraphNode, 'isShop'>>
 
 /** Larger clusters are laid out in rows. */
 const RING_NODES_MAX = 7
@@ -63,19 +65,61 @@ const ZONE_WIDTH_MIN = 290
 const HEIGHT_MIN = 280
 const CUT_GAP = 48
 const FRAME_GAP = 14
+/** Room for the links between hubs and shops. */
+const STAR_GAP = 56
 const FRAME_PADDING = 8
 const FRAME_TITLE = 24
 
 export function layOut(sides: readonly (readonly Placed[])[], width: number): Layout {
+  const { cell, blocks, showsAllLinks } = isStar(sides.flat()) ? asStars(sides, width) : asPeers(sides, width)
+  const whole = pack(blocks, width, CUT_GAP, true)
+  const height = Math.max(HEIGHT_MIN, whole.height)
+  const centred = moved(whole, (width - whole.width) / 2, (height - whole.height) / 2)
+  return { ...centred, width, height, cell, showsAllLinks }
+}
+
+/** One block for each side. */
+interface Arrangement extends Pick<Layout, 'cell' | 'showsAllLinks'> {
+  readonly blocks: readonly Block[]
+}
+
+function asPeers(sides: readonly (readonly Placed[])[], width: number): Arrangement {
   const isRing = sides.flat().length <= RING_NODES_MAX
   const cell = isRing ? { ...RING_CELL, width: Math.min(RING_CELL.width, width * RING_CELL_SHARE) } : ROW_CELL
   const hasZones = new Set(sides.flat().map(({ zone }) => zone)).size > 1
   const blocks = isRing
     ? inDrawnOrder(sides).map((side) => ring(side, cell, width))
     : sides.map((side) => (hasZones ? zonesOf(side, cell, width) : rows(side, cell, width)))
-  const whole = pack(blocks, width, CUT_GAP, true)
-  const height = Math.max(HEIGHT_MIN, whole.height)
-  return { ...moved(whole, (width - whole.width) / 2, (height - whole.height) / 2), width, height, cell, isRing }
+  return { cell, blocks, showsAllLinks: isRing }
+}
+
+function isStar(nodes: readonly Placed[]): boolean {
+  return nodes.some(({ isShop }) => isShop === true)
+}
+
+function asStars(sides: readonly (readonly Placed[])[], width: number): Arrangement {
+  const shops = sides.flat().filter(({ isShop }) => isShop).length
+  const longestRow = Math.max(shops, sides.flat().length - shops)
+  const fits = (cell: Cell): boolean => longestRow * cell.width + 2 * FRAME_PADDING <= width
+  const cell = fits(RING_CELL) ? RING_CELL : ROW_CELL
+  return { cell, blocks: sides.map((side) => star(side, cell, width, fits(cell))), showsAllLinks: fits(cell) }
+}
+
+/** Places the hubs above the shops. */
+function star(nodes: readonly Placed[], cell: Cell, widthMax: number, isOneRow: boolean): Block {
+  const groups = [
+    { title: 'hubs', own: nodes.filter(({ isShop }) => !isShop) },
+    { title: 'sites', own: nodes.filter(({ isShop }) => isShop) },
+  ].filter(({ own }) => own.length > 0)
+  const blocks = groups.map(({ title, own }) => {
+    const columnsMin = isOneRow || title === 'hubs' ? own.length : 1
+    return framed(rows(own, cell, widthMax - 2 * FRAME_PADDING, columnsMin), title)
+  })
+  const whole = pack(blocks, 0, STAR_GAP, false)
+  const [upper, lower] = whole.frames
+  if (isOneRow || upper === undefined || lower === undefined) return whole
+  const x = whole.width / 2
+  return { ...whole, trunks: [{ from: { x, y: upper.height }, to: { x, y: lower.corner.y } }] }
 }
 
 /**
@@ -84,7 +128,7 @@ export function layOut(sides: readonly (readonly Placed[])[], width: number): La
  */
 export function inDrawnOrder(sides: readonly (readonly Placed[])[]): readonly (readonly Placed[])[] {
   const all = sides.flat().sort(byName)
-  if (all.length > RING_NODES_MAX) return sides
+  if (all.length > RING_NODES_MAX || isStar(all)) return sides
   const { positions } = ring(all, RING_CELL, Number.POSITIVE_INFINITY)
   const leftOf = (side: readonly Placed[]): number =>
     side.reduce((sum, { name }) => sum + (positions.get(name)?.x ?? 0), 0) / side.length
@@ -114,8 +158,8 @@ function overlap(positions: readonly Position[], { width, height }: Cell): boole
   )
 }
 
-function rows(nodes: readonly Placed[], cell: Cell, widthMax: number): Block {
-  const wanted = Math.ceil(Math.sqrt(nodes.length * 2.5))
+function rows(nodes: readonly Placed[], cell: Cell, widthMax: number, columnsMin = 1): Block {
+  const wanted = Math.max(columnsMin, Math.ceil(Math.sqrt(nodes.length * 2.5)))
   const columns = Math.max(1, Math.min(wanted, Math.floor(widthMax / cell.width)))
   const positions = nodes.map((_, at) => ({
     x: (at % columns) * cell.width,
@@ -134,6 +178,7 @@ function blockOf(nodes: readonly Placed[], positions: readonly Position[], { wid
     positions: new Map(nodes.map(({ name }, at) => [name, placed[at] as Position])),
     frames: [],
     cuts: [],
+    trunks: [],
   }
 }
 
@@ -143,12 +188,16 @@ function zonesOf(nodes: readonly Placed[], cell: Cell, widthMax: number): Block 
   const blocks = zones.map((zone) => {
     const own = nodes.filter((node) => node.zone === zone)
     const inside = rows(own, cell, (widthMax + FRAME_GAP) / columns - FRAME_GAP - 2 * FRAME_PADDING)
-    const width = inside.width + 2 * FRAME_PADDING
-    const height = inside.height + FRAME_TITLE + FRAME_PADDING
-    const frame = { title: zone === '' ? 'no zone' : zone, corner: { x: 0, y: 0 }, width, height }
-    return { ...moved(inside, FRAME_PADDING, FRAME_TITLE), width, height, frames: [frame] }
+    return framed(inside, zone === '' ? 'no zone' : zone)
   })
   return pack(blocks, widthMax, FRAME_GAP, false)
+}
+
+function framed(inside: Block, title: string): Block {
+  const width = inside.width + 2 * FRAME_PADDING
+  const height = inside.height + FRAME_TITLE + FRAME_PADDING
+  const frame = { title, corner: { x: 0, y: 0 }, width, height }
+  return { ...moved(inside, FRAME_PADDING, FRAME_TITLE), width, height, frames: [frame] }
 }
 
 /** Arranges blocks in rows that wrap at `widthMax`. With `isCut`, partition lines separate them. */
@@ -181,6 +230,7 @@ function pack(blocks: readonly Block[], widthMax: number, gap: number, isCut: bo
     positions: new Map(placed.flatMap(({ positions }) => [...positions])),
     frames: placed.flatMap(({ frames }) => frames),
     cuts: isCut ? cuts : [],
+    trunks: placed.flatMap(({ trunks }) => trunks),
   }
 }
 
@@ -190,10 +240,12 @@ function widthOf(line: readonly Block[], gap: number): number {
 
 function moved(block: Block, right: number, down: number): Block {
   const shift = ({ x, y }: Position): Position => ({ x: x + right, y: y + down })
+  const shiftLine = ({ from, to }: Line): Line => ({ from: shift(from), to: shift(to) })
   return {
     ...block,
     positions: new Map([...block.positions].map(([name, position]) => [name, shift(position)])),
     frames: block.frames.map((frame) => ({ ...frame, corner: shift(frame.corner) })),
-    cuts: block.cuts.map(({ from, to }) => ({ from: shift(from), to: shift(to) })),
+    cuts: block.cuts.map(shiftLine),
+    trunks: block.trunks.map(shiftLine),
   }
 }

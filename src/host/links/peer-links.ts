@@ -105,12 +105,16 @@ interface PeerLinksEvents {
 /** These messages flow over every open link. All others belong to an exchange, and keep an otherwise idle link open. */
 const BACKGROUND_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
   ...(['gossip', 'probe', 'probeAck', 'forgottenRuns', 'digest', 'inSync', 'push', 'ihave', 'graft', 'prune'] as const),
-  ...(['revocationsOffer', 'missedRuns', 'volatileRuns'] as const),
+  ...(['revocationsOffer', 'missedRuns', 'volatileRuns', 'links'] as const),
 ])
 const URGENT_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
-  ...(['gossip', 'probe', 'probeAck', 'election', 'pausePushes'] as const),
+  ...(['gossip', 'probe', 'probeAck', 'election', 'pausePushes', 'links'] as const),
   ...(['revocationsOffer', 'revocationsRequest', 'revocationsReply'] as const),
 ])
+
+function isUrgent(body: Body): boolean {
+  return URGENT_MESSAGES.has(body.kind === 'envelope' ? body.message.body.kind : body.kind)
+}
 
 /** Maximum of remembered pairs of peer and error. Repeated errors are counted, and logged at level `debug` only. */
 const LOGGED_MISTAKES_MAX = 256
@@ -307,7 +311,7 @@ export class PeerLinks {
       frame ??= encodeMessage(message)
       const readable = connection.words.has(AGREED_FLAG) ? body : withoutAgreedFlags(body)
       const sent = readable === body ? frame : encodeMessage({ ...message, body: readable })
-      this.#transmit(connection, sent, URGENT_MESSAGES.has(body.kind))
+      this.#transmit(connection, sent, isUrgent(body))
       if (!BACKGROUND_MESSAGES.has(body.kind)) connection.usedMs = this.#options.clock.monoMs()
     }
   }
@@ -329,8 +333,8 @@ export class PeerLinks {
     return queuedBytes === undefined || queuedBytes + bytes <= this.#options.limits.pushQueueBytesMax / 2
   }
 
-  #transmit({ sendQueue, isInOtherZone }: Connection, frame: Uint8Array, isUrgent: boolean): void {
-    sendQueue.send(frame, isUrgent)
+  #transmit({ sendQueue, isInOtherZone }: Connection, frame: Uint8Array, mayOvertake: boolean): void {
+    sendQueue.send(frame, mayOvertake)
     this.counters.peerBytesSent += frame.length
     if (isInOtherZone) this.counters.farBytesSent += frame.length
   }

@@ -1,6 +1,6 @@
 /**
  * Signals are short, transient messages from one node to the others. They are delivered at most once, and are neither
- * stored nor retransmitted. In a large cluster not all nodes are linked to each other, so receivers relay them.
+ * stored nor retransmitted. If their author lacks a link to some member, the receivers pass them on.
  */
 
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
@@ -35,6 +35,8 @@ interface SignalPorts {
   peers(): Iterable<string>
   /** The other live members, except those known not to support signals. */
   members(): readonly string[]
+  /** Whether this node passes the signals of others on to the peer. */
+  forwardsTo(peer: string): boolean
   hasRoomFor(peer: string, bytes: number): boolean
   send(signal: Signal, to: Iterable<string>): void
 }
@@ -96,8 +98,7 @@ export class Signals {
     if (signal.isRelayed) {
       if (this.#hasSeen(signal)) return
       this.#markSeen(signal)
-      const others = new Set(this.#ports.peers())
-      others.delete(from)
+      const others = [...this.#ports.peers()].filter((peer) => peer !== from && this.#ports.forwardsTo(peer))
       this.#ports.send(signal, others)
     }
     const content = decodeSignalContent(signal.content)

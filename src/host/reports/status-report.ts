@@ -13,8 +13,9 @@ import type { LostUpdate } from '../../core/state/lost-updates.ts'
 type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'floorMs' | 'conflicts' | 'fingerprint'
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
 type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'pastRuns'
+type RelayFacts = 'relays' | 'relayedMembers' | 'unreachableMembers' | 'servedPeers'
 type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks'
-type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | OtherFacts>
+type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | RelayFacts | OtherFacts>
 
 /**
  * No member is reported as blocking the stable time until it lags by this much. Some lag is normal, because heartbeats
@@ -53,7 +54,7 @@ export const RECOVERING_STATUS: ReplicaStatus = {
 
 /** The part of a status that comes from the replica. */
 export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
-  const { store, members, options } = replica
+  const { store, members, options, routes } = replica
   const { forgetting, forgottenRuns } = replica.membership
   const clock = replica.clockSkewDetector.state
   const counts = { alive: 1, suspect: 0, dead: 0, left: 0 }
@@ -88,6 +89,10 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     stalenessFrom: options.stalenessFrom.length === 0 ? undefined : options.stalenessFrom,
     missedMembers: forgetting.minority.missedRuns.map(nameOf).sort(),
     pastRuns: Math.max(forgottenRuns.size, replica.coverage.versionVector.size),
+    relays: routes.relays,
+    relayedMembers: [...members.values()].filter(({ name }) => routes.relayTo(name) !== undefined).length,
+    unreachableMembers: [...routes.unreachable].sort(),
+    servedPeers: routes.served.size,
     memory: replica.memory.report,
     slowLinks: replica.slowLinks.reports,
     outOfSync: members.outOfSync(replica.memory.backlog.outOfSyncFloor, replica.coverage.versionVector),

@@ -5,16 +5,20 @@
 
 import { MEMBERS_MAX } from '../../core/membership/member-table.ts'
 import { AGREEMENT_MESSAGES_MAX } from '../../core/protocol/agreement-message.ts'
-import type {
-  Body,
-  Cutoff,
-  MemberBound,
-  MemberStatus,
-  MemberUpdate,
-  MemoryLimit,
-  PullScope,
-  Silence,
-  StoppingRun,
+import { FEATURES, type Feature } from '../../core/protocol/features.ts'
+import {
+  type Body,
+  type Cutoff,
+  type HelloFacts,
+  isRelayable,
+  type MemberBound,
+  type MemberStatus,
+  type MemberUpdate,
+  type MemoryLimit,
+  type Message,
+  type PullScope,
+  type Silence,
+  type StoppingRun,
 } from '../../core/protocol/message.ts'
 import { skipNils } from '../encoding/checked-fields.ts'
 import {
@@ -24,6 +28,7 @@ import {
   type FieldsOf,
   HASH,
   integer,
+  label,
   list,
   NAME_OR_NIL,
   NODE_NAME,
@@ -44,7 +49,9 @@ import {
   DEPTH_MAX,
   DURABILITY_QUERY_MAX,
   EXCHANGE_MAX,
+  FEATURES_MAX,
   KEY_HASHES_MAX,
+  LABEL_CHARS_MAX,
   MEMBER_UPDATES_MAX,
   MESSAGE_FORGOTTEN_RUNS_MAX,
   PIECE_INDEX_MAX,
@@ -69,6 +76,10 @@ type Rows = {
   readonly [K in Body['kind']]: readonly [type: number, fields: FieldsOf<BodyOf<K>>, byHand?: never] | Own<K>
 }
 type Own<K extends Body['kind']> = readonly [type: number, fields: undefined, byHand: ByHand<BodyOf<K>>]
+
+/** A hello of another wire version may have more fields, and the decoder must still read its version. */
+export const FIELDS_MAX = 1_000
+export const TYPES_MAX = 127
 
 const EXCHANGE = integer(0, EXCHANGE_MAX)
 const INDEX = integer(0, PIECE_INDEX_MAX)
@@ -129,6 +140,30 @@ const KEY_HASHES: Field<readonly number[]> = {
   },
 }
 
+const WORDS = list(label(LABEL_CHARS_MAX), FEATURES_MAX)
+/** As in a hello, unknown words are ignored. */
+const KNOWN_FEATURES: Field<readonly Feature[]> = {
+  pack: WORDS.pack,
+  read: (reader, name, message) => {
+    const words = WORDS.read(reader, name, message)
+    return FEATURES.filter((feature) => words.includes(feature))
+  },
+}
+const HELLO_FACTS = struct<HelloFacts>({ features: KNOWN_FEATURES, isVolatile: BOOLEAN, knowsVoters: BOOLEAN })
+
+/** The same array as a frame of its own would be. */
+const ENCLOSED_MESSAGE: Field<Message> = {
+  pack: packMessage,
+  read: (reader, name) => {
+    const length = reader.arrayLength(FIELDS_MAX, name)
+    const type = reader.integer(0, TYPES_MAX, 'type')
+    // This check must precede the read, or nested envelopes could exhaust the stack.
+    if (type === BODIES.envelope[0]) reader.fail('no envelope in an envelope')
+    const message = readMessage(reader, type, length)
+    return isRelayable(message.body) ? message : reader.fail('a message that may be relayed')
+  },
+}
+
 /** 0 is a hello, and 26 a signal. */
 const BODIES: Rows = {
   gossip: [1, { updates: list(UPDATE, MEMBER_UPDATES_MAX) }],
@@ -184,19 +219,33 @@ const BODIES: Rows = {
   missedRuns: [40, { runs: list(ORIGIN, MEMBERS_MAX) }],
   volatileRuns: [41, { runs: list(ORIGIN, MEMBERS_MAX) }],
   stalenessBounds: [42, { bounds: list(MEMBER_BOUND, 2 * MEMBERS_MAX) }],
+  links: [
+    43,
+    { peers: optional(list(NODE_NAME, 2 * MEMBERS_MAX)), relays: list(NODE_NAME, MEMBERS_MAX), isRelay: BOOLEAN },
+  ],
+  envelope: [44, { to: list(ORIGIN, MEMBERS_MAX, 1), hello: HELLO_FACTS, message: ENCLOSED_MESSAGE }],
 }
 
-/** Returns the number of the message, and its packed fields. */
-export function packBody(body: Body): readonly [type: number, fields: readonly Packable[]] {
+/** `[type, heartbeat, …fields]`. */
+export function packMessage({ heartbeat, body }: Message): Packable[] {
   const [type, fields, byHand] = BODIES[body.kind]
-  if (fields !== undefined) return [type, packFields(fields as AnyFields, body)]
-  return [type, (byHand as ByHand<Body>).pack(body)]
+  const packed = fields === undefined ? (byHand as ByHand<Body>).pack(body) : packFields(fields as AnyFields, body)
+  return [type, packHeartbeat(heartbeat), ...packed]
+}
+
+/** Reads the rest of a message, after the length of its array and its type. */
+export function readMessage(reader: FrameReader, type: number, length: number): Message {
+  const layout = BODY_LAYOUTS.get(type)
+  if (layout === undefined) return reader.fail('a known type')
+  if (length !== 2 + layout.width) reader.fail(`${2 + layout.width} fields`)
+  const heartbeat = readHeartbeat(reader)
+  return { heartbeat, body: layout.read(reader) }
 }
 
 type BodyLayout = Omit<ByHand<Body>, 'pack'>
 
 /** Indexed by the type number of the message. */
-export const BODY_LAYOUTS: ReadonlyMap<number, BodyLayout> = new Map(
+const BODY_LAYOUTS: ReadonlyMap<number, BodyLayout> = new Map(
   Object.entries(BODIES).map(([kind, [type, fields, byHand]]): [number, BodyLayout] => {
     if (fields === undefined) return [type, byHand as BodyLayout]
     const all = fields as AnyFields

@@ -10,7 +10,7 @@ import { Effects } from '../../../src/core/state/effects.ts'
 import { PendingRecords } from '../../../src/core/state/pending-records.ts'
 import { DurabilityQueries } from '../../../src/core/writes/durability-queries.ts'
 
-const options = { name: 'a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasSeeds: false }
+const options = { name: 'a', address: 'ws://a', zone: '', forgetAfterMs: 0, rng: seededRng(1), hasSeeds: false }
 
 it('a query that arrives before its write triggers one fsync when the write arrives', () => {
   const effects = new Effects(new PendingRecords())

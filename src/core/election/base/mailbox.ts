@@ -78,9 +78,9 @@ export class Mailbox {
 
   #deliver(to: string, message: ElectionMessage): void {
     if (message.kind in RECONFIGURATION_KINDS && this.#peers.featureSupport.lacks(to, 'reconfigure')) return
-    const { options, effects, linked } = this.#node
+    const { options, effects } = this.#node
     if (to === options.name) this.#toSelf.push(message)
-    else if (linked.has(to)) effects.send([to], { kind: 'election', message })
+    else if (this.#node.reaches(to)) effects.send([to], { kind: 'election', message })
     else {
       // In a large cluster only some members are linked.
       effects.dial(to)
@@ -101,10 +101,12 @@ export class Mailbox {
     return this.#afterDisk.length > 0
   }
 
-  linked(peer: string, { monoMs }: Now): void {
-    const released = this.#released
-    this.#released = released.filter(({ to }) => to !== peer)
-    for (const { to, message, untilMs } of released) if (to === peer && monoMs < untilMs) this.#deliver(to, message)
+  /** Sends the waiting releases whose voters can be reached now. */
+  sendReleases({ monoMs }: Now): void {
+    if (this.#released.length === 0) return
+    const valid = this.#released.filter(({ untilMs }) => monoMs < untilMs)
+    this.#released = valid.filter(({ to }) => !this.#node.reaches(to))
+    for (const { to, message } of valid) if (this.#node.reaches(to)) this.#deliver(to, message)
   }
 
   /** Delivers this node's messages to itself, and runs the callbacks whose records are durable. */
@@ -122,10 +124,10 @@ export class Mailbox {
     this.#isDraining = false
   }
 
-  tick({ monoMs }: Now): void {
-    if (this.#released.length > 0) this.#released = this.#released.filter(({ untilMs }) => monoMs < untilMs)
+  tick(now: Now): void {
+    this.sendReleases(now)
     for (const [attempt, { untilMs }] of this.#recentReleases) {
-      if (monoMs < untilMs) break
+      if (now.monoMs < untilMs) break
       this.#recentReleases.delete(attempt)
     }
   }

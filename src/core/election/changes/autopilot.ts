@@ -4,7 +4,7 @@
  * that is shutting down must wait for the handover of its seat.
  */
 
-import { isPresent } from '../../membership/member-table.ts'
+import { isDialOnly, isPresent } from '../../membership/member-table.ts'
 import { birthOf } from '../../model/origin.ts'
 import type { Now } from '../../protocol/step.ts'
 import type { Configuration } from '../base/configuration.ts'
@@ -193,7 +193,10 @@ export class Autopilot {
       hasDisk: !isVolatile(name),
       condition: this.#conditionOf(name, now),
     }))
-    const nearby = new Set([self, ...voters.names, ...node.linked])
+    // Only a member that this node has met is known to have a disk or not.
+    const met = [...node.membership.members.values()].filter((member) => node.featureSupport.isCurrent(member))
+    const reached = met.map(({ name }) => name).filter((name) => node.reaches(name))
+    const nearby = new Set([self, ...voters.names, ...node.linked, ...reached])
     const eligible = [...nearby].flatMap((name) => this.#eligible(name, now) ?? [])
     return chooseVoters(present, eligible)
   }
@@ -203,7 +206,7 @@ export class Autopilot {
     const status = statusOf(voter)
     if (status === undefined || (isVolatile(voter) && !isPresent(status))) return 'gone'
     const { departure } = standings.of(voter, now)
-    if (departure === 'retiring') return 'retiring'
+    if (departure === 'retiring' || this.#mustNotVote(voter)) return 'retiring'
     if (departure === 'stopping' || status === 'left') return 'stopped'
     if (status === 'alive' && !this.#canReconfigure(voter)) return 'outdated'
     return this.#eligible(voter, now) === undefined ? 'away' : 'present'
@@ -213,10 +216,18 @@ export class Autopilot {
     const { self, node, statusOf, isVolatile, standings } = this.#ports
     const heartbeat = name === self ? node.effects.heartbeat : node.membership.members.get(name)?.heartbeat
     if (heartbeat === undefined || heartbeat.joining || statusOf(name) !== 'alive') return undefined
+    if (this.#mustNotVote(name)) return undefined
     const { vote, departure } = standings.of(name, now)
     if (vote === 'failed' || departure !== 'staying' || !this.#canReconfigure(name)) return undefined
     if (now.monoMs < (this.#excluded.get(name) ?? Number.NEGATIVE_INFINITY)) return undefined
     return { name, hasDisk: !isVolatile(name), zone: heartbeat.zone, birth: birthOf(heartbeat.origin) }
+  }
+
+  /** The rule `shop`. */
+  #mustNotVote(name: string): boolean {
+    const { options, membership, featureSupport } = this.#ports.node
+    const isShop = name === options.name ? isDialOnly(options) : membership.isDialOnly(name)
+    return isShop && !featureSupport.isLacked('relay', membership.members)
   }
 
   #canReconfigure(name: string): boolean {

@@ -132,8 +132,8 @@ export class FirstVoters {
   }
 
   #askMember(name: string): void {
-    const { linked, effects, options } = this.#ports.node
-    if (name !== options.name && !linked.has(name)) effects.dial(name)
+    const { node } = this.#ports
+    if (name !== node.options.name && !node.reaches(name)) node.effects.dial(name)
     this.#ports.send(name, { kind: 'membersQuery', attempt: this.#attempt })
   }
 
@@ -156,10 +156,14 @@ export class FirstVoters {
     return election.wasNominated || [...node.membership.members.values()].some(({ hasMissedRunEnd }) => hasMissedRunEnd)
   }
 
-  /** A node that has joined since cannot excuse an absent member, so the first of the older members selects for it. */
+  /**
+   * A node cannot excuse an absent member if it has joined since, or has never had a link to it. The first of the older
+   * members then selects for it, or the peer on which it depends.
+   */
   #mustAskFor(asker: string): boolean {
-    const { membership, run } = this.#ports.node
+    const { membership, run, routes } = this.#ports.node
     const [absent, ...more] = [...membership.members.values()].filter(({ status }) => !isPresent(status))
+    if (absent !== undefined && routes.served.has(asker)) return true
     if (absent === undefined || more.length > 0) return false
     const older = absent.knownRuns.filter((one) => one !== absent.heartbeat.origin).sort()
     return older[0] === run.origin && !older.map(nameOf).includes(asker)

@@ -85,5 +85,5 @@ export class Quorum {
 /** In a large cluster most members have no link to this node, and get one on demand. */
 function isReachable({ self, node, statusOf }: ElectionPorts, name: string): boolean {
   if (name === self) return true
-  return statusOf(name) === 'alive' && (node.linked.has(name) || !node.membership.topology.isMesh)
+  return statusOf(name) === 'alive' && (node.reaches(name) || !node.membership.topology.isMesh)
 }

@@ -1,0 +1,150 @@
+/** Members without a link reach each other through a peer. */
+
+import { describe, expect, it } from 'vitest'
+import { FEATURES } from '../../src/core/protocol/features.ts'
+import type { Envelope } from '../../src/core/protocol/message.ts'
+import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from './replica-bench.ts'
+
+const DIAL_ONLY = { replica: { address: '' } }
+const ALL = { ack: 'all', withinMs: 10_000 } as const
+
+/** Each pair is linked, and six seconds pass. */
+function connect(...pairs: readonly (readonly [ReplicaBench, ReplicaBench])[]): readonly ReplicaBench[] {
+  for (const pair of pairs) linkAll(...pair)
+  const all = [...new Set(pairs.flat())]
+  runHeartbeats(7, ...all)
+  return all
+}
+
+function star(options = {}) {
+  const hub = ReplicaBench.ready('hub')
+  const [a, b] = [ReplicaBench.ready('a', options), ReplicaBench.ready('b', options)]
+  return { hub, a, b, all: connect([hub, a], [hub, b]) }
+}
+
+/** The envelope in which `a` asks `b` for an acknowledgement, as the hub passes it on. */
+function envelopeForB({ hub, a }: ReturnType<typeof star>): Envelope {
+  a.writeAll([{ kind: 'put', key: 'k', value: Buffer.from('v') }], ALL)
+  a.sync()
+  deliverOnce(a, hub)
+  return hub.bodies('envelope')[0] ?? expect.unreachable('the hub passes no envelope on')
+}
+
+describe.each([
+  ['without an option', {}],
+  ['with dialOnly', DIAL_ONLY],
+])('two shops %s', (_, options) => {
+  it('choose their hub as the relay', () => {
+    expect(star(options).a.replica.routes.relayTo('b')).toBe('hub')
+  })
+
+  it("receive each other's writes after two hops", () => {
+    const { a, b, all } = star(options)
+    a.write('k', 'v')
+    deliverOnce(...all)
+    deliverOnce(...all)
+    expect(b.read('k')).toBe('v')
+  })
+
+  it("acknowledge each other's writes", () => {
+    const { a, all } = star(options)
+    a.writeAll([{ kind: 'put', key: 'k', value: Buffer.from('v') }], ALL)
+    for (let round = 0; round < 3; round++) {
+      for (const node of all) node.sync()
+      deliverAll(...all)
+    }
+    expect(a.replies.at(-1)).toMatchObject({ acks: 3, isEnough: true })
+  })
+
+  it('can be synced by an operator', () => {
+    const { a, all } = star(options)
+    a.command({ kind: 'sync', peer: 'b' })
+    deliverAll(...all)
+    expect(a.reports.map(({ report }) => report.peer)).toEqual(['b'])
+  })
+
+  it('consider each other dead once they have lost the hub', () => {
+    const { hub, a } = star(options)
+    unlinkAll(hub, a)
+    for (let second = 0; second < 40; second++) a.advance(1_000)
+    expect(a.replica.members.get('b')?.status).toBe('dead')
+  })
+})
+
+describe('a node', () => {
+  it('lists no links in a full mesh', () => {
+    const { a, b, all } = star()
+    linkAll(a, b)
+    runHeartbeats(2, ...all)
+    for (let second = 0; second < 12; second++) {
+      for (const node of all) node.advance(1_000)
+      expect(all.flatMap((node) => node.bodies('links'))).toEqual([])
+      deliverAll(...all)
+    }
+  })
+
+  it('is no longer served once it has all its links', () => {
+    const { hub, a, b, all } = star()
+    linkAll(a, b)
+    runHeartbeats(1, ...all)
+    expect([...hub.replica.routes.served]).toEqual([])
+  })
+
+  it('takes a second relay for the members that the first cannot reach', () => {
+    const [left, right, a, b, c] = ['left', 'right', 'a', 'b', 'c'].map((name) => ReplicaBench.ready(name))
+    if (!(left && right && a && b && c)) return expect.unreachable()
+    const all = connect([left, right], [left, a], [right, b], [left, c], [right, c])
+    runHeartbeats(8, ...all)
+    expect(c.replica.routes.relays.toSorted()).toEqual(['left', 'right'])
+    expect([...a.replica.routes.unreachable]).toEqual(['b'])
+  })
+
+  it('sends no list and no envelope to a peer of an older version', () => {
+    const [hub, a, b] = [ReplicaBench.ready('hub'), ReplicaBench.ready('a', DIAL_ONLY), ReplicaBench.ready('b')]
+    hub.features = FEATURES.filter((feature) => feature !== 'relay')
+    connect([hub, a], [hub, b])
+    expect(a.replica.routes.relays).toEqual([])
+    expect([...hub.replica.routes.served]).toEqual([])
+  })
+})
+
+describe('an envelope', () => {
+  const answers = (node: ReplicaBench): number => {
+    node.sync()
+    return node.bodies('envelope').length
+  }
+  const query = (envelope: Envelope): Envelope => ({
+    ...envelope,
+    message: { ...envelope.message, body: { kind: 'durabilityQuery', number: 1, writes: [] } },
+  })
+
+  it('is answered through the relay', () => {
+    const nodes = star()
+    nodes.b.receive(nodes.hub, query(envelopeForB(nodes)))
+    expect(answers(nodes.b)).toBe(1)
+  })
+
+  it('is ignored by another run of its receiver', () => {
+    const nodes = star()
+    nodes.b.receive(nodes.hub, { ...query(envelopeForB(nodes)), to: ['b/9/1/aaaaaaaaaa'] })
+    expect(answers(nodes.b)).toBe(0)
+  })
+
+  it('is ignored once its author has a later run', () => {
+    const nodes = star()
+    const { hub, a, b } = nodes
+    const envelope = query(envelopeForB(nodes))
+    const { heartbeat } = ReplicaBench.ready('a', { log: a.records }).replica
+    b.receive(hub, { kind: 'gossip', updates: [{ heartbeat, status: 'alive', suspectedBy: '' }] })
+    b.receive(hub, envelope)
+    expect(answers(b)).toBe(0)
+  })
+
+  it('is not passed on a second time', () => {
+    const nodes = star()
+    const { hub, b } = nodes
+    const envelope = envelopeForB(nodes)
+    b.receive(hub, { ...envelope, to: [hub.origin] })
+    expect(b.bodies('envelope')).toEqual([])
+  })
+})
