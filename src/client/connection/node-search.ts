@@ -26,6 +26,11 @@ export const DIALS_MAX = 3
 const REST_MS = 10_000
 /** How long failed dials reuse a token that no node has checked, so that an outage does not flood the token service. */
 const SPARE_TOKEN_MS = 60_000
+/**
+ * The head start passes in this many timers. A timer fires once however long the process was busy, so the dial gets
+ * several turns of the event loop before its competitors begin.
+ */
+const HEAD_START_STEPS = 5
 const NO_TOKEN = 'the token function returned no token'
 
 /** The argument `token` of `connect`. */
@@ -75,6 +80,8 @@ export class NodeSearch {
   /** The monotonic time until which an idle client postpones the search. */
   #restsUntilMs = 0
   #cancelNextDial: () => void = () => {}
+  /** The address that no other dial joins. */
+  #aloneUrl: string | undefined
   #isOver = false
 
   constructor(url: string, options: SearchOptions, owner: SearchOwner) {
@@ -103,6 +110,12 @@ export class NodeSearch {
     }
   }
 
+  dialAlone(url: string): void {
+    this.#cancelNextDial()
+    this.#aloneUrl = url
+    this.dial(url)
+  }
+
   /** Without a `url`, an idle client also waits for the end of its rest, unless it needs the connection sooner. */
   dialAfter(pauseMs: number, url?: string): void {
     if (this.#isOver) return
@@ -125,6 +138,7 @@ export class NodeSearch {
 
   failed(dial: Dial, reason: string): void {
     this.#dials.delete(dial.url)
+    this.#aloneUrl = undefined
     dial.cancelTimeout()
     const pauseMs = this.#owner.backoff.pauseMsAfter(reason === NO_TOKEN ? 'token' : 'dial')
     if (this.#dials.size === 0) this.dialAfter(pauseMs)
@@ -183,11 +197,24 @@ export class NodeSearch {
     this.#cancelNextDial()
     dial.link = this.#owner.connect(dial)
     const timeoutMs = this.#dials.size > 1 ? CONNECT_TIMEOUT_MS : backoff.timeoutMs
-    dial.cancelTimeout = timers.after(timeoutMs, () => {
+    dial.cancelTimeout = afterHeadStart(timers, timeoutMs - HEAD_START_MS, () => {
       backoff.timedOut(timeoutMs)
       addresses.timedOut(dial.url)
       this.#owner.drop(dial, `no hello in ${timeoutMs} ms`)
     })
-    if (isSequential !== true) this.#cancelNextDial = timers.after(HEAD_START_MS, () => this.#dialAnother())
+    const isAlone = isSequential === true || dial.url === this.#aloneUrl
+    if (!isAlone) this.#cancelNextDial = afterHeadStart(timers, 0, () => this.#dialAnother())
   }
+}
+
+/** Calls back `moreMs` after the head start. Returns a function that cancels the call. */
+function afterHeadStart(timers: Timers, moreMs: number, call: () => void): () => void {
+  let cancel: () => void
+  const wait = (stepsLeft: number): void => {
+    const stepMs = HEAD_START_MS / HEAD_START_STEPS
+    if (stepsLeft > 1) cancel = timers.after(stepMs, () => wait(stepsLeft - 1))
+    else cancel = timers.after(stepMs + moreMs, call)
+  }
+  wait(HEAD_START_STEPS)
+  return () => cancel()
 }

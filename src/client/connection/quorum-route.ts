@@ -1,7 +1,8 @@
 /**
  * Chooses the node for agreed calls and lease candidates. They use the client's main connection, called home, until a
  * call there finds no quorum. The route then tries the other known addresses sequentially, each over a separate
- * connection, called a detour. Plain calls always use the home connection.
+ * connection, called a detour. Plain calls always use the home connection. While that leads to a discovered node, lease
+ * candidates use a detour to the same node, so that the home connection can return to a given address.
  *
  * Invariant: a call is retried only after an error that proves that it had no effect.
  */
@@ -43,6 +44,8 @@ export class QuorumRoute {
   #current: Line | undefined
   /** The detour that is connecting. */
   #next: Line | undefined
+  /** A detour for leases has failed since the latest return, so candidates use the home connection. */
+  #hasLeaseDetourFailed = false
   #cancelReturn: (() => void) | undefined
   #isClosed = false
 
@@ -53,6 +56,14 @@ export class QuorumRoute {
   /** Where a new call goes. */
   get calls(): PendingCalls {
     return (this.#current ?? this.#options.home).calls
+  }
+
+  /** Where a new lease candidate goes. */
+  callsForLease(): PendingCalls {
+    const { link } = this.#options.home
+    const isAway = this.#current === undefined && link.status === 'open' && !link.isGiven
+    if (!isAway || this.#hasLeaseDetourFailed || this.#isClosed) return this.calls
+    return (this.#detours.get(link.url) ?? this.#dial(link.url)).calls
   }
 
   /** The initial delay of the home node. */
@@ -88,8 +99,10 @@ export class QuorumRoute {
 
   /** Moves to the next node if the error shows that the current one cannot serve agreed calls. */
   failed(calls: PendingCalls, error: HearsayError): void {
-    const isNews = calls === this.calls && this.#next === undefined
-    if (isNews && this.#isDeadEnd(calls, error)) this.#tryAddressAfter(this.#current?.link.url)
+    const { home } = this.#options
+    const asked = calls === this.#detours.get(home.link.url)?.calls && calls !== this.calls ? home.calls : calls
+    const isNews = asked === this.calls && this.#next === undefined
+    if (isNews && this.#isDeadEnd(asked, error)) this.#tryAddressAfter(this.#current?.link.url)
   }
 
   async close(): Promise<void> {
@@ -111,7 +124,7 @@ export class QuorumRoute {
    * connection.
    */
   #tryAddressAfter(previous: string | undefined): void {
-    const { home, dial, timers } = this.#options
+    const { home } = this.#options
     const urls = home.link.urls.filter((url) => url !== home.link.url)
     const url = urls[previous === undefined ? 0 : urls.indexOf(previous) + 1]
     const open = url === undefined ? undefined : this.#detours.get(url)
@@ -120,15 +133,25 @@ export class QuorumRoute {
       this.#current = open
       return
     }
-    this.#next = dial(url, () => this.#changed(url))
-    this.#detours.set(url, this.#next)
+    this.#next = this.#dial(url)
+  }
+
+  #dial(url: string): Line {
+    const { dial, timers } = this.#options
+    const detour = dial(url, () => this.#changed(url))
+    this.#detours.set(url, detour)
     this.#cancelReturn ??= timers.after(RETURN_MS, () => this.#returnHome())
+    return detour
   }
 
   #changed(url: string): void {
     const detour = this.#detours.get(url)
     if (detour === undefined) return
-    const isUsable = isOtherMember(detour.link.node, this.#options.home.link.node)
+    const { node } = detour.link
+    const home = this.#options.home.link
+    const isForLeases = url === home.url && detour !== this.#next
+    const isUsable = isForLeases ? isSameCluster(node, home.node) : isOtherMember(node, home.node)
+    if (isForLeases && !isUsable) this.#hasLeaseDetourFailed = true
     if (!isUsable) this.#drop(url, detour)
     if (detour !== this.#next) return
     this.#next = undefined
@@ -146,6 +169,7 @@ export class QuorumRoute {
   }
 
   #returnHome(): void {
+    this.#hasLeaseDetourFailed = false
     this.#current = undefined
     for (const [url, detour] of this.#detours) {
       // This spares the holder of a lease, which always has a poll in flight.
@@ -158,6 +182,10 @@ export class QuorumRoute {
 
 /** Whether `node` is a different member of the same cluster as `home`, and supports agreed calls. */
 function isOtherMember(node: NodeHello | undefined, home: NodeHello | undefined): boolean {
-  if (node === undefined || home === undefined || !supports(node.features, 'getAgreed')) return false
-  return node.name !== home.name && node.cluster === home.cluster && hasCommon(node.founders ?? [], home.founders ?? [])
+  return isSameCluster(node, home) && node?.name !== home?.name && supports(node?.features, 'getAgreed')
+}
+
+export function isSameCluster(node: NodeHello | undefined, home: NodeHello | undefined): boolean {
+  if (node === undefined || home === undefined) return false
+  return node.cluster === home.cluster && hasCommon(node.founders ?? [], home.founders ?? [])
 }

@@ -76,6 +76,8 @@ class RemoteLease implements LeaseHandle {
   #id: number
   /** The number of the latest report from the node. */
   #seen = 0
+  /** Whether the node may know the candidate. */
+  #hasPolled = false
   #isHeld = false
   /** Why the node did not answer the latest request. */
   #failure: HearsayError | undefined
@@ -96,6 +98,7 @@ class RemoteLease implements LeaseHandle {
   /** Polls for events until the lease ends. */
   async #follow(): Promise<void> {
     while (!this.#over.signal.aborted) {
+      if (!this.#hasPolled) this.#calls = this.#source.route.callsForLease()
       // Wait for the connection first, or that time would be deducted from the lease.
       if (!this.#isHeld && this.#calls.refusal === undefined && this.#calls.trouble !== undefined) {
         await this.#pause(CONNECTED_MS)
@@ -107,7 +110,6 @@ class RemoteLease implements LeaseHandle {
         if (this.#over.signal.aborted) return
         this.#fail(error as HearsayError)
         await this.#pause(RETRY_MS)
-        if (!this.#isHeld) this.#calls = this.#source.route.calls
       }
     }
   }
@@ -141,6 +143,7 @@ class RemoteLease implements LeaseHandle {
     const lease = { lease: this.#id, ...this.#request, seen: this.#seen }
     const question = { kind: 'compete', ...lease, withinMs: Math.floor(withinMs) } as const
     const options = { timeout: withinMs + ANSWER_MS, signal: this.#over.signal }
+    this.#hasPolled = true
     const { report } = await this.#calls.ask(question, 'report', options)
     if (!Array.isArray(report)) throw new HearsayError('ERR_PROTOCOL', 'the node did not answer with a list')
     this.#failure = undefined
@@ -176,6 +179,7 @@ class RemoteLease implements LeaseHandle {
     if (isFinal && !this.#isHeld) this.#listener(failure)
     this.#id = this.#source.nextId()
     this.#seen = 0
+    this.#hasPolled = false
     this.#late = undefined
   }
 

@@ -48,6 +48,16 @@ function withDelays(delays: Record<string, number>, urls = [A, B], options: Conn
   return { time, net, serve, ...hosts, links, kv, openAt }
 }
 
+describe('a client whose process is busy while it connects', () => {
+  it.each([HEAD_START_MS + 100, CONNECT_TIMEOUT_MS + 100])('keeps its first address after %i ms', async (busyMs) => {
+    const { time, kv, openAt } = withDelays({ [A]: busyMs + 20 })
+    await time.settle()
+    time.jump(busyMs)
+    await time.result(kv.get('a'), HEAD_START_MS)
+    expect(openAt()).toEqual([A])
+  })
+})
+
 describe('a client whose first address hangs', () => {
   it.each<ConnectOptions>([{}, { failFast: true }, { token: async () => 'token' }])(
     'connects to the next one after the head start, with %o',

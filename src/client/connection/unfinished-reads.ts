@@ -1,0 +1,39 @@
+/** Tracks the scans and backups that only the current node can continue, because it keeps their snapshots. */
+
+import type { Clock } from '../../core/ports.ts'
+
+/** A reader that has not continued for this long may be gone, and the node has dropped its snapshot. */
+const IDLE_MS = 35_000
+
+export class UnfinishedReads {
+  readonly #clock: Clock
+  /** Reader → when it last continued, monotonic ms. The oldest comes first. */
+  readonly #continuedMs = new Map<object, number>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get exist(): boolean {
+    this.#dropIdle()
+    return this.#continuedMs.size > 0
+  }
+
+  /** Call this before each request of the reader. */
+  continued(reader: object): void {
+    this.#continuedMs.delete(reader)
+    this.#dropIdle()
+    this.#continuedMs.set(reader, this.#clock.monoMs())
+  }
+
+  finished(reader: object): void {
+    this.#continuedMs.delete(reader)
+  }
+
+  #dropIdle(): void {
+    for (const [reader, continuedMs] of this.#continuedMs) {
+      if (this.#clock.monoMs() - continuedMs < IDLE_MS) return
+      this.#continuedMs.delete(reader)
+    }
+  }
+}
