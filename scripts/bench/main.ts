@@ -21,6 +21,7 @@ import { pull } from './pull.ts'
 import { resp } from './resp.ts'
 import { type Bench, report, table } from './rounds.ts'
 import { firstSync, recovery } from './scale.ts'
+import { sites } from './sites/sites.ts'
 import { spread } from './spread.ts'
 import { text } from './text.ts'
 import { visible } from './visible.ts'
@@ -40,6 +41,7 @@ const BENCHES: readonly Bench[] = [
   resp,
   agreed,
   gossip,
+  sites,
   page,
   text,
 ]
@@ -52,7 +54,7 @@ const argv = yargs(hideBin(process.argv))
   .fail((message) => refuse(message))
   .parseSync()
 
-for (const flag of ['writers', 'in-flight', 'nodes', 'typists'] as const)
+for (const flag of ['writers', 'in-flight', 'nodes', 'typists', 'shops'] as const)
   if (numbersIn(argv[flag]).some((number) => !Number.isSafeInteger(number) || number < 1))
     refuse(`--${flag} takes positive integers, such as 1,64`)
 if (argv.parts.split(',').some((part) => !LOG_PARTS.includes(part))) refuse(`--parts takes some of ${LOG_PARTS}`)

@@ -43,6 +43,9 @@ export const FLAGS = {
   typists: { type: 'string', default: '1,4,16', describe: 'text: numbers of people who write at the same time' },
   presses: { type: 'number', default: 200, describe: 'text: key presses of each writer' },
   nodes: { type: 'string', default: '10,20,40', describe: 'gossip: numbers of simulated nodes' },
+  shops: { type: 'string', default: '6', describe: 'sites: numbers of shops' },
+  'idle-ms': { type: 'number', default: 30_000, describe: 'sites: how long idle traffic is measured, ms' },
+  orders: { type: 'number', default: 8_000, describe: 'sites: values of about 500 bytes in a backlog' },
   parts: { type: 'string', default: 'puts,start', describe: 'log: parts to run' },
 } as const
 

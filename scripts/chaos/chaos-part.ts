@@ -36,11 +36,13 @@ export function chaosPart<Flags extends Record<string, Options>>(part: ChaosPart
   return { command: name, describe: about, builder: flags, handler: (argv) => runPart(runOrSkip(argv as never)) }
 }
 
-export function run(program: string, ...args: readonly string[]): void {
-  execFileSync(program, args, { stdio: 'pipe' })
+/** Returns the program's output. */
+export function run(program: string, ...args: readonly string[]): string {
+  return execFileSync(program, args, { stdio: 'pipe', encoding: 'utf8' })
 }
 
-async function whyNot({ right, attempt }: Need): Promise<string | undefined> {
+/** `undefined` if this machine allows it. */
+export async function whyNot({ right, attempt }: Need): Promise<string | undefined> {
   try {
     await using scope = new Scope()
     attempt(scope)

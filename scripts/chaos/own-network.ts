@@ -8,6 +8,7 @@ import type { Scope } from '../support/scope.ts'
 import { type Need, run } from './chaos-part.ts'
 
 const PORT = 7070
+const ETHERNET_BYTES = 14
 
 /** The fate of a packet: it is lost, or its sender gets a reset, as from a closed port. */
 export type Fate = 'DROP' | 'REJECT'
@@ -46,6 +47,28 @@ export class OwnNetwork {
         ? ['-j', 'DROP']
         : ['!', '--tcp-flags', 'RST', 'RST', '-j', 'REJECT', '--reject-with', 'tcp-reset']
     firewall(to, '-A', 'INPUT', '-p', 'tcp', '-s', hostOf(from), ...how)
+  }
+
+  /** Limits the line of a node in both directions. Packets keep their real size, and may queue for 200 ms. */
+  limit(at: number, bytesPerSecond: number): void {
+    const shape = ['root', 'tbf', 'rate', `${8 * bytesPerSecond}bit`, 'burst', '3000', 'latency', '200ms']
+    run('tc', '-n', spaceOf('hub'), 'qdisc', 'replace', 'dev', `port${at + 1}`, ...shape)
+    run('tc', '-n', spaceOf(String(at + 1)), 'qdisc', 'replace', 'dev', 'eth0', ...shape)
+    for (const host of this.hosts.keys())
+      run('ip', '-n', spaceOf(String(host + 1)), 'link', 'set', 'eth0', 'gso_max_segs', '1')
+  }
+
+  /** Unplugs the line of a node, or plugs it in again. */
+  setLine(at: number, state: 'up' | 'down'): void {
+    run('ip', '-n', spaceOf('hub'), 'link', 'set', `port${at + 1}`, state)
+  }
+
+  /** The bytes of the IP packets that a node has sent and received so far. */
+  traffic(at: number): { readonly sentBytes: number; readonly receivedBytes: number } {
+    const [{ stats64 }] = JSON.parse(run('ip', '-n', spaceOf(String(at + 1)), '-j', '-s', 'link', 'show', 'eth0'))
+    const ipBytes = ({ bytes, packets }: Record<'bytes' | 'packets', number>): number =>
+      bytes - ETHERNET_BYTES * packets
+    return { sentBytes: ipBytes(stats64.tx), receivedBytes: ipBytes(stats64.rx) }
   }
 
   /** Removes all blocks. */

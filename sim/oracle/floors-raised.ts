@@ -28,6 +28,8 @@ interface Knowledge {
 }
 
 interface Sweep extends Knowledge {
+  /** Whether the node was above its backlog budget. */
+  readonly isEarly: boolean
   /**
    * The latest forgotten run of each name, if the node was above its backlog budget. Only the stable time makes a node
    * wait for the writes of such a run after its member has returned.
@@ -101,7 +103,7 @@ export class FloorsRaised {
     if (sweeps.length === 0) return
     const isEarly = replica.memory.backlog.overdueGarbage() !== undefined
     const unawaitedRuns = isEarly ? replica.membership.forgottenRuns.all() : []
-    const knowledge = { ...knowledgeOf(members, replica), unawaitedRuns }
+    const knowledge = { ...knowledgeOf(members, replica), isEarly, unawaitedRuns }
     for (const entry of sweeps) this.#sweeps.set(versionKey(entry), knowledge)
   }
 
@@ -184,6 +186,16 @@ export class FloorsRaised {
     const forgotten = knowledge.unawaitedRuns.find((run) => nameOf(run) === nameOf(write.origin))
     const isUnawaited = forgotten !== undefined && !isAbove(write.origin, forgotten)
     return isUnawaited || isUnknownTo(knowledge, write, isStray)
+  }
+
+  /**
+   * As `isCollectedUntouched` for merged values: whether the author of `sweep` was above its backlog budget, and lacked
+   * `write`, whose run had been replaced.
+   */
+  isSweptAheadOf(sweep: Version, write: Version): boolean {
+    const knowledge = this.#sweeps.get(versionKey(sweep))
+    if (knowledge?.isEarly !== true || knowledge.seen.covers(write)) return false
+    return knowledge.members.get(nameOf(write.origin)) !== write.origin
   }
 
   isRemovedWithout(removal: Version, write: Version): boolean {

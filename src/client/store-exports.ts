@@ -5,6 +5,7 @@ export type { Version } from '../core/model/entry.ts'
 export type { Ack } from '../core/model/write-request.ts'
 export type { MemberStatus } from '../core/protocol/message.ts'
 export type {
+  CatchUpReport,
   ConflictReport,
   ConflictSide,
   EventReport,

@@ -102,6 +102,10 @@ export interface Link {
    * is still arriving proves that the peer is alive.
    */
   readonly receivedBytes: number
+  /** The number of bytes passed to the network so far, after compression, if the transport knows it. */
+  readonly sentBytes?: number
+  /** Compresses from now on, if both sides have agreed to that. Until then, a compressed frame closes the link. */
+  startCompression?(): void
   /** Never throws; on a closed link it does nothing. */
   send(frame: Uint8Array): void
   /**
@@ -139,6 +143,8 @@ export const DROPPED: string = `${REFUSED}the secret of this link is no longer v
 export interface Transport {
   /** Starts to connect. `opened` or `closed` follows. `hasToken`: the caller would like to send a token. */
   dial(address: string, events: LinkEvents, hasToken?: boolean): Link
+  /** The same, with an offer of compression. */
+  dialCompressed?(address: string, events: LinkEvents): Link
   /** The number of machines to which the address resolved at its latest dial. Successive dials rotate through them. */
   machinesAt?(address: string): number
 }

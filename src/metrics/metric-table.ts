@@ -39,6 +39,8 @@ const OTHER_COUNTERS: ReadonlySet<string> = new Set([
   'peerBytesReceived',
   'farBytesSent',
   'farBytesReceived',
+  'wireBytesSent',
+  'wireBytesReceived',
   'clockOffsetMaxMs',
 ])
 
@@ -251,6 +253,16 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     'hearsay_peer_received_bytes_total',
     'Bytes received from other nodes.',
     ({ status }) => status.counters.peerBytesReceived,
+  ),
+  counter(
+    'hearsay_wire_sent_bytes_total',
+    'Bytes sent to other nodes after compression, without the overhead of TCP and TLS.',
+    ({ status }) => status.counters.wireBytesSent,
+  ),
+  counter(
+    'hearsay_wire_received_bytes_total',
+    'Bytes received from other nodes before decompression, without the overhead of TCP and TLS.',
+    ({ status }) => status.counters.wireBytesReceived,
   ),
   counter(
     'hearsay_other_zones_sent_bytes_total',

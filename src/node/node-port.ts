@@ -57,13 +57,19 @@ export class NodePort {
     this.#budget = budget
   }
 
-  listen(address: ReturnType<typeof parseListen>, access: NodeAccess, logger: Logger): Promise<Listening> {
+  listen(
+    address: ReturnType<typeof parseListen>,
+    access: NodeAccess,
+    logger: Logger,
+    mayCompress: boolean,
+  ): Promise<Listening> {
     return listenWs({
       ...LINK_LIMITS,
       ...address,
       connectionsMax: CONNECTIONS_MAX,
       budget: this.#budget,
       onLink: (path, link, account) => this.#accept(path, link, account),
+      mayCompress: (path) => mayCompress && path === '/peer',
       onHttp: (request) =>
         answerHealth(request, () => this.#unready) ?? this.#routes(request) ?? answerEarly(request, this.#host),
       tls: access.takesTls ? access : undefined,

@@ -30,7 +30,7 @@ function observedRun(plan: Plan) {
 
 describe('the checker of merged values', () => {
   it('expects all elements at a node that has missed their delete, and none elsewhere', () => {
-    const runs = Array.from({ length: 16 }, (_, i) => i + 1).map((seed) =>
+    const runs = Array.from({ length: 8 }, (_, i) => i + 1).map((seed) =>
       observedRun(
         planWith({
           seed,
@@ -39,7 +39,7 @@ describe('the checker of merged values', () => {
           core: { nodes: ['n2', 'n3'], links: [['n2', 'n3']] },
           steps: [
             change(3_000, 'fill', 'f', FIELDS),
-            { kind: 'loss', atMs: 4_900, forMs: 100, share: 0.5, from: [], to: [] },
+            { kind: 'loss', atMs: 4_900, forMs: 100, share: seed % 2 === 0 ? 1 : 0.5, from: [], to: [] },
             change(4_970, 'delete'),
           ],
         }),

@@ -105,10 +105,13 @@ export class Recovery extends SceneChecker {
     yield* this.#serve(calls.filter((call) => !first.includes(call)))
   }
 
-  /** The other calls could fill the small queue of a slow line, which then drops a message, as "at most once" allows. */
+  /**
+   * The other calls could fill the small queue of a slow line, which then drops a message, as "at most once" allows. A
+   * lease does not select the first voters, and waits only briefly for the agreed calls to do that.
+   */
   *#serve(calls: readonly LastCall[]): Generator<number, void> {
     const hasSlowLine = this.scene.plan.sites?.some(({ bytesPerSecond }) => bytesPerSecond !== undefined) === true
-    const later = hasSlowLine ? calls.filter(({ name }) => name === 'a message') : []
+    const later = hasSlowLine ? calls.filter(({ name }) => name === 'a message' || name === 'a lease') : []
     yield* this.#serveConcurrently(calls.filter((call) => !later.includes(call)))
     yield* this.#serveConcurrently(later)
   }

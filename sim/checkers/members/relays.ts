@@ -17,8 +17,10 @@ const WATCH_MS = 8_000
 const STALENESS_MS_MAX = 5_000
 /** A node cannot measure how far the clock of a member without a link is behind. Heartbeats limit the effect to this. */
 const CLOCK_EFFECT_MS_MAX = 2_000
-/** Allows for the jitter of links, and for the bandwidth of a slow line. */
+/** Allows for the jitter of links. */
 const SPREAD_MARGIN_MS = 30
+/** A push, and the gossip and digest that may be ahead of it on a slow line. */
+const AHEAD_BYTES = 1_000
 
 export class Relays extends SceneChecker implements Checker {
   readonly id = 'I47'
@@ -76,6 +78,9 @@ export class Relays extends SceneChecker implements Checker {
     const { delayMs, sites = [] } = this.scene.plan
     const { near, far, regions, matrixMs = [] } = delayMs
     const baseMs = regions.length > 1 ? Math.max(far[1], ...matrixMs.flat()) : near[1]
-    return baseMs + Math.max(0, ...sites.map((site) => site.delayMs ?? 0))
+    const lineMs = sites.map(
+      ({ delayMs = 0, bytesPerSecond = Number.POSITIVE_INFINITY }) => delayMs + (1_000 * AHEAD_BYTES) / bytesPerSecond,
+    )
+    return baseMs + Math.max(0, ...lineMs)
   }
 }

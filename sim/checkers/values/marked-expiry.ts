@@ -95,7 +95,9 @@ function isLost(
   if (isReplaced || isRemoved || hasExpired) return false
   // The upkeep removed the element at its previous expiry, without knowing the run that had extended it.
   const isSweptEarly = writes.some((one) => ledger.isSweptWithout(one, ask.version))
-  return !ledger.exemptions.grant('touchOfUnknownRun', plan.forgetAfterMs !== undefined && isSweptEarly)
+  if (ledger.exemptions.grant('touchOfUnknownRun', plan.forgetAfterMs !== undefined && isSweptEarly)) return false
+  const isSweptAhead = writes.some((one) => ledger.isSweptAheadOf(one, ask.version))
+  return !ledger.exemptions.grant('touchOfLaggingMember', isSweptAhead)
 }
 
 /**

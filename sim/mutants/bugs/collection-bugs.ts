@@ -21,7 +21,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     text: 'A responder serves a pull although it may have collected tombstones that the requester never received.',
     scenario: AWAY,
     file: 'src/core/sync/pull-responder.ts',
-    find: "if (isFirst && pull.scope === 'missing' && !this.#isSafeFor(pull)) {",
+    find: 'if (isFirst && mustBeSafe(pull) && !this.#isSafeFor(pull)) {',
     replace: 'if (pull === undefined) {',
   },
   {
@@ -29,7 +29,7 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     checker: 'I3',
     text: 'A requester whose pull is unsafe sends another pull instead of reconciling.',
     scenario: AWAY,
-    file: 'src/core/sync/anti-entropy.ts',
+    file: 'src/core/sync/own-exchanges.ts',
     find: 'if (isSafe)',
     replace: 'if (true)',
   },
@@ -67,8 +67,8 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     checker: 'I7',
     text: 'A joining node does not take over the collection floor of its source.',
     scenario: AWAY,
-    file: 'src/core/sync/anti-entropy.ts',
-    find: "const floor = claim.scope === 'all' ? outcome.end.floor : 0;",
+    file: 'src/core/sync/own-exchanges.ts',
+    find: "const floor = claim.scope === 'all' ? end.floor : 0;",
     replace: 'const floor = 0;',
   },
   {

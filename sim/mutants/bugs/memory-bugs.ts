@@ -181,9 +181,10 @@ const BUGS: readonly Mutant[] = [
     rule: 'room',
     checker: 'I33',
     text: 'A pull stages a second copy of the whole store.',
-    file: 'src/core/sync/anti-entropy.ts',
+    file: 'src/core/sync/own-exchanges.ts',
     find: 'new Staging(context, memory.transfers, id)',
-    replace: "new Staging(context, { shortage: 'none', fitsTwice: () => true, isCached: () => false }, id)",
+    replace:
+      "new Staging(context, { shortage: 'none', fitsTwice: () => true, isCached: () => false, mergedAhead: 0, get loggedExchanges() { return memory.transfers.loggedExchanges } }, id)",
   },
   {
     id: 'reconciliation-of-any-size',
@@ -192,7 +193,8 @@ const BUGS: readonly Mutant[] = [
     text: 'A reconciliation stages a second copy of the whole store.',
     file: 'src/core/reconcile/reconciliation.ts',
     find: 'this.#memory.transfers',
-    replace: "{ shortage: 'none', fitsTwice: () => true, isCached: () => false }",
+    replace:
+      "{ shortage: 'none', fitsTwice: () => true, isCached: () => false, mergedAhead: 0, get loggedExchanges() { return context.memory.transfers.loggedExchanges } }",
   },
   {
     id: 'no-ceiling',

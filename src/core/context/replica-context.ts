@@ -53,6 +53,11 @@ export class ReplicaContext {
     return this.linked.has(name) || this.routes.relayTo(name) !== undefined
   }
 
+  /** Only a link reports this. */
+  isEstablishedPeer(name: string): boolean {
+    return this.linked.has(name) && !this.unestablishedPeers.has(name)
+  }
+
   /** The stable time (HLC): every write of every member up to it is on every member's disk. `undefined` while unknown. */
   stableTime(): number | undefined {
     return this.#knowsMembers ? this.membership.members.stableTime(this.effects.heartbeat) : undefined

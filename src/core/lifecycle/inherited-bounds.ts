@@ -37,10 +37,10 @@ export class InheritedBounds {
     effects.send([peer], { kind: 'stalenessBounds', bounds: [{ name: options.name, boundMs: 0 }, ...others] })
   }
 
-  /** A comparison that has already been made may lack writes that the peer had when it reported these bounds. */
+  /** A comparison that has already been made, or has begun on an earlier link, may lack writes that the peer had when it reported these bounds. */
   receive(from: string, bounds: readonly MemberBound[]): void {
     const { compared, isApplying } = this.#antiEntropy
-    if (!compared.has(from) && !isApplying) this.#offers.set(from, bounds)
+    if (!compared.has(from) && !isApplying && !this.#antiEntropy.resumesFrom(from)) this.#offers.set(from, bounds)
   }
 
   forgetPeer(peer: string): void {

@@ -13,6 +13,7 @@ import type { LogRecord } from '../protocol/log-record.ts'
 import type { MemoryReport } from '../protocol/report.ts'
 import type { MemoryInput, Now, TickInput } from '../protocol/step.ts'
 import { SNAPSHOT_BYTES_MAX } from '../store/scan-snapshots.ts'
+import type { UnfinishedExchange } from '../store/staged-entries.ts'
 import { deadShareMaxAt } from '../store/table/dead-space.ts'
 import { Admission } from './admission.ts'
 import { BacklogGuard } from './backlog-guard.ts'
@@ -39,8 +40,9 @@ const STATE_TEXTS: Readonly<Record<MemoryReport['state'], string>> = {
 }
 
 interface Parts extends Omit<EvictionParts, 'memory'> {
-  /** The memory of the pull or reconciliation that this node receives. */
+  /** The memory of the pulls and the reconciliation that this node receives. */
   stagedBytes(): number
+  loggedExchanges(): readonly UnfinishedExchange[]
 }
 
 interface AbandonedTransfer {
@@ -73,7 +75,7 @@ export class MemoryGuard {
     this.#containerCeilingBytes = context.options.memoryCeilingBytes
     context.state.store.scanSnapshots.bytesMax = context.options.scanSnapshotBytesMax ?? SNAPSHOT_BYTES_MAX
     this.limits = new MemoryLimits(context)
-    this.transfers = new TransferRoom(context, this.limits, { stagedBytes: parts.stagedBytes, reclaimableBytes })
+    this.transfers = new TransferRoom(context, this.limits, { ...parts, reclaimableBytes })
     this.backlog = new BacklogGuard(context, this.limits, {
       cacheBytes: () => this.eviction.cacheBytes,
       blockedBytes: () => this.#blockedBytes,

@@ -6,6 +6,7 @@
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { type Entry, entrySize, isExpired } from '../model/entry.ts'
 import { isHiddenKey, isMarker } from '../model/hidden-key.ts'
+import type { StageRecord, StageRemovalsRecord } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
 import type { StagedEntries, UnfinishedExchange } from '../store/staged-entries.ts'
 import { STORED_ROW_BYTES } from '../values/rows/families.ts'
@@ -26,6 +27,9 @@ export class Staging implements UnfinishedExchange {
   mergedAhead = 0
   /** Other classes only read it. */
   readonly demand: TransferDemand = { stagedBytes: 0, newDataBytes: 0 }
+  /** Whether the log has a record of this exchange. Other classes only read it. */
+  isLogged = false
+  readonly #mergedAheadBefore: number
   readonly #context: ReplicaContext
   readonly #room: TransferRoom
   /** For each degree of shortage, how far `#mergeStagedDeletes` has examined the staged entries. */
@@ -34,6 +38,7 @@ export class Staging implements UnfinishedExchange {
   constructor(context: ReplicaContext, room: TransferRoom, exchange: number) {
     this.#context = context
     this.#room = room
+    this.#mergedAheadBefore = room.mergedAhead
     this.exchange = exchange
     this.entries = context.state.store.stage()
   }
@@ -41,6 +46,20 @@ export class Staging implements UnfinishedExchange {
   /** A joining node has nothing to replace, and must stay empty until its commit. */
   get shortage(): Shortage {
     return this.#context.run.isJoining ? 'none' : this.#room.shortage
+  }
+
+  /** Whether another exchange has merged entries ahead of its commit since this one began. */
+  get hasOthersAhead(): boolean {
+    return this.#room.mergedAhead - this.#mergedAheadBefore > this.mergedAhead
+  }
+
+  /** A replay takes the first record of an exchange for the end of all others, unless they are listed as open. */
+  log(record: StageRecord | StageRemovalsRecord): void {
+    const { effects } = this.#context
+    const others = this.isLogged ? [] : this.#room.loggedExchanges.map(({ exchange }) => exchange)
+    if (others.length > 0) effects.append({ kind: 'openExchanges', exchanges: [...others, this.exchange] })
+    this.isLogged = true
+    effects.append(record)
   }
 
   /** Stages the entries of one message. Returns those that had to be merged immediately instead. */
@@ -53,8 +72,9 @@ export class Staging implements UnfinishedExchange {
       else staged.push(entry)
     }
     for (const entry of staged) this.#stage(entry)
-    if (staged.length > 0) this.#context.effects.append({ kind: 'stage', exchange: this.exchange, entries: staged })
+    if (staged.length > 0) this.log({ kind: 'stage', exchange: this.exchange, entries: staged })
     this.mergedAhead += ahead.length
+    this.#room.mergedAhead += ahead.length
     this.#merge(ahead, now)
     if (shortage !== 'none') this.#mergeStagedDeletes(shortage, entries.length, now)
     return ahead

@@ -7,6 +7,7 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import { isCacheKey } from '../model/cache-keys.ts'
 import type { Entry } from '../model/entry.ts'
 import { isMarker } from '../model/hidden-key.ts'
+import type { UnfinishedExchange } from '../store/staged-entries.ts'
 import type { MemoryLimits } from './memory-limits.ts'
 
 /** Eviction compensates for the memory that transfers use beyond this share of the limit. */
@@ -23,6 +24,7 @@ const OWED_SHARE_MAX = 1 / 16
 
 interface Parts {
   stagedBytes(): number
+  loggedExchanges(): readonly UnfinishedExchange[]
   /** The memory that eviction can free. */
   reclaimableBytes(): number
 }
@@ -31,6 +33,8 @@ interface Parts {
 export type Shortage = 'none' | 'cache' | 'all'
 
 export class TransferRoom {
+  /** The number of entries that all exchanges have merged ahead of their commits. */
+  mergedAhead = 0
   readonly #context: ReplicaContext
   readonly #limits: MemoryLimits
   readonly #parts: Parts
@@ -39,6 +43,16 @@ export class TransferRoom {
     this.#context = context
     this.#limits = limits
     this.#parts = parts
+  }
+
+  /** The unfinished exchanges that have staged something in the log. */
+  get loggedExchanges(): readonly UnfinishedExchange[] {
+    return this.#parts.loggedExchanges()
+  }
+
+  /** Whether transfers of this total size can be staged beside the store. */
+  hasRoomFor(bytes: number): boolean {
+    return this.#context.state.store.memoryBytes + bytes <= this.#limits.smallest.bytes
   }
 
   /** The memory of the staged entries, and of the copies that snapshots keep. */

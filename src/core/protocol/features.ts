@@ -8,7 +8,7 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
  * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
- * `unnominated`, `revocations`, `stopping`, `absences` and `relay` enable additional messages.
+ * `unnominated`, `revocations`, `stopping`, `absences`, `relay` and `resume` enable additional messages.
  */
 export type Feature =
   | StrictFeature
@@ -23,6 +23,7 @@ export type Feature =
   | 'stopping'
   | 'absences'
   | 'relay'
+  | 'resume'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -36,4 +37,5 @@ export const FEATURES: readonly Feature[] = [
   'stopping',
   'absences',
   'relay',
+  'resume',
 ]

@@ -98,7 +98,7 @@ export interface ReplicaOptions {
   readonly pieceWindow: number
   /** The size to which that window may grow on a link with a long round trip. */
   readonly pieceWindowMax: number
-  /** A responder drops a snapshot that has had no request for this long. */
+  /** A responder drops a snapshot that has had no request for this long. A requester waits as long for its link. */
   readonly snapshotTimeoutMs: number
   /** How long a requester waits for a reply before it retries. */
   readonly exchangeTimeoutMs: number

@@ -12,7 +12,6 @@ import { encodedSize } from '../model/entry.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { SetHash } from '../model/set-hash.ts'
 import type { PullClaim } from '../protocol/message.ts'
-import type { ReplicaOptions } from '../protocol/options.ts'
 import type {
   AnyEntriesReply,
   CellsReply,
@@ -31,11 +30,12 @@ import { estimateOf } from '../sketch/difference-estimator.ts'
 import type { ReconcileSnapshot } from '../store/reconcile-snapshot.ts'
 import type { Store } from '../store/store.ts'
 import type { SnapshotEntries } from '../store/store-snapshot.ts'
+import { ExchangeProgress, type ExchangeTimeouts, type Transfer } from './exchange-progress.ts'
 import { RangeSearch } from './range-search.ts'
 import { type Answers, greatestOf } from './resolution.ts'
 import { TransferWindow, type WindowLimits } from './transfer-window.ts'
 
-export type ExchangeTimes = WindowLimits & Pick<ReplicaOptions, 'exchangeTimeoutMs' | 'exchangeRetriesMax'>
+export type ExchangeTimes = WindowLimits & ExchangeTimeouts
 
 export interface ReconcileOutcome {
   /** `on`: the exchange continues. `complete`: all differences have been delivered. */
@@ -85,12 +85,13 @@ export interface Snapshots {
 }
 
 /** The requester must not be used after the outcome `complete` or `failed`, or after `end`. */
-export class ReconcileRequester {
+export class ReconcileRequester implements Transfer {
   readonly peer: string
   readonly exchange: number
+  readonly progress: ExchangeProgress
+  receivedBytes = 0
   /** The approximate traffic in both directions. Other classes only read it. */
   bytes = 0
-  readonly #times: ExchangeTimes
   readonly #store: Store
   readonly #stats: ReconcileStats
   #responder: OriginId | undefined
@@ -111,22 +112,26 @@ export class ReconcileRequester {
   #answeredCount = 0
   /** The latest request, repeated if no answer comes. */
   #request: ReconcileBody | undefined
-  #progressMs = 0
-  #retries = 0
 
-  constructor(peer: string, exchange: number, times: ExchangeTimes, store: Store, stats: ReconcileStats) {
+  constructor(
+    peer: string,
+    exchange: number,
+    times: ExchangeTimes,
+    store: Store,
+    stats: ReconcileStats,
+    nowMs: number,
+  ) {
     this.peer = peer
     this.exchange = exchange
-    this.#times = times
+    this.progress = new ExchangeProgress(times, nowMs)
     this.#window = new TransferWindow(times)
     this.#store = store
     this.#stats = stats
   }
 
   /** Returns the first request. */
-  begin({ versionVector, restHash }: Omit<PullClaim, 'scope'>, nowMs: number): CellsRequest {
+  begin({ versionVector, restHash }: Omit<PullClaim, 'scope'>): CellsRequest {
     const to = Math.min(Math.max(2 * this.#stats.recent + 8, CELLS_FIRST_MIN), CELLS_FIRST_MAX)
-    this.#progressMs = nowMs
     this.#request = { kind: 'cellsRequest', exchange: this.exchange, from: 0, to, versionVector, restHash }
     return this.#request
   }
@@ -136,8 +141,7 @@ export class ReconcileRequester {
     this.#responder ??= body.responder
     const snapshots = this.#snapshots
     if (this.#responder !== body.responder) return this.#fail()
-    this.#progressMs = nowMs
-    this.#retries = 0
+    this.progress.advance(nowMs)
     if (body.kind === 'cellsReply') return this.#receiveCells(body)
     if (snapshots === undefined) return IDLE
     return 'batch' in body ? this.#receiveEntries(snapshots, body) : this.#receiveRanges(snapshots, body)
@@ -148,25 +152,26 @@ export class ReconcileRequester {
     const snapshots = this.#snapshots
     if (snapshots === undefined) return IDLE
     // No reply is expected while this side is computing, so the timeout must not run.
-    if (this.#isDecoding || (this.#request === undefined && this.#asked.size === 0)) this.#progressMs = nowMs
+    if (this.#isDecoding || (this.#request === undefined && this.#asked.size === 0)) this.progress.postpone(nowMs)
     if (this.#isDecoding && this.#decoder !== undefined) return this.#decode(snapshots, this.#decoder)
     if (this.#search !== undefined && this.#request === undefined) return this.#continueSearch(snapshots, this.#search)
     return IDLE
   }
 
-  /**
-   * Postpones the timeout while a long message from the responder is arriving, since the reply may be queued after it.
-   */
-  receiving(nowMs: number): void {
-    this.#progressMs = nowMs
-  }
-
   /** Retries unanswered requests, or fails after too many retries. */
   tick(nowMs: number): ReconcileOutcome {
-    if (nowMs - this.#progressMs < this.#times.exchangeTimeoutMs) return IDLE
-    if (this.#retries >= this.#times.exchangeRetriesMax) return this.#fail()
-    this.#retries++
-    this.#progressMs = nowMs
+    const action = this.progress.tick(nowMs)
+    if (action === 'abandon') return this.#fail()
+    return action === 'retry' ? this.#repeatRequests() : IDLE
+  }
+
+  /** The rule `resume`. The responder's answers change nothing, so any request can be repeated. */
+  resume(nowMs: number): ReconcileOutcome {
+    this.progress.resume(nowMs)
+    return this.#repeatRequests()
+  }
+
+  #repeatRequests(): ReconcileOutcome {
     if (this.#request !== undefined) return this.#continue([this.#request])
     const { exchange } = this
     return this.#continue(
@@ -275,7 +280,7 @@ export class ReconcileRequester {
     while (this.#wanted.length > 0 && this.#asked.size < this.#window.size) {
       const keyHashes = this.#wanted.splice(-this.#batchKeys)
       const batch = this.#nextBatch++
-      this.#asked.set(batch, { keyHashes, sentMs: this.#progressMs })
+      this.#asked.set(batch, { keyHashes, sentMs: this.progress.heardMs })
       send.push({ kind: 'entriesRequest', exchange: this.exchange, batch, keyHashes })
     }
     if (this.#asked.size > 0) return this.#continue(send)
@@ -289,7 +294,7 @@ export class ReconcileRequester {
     const { keyHashes, sentMs } = asked
     this.#asked.delete(reply.batch)
     this.#window.notePiece(reply.entries.reduce((sum, entry) => sum + encodedSize(entry), 0))
-    this.#window.confirm(1, this.#progressMs - sentMs)
+    this.#window.confirm(1, this.progress.heardMs - sentMs)
     this.#batchKeys = Math.min(BATCH_KEYS, 2 * reply.answered)
     const answers = new Map<number, SnapshotEntries>()
     for (const k of keyHashes.slice(0, reply.answered)) answers.set(k, { entries: [], omitted: [] })
@@ -299,6 +304,7 @@ export class ReconcileRequester {
     for (const list of ['entries', 'omitted'] as const) {
       for (const entry of lists[list]) {
         this.bytes += encodedSize(entry)
+        this.receivedBytes += encodedSize(entry)
         answers.get(this.#store.summary.kOf(entry.key))?.[list].push(entry)
       }
     }

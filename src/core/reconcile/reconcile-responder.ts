@@ -32,7 +32,8 @@ import { PART_WORDS, RangeSums } from './range-sums.ts'
  */
 const SNAPSHOTS_MAX = 4
 /**
- * A snapshot that is idle for this long may be dropped for another. Older requesters do not report when they are done.
+ * A snapshot may be dropped for another once it has been idle for as long as it was in use, and at least for this long.
+ * Its requester may be gone, and older ones do not report when they are done.
  */
 const SNAPSHOT_IDLE_MS = 1_000
 /** The number of keys that one slice examines. */
@@ -53,6 +54,7 @@ interface ServedExchange {
   rangeSums?: RangeSums
   /** A request that waits for the range sums. */
   waiting?: RangeRequest | undefined
+  readonly beganMs: number
   requestedMs: number
 }
 
@@ -129,6 +131,10 @@ export class ReconcileResponder {
     this.#served.delete(peer)
   }
 
+  dropSnapshots(): void {
+    for (const peer of this.#served.keys()) this.forgetPeer(peer)
+  }
+
   tick(nowMs: number): void {
     for (const [peer, { requestedMs, waiting }] of this.#served) {
       if (waiting === undefined && nowMs - requestedMs > this.#limits.snapshotTimeoutMs) this.forgetPeer(peer)
@@ -142,7 +148,7 @@ export class ReconcileResponder {
     this.count++
     this.forgetPeer(peer)
     const snapshot = this.#store.takeReconcileSnapshot(opening)
-    const served = { exchange, snapshot, state: opening.state, requestedMs: nowMs }
+    const served = { exchange, snapshot, state: opening.state, beganMs: nowMs, requestedMs: nowMs }
     this.#served.set(peer, served)
     return served
   }
@@ -150,8 +156,8 @@ export class ReconcileResponder {
   /** Returns whether a snapshot slot is available for this peer, after dropping an idle snapshot if necessary. */
   #freeSlotFor(peer: string, nowMs: number): boolean {
     if (this.#served.has(peer) || this.#served.size < SNAPSHOTS_MAX) return true
-    for (const [other, { requestedMs }] of this.#served) {
-      if (nowMs - requestedMs < SNAPSHOT_IDLE_MS) continue
+    for (const [other, { beganMs, requestedMs }] of this.#served) {
+      if (nowMs - requestedMs < Math.max(SNAPSHOT_IDLE_MS, requestedMs - beganMs)) continue
       this.forgetPeer(other)
       return true
     }

@@ -42,11 +42,11 @@ export class Removals {
   }
 
   #stage(all: readonly Entry[]): void {
-    const { effects, options } = this.#context
+    const { options } = this.#context
     const { exchange, entries } = this.#staging
     for (const removal of all) entries.removals.push(removal)
     for (const removals of batchesOf(all, encodedSize, options.pieceBytesMax))
-      if (removals.length > 0) effects.append({ kind: 'stageRemovals', exchange, removals })
+      if (removals.length > 0) this.#staging.log({ kind: 'stageRemovals', exchange, removals })
   }
 
   /** A slice of the removals that were staged before the shortage. */

@@ -115,7 +115,7 @@ export class Resolution {
   }
 
   /**
-   * Ends the comparison, and returns the vectors and floor to commit. It also removes values that pushes have delivered
+   * Ends the comparison, and returns the vectors and floor to commit. It also removes values that pushes or pulls have delivered
    * since the snapshot, but that the responder has already seen deleted. No reply mentions them, because their keys
    * were equal in both snapshots.
    */
@@ -124,7 +124,9 @@ export class Resolution {
     const { records } = store
     const removed: Entry[] = []
     for (const [origin, remoteTime] of this.#options.remote.versionVector) {
-      const upTo = Math.min(remoteTime, coverage.versionVector.get(origin))
+      // Uncovered entries were merged ahead of a commit. Those of this exchange need no check, and may be many.
+      const coveredTime = coverage.versionVector.get(origin)
+      const upTo = this.staging.hasOthersAhead ? remoteTime : Math.min(remoteTime, coveredTime)
       for (const row of this.#rowsAboveSeen(origin)) {
         if (records.timeAt(row) > upTo) break
         // An unchanged entry was part of the comparison. If no reply mentioned it, the responder has it too.

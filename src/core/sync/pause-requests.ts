@@ -39,12 +39,12 @@ export class PauseRequests {
     if (this.#paused.has(peer)) this.forgetPeer(peer)
   }
 
-  /** `exchange`: the latest one that this node has begun; `undefined` if none is in progress. */
-  tick(exchange: number | undefined, nowMs: number): void {
+  /** `exchangeFor` gives the exchange that a request to this peer names. */
+  tick(isExchanging: boolean, exchangeFor: (peer: string) => number, nowMs: number): void {
     const { effects, options, state } = this.#context
     // The paused pushes would have brought idempotency keys.
     if (this.#paused.size > 0) state.keylessWritesMonoMs = nowMs
-    if (exchange === undefined) {
+    if (!isExchanging) {
       this.#dueMs = undefined
       this.#droppedBytes.clear()
       this.#paused.clear()
@@ -54,7 +54,7 @@ export class PauseRequests {
     if (nowMs < this.#dueMs) return
     this.#dueMs = nowMs + RENEW_MS
     for (const [peer, bytes] of this.#droppedBytes) if (bytes >= options.pieceBytesMax) this.#paused.add(peer)
-    effects.send([...this.#paused], { kind: 'pausePushes', exchange })
+    for (const peer of this.#paused) effects.send([peer], { kind: 'pausePushes', exchange: exchangeFor(peer) })
   }
 
   /** Called when the peer has resumed its pushes, or its link has closed. */

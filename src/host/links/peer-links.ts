@@ -26,6 +26,7 @@ import {
 import {
   AGREE,
   AGREED_FLAG,
+  COMPRESS,
   ELECTION,
   EVICTS,
   formatFeatures,
@@ -150,6 +151,10 @@ class Connection implements PeerLink {
   /** The wire version of the peer. */
   wire: number | undefined
   isInOtherZone = false
+  /** Whether this node has dialled with an offer of compression. */
+  hasOfferedCompression = false
+  /** The part of the link's traffic that the counters include. */
+  counted = { sentBytes: 0, receivedBytes: 0 }
   isOpen = false
   /** Whether the outcome of the dial has been reported to the dialer. */
   isSettled: boolean
@@ -184,6 +189,8 @@ interface PeerLinksOptions extends OwnNode {
   readonly access: Access
   /** This node keeps nothing on disk. */
   readonly isVolatile?: boolean
+  /** The option `compression`. If it is not set, the node compresses the links of peers that want it. */
+  readonly compression?: boolean | undefined
   /** Whether this node has `evictPrefixes`. */
   evicts?(): boolean
   knowsVoters?(): boolean
@@ -203,6 +210,8 @@ export class PeerLinks {
     peerBytesReceived: 0,
     farBytesSent: 0,
     farBytesReceived: 0,
+    wireBytesSent: 0,
+    wireBytesReceived: 0,
   }
   readonly #options: PeerLinksOptions
   readonly #events: PeerLinksEvents
@@ -261,15 +270,18 @@ export class PeerLinks {
    * from this side. The peer then never replaces a good link with this one, and a node of another cluster learns
    * nothing.
    */
-  dial(address: string, purpose?: DialPurpose): void {
+  dial(address: string, purpose?: DialPurpose, offersCompression: boolean = this.#options.compression === true): void {
+    const { transport } = this.#options
     let connection: Connection | undefined
-    const link = this.#options.transport.dial(address, {
+    const events: LinkEvents = {
       opened: () => connection !== undefined && this.#opened(connection),
       frame: (bytes) => connection !== undefined && this.#frame(connection, bytes),
       drained: () => connection?.sendQueue.drain(),
       closed: (reason) => connection !== undefined && this.#closed(connection, reason),
-    })
-    connection = this.#add(link, address, purpose)
+    }
+    const compressed = offersCompression ? transport.dialCompressed?.(address, events) : undefined
+    connection = this.#add(compressed ?? transport.dial(address, events), address, purpose)
+    connection.hasOfferedCompression = compressed !== undefined
   }
 
   /** Accepts an incoming link that is already open. */
@@ -349,6 +361,7 @@ export class PeerLinks {
     const { access, clock, limits, logger } = this.#options
     const nowMs = clock.monoMs()
     for (const connection of this.#connections) {
+      this.#countWireBytes(connection)
       if (connection.isClosing) continue
       connection.sendQueue.drain()
       if (connection.peer !== undefined && this.#isHelloOutdated(connection)) this.#sendHello(connection)
@@ -375,6 +388,13 @@ export class PeerLinks {
       this.#linkDown(connection, peer, reason)
     }
     this.#tickedMs = nowMs
+  }
+
+  #countWireBytes({ link: { sentBytes = 0, receivedBytes }, counted }: Connection): void {
+    this.counters.wireBytesSent += Math.max(0, sentBytes - counted.sentBytes)
+    this.counters.wireBytesReceived += Math.max(0, receivedBytes - counted.receivedBytes)
+    counted.sentBytes = Math.max(sentBytes, counted.sentBytes)
+    counted.receivedBytes = Math.max(receivedBytes, counted.receivedBytes)
   }
 
   /** Bytes of an unfinished frame count as a sign of life: the peer cannot send a heartbeat before the frame ends. */
@@ -437,6 +457,7 @@ export class PeerLinks {
     connection.sentFounders = this.#options.founders()
     const more = [SIGNALS, RENEWALS, ELECTION, AGREED_FLAG]
     if (this.#options.isVolatile) more.push(VOLATILE)
+    if (this.#options.compression === true) more.push(COMPRESS)
     if (this.#options.evicts?.()) more.push(EVICTS)
     if (this.#options.knowsVoters?.()) more.push(KNOWS_VOTERS)
     connection.hasSentUnestablished = !this.#options.isEstablished()
@@ -539,12 +560,24 @@ export class PeerLinks {
       connection.isSettled = true
       this.#events.reached(dialled ?? '', name)
       this.#close(connection, 'no other link to this peer is needed')
+    } else if (dialled !== undefined && this.#shouldOfferCompression(connection)) {
+      connection.isSettled = true
+      this.#close(connection, 'the link is replaced by a compressed one')
+      this.dial(dialled, connection.purpose, true)
     } else this.#identified(connection, name, hello)
+  }
+
+  #shouldOfferCompression({ words, hasOfferedCompression }: Connection): boolean {
+    const { compression, transport } = this.#options
+    const mayOffer = compression !== false && transport.dialCompressed !== undefined
+    return mayOffer && words.has(COMPRESS) && !hasOfferedCompression
   }
 
   #identified(connection: Connection, name: string, { heartbeat, wire }: PeerHello): void {
     const { dialled } = connection
     if (connection.sentFounders === null) this.#sendHello(connection)
+    // The peer accepts this node when it reads that hello, which is ahead of every compressed frame.
+    connection.link.startCompression?.()
     connection.peer = name
     connection.heartbeat = heartbeat
     connection.wire = wire
@@ -585,6 +618,7 @@ export class PeerLinks {
 
   #closed(connection: Connection, reason: string): void {
     if (!this.#connections.delete(connection)) return
+    this.#countWireBytes(connection)
     const { peer, dialled } = connection
     if (peer !== undefined) this.#linkDown(connection, peer, reason)
     // A node may send its hello before it has judged the one of this node.

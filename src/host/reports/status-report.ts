@@ -14,7 +14,7 @@ type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'flo
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
 type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'pastRuns'
 type RelayFacts = 'relays' | 'relayedMembers' | 'unreachableMembers' | 'servedPeers'
-type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks'
+type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks' | 'catchUps'
 type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | RelayFacts | OtherFacts>
 
 /**
@@ -95,6 +95,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     servedPeers: routes.served.size,
     memory: replica.memory.report,
     slowLinks: replica.slowLinks.reports,
+    catchUps: replica.catchUps(now),
     outOfSync: members.outOfSync(replica.memory.backlog.outOfSyncFloor, replica.coverage.versionVector),
   }
 }

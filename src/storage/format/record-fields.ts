@@ -68,6 +68,7 @@ export const RECORD_FIELDS: Readonly<Record<StoredRecord['kind'], Field<StoredRe
     origin: { origin: RUN },
     stage: { exchange: TIME, entries: ENTRIES },
     stageRemovals: { exchange: TIME, removals: ENTRIES },
+    openExchanges: { exchanges: list(TIME) },
     commit: { exchange: TIME, entries: ENTRIES, ...RESPONDER_STATE },
     vector: { versionVector: VECTOR },
     member: { origin: RUN, address: TEXT },

@@ -17,6 +17,8 @@ import {
   type MemoryLimit,
   type Message,
   type PullScope,
+  SHARES_MAX,
+  type Share,
   type Silence,
   type StoppingRun,
 } from '../../core/protocol/message.ts'
@@ -118,6 +120,7 @@ const AMOUNT = integer(0, 2 ** 52)
 const MEMORY_LIMIT = struct<MemoryLimit>({ run: ORIGIN, sequence: AMOUNT, bytes: AMOUNT })
 const STOPPING_RUN = struct<StoppingRun>({ run: ORIGIN, isVolatile: BOOLEAN })
 const MEMBER_BOUND = struct<MemberBound>({ name: NODE_NAME, boundMs: optional(AMOUNT) })
+const SHARE = struct<Share>({ origin: ORIGIN, time: TIME, bytes: AMOUNT })
 const SILENCE = struct<Silence>({ run: ORIGIN, silenceMs: AMOUNT })
 
 // A range at the maximum depth cannot be split, and listing the range of depth 0 would return every key hash.
@@ -177,7 +180,7 @@ const BODIES: Rows = {
       nextPiece: INDEX,
       versionVector: VECTOR,
       restHash: optional(HASH),
-      scope: oneOf<PullScope>(['missing', 'all', 'salvaged']),
+      scope: oneOf<PullScope>(['missing', 'all', 'salvaged', 'few']),
     },
   ],
   piece: [6, undefined, { width: 8, pack: packPiece, read: readPiece }],
@@ -224,6 +227,7 @@ const BODIES: Rows = {
     { peers: optional(list(NODE_NAME, 2 * MEMBERS_MAX)), relays: list(NODE_NAME, MEMBERS_MAX), isRelay: BOOLEAN },
   ],
   envelope: [44, { to: list(ORIGIN, MEMBERS_MAX, 1), hello: HELLO_FACTS, message: ENCLOSED_MESSAGE }],
+  estimate: [45, { exchange: EXCHANGE, bytes: AMOUNT, shares: list(SHARE, SHARES_MAX) }],
 }
 
 /** `[type, heartbeat, …fields]`. */

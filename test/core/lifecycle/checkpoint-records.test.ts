@@ -13,6 +13,7 @@ import {
   deliverAll,
   deliverOnce,
   deliverUntilMerging,
+  endExchanges,
   linkAll,
   ReplicaBench,
   runHeartbeats,
@@ -286,7 +287,7 @@ describe('a checkpoint that begins during a pull', () => {
   it('counts staged entries as live only until their pull is abandoned', () => {
     const [joiner, source] = joining()
     expect(joiner.replica.checkpointBytes).toBeGreaterThan(300)
-    unlinkAll(joiner, source)
+    endExchanges(joiner, source)
     expect(joiner.replica.checkpointBytes).toBe(0)
   })
 
@@ -294,7 +295,7 @@ describe('a checkpoint that begins during a pull', () => {
     const [a, b] = pulling()
     const reader = new Reader(a)
     reader.readUntil('stage')
-    unlinkAll(a, b)
+    endExchanges(a, b)
     linkAll(a, b)
     deliverUntilStaged(3, a, b)
     reader.read()

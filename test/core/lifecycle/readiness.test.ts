@@ -70,6 +70,9 @@ describe('a node that has copied from a stuck member', () => {
 })
 
 describe('new nodes that are cut off during their first copy', () => {
+  /** By then, they have given up on resuming the copy. */
+  const LONG_HEARTBEATS = 70
+
   function interrupted(): Record<'source' | 'other' | 'x' | 'y', ReplicaBench> {
     const replica = { pieceBytesMax: 50, pieceWindow: 1 }
     const [source, other] = cluster(['source', 'other'] as const, { replica })
@@ -95,13 +98,13 @@ describe('new nodes that are cut off during their first copy', () => {
 
   it('keep awaiting the source, although they have compared with each other', () => {
     const { x, y } = interrupted()
-    runHeartbeats(30, x, y)
+    runHeartbeats(LONG_HEARTBEATS, x, y)
     for (const { replica } of [x, y]) expect(replica.awaitedMembers).toEqual(['other', 'source'])
   })
 
   it.each(['source', 'other'] as const)('become ready through the member `%s`', (name) => {
     const { x, y, [name]: member } = interrupted()
-    runHeartbeats(30, x, y, member)
+    runHeartbeats(LONG_HEARTBEATS, x, y, member)
     linkAll(member, x)
     runHeartbeats(10, x, y, member)
     expect(isReady(x)).toBe(true)
@@ -109,7 +112,7 @@ describe('new nodes that are cut off during their first copy', () => {
 
   it('do not replace the source for a later node whose copy is cut off too', () => {
     const { source, x, y } = interrupted()
-    runHeartbeats(30, source, x, y)
+    runHeartbeats(LONG_HEARTBEATS, source, x, y)
     const replica = { pieceBytesMax: 50, pieceWindow: 1, hasSeeds: true }
     const later = ReplicaBench.ready('later', { wallMs: source.wallMs, replica })
     linkAll(later, x)
@@ -123,13 +126,13 @@ describe('new nodes that are cut off during their first copy', () => {
     }
     unlinkAll(source, later)
     linkAll(later, x)
-    runHeartbeats(30, later, x)
+    runHeartbeats(LONG_HEARTBEATS, later, x)
     expect(later.replica.awaitedMembers).toEqual(['other', 'source', 'y'])
   })
 
   it('become ready through each other, once one of them has copied from a member', () => {
     const { x, y, other } = interrupted()
-    runHeartbeats(30, x, y, other)
+    runHeartbeats(LONG_HEARTBEATS, x, y, other)
     linkAll(other, y)
     runHeartbeats(15, x, y, other)
     expect(isReady(x)).toBe(true)
@@ -147,7 +150,7 @@ describe('new nodes that are cut off during their first copy', () => {
     expect(joiner.replica.isEstablished).toBe(false)
   })
 
-  it.each([0, 30])('keep awaiting the source if they restart after %i heartbeats', (heartbeats) => {
+  it.each([0, LONG_HEARTBEATS])('keep awaiting the source if they restart after %i heartbeats', (heartbeats) => {
     const { x, y } = interrupted()
     runHeartbeats(heartbeats, x, y)
     const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: { hasSeeds: true }, log: x.records })
@@ -158,7 +161,7 @@ describe('new nodes that are cut off during their first copy', () => {
 
   it('keep awaiting the source if their empty log comes from an earlier version', () => {
     const { x, y } = interrupted()
-    runHeartbeats(30, x, y)
+    runHeartbeats(LONG_HEARTBEATS, x, y)
     const log = x.records.filter(({ kind }) => kind !== 'establishment')
     const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: { hasSeeds: true }, log })
     runHeartbeats(30, again)
@@ -178,7 +181,7 @@ describe('new nodes that are cut off during their first copy', () => {
   it('stop waiting for each member that has exited', () => {
     const { x, y } = interrupted()
     x.step({ kind: 'dialRefused', address: 'ws://source' })
-    runHeartbeats(30, x, y)
+    runHeartbeats(LONG_HEARTBEATS, x, y)
     expect(x.replica.awaitedMembers).toEqual(['other'])
     x.step({ kind: 'dialRefused', address: 'ws://other' })
     runHeartbeats(3, x, y)

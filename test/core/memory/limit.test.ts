@@ -292,6 +292,9 @@ describe('the rule `room`', () => {
     a.sync()
     linkAll(a, b)
     while (newValuesOf(b) < 10) expect(deliverOnce(a, b)).toBe(true)
+    // An older version resumes no exchange.
+    a.features = a.features.filter((feature) => feature !== 'resume')
+    b.link(a)
     unlinkAll(a, b)
     linkAll(a, b)
     // As if a had collected garbage early, which makes the next pull unsafe.

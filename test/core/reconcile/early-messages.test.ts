@@ -29,13 +29,13 @@ it('defers a request that needs a snapshot until background work has nearly comp
   let slices = 0
   let ready = early.runBackgroundWork()
   for (let waiting = store.summary.pendingUpdates; early.isBusy; slices++) {
-    expect(ready).toEqual([])
+    expect(ready).toBeUndefined()
     ready = early.runBackgroundWork()
     expect(waiting - store.summary.pendingUpdates).toBeLessThanOrEqual(4_096)
     waiting = store.summary.pendingUpdates
   }
   expect(slices > 2).toBe(true)
-  expect(ready).toEqual([received])
+  expect(ready).toEqual(received)
   expect(store.summary.pendingUpdates).toBeLessThanOrEqual(4_096)
   expect(early.hold(received)).toBe(false)
 })

@@ -17,7 +17,7 @@ import { FaultyChannel, someActs } from '../faulty-channel.ts'
 const [ASKER = '', , GIVER = '', NEXT_GIVER = ''] = ORIGINS
 const NO_CLAIM: PullClaim = { versionVector: [], restHash: undefined, scope: 'missing' }
 const WINDOW = { pieceBytesMax: 60, pieceWindow: 3, pieceWindowMax: 3 }
-const TIMES = { ...WINDOW, exchangeTimeoutMs: 3_000, exchangeRetriesMax: 3 }
+const TIMES = { ...WINDOW, exchangeTimeoutMs: 3_000, exchangeRetriesMax: 3, snapshotTimeoutMs: 30_000 }
 const LIMITS = { ...WINDOW, snapshotTimeoutMs: 30_000 }
 
 type Frozen = ResponderState & { readonly entries: readonly Entry[] }
@@ -38,7 +38,6 @@ class Channel extends FaultyChannel<Pull | Piece | ExchangeEnded> {
   constructor(entries: number) {
     super()
     this.#written = entries
-    this.pullRequester.enqueue('giver')
     this.begin()
   }
 
@@ -47,14 +46,14 @@ class Channel extends FaultyChannel<Pull | Piece | ExchangeEnded> {
   }
 
   begin(): void {
-    const begun = this.pullRequester.begin(() => NO_CLAIM, this.nowMs)
-    if (begun !== undefined) this.flying.push(begun.pull)
+    if (this.isOver || this.pullRequester.pulls.has('giver')) return
+    this.flying.push(this.pullRequester.begin('giver', NO_CLAIM, this.nowMs))
   }
 
   protected receive(message: Pull | Piece | ExchangeEnded): void {
     if (message.kind === 'pull') this.#give(message)
     else if (message.kind === 'piece') this.#take(message)
-    else this.pullRequester.end(message.exchange)
+    else if (this.pullRequester.find('giver', message.exchange)) this.pullRequester.drop('giver')
     this.begin()
   }
 
@@ -69,9 +68,7 @@ class Channel extends FaultyChannel<Pull | Piece | ExchangeEnded> {
 
   protected tick(): void {
     this.pieceSender.tick(this.nowMs)
-    const again = this.pullRequester.tick(this.nowMs)
-    if (again !== undefined) this.flying.push(again.pull)
-    if (this.pullRequester.exchange === undefined && this.committed === undefined) this.pullRequester.enqueue('giver')
+    for (const { request } of this.pullRequester.tick(this.nowMs)) this.flying.push(request)
     this.begin()
   }
 
@@ -93,10 +90,10 @@ class Channel extends FaultyChannel<Pull | Piece | ExchangeEnded> {
 
   #take(piece: Piece): void {
     const outcome = this.pullRequester.take('giver', piece, this.nowMs)
-    if ('exchange' in outcome) outcome.exchange.staged.push(...piece.entries)
-    if (outcome.kind === 'staged' && outcome.pull !== undefined) this.flying.push(outcome.pull)
+    if ('pull' in outcome) outcome.pull.staged.push(...piece.entries)
+    if (outcome.kind === 'staged' && outcome.request !== undefined) this.flying.push(outcome.request)
     if (outcome.kind !== 'complete') return
-    this.committed = { entries: outcome.exchange.staged, seen: outcome.end.versionVector, id: outcome.exchange.id }
+    this.committed = { entries: outcome.pull.staged, seen: outcome.end.versionVector, id: outcome.pull.exchange }
   }
 }
 
@@ -129,27 +126,13 @@ describe('an exchange', () => {
 
   it('is abandoned after several retries, and a later pull begins a new one', () => {
     const pullRequester = new PullRequester(TIMES, 1, (): Entry[] => [])
-    pullRequester.enqueue('giver')
-    const first = pullRequester.begin(() => NO_CLAIM, 0)
+    const first = pullRequester.begin('giver', NO_CLAIM, 0)
     for (let i = 1; i <= TIMES.exchangeRetriesMax; i++) {
-      expect(pullRequester.tick(i * TIMES.exchangeTimeoutMs)?.pull.exchange).toBe(first?.pull.exchange)
+      expect(pullRequester.tick(i * TIMES.exchangeTimeoutMs)).toEqual([{ peer: 'giver', request: first }])
     }
-    expect(pullRequester.tick(10 * TIMES.exchangeTimeoutMs)).toBeUndefined()
-    expect(pullRequester.exchange).toBeUndefined()
-    pullRequester.enqueue('giver')
-    expect(pullRequester.begin(() => NO_CLAIM, 0)?.pull.exchange).toBeGreaterThan(first?.pull.exchange ?? 0)
-  })
-
-  it('runs alone, and further peers are queued once each', () => {
-    const pullRequester = new PullRequester(TIMES, 1, (): Entry[] => [])
-    for (const peer of ['a', 'b', 'b', 'c']) pullRequester.enqueue(peer)
-    expect(pullRequester.begin(() => NO_CLAIM, 0)?.peer).toBe('a')
-    expect(pullRequester.begin(() => NO_CLAIM, 0)).toBeUndefined()
-    pullRequester.forgetPeer('a')
-    pullRequester.forgetPeer('c')
-    expect(pullRequester.begin(() => NO_CLAIM, 0)?.peer).toBe('b')
-    pullRequester.forgetPeer('b')
-    expect(pullRequester.begin(() => NO_CLAIM, 0)).toBeUndefined()
+    expect(pullRequester.tick(10 * TIMES.exchangeTimeoutMs)).toEqual([])
+    expect(pullRequester.pulls.size).toBe(0)
+    expect(pullRequester.begin('giver', NO_CLAIM, 0).exchange).toBeGreaterThan(first.exchange)
   })
 
   it('ends when the responder has dropped its snapshot', () => {

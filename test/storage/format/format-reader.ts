@@ -137,6 +137,8 @@ class Body {
         return { kind: 'revocations', revocations: this.#entries() }
       case 19:
         return { kind: 'missedRuns', runs: this.#table }
+      case 20:
+        return { kind: 'openExchanges', exchanges: Array.from({ length: this.#varint() }, () => this.#time()) }
       default:
         throw new Error(`type ${type}`)
     }

@@ -3,7 +3,7 @@
  * proportional to their number rather than to the size of the store.
  */
 
-import type { Entry } from '../../model/entry.ts'
+import { type Entry, encodedSize } from '../../model/entry.ts'
 import type { OriginId } from '../../model/origin.ts'
 import type { VersionVector } from '../../model/version-vector.ts'
 import type { EntryRecords } from '../table/entry-records.ts'
@@ -11,6 +11,9 @@ import { SortedRows } from './sorted-rows.ts'
 
 /** The approximate size of an entry on disk, excluding its key and value. */
 export const ENTRY_DISK_BYTES = 14
+
+/** The size of more entries than this is extrapolated from as many. */
+const SAMPLED_ENTRIES = 64
 
 interface Tail {
   readonly count: number
@@ -54,6 +57,23 @@ export class OriginIndex {
     for (const [origin, rows] of this.#entriesByOrigin)
       count += rows.size - rows.rankAt(rows.seekAbove(seen.get(origin)))
     return count
+  }
+
+  /** The approximate size in a frame of an author's entries above `time`. */
+  estimateBytesAbove(origin: OriginId, time: number): number {
+    const rows = this.#entriesByOrigin.get(origin)
+    if (rows === undefined || this.#timeOf(rows.last) <= time) return 0
+    const first = rows.rankAt(rows.seekAbove(time))
+    const count = rows.size - first
+    const sampleCount = Math.min(count, SAMPLED_ENTRIES)
+    let bytes = 0
+    for (let sample = 0; sample < sampleCount; sample++) {
+      rows.walk(rows.seekRank(first + Math.floor((sample * count) / sampleCount)), false, (row) => {
+        bytes += encodedSize(this.#records.borrowAt(row))
+        return false
+      })
+    }
+    return Math.round((bytes * count) / sampleCount)
   }
 
   /**
