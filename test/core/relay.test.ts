@@ -3,9 +3,11 @@
 import { describe, expect, it } from 'vitest'
 import { FEATURES } from '../../src/core/protocol/features.ts'
 import type { Envelope } from '../../src/core/protocol/message.ts'
+import { run } from './election/run-nodes.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from './replica-bench.ts'
 
 const DIAL_ONLY = { replica: { address: '' } }
+const OLDER_FEATURES = FEATURES.filter((feature) => feature !== 'relay')
 const ALL = { ack: 'all', withinMs: 10_000 } as const
 
 /** Each pair is linked, and six seconds pass. */
@@ -101,10 +103,38 @@ describe('a node', () => {
 
   it('sends no list and no envelope to a peer of an older version', () => {
     const [hub, a, b] = [ReplicaBench.ready('hub'), ReplicaBench.ready('a', DIAL_ONLY), ReplicaBench.ready('b')]
-    hub.features = FEATURES.filter((feature) => feature !== 'relay')
+    hub.features = OLDER_FEATURES
     connect([hub, a], [hub, b])
     expect(a.replica.routes.relays).toEqual([])
     expect([...hub.replica.routes.served]).toEqual([])
+  })
+})
+
+describe('during an upgrade', () => {
+  it('the voters settle on the hub although only the hub knows that a shop has an older version', () => {
+    const { hub, a, b } = star(DIAL_ONLY)
+    const old = ReplicaBench.ready('old', { wallMs: hub.wallMs })
+    old.features = OLDER_FEATURES
+    const all = [hub, a, b, old]
+    linkAll(hub, old)
+    runHeartbeats(7, ...all)
+    hub.agree('k')
+    run(10_000, ...all)
+    const { election } = hub.replica.voting
+    const { epoch } = election.seats
+    run(10_000, ...all)
+    expect(election.seats).toMatchObject({ epoch, holders: [{ node: 'hub' }] })
+  })
+
+  it('a node uses a relay for a member that had an older version at their last link', () => {
+    const [hub, a, old] = [ReplicaBench.ready('hub'), ReplicaBench.ready('a', DIAL_ONLY), ReplicaBench.ready('b')]
+    old.features = OLDER_FEATURES
+    connect([hub, a], [hub, old], [a, old])
+    for (const peer of [hub, a]) unlinkAll(peer, old)
+    const upgraded = ReplicaBench.ready('b', { ...DIAL_ONLY, log: old.records, wallMs: old.wallMs })
+    linkAll(hub, upgraded)
+    runHeartbeats(7, hub, a, upgraded)
+    expect(a.replica.routes.relayTo('b')).toBe('hub')
   })
 })
 

@@ -42,7 +42,9 @@ export class Routes {
     const { linked, membership, featureSupport } = this.#context
     const member = membership.members.get(name)
     const isRunning = member !== undefined && isPresent(member.status) && member.heartbeat.sequence > 0
-    if (!isRunning || linked.has(name) || featureSupport.lacks(name, 'relay')) return undefined
+    if (!isRunning || linked.has(name)) return undefined
+    // A later run may have been upgraded, and may never link to this node.
+    if (featureSupport.lacks(name, 'relay') && featureSupport.isCurrent(member)) return undefined
     return this.relays.find((relay) => this.mayHaveLink(relay, name))
   }
 

@@ -223,11 +223,13 @@ export class Autopilot {
     return { name, hasDisk: !isVolatile(name), zone: heartbeat.zone, birth: birthOf(heartbeat.origin) }
   }
 
-  /** The rule `shop`. */
+  /** The rule `shop`. Nodes can disagree on whether a member is older, so that must never give a shop a new seat. */
   #mustNotVote(name: string): boolean {
     const { options, membership, featureSupport } = this.#ports.node
     const isShop = name === options.name ? isDialOnly(options) : membership.isDialOnly(name)
-    return isShop && !featureSupport.isLacked('relay', membership.members)
+    const hasSeat = this.#ports.voters.seatOf(name) !== undefined
+    const mayKeepSeat = hasSeat && featureSupport.isLacked('relay', membership.members)
+    return isShop && !mayKeepSeat
   }
 
   #canReconfigure(name: string): boolean {
