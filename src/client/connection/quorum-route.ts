@@ -44,8 +44,8 @@ export class QuorumRoute {
   #current: Line | undefined
   /** The detour that is connecting. */
   #next: Line | undefined
-  /** A detour for leases has failed since the latest return, so candidates use the home connection. */
-  #hasLeaseDetourFailed = false
+  /** The hello of the home connection during which a detour for leases has failed. Candidates use that connection. */
+  #homeOfFailedDetour: NodeHello | undefined
   #cancelReturn: (() => void) | undefined
   #isClosed = false
 
@@ -62,7 +62,7 @@ export class QuorumRoute {
   callsForLease(): PendingCalls {
     const { link } = this.#options.home
     const isAway = this.#current === undefined && link.status === 'open' && !link.isGiven
-    if (!isAway || this.#hasLeaseDetourFailed || this.#isClosed) return this.calls
+    if (!isAway || link.node === this.#homeOfFailedDetour || this.#isClosed) return this.calls
     return (this.#detours.get(link.url) ?? this.#dial(link.url)).calls
   }
 
@@ -151,7 +151,7 @@ export class QuorumRoute {
     const home = this.#options.home.link
     const isForLeases = url === home.url && detour !== this.#next
     const isUsable = isForLeases ? isSameCluster(node, home.node) : isOtherMember(node, home.node)
-    if (isForLeases && !isUsable) this.#hasLeaseDetourFailed = true
+    if (isForLeases && !isUsable) this.#homeOfFailedDetour = home.node
     if (!isUsable) this.#drop(url, detour)
     if (detour !== this.#next) return
     this.#next = undefined
@@ -169,7 +169,7 @@ export class QuorumRoute {
   }
 
   #returnHome(): void {
-    this.#hasLeaseDetourFailed = false
+    this.#homeOfFailedDetour = undefined
     this.#current = undefined
     for (const [url, detour] of this.#detours) {
       // This spares the holder of a lease, which always has a poll in flight.

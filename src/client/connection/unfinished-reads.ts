@@ -19,7 +19,7 @@ export class UnfinishedReads {
     return this.#continuedMs.size > 0
   }
 
-  /** Call this before each request of the reader. */
+  /** Call this once the reader has a snapshot, and before each further request. */
   continued(reader: object): void {
     this.#continuedMs.delete(reader)
     this.#dropIdle()

@@ -111,6 +111,20 @@ describe('a client whose first address hangs', () => {
   })
 })
 
+describe('a lease candidate whose node is not ready', () => {
+  it('stays off the main connection to a discovered node, which could then never return', async () => {
+    const { time, a, kv, links } = withDelays({}, [A])
+    a.announce(B)
+    await time.result(kv.get('a'))
+    a.notReady = new HearsayError('ERR_NOT_READY', 'it reads its log')
+    void errorOf(kv.acquire('lock'))
+    await time.advance(PAUSE_MS)
+    await time.result(kv.get('a'), PAUSE_MS)
+    const main = links.find(({ remote }) => remote === B) ?? expect.unreachable()
+    expect(main.sent.flatMap(decodeClientFrame).map(({ kind }) => kind)).not.toContain('compete')
+  })
+})
+
 describe('a slow address', () => {
   it('wins if it answers first, and the other link carries no call', async () => {
     const { time, kv, links, openAt } = withDelays({ [A]: 1_000, [B]: 1_000 })

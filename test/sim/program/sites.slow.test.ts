@@ -103,6 +103,28 @@ describe('a till whose node has restarted', () => {
       expect(till.node).toBe('n2')
     }))
 
+  it('returns although it always has a short scan in flight', () =>
+    inChain(true, async (cluster) => {
+      const till = await displaced(cluster)
+      cluster.start('n2')
+      const untilMs = cluster.now() + 20_000
+      while (till.node !== 'n2' && cluster.now() < untilMs) await till.scan('opened').toArray()
+      expect(till.node).toBe('n2')
+    }))
+
+  it('returns as a leader after its connections to the hub have broken', () =>
+    inChain(true, async (cluster) => {
+      const till = await displaced(cluster)
+      await till.acquire('before')
+      const reconnect = cluster.disconnect(till)
+      await cluster.sleep(9_000)
+      reconnect()
+      await till.acquire('after')
+      cluster.start('n2')
+      await cluster.sleep(20_000)
+      expect(till.node).toBe('n2')
+    }))
+
   it('stays away from a node that lacks its writes', () =>
     inChain(true, async (cluster) => {
       const till = await displaced(cluster)
