@@ -1,5 +1,5 @@
 /**
- * The rule `single`. All links of a dial-only node share its line, so it sends a large backlog to one peer at a time.
+ * The rule `single`. The links of a dial-only node share its line, so it sends a large backlog to one peer at a time.
  * The other peers are refused meanwhile, and get the writes from that one.
  */
 

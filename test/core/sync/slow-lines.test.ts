@@ -175,3 +175,22 @@ describe('a node with a long pull', () => {
     expect(again.replica.store.heldCount).toBe(2 * COUNT)
   })
 })
+
+describe('a dial-only node with a long upload', () => {
+  it.each([
+    { peer: 'refuses another hub, which waits for the next digest', address: 'ws://other', heldCount: 0 },
+    { peer: 'serves the other node of its site', address: '', heldCount: COUNT },
+  ])('$peer meanwhile', ({ address, heldCount }) => {
+    const hub = ReplicaBench.ready('hub', SMALL)
+    const shop = ReplicaBench.ready('shop', { replica: { ...SMALL.replica, address: '' } })
+    const other = ReplicaBench.ready('other', { replica: { ...SMALL.replica, address } })
+    linkAll(hub, shop, other)
+    runHeartbeats(3, hub, shop, other)
+    unlinkAll(hub, shop, other)
+    fill(shop, 's')
+    begin(hub, shop)
+    linkAll(shop, other)
+    deliverBetween(shop, other)
+    expect(other.replica.store.heldCount).toBe(heldCount)
+  })
+})
