@@ -1,6 +1,7 @@
 /** A link compresses only when both sides have agreed, and inflates nothing before its owner has accepted the peer. */
 
 import { once } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
@@ -28,6 +29,41 @@ describe('a link with an offer of compression', () => {
     for (const { frames } of [nearSaw, farSaw]) expect(Buffer.compare(frames[0]!, ZEROS)).toBe(0)
     for (const link of [near, far]) expect(link.receivedBytes < 1_000).toBe(isAccepted)
     near.close('done')
+  })
+
+  it('keeps up with a sender that has new frames in every turn', async () => {
+    const { near, far, farSaw } = await linked(true)
+    for (const link of [near, far]) link.startCompression?.()
+    let sentCount = 0
+    const hasKeptUp = (): boolean => sentCount >= 1_000 && farSaw.frames.length > sentCount / 2
+    while (!hasKeptUp() && sentCount < 500_000) {
+      near.send(Uint8Array.of(1))
+      sentCount++
+      if (sentCount % 4 === 0) await setImmediate()
+    }
+    expect(hasKeptUp()).toBe(true)
+    near.close('done')
+  })
+
+  it('delivers frames of all sizes in order, including those sent just before it closes', async () => {
+    const { near, far, farSaw } = await linked(true)
+    for (const link of [near, far]) link.startCompression?.()
+    const sizes = [1, 32_763, 1, 32_764, 0, 32_766, 5, 40_000, 20_000, 20_000, 7, 8]
+    const frames = sizes.map((size, at) => Buffer.alloc(size, at))
+    for (const frame of frames) near.send(frame)
+    near.close('done')
+    await until(() => farSaw.isClosed)
+    expect(farSaw.frames.map(({ length }) => length)).toEqual(sizes)
+    expect(Buffer.concat(farSaw.frames).equals(Buffer.concat(frames))).toBe(true)
+  })
+
+  it.each(['c1', 'c100', 'c1000201', 'c100010100'])('leaves the malformed bundle %s to the decoder', async (hex) => {
+    const { near, far, farSaw } = await linked(true)
+    for (const link of [near, far]) link.startCompression?.()
+    near.send(Buffer.from(hex, 'hex'))
+    near.close('done')
+    await until(() => farSaw.isClosed)
+    expect(Buffer.concat(farSaw.frames).toString('hex')).toBe(hex)
   })
 
   it('sends plain frames until it starts to compress', async () => {
