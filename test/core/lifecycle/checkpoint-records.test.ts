@@ -291,6 +291,30 @@ describe('a checkpoint that begins during a pull', () => {
     expect(joiner.replica.checkpointBytes).toBe(0)
   })
 
+  it('keeps a pull in a backup that begins beside two others while the first records are read', () => {
+    const replica = { ...SMALL_RECORDS, pieceWindow: 2 }
+    const hub = ReplicaBench.ready('a', { replica })
+    const beginPull = (name: string): ReplicaBench => {
+      const shop = ReplicaBench.ready(name, { replica })
+      shop.writeAll(KEYS.map((key) => put(name + key, 100)))
+      const stages = (): number => hub.records.filter(({ kind }) => kind === 'stage').length
+      const before = stages()
+      hub.advance(600)
+      linkAll(hub, shop)
+      for (let round = 0; round < 20 && stages() === before; round++) deliverOnce(hub, shop)
+      return shop
+    }
+    for (const name of ['b', 'c']) beginPull(name)
+    const reader = new Reader(hub)
+    reader.read(1)
+    const third = beginPull('d')
+    expect(hub.replica.memory.transfers.loggedExchanges).toHaveLength(3)
+    reader.read()
+    deliverAll(hub, third)
+    reader.read()
+    expect(replayed(hub, reader.mixed).replica.store.all()).toHaveLength(KEYS.length)
+  })
+
   it('does not let the entries of an abandoned pull displace those of the next one in a backup', () => {
     const [a, b] = pulling()
     const reader = new Reader(a)
