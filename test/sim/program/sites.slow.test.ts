@@ -138,3 +138,20 @@ describe('a till whose node has restarted', () => {
       expect(till.node).toBe('n2')
     }))
 })
+
+it('shops behind slow lines take turns at a contended lock', async () => {
+  const shops = ['n4', 'n5', 'n6', 'n7', 'n8', 'n9']
+  const sites = shops.map((name) => ({ nodes: [name], isUnreachable: true, dialOnly: true, delayMs: 200 }))
+  const workload = async (cluster: Cluster) => {
+    await cluster.sleep(9_000)
+    await stayAt(cluster, 'n1').admin.setVoters(['n1', 'n2', 'n3'])
+    const takeTurns = async (shop: string) => {
+      const kv = stayAt(cluster, shop)
+      for (let turn = 0; turn < 3; turn++)
+        await (await kv.acquire('stock', { timeout: 20_000, leaseMs: 5_000 })).release()
+    }
+    await Promise.all(shops.map(takeTurns))
+  }
+  const { error } = await simulate({ seed: 1, nodes: 9, seconds: 10, sites, workload })
+  expect(error).toBeUndefined()
+})

@@ -60,7 +60,8 @@ interface Lease {
   /** Attempts that split the votes of the previous list, one of which may hold the lease. There is never exactly one. */
   rivals: readonly Rival[]
   readonly queue: Waiting[]
-  reservedFor: Waiting | undefined
+  /** Candidates with a later ticket wait until the reservation has ended. */
+  reservedTicket: number
   reservedUntilMs: number
 }
 
@@ -273,9 +274,8 @@ export class Voter {
     if (lease.attempt !== attempt) {
       // The rule `exclusive`.
       const isHeld = nowMs < lease.untilMs
-      const { reservedFor } = lease
-      const isReserved =
-        nowMs < lease.reservedUntilMs && (reservedFor?.node !== from || reservedFor.candidate !== candidate)
+      // On a slow line, the answer to an offer arrives after the next offer. It must still win, or nobody ever would.
+      const isReserved = nowMs < lease.reservedUntilMs && hold.ticket > lease.reservedTicket
       if (isHeld || isReserved) {
         enqueue(lease, { node: from, candidate, ticket: hold.ticket, untilMs: nowMs + leaseMs * WAITING_SHARE })
         this.#refuse(from, hold, { ...lease, untilMs: isHeld ? lease.untilMs : lease.reservedUntilMs }, nowMs)
@@ -349,7 +349,7 @@ export class Voter {
     const first = lease.queue.reduce<Waiting | undefined>(earlier, undefined)
     if (first === undefined) return
     leaveQueue(lease, first.node, first.candidate)
-    lease.reservedFor = first
+    lease.reservedTicket = first.ticket
     lease.reservedUntilMs = nowMs + lease.leaseMs * RESERVATION_SHARE
     this.#ports.send(first.node, { kind: 'free', name, candidate: first.candidate, seat: this.seat })
   }
@@ -414,7 +414,7 @@ function newLease(number: number): Lease {
     untilMs: NEVER,
     rivals: [],
     queue: [],
-    reservedFor: undefined,
+    reservedTicket: 0,
     reservedUntilMs: NEVER,
   }
 }
