@@ -194,7 +194,7 @@ const BUGS: readonly Mutant[] = [
     file: 'src/core/reconcile/reconciliation.ts',
     find: 'this.#memory.transfers',
     replace:
-      "{ shortage: 'none', fitsTwice: () => true, isCached: () => false, mergedAhead: 0, get loggedExchanges() { return context.memory.transfers.loggedExchanges } }",
+      "{ shortage: 'none', fitsTwice: () => true, isCached: () => false, mergedAhead: 0, room: this.#memory.transfers, get loggedExchanges() { return this.room.loggedExchanges } }",
   },
   {
     id: 'no-ceiling',
