@@ -14,6 +14,7 @@ import { client } from './client.ts'
 import { get } from './get.ts'
 import { gossip } from './gossip/gossip.ts'
 import { heap } from './heap.ts'
+import { conflicts, history } from './history/history.ts'
 import { LOG_PARTS, log } from './log/log.ts'
 import { FLAGS, numbersIn } from './options.ts'
 import { page } from './page.ts'
@@ -42,6 +43,8 @@ const BENCHES: readonly Bench[] = [
   agreed,
   gossip,
   sites,
+  history,
+  conflicts,
   page,
   text,
 ]

@@ -1,26 +1,15 @@
 /**
- * A command that shows, changes and rolls back the flags of `typed-flags.ts`. It uses the node at `HEARSAY_URL`, by
+ * A command that shows and changes the flags of `typed-flags.ts`. It uses the node at `HEARSAY_URL`, by
  * default the first one of `npm start`. After `npm run build`:
  *
- *   node dist/scripts/examples/flags-tool.js change ada '{"searchHost":"search-2","searchPort":9201}'   prints an id
+ *   node dist/scripts/examples/flags-tool.js change '{"searchHost":"search-2","searchPort":9201}'
  *   node dist/scripts/examples/flags-tool.js show
- *   node dist/scripts/examples/flags-tool.js rollback bob ID
- *   node dist/scripts/examples/flags-tool.js history
  */
 
 import { connect } from 'hearsay/client'
-import {
-  changeFlags,
-  DEFAULTS,
-  type Flags,
-  isCurrent,
-  openFlags,
-  readFlag,
-  readHistory,
-  rollBack,
-} from './typed-flags.ts'
+import { changeFlags, DEFAULTS, type Flags, isCurrent, openFlags, readFlag } from './typed-flags.ts'
 
-const [verb, author = '', argument = ''] = process.argv.slice(2)
+const [verb, argument = ''] = process.argv.slice(2)
 const kv = connect(process.env.HEARSAY_URL ?? 'ws://127.0.0.1:7070')
 
 async function show(): Promise<void> {
@@ -29,17 +18,10 @@ async function show(): Promise<void> {
   if (!(await isCurrent(kv, flags))) console.log('These flags may be outdated.')
 }
 
-async function showHistory(): Promise<void> {
-  for (const { id, at, author, before, after } of await readHistory(kv))
-    console.log(`${id} ${at} ${author}: ${JSON.stringify(before)} -> ${JSON.stringify(after)}`)
-}
-
 try {
   if (verb === 'show') await show()
-  else if (verb === 'history') await showHistory()
-  else if (verb === 'change') console.log(await changeFlags(kv, author, JSON.parse(argument)))
-  else if (verb === 'rollback') console.log(await rollBack(kv, author, argument))
-  else throw new Error('expected show, history, change AUTHOR JSON or rollback AUTHOR ID')
+  else if (verb === 'change') await changeFlags(kv, JSON.parse(argument))
+  else throw new Error('expected show, or change JSON')
 } finally {
   await kv.close()
 }

@@ -40,7 +40,7 @@ export interface Divergence {
   readonly toMs: number | undefined
 }
 
-/** A lost update that a node has detected, as `hearsay conflicts` lists it. */
+/** A lost update, whether or not a node has detected it. */
 export interface RecordedLoss {
   readonly key: string
   readonly lost: ConcurrentWrite

@@ -2,10 +2,13 @@
 
 import { HearsayError } from '../core/errors.ts'
 import { collectionKeyOf } from '../core/model/hidden-key.ts'
+import { isHistoryKey } from '../core/model/history-key.ts'
 import { compareKeys, RESERVED_PREFIX } from '../core/model/key.ts'
 import { type KeyRange, prefixRange } from '../core/model/key-range.ts'
 
 export interface Rights {
+  /** The name of the token that grants these rights. */
+  readonly name?: string
   /** Prefixes of the keys that the client may read. The empty prefix matches all keys. */
   readonly read: readonly string[]
   /** Prefixes of the keys that the client may both read and write. */
@@ -21,8 +24,10 @@ export const ALL_RIGHTS: Rights = { read: [''], write: [''], status: true, admin
 
 export const NO_RIGHTS: Rights = { read: [], write: [], status: false, admin: false }
 
+/** The history has values of any key, so it needs the right to read all keys. */
 export function mayRead({ read, write, admin }: Rights, key: string): boolean {
-  return admin || [...read, ...write].some((prefix) => key.startsWith(prefix))
+  const shown = isHistoryKey(key) ? '' : key
+  return admin || [...read, ...write].some((prefix) => shown.startsWith(prefix))
 }
 
 /**
@@ -30,13 +35,17 @@ export function mayRead({ read, write, admin }: Rights, key: string): boolean {
  */
 export function mayReadRange(rights: Rights, range: KeyRange): boolean {
   const { read, write, admin } = rights
+  // Later pages have a narrower range, which could then lie within the history.
+  if ([range.gt, range.gte, range.lt].some((bound) => isHistoryKey(bound ?? ''))) return mayRead(rights, '')
   const collection = collectionKeyOf(range)
   if (collection !== undefined) return mayRead(rights, collection)
   return admin || [...read, ...write].some((prefix) => contains(prefixRange(prefix), range))
 }
 
 export function mayWrite({ write, admin }: Rights, key: string): boolean {
-  return admin || (!key.startsWith(RESERVED_PREFIX) && write.some((prefix) => key.startsWith(prefix)))
+  if (admin) return true
+  const isReserved = key.startsWith(RESERVED_PREFIX) || isHistoryKey(key)
+  return !isReserved && write.some((prefix) => key.startsWith(prefix))
 }
 
 /** Whether `inner` allows nothing that `outer` does not allow. */

@@ -1,6 +1,7 @@
 /**
- * Deleting, replacing or touching a small map, set or ranking rewrites each of its elements. A short request can thus
- * need far more memory than it is charged, until the turn ends. Sessions therefore take turns at such writes.
+ * Deleting, replacing or touching a small map, set or ranking rewrites each of its elements, and the history copies
+ * the value that a write replaces. A short request can thus need far more memory than it is charged, until the turn ends.
+ * Sessions therefore take turns at such writes.
  */
 
 import type { Timers } from '../core/ports.ts'

@@ -10,6 +10,7 @@ export type {
   ConflictSide,
   EventReport,
   HistoryReport,
+  KeyHistoryReport,
   LeaseToken,
   LeaseVote,
   MemberReport,

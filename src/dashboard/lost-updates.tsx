@@ -51,6 +51,7 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
             <tr key={idOf(one)}>
               <th scope="row">
                 <KeyOf {...one} />
+                {one.isProbable === true && <small>probable</small>}
               </th>
               <Side side={one.lost} />
               <Side side={one.kept} />

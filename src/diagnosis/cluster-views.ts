@@ -9,6 +9,7 @@ import type { StoreEntry } from '../client/store/store.ts'
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import type { ConflictReport, HistoryReport, MemberReport } from '../core/protocol/report.ts'
+import { latestConflicts } from './lost-updates.ts'
 import { inspectNode, type NodeInspection } from './node-inspection.ts'
 import { isShop } from './relays.ts'
 
@@ -86,10 +87,7 @@ export class ClusterViews {
   /** The latest lost updates that any node has detected. Often only a single node detects a given conflict. */
   async conflicts(options: { readonly prefix: string; readonly limit: number }): Promise<readonly ConflictReport[]> {
     const found = (await this.#askAll(({ admin }) => admin.conflicts(options))).flat()
-    const byLost = new Map(
-      found.map((one) => [JSON.stringify([one.key, one.field, one.lost.time, one.lost.origin]), one]),
-    )
-    return [...byLost.values()].sort((a, b) => b.kept.time - a.kept.time).slice(0, options.limit)
+    return latestConflicts(found, options.limit)
   }
 
   /** Closes all connections. Later queries return empty results. */

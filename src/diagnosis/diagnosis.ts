@@ -5,6 +5,7 @@ import type { StatusReport } from '../core/protocol/report.ts'
 import { checkCertificates, checkSecrets } from './access.ts'
 import { checkClocks } from './clocks.ts'
 import type { Finding } from './finding.ts'
+import { checkKeyHistory } from './key-history.ts'
 import { checkDisks, checkMembers, checkPastRuns, checkReadiness, checkSeeds } from './members.ts'
 import { checkMemory } from './memory.ts'
 import type { NodeInspection } from './node-inspection.ts'
@@ -37,6 +38,7 @@ export function diagnose(
     ...checkDisks(inspections),
     ...checkSlowLinks(inspections),
     ...checkMemory(inspections),
+    ...checkKeyHistory(statuses),
   ]
   return isForgettingRisky(statuses) ? findings.map(withForgetRisk) : findings
 }

@@ -18,6 +18,7 @@ export interface Finding {
     | 'staleness'
     | 'disk'
     | 'memory'
+    | 'history'
     | 'port'
     | 'folder'
     | 'files'

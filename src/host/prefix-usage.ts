@@ -24,6 +24,8 @@ interface UsagePorts {
   hasLastKeys(): boolean
   /** Whether the hidden entries of a key add no key, such as those of a deleted counter. */
   isSurplus(key: string): boolean
+  /** The memory of the history, if there is one. */
+  historyBytes(): number | undefined
   /** The Unix time against which expiry is checked. */
   nowMs(): number
   readonly reads: Pick<HostReads, 'whenReadable'>
@@ -98,7 +100,8 @@ export class PrefixUsage {
       add(total, part, isNewKey)
     }
     if (group !== undefined) keepIfLarge(largest, group, limit)
-    return { ...total, prefixCount, largest }
+    const historyBytes = prefix === '' ? this.#ports.historyBytes() : undefined
+    return { ...total, prefixCount, largest, ...(historyBytes !== undefined && { historyBytes }) }
   }
 
   /** Merges the plain entries and the hidden ones, which the store keeps apart. `undefined` ends a slice. */

@@ -21,6 +21,8 @@ import { answerWatch, brokenWatch, WATCH_PATH } from './http-watch.ts'
 
 interface HttpRoutesOptions extends HttpAccessOptions {
   readonly store: Store<Uint8Array>
+  /** Returns the same store, whose writes the history attributes to the token of this name. */
+  storeAs(name: string): Store<Uint8Array>
   /** Returns the same store, with watches that respect this reader's backpressure. */
   storeFor(reader: StreamReader): Store<Uint8Array>
   readonly rewrites: RewritePacer
@@ -86,7 +88,7 @@ async function serve(
   client: Admitted,
   options: HttpRoutesOptions,
 ): Promise<HttpAnswer> {
-  const { api, store, views, metered } = options
+  const { api, views, metered } = options
   try {
     // Metrics are exempt from the connection limit, because operators need them most when the node is overloaded.
     if (route !== 'metrics' && !request.admit())
@@ -94,7 +96,11 @@ async function serve(
     if (api.notReady !== undefined && route !== 'metrics') throw api.notReady
     if (client.notReady !== undefined) throw client.notReady
     if (request.path === KEY_PATH) return answerList(request, client, api, options.timers)
-    if (route === 'key') return await answerKey(request, client, store, api, options.timers, options.rewrites)
+    if (route === 'key') {
+      const { name } = client.rights
+      const store = name === undefined ? options.store : options.storeAs(name)
+      return await answerKey(request, client, store, api, options.timers, options.rewrites)
+    }
     if (request.method !== 'GET' && request.method !== 'HEAD') return wrongMethod(request, READ_METHODS)
     if (route === 'watch') return answerWatch(request, client, options.storeFor(request.connection), options.timers)
     if (route === 'memory') return await answerMemory(request, client.rights, api)

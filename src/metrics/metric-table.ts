@@ -181,6 +181,14 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     'Values overwritten by a concurrent write whose author had not seen them.',
     ({ status }) => ifRead(status, status.conflicts),
   ),
+  gauge('hearsay_history_bytes', 'Memory of the revisions in the history.', ({ status }) =>
+    ifRead(status, status.keyHistory?.bytes ?? 0),
+  ),
+  counter(
+    'hearsay_history_missing_total',
+    'Writes that this node has not recorded in the history, and revisions that it has dropped early.',
+    ({ status: { counters } }) => (counters.revisionsSkipped ?? 0) + (counters.revisionsDropped ?? 0),
+  ),
   gauge(
     'hearsay_clients',
     'Open client connections of all protocols.',

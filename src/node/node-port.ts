@@ -91,6 +91,7 @@ export class NodePort {
     this.#routes = httpRoutes({
       ...common,
       store: embeddedStore(host, bytes, async () => {}),
+      storeAs: (by) => embeddedStore(host, bytes, async () => {}, { by }),
       storeFor: (reader) => embeddedStore(host, bytes, async () => {}, { reader }),
       rewrites: this.#budget.rewrites,
       views: new HttpViews(views, systemTimers, host.reads),

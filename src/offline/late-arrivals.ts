@@ -44,11 +44,13 @@ export class LateArrivals {
     await this.ask()
   }
 
-  #compare(arrival: LateArrival, { key, lost, kept }: ConflictReport): void {
+  #compare(arrival: LateArrival, { key, lost, kept, isProbable }: ConflictReport): void {
     const isOurs = (side: Version): boolean => compareVersions(side, arrival.version) === 0
     if (key !== arrival.key || (!isOurs(lost) && !isOurs(kept))) return
     // This is no conflict: the user had seen the overwritten value, although the node had not.
     if (arrival.base !== undefined && compareVersions(lost, arrival.base) === 0) return
+    // That value has lost to an earlier write, which the device has then replaced.
+    if (isProbable === true && isOurs(kept) && lost.kind === 'live') return
     const other = isOurs(kept) ? lost : kept
     const theirs = other.value === undefined ? undefined : fromBase64(other.value)
     // Nodes of earlier releases do not report the expiry. A value that is restored without it might never expire.

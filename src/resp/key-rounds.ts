@@ -19,6 +19,8 @@ type Decide = (held: LiveEntry | undefined) => Step
 
 interface Waiting {
   readonly decide: Decide
+  /** The name of the client's token, if the history records the key. Only commands of one name share a write. */
+  readonly by: string | undefined
   end(reply: Reply): void
 }
 
@@ -41,13 +43,14 @@ export function agreeInNextRound(session: RespSession, key: string, decide: Deci
   const byKey = nextRounds.get(shared) ?? new Map<string, Waiting[]>()
   nextRounds.set(shared, byKey)
   const next = byKey.get(key)
+  const by = shared.api.reads.isRecorded(key) ? session.rights.name : undefined
   if (next === undefined) {
     // The round will build the same reply and change again, so they are charged from now on.
     const end = session.block(first.change && changeSize(first.change))
-    runRound(shared, byKey, key, [{ decide, end }])
+    runRound(shared, byKey, key, [{ decide, by, end }])
   } else {
     session.memory.dropItems()
-    next.push({ decide, end: session.block() })
+    next.push({ decide, by, end: session.block() })
   }
 }
 
@@ -64,7 +67,7 @@ function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string
   shared.timers.afterTurn(() =>
     settle(shared, key, shared.api.reads.get(key), {
       decide: (held) => decideAll(commands, new Draft(key, held, shared.api.reads.nowMs())),
-      write: (changes, done, options) => shared.notices.write(changes, done, options),
+      write: (changes, done, options) => shared.notices.write(changes, done, { ...options, by: commands[0]?.by }),
       confirmed: ({ replies }) => end(replies),
       failed: (reply) => end(commands.map(() => reply)),
     }),
@@ -75,8 +78,8 @@ function runRound(shared: RespShared, byKey: Map<string, Waiting[]>, key: string
 function decideAll(commands: readonly Waiting[], draft: Draft): Decision & { readonly replies: readonly Reply[] } {
   const steps: Step[] = []
   let bytes = 0
-  for (const { decide } of commands) {
-    if (bytes >= ROUND_BYTES_MAX) break
+  for (const { decide, by } of commands) {
+    if (bytes >= ROUND_BYTES_MAX || by !== commands[0]?.by) break
     bytes += draft.entry?.value.length ?? 0
     try {
       const step = decide(draft.entry)

@@ -344,7 +344,7 @@ export class RespSession implements Subscriber, Holder {
     return true
   }
 
-  /** Reads, and writes of plain values, need not wait for the rewrites of other clients. */
+  /** Reads, and writes of plain values without a history, need not wait for the rewrites of other clients. */
   #mayRewriteNext(): boolean {
     const next = this.#postponed?.parsed ?? this.#parser.peek()
     if (typeof next !== 'object' || !('args' in next)) return false
@@ -352,7 +352,8 @@ export class RespSession implements Subscriber, Holder {
     if (name === 'exec' || name.startsWith('eval')) return true
     if (!this.#commands.has(name)) return false
     const writes = writesOf([this.toQueued(next.args)], this.keys)
-    return writes.some(({ keys }) => keys.some((key) => this.shared.api.reads.isMerged(key)))
+    const { reads } = this.shared.api
+    return writes.some(({ keys }) => keys.some((key) => reads.isMerged(key) || reads.isRecorded(key)))
   }
 
   readonly #unblock = (): void => {

@@ -102,6 +102,10 @@ export class SessionAccess {
     return api.notReady ?? new HearsayError('ERR_NOT_READY', 'the node is still learning which tokens are revoked')
   }
 
+  get tokenName(): string | undefined {
+    return this.#rights.name
+  }
+
   /** The current rights of the client. */
   get rights(): Rights {
     if (this.#rights === ALL_RIGHTS) return this.#rights

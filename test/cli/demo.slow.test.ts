@@ -228,7 +228,11 @@ describeTogether('the demo', () => {
       '[watch on n3] put flags/theme "green"',
       'get flags/theme',
       'all agree: "green"',
-      'conflicts flags/theme n3 --limit 1',
+      'history flags/theme n3 --since 1h',
+      'del flags/theme n3',
+      'revert flags/theme n3 --since 1h --by n3 --yes',
+      'get flags/theme',
+      'all agree: "green"',
       'kill n3',
       'del flags/theme n1',
       'put flags/beta true n1',
@@ -243,7 +247,7 @@ describeTogether('the demo', () => {
       'restart n3',
     ])
     expect(tour.match(/leads after/g)).toHaveLength(2)
-    expect(tour).toMatch(/flags\/theme +"blue" +n3 +"green" +n1/)
+    expect(tour).toMatch(/flags\/theme +- +n3 +"dark" +"blue" +lost/)
     expect(tour).toContain('That was the tour')
 
     // A leader also loses its lease if it is partitioned, suspended, or asked to step down.
@@ -266,11 +270,11 @@ describeTogether('the demo', () => {
       const terminal = spawnOnTerminal(command, { XDG_STATE_HOME: scratchFolder() })
       await terminal.until(/From another terminal[\s\S]*hearsay> /)
       terminal.write('tour\r')
-      await terminal.until(/1 of 7: Enter continues/)
+      await terminal.until(/1 of 8: Enter continues/)
       terminal.write('\r')
-      await terminal.until(/watch on n3.*"dark"[\s\S]*2 of 7: Enter continues/)
+      await terminal.until(/watch on n3.*"dark"[\s\S]*2 of 8: Enter continues/)
       terminal.write('\r')
-      await terminal.until(/they differ[\s\S]*3 of 7: Enter continues/)
+      await terminal.until(/they differ[\s\S]*3 of 8: Enter continues/)
       terminal.write('\u0003')
       await terminal.until(/\^C\s[\s\S]*still cut. To heal it: heal[\s\S]*hearsay> /)
       terminal.write('ls\r')

@@ -29,6 +29,12 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
     'next start of the new node',
     ...costsOf('start'),
   ],
+  history: [
+    'CPU of an overwrite',
+    'memory that it adds',
+    'list one revision of each key',
+    'revert the delete of all keys',
+  ],
   recovery: ['log', 'start', ...costsOf('start')],
   visible: ['fsync never, p50', 'fsync never, p99', 'fsync always, p50', 'fsync always, p99'],
   // These have no baseline other than Redis.

@@ -10,12 +10,11 @@ import {
   isCurrent,
   openFlags,
   readFlag,
-  readHistory,
-  rollBack,
 } from '../../scripts/examples/typed-flags.ts'
 import { freePorts } from '../../scripts/support/free-ports.ts'
 import type { Mirror, Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
+import { run } from '../cli/command.ts'
 import { scratchFolder } from '../support/cleanup.ts'
 import { DocPage, ROOT } from '../support/doc-page.ts'
 import { eventually, startClient, startCluster, startNode } from '../support/nodes.ts'
@@ -31,10 +30,6 @@ function open(kv: Store): Promise<Mirror> {
 
 function searchAddress(flags: Mirror): string {
   return `${readFlag(flags, 'searchHost')}:${readFlag(flags, 'searchPort')}`
-}
-
-async function authors(kv: Store): Promise<string[]> {
-  return (await readHistory(kv)).map(({ author }) => author)
 }
 
 async function unusedAddress(): Promise<string> {
@@ -54,7 +49,7 @@ it('the guide quotes its example', () => {
   const source = readFileSync(join(ROOT, 'scripts/examples/typed-flags.ts'), 'utf8')
   const blocks = new DocPage('docs/feature-flags.md').blocks('typescript')
   const declarations = blocks.flatMap((block) => block.trim().split('\n\n'))
-  expect(declarations.length).toBeGreaterThan(5)
+  expect(declarations.length).toBeGreaterThan(4)
   expect(declarations.filter((declaration) => !source.includes(declaration))).toEqual([])
 })
 
@@ -76,14 +71,14 @@ describe.each(['an embedded node', 'a client'])('a flag that is read through %s'
   it('comes from a mirror that contains only the flags', async () => {
     const { kv, flags } = await start()
     await kv.put('other', 1)
-    await changeFlags(kv, 'ada', { newCheckout: true })
+    await changeFlags(kv, { newCheckout: true })
     await eventually(() => flags.has('newCheckout'))
     expect([...flags.keys()]).toEqual(['newCheckout'])
   })
 
   it('follows a change', async () => {
     const { kv, flags } = await start()
-    await changeFlags(kv, 'ada', { newCheckout: true })
+    await changeFlags(kv, { newCheckout: true })
     await eventually(() => readFlag(flags, 'newCheckout'))
   })
 
@@ -96,7 +91,7 @@ describe.each(['an embedded node', 'a client'])('a flag that is read through %s'
 
   it('is current while the mirror runs, and keeps its value after the mirror has ended', async () => {
     const { kv, flags } = await start()
-    await changeFlags(kv, 'ada', { newCheckout: true })
+    await changeFlags(kv, { newCheckout: true })
     await eventually(() => readFlag(flags, 'newCheckout'))
     await eventually(() => isCurrent(kv, flags))
     flags.close()
@@ -110,7 +105,7 @@ describe('a server that starts alone', () => {
   it('reads the defaults through a client, and the flags once a node is back', async () => {
     const options = { listen: await unusedAddress(), dataDir: scratchFolder() }
     const node = await startNode(options)
-    await changeFlags(node, 'ada', { newCheckout: true })
+    await changeFlags(node, { newCheckout: true })
     await node.close()
 
     const kv = startClient(node.url)
@@ -125,7 +120,7 @@ describe('a server that starts alone', () => {
     const other = await startNode({ dataDir: scratchFolder() })
     const options = { name: 'b', seeds: [other.url], dataDir: scratchFolder() }
     const first = await startNode(options)
-    await changeFlags(first, 'ada', { newCheckout: true })
+    await changeFlags(first, { newCheckout: true })
     await first.close()
     await other.close()
 
@@ -133,7 +128,7 @@ describe('a server that starts alone', () => {
     const flags = await open(node)
     expect(readFlag(flags, 'newCheckout')).toBe(true)
     expect(await isCurrent(node, flags)).toBe(false)
-    await changeFlags(node, 'ada', { searchPort: 1 })
+    await changeFlags(node, { searchPort: 1 })
     expect(readFlag(flags, 'searchPort')).toBe(1)
   })
 
@@ -149,7 +144,7 @@ describe('a server with a new disk', () => {
   async function startWithoutPeers(): Promise<{ node: HearsayNode; restartPeer: () => Promise<HearsayNode> }> {
     const options = { listen: await unusedAddress(), dataDir: scratchFolder() }
     const peer = await startNode(options)
-    await changeFlags(peer, 'ada', { newCheckout: true })
+    await changeFlags(peer, { newCheckout: true })
     await peer.close()
     const node = await startNode({ name: 'b', seeds: [peer.url], dataDir: scratchFolder(), joinTimeoutMs: 100 })
     return { node, restartPeer: () => startNode(options) }
@@ -157,7 +152,7 @@ describe('a server with a new disk', () => {
 
   it('has the flags at its start if it reaches a seed', async () => {
     const peer = await startNode()
-    await changeFlags(peer, 'ada', { newCheckout: true })
+    await changeFlags(peer, { newCheckout: true })
     const node = await startNode({ name: 'b', seeds: [peer.url], dataDir: scratchFolder(), joinTimeoutMs: 60_000 })
     expect(readFlag(await open(node), 'newCheckout')).toBe(true)
   })
@@ -183,7 +178,7 @@ describe('a server with a new disk', () => {
   it('gives the defaults to a running client that reaches only its node', async () => {
     const listen = await unusedAddress()
     const old = await startNode({ listen })
-    await changeFlags(old, 'ada', { newCheckout: true })
+    await changeFlags(old, { newCheckout: true })
     const kv = startClient(old.url)
     const flags = await open(kv)
     expect(readFlag(flags, 'newCheckout')).toBe(true)
@@ -197,21 +192,21 @@ describe('a server with a new disk', () => {
 describe('during an outage', () => {
   it('a client keeps its flags, knows that they may be outdated, and cannot change them', async () => {
     const node = await startNode()
-    await changeFlags(node, 'ada', { newCheckout: true })
+    await changeFlags(node, { newCheckout: true })
     const kv = startClient(node.url, { timeout: BRIEF_MS })
     const flags = await open(kv)
     await node.close()
     await eventually(() => flags.ageMs > 0)
     expect(readFlag(flags, 'newCheckout')).toBe(true)
     expect(await isCurrent(kv, flags)).toBe(false)
-    await expect(changeFlags(kv, 'ada', { newCheckout: false })).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
+    await expect(changeFlags(kv, { newCheckout: false })).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
   })
 
   it('a client follows the flags on another node', async () => {
     const [a, b] = await startCluster('ab')
     const flags = await open(startClient([a.url, b.url]))
     await a.close()
-    await changeFlags(b, 'ada', { newCheckout: true })
+    await changeFlags(b, { newCheckout: true })
     await eventually(() => readFlag(flags, 'newCheckout'))
   })
 
@@ -242,96 +237,30 @@ describe('a change', () => {
     const flags = await open(startClient(b.url))
     const seen = new Set<string>()
     flags.subscribe(() => seen.add(searchAddress(flags)))
-    for (let port = 1; port <= 50; port++) await changeFlags(a, 'ada', { searchHost: `s${port}`, searchPort: port })
+    for (let port = 1; port <= 50; port++) await changeFlags(a, { searchHost: `s${port}`, searchPort: port })
     await eventually(() => seen.has('s50:50'))
     expect([...seen].filter((address) => !/^s(\d+):\1$/.test(address))).toEqual([])
-  })
-
-  it('has a record with the old and new values, which expires after 90 days', async () => {
-    const node = await startNode()
-    await changeFlags(node, 'ada', { searchPort: 1 })
-    const after = { searchHost: 's2', searchPort: 2 }
-    const id = await changeFlags(node, 'bob', after)
-    const [, record] = await readHistory(node)
-    expect(record).toMatchObject({ id, author: 'bob', before: { searchHost: null, searchPort: 1 }, after })
-    const entry = await node.getEntry(`flag-history/${id}`)
-    const lifetimeMs = (entry?.expiresAt ?? 0) - Date.parse(record?.at ?? '')
-    expect(Math.round(lifetimeMs / 86_400_000)).toBe(90)
-  })
-
-  it('fails without a record if a concurrent change on the same node came first', async () => {
-    const node = await startNode()
-    const outcomes = await Promise.allSettled([
-      changeFlags(node, 'ada', { searchPort: 1 }),
-      changeFlags(node, 'bob', { searchPort: 2 }),
-    ])
-    expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'ERR_VERSION_CHANGED' } }])
-    expect(await authors(node)).toEqual(['ada'])
-  })
-
-  it('and its record are written together or not at all', async () => {
-    const node = await startNode({ valueBytesMax: 1_024 })
-    const oversizedAuthor = 'a'.repeat(2_000)
-    const change = changeFlags(node, oversizedAuthor, { newCheckout: true })
-    await expect(change).rejects.toMatchObject({ code: 'ERR_VALUE_TOO_LARGE' })
-    expect(await node.count()).toBe(0)
-  })
-
-  it('has no record if it is a plain put', async () => {
-    const node = await startNode()
-    await node.put('flags/newCheckout', true)
-    expect(await readHistory(node)).toEqual([])
-  })
-})
-
-describe('a rollback', () => {
-  it('restores values and defaults, is recorded, and can be rolled back', async () => {
-    const node = await startNode()
-    const flags = await open(node)
-    await changeFlags(node, 'ada', { searchPort: 1 })
-    const change = await changeFlags(node, 'bob', { searchHost: 's2', searchPort: 2 })
-    const rollback = await rollBack(node, 'eve', change)
-    expect(searchAddress(flags)).toBe('search-1:1')
-    expect(await authors(node)).toEqual(['ada', 'bob', 'eve'])
-    await rollBack(node, 'eve', rollback)
-    expect(searchAddress(flags)).toBe('s2:2')
-  })
-
-  it('overwrites later changes of its own flags, and of no others', async () => {
-    const node = await startNode()
-    const flags = await open(node)
-    const change = await changeFlags(node, 'ada', { searchPort: 1 })
-    await changeFlags(node, 'bob', { searchHost: 's2', searchPort: 2 })
-    await rollBack(node, 'eve', change)
-    expect(searchAddress(flags)).toBe('s2:9200')
   })
 })
 
 describe('changes on both sides of a partition', () => {
   /** Ada changes flags on one side, then Bob on the other. Resolves when both nodes have both changes. */
-  async function conflict(
-    ofAda: Changes,
-    ofBob: Changes,
-  ): Promise<{ nodes: HearsayNode[]; a: HearsayNode; id: string }> {
-    const [a, b] = await startCluster('ab', { faults: true })
+  async function conflict(ofAda: Changes, ofBob: Changes): Promise<{ nodes: HearsayNode[]; a: HearsayNode }> {
+    const [a, b] = await startCluster('ab', { faults: true, historyPrefixes: ['flags/'] })
     const heal = await cut(a, b)
-    await changeFlags(a, 'ada', ofAda)
+    await changeFlags(a, ofAda)
     // A value that has expired proves that the clocks have advanced, so Bob's change is the later one.
     await b.put('tick', true, { ttl: 5 })
     await eventually(() => !b.hasSync('tick'))
-    const id = await changeFlags(b, 'bob', ofBob)
+    await changeFlags(b, ofBob)
     await heal()
-    for (const node of [a, b]) await eventually(async () => (await authors(node)).length === 2)
-    return { nodes: [a, b], a, id }
+    const count = Object.keys(ofAda).length + Object.keys(ofBob).length
+    for (const node of [a, b]) await eventually(() => node.status().keyHistory?.revisions === count)
+    return { nodes: [a, b], a }
   }
 
   const OF_ADA = { searchHost: 'search-2', searchPort: 9201 }
   const OF_BOB = { searchPort: 9300 }
-
-  it('are both in the history, in the same order on all nodes', async () => {
-    const { nodes } = await conflict(OF_ADA, OF_BOB)
-    for (const node of nodes) expect(await authors(node)).toEqual(['ada', 'bob'])
-  })
 
   it('can combine to values that nobody chose', async () => {
     const { nodes } = await conflict(OF_ADA, OF_BOB)
@@ -348,14 +277,14 @@ describe('changes on both sides of a partition', () => {
     expect(nodes.flatMap((node) => node.conflicts()).map(({ key }) => key)).toContain('flags/searchPort')
   })
 
-  it('roll back to the value before the partition, not to that of the other side', async () => {
-    const { a, id } = await conflict(OF_ADA, OF_BOB)
-    await rollBack(a, 'eve', id)
-    expect(searchAddress(await open(a))).toBe('search-2:9200')
+  it('revert to the value of the other side', async () => {
+    const { a } = await conflict(OF_ADA, OF_BOB)
+    await run(['revert', 'flags/', '--since', '1h', '--by', 'b', '--yes', '--url', a.url])
+    expect(searchAddress(await open(a))).toBe('search-2:9201')
   })
 })
 
-it('flags-tool changes, shows and rolls back flags', async () => {
+it('flags-tool changes and shows flags', async () => {
   const node = await startNode()
   const tool = async (...args: string[]): Promise<string> => {
     const file = join(ROOT, 'dist/scripts/examples/flags-tool.js')
@@ -363,9 +292,6 @@ it('flags-tool changes, shows and rolls back flags', async () => {
     expect((await program.ended).code).toBe(0)
     return program.stdout.text.trim()
   }
-  const id = await tool('change', 'ada', '{"searchHost":"search-2","searchPort":9201}')
+  await tool('change', '{"searchHost":"search-2","searchPort":9201}')
   await eventually(async () => (await tool('show')) === 'newCheckout: false\nsearchHost: search-2\nsearchPort: 9201')
-  await tool('rollback', 'bob', id)
-  expect(await node.count('flags/')).toBe(0)
-  expect(await tool('history')).toMatch(/^\S+ \S+ ada: .*"search-2".*\n\S+ \S+ bob: .*$/)
 })

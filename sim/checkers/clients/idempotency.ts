@@ -12,6 +12,7 @@ import {
   type Version,
   valueVersionOf,
 } from '../../../src/core/model/entry.ts'
+import { isHistoryKey } from '../../../src/core/model/history-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { formatIdempotencyKey } from '../../../src/core/model/idempotency-key.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
@@ -46,7 +47,9 @@ export function idempotency({ ledger }: Scene): Checker {
         return
       }
       const found = getOrInsert(processes, host.replica, () => new Map())
-      const notices = effects.filter((effect) => effect.kind === 'notify')
+      const notices = effects
+        .filter((effect) => effect.kind === 'notify')
+        .filter(({ entries }) => !entries.every(({ key }) => isHistoryKey(key)))
       // The last notification is for the write itself, except that a touch has none. Earlier ones are for pulled
       // entries of these keys, which were already visible to readers.
       const latest = notices.at(-1)?.entries.at(-1)

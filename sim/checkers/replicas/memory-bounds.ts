@@ -6,6 +6,7 @@
 
 import { type Entry, entrySize } from '../../../src/core/model/entry.ts'
 import { elementKeyOf, isHiddenKey, isShardKey, ownerOf } from '../../../src/core/model/hidden-key.ts'
+import { isRevisionKey } from '../../../src/core/model/history-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
 import { type Change, changeSize } from '../../../src/core/model/write-request.ts'
@@ -36,6 +37,9 @@ const TURN_SLACK_BYTES = 3_000
 const NEARLY_FULL_SHARE = 0.9
 /** A node evicts no live value while the remains of deleted values use more than this fraction of its limit. */
 const REMAINS_SHARE = 1 / 4
+/** Revisions give way to data, up to this share of the limit. Each has this overhead. */
+const HISTORY_SHARE = 3 / 16
+const REVISION_BYTES = 132
 /** These faults drop single messages, so that a node may learn of a limit only when it is repeated. */
 const LOSSY: ReadonlySet<string> = new Set(['loss', 'corrupt'])
 /** Faults that cannot make the nodes' data diverge. */
@@ -129,7 +133,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const { store, memory } = host.replica
     const newKeys = input.changes.flatMap(storedKeysOf).filter((key) => store.held(key)?.kind !== 'live')
     const limitBytes = memory.limits.smallest.bytes
-    const bytes = store.memoryBytes < limitBytes ? store.memoryBytes : bytesOutsideCache(host.replica)
+    const bytes = store.memoryBytes < limitBytes ? store.memoryBytes : fixedBytesOf(host.replica)
     const isExchange = input.changes.reduce((sum, change) => sum + addedValueBytes(change, store), 0) < 0
     this.#beforeWrites.set(input, { bytes, limitBytes, isExchange, isApplying: store.isApplying, newKeys })
     if (!host.replica.isTurnOpen) this.#bytesBeforeTurn.set(host.replica, store.memoryBytes)
@@ -143,7 +147,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const added = before.newKeys.find((key) => input.kind === 'agree' || store.held(key)?.kind === 'live')
     if (added === undefined || before.isExchange) return
     if (Math.max(before.bytes, store.memoryBytes) < before.limitBytes) return
-    const bytesAfter = bytesOutsideCache(replica)
+    const bytesAfter = fixedBytesOf(replica)
     if (!before.isApplying && bytesAfter > OVERSHOOT_FACTOR * before.limitBytes + ONE_MORE_BYTES)
       throw this.broken(
         `${name} accepts a write that takes it to ${bytesAfter} bytes; its limit is ${before.limitBytes}`,
@@ -160,7 +164,7 @@ export class MemoryBounds extends SceneChecker implements Checker {
 
   #checkRefusal({ name }: SimNode, replica: Replica, input: Write): void {
     const { transferBytes, limitBytes = 0 } = replica.memory.report
-    const bytes = bytesOutsideCache(replica) + writtenBytesOf(input)
+    const bytes = fixedBytesOf(replica) + writtenBytesOf(input)
     if (bytes >= NEARLY_FULL_SHARE * limitBytes || bytes + transferBytes >= TRANSFER_FACTOR * limitBytes) return
     // The rule `clocks` forbids a floor in the future, even if such garbage fills the node.
     const { cacheGarbageBytes } = replica.store
@@ -188,7 +192,8 @@ export class MemoryBounds extends SceneChecker implements Checker {
     for (const tombstone of tombstones) {
       const key = isHiddenKey(tombstone.key) ? ownerOf(tombstone.key) : tombstone.key
       const isAgreedKey = key.startsWith(AGREED_PREFIX)
-      if (this.#deletedByClients.has(key)) continue
+      // I49 checks the dropping of revisions.
+      if (this.#deletedByClients.has(key) || isRevisionKey(tombstone.key)) continue
       if (isAgreedKey && isCached(prefixes, tombstone)) throw this.broken(`${name} evicts the agreed value ${key}`)
       // Agreed calls and the upkeep of merged values write tombstones of their own. I32 and I30 find a wrong one.
       if (isAgreedKey || isMerged(this.scene, key)) continue
@@ -243,6 +248,14 @@ export class MemoryBounds extends SceneChecker implements Checker {
       for (const entry of store.all()) sizes.set(entry.key, Math.max(entrySize(entry), sizes.get(entry.key) ?? 0))
     return [...sizes.values()].reduce((sum, size) => sum + size + ENTRY_BYTES, 0)
   }
+}
+
+/** The memory that neither eviction nor the history gives up. */
+function fixedBytesOf(replica: Replica): number {
+  if (!replica.values.families.hasEverHeld) return bytesOutsideCache(replica)
+  const revisions = replica.store.all().filter(({ key }) => isRevisionKey(key))
+  const historyBytes = revisions.reduce((sum, entry) => sum + entrySize(entry) + REVISION_BYTES, 0)
+  return bytesOutsideCache(replica) - Math.min(historyBytes, HISTORY_SHARE * replica.memory.limits.smallest.bytes)
 }
 
 /** A node that was already serving when it joined its cluster does not apply a limit below the size of the data. */

@@ -11,6 +11,7 @@ import { DISK_BUGS } from './disk-bugs.ts'
 import { ELECTION_BUGS } from './election-bugs.ts'
 import { EXCHANGE_BUGS } from './exchange-bugs.ts'
 import { GET_MANY_BUGS } from './get-many-bugs.ts'
+import { HISTORY_BUGS } from './history-bugs.ts'
 import { MEMORY_BUGS } from './memory-bugs.ts'
 import { MIRROR_AND_MESSAGE_BUGS } from './mirror-and-message-bugs.ts'
 import type { Mutant } from './mutant.ts'
@@ -45,6 +46,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   membership: PRESENCE_BUGS,
   staleness: STALENESS_BUGS,
   relays: RELAY_BUGS,
+  history: HISTORY_BUGS,
   getMany: GET_MANY_BUGS,
   sessions: SESSION_BUGS,
   watches: WATCH_BUGS,

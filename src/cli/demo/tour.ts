@@ -1,6 +1,6 @@
 /**
- * The verb `tour` shows newcomers a feature flag, a watch, a partition, a crash and a new leader. It types real commands
- * at the prompt, with an explanation before each group. Nothing is staged: the verbs print what has happened.
+ * The verb `tour` shows newcomers a feature flag, a watch, a partition, an undo, a crash and a new leader. It types real
+ * commands at the prompt, with an explanation before each group. Nothing is staged: the verbs print what has happened.
  */
 
 import { once } from 'node:events'
@@ -67,11 +67,14 @@ export function tourOf(nodes: readonly string[], isCut: boolean, down: readonly 
     {
       explanation: [
         'When the partition heals, the later write wins everywhere, and the watch',
-        'reports it. The earlier write is lost, but `conflicts` lists it:',
+        'reports it. The earlier write is lost, but the history shows it:',
       ],
-      // Only the node whose write was lost is sure to have seen both values.
-      commands: ['heal', `get ${FLAG}`, `conflicts ${FLAG} ${last} --limit 1`],
+      commands: ['heal', `get ${FLAG}`, `history ${FLAG} ${last} --since 1h`],
       watch,
+    },
+    {
+      explanation: [`Somebody deletes the flag on ${last} by mistake. The history can undo that:`],
+      commands: [`del ${FLAG} ${last}`, `revert ${FLAG} ${last} --since 1h --by ${last} --yes`, `get ${FLAG}`],
     },
     {
       explanation: [`${last} crashes. While it is down, you delete the flag and set another one:`],

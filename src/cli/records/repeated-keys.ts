@@ -26,9 +26,10 @@ export class RepeatedKeys {
     }
   }
 
-  *notes(): Generator<string> {
+  *notes(isFirstKept = false): Generator<string> {
+    const effect = isFirstKept ? 'did not replace' : 'replaced'
     if (this.#repeats > 0)
-      yield `${count(this.#repeats, 'record')} replaced an earlier one with the same key, first ${this.#first}`
+      yield `${count(this.#repeats, 'record')} ${effect} an earlier one with the same key, first ${this.#first}`
     if (this.#bytes >= BYTES_MAX) yield `only repeats of the first ${count(this.#keys.size, 'key')} are counted`
   }
 }

@@ -41,6 +41,7 @@ export const memory: Verb = defineVerb({
     const others = report.prefixCount - rows.length
     if (others > 0) rows.push(row(`(${others.toLocaleString('en-US')} more)`, restOf(report), report))
     await io.print(...headedTable([HEAD, ...rows, row('(total)', report, report)], io.paint))
+    if (report.historyBytes !== undefined) await io.print(`the history takes another ${size(report.historyBytes)}`)
   },
 })
 

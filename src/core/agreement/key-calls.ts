@@ -74,7 +74,7 @@ export class KeyCalls {
       if (change === undefined) this.#results.set(call, { outcome: 'read', entry })
       else if (!call.changes.every((one) => meetsCondition(one, entry)))
         this.#results.set(call, { outcome: 'changed', entry })
-      else if (writes.writeWithin(withKeptExpiry(change, entry), end, now)) {
+      else if (writes.writeWithin(withKeptExpiry(change, entry), end, now, true, call)) {
         this.#written = this.#held
         this.#results.set(call, { outcome: 'written', entry: this.#written })
       } else return

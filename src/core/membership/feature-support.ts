@@ -51,7 +51,7 @@ export class FeatureSupport {
   }
 
   /** The name of a member whose current run is known to lack the feature. A later run may have been upgraded. */
-  outdatedMember(feature: StrictFeature, members: MemberTable): string | undefined {
+  outdatedMember(feature: Feature, members: MemberTable): string | undefined {
     return this.#lacking(feature, members).find((member) => this.isCurrent(member))?.name
   }
 

@@ -42,7 +42,7 @@ const NO_GROWTH: Growth = { kind: 'inPlace', bytes: 0 }
 
 export interface AdmissionParts {
   readonly values: MergedValues
-  /** The memory that eviction can free. */
+  /** The memory that eviction and the history can free. */
   reclaimableBytes(): number
 }
 

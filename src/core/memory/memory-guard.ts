@@ -43,6 +43,8 @@ interface Parts extends Omit<EvictionParts, 'memory'> {
   /** The memory of the pulls and the reconciliation that this node receives. */
   stagedBytes(): number
   loggedExchanges(): readonly UnfinishedExchange[]
+  /** The memory that the history gives up as data grows. */
+  historyBytes(): number
 }
 
 interface AbandonedTransfer {
@@ -80,7 +82,10 @@ export class MemoryGuard {
       cacheBytes: () => this.eviction.cacheBytes,
       blockedBytes: () => this.#blockedBytes,
     })
-    this.#admission = new Admission(context, this.limits, this.transfers, { values: parts.values, reclaimableBytes })
+    this.#admission = new Admission(context, this.limits, this.transfers, {
+      values: parts.values,
+      reclaimableBytes: () => reclaimableBytes() + parts.historyBytes(),
+    })
     this.eviction = new Eviction(context, { ...parts, memory: this })
     this.startingLimit = new StartingLimit(context, this.limits, () => this.isExhausted)
   }

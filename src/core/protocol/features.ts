@@ -8,7 +8,8 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
  * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
- * `unnominated`, `revocations`, `stopping`, `absences`, `relay` and `resume` enable additional messages.
+ * `unnominated`, `revocations`, `stopping`, `absences`, `relay` and `resume` enable additional messages. Without `keyHistory`, it
+ * stores revisions, but spends time on them at each tick.
  */
 export type Feature =
   | StrictFeature
@@ -24,6 +25,7 @@ export type Feature =
   | 'absences'
   | 'relay'
   | 'resume'
+  | 'keyHistory'
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',
@@ -38,4 +40,5 @@ export const FEATURES: readonly Feature[] = [
   'absences',
   'relay',
   'resume',
+  'keyHistory',
 ]

@@ -65,6 +65,9 @@ export interface ReplicaOptions {
   readonly backlogSlackMs: number
   /** Near the memory limit, the node deletes the oldest keys with these prefixes. */
   readonly evictPrefixes: readonly string[]
+  /** The node records the puts and deletes of keys with these prefixes, and keeps each for `historyKeepMs`. */
+  readonly historyPrefixes: readonly string[]
+  readonly historyKeepMs: number
   /** Automatic voters wait this long before a change that is not urgent, as when a voter with a disk is away. */
   readonly voterPatienceMs: number
   /** Whether a voter assumes that its disk has never been rolled back. */

@@ -10,6 +10,7 @@ import { nameOf, type OriginId } from '../model/origin.ts'
 import type { Comparison } from '../protocol/report.ts'
 import type { ResponderState } from '../protocol/responder-state.ts'
 import type { Now } from '../protocol/step.ts'
+import type { SenderLacks } from '../state/lost-updates.ts'
 import type { StagedEntries } from '../store/staged-entries.ts'
 
 export interface Commit {
@@ -19,6 +20,8 @@ export interface Commit {
   /** Further entries that are neither staged nor logged yet. */
   readonly last: readonly Entry[]
   readonly claims: ResponderState
+  /** The claims omit the origins on which both sides agree. */
+  readonly isShortened?: boolean
 }
 
 /** Where the entries of a commit come from. */
@@ -56,7 +59,7 @@ export class Commits {
 
   /** Commits the result of an exchange, and merges its first slice. */
   begin(commit: Commit, source: Source, now: Now): void {
-    this.#commit({ ...commit, claims: this.#withoutOwnRun(commit.claims) }, now)
+    this.#commit({ ...commit, claims: this.#withoutOwnRun(commit.claims) }, now, lackedIn(commit))
     this.#merging = source
     this.mergeSlice(now)
   }
@@ -72,14 +75,14 @@ export class Commits {
     return merged
   }
 
-  #commit({ exchange, staged, last, claims }: Commit, now: Now): void {
+  #commit({ exchange, staged, last, claims }: Commit, now: Now, senderLacks?: SenderLacks): void {
     const { state, effects, run, membership, isCurrent } = this.#context
     invariant(!this.isApplying, 'a commit waits until the store has merged the previous one')
     const isLive = (origin: OriginId): boolean =>
       isCurrent(origin) && membership.members.get(nameOf(origin))?.status === 'alive'
     for (const entry of last) staged.push(entry)
     effects.append({ kind: 'commit', exchange, entries: last, ...state.coverage.claimsToLog(claims, isLive) })
-    state.commit(staged, run.origin)
+    state.commit(staged, run.origin, senderLacks)
     for (const [, time] of claims.versionVector) state.clock.observe(time, now.wallMs)
     state.mergeClaims(claims, isCurrent, now)
     state.adoptFloor(claims.floor)
@@ -107,4 +110,10 @@ export class Commits {
     const isOther = ([origin]: readonly [OriginId, number]): boolean => origin !== this.#context.run.origin
     return { versionVector: versionVector.filter(isOther), latestWrites: latestWrites.filter(isOther), floor }
   }
+}
+
+function lackedIn({ claims, isShortened = false }: Commit): SenderLacks {
+  const seen = new Map(claims.versionVector)
+  const omittedTime = isShortened ? Number.POSITIVE_INFINITY : 0
+  return ({ origin, time }) => (seen.get(origin) ?? omittedTime) < time
 }

@@ -252,7 +252,8 @@ export class OwnExchanges {
     const floor = claim.scope === 'all' ? end.floor : 0
     const { mergedAhead } = staged
     if (mergedAhead > 0) this.#counts.pullsOutgrown++
-    const commit = { exchange, staged: staged.entries, last: last.entries, claims: { ...end, floor } }
+    const isShortened = claim.restHash !== undefined
+    const commit = { exchange, staged: staged.entries, last: last.entries, claims: { ...end, floor }, isShortened }
     const wasEstablished = this.#withEstablished.has(pull)
     this.#commits.begin(commit, { peer, wasEstablished, mergedAhead, comparison: undefined }, now)
   }
@@ -309,10 +310,10 @@ export class OwnExchanges {
 
   #commitFinding(transfer: Transfer | undefined, finding: Finding | undefined, now: Now): void {
     if (finding === undefined || !this.#claims.checkOriginCount(finding.claims.versionVector)) return
-    const { peer, exchange, staged, claims, comparison } = finding
+    const { peer, exchange, staged, claims, isShortened, comparison } = finding
     const wasEstablished = transfer !== undefined && this.#withEstablished.has(transfer)
     this.#commits.begin(
-      { exchange, staged, last: [], claims },
+      { exchange, staged, last: [], claims, isShortened },
       { peer, wasEstablished, mergedAhead: 0, comparison },
       now,
     )

@@ -14,7 +14,7 @@ type StoreFacts = 'keys' | 'isMerging' | 'tombstones' | 'tombstonesAwait' | 'flo
 type TimeFacts = 'clock' | 'clockBehindOwnMs' | 'offsetsMs' | 'stableTimeMs' | 'stalenessMs' | 'stableTimeAwaits'
 type MemberFacts = 'members' | 'stalenessFrom' | 'missedMembers' | 'pastRuns'
 type RelayFacts = 'relays' | 'relayedMembers' | 'unreachableMembers' | 'servedPeers'
-type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks' | 'catchUps'
+type OtherFacts = 'origin' | 'parked' | 'salvage' | 'memory' | 'outOfSync' | 'slowLinks' | 'catchUps' | 'keyHistory'
 type ReplicaStatus = Pick<StatusReport, StoreFacts | TimeFacts | MemberFacts | RelayFacts | OtherFacts>
 
 /**
@@ -94,6 +94,7 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
     unreachableMembers: [...routes.unreachable].sort(),
     servedPeers: routes.served.size,
     memory: replica.memory.report,
+    keyHistory: replica.history.report,
     slowLinks: replica.slowLinks.reports,
     catchUps: replica.catchUps(now),
     outOfSync: members.outOfSync(replica.memory.backlog.outOfSyncFloor, replica.coverage.versionVector),
@@ -101,12 +102,13 @@ export function replicaStatus(replica: Replica, now: Now): ReplicaStatus {
 }
 
 export function conflictReports(conflicts: readonly LostUpdate[]): readonly ConflictReport[] {
-  return conflicts.map(({ lost, kept, lostSize, keptSize, foundMs }) => ({
+  return conflicts.map(({ lost, kept, lostSize, keptSize, foundMs, isProbable }) => ({
     ...namesOf(lost.key),
     lost: sideOf(lost, lostSize),
     kept: sideOf(kept, keptSize),
     gapMs: unixMsFromHlc(kept.time) - unixMsFromHlc(lost.time),
     foundMs: Math.round(foundMs),
+    ...(isProbable && { isProbable }),
   }))
 }
 

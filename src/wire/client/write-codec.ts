@@ -2,7 +2,7 @@
 
 import type { Version } from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
-import { type Ack, type Change, newValueOf } from '../../core/model/write-request.ts'
+import { type Ack, type Change, isRevert, newValueOf } from '../../core/model/write-request.ts'
 import { readKey, readLabel, readValue, readVersion } from '../encoding/checked-fields.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import type { FrameWriter, Packable } from '../encoding/frame-writer.ts'
@@ -41,15 +41,16 @@ export function readWrite(reader: FrameReader, id: number): WriteMessage {
   }
 }
 
-/** A change has four fields, or six if it affects a merged value. */
+/** A change has four fields, five if it is a revert, or six if it affects a merged value. */
 function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
   writer.array(changes.length)
   for (const change of changes) {
-    writer.array('element' in change ? 6 : 4)
+    writer.array('element' in change ? 6 : 4 + Number(isRevert(change)))
     writer.write(change.key)
     writer.write(newValueOf(change))
     writer.write(packTtl(change))
     writer.write(packCondition(change.ifVersion))
+    if (isRevert(change)) writer.write(true)
     if (!('element' in change)) continue
     writer.write(change.element)
     writer.write(change.kind === 'add' ? change.by : undefined)
@@ -87,8 +88,8 @@ function readChanges(reader: FrameReader): readonly Change[] {
   const changes = new Array<Change>(length)
   for (let i = 0; i < length; i++) {
     const fields = reader.arrayLength(6, 'change')
-    if (fields !== 4 && fields !== 6) reader.fail('4 or 6 fields: change')
-    changes[i] = readChange(reader, fields === 6)
+    if (fields < 4) reader.fail('4 to 6 fields: change')
+    changes[i] = fields === 5 ? readRevert(reader) : readChange(reader, fields === 6)
   }
   return changes
 }
@@ -114,6 +115,13 @@ function readChange(reader: FrameReader, hasElement: boolean): Change {
   const by = reader.skipNil() ? undefined : reader.number('by')
   const kind = by !== undefined ? 'add' : value === undefined ? 'removeElement' : 'putElement'
   return { kind, key, value, ttlMs, ifVersion, element, by } as Change
+}
+
+function readRevert(reader: FrameReader): Change {
+  const change = readChange(reader, false)
+  if (change.kind !== 'put' && change.kind !== 'delete') reader.fail('a put or a delete: revert')
+  if (!reader.boolean('revert')) reader.fail('true: revert')
+  return { ...change, isRevert: true }
 }
 
 function readCondition(reader: FrameReader): Version | null | undefined {

@@ -48,7 +48,7 @@ function writes({ outcome }: Board): Answer {
 }
 
 function losses({ run: { lostUpdates } }: Board): Answer {
-  const detail = lostUpdates.length === 0 ? 'No node detected a conflict.' : 'Overwritten by a concurrent write.'
+  const detail = lostUpdates.length === 0 ? 'No writes were in conflict.' : 'Overwritten by a concurrent write.'
   return [counted(lostUpdates.length, 'lost update'), detail]
 }
 

@@ -156,6 +156,14 @@ export class EntryRecords extends RecordReader {
     return (this.flagsOf(reference) & RETIRED) === 0
   }
 
+  keyStartsWith(row: number, prefix: Uint8Array): boolean {
+    this.locateKey(row)
+    const { keyBytes, keyStart, keyEnd } = this
+    if (keyEnd - keyStart < prefix.length) return false
+    for (let at = 0; at < prefix.length; at++) if (keyBytes[keyStart + at] !== prefix[at]) return false
+    return true
+  }
+
   /** Points `keyBytes`, `keyStart` and `keyEnd` at the key of a row, until the next call. */
   locateKey(row: number): void {
     const reference = this.references.get(row)

@@ -10,12 +10,14 @@
 import { invariant } from '../../errors.ts'
 import type { Entry } from '../../model/entry.ts'
 import { isMarkerKey, isShardKey, ownerOf } from '../../model/hidden-key.ts'
+import { HISTORY } from '../../model/history-key.ts'
 import { compareRows } from '../../store/indexes/key-sort.ts'
 import { SortedRows } from '../../store/indexes/sorted-rows.ts'
 import type { RowObserver, RowState } from '../../store/row-observer.ts'
 import type { Store } from '../../store/store.ts'
 import { detachedEntry } from '../../store/table/detached-values.ts'
 import type { EntryRecords } from '../../store/table/entry-records.ts'
+import { keyBytesOf } from '../../store/table/key-bytes.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import { RowSet } from '../../store/table/row-set.ts'
 import { isBareCount } from '../counter-shard.ts'
@@ -35,6 +37,7 @@ const SHARD = '+'.charCodeAt(0)
 const REQUEST = 'x'.charCodeAt(0)
 const MARKER_LETTERS: readonly number[] = ['d'.charCodeAt(0), 'e'.charCodeAt(0)]
 const NO_NAME = new Uint8Array(0)
+const HISTORY_PREFIX = keyBytesOf(HISTORY)
 
 export interface IndexedFamily {
   readonly key: string
@@ -67,7 +70,7 @@ export class Families implements RowObserver {
   /** The families that have changed since `KeyCount` examined them, and those that it found to add no key. */
   readonly uncounted: FamilySet = new FamilySet()
   readonly surplus: FamilySet = new FamilySet()
-  /** The number of families with living rows, and the number of those rows. Read-only for other classes. */
+  /** The number of families with living rows, and of all living hidden rows. Read-only for other classes. */
   livingCount = 0
   livingRows = 0
   /** Whether the store has ever contained a hidden key, and whether a client's key has ever started with U+10FFFF. */
@@ -216,6 +219,11 @@ export class Families implements RowObserver {
       return
     }
     this.hasEverHeld = true
+    // The entries of the history belong to no value.
+    if (!isListed && this.#records.keyStartsWith(row, HISTORY_PREFIX)) {
+      this.livingRows += Number(is === 'living') - Number(was === 'living')
+      return
+    }
     const staysUnlisted = !isListed && was !== 'living' && is !== 'living'
     if (staysUnlisted && this.#skipRequest(row, is)) return
     const staysLiving = was === 'living' && is === 'living'

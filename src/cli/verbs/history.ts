@@ -1,0 +1,139 @@
+/** `hearsay history`: lists or erases the recorded puts and deletes of keys. */
+
+import type { Client } from '../../client/client.ts'
+import { nameOf } from '../../core/model/origin.ts'
+import { count, moment } from '../../diagnosis/words.ts'
+import { defineVerb, type Verb } from '../command/verb.ts'
+import type { VerbIo } from '../command/verb-io.ts'
+import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
+import { gapWarnings, HISTORY_HINTS, readGapReport } from '../history/gaps.ts'
+import { type ListedRevision, listRevisions } from '../history/revision-list.ts'
+import { isSelected, SELECTION_FLAGS, selectionOf } from '../history/selection.ts'
+import { changeJson, stateText } from '../history/state-form.ts'
+import { EXIT } from '../io/exit-codes.ts'
+import { inGroups } from '../records/key-pages.ts'
+import { readLines } from '../records/line-reader.ts'
+import { Spool } from '../records/spool.ts'
+import { confirmStrictly, YES_FLAG } from '../terminal/confirm.ts'
+import { keyText } from '../terminal/key-form.ts'
+import { headedTable, plain } from '../terminal/style.ts'
+import { CODEC_FLAG, type CodecName } from '../terminal/value-form.ts'
+
+const HEAD = ['TIME', 'KEY', 'BY', 'NODE', 'BEFORE', 'AFTER', 'NOTE']
+/** This many revisions share the widths of their columns, or a batch of deletes. */
+const GROUP_SIZE = 500
+
+type Revisions = AsyncIterable<ListedRevision>
+
+export const history: Verb = defineVerb({
+  name: 'history',
+  summary: 'Show who changed keys, and what they held before.',
+  details:
+    'Lists the puts and deletes that the nodes have recorded under their historyPrefixes, in key order, and the newest change of each key first. BY is the name of the token, and - stands for no token or no value. A change is marked as lost if a concurrent write replaced it. The table shortens long values, and --json does not. Increments, changes of elements, touches and expiries are not recorded.\n\nThe command warns if the history of the selected period may be incomplete. It needs the right to read all keys.\n\n--erase deletes the selected revisions from all nodes, after a confirmation. It needs the right admin. Their bytes remain in backups, and in logs until the next checkpoint.',
+  operands: [{ name: 'PREFIX', describe: 'only keys that begin with this', optional: true }],
+  flags: {
+    ...SELECTION_FLAGS,
+    erase: { type: 'boolean', default: false, isTypedOnly: true, describe: 'delete these revisions from the history' },
+    ...YES_FLAG,
+    ...CODEC_FLAG,
+    ...CLIENT_FLAGS,
+  },
+  hints: HISTORY_HINTS,
+  examples: [
+    ['hearsay history prices/ --since 1h', 'the changes of the last hour'],
+    ['hearsay history --by ada --json', 'all changes with the token ada, one JSON object per line'],
+    ['hearsay history config/password --erase', 'remove the old values of a secret'],
+  ],
+  run: async (args, [prefix = ''], io) => {
+    const client = await clientOf(args, io)
+    const report = await readGapReport(client, prefix)
+    const selection = selectionOf(args, report.nowMs)
+    async function* selected(): Revisions {
+      for await (const revision of listRevisions(client, prefix)) if (isSelected(selection, revision)) yield revision
+    }
+    if (args.erase) {
+      for (const { cause, node } of report.gaps)
+        if (cause === 'unreceived') io.warn(`${node} may have further revisions: erase again when it is back`)
+      return erase(selected(), client, args, io)
+    }
+    if (args.json) for await (const revision of selected()) await io.print(jsonOf(revision, args.codec))
+    else await printTable(selected(), args.codec, io)
+    // Revisions may have been dropped while the list was read.
+    for (const warning of gapWarnings(await readGapReport(client, prefix), prefix, selection)) io.warn(warning)
+    return EXIT.ok
+  },
+})
+
+function jsonOf(revision: ListedRevision, codec: CodecName): string {
+  const { key, atMs, version, by = null, before, after, isLost, isAgreed, isRevert } = revision
+  const type = after.kind === 'absent' ? 'del' : 'put'
+  const fields = {
+    key,
+    type,
+    atMs,
+    node: nameOf(version.origin),
+    by,
+    version,
+    lost: isLost,
+    agreed: isAgreed,
+    revert: isRevert,
+  }
+  return changeJson(fields, before, after, codec)
+}
+
+async function printTable(revisions: Revisions, codec: CodecName, io: VerbIo): Promise<void> {
+  async function* rows(): AsyncIterable<readonly string[]> {
+    for await (const { atMs, key, by = '-', version, before, after, isLost, isRevert } of revisions) {
+      const notes = [...(isRevert ? ['revert'] : []), ...(isLost ? ['lost'] : [])]
+      const states = [stateText(before, codec), stateText(after, codec)]
+      yield [
+        moment(atMs),
+        keyText(key, io.stdout.isTerminal),
+        plain(by),
+        nameOf(version.origin),
+        ...states,
+        notes.join(', '),
+      ]
+    }
+  }
+  let hasHead = false
+  for await (const group of inGroups(rows(), GROUP_SIZE)) {
+    await io.print(
+      headedTable([HEAD, ...group], io.paint)
+        .slice(Number(hasHead))
+        .join('\n'),
+    )
+    hasHead = true
+  }
+  if (!hasHead) io.tell('no recorded changes')
+}
+
+async function erase(
+  revisions: Revisions,
+  client: Client<Uint8Array>,
+  args: { yes: boolean },
+  io: VerbIo,
+): Promise<number> {
+  const spool = new Spool()
+  io.defer(() => spool.close())
+  let total = 0
+  let keys = 0
+  let lastKey: string | undefined
+  for await (const { key, storedKey } of revisions) {
+    if (key !== lastKey) keys++
+    lastKey = key
+    spool.add(JSON.stringify(storedKey))
+    total++
+  }
+  if (
+    total > 0 &&
+    !(await confirmStrictly(`erase ${count(total, 'revision')} of ${count(keys, 'key')}`, args.yes, io))
+  ) {
+    io.tell('nothing was erased')
+    return EXIT.no
+  }
+  for await (const lines of inGroups(readLines(spool.bytes()), GROUP_SIZE))
+    await client.batch(lines.map(({ text }) => ({ type: 'del', key: JSON.parse(text) })))
+  await io.result({ erased: total }, `erased ${count(total, 'revision')}`)
+  return EXIT.ok
+}
