@@ -48,7 +48,7 @@ export const history: Bench = {
 }
 
 async function withNode<T>(historyPrefixes: readonly string[], use: (node: HearsayNode) => Promise<T>): Promise<T> {
-  const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'warn', historyPrefixes })
+  const node = await createNode({ listen: '127.0.0.1:0', logLevel: 'error', historyPrefixes })
   return use(node).finally(() => node.close())
 }
 
