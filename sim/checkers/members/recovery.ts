@@ -27,11 +27,15 @@ const KILLED_SHARE = 0.25
 const FORGOTTEN_WITHIN_MS = 5_000
 /** The staleness of a healthy cluster is about a second per hundred members. A member whose clock is behind adds one or two. */
 const STALENESS_MS_MAX = 5_000
+/** A message from every node costs the cube of their number. In larger clusters, only `SAMPLED_CALLERS` make calls. */
+const ALL_CALL_MAX = 100
+const SAMPLED_CALLERS = 10
 
 export class Recovery extends SceneChecker {
   readonly id = 'I45'
   readonly rule =
     'after the last fault, and without an operator, the members are right and each node serves every kind of call that needs no absent member'
+  #restarted: SimNode | undefined
   #absent: SimNode | undefined;
 
   *probe(): Generator<number, void> {
@@ -75,6 +79,12 @@ export class Recovery extends SceneChecker {
     return this.scene.nodes.filter((node) => node !== this.#absent)
   }
 
+  get #callers(): readonly SimNode[] {
+    const present = this.#present
+    const stride = present.length <= ALL_CALL_MAX ? 1 : Math.ceil(present.length / SAMPLED_CALLERS)
+    return present.filter((node, at) => at % stride === 0 || node === this.#restarted)
+  }
+
   /** Whether the call waits for a quorum that the present nodes can form. */
   #hasQuorumFor({ needs }: LastCall): boolean {
     if (needs === 'majority') return 2 * this.#present.length > this.scene.nodes.length
@@ -93,6 +103,7 @@ export class Recovery extends SceneChecker {
 
   /** The new process has never had a link to the absent member. */
   *#restart(node: SimNode): Generator<number, void> {
+    this.#restarted = node
     node.crash('none', false)
     node.start()
     yield* this.#until(() => (node.isServing ? this.#wrongMembership() : `${node.name} does not serve after a restart`))
@@ -116,13 +127,13 @@ export class Recovery extends SceneChecker {
     yield* this.#serveConcurrently(later)
   }
 
-  /** Makes these calls on all present nodes. */
+  /** Makes these calls on the present nodes. */
   *#serveConcurrently(calls: readonly LastCall[]): Generator<number, void> {
     const { world } = this.scene
     const pending = new Set<string>()
     const failures: string[] = []
     const absence = this.#absent === undefined ? '' : ` without ${this.#absent.name}`
-    for (const node of this.#present) {
+    for (const node of this.#callers) {
       for (const call of calls) {
         const what = `${call.name} on ${node.name}${absence}`
         pending.add(what)

@@ -6,6 +6,7 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { isPresent, type Member } from '../membership/member-table.ts'
+import { MESH_MAX } from '../membership/topology.ts'
 import type { MemoryGuard } from '../memory/memory-guard.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Heartbeat } from '../protocol/message.ts'
@@ -47,6 +48,8 @@ export class Readiness {
   readonly #linkDeadlinesMs = new Map<string, number>()
   /** The peers that have sent a message over their current link. */
   readonly #heard = new Set<string>()
+  /** The peers that were sent a digest in this round. */
+  readonly #digested = new Set<string>()
   #startedMs = 0
   #roundStartedMs = 0
   #roundMsMax = FIRST_ROUND_MS_MAX
@@ -137,6 +140,7 @@ export class Readiness {
     this.#antiEntropy.compared.clear()
     this.#announced.clear()
     this.#current.clear()
+    this.#digested.clear()
     this.#roundStartedMs = nowMs
     this.#nextPullMs = nowMs
     this.updateAwaited(nowMs)
@@ -201,9 +205,21 @@ export class Readiness {
   /** Digests are never equal while clients write, so only a pull is sure to complete a comparison. */
   #pull(now: Now): void {
     this.#nextPullMs = now.monoMs + PULL_EVERY_MS
+    this.#sendDigests(now)
     for (const peer of this.awaited) {
       const isNeeded = (): boolean => !this.#antiEntropy.compared.has(peer) || !this.#current.has(peer)
       if (this.#context.linked.has(peer)) this.#antiEntropy.pullFrom(peer, now, isNeeded)
+    }
+  }
+
+  /** When a fleet starts, its seeds link to every node. Pulls run one by one, but digests can compare with all at once. */
+  #sendDigests(now: Now): void {
+    const { linked, run } = this.#context
+    if (linked.size <= MESH_MAX || run.isJoining) return
+    for (const peer of this.awaited) {
+      if (!linked.has(peer) || this.#digested.has(peer)) continue
+      this.#digested.add(peer)
+      this.#antiEntropy.sendDigest(peer, now)
     }
   }
 }

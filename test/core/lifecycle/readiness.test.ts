@@ -450,3 +450,14 @@ describe('a node that cannot connect to the DNS name of a running member', () =>
     expect(isReady(joiner)).toBe(true)
   })
 })
+
+it('a starting seed compares with a crowd of peers at once', () => {
+  const peers = Array.from({ length: 40 }, (_, at) => ReplicaBench.ready(`p${at}`))
+  const seed = ReplicaBench.ready('seed', { replica: { hasSeeds: true } })
+  for (const peer of peers) linkAll(seed, peer)
+  for (let hop = 0; hop < 20; hop++) {
+    seed.advance(80)
+    deliverOnce(seed, ...peers)
+  }
+  expect(isReady(seed)).toBe(true)
+})
