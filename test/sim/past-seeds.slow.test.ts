@@ -24,6 +24,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
   'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
+  'voter-behind-relay': 'I35: a single voter grows to three with members that it reaches only through a relay',
   'late-heartbeat-in-probe': 'I37: a probe delivers a lost heartbeat late, after its clock was set forward',
   'write-ahead-not-durable': 'I37: a write ahead of the clock is not durable at the next heartbeat',
   'deleted-count-during-merge': 'I38: a watch sees no deleted count while a reconciliation is merged',

@@ -9,6 +9,7 @@ import { birthOf } from '../../model/origin.ts'
 import type { Now } from '../../protocol/step.ts'
 import type { Configuration } from '../base/configuration.ts'
 import { COMMAND_MS_MAX, type ElectionPorts, TOGETHER_MS } from '../base/election-ports.ts'
+import { NO_SEATS } from '../base/voter-list.ts'
 import type { OwnSeat } from '../recovery/own-seat.ts'
 import { Quorum } from '../status/quorum.ts'
 import type { Standings } from '../status/standings.ts'
@@ -23,6 +24,8 @@ const UNFINISHED_MS = 1_000
 const RETRY_MS = 100
 /** How long a node that failed to answer is excluded from the choice. */
 const EXCLUDED_MS = 5_000
+/** How often a voter queries the relayed neighbours that it has not met. */
+const MEET_EVERY_MS = 2_000
 
 interface AutopilotPorts extends ElectionPorts {
   readonly ownSeat: OwnSeat
@@ -43,6 +46,7 @@ export class Autopilot {
   /** Failures since the latest success. */
   #failures = 0
   #retryMs = Number.NEGATIVE_INFINITY
+  #meetDueMs = Number.NEGATIVE_INFINITY
   /** Node → the end of its exclusion, monotonic ms. */
   readonly #excluded = new Map<string, number>()
 
@@ -104,6 +108,7 @@ export class Autopilot {
     if (phase.kind !== 'open') return UNFINISHED_MS
     if (!isAutomatic) return undefined
     this.#dialUnknownVoters()
+    this.#meetRelayedNeighbours(now)
     const choice = this.#choose(now)
     return choice && this.#delayOfChoice(choice, now)
   }
@@ -128,6 +133,19 @@ export class Autopilot {
     for (const voter of voters.names) {
       const hasMet = voter === self || featureSupport.has(voter, 'reconfigure') || !this.#canReconfigure(voter)
       if (!hasMet && statusOf(voter) === 'alive') node.effects.dial(voter)
+    }
+  }
+
+  /** The rule `choice`: a neighbour without a link sends no hello, but the envelope of any answer has the same facts. */
+  #meetRelayedNeighbours({ monoMs }: Now): void {
+    if (monoMs < this.#meetDueMs) return
+    this.#meetDueMs = monoMs + MEET_EVERY_MS
+    const { membership, featureSupport, routes } = this.#ports.node
+    for (const name of membership.topology.names) {
+      const member = membership.members.get(name)
+      const isUnmet = member !== undefined && !featureSupport.isCurrent(member)
+      const isRelayed = routes.relayTo(name) !== undefined
+      if (isUnmet && isRelayed) this.#ports.send(name, { kind: 'seats', seats: NO_SEATS })
     }
   }
 
