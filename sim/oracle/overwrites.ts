@@ -30,6 +30,8 @@ export class Overwrites {
   readonly #byKey = new Map<string, Overwrite[]>()
   /** Node → what its latest process has received. */
   readonly #coverages = new Map<string, Coverage>()
+  /** Process → key → its latest event. A transfer shows entries before the version vector covers them. */
+  readonly #shown = new WeakMap<Coverage, Map<string, Entry>>()
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
@@ -38,13 +40,15 @@ export class Overwrites {
   /** Returns the writes of this step. If one call has written a key several times, they appear as one. */
   stepped({ options, origin, coverage }: Replica, effects: readonly Effect[]): readonly Overwrite[] {
     this.#coverages.set(options.name, coverage)
+    const shown = getOrInsert(this.#shown, coverage, () => new Map<string, Entry>())
     const written: Overwrite[] = []
     for (const effect of effects) {
       if (effect.kind !== 'notify') continue
       const ofCall = new Map<string, Overwrite>()
       for (const entry of effect.entries) {
         const isOwn = lettersOf(entry.origin) === lettersOf(origin) && isUsersWrite(entry)
-        const overwrite = isOwn ? this.#add(entry, coverage) : undefined
+        const overwrite = isOwn ? this.#add(entry, coverage, shown.get(entry.key)) : undefined
+        shown.set(entry.key, entry)
         if (overwrite !== undefined) ofCall.set(entry.key, { ...(ofCall.get(entry.key) ?? overwrite), entry })
       }
       written.push(...ofCall.values())
@@ -73,11 +77,12 @@ export class Overwrites {
   }
 
   /** Returns `undefined` for a known version, as in the event of an expiry. */
-  #add(entry: Entry, { versionVector }: Coverage): Overwrite | undefined {
+  #add(entry: Entry, { versionVector }: Coverage, shown: Entry | undefined): Overwrite | undefined {
     const all = getOrInsert(this.#byKey, entry.key, () => [])
     const at = all.findLastIndex((one) => compareVersions(one.entry, entry) <= 0)
     if (isSameWrite(all[at]?.entry, entry)) return undefined
-    const replaced = all.findLast((one, index) => index <= at && versionVector.covers(one.entry))?.entry
+    const isReceived = (one: Entry): boolean => versionVector.covers(one) || isSameWrite(shown, one)
+    const replaced = all.findLast((one, index) => index <= at && isReceived(one.entry))?.entry
     const overwrite = { entry, replaced }
     all.splice(at + 1, 0, overwrite)
     return overwrite

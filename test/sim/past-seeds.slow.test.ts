@@ -27,10 +27,13 @@ const TITLES: Readonly<Record<string, string>> = {
   'voter-behind-relay': 'I35: a single voter grows to three with members that it reaches only through a relay',
   'late-heartbeat-in-probe': 'I37: a probe delivers a lost heartbeat late, after its clock was set forward',
   'write-ahead-not-durable': 'I37: a write ahead of the clock is not durable at the next heartbeat',
+  'stop-before-partition': 'I37: two of four nodes are a majority, because a third has just stopped without a disk',
   'deleted-count-during-merge': 'I38: a watch sees no deleted count while a reconciliation is merged',
   'mirror-keeps-returned-value': 'I39: a deleted value reappears at one node, and a mirror takes it along to another',
   'very-slow-link': 'I39: changes wait on a link of 234 bytes per second',
   'expiry-with-lower-version': 'I39: a resumed watch reports an expiry with a lower version than the value had',
+  'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
+  'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',
 }
 
 for (const [name, title] of Object.entries(TITLES)) {

@@ -101,12 +101,23 @@ export class Staleness extends SceneChecker implements Checker {
 
   #mustCover(node: SimNode, replica: Replica, { origin, time }: Entry): boolean {
     const name = nameOf(origin)
-    const { stalenessFrom, nodes } = this.scene.plan
+    const { stalenessFrom } = this.scene.plan
     if (stalenessFrom !== undefined) return name !== node.name && stalenessFrom.includes(name)
     if (replica.members.get(name) !== undefined || this.#departed.isAtMemberOf(replica, origin, time)) return true
     const side = this.#partition === undefined ? undefined : partOf(this.#partition, node.name)
     const hasMet = replica.membership.forgottenRuns.of(name) !== undefined
-    return side !== undefined && side.length <= nodes / 2 && !side.includes(name) && hasMet
+    return side !== undefined && !side.includes(name) && hasMet && this.#isMinority(side)
+  }
+
+  /** A node without a disk is no member between its clean stop and its next join, when the partition may begin. */
+  #isMinority(side: readonly string[]): boolean {
+    const { nodes, steps, isDiskless } = this.scene.plan
+    const cutMs = this.#partition?.atMs ?? 0
+    const restarting = steps.flatMap((step) =>
+      step.kind === 'rollingRestart' && step.atMs <= cutMs && cutMs < step.atMs + step.forMs ? step.order : [],
+    )
+    const departed = isDiskless ? restarting.filter((name) => !side.includes(name)) : []
+    return side.length <= (nodes - departed.length) / 2
   }
 
   /** A node that has started since the write may have adopted the bound of a peer, and with it that peer's error. */

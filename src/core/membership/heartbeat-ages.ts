@@ -37,8 +37,7 @@ interface UncoveredHeartbeat {
 
 /** *Member time* counts the ms since the first heartbeat by the member's clock, and never runs backwards. */
 export class HeartbeatAges {
-  /** The member's wall clock in its latest heartbeat, in Unix ms. */
-  #latestWallMs: number | undefined
+  #latest: Heartbeat | undefined
   /** When the member made its latest heartbeat, in member time. */
   #latestMs = 0
   /** Converts member time to this node's monotonic time. No heartbeat was made after it arrived. */
@@ -50,7 +49,6 @@ export class HeartbeatAges {
   /** Later heartbeats, oldest first. */
   readonly #uncovered: UncoveredHeartbeat[] = []
   #hasRecentHeartbeat = false
-  #wasJoining = false
   /** This node's time when it sent the latest answered probe, until the next heartbeat arrives. */
   #probedAtMs: number | undefined
   /** The member's timestamps are at least this far behind this node's time. */
@@ -58,15 +56,14 @@ export class HeartbeatAges {
 
   /** Records a heartbeat that is newer than all before. `coveredTime` is the version vector's entry for its run. */
   receive(heartbeat: Heartbeat, source: HeartbeatSource, coveredTime: number, nowMs: number): void {
-    const { wallMs, lastWrite, closedTime } = heartbeat
+    const { lastWrite, closedTime } = heartbeat
     if (this.#probedAtMs !== undefined) this.#behindMs = Math.max(0, this.#probedAtMs - unixMsFromHlc(closedTime) - 1)
     this.#probedAtMs = undefined
     // Gossip sends the heartbeats from before and after a join together, so the second one proves nothing more.
-    const isFirst = this.#latestWallMs === undefined || (this.#wasJoining && !heartbeat.joining)
-    this.#wasJoining = heartbeat.joining
+    const isFirst = this.#latest === undefined || (this.#latest.joining && !heartbeat.joining)
     if (source === 'member' || (source === 'peerThatHearsIt' && !isFirst)) this.#hasRecentHeartbeat = true
-    const byMembersClockMs = this.#latestMs + this.#elapsedUntil(wallMs)
-    this.#latestWallMs = wallMs
+    const byMembersClockMs = this.#latestMs + this.#elapsedUntil(heartbeat)
+    this.#latest = heartbeat
     this.#latestMs = Math.max(byMembersClockMs, this.#nextAfterMs - this.#offsetMs)
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - this.#latestMs)
     if (this.#uncovered.length === UNCOVERED_MAX) this.#uncovered.pop()
@@ -109,10 +106,11 @@ export class HeartbeatAges {
     return coveredMs
   }
 
-  /** The member time from the latest heartbeat to one with this wall clock, in ms. */
-  #elapsedUntil(wallMs: number): number {
-    if (this.#latestWallMs === undefined) return 0
-    const wasSetBack = wallMs < this.#latestWallMs
-    return wasSetBack ? HEARTBEAT_INTERVAL_MS : (wallMs - this.#latestWallMs) * (1 + CLOCK_DRIFT_MAX)
+  /** The member time from the latest heartbeat to this one, in ms. If its clock was set back, its heartbeats are counted. */
+  #elapsedUntil({ wallMs, sequence }: Heartbeat): number {
+    const latest = this.#latest
+    if (latest === undefined) return 0
+    if (wallMs < latest.wallMs) return (sequence - latest.sequence) * HEARTBEAT_INTERVAL_MS
+    return (wallMs - latest.wallMs) * (1 + CLOCK_DRIFT_MAX)
   }
 }

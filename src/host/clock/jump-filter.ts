@@ -114,7 +114,7 @@ export class JumpFilter {
     return high < this.#machineOffsetMs - CLOCK_TOLERANCE_MS
   }
 
-  /** Called with the heartbeat of each hello and message, before the replica receives it. */
+  /** Called with the heartbeat of each hello and message, also in an envelope, before the replica receives it. */
   heard(peer: string, heartbeat: Heartbeat): void {
     if (!this.#peerClocks.isNews(peer, heartbeat)) return
     const monoMs = this.#readClocks()

@@ -76,10 +76,11 @@ describe("the age of a member's heartbeat", () => {
     }
   })
 
-  it("stays small when the member's clock is set back", () => {
+  it.each([0, 6])("stays small when the member's clock is set back, and %i heartbeats are lost", (lost) => {
     const ages = calibrated()
-    ages.receive(heartbeatAt(2_000 - 30_000), 'member', 0, 2_000)
-    expect(ages.coveredAgeMs(0, 2_000)).toBeCloseTo(0, WITHIN_50_MS)
+    const nowMs = 2_000 + lost * 1_000
+    ages.receive({ ...heartbeatAt(nowMs - 30_000), sequence: lost + 1 }, 'member', 0, nowMs)
+    expect(ages.coveredAgeMs(0, nowMs)).toBeCloseTo(0, WITHIN_50_MS)
   })
 
   it("stays small for a day although the member's clock runs slowly", () => {
