@@ -37,13 +37,15 @@ it("a node with a slow disk queues a limited amount of its peer's writes, and pu
   expect(textOf(slow.host, 'k50')).toHaveLength(50_000)
 })
 
-it('a joining node copies at the pace of its disk, and drops no piece', async () => {
+const LOG_LIMITS = ['logQueueBytesMax', 'logPendingBytesMax'] as const
+
+it.each(LOG_LIMITS)('a joining node copies at the pace of its disk, and drops no piece at %s', async (limit) => {
   const stage = new DiskStage()
   const source = stage.host('a', undefined)
   await stage.time.advance(1_000)
   for (let n = 1; n <= 100; n++) put(source.host, `k${n}`, 'x'.repeat(30_000))
   const disk = slowDown(stage, stage.disk().mount(), () => 200)
-  const joiner = stage.host('b', disk, ['a'], { limits: { ...HOST_DEFAULTS, logQueueBytesMax: 2_000_000 } })
+  const joiner = stage.host('b', disk, ['a'], { limits: { ...HOST_DEFAULTS, [limit]: 2_000_000 } })
   await stage.time.advance(10_000)
   expect(textOf(joiner.host, 'k100')).toHaveLength(30_000)
   expect(joiner.host.status().counters.contentsShed).toBe(0)

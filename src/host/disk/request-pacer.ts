@@ -13,7 +13,7 @@ const PACED_SHARE = 1 / 4
 const WAITING_MAX = 256
 
 interface PacerPorts {
-  /** The memory of the log's queue, divided by its limit. */
+  /** The backlog of the log, divided by the limit at which the host drops entries. */
   queueShare(): number
   send(to: readonly string[], message: Message): void
 }
