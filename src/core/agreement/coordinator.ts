@@ -121,7 +121,7 @@ export class Coordinator {
 
   #checkGrants(phase: Asking, now: Now): void {
     const tally = this.#tally(phase, now)
-    switch (this.#verdictOn(tally, now)) {
+    switch (this.#verdictOn(phase, tally, now)) {
       case 'granted':
         this.#decide(phase, tally, now)
         break
@@ -154,12 +154,14 @@ export class Coordinator {
     return { covered, lacking, denials, awaited }
   }
 
-  #verdictOn(tally: Tally, now: Now): Verdict {
+  #verdictOn({ answers }: Asking, tally: Tally, now: Now): Verdict {
     const { quorumSize } = this.#ports.election
     const grants = tally.covered.size + tally.lacking.size
     if (tally.covered.size >= quorumSize && this.#canRunCalls(tally)) return 'granted'
     if (now.monoMs >= this.dueMs) return 'timedOut'
-    if (grants + tally.awaited < quorumSize) return 'denied'
+    // This node's own voter answers instantly, so retrying on its denial alone would flood the links to the others.
+    const awaitsFirstPeer = tally.awaited > 0 && answers.size === 1 && answers.has(this.#ports.node.options.name)
+    if (grants + tally.awaited < quorumSize && !awaitsFirstPeer) return 'denied'
     return tally.denials > 0 || grants >= quorumSize ? 'obstructed' : 'pending'
   }
 

@@ -81,6 +81,18 @@ describe('an agreed write', () => {
     expect(ops.map((op) => outcome(a, op))).toEqual(keys)
   })
 
+  it("is not retried on the denial of the node's own voter before another voter can answer", () => {
+    const [a, b, c] = voters()
+    c.agree('k', create('c'))
+    deliverSent(a, b, c)
+    isolate(c, a, b)
+    deliverAll(a, b)
+    a.agree('k', create('a'))
+    for (let ms = 0; ms < 9; ms++) a.advance(1)
+    const sent = a.sent.flatMap(({ message: { body } }) => (body.kind === 'agreement' ? body.messages : []))
+    expect(sent.map(({ kind }) => kind)).toEqual(['ask'])
+  })
+
   it('waits for the disks of a quorum', () => {
     const [a, b, c] = voters()
     const op = a.agree('k', create('v'))
