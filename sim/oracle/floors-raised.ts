@@ -30,6 +30,8 @@ interface Knowledge {
 interface Sweep extends Knowledge {
   /** Whether the node was above its backlog budget. */
   readonly isEarly: boolean
+  /** Whether memory was so short that the rule `spare` did not apply. */
+  readonly isShort: boolean
   /**
    * The latest forgotten run of each name, if the node was above its backlog budget. Only the stable time makes a node
    * wait for the writes of such a run after its member has returned.
@@ -90,8 +92,7 @@ export class FloorsRaised {
     if (record.kind !== 'floor' && record.kind !== 'earlyFloor' && record.kind !== 'cacheFloor') return
     const cachePrefixes = record.kind === 'cacheFloor' ? record.cachePrefixes : undefined
     const usedBytes = record.kind === 'earlyFloor' ? bytesOutsideCache(replica) : replica.store.memoryBytes
-    const isShort = usedBytes > SHORT_SHARE * replica.memory.limits.smallest.bytes
-    const earlyKind = isShort ? 'short' : 'early'
+    const earlyKind = isShortWith(usedBytes, replica) ? 'short' : 'early'
     const kind = record.kind === 'floor' ? 'stable' : earlyKind
     this.#raises.push({ ...knowledgeOf(members, replica), node, floor: record.floor, kind, cachePrefixes })
   }
@@ -103,7 +104,8 @@ export class FloorsRaised {
     if (sweeps.length === 0) return
     const isEarly = replica.memory.backlog.overdueGarbage() !== undefined
     const unawaitedRuns = isEarly ? replica.membership.forgottenRuns.all() : []
-    const knowledge = { ...knowledgeOf(members, replica), isEarly, unawaitedRuns }
+    const isShort = isEarly && isShortWith(bytesOutsideCache(replica), replica)
+    const knowledge = { ...knowledgeOf(members, replica), isEarly, isShort, unawaitedRuns }
     for (const entry of sweeps) this.#sweeps.set(versionKey(entry), knowledge)
   }
 
@@ -190,12 +192,12 @@ export class FloorsRaised {
 
   /**
    * As `isCollectedUntouched` for merged values: whether the author of `sweep` was above its backlog budget, and lacked
-   * `write`, whose run had been replaced.
+   * `write`, and either memory was short or the run of `write` had been replaced.
    */
   isSweptAheadOf(sweep: Version, write: Version): boolean {
     const knowledge = this.#sweeps.get(versionKey(sweep))
     if (knowledge?.isEarly !== true || knowledge.seen.covers(write)) return false
-    return knowledge.members.get(nameOf(write.origin)) !== write.origin
+    return knowledge.isShort || knowledge.members.get(nameOf(write.origin)) !== write.origin
   }
 
   isRemovedWithout(removal: Version, write: Version): boolean {
@@ -249,6 +251,10 @@ export class FloorsRaised {
 
 function knowledgeOf(members: Knowledge['members'], { coverage }: Replica): Knowledge {
   return { members: new Map(members), seen: new VersionVector(coverage.versionVector.toEntries()) }
+}
+
+function isShortWith(usedBytes: number, { memory }: Replica): boolean {
+  return usedBytes > SHORT_SHARE * memory.limits.smallest.bytes
 }
 
 function hasCollected({ floor, seen, cachePrefixes }: Raise, death: Death, collectableAt: number): boolean {
