@@ -20,7 +20,7 @@ const BETWEEN_MS = [1_000, 4_500] as const
 /** How long a new node needs before it accepts writes. */
 const READY_MS = [300, 700] as const
 /** Mean time between two writes of a client, ms. */
-const WRITE_EVERY_MS = 250
+const WRITE_EVERY_MS = 100
 /** Delay of frames from and to the slow member, ms. */
 const SLOWER_MS = [300, 1_200] as const
 const KEYS = 20
