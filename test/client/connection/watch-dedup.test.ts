@@ -1,4 +1,4 @@
-/** A watch has reported an expiry, and resumes on a node that still shows the value. */
+/** A watch resumes on a node that still shows an expired value, or repeats an event. */
 
 import { expect, it } from 'vitest'
 import { WatchDedup } from '../../../src/client/connection/watch-dedup.ts'
@@ -16,4 +16,17 @@ it.each([
   dedup.expectRepeats()
   expect(dedup.addIfNew(liveEntry('k', 10, ORIGIN, Uint8Array.of(1), 0, expiresAt), false)).toBe(isReported)
   expect(dedup.hasUnconfirmedExpiry).toBe(false)
+})
+
+it.each([
+  ['forgets an event that a cursor covers', [[ORIGIN, 10]], true],
+  ['drops the repeat of an event that was ahead of the next cursor', [[ORIGIN, 9]], false],
+  ['does so too if the cursor has no write of that author', [], false],
+] as const)('%s', (_, latestWrites, isReported) => {
+  const dedup = new WatchDedup()
+  const entry = liveEntry('k', 10, ORIGIN, Uint8Array.of(1), 0)
+  dedup.addIfNew(entry, true)
+  dedup.advanceTo({ latestWrites, restHash: undefined, at: 20 })
+  dedup.expectRepeats()
+  expect(dedup.addIfNew(entry, false)).toBe(isReported)
 })
