@@ -127,7 +127,7 @@ export class Recovery extends SceneChecker {
     yield* this.#serveConcurrently(later)
   }
 
-  /** Makes these calls on the present nodes. */
+  /** Runs these calls concurrently, and skips absent nodes. */
   *#serveConcurrently(calls: readonly LastCall[]): Generator<number, void> {
     const { world } = this.scene
     const pending = new Set<string>()

@@ -75,5 +75,6 @@ export function selectionOf({ since, until, by }: SelectionArgs, nowMs: number):
 
 export function isSelected({ fromMs, toMs, by }: Selection, revision: Revision): boolean {
   const writer = revision.by ?? nameOf(revision.version.origin)
-  return revision.atMs >= fromMs && revision.atMs <= toMs && (by === undefined || by === writer)
+  const isInPeriod = revision.atMs >= fromMs && revision.atMs <= toMs
+  return isInPeriod && (by === undefined || by === writer)
 }

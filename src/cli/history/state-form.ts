@@ -16,7 +16,7 @@ export function kindWords({ kind }: KeyState): string {
   return kind === 'large' ? 'a value above 1 MiB' : `a ${kind}`
 }
 
-/** JSON with `fields`, and the states as `before` and `after`. Values keep their text, so long numbers stay exact. */
+/** JSON with `fields`, and the states as `before` and `after`. Values are copied verbatim, so long numbers stay exact. */
 export function changeJson(fields: object, before: KeyState, after: KeyState, codec: CodecName): string {
   return `${JSON.stringify(fields).slice(0, -1)},"before":${stateJson(before, codec)},"after":${stateJson(after, codec)}}`
 }
