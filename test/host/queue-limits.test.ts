@@ -5,7 +5,7 @@ import type { Disk, Link } from '../../src/core/ports.ts'
 import { HOST_DEFAULTS } from '../../src/host/host-options.ts'
 import { SendQueue } from '../../src/host/links/send-queue.ts'
 import { survivorsOf } from '../support/garbage.ts'
-import { DiskStage, put, textOf } from './disk-stage.ts'
+import { DiskStage, put, testOptions, textOf } from './disk-stage.ts'
 
 /** Delays each write to the disk by the current result of `delayMs`. */
 function slowDown(stage: DiskStage, disk: Disk, delayMs: () => number): Disk {
@@ -35,6 +35,23 @@ it("a node with a slow disk queues a limited amount of its peer's writes, and pu
   delayMs = 0
   await stage.time.advance(15_000)
   expect(textOf(slow.host, 'k50')).toHaveLength(50_000)
+})
+
+it('the revisions of one turn count towards the backlog of the log', async () => {
+  const stage = new DiskStage()
+  const disk = slowDown(stage, stage.disk().mount(), () => 20)
+  const limits = { ...HOST_DEFAULTS, logPendingBytesMax: 200_000 }
+  const replica = { ...testOptions('a', {}).replica, historyPrefixes: ['k'] }
+  const { host } = stage.host('a', disk, [], { limits, replica })
+  for (let n = 1; n <= 20; n++) {
+    await stage.time.advance(1_000)
+    put(host, `k${n}`, 'x'.repeat(50_000))
+  }
+  await stage.time.advance(1_000)
+  for (let n = 1; n <= 20; n++) put(host, `k${n}`, 'short')
+  await stage.time.advance(1)
+  expect(host.logPendingBytes).toBeGreaterThan(150_000)
+  expect(host.logPendingBytes).toBeLessThan(260_000)
 })
 
 const LOG_LIMITS = ['logQueueBytesMax', 'logPendingBytesMax'] as const

@@ -11,7 +11,7 @@ import { GAP_REPORTS } from '../model/history-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { KeyRange } from '../model/key-range.ts'
 import { lettersOf, type OriginId } from '../model/origin.ts'
-import { type Change, changeSize } from '../model/write-request.ts'
+import { type Change, newValueOf } from '../model/write-request.ts'
 import type { KeyHistoryReport } from '../protocol/report.ts'
 import type { Input, Now } from '../protocol/step.ts'
 import type { ValueLayer } from '../values/value-layer.ts'
@@ -19,7 +19,8 @@ import { gapReport } from './gap-report.ts'
 import { HistoryBudget } from './history-budget.ts'
 import { encodeJson } from './manifest.ts'
 import { OwnManifest } from './own-manifest.ts'
-import { noteRemoval, REVISION_BYTES, Recorder } from './recorder.ts'
+import { BATCH_BYTES_MAX, noteRemoval, REVISION_BYTES, Recorder } from './recorder.ts'
+import { VALUE_BYTES_MAX } from './revision.ts'
 import { RevisionRows } from './revision-rows.ts'
 
 /** A node that records nothing leaves the dropping to those that do, unless the budget is exceeded by this factor. */
@@ -93,9 +94,10 @@ export class KeyHistory {
     for (const change of changes) {
       if (change.kind !== 'put' && change.kind !== 'delete') continue
       if (!this.recorder.isRecorded(change.key)) continue
-      bytes += REVISION_BYTES + changeSize(change) + (store.borrow(change.key)?.value?.length ?? 0)
+      const valueBytes = recordedBytesOf(store.borrow(change.key)?.value) + recordedBytesOf(newValueOf(change))
+      bytes += REVISION_BYTES + 2 * change.key.length + valueBytes
     }
-    return bytes
+    return Math.min(bytes, BATCH_BYTES_MAX)
   }
 
   /** Visits the entries in a range of the history, until `visit` returns false. */
@@ -178,6 +180,10 @@ export class KeyHistory {
     this.#manifests.set(origin, manifest)
     return manifest
   }
+}
+
+function recordedBytesOf(value: Uint8Array | undefined): number {
+  return value === undefined || value.length > VALUE_BYTES_MAX ? 0 : value.length
 }
 
 function deleteOf({ key }: Entry): EntryChange {
