@@ -2,6 +2,7 @@
 
 import type { Fault } from '../../../sim/faults/index.ts'
 import type { Operation } from '../../../sim/history/operation.ts'
+import { siteOf } from '../../../sim/network/sites.ts'
 import type { MakeChecker } from '../../../sim/oracle/checker.ts'
 import { Overwrites } from '../../../sim/oracle/overwrites.ts'
 import { versionKey } from '../../../sim/oracle/wiped-writes.ts'
@@ -13,16 +14,17 @@ import { seededRng } from '../../../sim/seeded-rng.ts'
 import { LOST_UPDATES_MAX } from '../../../src/core/state/lost-updates.ts'
 
 const WRITES = 300
+const SHOPS = 3
 const DELETE_SHARE = 0.2
 const BEGIN_MS = 3_000
 const LENGTH_MS = 20_000
 
 /** Clients at random nodes write random keys. */
-function writes(seed: number, nodes: number, keys: number, withinMs = 15_000): readonly Operation[] {
+function writes(seed: number, nodes: number, keys: number, withinMs = 15_000, firstNode = 1): readonly Operation[] {
   const rng = seededRng(seed)
   return Array.from({ length: WRITES }, (_, at): Operation => {
     const atMs = BEGIN_MS + Math.floor((at * withinMs) / WRITES)
-    const call = { atMs, client: `c${1 + Math.floor(rng() * nodes)}`, key: `k${Math.floor(rng() * keys)}` }
+    const call = { atMs, client: `c${firstNode + Math.floor(rng() * nodes)}`, key: `k${Math.floor(rng() * keys)}` }
     return rng() < DELETE_SHARE ? { kind: 'delete', ...call } : { kind: 'put', ...call, value: `v${at}` }
   })
 }
@@ -32,6 +34,16 @@ function partitioned(seed: number, nodes: number, keys: number): Plan {
   const parts = [names.slice(0, nodes >> 1), names.slice(nodes >> 1)]
   const cut: Fault = { kind: 'partition', atMs: BEGIN_MS, forMs: 16_000, parts }
   return planWith({ seed, nodes, lengthMs: LENGTH_MS, steps: [cut, ...writes(seed, nodes, keys)] })
+}
+
+/** n1 is a hub, which accepts no writes itself. The lines of the shops in `offline` fail for the whole time. */
+function betweenShops(seed: number, offline: readonly string[], keys: number, withinMs?: number): Plan {
+  const names = nodeNames(SHOPS + 1)
+  const sites = names.slice(1).map((name) => ({ nodes: [name], isUnreachable: true, dialOnly: true, delayMs: 25 }))
+  const parts = [names.filter((name) => !offline.includes(name)), ...offline.map((name) => [name])]
+  const cuts: Fault[] = offline.length === 0 ? [] : [{ kind: 'partition', atMs: BEGIN_MS, forMs: 16_000, parts }]
+  const steps = [...cuts, ...writes(seed, SHOPS, keys, withinMs, 2)]
+  return planWith({ seed, nodes: names.length, sites, lengthMs: LENGTH_MS, steps })
 }
 
 function underAllFaults(seed: number): Plan {
@@ -48,6 +60,13 @@ export const SITUATIONS: Readonly<Record<string, (seed: number) => Plan>> = {
   'all faults': underAllFaults,
 }
 
+/** Here the command can ask only the hub. */
+export const SHOP_SITUATIONS: typeof SITUATIONS = {
+  'hot keys in connected shops': (seed) => betweenShops(seed, [], 3, 3_000),
+  'one shop offline': (seed) => betweenShops(seed, ['n2'], 100),
+  'all shops offline': (seed) => betweenShops(seed, ['n2', 'n3', 'n4'], 100),
+}
+
 export interface Detection {
   lost: number
   found: number
@@ -58,7 +77,7 @@ export interface Detection {
   falseCertain: number
 }
 
-/** Counts what all nodes together list at the end of each run. */
+/** Counts what all reachable nodes together list at the end of each run. */
 export function detectionIn(plans: readonly Plan[]): Detection {
   const sum: Detection = { lost: 0, found: 0, superseded: 0, falseProbable: 0, falseCertain: 0 }
   const observer: MakeChecker = (scene) => {
@@ -71,7 +90,8 @@ export function detectionIn(plans: readonly Plan[]): Detection {
       },
       finish() {
         const truth = new Set(overwrites.losses().map(({ lost }) => versionKey(lost)))
-        const reports = scene.nodes.flatMap(({ host }) => host?.replica.conflicts.latest('', LOST_UPDATES_MAX) ?? [])
+        const asked = scene.nodes.filter(({ name }) => siteOf(scene.plan.sites, name)?.dialOnly !== true)
+        const reports = asked.flatMap(({ host }) => host?.replica.conflicts.latest('', LOST_UPDATES_MAX) ?? [])
         const certainLast = reports.sort((one, other) => Number(other.isProbable) - Number(one.isProbable))
         const reported = new Map(certainLast.map((report) => [versionKey(report.lost), report]))
         sum.lost += truth.size

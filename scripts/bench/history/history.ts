@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { createNode, type HearsayNode } from '../../../src/index.ts'
 import { type Bench, duel, figuresOf, type Row } from '../rounds.ts'
-import { detectionIn, SITUATIONS } from './detection.ts'
+import { detectionIn, SHOP_SITUATIONS, SITUATIONS } from './detection.ts'
 
 const COMMAND = fileURLToPath(new URL('../../../src/program/main.js', import.meta.url))
 const PREFIX = 'shop/'
@@ -16,7 +16,7 @@ export const conflicts: Bench = {
   name: 'conflicts',
   about: 'the lost updates that simulated nodes report, against the true ones',
   async run({ rounds }, _, say) {
-    for (const [name, planOf] of Object.entries(SITUATIONS)) {
+    for (const [name, planOf] of Object.entries({ ...SITUATIONS, ...SHOP_SITUATIONS })) {
       const plans = Array.from({ length: SEEDS_PER_ROUND * rounds }, (_, at) => planOf(at + 1))
       const { lost, found, superseded, falseProbable, falseCertain } = detectionIn(plans)
       say(
