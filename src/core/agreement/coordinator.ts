@@ -20,6 +20,7 @@ const GRACE_MS = 10
 const DOUBLINGS_MAX = 8
 const PAUSE_MS_MIN = 0.1
 const PAUSE_MS_MAX = 200
+const CONGESTED_PAUSE_MS_MAX = 2 * RANGE_MS
 const NO_ANSWERS = { answers: new Map() }
 
 interface Asking {
@@ -292,7 +293,10 @@ export class Coordinator {
     this.#release(phase)
     const waitsMs = [...phase.answers.values()].map((answer) => (answer.kind === 'denial' ? answer.waitMs : 0))
     const pauseMs = 2 * (1 + monoMs - phase.sinceMs) + Math.max(0, ...waitsMs)
-    this.#pause(monoMs + PAUSE_MS_MIN + this.#ports.node.options.rng() * Math.min(pauseMs, PAUSE_MS_MAX))
+    // Answers that keep missing the whole range may be queued behind the retries themselves.
+    const mayBeCongested = this.#timeouts > 1 && monoMs - phase.sinceMs >= RANGE_MS
+    const limitMs = mayBeCongested ? CONGESTED_PAUSE_MS_MAX : PAUSE_MS_MAX
+    this.#pause(monoMs + PAUSE_MS_MIN + this.#ports.node.options.rng() * Math.min(pauseMs, limitMs))
   }
 
   #release({ attempt, begin }: Asking): void {

@@ -2,7 +2,11 @@
 
 import type { Now } from '../../protocol/step.ts'
 
+/** The interval grows with the age of a round up to this, because the repetitions could saturate a slow line. */
+const BACKOFF_MS_MAX = 1_000
+
 interface RoundOptions<Answer> {
+  /** The shortest interval. */
   readonly askEveryMs: number
   /** The deadline for `isLate`, monotonic ms. By default there is none. */
   readonly untilMs?: number
@@ -15,6 +19,7 @@ export class Round<Answer, Target = string> {
   readonly #targets: readonly Target[]
   readonly #ask: (target: Target, now: Now) => void
   readonly #options: RoundOptions<Answer>
+  #firstAskedMs: number | undefined
   #askDueMs = Number.NEGATIVE_INFINITY
 
   constructor(targets: readonly Target[], ask: (target: Target, now: Now) => void, options: RoundOptions<Answer>) {
@@ -46,7 +51,9 @@ export class Round<Answer, Target = string> {
 
   askIfDue(now: Now): void {
     if (now.monoMs < this.#askDueMs) return
-    this.#askDueMs = now.monoMs + this.#options.askEveryMs
+    this.#firstAskedMs ??= now.monoMs
+    const backoffMs = Math.min((now.monoMs - this.#firstAskedMs) / 2, BACKOFF_MS_MAX)
+    this.#askDueMs = now.monoMs + Math.max(this.#options.askEveryMs, backoffMs)
     for (const target of this.missing) this.#ask(target, now)
   }
 }
