@@ -65,6 +65,16 @@ describe.each([
     expect(a.reports.map(({ report }) => report.peer)).toEqual(['b'])
   })
 
+  it('are fresh again after one has set its clock back while it was cut off', () => {
+    const { hub, a, b, all } = star(options)
+    unlinkAll(hub, a)
+    runHeartbeats(30, ...all)
+    a.wallMs -= 20_000
+    linkAll(hub, a)
+    runHeartbeats(30, ...all)
+    expect(b.replica.stalenessMs({ wallMs: b.wallMs, monoMs: b.monoMs })).toBeLessThan(5_000)
+  })
+
   it('consider each other dead once they have lost the hub', () => {
     const { hub, a } = star(options)
     unlinkAll(hub, a)
@@ -74,6 +84,25 @@ describe.each([
 })
 
 describe('a node', () => {
+  it('learns from its relay of a forgotten run whose announcement was lost', () => {
+    const { hub, a, all } = star(DIAL_ONLY)
+    const other = ReplicaBench.ready('other', { wallMs: hub.wallMs })
+    linkAll(hub, other)
+    runHeartbeats(2, ...all, other)
+    hub.receive(other, { kind: 'forgottenRuns', runs: ['gone/1/1/aaaaaaaaaa'] })
+    hub.sent = []
+    runHeartbeats(10, ...all, other)
+    expect(a.replica.membership.forgottenRuns.all()).toEqual(['gone/1/1/aaaaaaaaaa'])
+  })
+
+  it('drops the features of a forgotten member', () => {
+    const { hub, a, b } = star()
+    unlinkAll(hub, a)
+    hub.receive(b, { kind: 'forgottenRuns', runs: [a.origin] })
+    runHeartbeats(1, hub, b)
+    expect(hub.replica.featureSupport.has('a', 'relay')).toBe(false)
+  })
+
   it('lists no links in a full mesh', () => {
     const { a, b, all } = star()
     linkAll(a, b)

@@ -33,6 +33,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'mirror-keeps-returned-value': 'I39: a deleted value reappears at one node, and a mirror takes it along to another',
   'very-slow-link': 'I39: changes wait on a link of 234 bytes per second',
   'expiry-with-lower-version': 'I39: a resumed watch reports an expiry with a lower version than the value had',
+  'wrong-clock-of-relayed-voter': 'I45, I46: voters without links to each other shorten a range that is years ahead',
+  'first-voter-on-slow-line': 'I45: repeated requests do not saturate the line of a voter',
   'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
   'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',
 }

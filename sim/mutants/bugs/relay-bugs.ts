@@ -37,6 +37,16 @@ export const RELAY_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'relayed-clock-unchecked',
+    rule: 'recheck',
+    checker: 'I47',
+    scenario: 'sites',
+    text: 'A node never probes a relayed member, so a clock that was set back keeps its staleness too high.',
+    file: 'src/core/membership/failure-detector.ts',
+    find: 'late.length === 0',
+    replace: 'true',
+  },
+  {
     id: 'relay-keeps-pushes',
     rule: 'forward',
     checker: 'I47',

@@ -87,9 +87,7 @@ export class RangeVoter {
     const { node, election } = this.#ports
     const wallsMs = election.seats.holders.map(({ node: voter }) => {
       if (voter === node.options.name) return now.wallMs
-      return (
-        (node.linked.has(voter) && node.membership.members.get(voter)?.heartbeat.wallMs) || Number.POSITIVE_INFINITY
-      )
+      return (node.reaches(voter) && node.membership.members.get(voter)?.heartbeat.wallMs) || Number.POSITIVE_INFINITY
     })
     const wallMs = wallsMs.sort((one, other) => one - other)[election.quorumSize - 1] ?? now.wallMs
     return node.state.clock.limit(wallMs) + RANGE_UNLOGGED_MAX

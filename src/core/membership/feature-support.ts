@@ -30,6 +30,13 @@ export class FeatureSupport {
     if (known !== undefined && isAbove(run, known.run)) known.run = run
   }
 
+  /** A forgotten node that is still linked may start another run without a new hello. */
+  dropFormerMembers(members: MemberTable, linked: ReadonlySet<string>): void {
+    if (this.#known.size <= members.size) return
+    for (const name of this.#known.keys())
+      if (members.get(name) === undefined && !linked.has(name)) this.#known.delete(name)
+  }
+
   /** Whether the member's current run belongs to the process that has linked last, so that its hello still applies. */
   isCurrent({ name, heartbeat }: Member): boolean {
     return this.#known.get(name)?.run === heartbeat.origin

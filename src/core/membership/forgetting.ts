@@ -109,8 +109,8 @@ export class Forgetting {
     this.#differsSinceMs.delete(peer)
   }
 
-  /** Called with each heartbeat. Only `chosen` can get the whole list, so that not all of its peers send it at once. */
-  repair(chosen: string | undefined, nowMs: number): void {
+  /** Called with each heartbeat. Only `chosen` can get the whole list, so that not all their peers send it at once. */
+  repair(chosen: readonly string[], nowMs: number): void {
     const { members, forgottenRuns, linked } = this.#parts
     this.#expireHashes(nowMs)
     const ownHash = forgottenRuns.hash()
@@ -119,9 +119,11 @@ export class Forgetting {
       if (hash === ownHash || this.#previousHashes.has(hash)) this.#differsSinceMs.delete(peer)
       else if (!this.#differsSinceMs.has(peer)) this.#differsSinceMs.set(peer, nowMs)
     }
-    if (chosen === undefined || nowMs - (this.#differsSinceMs.get(chosen) ?? nowMs) < LASTING_DIFFERENCE_MS) return
-    this.#differsSinceMs.delete(chosen)
-    this.#send([chosen], forgottenRuns.all())
+    for (const peer of chosen) {
+      if (nowMs - (this.#differsSinceMs.get(peer) ?? nowMs) < LASTING_DIFFERENCE_MS) continue
+      this.#differsSinceMs.delete(peer)
+      this.#send([peer], forgottenRuns.all())
+    }
   }
 
   #expireHashes(nowMs: number): void {

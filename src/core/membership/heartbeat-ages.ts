@@ -37,6 +37,8 @@ interface UncoveredHeartbeat {
 
 /** *Member time* counts the ms since the first heartbeat by the member's clock, and never runs backwards. */
 export class HeartbeatAges {
+  /** How old the latest heartbeat seemed when it arrived. */
+  arrivalAgeMs = 0
   #latest: Heartbeat | undefined
   /** When the member made its latest heartbeat, in member time. */
   #latestMs = 0
@@ -66,6 +68,7 @@ export class HeartbeatAges {
     this.#latest = heartbeat
     this.#latestMs = Math.max(byMembersClockMs, this.#nextAfterMs - this.#offsetMs)
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - this.#latestMs)
+    this.arrivalAgeMs = nowMs - this.#latestMs - this.#offsetMs
     if (this.#uncovered.length === UNCOVERED_MAX) this.#uncovered.pop()
     this.#uncovered.push({ lastWrite, madeMs: this.#latestMs })
     this.#coveredMs = this.#latestCoveredMs(coveredTime)

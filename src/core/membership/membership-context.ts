@@ -21,6 +21,8 @@ export interface MembershipContext {
   /** The part of `relay/routes.ts` that gossip and probes use. */
   readonly routes: {
     readonly served: ReadonlySet<string>
+    readonly relays: readonly string[]
+    relayTo(name: string): string | undefined
     mayHaveLink(peer: string, name: string): boolean
   }
 }

@@ -26,6 +26,7 @@ export type Feature =
   | 'relay'
   | 'resume'
   | 'keyHistory'
+/** An envelope identifies a feature by its position, so new ones belong at the end. */
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
   'elements',

@@ -30,7 +30,6 @@ import {
   type FieldsOf,
   HASH,
   integer,
-  label,
   list,
   NAME_OR_NIL,
   NODE_NAME,
@@ -53,7 +52,6 @@ import {
   EXCHANGE_MAX,
   FEATURES_MAX,
   KEY_HASHES_MAX,
-  LABEL_CHARS_MAX,
   MEMBER_UPDATES_MAX,
   MESSAGE_FORGOTTEN_RUNS_MAX,
   PIECE_INDEX_MAX,
@@ -143,13 +141,12 @@ const KEY_HASHES: Field<readonly number[]> = {
   },
 }
 
-const WORDS = list(label(LABEL_CHARS_MAX), FEATURES_MAX)
-/** As in a hello, unknown words are ignored. */
+/** As words, the features would be a third of a vote's envelope. Unknown bits are ignored. */
 const KNOWN_FEATURES: Field<readonly Feature[]> = {
-  pack: WORDS.pack,
-  read: (reader, name, message) => {
-    const words = WORDS.read(reader, name, message)
-    return FEATURES.filter((feature) => words.includes(feature))
+  pack: (features) => features.reduce((bits, feature) => bits + 2 ** FEATURES.indexOf(feature), 0),
+  read: (reader, name) => {
+    const bits = reader.integer(0, 2 ** FEATURES_MAX - 1, name)
+    return FEATURES.filter((_, position) => (bits >>> position) & 1)
   },
 }
 const HELLO_FACTS = struct<HelloFacts>({ features: KNOWN_FEATURES, isVolatile: BOOLEAN, knowsVoters: BOOLEAN })
