@@ -221,6 +221,11 @@ describe('revert', () => {
     expect(await a.get('shop/k')).toBe(1)
   })
 
+  it('fails for a prefix without a history', async () => {
+    const { code } = await at(await startNode(RECORDING), 'revert other/ --since 1h --yes')
+    expect(code).toBe(1)
+  })
+
   it('undoes an agreed write by an agreed write', async () => {
     const node = await startVoter(RECORDING)
     await node.put('shop/k', 1, { agree: true })

@@ -1,4 +1,4 @@
-/** Bugs in the history of keys. Each leaves a write without a revision, and without a gap that says so. */
+/** Bugs in the history of keys. Most leave a write without a revision, and without a gap that says so. */
 
 import type { Mutant } from './mutant.ts'
 
@@ -40,5 +40,15 @@ export const HISTORY_BUGS: readonly Mutant[] = [
     file: 'src/core/history/gap-report.ts',
     find: 'manifest.keepMs) : lastWriteMs',
     replace: 'manifest.keepMs) : 0',
+  },
+  {
+    ...FOUND_BY,
+    checker: 'I33',
+    id: 'history-refuses-write',
+    rule: 'yield',
+    text: 'A node refuses a write because of the memory that its history takes.',
+    file: 'src/core/memory/memory-guard.ts',
+    find: 'reclaimableBytes() + parts.historyBytes()',
+    replace: 'reclaimableBytes()',
   },
 ]

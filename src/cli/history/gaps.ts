@@ -60,7 +60,8 @@ export function gapWarnings(report: GapReport, prefix: string, selection: Select
 }
 
 /** Whether writes of the period are known to have no revision, rather than only suspected. */
-export function lacksRevisions({ gaps }: GapReport, { fromMs, toMs }: Selection): boolean {
+export function lacksRevisions({ prefixes, gaps }: GapReport, { fromMs, toMs }: Selection): boolean {
+  if (prefixes.length === 0) return true
   return gaps.some((gap) => (SKIPS.includes(gap.cause) || gap.cause === 'dropped') && overlaps(gap, fromMs, toMs))
 }
 

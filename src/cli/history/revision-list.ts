@@ -32,9 +32,10 @@ export async function* listRevisions(
     }
     const { time } = revision.version
     const isLost = newer !== undefined && !replacedTimes.includes(time) && isUnseenBy(revision, newer)
-    replacedTimes = [...new Set([...replacedTimes, revision.replacedTime])].filter((replaced) => replaced <= time)
+    if (!replacedTimes.includes(revision.replacedTime)) replacedTimes.push(revision.replacedTime)
+    replacedTimes = replacedTimes.filter((replaced) => replaced <= time)
     newer = revision
-    yield { ...revision, storedKey, isLost }
+    yield Object.assign(revision, { storedKey, isLost })
   }
 }
 

@@ -22,7 +22,7 @@ export const revert: Verb = defineVerb({
   name: 'revert',
   summary: 'Undo recorded changes of keys.',
   details:
-    'Gives each key the value and expiry that it had before the changes that `hearsay history` lists with the same flags, and deletes the keys that those changes created. A counter keeps its later increments. The command asks for confirmation; without a terminal it requires --yes.\n\nIt skips and reports keys that have changed since, and old values that it cannot restore: maps, sets, rankings, values above 1 MiB, and expired values. The exit code is then 1, as it is if revisions of the period were dropped or could not be recorded. A key whose latest write was agreed gets an agreed write.\n\nA revert is not atomic. It is safe to run the same command again, for example after an interruption. To undo a revert, give --since as the time at which it began. Wait until partitions have healed, because the node cannot see newer writes on the other side.',
+    'Gives each key the value and expiry that it had before the changes that `hearsay history` lists with the same flags, and deletes the keys that those changes created. A counter keeps its later increments. The command asks for confirmation; without a terminal it requires --yes.\n\nIt skips and reports keys that have changed since, and old values that it cannot restore: maps, sets, rankings, values above 1 MiB, and expired values. The exit code is then 1, as it is if the prefix has no history, or if revisions of the period were dropped or could not be recorded. A key whose latest write was agreed gets an agreed write.\n\nA revert is not atomic. It is safe to run the same command again, for example after an interruption. To undo a revert, give --since as the time at which it began. Wait until partitions have healed, because the node cannot see newer writes on the other side.',
   operands: [{ name: 'PREFIX', describe: 'only keys that begin with this' }],
   flags: { ...SELECTION_FLAGS, ...DRY_RUN_FLAG, ...AGREE_FLAG, ...YES_FLAG, ...CODEC_FLAG, ...CLIENT_FLAGS },
   hints: HISTORY_HINTS,
@@ -104,6 +104,6 @@ class Outcome {
     if (unchanged > 0) words.push(`${count(unchanged, 'key has', 'keys have')} the old value already`)
     await this.#io.result({ ...this.#counts, dryRun: this.#args.dryRun, incomplete: isIncomplete }, words.join('; '))
     if (restored + skipped + unchanged === 0)
-      this.#io.warn('no recorded change is selected; a revert is selected only if --since is a time')
+      this.#io.warn('no recorded change is selected; if you want to undo an earlier revert, give --since as a time')
   }
 }

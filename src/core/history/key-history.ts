@@ -100,6 +100,11 @@ export class KeyHistory {
     return Math.min(bytes, BATCH_BYTES_MAX)
   }
 
+  /** The most entries that the history adds to these changes: a revision for each, and the manifest twice. */
+  entriesMaxFor(changes: readonly Change[]): number {
+    return this.isInUse ? changes.length + 2 : 0
+  }
+
   /** Visits the entries in a range of the history, until `visit` returns false. */
   walk(range: KeyRange, reverse: boolean, visit: (entry: Entry) => boolean): void {
     const { state, run } = this.#context

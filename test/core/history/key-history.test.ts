@@ -11,7 +11,9 @@ import {
   type Revision,
   revisionKeyOf,
 } from '../../../src/core/history/revision.ts'
+import { liveEntry } from '../../../src/core/model/entry.ts'
 import { isHistoryKey, isRevisionKey } from '../../../src/core/model/history-key.ts'
+import { HLC_MAX } from '../../../src/core/model/hybrid-clock.ts'
 import { checkKey } from '../../../src/core/model/key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { FEATURES } from '../../../src/core/protocol/features.ts'
@@ -94,6 +96,20 @@ describe('a revision', () => {
     const a = recording()
     for (const _ of [1, 2]) a.write('shop/k', '1')
     expect(changes(a)).toEqual(['shop/k >1', 'shop/k 1>1'])
+  })
+
+  it('is written for a restored counter even on a full disk', () => {
+    const a = recording()
+    const total: Change = { kind: 'put', key: 'shop/n', value: Buffer.from('5'), isRevert: true }
+    a.writeAll([total, { kind: 'add', key: 'shop/n', element: '', by: 0 }], { usesDiskReserve: true })
+    expect(changes(a)).toEqual(['shop/n >5'])
+  })
+
+  it('gets no timestamp beyond the maximum', () => {
+    const a = recording()
+    a.replica.store.apply(liveEntry('shop/k', HLC_MAX - 1, sample.version.origin, Uint8Array.of(1)))
+    a.write('shop/k', '1')
+    expect(a.replica.store.newestTime).toBeLessThanOrEqual(HLC_MAX)
   })
 
   it('splits no transaction, however large the replaced values are', () => {
