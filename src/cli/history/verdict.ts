@@ -42,7 +42,7 @@ export function verdictOn(undo: Undo, entry: Entry | undefined, isCounter: boole
     to.kind === 'absent'
       ? { kind: 'delete', key, ifVersion, isRevert: true }
       : { kind: 'put', key, value: to.value, ttlMs, ifVersion, isRevert: true }
-  // Unlike two additions, two concurrent puts of the total count once. Adding nothing makes the number a counter again.
+  // Unlike two additions, two concurrent puts of the total count once. Adding nothing tells the node that it is a counter.
   const changes: Change[] = to.kind === 'counter' ? [change, { kind: 'add', key, element: '', by: 0 }] : [change]
   return { kind: 'restored', key, from, to, changes }
 }

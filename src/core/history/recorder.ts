@@ -91,7 +91,7 @@ export class Recorder {
     }
     const version = apply(computed)
     const revisions = drafts.map((draft) => this.#complete(draft, version, options, now))
-    const puts = revisions.length === 0 ? [] : this.#putsOf(revisions, manifest, options)
+    const puts = revisions.length === 0 ? [] : this.#putsOf(revisions, manifest, write)
     if (keepsManifest) puts.push(...manifest.takeChanges())
     if (puts.length > 0) apply(puts)
     return version
@@ -154,13 +154,13 @@ export class Recorder {
     return { kind, value: held.value, expiresAt }
   }
 
-  #putsOf(revisions: readonly Revision[], manifest: OwnManifest, options: WriteRequestOptions): EntryChange[] {
+  #putsOf(revisions: readonly Revision[], manifest: OwnManifest, write: AcceptedWrite): EntryChange[] {
     const puts: EntryChange[] = []
     let addedBytes = 0
     for (const revision of revisions) {
       const { key, atMs, by = '', before, after } = revision
       const bytes = REVISION_BYTES + 2 * key.length + by.length + before.value.length + after.value.length
-      const cause = this.#causeToSkip(revision, bytes, addedBytes, options)
+      const cause = this.#causeToSkip(revision, bytes, addedBytes, write)
       manifest.noteWrite(atMs)
       if (cause !== undefined) {
         manifest.noteSkipped(cause, key, atMs)
@@ -181,15 +181,20 @@ export class Recorder {
     revision: Revision,
     bytes: number,
     addedBytes: number,
-    options: WriteRequestOptions,
+    { changes, options = {} }: AcceptedWrite,
   ): SkipCause | undefined {
     if (this.#batchBytes + bytes > BATCH_BYTES_MAX) return 'batch'
-    // The rule `restored`.
-    if (revision.isRevert && revision.after.kind === 'counter') return undefined
+    if (restoresCounter(revision, changes)) return undefined
     if (this.#parts.hasOutdatedMember()) return 'outdatedMember'
     if (options.usesDiskReserve === true) return 'disk'
     return addedBytes + bytes > this.#parts.budget.roomFor(revision) ? 'memory' : undefined
   }
+}
+
+/** The rule `restored`. The total reads as a plain number, so only the addition after its put identifies a counter. */
+function restoresCounter({ key, isRevert }: Revision, changes: readonly Change[]): boolean {
+  const last = changes.at(-1)
+  return isRevert && last?.kind === 'add' && last.key === key
 }
 
 /** Notes the gap that the deletion of this revision leaves. */
