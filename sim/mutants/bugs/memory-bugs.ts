@@ -184,7 +184,7 @@ const BUGS: readonly Mutant[] = [
     file: 'src/core/sync/own-exchanges.ts',
     find: 'new Staging(context, memory.transfers, id)',
     replace:
-      "new Staging(context, { shortage: 'none', fitsTwice: () => true, isCached: () => false, mergedAhead: 0, get loggedExchanges() { return memory.transfers.loggedExchanges } }, id)",
+      "new Staging(context, { shortage: 'none', fitsTwice: () => true, isCached: () => false, uncoveredMerges: 0, get loggedExchanges() { return memory.transfers.loggedExchanges } }, id)",
   },
   {
     id: 'reconciliation-of-any-size',
@@ -194,7 +194,7 @@ const BUGS: readonly Mutant[] = [
     file: 'src/core/reconcile/reconciliation.ts',
     find: 'this.#memory.transfers',
     replace:
-      "{ shortage: 'none', fitsTwice: () => true, isCached: () => false, mergedAhead: 0, room: this.#memory.transfers, get loggedExchanges() { return this.room.loggedExchanges } }",
+      "{ shortage: 'none', fitsTwice: () => true, isCached: () => false, uncoveredMerges: 0, room: this.#memory.transfers, get loggedExchanges() { return this.room.loggedExchanges } }",
   },
   {
     id: 'no-ceiling',

@@ -29,7 +29,8 @@ export class Staging implements UnfinishedExchange {
   readonly demand: TransferDemand = { stagedBytes: 0, newDataBytes: 0 }
   /** Whether the log has a record of this exchange. Other classes only read it. */
   isLogged = false
-  readonly #mergedAheadBefore: number
+  /** The part of the room's `uncoveredMerges` that preceded this exchange, or is its own. */
+  #knownMerges: number
   readonly #context: ReplicaContext
   readonly #room: TransferRoom
   /** For each degree of shortage, how far `#mergeStagedDeletes` has examined the staged entries. */
@@ -38,7 +39,7 @@ export class Staging implements UnfinishedExchange {
   constructor(context: ReplicaContext, room: TransferRoom, exchange: number) {
     this.#context = context
     this.#room = room
-    this.#mergedAheadBefore = room.mergedAhead
+    this.#knownMerges = room.uncoveredMerges
     this.exchange = exchange
     this.entries = context.state.store.stage()
   }
@@ -48,9 +49,15 @@ export class Staging implements UnfinishedExchange {
     return this.#context.run.isJoining ? 'none' : this.#room.shortage
   }
 
-  /** Whether another exchange has merged entries ahead of its commit since this one began. */
+  /** Whether another exchange may have stored entries ahead of the version vector since this one began. */
   get hasOthersAhead(): boolean {
-    return this.#room.mergedAhead - this.#mergedAheadBefore > this.mergedAhead
+    return this.#room.uncoveredMerges > this.#knownMerges
+  }
+
+  /** Tells the other exchanges that this one stores entries that the version vector may not cover. */
+  noteUncoveredMerge(): void {
+    this.#room.uncoveredMerges++
+    this.#knownMerges++
   }
 
   /** A replay takes the first record of an exchange for the end of all others, unless they are listed as open. */
@@ -74,7 +81,6 @@ export class Staging implements UnfinishedExchange {
     for (const entry of staged) this.#stage(entry)
     if (staged.length > 0) this.log({ kind: 'stage', exchange: this.exchange, entries: staged })
     this.mergedAhead += ahead.length
-    this.#room.mergedAhead += ahead.length
     this.#merge(ahead, now)
     if (shortage !== 'none') this.#mergeStagedDeletes(shortage, entries.length, now)
     return ahead
@@ -143,6 +149,7 @@ export class Staging implements UnfinishedExchange {
     const { state, effects, run } = this.#context
     const entries = state.newOf(arrived, run.origin)
     if (entries.length === 0) return
+    this.noteUncoveredMerge()
     // A commit without an exchange or vectors merges only its own entries.
     effects.append({ kind: 'commit', exchange: 0, entries, versionVector: [], latestWrites: [], floor: 0 })
     effects.notify(state.merge(entries, now))

@@ -33,8 +33,8 @@ interface Parts {
 export type Shortage = 'none' | 'cache' | 'all'
 
 export class TransferRoom {
-  /** The number of entries that all exchanges have merged ahead of their commits. */
-  mergedAhead = 0
+  /** How often any exchange has stored entries that the version vector may not cover. */
+  uncoveredMerges = 0
   readonly #context: ReplicaContext
   readonly #limits: MemoryLimits
   readonly #parts: Parts

@@ -124,7 +124,7 @@ export class Resolution {
     const { records } = store
     const removed: Entry[] = []
     for (const [origin, remoteTime] of this.#options.remote.versionVector) {
-      // Uncovered entries were merged ahead of a commit. Those of this exchange need no check, and may be many.
+      // The rules `room` and `successor` store uncovered entries. Those of this exchange may be many, and need no check.
       const coveredTime = coverage.versionVector.get(origin)
       const upTo = this.staging.hasOthersAhead ? remoteTime : Math.min(remoteTime, coveredTime)
       for (const row of this.#rowsAboveSeen(origin)) {

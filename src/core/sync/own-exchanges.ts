@@ -252,6 +252,8 @@ export class OwnExchanges {
     const floor = claim.scope === 'all' ? end.floor : 0
     const { mergedAhead } = staged
     if (mergedAhead > 0) this.#counts.pullsOutgrown++
+    // The rule `successor`: some entries may be newer than the responder's vector.
+    staged.noteUncoveredMerge()
     const isShortened = claim.restHash !== undefined
     const commit = { exchange, staged: staged.entries, last: last.entries, claims: { ...end, floor }, isShortened }
     const wasEstablished = this.#withEstablished.has(pull)
