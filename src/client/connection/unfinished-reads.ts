@@ -6,6 +6,8 @@ import type { Clock } from '../../core/ports.ts'
 const IDLE_MS = 35_000
 
 export class UnfinishedReads {
+  /** Called when the last read has finished, before its reader can begin another one. */
+  onAllFinished: (() => void) | undefined
   readonly #clock: Clock
   /** Reader → when it last continued, monotonic ms. The oldest comes first. */
   readonly #continuedMs = new Map<object, number>()
@@ -28,6 +30,7 @@ export class UnfinishedReads {
 
   finished(reader: object): void {
     this.#continuedMs.delete(reader)
+    if (!this.exist) this.onAllFinished?.()
   }
 
   #dropIdle(): void {

@@ -54,7 +54,9 @@ export class WayBack {
     this.#cancelTimer()
     void this.#test?.store.close()
     this.#test = undefined
-    this.#options.home.calls.isPaused = false
+    const { calls } = this.#options.home
+    calls.isPaused = false
+    calls.unfinishedReads.onAllFinished = undefined
   }
 
   #attemptLater(): void {
@@ -63,7 +65,9 @@ export class WayBack {
   }
 
   async #attempt(): Promise<void> {
-    const { urls, dial } = this.#options
+    const { urls, dial, home } = this.#options
+    // The result of the previous test is too old by now.
+    home.calls.unfinishedReads.onAllFinished = undefined
     // A node that answers but is never ready must not hide the others.
     const first = this.#attempts++ % urls.length
     const test = dial([...urls.slice(first), ...urls.slice(0, first)])
@@ -72,7 +76,7 @@ export class WayBack {
     if (this.#test !== test) return
     this.stop()
     if (url === undefined) this.#attemptLater()
-    else this.#moveWhenFree(url, MOMENT_WITHIN_MS)
+    else this.#move(url)
   }
 
   /** The address of the test, if its node belongs to the client's cluster, is ready, and has what the client has seen. */
@@ -88,6 +92,19 @@ export class WayBack {
       if (!(error instanceof HearsayError)) throw error
       return undefined
     }
+  }
+
+  /** Looks for a moment now, and once more when the scans end: a loop of scans leaves no gap that a timer could find. */
+  #move(url: string): void {
+    const { home, watches, timers } = this.#options
+    const { calls } = home
+    calls.unfinishedReads.onAllFinished = () => {
+      this.stop()
+      calls.isPaused = watches.canAllResume && calls.mayPause
+      // Not at once, because the first page of another scan may have arrived in the same frame.
+      this.#cancelTimer = timers.after(MOMENT_EVERY_MS, () => this.#moveWhenFree(url, MOMENT_WITHIN_MS))
+    }
+    this.#moveWhenFree(url, MOMENT_WITHIN_MS)
   }
 
   #moveWhenFree(url: string, leftMs: number): void {

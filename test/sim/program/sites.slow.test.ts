@@ -112,6 +112,24 @@ describe('a till whose node has restarted', () => {
       expect(till.node).toBe('n2')
     }))
 
+  it.each([0, 400])('returns between two scans of several pages, with %i ms of work for 100 items', (workMs) =>
+    inChain(true, async (cluster) => {
+      const till = await displaced(cluster)
+      await till.batch(Array.from({ length: 1_500 }, (_, i) => ({ type: 'put', key: `item/${i}`, value: i })))
+      cluster.start('n2')
+      const untilMs = cluster.now() + 20_000
+      while (till.node !== 'n2' && cluster.now() < untilMs) {
+        let items = 0
+        for await (const _ of till.scan('item/')) {
+          items++
+          if (items % 100 === 0 && items < 1_000) await cluster.sleep(workMs)
+        }
+        expect(items).toBe(1_500)
+      }
+      expect(till.node).toBe('n2')
+    }),
+  )
+
   it('returns as a leader after its connections to the hub have broken', () =>
     inChain(true, async (cluster) => {
       const till = await displaced(cluster)
