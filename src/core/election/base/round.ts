@@ -52,7 +52,7 @@ export class Round<Answer, Target = string> {
   askIfDue(now: Now): void {
     if (now.monoMs < this.#askDueMs) return
     this.#firstAskedMs ??= now.monoMs
-    const backoffMs = Math.min((now.monoMs - this.#firstAskedMs) / 2, BACKOFF_MS_MAX)
+    const backoffMs = Math.min((now.monoMs - this.#firstAskedMs) / 4, BACKOFF_MS_MAX)
     this.#askDueMs = now.monoMs + Math.max(this.#options.askEveryMs, backoffMs)
     for (const target of this.missing) this.#ask(target, now)
   }

@@ -18,6 +18,8 @@ import { type Choice, chooseVoters, type Eligible, type VoterCondition } from '.
 
 /** Each voter waits this much longer than the one before it in the list, so that they seldom compete for the lease. */
 const STAGGER_MS = 250
+/** A shop leaves a change to the other voters for this long, because all voters would wait for its slower line. */
+const SHOP_WAIT_MS = 5_000
 /** A reconfiguration that takes longer than this may have been abandoned. */
 const UNFINISHED_MS = 1_000
 /** The pause after a failure, ms. It doubles with each further one, up to three times `voterPatienceMs`. */
@@ -90,10 +92,18 @@ export class Autopilot {
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? now.monoMs) : undefined
     if (this.#dueSinceMs === undefined || this.#isRunning || now.monoMs < this.#retryMs) return
     const quorum = new Quorum(this.#ports, standings, now)
-    const position = [...quorum.voters('ready'), ...quorum.voters('failed')].indexOf(this.#ports.self)
-    if (!quorum.mayVote || now.monoMs < this.#dueSinceMs + position * STAGGER_MS) return
+    if (!quorum.mayVote || now.monoMs < this.#dueSinceMs + this.#staggerMs(quorum)) return
     // Full disks may get space again, whereas a single voter tolerates no failure.
     if (quorum.exists || !this.#wouldShrinkWithoutNeed(configuration, now)) this.#start(now)
+  }
+
+  #staggerMs(quorum: Quorum): number {
+    const { self, node } = this.#ports
+    const ready = quorum.voters('ready')
+    const position = [...ready, ...quorum.voters('failed')].indexOf(self)
+    const isHub = (voter: string): boolean => voter !== self && !node.membership.isDialOnly(voter)
+    const yieldsToHub = isDialOnly(node.options) && ready.some(isHub)
+    return position * STAGGER_MS + (yieldsToHub ? SHOP_WAIT_MS : 0)
   }
 
   #wouldShrinkWithoutNeed({ phase }: Configuration, now: Now): boolean {
