@@ -22,6 +22,7 @@ const TITLES: Readonly<Record<string, string>> = {
     'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
   'pulls-from-every-peer': 'I13: a node of a large cluster starts and pulls from every peer',
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
+  'shop-starts-late': 'I19: a shop still waits for a link to another one when the run ends',
   'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'exhausted-before-expire': 'I30: exhausted nodes sweep an expired map before its new expiry reaches them',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
@@ -34,7 +35,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'very-slow-link': 'I39: changes wait on a link of 234 bytes per second',
   'expiry-with-lower-version': 'I39: a resumed watch reports an expiry with a lower version than the value had',
   'wrong-clock-of-relayed-voter': 'I45, I46: voters without links to each other shorten a range that is years ahead',
-  'first-voter-on-slow-line': 'I45: repeated requests do not saturate the line of a voter',
+  'first-voter-on-slow-line': 'I45: a shop on a slow line leaves the change of the voters to its hub',
   'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
   'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',
 }

@@ -35,6 +35,8 @@ export class Staleness extends SceneChecker implements Checker {
   readonly #acceptedMs = new WeakMap<Entry, number>()
   /** Nodes that have not reported a small staleness since the end of the run. */
   readonly #awaited = new Set<SimNode>()
+  /** Node → the nodes whose bounds it has received, directly or through others. */
+  readonly #vouchers = new Map<string, ReadonlySet<string>>()
   #finishedMs = Number.POSITIVE_INFINITY
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
@@ -42,6 +44,7 @@ export class Staleness extends SceneChecker implements Checker {
     this.#delays.noteOwn(node, world.nowMs)
     const hasHeartbeat = input.kind === 'message' && this.#delays.mayBringHeartbeat(node, input.message)
     if (hasHeartbeat) this.#delays.noteReceived(node, input.from, world.nowMs)
+    if (input.kind === 'message' && input.message.body.kind === 'stalenessBounds') this.#noteVoucher(node, input.from)
     if (input.kind === 'linkUp') this.#delays.noteReceived(node, input.peer, world.nowMs)
     for (const effect of effects) {
       if (effect.kind !== 'append') continue
@@ -120,10 +123,16 @@ export class Staleness extends SceneChecker implements Checker {
     return side.length <= (nodes - departed.length) / 2
   }
 
+  #noteVoucher({ nodeName }: SimNode, peer: string): void {
+    const earlier = [nodeName, peer].flatMap((name) => [...(this.#vouchers.get(name) ?? [])])
+    this.#vouchers.set(nodeName, new Set([...earlier, peer]))
+  }
+
   /** A node that has started since the write may have adopted the bound of a peer, and with it that peer's error. */
   #unmeasurableMs(node: SimNode, name: string, acceptedMs: number): number {
     const { nodes, world } = this.scene
-    const observers = node.startedMs > acceptedMs ? nodes : [node]
+    const vouchers = node.startedMs > acceptedMs ? this.#vouchers.get(node.nodeName) : undefined
+    const observers = [node, ...nodes.filter(({ nodeName }) => vouchers?.has(nodeName))]
     return Math.max(...observers.map((one) => this.#delays.unmeasurableMs(one, name, acceptedMs, world.nowMs)))
   }
 
