@@ -75,6 +75,24 @@ describe.each([
     expect(b.replica.stalenessMs({ wallMs: b.wallMs, monoMs: b.monoMs })).toBeLessThan(5_000)
   })
 
+  it.each([
+    ['ahead', 3_600_000],
+    ['behind', -3_600_000],
+  ])('outvote a clock that is %s together with the hub', (state, offMs) => {
+    const { hub, b } = star(options)
+    const wrong = ReplicaBench.ready('wrong', { ...options, wallMs: hub.wallMs + offMs })
+    linkAll(hub, wrong)
+    runHeartbeats(10, hub, b, wrong)
+    expect(wrong.replica.clockSkewDetector.state).toBe(state)
+  })
+
+  it('trust their clocks if only that of the hub is wrong', () => {
+    const { hub, a, all } = star(options)
+    hub.wallMs -= 3_600_000
+    runHeartbeats(5, ...all)
+    expect(a.replica.clockSkewDetector).toMatchObject({ state: 'ok', dispute: undefined })
+  })
+
   it('consider each other dead once they have lost the hub', () => {
     const { hub, a } = star(options)
     unlinkAll(hub, a)

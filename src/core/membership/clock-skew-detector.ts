@@ -100,10 +100,15 @@ export class ClockSkewDetector {
     return this.#offsets.get(peer)?.ms
   }
 
-  /** Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, in Unix ms. */
-  updateState(stampMs: number, now: Now): ClockState | undefined {
+  /**
+   * Returns the new state if it has changed. `stampMs`: the time that a timestamp would have now, in Unix ms. The clocks
+   * of relayed members are only estimates, so they just break the tie with a single peer.
+   */
+  updateState(stampMs: number, now: Now, relayedClocksMs: readonly number[] = []): ClockState | undefined {
     const fresh = [...this.#offsets.values()].filter(({ heardMs }) => now.monoMs - heardMs <= FRESH_MS)
     const clocksMs = [now.wallMs, ...fresh.map(({ fromTimeMs }) => now.wallMs + fromTimeMs)]
+    const tieBreakerMs = fresh.length === 1 ? medianOf(relayedClocksMs) : undefined
+    if (tieBreakerMs !== undefined) clocksMs.push(tieBreakerMs)
     const slower = clocksMs.filter((ms) => stampMs - ms > this.#limitMs).length
     const faster = clocksMs.filter((ms) => ms - now.wallMs > this.#limitMs && stampMs - ms <= this.#limitMs).length
     const isMost = (count: number): boolean => fresh.length > 0 && count > clocksMs.length / 2
@@ -122,7 +127,11 @@ export class ClockSkewDetector {
     // Clocks that were right and are now ahead have jumped, whatever their number.
     const isOutvoted = this.state === 'ahead' || (this.state === 'behind' && !this.#wasConfirmed)
     if (!isOutvoted) return clocksMs.length === 2 && slower > 0 ? { kind: 'tied' } : undefined
-    const medianMs = clocksMs.toSorted((one, other) => one - other)[Math.floor(clocksMs.length / 2)] ?? now.wallMs
+    const medianMs = medianOf(clocksMs) ?? now.wallMs
     return { kind: 'outvoted', offsetMs: medianMs - now.monoMs }
   }
+}
+
+function medianOf(clocksMs: readonly number[]): number | undefined {
+  return clocksMs.toSorted((one, other) => one - other)[Math.floor(clocksMs.length / 2)]
 }

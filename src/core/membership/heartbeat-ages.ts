@@ -103,6 +103,12 @@ export class HeartbeatAges {
     return nowMs - (madeMs + this.#offsetMs)
   }
 
+  /** What the member's machine clock shows now, however long its latest heartbeat has waited in a slow line. */
+  clockMs(nowMs: number): number | undefined {
+    if (this.#latest === undefined || !this.#hasRecentHeartbeat) return undefined
+    return this.#latest.wallMs + nowMs - (this.#latestMs + this.#offsetMs)
+  }
+
   #latestCoveredMs(coveredTime: number): number | undefined {
     let coveredMs = this.#coveredMs
     for (const { lastWrite, madeMs } of this.#uncovered) if (lastWrite <= coveredTime) coveredMs = madeMs

@@ -6,6 +6,7 @@ import type { OwnRun } from '../state/own-run.ts'
 import type { PendingRecords } from '../state/pending-records.ts'
 import type { ReplicaState } from '../state/replica-state.ts'
 import type { FeatureSupport } from './feature-support.ts'
+import type { Member } from './member-table.ts'
 import type { Membership } from './membership.ts'
 
 export interface MembershipContext {
@@ -21,8 +22,7 @@ export interface MembershipContext {
   /** The part of `relay/routes.ts` that gossip and probes use. */
   readonly routes: {
     readonly served: ReadonlySet<string>
-    readonly relays: readonly string[]
-    relayTo(name: string): string | undefined
+    relayedMembers(): readonly Member[]
     mayHaveLink(peer: string, name: string): boolean
   }
 }

@@ -48,6 +48,12 @@ export class Routes {
     return this.relays.find((relay) => this.mayHaveLink(relay, name))
   }
 
+  /** The members that this node reaches only through a relay. */
+  relayedMembers(): readonly Member[] {
+    if (this.relays.length === 0) return []
+    return [...this.#context.membership.members.values()].filter(({ name }) => this.relayTo(name) !== undefined)
+  }
+
   /** False if the peer has reported its links, and has none to this member. */
   mayHaveLink(peer: string, name: string): boolean {
     return this.linkLists.peersOf(peer)?.has(name) ?? true

@@ -8,7 +8,7 @@
 import { HearsayError } from '../../core/errors.ts'
 import type { Change } from '../../core/model/write-request.ts'
 import type { Logger } from '../../core/ports.ts'
-import type { Body } from '../../core/protocol/message.ts'
+import { type Body, contentOf } from '../../core/protocol/message.ts'
 import type { StatusReport } from '../../core/protocol/report.ts'
 import type { Input } from '../../core/protocol/step.ts'
 import type { Room } from '../../storage/log/disk-space.ts'
@@ -118,18 +118,18 @@ export class DiskHealth {
 
   /** Strips the entries from a peer's message while the disk is full or overloaded. */
   withoutUnstorableEntries(input: Input, isBehind: boolean): Input {
-    if (input.kind !== 'message' || !CONTENT_MESSAGES.has(input.message.body.kind) || (!isBehind && this.hasRoom))
-      return input
+    if (input.kind !== 'message' || (!isBehind && this.hasRoom)) return input
+    const body = contentOf(input.message.body)
+    if (!CONTENT_MESSAGES.has(body.kind)) return input
     // An empty reply adds almost nothing to the queue, and dropping it would stall the exchange until its timeout.
-    const { body } = input.message
     if (this.hasRoom && body.kind === 'piece' && body.entries.length === 0) return input
     this.contentsShed++
     return { ...input, message: { heartbeat: input.message.heartbeat, body: { kind: 'gossip', updates: [] } } }
   }
 
   /** Whether to send this message: on a full disk, the node does not request entries that it would have to drop. */
-  maySend({ kind }: Body): boolean {
-    return this.hasRoom || !REQUEST_MESSAGES.has(kind)
+  maySend(body: Body): boolean {
+    return this.hasRoom || !REQUEST_MESSAGES.has(contentOf(body).kind)
   }
 }
 

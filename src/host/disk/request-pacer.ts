@@ -4,7 +4,7 @@
  * cost a timeout.
  */
 
-import type { Message } from '../../core/protocol/message.ts'
+import { contentOf, type Message } from '../../core/protocol/message.ts'
 import { REQUEST_MESSAGES } from './disk-health.ts'
 
 /** Pacing starts at this share of the queue, which leaves the rest for replies that are already in flight. */
@@ -28,7 +28,7 @@ export class RequestPacer {
 
   /** Only requests for entries are delayed. All other messages are sent immediately. */
   send(to: readonly string[], message: Message): void {
-    const mustWait = REQUEST_MESSAGES.has(message.body.kind) && this.#isPacing
+    const mustWait = REQUEST_MESSAGES.has(contentOf(message.body).kind) && this.#isPacing
     if (mustWait) this.#waiting.push({ to, message })
     else this.#ports.send(to, message)
     if (this.#waiting.length > WAITING_MAX) this.#waiting.shift()

@@ -12,7 +12,7 @@ import type { Access } from '../../access/secret.ts'
 import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import { type Clock, DROPPED, type Link, type LinkEvents, type Logger, type Transport } from '../../core/ports.ts'
 import type { Body, Heartbeat, Message } from '../../core/protocol/message.ts'
-import { initialHeartbeat } from '../../core/protocol/message.ts'
+import { contentOf, initialHeartbeat } from '../../core/protocol/message.ts'
 import { WIRE_VERSION } from '../../wire/encoding/checked-fields.ts'
 import { PeerError } from '../../wire/encoding/peer-error.ts'
 import {
@@ -114,7 +114,7 @@ const URGENT_MESSAGES: ReadonlySet<Body['kind']> = new Set<Body['kind']>([
 ])
 
 function isUrgent(body: Body): boolean {
-  return URGENT_MESSAGES.has(body.kind === 'envelope' ? body.message.body.kind : body.kind)
+  return URGENT_MESSAGES.has(contentOf(body).kind)
 }
 
 /** Maximum of remembered pairs of peer and error. Repeated errors are counted, and logged at level `debug` only. */
