@@ -7,7 +7,7 @@
 
 import { HearsayError } from '../../src/core/errors.ts'
 import type { Rng } from '../../src/core/model/rng.ts'
-import type { Disk } from '../../src/core/ports.ts'
+import type { Disk, DiskUsage } from '../../src/core/ports.ts'
 import { seededRng } from '../seeded-rng.ts'
 import { FileBytes } from './file-bytes.ts'
 import type { DiskClock } from './operation-queue.ts'
@@ -186,7 +186,13 @@ export class SimDisk {
   /** The size to which the file can grow before the disk is full. */
   sizeMost(file: FileBytes): number {
     if (this.#rooms.items.length === 0) return Number.POSITIVE_INFINITY
-    return file.usedBytes + Math.max(0, Math.min(...this.#rooms.items) - this.usedBytes)
+    return file.usedBytes + this.usage().freeBytes
+  }
+
+  /** The free space is infinite unless `limitRoom` applies. */
+  usage(): DiskUsage {
+    const { usedBytes } = this
+    return { usedBytes, freeBytes: Math.max(0, Math.min(...this.#rooms.items) - usedBytes) }
   }
 
   /** The space that all files take, as programs see them. */

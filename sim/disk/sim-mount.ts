@@ -4,7 +4,7 @@
  */
 
 import type { Rng } from '../../src/core/model/rng.ts'
-import type { Disk, DiskFile, Done, SystemError } from '../../src/core/ports.ts'
+import type { Disk, DiskFile, DiskUsage, Done, SystemError } from '../../src/core/ports.ts'
 import { bytesOf, FileBytes } from './file-bytes.ts'
 import { type DelayRange, type DiskClock, OperationQueue } from './operation-queue.ts'
 import { type DiskFailure, type DiskVerb, systemError } from './standing-fault.ts'
@@ -21,6 +21,7 @@ interface MountedDisk {
   syncNames(): void
   failure(verb: DiskVerb, name: string): DiskFailure | undefined
   sizeMost(file: FileBytes): number
+  usage(): DiskUsage
 }
 
 export class SimMount implements Disk {
@@ -93,6 +94,10 @@ export class SimMount implements Disk {
       this.#disk.syncNames()
     }
     this.#ask('syncFolder', '', SYNC_MS, apply, done)
+  }
+
+  usage(done: (error: SystemError | undefined, usage: DiskUsage | undefined) => void): void {
+    if (this.isOpen) done(undefined, this.#disk.usage())
   }
 
   close(done: Done): void {

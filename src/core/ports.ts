@@ -51,6 +51,12 @@ export type Done = (error: SystemError | undefined) => void
 /** Name of the file that reserves disk space for a full disk. A process that needs the space may remove the file. */
 export const RESERVE_NAME = 'reserve'
 
+/** The space of a whole file system. Some quotas do not show in it. */
+export interface DiskUsage {
+  readonly usedBytes: number
+  readonly freeBytes: number
+}
+
 /** One folder, which this process alone may use. Names are plain file names. */
 export interface Disk {
   list(done: (error: SystemError | undefined, names: readonly string[]) => void): void
@@ -60,6 +66,8 @@ export interface Disk {
   rename(from: string, to: string, done: Done): void
   /** Makes created, removed and renamed files durable under their names. */
   syncFolder(done: Done): void
+  /** Measures the file system that contains the folder. It may call back before it returns. */
+  usage(done: (error: SystemError | undefined, usage: DiskUsage | undefined) => void): void
   /** Releases the folder. */
   close(done: Done): void
 }

@@ -7,7 +7,15 @@
 import * as fs from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { HearsayError } from '../core/errors.ts'
-import { type Disk, type DiskFile, type Done, isFull, RESERVE_NAME, type SystemError } from '../core/ports.ts'
+import {
+  type Disk,
+  type DiskFile,
+  type DiskUsage,
+  type Done,
+  isFull,
+  RESERVE_NAME,
+  type SystemError,
+} from '../core/ports.ts'
 import { retryWhileBusy } from './busy-files.ts'
 import { LOCK_NAME, lockFolder } from './folder-lock.ts'
 import { unlessDenied } from './permissions.ts'
@@ -124,8 +132,20 @@ function folderDisk(folder: string, syncsEach: (name: string) => boolean, unlock
     remove: (name, done) => change((tried) => fs.unlink(join(folder, name), tried), done),
     rename: (from, to, done) => change((tried) => fs.rename(join(folder, from), join(folder, to), tried), done),
     syncFolder: (done) => syncFolder(folder, done),
+    usage: (done) => measureUsage(folder, done),
     close: (done) => setImmediate(() => done(attempt(unlock))),
   }
+}
+
+function measureUsage(
+  folder: string,
+  done: (error: SystemError | undefined, usage: DiskUsage | undefined) => void,
+): void {
+  fs.promises.statfs(folder).then(
+    ({ blocks, bfree, bavail, bsize }) =>
+      done(undefined, { usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize }),
+    (error: SystemError) => done(error, undefined),
+  )
 }
 
 /** Lists all files but those of the lock. */
@@ -288,6 +308,7 @@ export function readFolder(folder: string): Disk {
     remove: (_, done) => refuse(done),
     rename: (_, __, done) => refuse(done),
     syncFolder: refuse,
+    usage: (done) => measureUsage(folder, done),
     close: (done) => setImmediate(done, undefined),
   }
 }

@@ -1,4 +1,7 @@
-/** The files of a host stay within the documented space: twice its data, and one segment. */
+/**
+ * The files of a host stay within the documented space: twice its data and one segment on a small disk, and otherwise
+ * three times its memory limit.
+ */
 
 import { expect, it } from 'vitest'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
@@ -11,6 +14,8 @@ const VALUE = 'x'.repeat(1_000)
 it('a checkpoint that begins while a pull is merged stays within the documented space', async () => {
   const stage = new DiskStage()
   const disk = stage.disk()
+  // Just above the bound that the test checks.
+  disk.limitRoom(9.2 * SEGMENT_BYTES)
   const replica = { ...REPLICA_DEFAULTS, sliceEntriesMax: 1, pieceBytesMax: 4_000 }
   const options = { segmentBytesMax: SEGMENT_BYTES, replica }
   const peer = stage.host('a', undefined, [], options).host
@@ -39,7 +44,7 @@ it('a checkpoint that begins while a pull is merged stays within the documented 
 })
 
 it.each([0.3, 0.5, 0.6, 0.95])(
-  'a node that is %f full and returns after every key has changed needs at most 2.5 times its memory limit',
+  'a node that is %f full and returns after every key has changed needs at most 2.8 times its memory limit',
   async (share) => {
     const stage = new DiskStage()
     const disk = stage.disk()
@@ -61,9 +66,15 @@ it.each([0.3, 0.5, 0.6, 0.95])(
       const { host } = stage.host('b', disk.mount(), ['a'], options)
       await stage.time.advance(10_000)
       expect(keys.filter((key) => host.reads.get(key)?.value?.[0] !== letter.charCodeAt(0))).toEqual([])
+      // Every second catch-up begins with a checkpoint that is almost due.
+      for (const key of 'ac'.includes(letter) ? keys : []) {
+        if (disk.usedBytes > 1.55 * host.replica.checkpointBytes) break
+        put(peer, key, VALUE)
+        await stage.time.advance(4)
+      }
       host.close(() => {})
       await stage.time.advance(3_000)
     }
-    expect(peakBytes).toBeLessThan(2.5 * memoryBytesMax + SEGMENT_BYTES)
+    expect(peakBytes).toBeLessThan(2.8 * memoryBytesMax + SEGMENT_BYTES)
   },
 )

@@ -94,6 +94,11 @@ export function diskSuite(makeFolder: () => Promise<DiskFolder>): void {
       expect(await listNames(disk)).toContain('a.log')
     })
 
+    it('reports its free space', async () => {
+      const freeBytes = await new Promise((resolve) => disk.usage((_error, usage) => resolve(usage?.freeBytes)))
+      expect(freeBytes).toBeGreaterThan(0)
+    })
+
     it('fails to open a missing file with ENOENT, and returns no file', async () => {
       await expect(openFile(disk, 'none', false)).rejects.toMatchObject({ code: 'ENOENT' })
       await expect(call((done) => disk.remove('none', done))).rejects.toMatchObject({ code: 'ENOENT' })

@@ -93,7 +93,8 @@ export function judge(soak: Soak): void {
 
 /** The usual peak according to the manual, with the writes in flight. */
 function diskBytesMax({ samples }: Soak): number {
-  return 2 * samples.peakCountedBytes + SEGMENT_BYTES + queueLimits(CONTAINER_BYTES).logQueueBytesMax
+  const headroomBytes = Math.max(SEGMENT_BYTES, samples.peakCountedBytes)
+  return 2 * samples.peakCountedBytes + headroomBytes + queueLimits(CONTAINER_BYTES).logQueueBytesMax
 }
 
 function restingThirds({ restingBytes }: Soak): readonly [firstBytes: number, lastBytes: number] {

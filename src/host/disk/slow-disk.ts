@@ -145,6 +145,7 @@ export function reportSlowDisk(
     remove: (name, done) => disk.remove(name, done),
     rename: (from, to, done) => disk.rename(from, to, done),
     syncFolder: (done) => disk.syncFolder(done),
+    usage: (done) => disk.usage(done),
     close: (done) => disk.close(done),
   }
 }

@@ -94,6 +94,7 @@ function openTurn(seed: number, when: 'cut' | 'slice'): OpenTurn {
     fsync: 'never',
     segmentBytesMax,
     state: {
+      memoryLimitBytes: () => Number.POSITIVE_INFINITY,
       liveBytes: () => {
         // The cut is near.
         if (when === 'cut' && isFull && !state.entries.has('key-500')) show()
