@@ -51,7 +51,10 @@ export class CircuitBreaker {
     this.deadline = this.#timeoutMs > defaultTimeoutMs ? { timeout: this.#timeoutMs } : {}
   }
 
-  /** A call that the breaker fails may still complete in the client, so its error has `maybeApplied`. */
+  /**
+   * Starts the call immediately: libraries often do not await it, and a direct call or `close` must not overtake it. A
+   * call that the breaker fails may still complete in the client, so its error has `maybeApplied`.
+   */
   run<T>(call: () => Promise<T>): Promise<T> {
     if (this.#silentMs >= this.#timeoutMs) return Promise.reject(this.#outage(false))
     return new Promise((resolve, reject) => {
