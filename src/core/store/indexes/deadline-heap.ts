@@ -5,9 +5,11 @@
  * unit of time.
  */
 
-const CAPACITY_MIN = 16
-/** A queue with less capacity than this never shrinks. */
-const CAPACITY_KEPT = 1_024
+const PAGE_BITS = 10
+const PAGE_SLOTS: number = 1 << PAGE_BITS
+const PAGE_MASK: number = PAGE_SLOTS - 1
+const NO_TIMES: Float64Array = new Float64Array(0)
+const NO_ITEMS: Uint32Array = new Uint32Array(0)
 /** Stale items are not pruned below this size. */
 const PRUNED_MIN = 1_024
 /** Items that one `prune` checks. About half of them are stale. */
@@ -15,12 +17,12 @@ const PRUNE_CHECKS = 4
 
 export class DeadlineHeap {
   /**
-   * The due times as a heap: the parent of item i is at (i − 1) / 2 and never later. The array may be longer than
-   * the heap.
+   * The due times as a heap: the parent of item i is at (i − 1) / 2 and never later. They are stored in pages,
+   * because copying a single array of millions of items would block the event loop.
    */
-  #times = new Float64Array(CAPACITY_MIN)
-  /** `#items[i]` is due at `#times[i]`. */
-  #items = new Uint32Array(CAPACITY_MIN)
+  readonly #times: Float64Array[] = []
+  /** The item that is due at each of these times. */
+  readonly #items: Uint32Array[] = []
   #size = 0
   /** Index at which `prune` continues. */
   #next = 0
@@ -31,20 +33,23 @@ export class DeadlineHeap {
 
   add(at: number, item: number): void {
     const size = this.#size
-    if (size === this.#times.length) this.#resize(size * 2)
+    if (this.#freeSlots === 0) {
+      this.#times.push(new Float64Array(PAGE_SLOTS))
+      this.#items.push(new Uint32Array(PAGE_SLOTS))
+    }
     this.#size++
     this.#rise(size, at, item)
   }
 
   /** Due time of the earliest item; `Infinity` when the queue is empty. */
   peekAt(): number {
-    return this.#size === 0 ? Number.POSITIVE_INFINITY : (this.#times[0] ?? 0)
+    return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#timeAt(0)
   }
 
   /** Removes and returns the earliest item; `undefined` when the queue is empty. */
   take(): number | undefined {
     if (this.#size === 0) return undefined
-    const earliest = this.#items[0]
+    const earliest = this.#itemAt(0)
     this.#removeAt(0)
     return earliest
   }
@@ -57,67 +62,67 @@ export class DeadlineHeap {
     if (this.size < PRUNED_MIN || this.size < 2 * due) return
     for (let checks = PRUNE_CHECKS; checks > 0 && this.size > 0; checks--) {
       if (this.#next >= this.#size) this.#next = 0
-      if (isStillDue(this.#items[this.#next] ?? 0, this.#times[this.#next] ?? 0)) this.#next++
+      if (isStillDue(this.#itemAt(this.#next), this.#timeAt(this.#next))) this.#next++
       else this.#removeAt(this.#next)
     }
   }
 
   /** Moves the last item into the hole, and from there to its position. */
   #removeAt(hole: number): void {
-    const at = this.#times[this.#size - 1] ?? 0
-    const last = this.#items[this.#size - 1] ?? 0
+    const at = this.#timeAt(this.#size - 1)
+    const last = this.#itemAt(this.#size - 1)
     this.#size--
     if (hole < this.#size) {
-      if (hole > 0 && at < (this.#times[(hole - 1) >>> 1] ?? 0)) this.#rise(hole, at, last)
+      if (hole > 0 && at < this.#timeAt((hole - 1) >>> 1)) this.#rise(hole, at, last)
       else this.#sink(hole, at, last)
     }
-    if (this.#times.length > CAPACITY_KEPT && this.#size * 8 < this.#times.length) this.#shrink()
+    // One empty page remains, or a size near the end of a page would cause repeated allocations.
+    if (this.#freeSlots < 2 * PAGE_SLOTS) return
+    this.#times.pop()
+    this.#items.pop()
   }
 
   /** Sifts the item up from the empty slot `hole`. */
   #rise(hole: number, at: number, item: number): void {
-    const times = this.#times
-    const items = this.#items
     while (hole > 0) {
       const parent = (hole - 1) >>> 1
-      const parentAt = times[parent] ?? 0
+      const parentAt = this.#timeAt(parent)
       if (parentAt <= at) break
-      times[hole] = parentAt
-      items[hole] = items[parent] ?? 0
+      this.#set(hole, parentAt, this.#itemAt(parent))
       hole = parent
     }
-    times[hole] = at
-    items[hole] = item
+    this.#set(hole, at, item)
   }
 
   /** Sifts the item down from the empty slot `hole`. */
   #sink(hole: number, at: number, item: number): void {
-    const times = this.#times
-    const items = this.#items
     const size = this.#size
     for (let child = 2 * hole + 1; child < size; child = 2 * hole + 1) {
-      if (child + 1 < size && (times[child + 1] ?? 0) < (times[child] ?? 0)) child++
-      const childAt = times[child] ?? 0
+      if (child + 1 < size && this.#timeAt(child + 1) < this.#timeAt(child)) child++
+      const childAt = this.#timeAt(child)
       if (at <= childAt) break
-      times[hole] = childAt
-      items[hole] = items[child] ?? 0
+      this.#set(hole, childAt, this.#itemAt(child))
       hole = child
     }
-    times[hole] = at
-    items[hole] = item
+    this.#set(hole, at, item)
   }
 
-  /** Releases memory, for example after a million deletes. */
-  #shrink(): void {
-    this.#resize(Math.max(CAPACITY_MIN, this.#size * 2))
+  #timeAt(slot: number): number {
+    return (this.#times[slot >>> PAGE_BITS] ?? NO_TIMES)[slot & PAGE_MASK] ?? 0
   }
 
-  #resize(capacity: number): void {
-    const times = new Float64Array(capacity)
-    times.set(this.#times.subarray(0, Math.min(capacity, this.#size)))
-    this.#times = times
-    const items = new Uint32Array(capacity)
-    items.set(this.#items.subarray(0, Math.min(capacity, this.#size)))
-    this.#items = items
+  #itemAt(slot: number): number {
+    return (this.#items[slot >>> PAGE_BITS] ?? NO_ITEMS)[slot & PAGE_MASK] ?? 0
+  }
+
+  #set(slot: number, at: number, item: number): void {
+    const times = this.#times[slot >>> PAGE_BITS] ?? NO_TIMES
+    const items = this.#items[slot >>> PAGE_BITS] ?? NO_ITEMS
+    times[slot & PAGE_MASK] = at
+    items[slot & PAGE_MASK] = item
+  }
+
+  get #freeSlots(): number {
+    return this.#times.length * PAGE_SLOTS - this.#size
   }
 }
