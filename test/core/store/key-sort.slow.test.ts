@@ -37,6 +37,30 @@ describe('sorting keys', () => {
     )
   })
 
+  it('sorts keys that occur many times, as those of retired rows do', () => {
+    fc.assert(
+      fc.property(fc.array(fc.oneof(letters, prefixed), { minLength: 1 }), (few) => {
+        const keys = scattered(400, (n) => few[n % few.length] ?? '')
+        expect(sort(keys).sorted).toEqual([...keys].sort(compareKeys))
+      }),
+      { numRuns: depth(30, 100) },
+    )
+  })
+
+  it('reads a key only a few times, because each read is a cache miss in a large store', () => {
+    const keys = scattered(40_000, (n) => `key:${n.toString(16)}`)
+    const records = new EntryRecords(allocatePlainChunk)
+    const rows = Uint32Array.from(keys, (key) => records.add(tombstone(key, 1, 'a')))
+    const locateKey = records.locateKey.bind(records)
+    let reads = 0
+    records.locateKey = (row) => {
+      reads++
+      locateKey(row)
+    }
+    Array.from(sortSteps(rows, records))
+    expect(reads).toBeLessThan(4 * keys.length)
+  })
+
   for (const [name, keyOf] of [
     ['made of digits', (n: number) => `key:${n.toString(16).padStart(8, '0')}`],
     ['with few prefixes', (n: number) => `${['user:', 'session:', 'cfg/'][n % 3]}${n}`],

@@ -19,7 +19,7 @@ import { compareRows, compareRowWith, sortSteps } from './key-sort.ts'
 const UNSORTED_ROWS_MAX = 32_768
 /** The same limit during a write burst. A range read sorts this many rows in about 0.2 s. */
 const BURST_ROWS_MAX = 262_144
-/** `prepare` leaves up to this many new rows to the walk, which sorts them synchronously in about 3 ms. */
+/** `prepare` leaves up to this many new rows to the walk, which sorts them synchronously in about 2 ms. */
 const WALK_SORTS_MAX = 4_096
 /** The number of sorted runs above which they are merged. A walk must search each of them. */
 const RUNS_MAX = 16
