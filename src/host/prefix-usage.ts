@@ -65,13 +65,13 @@ export class PrefixUsage {
       const mustStop = isCancelled || error !== undefined
       const report = mustStop ? undefined : slices.next().value
       if (!mustStop && report === undefined) {
-        reads.whenReadable('range', advance)
+        reads.whenReadable({}, advance)
         return
       }
       this.#running--
       if (!isCancelled) done(error, report)
     }
-    reads.whenReadable('range', advance)
+    reads.whenReadable({}, advance)
     return () => {
       isCancelled = true
     }

@@ -61,7 +61,7 @@ export function answerList(
   const awaitPage = (deliver: (result: IteratorResult<string>) => void): void => {
     connection.onRoom = undefined
     if (left === 0) deliver({ done: true, value: undefined })
-    else if (!reads.isReadable('range')) reads.whenReadable('range', () => awaitPage(deliver))
+    else if (!reads.isReadable(range)) reads.whenReadable(range, () => awaitPage(deliver))
     else if (!connection.account.mayReply(PAGE_BYTES)) connection.onRoom = () => awaitPage(deliver)
     else {
       const value = readPage()

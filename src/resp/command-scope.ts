@@ -15,7 +15,7 @@ const READS_OTHER_KEYS = /^(scan|keys|dbsize|randomkey|select)$/i
 /** `queued` contains the commands that an `EXEC` would run. */
 export function scopeOf(args: Args, queued: readonly Args[], keys: Keyspace): ReadScope {
   if (String(args[0]).toLowerCase() !== 'exec') return possibleKeysOf(args, keys)
-  if (queued.some(([name]) => READS_OTHER_KEYS.test(String(name)))) return 'range'
+  if (queued.some(([name]) => READS_OTHER_KEYS.test(String(name)))) return {}
   return queued.flatMap((command) => possibleKeysOf(command, keys))
 }
 

@@ -54,6 +54,8 @@ function createSessions(port: RespPortOptions, channels: Channels, subscribers: 
     startedMs: clock.monoMs(),
     cursors: new ScanCursors(api.reads),
   }
+  // Count the existing keys now, so that the first `DBSIZE` does not have to.
+  shared.sizes.latest()
   const all = new Set<RespSession>()
   let count = 0
   const open: RespSessions['open'] = (link, account) => {

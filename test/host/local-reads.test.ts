@@ -2,6 +2,8 @@
 
 import { describe, expect, it, vi } from 'vitest'
 import { string } from '../../src/client/codecs/codec.ts'
+import { elementKeyOf } from '../../src/core/model/hidden-key.ts'
+import { prefixRange } from '../../src/core/model/key-range.ts'
 import type { Change } from '../../src/core/model/write-request.ts'
 import { REPLICA_DEFAULTS } from '../../src/core/replica-options.ts'
 import type { Host } from '../../src/host/host.ts'
@@ -96,7 +98,7 @@ describe('while a node merges a large pull', () => {
     await pull([])
     const { store } = host.replica
     const before = store.heldCount
-    for (let scan = 0; scan < 50; scan++) host.reads.whenReadable('range', () => {})
+    for (let scan = 0; scan < 50; scan++) host.reads.whenReadable({}, () => {})
     const after = await time.result(new Promise((resolve) => time.afterTurn(() => resolve(store.heldCount))))
     expect(after).toBe(before + SLICE)
   })
@@ -108,6 +110,41 @@ describe('while a node merges a large pull', () => {
     await pull([put('plain', 'new'), add('counter', 2), ...fields(2)])
     const values = keys.map((key) => snapshot.borrow(key)?.value)
     expect(values.map((value) => value && Buffer.from(value).toString())).toEqual(['old', '1', undefined])
+  })
+})
+
+describe('a range read while a restarted node indexes a large value', () => {
+  async function restarted() {
+    const stage = new DiskStage()
+    const { time } = stage
+    const disk = stage.disk()
+    const former = stage.host('a', disk.mount()).host
+    await time.advance(100)
+    write(former, [put('flag', 'on'), ...fields(9_000)])
+    await time.result(new Promise((resolve) => former.close(resolve)), 5_000)
+    const { host } = stage.host('a', disk.mount())
+    const build = vi.spyOn(host.replica.values.indexes, 'build').mockImplementation(() => {})
+    await time.advance(100)
+    return { time, host, build, store: embeddedStore(host, string, async () => {}, { timers: time }) }
+  }
+
+  it('does not wait if the value is outside the range', async () => {
+    const { time, host, store } = await restarted()
+    expect(await time.result(store.count('flag'), 10)).toBe(1)
+    expect(await time.result(store.keys('flag').toArray(), 10)).toEqual(['flag'])
+    await time.result(store.mirror('flag').ready, 10)
+    expect(host.reads.isReadable(['map'])).toBe(false)
+  })
+
+  it.each([
+    ['the value', prefixRange('m')],
+    ['its elements', prefixRange(elementKeyOf('map', 'f'))],
+  ])('waits if the range contains %s', async (_, range) => {
+    const { time, host, build } = await restarted()
+    expect(host.reads.isReadable(range)).toBe(false)
+    build.mockRestore()
+    await time.result(new Promise<void>((resolve) => host.reads.whenReadable(range, resolve)), 10)
+    expect(host.reads.isReadable(['map'])).toBe(true)
   })
 })
 

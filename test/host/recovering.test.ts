@@ -1,6 +1,6 @@
 /** While a node reads its log, it reports its progress and refuses all other requests. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Entry } from '../../src/core/model/entry.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
 import { appendAll, close, openWell, SELF, watchDisk, writes } from '../storage/log-fixture.ts'
@@ -105,10 +105,28 @@ describe('a node that reads its log', () => {
     do {
       expect(waiting).toBe(0)
       waiting++
-      node.host.reads.whenReadable('range', () => waiting--)
+      node.host.reads.whenReadable({}, () => waiting--)
       await read()
     } while (node.host.status().state === 'recovering')
     expect(node.started).toEqual([undefined])
+  })
+
+  it('has sorted its keys when it starts, so that no call waits behind the first scan', async () => {
+    const { node, read } = await withLog(UNSORTED_KEYS)
+    while (node.started.length === 0) await read()
+    expect(node.host.reads.isReadable({})).toBe(true)
+  })
+
+  it('stops sorting its keys when it is closed', async () => {
+    const { node, read } = await withLog(UNSORTED_KEYS)
+    const closed = vi.fn()
+    const sortSlice = vi.spyOn(node.host.replica.store, 'prepareWalk').mockImplementationOnce(() => {
+      node.host.close(closed)
+      return true
+    })
+    while (await read());
+    expect(sortSlice).toHaveBeenCalledTimes(1)
+    expect(closed.mock.calls).toEqual([[undefined]])
   })
 
   it('logs the size at the start, at most a line a second, and the end', async () => {

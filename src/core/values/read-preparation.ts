@@ -1,9 +1,11 @@
 /**
  * The deferred work that a read depends on: merging a committed exchange, indexing a large value, sorting keys and
- * updating the sketch. A plain key depends on none of it, and a merged value only on its own entries.
+ * updating the sketch. A plain key depends on none of it, and a merged value only on its own entries. A range
+ * does not depend on the indexes of values outside it.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
+import type { KeyRange } from '../model/key-range.ts'
 import type { Now, ReadScope } from '../protocol/step.ts'
 import type { MergedValues } from './merged-values.ts'
 
@@ -25,18 +27,18 @@ export class ReadPreparation {
     if (scope === 'sketch') return !store.isApplying && store.summary.isPrepared
     const areAllValuesCheap = !store.isApplying && !this.#values.indexes.isBuilding
     if (scope === 'values') return areAllValuesCheap
-    if (scope === 'range') return areAllValuesCheap && store.isWalkPrepared
-    return areAllValuesCheap || this.#areKeysCheap(scope)
+    if ('length' in scope) return areAllValuesCheap || this.#areKeysCheap(scope)
+    return !store.isApplying && store.isWalkPrepared && this.#values.indexes.unindexedKeyIn(scope) === undefined
   }
 
   /** Does one slice of that work. */
   advance(scope: ReadScope, now: Now): void {
     const { state } = this.#context
-    if (typeof scope !== 'string') this.#advanceKeys(scope, now)
+    if (typeof scope !== 'string' && 'length' in scope) this.#advanceKeys(scope, now)
     else if (state.store.isApplying) this.#mergeSlice(now)
     else if (scope === 'sketch') state.store.summary.prepare()
-    else if (this.#values.indexes.isBuilding) this.#values.indexes.build()
-    else if (scope === 'range') state.store.prepareWalk()
+    else if (scope === 'values') this.#values.indexes.build()
+    else this.#advanceRange(scope)
   }
 
   /** Whether the rows of the store may lack changes of the merged value at this key, which a reader must see. */
@@ -76,6 +78,12 @@ export class ReadPreparation {
       if (unmerged > 0) entries += unmerged + (this.#values.families.indexedOf(key)?.rows.size ?? 0)
     }
     return entries <= options.sliceEntriesMax
+  }
+
+  #advanceRange(range: KeyRange): void {
+    const unindexed = this.#values.indexes.unindexedKeyIn(range)
+    if (unindexed === undefined) this.#context.state.store.prepareWalk()
+    else this.#values.indexes.build(unindexed)
   }
 
   #advanceKeys(keys: readonly string[], now: Now): void {

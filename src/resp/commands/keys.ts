@@ -96,8 +96,8 @@ function scan(session: RespSession, args: Args): void {
     writer.text(page.last === undefined ? '0' : String(shared.cursors.add(page.last)))
     writer.texts(found)
   }
-  if (shared.api.reads.isReadable('range')) reply(session.writer)
-  else inSlices(session, 'range', () => false, reply)
+  if (shared.api.reads.isReadable(range)) reply(session.writer)
+  else inSlices(session, range, () => false, reply)
 }
 
 /** Returns the key after which the scan continues. Throws unless the cursor is known and belongs to this database. */
@@ -116,7 +116,7 @@ function visitAll(session: RespSession, range: KeyRange, visit: (entry: LiveEntr
     last = page.last
     return last !== undefined
   }
-  inSlices(session, 'range', visitSlice, reply)
+  inSlices(session, range, visitSlice, reply)
 }
 
 /** Deletes the keys of these databases that are visible on this node, page by page. */
@@ -131,7 +131,7 @@ function flush(session: RespSession, databases: Keyspace[]): void {
     if (last === undefined) databases.shift()
     return deletes
   }
-  inWrites(session, 'range', nextPage, (writer) => writer.simple('OK'))
+  inWrites(session, {}, nextPage, (writer) => writer.simple('OK'))
 }
 
 /** The deletes of as many entries as one turn should rewrite, and of at least one. */

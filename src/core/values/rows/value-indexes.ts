@@ -7,7 +7,8 @@
 
 import { invariant } from '../../errors.ts'
 import { isCacheKey } from '../../model/cache-keys.ts'
-import { isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
+import { collectionKeyOf, isMarkerKey, isShardKey } from '../../model/hidden-key.ts'
+import { inRange, type KeyRange } from '../../model/key-range.ts'
 import type { Store } from '../../store/store.ts'
 import { RowNumbers } from '../../store/table/row-numbers.ts'
 import { isDeleted } from '../markers.ts'
@@ -82,6 +83,13 @@ export class ValueIndexes {
   /** Whether `build` has work to do. */
   get isBuilding(): boolean {
     return this.#incomplete.size > 0
+  }
+
+  /** The key of a value with an incomplete index that a walk of this range would read, if there is one. */
+  unindexedKeyIn(range: KeyRange): string | undefined {
+    const collectionKey = collectionKeyOf(range)
+    for (const { key } of this.#incomplete) if (key === collectionKey || inRange(key, range)) return key
+    return undefined
   }
 
   /** Whether `isPreparing` is true for any key. */
