@@ -47,7 +47,7 @@ export async function startRedis(
   return { startMs: machineMs() - spawnedMs, port, client: new RedisClient(port), log: server.stdout.text }
 }
 
-/** Both servers write a log, and sync it as `appendfsync` says. */
+/** Both servers write a log, rewrite it as Redis does by default, and sync it as `appendfsync` says. */
 export async function startRedisPair(
   scope: Scope,
   dir: string,
@@ -57,7 +57,6 @@ export async function startRedisPair(
   const flags = {
     appendonly: 'yes',
     appendfsync,
-    'auto-aof-rewrite-percentage': '0',
     'repl-diskless-sync-delay': '0',
   }
   const primary = await startRedis(scope, scope.folder('redis', dir), flags)

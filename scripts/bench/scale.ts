@@ -19,7 +19,7 @@ import { type Bench, peerOf, type Row } from './rounds.ts'
 /** Puts that one message requests. */
 const SLICE = 100_000
 /** The share of the keys that is written twice. A little more would make a checkpoint due. */
-const OVERWRITTEN = 0.9
+const OVERWRITTEN = 0.5
 const REDIS_SYNC_MS_MAX = 600_000
 const READ_BYTES: number = 1024 * 1024
 const MB = 1e6
@@ -42,7 +42,7 @@ export const firstSync: Bench = {
 
 export const recovery: Bench = {
   name: 'recovery',
-  about: 'the start from a log with --keys keys, most of them written twice; bare: reading its files',
+  about: 'the start from a log with --keys keys, half of them written twice; bare: reading its files',
   async run(options, scope) {
     const dataDir = join(scope.folder('bench', options.dir), 'a')
     {
@@ -53,11 +53,12 @@ export const recovery: Bench = {
       await writer.ask('close')
     }
     const files = readdirSync(dataDir).map((name) => join(dataDir, name))
-    if (files.some((file) => file.endsWith('.checkpoint'))) throw new Error('the node has written a checkpoint')
+    const hasCheckpoint = files.some((file) => file.endsWith('.checkpoint'))
+    const note = hasCheckpoint ? 'a checkpoint has shortened the log' : undefined
     const logMb = files.reduce((sum, file) => sum + statSync(file).size, 0) / MB
     const { ms, rows } = await restart('a', dataDir, options.keys)
     return [
-      { what: 'log', unit: 'MB', ours: [logMb], bare: [] },
+      { what: 'log', unit: 'MB', ours: [logMb], bare: [], note },
       { what: 'start', unit: 'ms', ours: [ms], bare: [await readAll(files)] },
       ...rows,
     ]

@@ -50,7 +50,7 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
           ]),
           'login',
         ].flatMap((what) => [`${what}, embedded`, `${what}, client`]),
-        sizes: ['100 B', '2 kB', '20 kB', '500 kB']
+        sizes: ['100 B', '2 kB', '20 kB', '500 kB', '20 kB in 400 MB', '2 kB with fsync always']
           .flatMap((size) => [`write ${size}`, `read ${size}`])
           .flatMap((what) => [`${what}, embedded`, `${what}, client`, `${what}, Redis port`]),
         spread: ['never', 'always'].flatMap((fsync) =>

@@ -1,6 +1,6 @@
 /**
  * Starts an application with its store: Redis, or hearsay or the bare store, embedded or behind a client. Each store has
- * one replica in another process, and all of them write a log that they sync once a second.
+ * one replica in another process, and all of them write a log that they sync once a second, or for each write.
  */
 
 import { RemoteModule } from '../../support/remote-module.ts'
@@ -13,16 +13,20 @@ import type * as ApplicationChild from './application-child.ts'
 
 const LINK_WAIT_MS = 10_000
 
+export type Fsync = 'interval' | 'always'
+
 export interface Deployment {
   readonly application: RemoteModule<typeof ApplicationChild>
   /** For each process by its role: reads the CPU time that it has used so far, µs. */
   readonly cpuMeters: Readonly<Record<string, () => Promise<number>>>
+  /** Whether a forked process is at work, which the meters show only after it has ended. */
+  isForked?(): Promise<boolean>
 }
 
-export async function deployEmbedded(scope: Scope, dir: string): Promise<Deployment> {
+export async function deployEmbedded(scope: Scope, dir: string, fsync: Fsync = 'interval'): Promise<Deployment> {
   const application = startApplication(scope)
-  const url = await application.ask('useEmbeddedNode', logOptions(scope, dir))
-  const replica = await startReplica(scope, dir, url)
+  const url = await application.ask('useEmbeddedNode', logOptions(scope, dir, fsync))
+  const replica = await startReplica(scope, dir, fsync, url)
   return {
     application,
     cpuMeters: { application: () => application.ask('cpuUs'), replica: () => replica.ask('cpuUs') },
@@ -32,12 +36,13 @@ export async function deployEmbedded(scope: Scope, dir: string): Promise<Deploym
 export async function deployClient(
   scope: Scope,
   dir: string,
+  fsync: Fsync = 'interval',
   client: 'hearsay' | 'ioredis' = 'hearsay',
 ): Promise<Deployment> {
-  const options = { ...logOptions(scope, dir), ...(client === 'ioredis' && { resp: '127.0.0.1:0' }) }
+  const options = { ...logOptions(scope, dir, fsync), ...(client === 'ioredis' && { resp: '127.0.0.1:0' }) }
   const node = childNode(scope, 'node')
   const { url, redisUrl } = await node.ask('open', 'a', options)
-  const replica = await startReplica(scope, dir, url)
+  const replica = await startReplica(scope, dir, fsync, url)
   const application = startApplication(scope)
   if (redisUrl === undefined) await application.ask('useClient', url)
   else await application.ask('useRedis', Number(new URL(redisUrl).port))
@@ -49,8 +54,8 @@ export async function deployClient(
   return { application, cpuMeters }
 }
 
-export async function deployRedis(scope: Scope, dir: string): Promise<Deployment> {
-  const [primary, replica] = await startRedisPair(scope, dir, 'everysec')
+export async function deployRedis(scope: Scope, dir: string, fsync: Fsync = 'interval'): Promise<Deployment> {
+  const [primary, replica] = await startRedisPair(scope, dir, fsync === 'always' ? 'always' : 'everysec')
   const application = startApplication(scope)
   await application.ask('useRedis', primary.port)
   const cpuMeters = {
@@ -58,7 +63,8 @@ export async function deployRedis(scope: Scope, dir: string): Promise<Deployment
     primary: () => redisCpuUs(primary.client),
     replica: () => redisCpuUs(replica.client),
   }
-  return { application, cpuMeters }
+  const isForked = async (): Promise<boolean> => (await isRewriting(primary.client)) || isRewriting(replica.client)
+  return { application, cpuMeters, isForked }
 }
 
 export async function deployBare(scope: Scope, dir: string, access: 'embedded' | 'client'): Promise<Deployment> {
@@ -78,8 +84,8 @@ function startApplication(scope: Scope): Deployment['application'] {
   return new RemoteModule(scope, 'application', new URL('./application-child.js', import.meta.url))
 }
 
-async function startReplica(scope: Scope, dir: string, seed: string): Promise<ChildNode> {
-  const options = { ...logOptions(scope, dir), seeds: [seed] }
+async function startReplica(scope: Scope, dir: string, fsync: Fsync, seed: string): Promise<ChildNode> {
+  const options = { ...logOptions(scope, dir, fsync), seeds: [seed] }
   const replica = childNode(scope, 'replica')
   await replica.ask('open', 'b', options)
   await until('the replica has a link', LINK_WAIT_MS, async () =>
@@ -88,12 +94,17 @@ async function startReplica(scope: Scope, dir: string, seed: string): Promise<Ch
   return replica
 }
 
-function logOptions(scope: Scope, dir: string): { readonly dataDir: string; readonly fsync: 'interval' } {
-  return { dataDir: scope.folder('bench', dir), fsync: 'interval' }
+function logOptions(scope: Scope, dir: string, fsync: Fsync): { readonly dataDir: string; readonly fsync: Fsync } {
+  return { dataDir: scope.folder('bench', dir), fsync }
+}
+
+async function isRewriting(client: RedisClient): Promise<boolean> {
+  const report = await client.call('INFO', 'persistence')
+  return report.includes('aof_rewrite_in_progress:1')
 }
 
 async function redisCpuUs(client: RedisClient): Promise<number> {
   const report = await client.call('INFO', 'cpu')
-  const seconds = [...report.matchAll(/^used_cpu_(?:sys|user):(\S+)/gm)].map(([, text]) => Number(text))
+  const seconds = [...report.matchAll(/^used_cpu_(?:sys|user)(?:_children)?:(\S+)/gm)].map(([, text]) => Number(text))
   return 1e6 * seconds.reduce((sum, part) => sum + part, 0)
 }

@@ -73,6 +73,7 @@ async function awaitIdle(deployment: Deployment): Promise<void> {
   await until('the background work ends', IDLE_WAIT_MS, async () => {
     const beforeUs = sumOf(await readCpuUs(deployment))
     await sleep(IDLE_INTERVAL_MS)
+    if (await deployment.isForked?.()) return false
     return sumOf(await readCpuUs(deployment)) - beforeUs < IDLE_SHARE * IDLE_INTERVAL_MS * 1_000
   })
 }
