@@ -6,8 +6,10 @@
 
 import { encodedSize, type WrittenEntry } from '../../../src/core/model/entry.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
+import type { Body } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
+import { getOrInsert } from '../../get-or-insert.ts'
 import { siteOf } from '../../network/sites.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
@@ -32,6 +34,8 @@ export class Progress extends SceneChecker implements Checker {
       : { inputs: ['push', 'piece', 'entriesReply', 'leanEntriesReply', 'successorsReply'] }
   /** By a description of the direction. */
   readonly #crossings = new Map<string, Crossing>()
+  /** Exchange → the authors whose writes it has brought. */
+  readonly #authors = new Map<number, Set<string>>()
   #deadlines = this.scene.plan.progress?.deadlines ?? []
 
   stepped({ name }: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
@@ -43,8 +47,17 @@ export class Progress extends SceneChecker implements Checker {
     // A node pushes to each of its peers, and only a dial-only node knows that they share its line.
     if (far?.bytesPerSecond !== undefined && kind !== 'push')
       this.#count(far.dialOnly ? `from ${from}` : `from ${from} to ${name}`, entries, (author) => author === from)
-    if (effects.some(isMergedAhead))
+    // A hub that already has the backlogs of two shops passes them on as one transfer, for which no plan leaves room.
+    const authorCount = this.#countAuthors(input.message.body)
+    if (authorCount <= 1 && effects.some(isMergedAhead))
       throw this.broken(`${name} shows a part of a transfer, although its memory suffices for one at a time`)
+  }
+
+  #countAuthors(body: Body): number {
+    if (body.kind !== 'piece') return 0
+    const authors = getOrInsert(this.#authors, body.exchange, () => new Set<string>())
+    for (const { origin } of body.entries) authors.add(nameOf(origin))
+    return authors.size
   }
 
   #count(direction: string, entries: readonly WrittenEntry[], isByAuthor: Crossing['isByAuthor']): void {

@@ -105,7 +105,7 @@ export class HeartbeatAges {
 
   /** What the member's machine clock shows now, however long its latest heartbeat has waited in a slow line. */
   clockMs(nowMs: number): number | undefined {
-    if (this.#latest === undefined || !this.#hasRecentHeartbeat) return undefined
+    if (!this.#hasRecentHeartbeat || this.#latest === undefined) return undefined
     return this.#latest.wallMs + nowMs - (this.#latestMs + this.#offsetMs)
   }
 
