@@ -24,6 +24,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
   'shop-starts-late': 'I19: a shop still waits for a link to another one when the run ends',
   'link-replaced-in-shutdown': 'I26: the new run of a peer replaces a half-open link during a shutdown',
+  'outlived-field-evicted-count': 'I30: a field outlives a collected eviction, and a later addition is evicted',
   'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'exhausted-before-expire': 'I30: exhausted nodes sweep an expired map before its new expiry reaches them',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',

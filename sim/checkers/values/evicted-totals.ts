@@ -1,6 +1,6 @@
 /** Part of I30: the totals of a merged value in a cache. An eviction is a delete that no client has asked for. */
 
-import type { Entry } from '../../../src/core/model/entry.ts'
+import type { Entry, Version } from '../../../src/core/model/entry.ts'
 import { shownKeyOf } from '../../../src/core/model/hidden-key.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { isSeen, type MadeOperation, suffixSumsByRun } from '../../oracle/value-ledger.ts'
@@ -9,9 +9,15 @@ import { continuedShards } from './deleted-counts.ts'
 
 /**
  * The totals that an element may have if its value was evicted; none if it was not. A missing element counts as 0.
- * Changes with a later timestamp than the last eviction must remain, since it cannot have seen them.
+ * Changes with a later timestamp than the last eviction must remain, since it cannot have seen them. `outlived` is the
+ * version of a content that may have survived a newer removal.
  */
-export function totalsAfterEviction(scene: Scene, key: string, element: string): ReadonlySet<number> {
+export function totalsAfterEviction(
+  scene: Scene,
+  key: string,
+  element: string,
+  outlived?: Version,
+): ReadonlySet<number> {
   const evictions = evictionsOf(scene, key)
   if (evictions.length === 0) return new Set()
   const evictedAt = Math.max(...evictions.map(({ time }) => time))
@@ -20,7 +26,7 @@ export function totalsAfterEviction(scene: Scene, key: string, element: string):
   const additions = scene.valueLedger.of(key, element).filter((one) => one.how === 'add' && mayCount(one))
   const earlier = additions.filter(({ version }) => version.time < evictedAt)
   const laterSum = additions.reduce((sum, one) => sum + (earlier.includes(one) ? 0 : one.number), 0)
-  const content = scene.valueLedger.contentOf(key, element, () => true)
+  const content = scene.valueLedger.contentOf(key, element, () => true, outlived)
   const bases = [content?.number ?? 0]
   if (content !== undefined && content.plain.time < evictedAt) bases.push(0)
   return new Set([...suffixSumsByRun(earlier)].flatMap((sum) => bases.map((base) => base + sum + laterSum)))

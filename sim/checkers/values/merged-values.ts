@@ -112,11 +112,14 @@ export class MergedValues extends SceneChecker implements Checker {
     for (const element of valueLedger.elementsOf(key)) {
       const number = numberIn(value, element)
       if (number === valueLedger.expected(key, element, covers)) continue
-      const expected = valueLedger.expected(key, element, covers, this.#outlivedContent(replica, key, element))
+      const outlived = this.#outlivedContent(replica, key, element)
+      const expected = valueLedger.expected(key, element, covers, outlived)
       if (number === expected) continue
       const surplus = (number ?? Number.NaN) - (expected ?? 0)
       if (this.isExempt('deletedCountStays', this.#deletedCounts.mayStay(key, element, among).has(surplus))) continue
-      if (this.isExempt('evictedElement', totalsAfterEviction(this.scene, key, element).has(number ?? 0))) continue
+      const explains = (content?: Version): boolean =>
+        totalsAfterEviction(this.scene, key, element, content).has(number ?? 0)
+      if (this.isExempt('evictedElement', explains() || explains(outlived))) continue
       throw this.broken(`${node.name} finds ${number} in ${key}${element} instead of ${expected}`)
     }
   }
