@@ -22,7 +22,7 @@ const ROWS = INVARIANTS.table('| topic | guarantee | checked by |')
 const CHECKS = checksOf(ROWS)
 const SECTION_OF_GUARANTEES = 'What hearsay guarantees'
 const SECTIONS_WITHOUT_GUARANTEES = ['Assumptions', 'What hearsay does not guarantee', 'How the guarantees are checked']
-const GUARANTEES = (SECTIONS.get(SECTION_OF_GUARANTEES) ?? '').split(/^### /m).slice(1).map(parseGuarantee)
+const GUARANTEES = (SECTIONS.get(SECTION_OF_GUARANTEES) ?? '').split(/^- /m).slice(1).map(parseGuarantee)
 
 const isTestFile = (check: string): boolean => check.startsWith('`test/')
 
@@ -65,8 +65,9 @@ describe('the table of exemptions', () => {
   })
 })
 
-function parseGuarantee(section: string): Guarantee {
-  return { heading: section.slice(0, section.indexOf('\n')), invariants: named(section, /\b(I\d+)\b/g) }
+function parseGuarantee(item: string): Guarantee {
+  const [heading = ''] = named(item, /\*\*(.+?)\.\*\*/g)
+  return { heading, invariants: named(item, /\b(I\d+)\b/g) }
 }
 
 /** Returns the row that links to this guarantee, and the rows without a topic that follow it. */
