@@ -12,7 +12,7 @@ import { REQUESTS } from '../wire/client/requests.ts'
 import { WIRE_VERSION } from '../wire/encoding/checked-fields.ts'
 
 /** Every word displaces the address of a member, and these mean nothing to clients. */
-const FOR_PEERS_ONLY: readonly Feature[] = ['revocations', 'stopping', 'absences', 'relay', 'resume']
+const FOR_PEERS_ONLY: readonly Feature[] = ['revocations', 'stopping', 'absences', 'relay', 'resume', 'withdraw']
 const PEER_FEATURES = FEATURES.filter((feature) => !FOR_PEERS_ONLY.includes(feature))
 const REQUEST_FEATURES = Object.values(REQUESTS).flatMap(({ needs }) => needs ?? [])
 /** The features that the node announces in its hello to clients. */

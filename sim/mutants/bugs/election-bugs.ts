@@ -158,6 +158,16 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   },
   {
     ...AGREED,
+    id: 'voters-named-beside-selection',
+    rule: 'withdraw',
+    text: 'A node names the first voters while another one selects them from its earlier report.',
+    file: 'src/core/election/changes/voter-commands.ts',
+    find: 'this.reports.selectors(now.monoMs).filter(canAbandon)',
+    replace: '[]',
+    scenario: 'sites',
+  },
+  {
+    ...AGREED,
     id: 'voters-beside-seed',
     rule: 'seeds',
     text: 'An isolated node that has lost its disk makes itself the voter.',

@@ -166,6 +166,11 @@ export class Election {
     return this.#commands.isNaming
   }
 
+  /** How often a member has withdrawn its reports from this node. */
+  get withdrawals(): number {
+    return this.#commands.withdrawals
+  }
+
   get wasNominated(): boolean {
     return this.#voters.hasNominees
   }
@@ -393,8 +398,8 @@ export class Election {
   }
 
   /** Called before this node tells `to` which members it knows. Returns false if it must ignore that query. */
-  noteReport(to: string, attempt: number): boolean {
-    return this.#commands.reports.add(to, attempt)
+  noteReport(to: string, attempt: number, now: Now): boolean {
+    return this.#commands.reports.add(to, attempt, now.monoMs)
   }
 
   /** Bootstraps the first automatic voters. The `absent` ones are a minority, and need not answer. */
@@ -514,6 +519,12 @@ export class Election {
         break
       case 'nominated':
         this.#commands.nominated(from, message, now)
+        break
+      case 'withdraw':
+        this.#commands.withdraw(from, message)
+        break
+      case 'withdrawn':
+        this.#commands.withdrawn(from, message, now)
         break
       case 'seats':
         this.#standings.heardList(from, message.seats.epoch)

@@ -170,6 +170,18 @@ export interface Nominated {
   readonly incarnation: number
 }
 
+/** Withdraws the sender's answers to `membersQuery`, because it is about to name the first voters with this epoch. */
+export interface Withdraw {
+  readonly kind: 'withdraw'
+  readonly epoch: number
+}
+
+/** The sender knows no voters, and has abandoned any selection that it had begun. */
+export interface Withdrawn {
+  readonly kind: 'withdrawn'
+  readonly epoch: number
+}
+
 /** The voters, as far as the sender knows. */
 interface SeatsKnown {
   readonly kind: 'seats'
@@ -281,6 +293,8 @@ export type ElectionMessage =
   | Recalled
   | Nominate
   | Nominated
+  | Withdraw
+  | Withdrawn
   | SeatsKnown
   | ReconfigurationMessage
 

@@ -8,8 +8,8 @@ export type StrictFeature = (typeof STRICT_FEATURES)[number]
  * The other features do not prevent links to older versions. Without `elements`, a node stores the markers of large
  * values but ignores them. Without `agree`, it takes no part in agreed calls, and without `reconfigure` it cannot
  * change the voters. Without `requests`, it does not record its requests for an expiry. `memory`, `catchUp`,
- * `unnominated`, `revocations`, `stopping`, `absences`, `relay` and `resume` enable additional messages. Without `keyHistory`, it
- * stores revisions, but spends time on them at each tick.
+ * `unnominated`, `revocations`, `stopping`, `absences`, `relay`, `resume` and `withdraw` enable additional messages.
+ * Without `keyHistory`, it stores revisions, but spends time on them at each tick.
  */
 export type Feature =
   | StrictFeature
@@ -26,6 +26,7 @@ export type Feature =
   | 'relay'
   | 'resume'
   | 'keyHistory'
+  | 'withdraw'
 /** An envelope identifies a feature by its position, so new ones belong at the end. */
 export const FEATURES: readonly Feature[] = [
   ...STRICT_FEATURES,
@@ -42,4 +43,5 @@ export const FEATURES: readonly Feature[] = [
   'relay',
   'resume',
   'keyHistory',
+  'withdraw',
 ]

@@ -5,7 +5,8 @@
  */
 
 import type { Refusal } from '../../errors.ts'
-import type { Nominated, Seats } from '../../protocol/election-message.ts'
+import { isPresent } from '../../membership/member-table.ts'
+import type { Nominated, Seats, Withdrawn } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
 import { COMMAND_MS_MAX, type ElectionPorts } from '../base/election-ports.ts'
 import { Round } from '../base/round.ts'
@@ -30,8 +31,10 @@ export class Bootstrap {
   readonly #memberCount: number
   /** Each node answers with its incarnation. */
   readonly #round: Round<number>
+  readonly #withdrawal: Round<Withdrawn>
 
-  constructor(ports: ElectionPorts, request: BootstrapRequest, now: Now) {
+  /** The `selectors` must abandon their automatic selections before anybody is nominated. */
+  constructor(ports: ElectionPorts, request: BootstrapRequest, selectors: readonly string[], now: Now) {
     this.#ports = ports
     this.request = request
     this.#epoch = ports.voters.laterEpoch(ports.timestamp(now))
@@ -39,15 +42,29 @@ export class Bootstrap {
     const asked = request.nodes.filter((node) => !request.absent.includes(node))
     const untilMs = now.monoMs + COMMAND_MS_MAX
     this.#round = new Round(asked, (node) => this.#nominate(node), { askEveryMs: ASK_EVERY_MS, untilMs })
+    const withdraw = (node: string): void => ports.send(node, { kind: 'withdraw', epoch: this.#epoch })
+    this.#withdrawal = new Round(selectors, withdraw, { askEveryMs: ASK_EVERY_MS })
   }
 
-  /** Repeats unanswered nominations. Returns a refusal once the bootstrap has failed. */
+  /** Repeats unanswered requests. Returns a refusal once the bootstrap has failed. */
   tick(now: Now): Refusal | undefined {
     if (this.#round.isLate(now) || this.#isOutdated) return this.#refusal()
     // The rule `peers`.
     const awaitsPeers = this.request.kind === 'first' && this.#ports.formerPeers.mayStillArrive(now)
-    if (!awaitsPeers && this.#signOfOtherVoters === undefined) this.#round.askIfDue(now)
+    if (awaitsPeers || this.#signOfOtherVoters !== undefined) return undefined
+    // The rule `withdraw`.
+    if (this.#awaitedSelectors.length > 0) this.#withdrawal.askIfDue(now)
+    else this.#round.askIfDue(now)
     return undefined
+  }
+
+  withdrawn(from: string, answer: Withdrawn): void {
+    if (answer.epoch === this.#epoch) this.#withdrawal.answered(from, answer)
+  }
+
+  /** Dead members are not awaited, because operators name voters in order to proceed without them. */
+  get #awaitedSelectors(): readonly string[] {
+    return this.#withdrawal.missing.filter((name) => isPresent(this.#ports.statusOf(name) ?? 'left'))
   }
 
   #nominate(node: string): void {
@@ -86,8 +103,9 @@ export class Bootstrap {
     if (sign !== undefined)
       return { code: 'ERR_NO_VOTERS', reason: `no voters are set, since they could be a second set of voters: ${sign}` }
     const unknown = this.#round.missing.find((name) => this.#ports.statusOf(name) === undefined)
+    const silent = this.#awaitedSelectors.length > 0 ? this.#awaitedSelectors : this.#round.missing
     return unknown === undefined
-      ? { code: 'ERR_TIMEOUT', reason: `${this.#round.missing.join(', ')} did not answer; no voters are set` }
+      ? { code: 'ERR_TIMEOUT', reason: `${silent.join(', ')} did not answer; no voters are set` }
       : { code: 'ERR_NO_SUCH_MEMBER', reason: `${unknown} is not a member; no voters are set` }
   }
 }

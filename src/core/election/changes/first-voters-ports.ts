@@ -12,10 +12,11 @@ export interface FirstVotersPorts extends PeerFacts {
   readonly election: {
     readonly hasVoters: boolean
     readonly isNaming: boolean
+    readonly withdrawals: number
     readonly wasNominated: boolean
     readonly isRestored: boolean
     readonly formerPeers: FormerPeers
-    noteReport(to: string, attempt: number): boolean
+    noteReport(to: string, attempt: number, now: Now): boolean
     nameVoters(nodes: readonly string[], isAgain: boolean, end: (refusal: Refusal | undefined) => void, now: Now): void
     nameFirstVoters(nodes: readonly string[], absent: readonly string[], now: Now): void
   }

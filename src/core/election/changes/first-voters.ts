@@ -3,8 +3,8 @@
  * `setVoters`, or are selected automatically at the first agreed call or on request. Invariant: automatic selections
  * never create two independent lists, which could grant the same lease; `../README.md` lists the exceptions. The
  * selection is a function of the membership. A node makes it only after every member has reported the same membership,
- * or is excused by the rule `absent` or `lone`. A node that is naming voters does not report, and a nominee refuses a
- * selection that was made before its membership changed.
+ * or is excused by the rule `absent` or `lone`. A node that is naming voters withdraws its reports, and makes no new
+ * ones. A nominee refuses a selection that was made before its membership changed.
  */
 
 import type { Refusal } from '../../errors.ts'
@@ -54,6 +54,8 @@ export class FirstVoters {
   #attempt = 0
   /** Each member answers with the members that it knows. Answers get stale, so each attempt has a new round. */
   #round: Round<Report> | undefined
+  /** The count of withdrawals when the round began. A further one invalidates its answers. */
+  #withdrawals = 0
 
   constructor(ports: FirstVotersPorts) {
     this.#ports = ports
@@ -126,6 +128,7 @@ export class FirstVoters {
   ask(now: Now): void {
     if (this.#round?.isLate(now) === false || this.#obstacle(now) !== undefined) return
     this.#attempt = this.#ports.nextAttempt()
+    this.#withdrawals = this.#ports.election.withdrawals
     const times = { askEveryMs: ASK_EVERY_MS, untilMs: now.monoMs + ASK_EVERY_MS }
     this.#round = new Round(this.#members, (name) => this.#askMember(name), times)
     this.#round.askIfDue(now)
@@ -141,7 +144,7 @@ export class FirstVoters {
     const { election, featureSupport, node } = this.#ports
     // If there are voters already, the answer tells the sender so, because every frame carries the voter list.
     if (!election.hasVoters && this.#obstacle(now) !== undefined) return
-    const isNewQuery = election.noteReport(to, attempt)
+    const isNewQuery = election.noteReport(to, attempt, now)
     if (!isNewQuery) return
     const readsUnnominated = to === node.options.name || featureSupport.has(to, 'unnominated')
     if (readsUnnominated && !this.#suspectsNomination)
@@ -172,6 +175,8 @@ export class FirstVoters {
   answered(from: string, answer: MembersAnswer, now: Now): void {
     const { election } = this.#ports
     if (answer.attempt !== this.#attempt || election.hasVoters) return
+    // The rule `withdraw`.
+    if (election.withdrawals !== this.#withdrawals) return
     this.#round?.answered(from, reportOf(answer))
     const chosen = chooseFirstVoters(this.#members, this.#ports.isVolatile)
     if (!this.#haveEnoughAnswered(chosen) || this.#obstacle(now) !== undefined) return

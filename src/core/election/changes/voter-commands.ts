@@ -1,7 +1,7 @@
 /** Executes the commands that set and change the voters, and answers nominations of this node. */
 
 import type { Refusal } from '../../errors.ts'
-import type { Nominate, Nominated, SeatHolder, Seats } from '../../protocol/election-message.ts'
+import type { Nominate, Nominated, SeatHolder, Seats, Withdraw, Withdrawn } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
 import { COMMAND_MS_MAX, type ElectionPorts } from '../base/election-ports.ts'
 import type { VoterCall } from '../base/voter-call.ts'
@@ -31,6 +31,8 @@ interface VoterCommandsPorts extends ElectionPorts {
 
 export class VoterCommands {
   readonly reports: MembershipReports
+  /** How often a member has withdrawn its reports from this node. Other classes only read it. */
+  withdrawals = 0
   readonly #ports: VoterCommandsPorts
   #bootstrap: Bootstrap | undefined
 
@@ -88,6 +90,19 @@ export class VoterCommands {
     this.#ports.end(bootstrap.request.op, refusal)
   }
 
+  /** The rule `withdraw`: another node is about to name the first voters. */
+  withdraw(from: string, { epoch }: Withdraw): void {
+    const { voters, send } = this.#ports
+    this.withdrawals++
+    if (this.#bootstrap?.request.kind === 'automatic') this.#bootstrap = undefined
+    send(from, this.#hasVoters ? { kind: 'seats', seats: voters.seats } : { kind: 'withdrawn', epoch })
+  }
+
+  withdrawn(from: string, answer: Withdrawn, now: Now): void {
+    this.#bootstrap?.withdrawn(from, answer)
+    this.tick(now)
+  }
+
   /** Accepts a nomination, and answers with a new incarnation once that is durable. */
   nominate(from: string, { epoch, seat, isAgain, isAutomatic }: Nominate, now: Now): void {
     const { voters, send, sendAfter, append } = this.#ports
@@ -131,7 +146,10 @@ export class VoterCommands {
   }
 
   #startBootstrap(request: BootstrapRequest, now: Now): void {
-    this.#bootstrap = new Bootstrap(this.#ports, request, now)
+    const { self, featureSupport } = this.#ports
+    const canAbandon = (name: string): boolean => name !== self && featureSupport.has(name, 'withdraw')
+    const selectors = request.kind === 'first' ? this.reports.selectors(now.monoMs).filter(canAbandon) : []
+    this.#bootstrap = new Bootstrap(this.#ports, request, selectors, now)
     this.tick(now)
   }
 
