@@ -19,7 +19,7 @@ export const STALENESS_BUGS: readonly Mutant[] = [
     text: 'A node continues from its latest staleness, although a member has returned with older writes.',
     rule: 'newcomer',
     file: 'src/core/membership/staleness.ts',
-    find: 'wasJoining ? this.#allSince : NEVER',
+    find: 'wasJoining ? before(this.#allSince, bornEarlierMs) : NEVER',
     replace: 'this.#allSince',
   },
   {

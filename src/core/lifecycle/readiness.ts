@@ -100,7 +100,7 @@ export class Readiness {
     // The rule `recent`.
     const isOutdated = now.monoMs - this.#roundStartedMs > this.#roundMsMax
     if (this.awaited.length === 0 && isOutdated) this.#startNextRound(now.monoMs)
-    if (now.monoMs >= this.#nextPullMs) this.#pull(now)
+    this.pullIfDue(now)
   }
 
   /** A comparison alone is not enough, because a long pull lacks the writes that were made meanwhile. */
@@ -203,7 +203,8 @@ export class Readiness {
   }
 
   /** Digests are never equal while clients write, so only a pull is sure to complete a comparison. */
-  #pull(now: Now): void {
+  pullIfDue(now: Now): void {
+    if (now.monoMs < this.#nextPullMs) return
     this.#nextPullMs = now.monoMs + PULL_EVERY_MS
     this.#sendDigests(now)
     for (const peer of this.awaited) {

@@ -6,7 +6,8 @@
  * this folder explains the rules.
  */
 
-import { parseOrigin } from '../model/origin.ts'
+import { unixMsFromHlc } from '../model/hybrid-clock.ts'
+import { birthOf, parseOrigin } from '../model/origin.ts'
 import type { Heartbeat, MemberBound } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Coverage } from '../state/coverage.ts'
@@ -149,8 +150,10 @@ export class Staleness {
   #firstBoundOf({ firstHeartbeat, heartbeat }: Member): Bound {
     const wasJoining = firstHeartbeat.joining
     const isFirstRun = parseOrigin(heartbeat.origin)?.run === 1
+    // A run that is older than this node's bound may have joined a separate cluster, and written there.
+    const bornEarlierMs = Math.max(0, this.#allSince.wallMs - unixMsFromHlc(birthOf(firstHeartbeat.origin)))
     return {
-      since: wasJoining ? this.#allSince : NEVER,
+      since: wasJoining ? before(this.#allSince, bornEarlierMs) : NEVER,
       newcomerSince: isFirstRun ? this.#allSince : NEVER,
       sharedVersion: wasJoining ? this.#membershipVersion : -1,
       goneVersion: undefined,
