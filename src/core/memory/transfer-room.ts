@@ -21,6 +21,8 @@ const ATOMIC_SHARE = 1 / 8
  * Eviction runs only at the end of a step. Until then, evictable memory counts as free, up to this share of the limit.
  */
 const OWED_SHARE_MAX = 1 / 16
+/** The smallest entries need this many times their encoded size in memory. */
+const STAGED_FACTOR_MAX = 3
 
 interface Parts {
   stagedBytes(): number
@@ -50,9 +52,9 @@ export class TransferRoom {
     return this.#parts.loggedExchanges()
   }
 
-  /** Whether transfers of this total size can be staged beside the store. */
+  /** Whether transfers of this total encoded size can be staged beside the store. */
   hasRoomFor(bytes: number): boolean {
-    return this.#context.state.store.memoryBytes + bytes <= this.#limits.smallest.bytes
+    return this.#context.state.store.memoryBytes + STAGED_FACTOR_MAX * bytes <= this.#limits.smallest.bytes
   }
 
   /** The memory of the staged entries, and of the copies that snapshots keep. */

@@ -53,6 +53,8 @@ export interface ReconcileOutcome {
 const CELLS_FIRST_MIN = 8
 const CELLS_FIRST_MAX = 96
 const EXTENSIONS_MAX = 3
+/** A reply must cross a slow line between two breaks, so it is no larger than a piece of a pull. */
+const CELLS_PER_REQUEST_MAX = 2_560
 /** The maximum number of key hashes in one request. */
 const BATCH_KEYS = 512
 /** The number of cells that one slice examines or peels. */
@@ -99,6 +101,8 @@ export class ReconcileRequester implements Transfer {
   #decoder: Decoder | undefined
   #isDecoding = false
   #extensions = 0
+  /** The number of cells at which the current extension ends. It may need several requests. */
+  #cellsWanted = 0
   #search: RangeSearch | undefined
   /** Key hashes to request, or to request again. */
   #wanted: number[] = []
@@ -203,6 +207,8 @@ export class ReconcileRequester implements Transfer {
     if (this.#request?.kind !== 'cellsRequest' || this.#request.from !== from || this.#isDecoding) return IDLE
     const remoteCells = cellsFromBytes(bytes, from)
     if (remoteCells === undefined || (from === 0) !== (summary !== undefined)) return this.#fail()
+    // An empty reply would make this side repeat its request forever.
+    if (remoteCells.count === 0) return this.#fail()
     this.bytes += bytes.length + 100
     this.#request = undefined
     if (summary === undefined) return this.#compareCells(remoteCells)
@@ -231,12 +237,19 @@ export class ReconcileRequester implements Transfer {
   }
 
   #askMoreCells({ remote, own }: Snapshots, from: number): ReconcileOutcome {
+    if (from < this.#cellsWanted) return this.#requestCells(from)
     const estimate = estimateOf(remote.estimator, own.estimator)
     if (estimate === undefined) return this.#fail()
     const target = this.#extensions === 0 ? Math.ceil(1.55 * estimate + 12) : Math.ceil(from * 1.18)
     const to = Math.min(Math.max(target, from + CELLS_FIRST_MIN), CELLS_MAX)
     if (estimate > 0.7 * CELLS_MAX || this.#extensions >= EXTENSIONS_MAX || to <= from) return this.#beginSearch(own)
     this.#extensions++
+    this.#cellsWanted = to
+    return this.#requestCells(from)
+  }
+
+  #requestCells(from: number): ReconcileOutcome {
+    const to = Math.min(this.#cellsWanted, from + CELLS_PER_REQUEST_MAX)
     this.#request = { kind: 'cellsRequest', exchange: this.exchange, from, to, versionVector: [], restHash: undefined }
     return this.#continue([this.#request])
   }

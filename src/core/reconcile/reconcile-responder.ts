@@ -36,6 +36,8 @@ const SNAPSHOTS_MAX = 4
  * Its requester may be gone, and older ones do not report when they are done.
  */
 const SNAPSHOT_IDLE_MS = 1_000
+/** The same for a requester that does report it. While it is silent, a reply is probably crossing a slow line. */
+const REPORTING_IDLE_MS = 15_000
 /** The number of keys that one slice examines. */
 const SLICE_KEYS = 4_000
 
@@ -45,6 +47,8 @@ export type ReconcileLimits = Pick<ReplicaOptions, 'pieceBytesMax' | 'snapshotTi
 export interface Opening extends Pick<SnapshotOptions, 'omitsValue' | 'mayCopy'> {
   /** The vectors and the floor of this instant. */
   readonly state: ResponderState
+  /** Whether the requester will say when it no longer needs the snapshot. */
+  readonly reportsEnd: boolean
 }
 
 interface ServedExchange {
@@ -54,6 +58,7 @@ interface ServedExchange {
   rangeSums?: RangeSums
   /** A request that waits for the range sums. */
   waiting?: RangeRequest | undefined
+  readonly idleMsMin: number
   readonly beganMs: number
   requestedMs: number
 }
@@ -148,7 +153,8 @@ export class ReconcileResponder {
     this.count++
     this.forgetPeer(peer)
     const snapshot = this.#store.takeReconcileSnapshot(opening)
-    const served = { exchange, snapshot, state: opening.state, beganMs: nowMs, requestedMs: nowMs }
+    const idleMsMin = opening.reportsEnd ? REPORTING_IDLE_MS : SNAPSHOT_IDLE_MS
+    const served = { exchange, snapshot, state: opening.state, idleMsMin, beganMs: nowMs, requestedMs: nowMs }
     this.#served.set(peer, served)
     return served
   }
@@ -156,8 +162,8 @@ export class ReconcileResponder {
   /** Returns whether a snapshot slot is available for this peer, after dropping an idle snapshot if necessary. */
   #freeSlotFor(peer: string, nowMs: number): boolean {
     if (this.#served.has(peer) || this.#served.size < SNAPSHOTS_MAX) return true
-    for (const [other, { beganMs, requestedMs }] of this.#served) {
-      if (nowMs - requestedMs < Math.max(SNAPSHOT_IDLE_MS, requestedMs - beganMs)) continue
+    for (const [other, { idleMsMin, beganMs, requestedMs }] of this.#served) {
+      if (nowMs - requestedMs < Math.max(idleMsMin, requestedMs - beganMs)) continue
       this.forgetPeer(other)
       return true
     }

@@ -6,7 +6,7 @@ import { liveEntry } from '../../../src/core/model/entry.ts'
 import { depth } from '../../support/depth.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { someActs } from '../faulty-channel.ts'
-import { channelOf, OPENING, someKeys, type Tamper, TIMES } from './deep-channel.ts'
+import { channelOf, DeepChannel, OPENING, someKeys, type Tamper, TIMES, write } from './deep-channel.ts'
 
 const [, , GIVER = ''] = ORIGINS
 
@@ -95,6 +95,41 @@ describe('a reconciliation', () => {
     expect(channel.figures.searched).toBe(1)
     expect(channel.finding?.answers.size).toBeGreaterThan(29_990)
     expect(channel.explained().size).toBe(31_000)
+  })
+
+  it.each([20_000, 30_000])('finds %i differences with replies no larger than a piece', (count) => {
+    const channel = new DeepChannel()
+    for (let at = 0; at < count; at++) write(channel.theirs, at, `k${at}`)
+    const sizes: number[] = []
+    channel.tamper = (body) => {
+      if (body.kind === 'cellsReply') sizes.push(body.cells.byteLength)
+      if (body.kind === 'sumsReply') sizes.push(body.sums.byteLength)
+      if (body.kind === 'versionsReply') sizes.push(body.pairs.byteLength)
+      return body
+    }
+    channel.begin()
+    channel.finish()
+    expect(channel.finding?.answers.size).toBe(channel.difference().length)
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(32 * 1024)
+  })
+
+  it('keeps the snapshots of requesters whose replies take seconds to arrive', () => {
+    const { responder, responderRun } = new DeepChannel()
+    const ask = (peer: string, from: number, nowMs: number) => {
+      const request = {
+        kind: 'cellsRequest',
+        exchange: 1,
+        from,
+        to: 16,
+        versionVector: [],
+        restHash: undefined,
+      } as const
+      return responder.answer(peer, request, responderRun, nowMs, () => ({ ...OPENING, reportsEnd: true }))?.kind
+    }
+    for (const peer of ['a', 'b', 'c', 'd']) ask(peer, 0, 0)
+    expect(ask('e', 0, 5_000)).toBe('exchangeEnded')
+    expect(ask('a', 8, 8_000)).toBe('cellsReply')
+    expect(ask('e', 0, 20_000)).toBe('cellsReply')
   })
 
   it('releases its snapshots at the end', () => {

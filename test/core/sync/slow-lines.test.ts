@@ -1,6 +1,7 @@
 /** Exchanges outlive their links, and run side by side if they bring different writes. */
 
 import { describe, expect, it } from 'vitest'
+import { encodedSize } from '../../../src/core/model/entry.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { cluster, contentHash, returningNode } from '../clusters.ts'
 import {
@@ -146,6 +147,16 @@ describe('a node with a long pull', () => {
     linkAll(hub, other)
     deliverBetween(hub, other)
     expect(catchUpsOf(hub)).toMatchObject([{ from: 'slow' }, { from: 'other', state: 'waiting' }])
+  })
+
+  it('reserves the memory that short entries really take for a further pull', () => {
+    const node = ReplicaBench.ready('hub', { replica: { memoryBytesMax: 1_000_000 } })
+    const sample = ReplicaBench.ready('shop')
+    const value = new Uint8Array(4)
+    for (let at = 0; sample.replica.store.memoryBytes <= 1_000_000; at += 500)
+      sample.writeAll(Array.from({ length: 500 }, (_, n) => ({ kind: 'put', key: `stock/${at + n}`, value })))
+    const encodedBytes = sample.replica.store.all().reduce((sum, entry) => sum + encodedSize(entry), 0)
+    expect(node.replica.memory.transfers.hasRoomFor(encodedBytes)).toBe(false)
   })
 
   it('holds the replies that arrive while it merges another commit', () => {
