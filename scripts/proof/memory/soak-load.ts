@@ -136,7 +136,7 @@ export class SoakLoad {
       dueMs = Math.max(dueMs + (1_000 * SESSIONS_PER_BATCH) / perSecond, machineMs())
       const puts = putsOf('session/', next, SESSIONS_PER_BATCH, SESSION_VALUE, SESSION_TTL_MS)
       next += SESSIONS_PER_BATCH
-      await sleep(dueMs - machineMs())
+      await sleep(Math.max(0, dueMs - machineMs()))
       if (await this.succeeds(this.anyNode()[0].batch(puts))) this.sessions += puts.length
     })
   }
