@@ -15,7 +15,7 @@ import { deploys } from './deploys.ts'
 import { FAULT_KINDS } from './memory/fault-plan.ts'
 import { memory } from './memory.ts'
 import { merged } from './merged.ts'
-import { month } from './month.ts'
+import { month, SHAPES } from './month.ts'
 import { pages } from './pages.ts'
 import { secrets } from './secrets.ts'
 import { text } from './text.ts'
@@ -53,8 +53,7 @@ const PROOFS: Readonly<Record<string, Proof>> = {
     run: merged,
   },
   month: {
-    about:
-      'an application lives through an upgrade, deploys, crashes, new disks, partitions and clock steps, for an hour',
+    about: 'an application lives through the everyday events of a few servers, of shops or of a fleet, for an hour',
     run: month,
   },
   pages: {
@@ -82,6 +81,7 @@ const argv = yargs(hideBin(process.argv))
   .option('cache-kb', { type: 'number', describe: 'memory: writes to the cache, kB a second' })
   .option('faults', { type: 'array', choices: FAULT_KINDS, describe: 'memory: begins with these faults' })
   .option('seed', { type: 'number', describe: 'memory, month: repeats the faults of an earlier run' })
+  .option('shape', { choices: Object.keys(SHAPES), describe: 'month: the kind of cluster (default: servers)' })
   .option('plot', { type: 'string', describe: 'memory: the file for the plot, SVG (default: in the temporary folder)' })
   .option('release', { type: 'string', describe: 'upgrade, catch-up-mixed: the commit of one release, instead of all' })
   .strictOptions()

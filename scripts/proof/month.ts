@@ -1,61 +1,93 @@
 /**
- * A month in an hour. An application uses flags, sessions, rate limits, locks, merged values and watches on four nodes,
- * one of which has no disk. The cluster starts with the latest release and is upgraded. Then the everyday events of
- * `month/events.ts` repeat in random order. After each one, every feature must work on every node, without an operator.
+ * A month in an hour. An application uses flags, sessions, rate limits, locks, merged values and watches on a few servers,
+ * in a chain of shops, or in a fleet of pods. The everyday events of that shape repeat in random order. After each one,
+ * every feature must work, without an operator.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { shuffled } from '../../sim/faults/family/draw.ts'
 import { seededRng } from '../../sim/seeded-rng.ts'
 import { Counts } from '../chaos/counts.ts'
 import { messageOf, type Say } from '../support/part.ts'
 import type { Scope } from '../support/scope.ts'
 import { Application } from './month/application.ts'
-import { EVERYDAY_EVENTS, type Event, UPGRADE } from './month/events.ts'
-import { Site } from './month/site.ts'
-import { LATEST_RELEASE, unpackRelease } from './release.ts'
+import type { BoundEvent } from './month/event.ts'
+import { saveEvidence } from './month/evidence.ts'
+import { fleetShape } from './month/fleet/shape.ts'
+import { serversShape } from './month/servers/shape.ts'
+import type { Shape } from './month/shape.ts'
+import { shopsShape } from './month/shops/shape.ts'
 
-const LOG_TAIL_CHARS = 3_000
+type ShapeName = 'servers' | 'shops' | 'fleet'
+
+export const SHAPES: Readonly<Record<ShapeName, (scope: Scope) => Promise<Shape>>> = {
+  servers: serversShape,
+  shops: shopsShape,
+  fleet: fleetShape,
+}
+
+/** Ends a stage that hangs, as when a node never starts. */
+const STAGE_MS_MAX = 360_000
 
 interface MonthFlags {
+  readonly shape?: ShapeName
   /** No round of events starts after this time. Each kind of event happens at least once. */
   readonly seconds?: number
   readonly seed?: number
 }
 
 export async function month(say: Say, scope: Scope, flags: MonthFlags): Promise<void> {
-  const { seconds = 3_600, seed = Math.floor(Math.random() * 2 ** 30) } = flags
-  say(`seed ${seed}`)
+  const { shape: shapeName = 'servers', seconds = 3_600, seed = Math.floor(Math.random() * 2 ** 30) } = flags
+  say(`${shapeName}, seed ${seed}`)
   const rng = seededRng(seed)
-  const released = await unpackRelease(LATEST_RELEASE)
-  scope.defer(released.remove)
-  const site = await Site.start(scope, released)
-  const application = await Application.start(scope, site, released)
-  await application.exercise()
+  const shape = await inTime(SHAPES[shapeName](scope))
+
+  const stage = async <T>(what: string, run: () => Promise<T>): Promise<T> => {
+    const began = new Date().toISOString()
+    try {
+      return await inTime(run())
+    } catch (error) {
+      const failure = `${what}, from ${began} to ${new Date().toISOString()}: ${messageOf(error)}`
+      say(failure)
+      await saveEvidence(say, shape)
+      throw new Error(failure, { cause: error })
+    }
+  }
+  const application = await stage('the start', () => Application.start(scope, shape))
+  await stage('the first check', () => application.exercise())
 
   const startMs = performance.now()
   const elapsedSeconds = (): number => Math.round((performance.now() - startMs) / 1_000)
   const happened = new Counts()
-  const endure = async ({ kind, run }: Event): Promise<void> => {
-    try {
-      const details = await run(site, rng)
-      const endMs = performance.now()
-      await site.untilComplete()
-      await application.exercise()
-      const checkSeconds = ((performance.now() - endMs) / 1_000).toFixed(1)
-      say(`${elapsedSeconds()} s: ${kind}, ${details}; every feature had worked ${checkSeconds} s later`)
-      happened.add(kind)
-    } catch (error) {
-      for (const [at, node] of site.cluster.nodes.entries())
-        say(`the log of ${site.nameOf(at)} ends with:\n${node.stderr.text.slice(-LOG_TAIL_CHARS)}`)
-      throw new Error(`${kind} at ${elapsedSeconds()} s: ${messageOf(error)}`, { cause: error })
-    }
+  const endure = async ({ kind, run }: BoundEvent): Promise<void> => {
+    const details = await stage(kind, () => run(rng))
+    const endMs = performance.now()
+    const slowest = await stage(`after ${kind}, ${details}`, async () => {
+      await shape.untilComplete()
+      return await application.exercise()
+    })
+    const checkSeconds = ((performance.now() - endMs) / 1_000).toFixed(1)
+    say(
+      `${elapsedSeconds()} s: ${kind}, ${details}; every feature had worked ${checkSeconds} s later (last: ${slowest})`,
+    )
+    happened.add(kind)
   }
 
-  await endure(UPGRADE)
+  for (const event of shape.firstEvents) await endure(event)
   do {
-    for (const event of shuffled(rng, EVERYDAY_EVENTS)) await endure(event)
+    for (const event of shuffled(rng, shape.everydayEvents)) await endure(event)
   } while (elapsedSeconds() < seconds)
 
   say(`events: ${happened}`)
-  await application.judge(say)
+  await stage('the verdict', async () => {
+    await shape.finish?.(say)
+    await application.judge(say)
+  })
+}
+
+function inTime<T>(work: Promise<T>): Promise<T> {
+  const timeout = sleep(STAGE_MS_MAX, undefined, { ref: false }).then(() => {
+    throw new Error(`not over within ${STAGE_MS_MAX / 1_000} s`)
+  })
+  return Promise.race([work, timeout])
 }

@@ -56,24 +56,38 @@ export class ServedCluster extends LocalCluster<ServedNode, ServeOptions> {
     return this.atEach((client) => client.admin.status())
   }
 
-  /** Calls `use` with a client that talks to one node only. */
-  async withClient<T>(at: number, use: (client: Client<string>) => Promise<T>, secret?: string): Promise<T> {
-    await using client = connect(this.urls[at] ?? '', { codec: string, discover: false, secret })
-    return await use(client)
+  withClient<T>(at: number, use: (client: Client<string>) => Promise<T>, secret?: string): Promise<T> {
+    return withClient(this.urls[at] ?? '', use, secret)
   }
 
   atEach<T>(use: (client: Client<string>) => Promise<T>, secret?: string): Promise<readonly T[]> {
     return Promise.all(this.urls.map((_, at) => this.withClient(at, use, secret)))
   }
 
-  /** Waits until the nodes show the same entries. Returns the number of keys that still differ. */
-  async keysThatDiffer(secret?: string): Promise<number> {
-    const differing = async (): Promise<number> => {
-      const all = await this.atEach((client) => contentsOf(client.sub('', BASE64)), secret)
-      const keys = new Set(all.flatMap((entries) => [...entries.keys()]))
-      return [...keys].filter((key) => new Set(all.map((entries) => entries.get(key))).size > 1).length
-    }
-    await until('all nodes are equal', SETTLE_MS, async () => (await differing()) === 0).catch(() => {})
-    return differing()
+  keysThatDiffer(secret?: string): Promise<number> {
+    return differingKeys(this.urls, secret).then(({ length }) => length)
   }
+}
+
+/** Calls `use` with a client that talks to one node only. */
+export async function withClient<T>(
+  url: string,
+  use: (client: Client<string>) => Promise<T>,
+  secret?: string,
+): Promise<T> {
+  await using client = connect(url, { codec: string, discover: false, secret })
+  return await use(client)
+}
+
+/** Waits until the nodes show the same entries. Returns the keys that still differ. */
+export async function differingKeys(urls: readonly string[], secret?: string): Promise<readonly string[]> {
+  const read = (url: string) => withClient(url, (client) => contentsOf(client.sub('', BASE64)), secret)
+  const differing = async (): Promise<readonly string[]> => {
+    const all = await Promise.all(urls.map(read))
+    const keys = new Set(all.flatMap((entries) => [...entries.keys()]))
+    return [...keys].filter((key) => new Set(all.map((entries) => entries.get(key))).size > 1)
+  }
+  const areEqual = async (): Promise<boolean> => (await differing()).length === 0
+  // Equal nodes are not read again, because a value can expire between the scans of two nodes.
+  return await until('all nodes are equal', SETTLE_MS, areEqual).then(() => [], differing)
 }

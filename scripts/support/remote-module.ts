@@ -27,10 +27,19 @@ export class RemoteModule<Exports> extends Subprocess {
   readonly #waiting = new Map<number | undefined, (answer: Answer) => void>()
   #calls = 0
 
-  /** `inside`: a command that starts the child, such as `ip netns exec`. It must not fork. */
-  constructor(scope: Scope, name: string, module: URL, inside: readonly string[] = []) {
+  /**
+   * `inside`: a command that starts the child, such as `ip netns exec`. It must not fork. `errors`: with `pipe`, its
+   * standard error is collected in `stderr`.
+   */
+  constructor(
+    scope: Scope,
+    name: string,
+    module: URL,
+    inside: readonly string[] = [],
+    errors: 'inherit' | 'pipe' = 'inherit',
+  ) {
     const [program = '', ...args] = [...inside, process.execPath, '--expose-gc', MAIN, module.href]
-    super(program, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'], serialization: 'advanced' })
+    super(program, args, { stdio: ['ignore', 'inherit', errors, 'ipc'], serialization: 'advanced' })
     this.name = name
     scope.keep(this)
     this.child.on('message', (answer: Answer) => this.#waiting.get(answer.id)?.(answer))

@@ -1,64 +1,65 @@
-/** The application of the month: a server beside each node that uses every feature, and two clients that fail over. */
+/** The application of the month: servers that use every feature at their own nodes, and clients that fail over. */
 
 import { type Store, string } from '../../../src/client/index.ts'
 import type { Say } from '../../support/part.ts'
 import type { Scope } from '../../support/scope.ts'
 import { FollowedLoad, type LoadedStore } from '../followed-load.ts'
-import { type Build, CURRENT } from '../release.ts'
+import { differingKeys } from '../served-cluster.ts'
 import { AgreedWorkload } from '../upgrade/agreed-workload.ts'
 import { LeaseWorkload } from '../upgrade/lease-workload.ts'
 import { LockWorkload } from '../upgrade/lock-workload.ts'
 import { MergedWorkload } from '../upgrade/merged-workload.ts'
-import { type Caller, labelled, PATIENCE_MS, type Workload } from '../upgrade/workload.ts'
+import { labelled, PATIENCE_MS, type Workload } from '../upgrade/workload.ts'
 import { FlagWorkload } from './flag-workload.ts'
 import { RateLimitWorkload } from './rate-limit-workload.ts'
 import { SessionWorkload } from './session-workload.ts'
-import type { Site } from './site.ts'
+import { DURABLE, type Shape } from './shape.ts'
 
-/** A new disk loses the writes that no other node has. */
-const DURABLE = { ack: 2 } as const
 const LOAD_PAUSE_MS = 500
+const QUOTED_KEYS = 10
 
 export class Application {
-  readonly #site: Site
+  readonly #shape: Shape
   readonly #workloads: readonly Workload[]
   /** By the name of their client's build. */
   readonly #loads: ReadonlyMap<string, FollowedLoad>
 
-  private constructor(site: Site, workloads: readonly Workload[], loads: ReadonlyMap<string, FollowedLoad>) {
-    this.#site = site
+  private constructor(shape: Shape, workloads: readonly Workload[], loads: ReadonlyMap<string, FollowedLoad>) {
+    this.#shape = shape
     this.#workloads = workloads
     this.#loads = loads
   }
 
-  /** One of the clients that fail over belongs to the release, and is never upgraded. */
-  static async start(scope: Scope, site: Site, released: Build): Promise<Application> {
-    const { urls } = site.cluster
-    const callers = urls.map((url, at): Caller => {
-      const client = scope.keep(CURRENT.connect(url, { discover: false }))
-      return { name: `server${at + 1}`, build: CURRENT, client }
-    })
+  static async start(scope: Scope, shape: Shape): Promise<Application> {
+    const { callers } = shape
     // The first agreed call selects the voters.
     await callers[0]?.client.get('first agreed call', { agree: true, timeout: PATIENCE_MS })
     const workloads = [
       new FlagWorkload(callers, DURABLE),
-      new SessionWorkload(callers, DURABLE),
+      new SessionWorkload(callers, DURABLE, shape.untilReplicated),
       new RateLimitWorkload(callers),
       new MergedWorkload(callers, DURABLE),
       new AgreedWorkload(callers),
       new LeaseWorkload(callers),
-      new LockWorkload(site.redisPorts),
+      new LockWorkload(callers),
+      ...shape.startWorkloads(),
     ].map((workload) => scope.keep(workload))
-    const loads = [released, CURRENT].map(({ name, connect }) => {
-      const client = scope.keep(connect(urls, { codec: string }))
-      return [name, scope.keep(new FollowedLoad(durable(client.sub(`keys/${name}/`)), LOAD_PAUSE_MS))] as const
+    const loads = shape.failoverClients.map(({ name, client, pauseMsMax = LOAD_PAUSE_MS }) => {
+      const store = durable(client.sub(`keys/${name}/`, string))
+      return [name, scope.keep(new FollowedLoad(store, pauseMsMax))] as const
     })
-    return new Application(site, workloads, new Map(loads))
+    return new Application(shape, workloads, new Map(loads))
   }
 
-  /** Resolves when every feature has worked at every node. */
-  async exercise(): Promise<void> {
-    await Promise.all(this.#workloads.map((workload) => labelled(workload, 'afterwards', workload.exercise())))
+  /** Resolves when every feature has worked for every caller, with the name of the workload that took longest. */
+  async exercise(): Promise<string> {
+    let slowest = ''
+    const checks = this.#workloads.map(async (workload) => {
+      await labelled(workload, 'afterwards', workload.exercise())
+      slowest = workload.name
+    })
+    await Promise.all(checks)
+    return slowest
   }
 
   /** Stops the calls, and prints their outcomes. Throws if a guarantee was broken. */
@@ -66,13 +67,14 @@ export class Application {
     await Promise.all([...this.#loads.values()].map((load) => load.stop()))
     for (const workload of this.#workloads)
       say(`${workload.name}: ${await labelled(workload, 'at the end', workload.judge())}`)
-    const differing = await this.#site.cluster.keysThatDiffer()
+    const urls = this.#shape.runningUrls()
+    const differing = await differingKeys(urls, this.#shape.secret)
     for (const [build, load] of this.#loads) {
       say(`plain keys and a watch, client of ${build}:`)
       await load.judge((line) => say(`  ${line}`))
     }
-    say(`keys that differ between the nodes: ${differing}`)
-    if (differing > 0) throw new Error(`${differing} keys differ`)
+    say(`keys that differ between the ${urls.length} nodes: ${differing.length}`)
+    if (differing.length > 0) throw new Error(`keys differ, such as ${differing.slice(0, QUOTED_KEYS).join(', ')}`)
   }
 }
 

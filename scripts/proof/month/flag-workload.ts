@@ -14,7 +14,7 @@ const PAIR = ['flags/checkout', 'flags/payment'] as const
 export class FlagWorkload implements Workload {
   readonly name = 'flags'
   readonly #options: WriteOptions
-  readonly #mirrors: ReadonlyMap<string, Mirror<unknown>>
+  readonly #mirrors: ReadonlyMap<Caller, Mirror<unknown>>
   /** Each server counts its changes in a flag of its own. These are the acknowledged counts, by their keys. */
   readonly #acknowledged = new Map<string, number>()
   readonly #loops: CallLoops<Caller>
@@ -22,7 +22,7 @@ export class FlagWorkload implements Workload {
 
   constructor(callers: readonly Caller[], options: WriteOptions) {
     this.#options = options
-    this.#mirrors = new Map(callers.map((caller) => [caller.name, this.#follow(caller)]))
+    this.#mirrors = new Map(callers.map((caller) => [caller, this.#follow(caller)]))
     this.#loops = new CallLoops(callers, (caller, turn) => this.#change(caller, turn))
   }
 
@@ -61,7 +61,8 @@ export class FlagWorkload implements Workload {
 
   async #untilMirrorsAreCurrent(): Promise<void> {
     const expected = [...this.#acknowledged]
-    for (const [name, mirror] of this.#mirrors) {
+    for (const [{ name, isSwitchedOff }, mirror] of this.#mirrors) {
+      if (isSwitchedOff?.()) continue
       const isCurrent = (): boolean => expected.every(([key, turn]) => Number(mirror.get(key)) >= turn)
       await until(`the mirror of ${name} has all acknowledged flags`, PATIENCE_MS, isCurrent)
     }

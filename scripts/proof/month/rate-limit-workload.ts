@@ -6,15 +6,14 @@
 import { RateLimitStore } from '../../../src/adapters/rate-limit.ts'
 import { until } from '../../support/until.ts'
 import { CallLoops, type StepOutcome } from '../upgrade/call-loops.ts'
-import { type Caller, PATIENCE_MS, type Workload } from '../upgrade/workload.ts'
+import { type Actor, type Caller, PATIENCE_MS, switchedOn, type Workload } from '../upgrade/workload.ts'
 
 const WINDOW_MS = 60_000
 /** The manual allows a wrong clock to move an expiry by this much. */
 const CLOCK_ERROR_MS = 2_000
 const REGULAR_USERS = 20
 
-interface Limiter {
-  readonly name: string
+interface Limiter extends Actor {
   readonly store: RateLimitStore
 }
 
@@ -31,7 +30,7 @@ export class RateLimitWorkload implements Workload {
   readonly #loops: CallLoops<Limiter>
 
   constructor(callers: readonly Caller[]) {
-    this.#limiters = callers.map(({ name, client }) => ({ name, store: new RateLimitStore(client) }))
+    this.#limiters = callers.map((caller) => ({ ...caller, store: new RateLimitStore(caller.client) }))
     for (const { store } of this.#limiters) store.init({ windowMs: WINDOW_MS })
     this.#loops = new CallLoops(this.#limiters, hitAsRegularUser)
   }
@@ -53,17 +52,18 @@ export class RateLimitWorkload implements Workload {
 
   async #visit(): Promise<void> {
     const key = `visitor-${this.#visitors.length}`
-    await Promise.all(this.#limiters.map(({ store }) => store.increment(key)))
+    const limiters = switchedOn(this.#limiters)
+    await Promise.all(limiters.map(({ store }) => store.increment(key)))
     this.#visitors.push({ key, windowEndMs: performance.now() + WINDOW_MS + CLOCK_ERROR_MS })
-    const hits = this.#limiters.length
-    for (const { name, store } of this.#limiters)
+    const hits = limiters.length
+    for (const { name, store } of limiters)
       await until(`${name} counts ${hits} hits`, PATIENCE_MS, async () => (await store.get(key))?.totalHits === hits)
   }
 
   async #checkEndedWindows(): Promise<void> {
     const nowMs = performance.now()
     for (const { key } of this.#visitors.filter(({ windowEndMs }) => windowEndMs < nowMs)) {
-      for (const { name, store } of this.#limiters)
+      for (const { name, store } of switchedOn(this.#limiters))
         if ((await store.get(key)) !== undefined) throw new Error(`the window of ${key} has not ended for ${name}`)
     }
   }

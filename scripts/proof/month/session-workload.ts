@@ -5,15 +5,13 @@
 
 import type { Store, WriteOptions } from '../../../src/client/index.ts'
 import { CallLoops, type StepOutcome } from '../upgrade/call-loops.ts'
-import { type Caller, PATIENCE_MS, type Workload } from '../upgrade/workload.ts'
+import { type Caller, switchedOn, type Workload } from '../upgrade/workload.ts'
 
 const TTL_MS = 120_000
 /** The manual allows a wrong clock to move an expiry by this much. */
 const CLOCK_ERROR_MS = 2_000
 /** Each server renews a session at every turn, and ends one at every so many. */
 const TURNS_PER_LOGOUT = 4
-/** After a write with `ack: 'all'`, a node may report itself this stale. About one second is normal. */
-const STALENESS_MS_MAX = 5_000
 
 /** The times are on the monotonic clock. Between the two, the session may or may not exist. */
 interface Session {
@@ -27,10 +25,12 @@ export class SessionWorkload implements Workload {
   readonly name = 'sessions'
   readonly #callers: readonly Caller[]
   readonly #options: WriteOptions
+  readonly #untilReplicated: () => Promise<void>
   readonly #sessions: Session[] = []
   readonly #loops: CallLoops<Caller>
 
-  constructor(callers: readonly Caller[], options: WriteOptions) {
+  constructor(callers: readonly Caller[], options: WriteOptions, untilReplicated: () => Promise<void>) {
+    this.#untilReplicated = untilReplicated
     this.#callers = callers
     this.#options = options
     this.#loops = new CallLoops(callers, (caller, turn) => this.#serve(caller, turn))
@@ -100,11 +100,8 @@ export class SessionWorkload implements Workload {
     const startMs = performance.now()
     const existing = this.#sessions.filter(({ existsUntilMs }) => existsUntilMs > startMs)
     const gone = this.#sessions.filter(({ isGoneAfterMs }) => isGoneAfterMs < startMs)
-    // A node that has the last write of each server also has all earlier ones.
-    const options = { ack: 'all', timeout: PATIENCE_MS } as const
-    await Promise.all(this.#callers.map(({ name, client }) => client.put(`audits/${name}`, startMs, options)))
-    for (const caller of this.#callers) {
-      await caller.client.get(`audits/${caller.name}`, { maxStaleness: STALENESS_MS_MAX })
+    await this.#untilReplicated()
+    for (const caller of switchedOn(this.#callers)) {
       const found = new Set(await sessionsOf(caller).keys().toArray())
       const nowMs = performance.now()
       const lost = existing.find(({ id, existsUntilMs }) => existsUntilMs > nowMs && !found.has(id))

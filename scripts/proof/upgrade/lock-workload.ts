@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { messageOf } from '../../support/part.ts'
 import { CallLoops, type StepOutcome } from './call-loops.ts'
-import type { Workload } from './workload.ts'
+import type { Actor, Workload } from './workload.ts'
 
 const KEY = 'lock'
 export const UNLOCK =
@@ -16,8 +16,12 @@ const RECONNECT_MS = 50
 /** The replies of a node that starts or stops, or that reaches too few voters. */
 export const TRANSIENT_REPLY: RegExp = /^(NOREPLICAS|LOADING|TRYAGAIN) /
 
-interface Locker {
-  readonly name: string
+export interface RedisCaller extends Actor {
+  /** Includes the token, if the cluster has a secret. */
+  readonly redisUrl: string
+}
+
+interface Locker extends Actor {
   readonly redis: Redis
 }
 
@@ -28,9 +32,8 @@ export class LockWorkload implements Workload {
   /** For each token that believes to hold the lock, the earliest time at which the lock may expire. */
   readonly #holders = new Map<string, number>()
 
-  /** `ports`: the Redis ports of the nodes on this machine. */
-  constructor(ports: readonly number[]) {
-    this.#lockers = ports.map((port, at) => ({ name: `redis@n${at + 1}`, redis: connectRedis(port) }))
+  constructor(callers: readonly RedisCaller[]) {
+    this.#lockers = callers.map((caller) => ({ ...caller, redis: connectRedis(caller.redisUrl) }))
     this.#loops = new CallLoops(this.#lockers, (locker, turn) => this.#lock(locker, `${locker.name}/${turn}`))
   }
 
@@ -68,8 +71,8 @@ export class LockWorkload implements Workload {
 }
 
 /** The client reconnects after a restart, and never sends a command twice. */
-function connectRedis(port: number): Redis {
-  const redis = new Redis(port, '127.0.0.1', {
+function connectRedis(url: string): Redis {
+  const redis = new Redis(url, {
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
     maxRetriesPerRequest: 0,

@@ -4,10 +4,22 @@ import type { Client } from '../../../src/client/index.ts'
 import { messageOf } from '../../support/part.ts'
 import type { Build } from '../release.ts'
 
-/** A client that stays at one node. Callers of both versions at all nodes cover every pair of versions. */
-export interface Caller {
-  /** Its version and its node: `current@n2`. */
+/** Whoever repeats the calls of a workload. */
+export interface Actor {
+  /** For reports, such as `current@n2`. */
   readonly name: string
+  /** The longest pause between two steps, for a cluster that needs a lighter load than the default. */
+  readonly pauseMsMax?: number
+  /** While its machine is switched off, it makes no calls, and no check waits for it. */
+  readonly isSwitchedOff?: () => boolean
+}
+
+export function switchedOn<A extends Actor>(actors: readonly A[]): readonly A[] {
+  return actors.filter((actor) => !actor.isSwitchedOff?.())
+}
+
+/** A client that stays at one node. Callers of both versions at all nodes cover every pair of versions. */
+export interface Caller extends Actor {
   readonly build: Build
   readonly client: Client
 }

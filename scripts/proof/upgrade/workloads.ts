@@ -31,7 +31,8 @@ export async function startWorkloads(scope: Scope, setting: Setting): Promise<re
   if (features.includes('agreement')) {
     const voters = urls.map((_, at) => `n${at + 1}`)
     await callers[0]?.client.admin.setVoters(voters, { timeout: PATIENCE_MS })
-    workloads.push(new AgreedWorkload(callers), new LeaseWorkload(callers), new LockWorkload(redisPorts))
+    const lockers = redisPorts.map((port, at) => ({ name: `redis@n${at + 1}`, redisUrl: `redis://127.0.0.1:${port}` }))
+    workloads.push(new AgreedWorkload(callers), new LeaseWorkload(callers), new LockWorkload(lockers))
   }
   if (features.includes('merged values')) workloads.push(new MergedWorkload(callers), new MarkerWorkload(callers))
   if (features.includes('Yjs')) workloads.push(new TextWorkload(callers))

@@ -2,27 +2,18 @@
 
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { anyOf, between, shuffled } from '../../../sim/faults/family/draw.ts'
-import type { Rng } from '../../../src/core/model/rng.ts'
+import { anyOf, shuffled } from '../../../../sim/faults/family/draw.ts'
+import type { Rng } from '../../../../src/core/model/rng.ts'
+import { type Event, ROLLING_PAUSE_MS, waitOutOutage } from '../event.ts'
 import { DISKLESS, MACHINES, type Site } from './site.ts'
 
-export interface Event {
-  readonly kind: string
-  /** Resolves when the event is over, with its details for the report. */
-  run(site: Site, rng: Rng): Promise<string>
-}
-
-/** The manual asks for this pause between two nodes of a rolling restart. */
-const ROLLING_PAUSE_MS = 5_000
-/** Some outages end before the others declare the node dead, and some after they have replaced it as a voter. */
-const OUTAGE_SECONDS = [1, 20] as const
 /** Steps on both sides of `maxClockSkewMs`, in both directions. */
 const CLOCK_STEPS_SECONDS = [3, 45, 70, 3_600, -3, -45, -300, -3_600]
 
 /** Every restart runs this version, so the first deploy is the upgrade. */
-export const UPGRADE: Event = { kind: 'upgrade', run: deploy }
+export const UPGRADE: Event<Site> = { kind: 'upgrade', run: deploy }
 
-export const EVERYDAY_EVENTS: readonly Event[] = [
+export const EVERYDAY_EVENTS: readonly Event<Site>[] = [
   { kind: 'deploy', run: deploy },
   { kind: 'deploy with new names', run: deployWithNewNames },
   { kind: 'crash', run: crash },
@@ -59,7 +50,7 @@ async function roll(site: Site, rng: Rng, replace: (at: number) => Promise<void>
 async function crash(site: Site, rng: Rng): Promise<string> {
   const victim = anyOf(rng, MACHINES)
   await site.cluster.nodes[victim]?.kill()
-  const details = await waitOutOutage(site, victim, rng)
+  const details = await waitOutOutage(site.nameOf(victim), rng)
   await site.cluster.startNode(victim)
   return details
 }
@@ -71,7 +62,7 @@ async function replaceDisk(site: Site, rng: Rng): Promise<string> {
   )
   await site.cluster.nodes[victim]?.kill()
   rmSync(site.cluster.dataDirOf(victim), { recursive: true })
-  const details = await waitOutOutage(site, victim, rng)
+  const details = await waitOutOutage(site.nameOf(victim), rng)
   await site.cluster.startNode(victim)
   return details
 }
@@ -81,7 +72,7 @@ async function partition(site: Site, rng: Rng): Promise<string> {
   const cutOffFrom = (names: readonly string[]): Promise<void> =>
     site.cluster.withClient(victim, (client) => client.admin.fault(names))
   await cutOffFrom(site.cluster.names.filter((_, at) => at !== victim))
-  const details = await waitOutOutage(site, victim, rng)
+  const details = await waitOutOutage(site.nameOf(victim), rng)
   await cutOffFrom([])
   return details
 }
@@ -90,13 +81,7 @@ async function stepClock(site: Site, rng: Rng): Promise<string> {
   const victim = anyOf(rng, MACHINES)
   const stepSeconds = anyOf(rng, CLOCK_STEPS_SECONDS)
   await site.setClock(victim, stepSeconds)
-  const details = await waitOutOutage(site, victim, rng)
+  const details = await waitOutOutage(site.nameOf(victim), rng)
   await site.setClock(victim, 0)
   return `${details}, by ${stepSeconds} s`
-}
-
-async function waitOutOutage(site: Site, victim: number, rng: Rng): Promise<string> {
-  const seconds = Math.round(between(rng, ...OUTAGE_SECONDS))
-  await sleep(1_000 * seconds)
-  return `${site.nameOf(victim)} for ${seconds} s`
 }

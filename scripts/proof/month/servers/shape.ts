@@ -1,0 +1,43 @@
+/** Four servers, which start with the latest release and are upgraded. One client that fails over is never upgraded. */
+
+import type { Scope } from '../../../support/scope.ts'
+import { CURRENT, LATEST_RELEASE, unpackRelease } from '../../release.ts'
+import { boundTo } from '../event.ts'
+import type { Shape } from '../shape.ts'
+import { writeAtEach } from '../waits.ts'
+import { EVERYDAY_EVENTS, UPGRADE } from './events.ts'
+import { Site } from './site.ts'
+
+/** After a write with `ack: 'all'`, a node may report itself this stale. About one second is normal. */
+const STALENESS_MS_MAX = 5_000
+
+export async function serversShape(scope: Scope): Promise<Shape> {
+  const released = await unpackRelease(LATEST_RELEASE)
+  scope.defer(released.remove)
+  const site = await Site.start(scope, released)
+  const { urls, nodes } = site.cluster
+  const callers = urls.map((url, at) => ({
+    name: `server${at + 1}`,
+    build: CURRENT,
+    client: scope.keep(CURRENT.connect(url, { discover: false })),
+    redisUrl: `redis://127.0.0.1:${site.redisPorts[at]}`,
+  }))
+  return {
+    callers,
+    failoverClients: [released, CURRENT].map((build) => ({
+      name: build.name,
+      build,
+      client: scope.keep(build.connect(urls)),
+    })),
+    firstEvents: boundTo(site, [UPGRADE]),
+    everydayEvents: boundTo(site, EVERYDAY_EVENTS),
+    startWorkloads: () => [],
+    untilComplete: () => site.untilComplete(),
+    async untilReplicated() {
+      await writeAtEach(callers, 'all')
+      for (const { name, client } of callers) await client.get(`audits/${name}`, { maxStaleness: STALENESS_MS_MAX })
+    },
+    runningUrls: () => urls,
+    logs: () => new Map(nodes.map((node, at) => [site.nameOf(at), node.stderr.text])),
+  }
+}
