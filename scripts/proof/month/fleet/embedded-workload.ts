@@ -1,6 +1,6 @@
 /**
  * Checks the calls that every pod makes on its embedded node: a mirror, a subscription, agreed writes, reads with
- * `maxStaleness`, the orders, and a job that only the leader of all pods may run.
+ * `maxStaleness`, the orders, and a job that only one pod may run at a time.
  */
 
 import { readFileSync, statSync } from 'node:fs'
@@ -40,7 +40,7 @@ export class EmbeddedWorkload implements Workload {
     await this.#client.put(KEY, round)
     await fleet.untilEach('mirrors a setting', round, ({ name, program }) => program.ask('mirrored', name, KEY))
     await fleet.untilEach('makes an agreed write', round, ({ name, program }) =>
-      program.ask('writeAgreed', name, 'agreed/round', round),
+      program.ask('writeAgreed', name, `agreed/${name}`, round),
     )
     await this.#untilAllReceive(round)
     await this.#checkOrders()

@@ -28,7 +28,8 @@ export const CALLER_HOSTS: readonly string[] = ['127.0.3.1', '127.0.3.2', '127.0
 /** The manual's remedy for killed pods that needs neither stable names nor a command. */
 const FORGET_AFTER_MS = 60_000
 const TURNOVER_PAUSE_MS = 4_000
-const ORDER_PAUSE_MS = 250
+const ORDER_PAUSE_MS = 500
+const CHECKS_AT_ONCE = 4
 const SEED_NAME = 'pods.test'
 export const SMALL_ZONE = 'south'
 const LARGE_ZONES = ['east', 'west']
@@ -122,7 +123,10 @@ export class Fleet {
       forgetAfterMs: FORGET_AFTER_MS,
       faults: true,
     }
-    await program.ask('open', options, this.jobFile)
+    await program.ask('open', options)
+    // Candidates keep their links to the voters. The other pods must dial them for an agreed call.
+    const isCandidate = zone === SMALL_ZONE || hasCaller(pod)
+    if (isCandidate) await program.ask('compete', name, this.jobFile)
     await untilReady(name, options.listen)
     pod.state = 'free'
   }
@@ -163,12 +167,14 @@ export class Fleet {
 
   /** Waits until `read` returns `expected` at each pod that runs now, or that pod ends. */
   async untilEach<T>(what: string, expected: T, read: (pod: Pod) => Promise<T>): Promise<void> {
-    for (const pod of this.running) {
+    const { running } = this
+    await inLanes(CHECKS_AT_ONCE, running.length, async (at) => {
+      const pod = running[at] as Pod
       const readWhileRunning = async (): Promise<T> => (isRunning(pod) ? await read(pod) : expected)
       await untilEqual(`${pod.name} ${what}`, expected, readWhileRunning).catch((error) => {
         if (isRunning(pod)) throw error
       })
-    }
+    })
     if (this.#fault !== undefined) throw new Error(this.#fault)
   }
 

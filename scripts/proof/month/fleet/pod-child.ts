@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode, type HearsayError, type HearsayNode, type Lease, type Mirror, type NodeOptions } from 'hearsay'
 import { machineMs } from '../../../support/machine-clock.ts'
 
+const AGREED_TTL_MS = 60_000
 const JOB_PAUSE_MS = 100
 
 interface Instance {
@@ -21,13 +22,16 @@ process.once('SIGTERM', async () => {
   process.exit()
 })
 
-/** `jobFile`: where the leader of all pods records its work. */
-export async function open(options: NodeOptions, jobFile: string): Promise<void> {
+export async function open(options: NodeOptions): Promise<void> {
   const node = await createNode(options)
   const instance = { node, settings: await node.mirror('settings/').ready }
   instances.set(node.name, instance)
   void receiveMessages(instance)
-  void node.lead('scheduler', (lease) => runJobs(node.name, lease, jobFile))
+}
+
+/** `jobFile`: where the leader records its work. */
+export function compete(pod: string, jobFile: string): void {
+  void instanceOf(pod).node.lead('scheduler', (lease) => runJobs(pod, lease, jobFile))
 }
 
 export async function close(pod: string): Promise<void> {
@@ -60,7 +64,7 @@ export function readFresh(pod: string, key: string, maxStaleness: number): Promi
 
 export function writeAgreed(pod: string, key: string, value: number): Promise<unknown> {
   const { node } = instanceOf(pod)
-  return node.update(key, () => value).catch(describeRetryable)
+  return node.update(key, () => value, { ttl: AGREED_TTL_MS }).catch(describeRetryable)
 }
 
 function instanceOf(pod: string): Instance {
