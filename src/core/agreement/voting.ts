@@ -18,7 +18,7 @@ export class Voting {
   readonly #ranges: GrantedRanges
 
   constructor(parts: Parts) {
-    const { node, isVolatile, roundTripMs } = parts
+    const { node, isVolatile, roundTripMs, roundTripOf } = parts
     const { featureSupport, options, state } = node
     const ranges = new GrantedRanges(options.grantedRangesKept)
     this.#node = node
@@ -27,6 +27,7 @@ export class Voting {
       featureSupport,
       isVolatile,
       roundTripMs,
+      roundTripOf,
       ranges: {
         factsFor: (peer) =>
           featureSupport.has(peer, 'agree')

@@ -2,7 +2,7 @@
  * Shuts a node down cleanly. Its disk may never be read again, so the node first waits until a member that stays has
  * every write that it knows. It does not wait if no member is alive, and never longer than `SHUTDOWN_MS_MAX`; in those
  * cases it logs how many writes may exist only on this node. An automatic voter hands over its seat within the same
- * time. `README.md` in this folder explains the rules.
+ * time, unless its promises would end with it. `README.md` in this folder explains the rules.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'
@@ -17,6 +17,8 @@ import { MEET_MS } from './readiness.ts'
 
 /** The timeout of the hand-over. Supervisors kill a process that takes much longer to stop. */
 export const SHUTDOWN_MS_MAX = 3_000
+/** The timeout for the seat of a voter without a disk. If two of three such voters give up, the quorum is lost for good. */
+const VOLATILE_SEAT_MS_MAX = 20_000
 /** A peer of an older version does not announce its shutdown, but that rarely lasts this long. */
 export const OLDER_PEER_MS = 300
 /** The number of members that one round of the search dials. */
@@ -25,7 +27,7 @@ const SEARCH_DIALS = 3
 const SEARCH_MS = 50
 const SLOW_SEARCH_MS = 1_000
 
-type StoppingElection = Pick<Election, 'depart' | 'isHandingOver'>
+type StoppingElection = Pick<Election, 'depart' | 'isHandingOver' | 'leaseTrouble'>
 
 export class Shutdown {
   readonly #context: ReplicaContext
@@ -37,7 +39,7 @@ export class Shutdown {
   /** Peer of an older version → when it confirmed the writes, monotonic ms. */
   readonly #confirmedMs = new Map<string, number>()
   #op: number | undefined
-  #untilMs = 0
+  #beganMs = 0
   #searchedMs = 0
 
   constructor(context: ReplicaContext, handOver: HandOver, election: StoppingElection, stoppingRuns: StoppingRuns) {
@@ -50,7 +52,7 @@ export class Shutdown {
   begin(op: number, now: Now): void {
     const { run, state, membership, options, linked } = this.#context
     this.#op = op
-    this.#untilMs = now.monoMs + SHUTDOWN_MS_MAX
+    this.#beganMs = now.monoMs
     this.#searchedMs = now.monoMs
     // Peers do not answer a forgotten run, which has handed over everything when it left.
     if (membership.forgottenRuns.covers(run.origin)) {
@@ -87,7 +89,8 @@ export class Shutdown {
     const awaitsWrites = !isConfirmed && (staying.length > 0 || this.#awaitsStoppingPeer)
     // The rule `depart`.
     const awaitsVoters = this.#election.isHandingOver(now)
-    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) {
+    const timeoutMs = awaitsVoters && this.#canSavePromises(staying, now) ? VOLATILE_SEAT_MS_MAX : SHUTDOWN_MS_MAX
+    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#beganMs + timeoutMs) {
       if (awaitsWrites) this.#search(staying, now)
       return
     }
@@ -97,6 +100,12 @@ export class Shutdown {
     const news = this.#takeNews()
     if (news.length > 0) this.#announce([...this.#context.linked], news)
     this.#end()
+  }
+
+  /** Whether this node's promises exist only in memory, and a change of the voters can still move them. */
+  #canSavePromises(staying: readonly Member[], now: Now): boolean {
+    if (this.#context.options.isVolatile !== true || staying.length === 0) return false
+    return this.#election.leaseTrouble(now) === undefined
   }
 
   #end(): void {

@@ -13,6 +13,8 @@ export interface PeerFacts {
   readonly featureSupport: Pick<FeatureSupport, 'has' | 'lacks'>
   /** Whether the member, which may be this node, runs without a disk. */
   isVolatile(name: string): boolean
+  /** The latest round trip to the member, ms; `undefined` if none was measured. */
+  roundTripOf(name: string): number | undefined
 }
 
 export interface ElectionPorts extends PeerFacts {

@@ -23,11 +23,12 @@ import {
   firstConfigurationLease,
   OPEN,
 } from '../base/configuration.ts'
-import { CONFIGURATION_LEASE, DRAIN_MS, type ElectionPorts, LEASE_MS_MIN } from '../base/election-ports.ts'
+import { DRAIN_MS, type ElectionPorts } from '../base/election-ports.ts'
 import { mergeSnapshots } from '../base/promises.ts'
 import { Round } from '../base/round.ts'
 import type { VoterCall } from '../base/voter-call.ts'
-import { Candidate, type CandidateEvent } from '../leases/candidate.ts'
+import type { Candidate, CandidateEvent } from '../leases/candidate.ts'
+import { lockConfiguration } from './configuration-lock.ts'
 
 /** A step fails when nodes have not answered within this time plus two round trips, ms. */
 const STEP_MS = 1_000
@@ -112,8 +113,7 @@ export class Reconfiguration implements VoterCall {
     this.#ports = ports
     this.#request = request
     this.#configuration = { isAutomatic: false, next: ports.voters.seats.epoch + 1, phase: OPEN }
-    const lease = { op: request.op, name: CONFIGURATION_LEASE, leaseMs: LEASE_MS_MIN }
-    this.#lock = new Candidate(ports, lease, (event) => this.#events.push(event), now)
+    this.#lock = lockConfiguration(ports, request.op, (event) => this.#events.push(event), now)
   }
 
   tick(now: Now): void {

@@ -7,9 +7,10 @@
 import type { Refusal } from '../../errors.ts'
 import type { Held } from '../../protocol/election-message.ts'
 import type { Now } from '../../protocol/step.ts'
-import { COMMAND_MS_MAX, CONFIGURATION_LEASE, type ElectionPorts, LEASE_MS_MIN } from '../base/election-ports.ts'
+import { COMMAND_MS_MAX, type ElectionPorts } from '../base/election-ports.ts'
 import type { VoterCall } from '../base/voter-call.ts'
-import { Candidate, type CandidateEvent } from '../leases/candidate.ts'
+import type { Candidate, CandidateEvent } from '../leases/candidate.ts'
+import { lockConfiguration } from './configuration-lock.ts'
 import { VoterPoll, type VoterPollRequest } from './voter-poll.ts'
 
 const UNLOCKED: Refusal = {
@@ -45,8 +46,7 @@ export class VoterReplacement implements VoterCall {
     this.#ports = ports
     this.#request = request
     this.#untilMs = now.monoMs + COMMAND_MS_MAX
-    const lease = { op: request.op, name: CONFIGURATION_LEASE, leaseMs: LEASE_MS_MIN }
-    this.#lock = new Candidate(ports, lease, (event) => this.#onLockEvent(event), now)
+    this.#lock = lockConfiguration(ports, request.op, (event) => this.#onLockEvent(event), now)
   }
 
   #onLockEvent(event: CandidateEvent): void {

@@ -1,0 +1,54 @@
+/** The voters change even if every message takes a large part of a second. */
+
+import { expect, it } from 'vitest'
+import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
+import { cluster, isolate } from '../clusters.ts'
+import { deliverOnce, type ReplicaBench } from '../replica-bench.ts'
+import { run } from './run-nodes.ts'
+
+const DELAY_MS = 400
+const STOP = 9_999
+
+function votersOf({ replica }: ReplicaBench): readonly string[] {
+  return replica.voting.election.seats.holders.map(({ node }) => node)
+}
+
+/** Each message takes `DELAY_MS`. A node drops out as soon as its shutdown is complete. */
+function runSlowly(ms: number, nodes: readonly ReplicaBench[]): void {
+  for (let passedMs = 0; passedMs < ms; passedMs += DELAY_MS) {
+    const running = nodes.filter(({ done }) => !done.includes(STOP))
+    const flying = running.map((node) => node.sent.splice(0))
+    for (const node of running) node.advance(DELAY_MS)
+    const later = running.map((node, at) => node.sent.splice(0, node.sent.length, ...(flying[at] ?? [])))
+    deliverOnce(...running)
+    for (const [at, node] of running.entries()) {
+      node.sent.unshift(...(later[at] ?? []))
+      node.sync()
+    }
+  }
+}
+
+function withoutDisks() {
+  const nodes = cluster(['a', 'b', 'c', 'd', 'e'] as const, { replica: { isVolatile: true } })
+  nodes[0].agree('k')
+  run(500, ...nodes)
+  runSlowly(12_000, nodes)
+  return nodes
+}
+
+it('moves the seats of two voters without disks that stop together', () => {
+  const nodes = withoutDisks()
+  const [a, b, c] = nodes
+  expect(votersOf(c)).toEqual(['a', 'b', 'c'])
+  for (const node of [a, b]) node.step({ kind: 'handOver', op: STOP })
+  runSlowly(20_000, nodes)
+  expect(votersOf(c).toSorted()).toEqual(['c', 'd', 'e'])
+})
+
+it('does not prolong the shutdown of a voter that is cut off', () => {
+  const [a, ...others] = withoutDisks()
+  a.step({ kind: 'handOver', op: STOP })
+  isolate(a, ...others)
+  run(SHUTDOWN_MS_MAX, a)
+  expect(a.done).toContain(STOP)
+})
