@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { WatchDedup } from '../../../src/client/connection/watch-dedup.ts'
 import { liveEntry, tombstone } from '../../../src/core/model/entry.ts'
+import { OLD_RUNS } from '../../../src/core/state/watch-cursors.ts'
 
 const ORIGIN = 'a/1/0/aaaaaaaaaa'
 const EXPIRES_AT = 5_000
@@ -27,6 +28,18 @@ it.each([
   const entry = liveEntry('k', 10, ORIGIN, Uint8Array.of(1), 0)
   dedup.addIfNew(entry, true)
   dedup.advanceTo({ latestWrites, restHash: undefined, at: 20 })
+  dedup.expectRepeats()
+  expect(dedup.addIfNew(entry, false)).toBe(isReported)
+})
+
+it.each([
+  ['drops the repeat of a recent event whose author a shortened cursor does not list', 9 + OLD_RUNS, false],
+  ['forgets an event that is old enough for the hash of a shortened cursor', 10 + OLD_RUNS, true],
+])('%s', (_, at, isReported) => {
+  const dedup = new WatchDedup()
+  const entry = liveEntry('k', 10, ORIGIN, Uint8Array.of(1), 0)
+  dedup.addIfNew(entry, true)
+  dedup.advanceTo({ latestWrites: [], restHash: '0123456789abcdef', at })
   dedup.expectRepeats()
   expect(dedup.addIfNew(entry, false)).toBe(isReported)
 })
