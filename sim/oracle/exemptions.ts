@@ -23,6 +23,7 @@ const TEXTS = {
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
   dataOfBothSides:
     'a node exceeds its memory bound for transfers, because it merges the data that both sides of a partition accepted',
+  backlogsInOneTransfer: 'a node shows a part of a transfer, because it lacks the memory for the backlogs of two shops',
   limitNotYetRepeated: 'a node does not apply the limit of a member, because the announcement may have been lost',
   writeOnLostDisks: 'a write is missing, because every disk that held it was lost',
   writeOutsideCore: 'the connected nodes lack a write that only nodes outside their partition hold',
@@ -40,6 +41,7 @@ const TEXTS = {
     'idle nodes exchange more than usual, because they are still compacting or removing entries of merged values',
   coreNeverMet:
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
+  shopAwaitsLink: 'a shop is not ready just after its start, because another one is unreachable but not dial-only',
   answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
   delayHiddenByWrongClock:
@@ -48,6 +50,7 @@ const TEXTS = {
     'a node is unaware of a write made under its name, because its disk was replaced or a duplicate node made the write',
   refusalAfterWrongClock: 'a node still refuses writes at the end, because a clock is or was wrong',
   eventAfterClockReset: 'a watch receives an expired value again, because an operator reset a clock',
+  eventBeyondCursor: 'a resumed watch repeats an event, because a node short of memory had sent it ahead of the cursor',
   deleteOfAbsentCacheKey: 'a watch misses a late delete of a cached key that it already knows to be absent',
   expiryByClockAhead: 'a watch misses a value, because its former node announced the expiry too early',
   floorAfterBootClock: 'a node collects garbage too soon, because the nodes follow a clock that was ahead at a restart',
@@ -78,7 +81,7 @@ const TEXTS = {
   memberInsertedTwice:
     'a removed member returns, because two nodes have each applied an attempt of its retried insertion',
   versionOfMergedValue:
-    'the version of a merged value goes backwards, because its latest entry has expired or was removed',
+    'the version of a merged value goes backwards, because its latest entry has expired, or was removed or replaced',
   expiryBeforeClockReset: 'a value counts as expired before its time, at a node whose clock an operator has set back',
   expiriesInOneMs:
     'the markers decide the order of two expiries, because clients asked for both in the same millisecond',
@@ -116,6 +119,7 @@ const CLOCK_EXEMPTIONS: ReadonlySet<Exemption> = new Set([
   'agreedReadWithClockAhead',
   'agreedExpiryByFastestClock',
   'markerAheadOfClocks',
+  'writeBelowClockAhead',
 ])
 
 const COUNTER_PREFIX = 'exempt: '

@@ -20,6 +20,8 @@ const TITLES: Readonly<Record<string, string>> = {
     'I7, I39: a tombstone is collected during an exchange, and a node stops right after a mirror has caught up',
   'parts-collect-separately':
     'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
+  'early-removal-replaced':
+    'I10: the removal of a shard arrives ahead of its commit, and loses to a concurrent addition',
   'pulls-from-every-peer': 'I13: a node of a large cluster starts and pulls from every peer',
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
   'shop-starts-late': 'I19: a shop still waits for a link to another one when the run ends',

@@ -5,13 +5,13 @@
  */
 
 import type { HearsayError } from '../../../src/core/errors.ts'
-import { MEMBERS_PER_HEARTBEAT } from '../../../src/core/membership/membership.ts'
 import { SMALL_LIMITS } from '../../cluster/sim-limits.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { isShop } from '../../network/sites.ts'
 import { serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { calmStalenessMsMax } from '../replicas/staleness.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 
 const POLL_MS = 100
@@ -25,8 +25,6 @@ const STOPPED_SHARE = 0.25
 const KILLED_SHARE = 0.25
 /** Peers wait three seconds for the restart of a node without a disk, and act at their next heartbeat. */
 const FORGOTTEN_WITHIN_MS = 5_000
-/** The staleness of a healthy cluster is about a second per hundred members. A member whose clock is behind adds one or two. */
-const STALENESS_MS_MAX = 5_000
 /** A message from every node costs the cube of their number. In larger clusters, only `SAMPLED_CALLERS` make calls. */
 const ALL_CALL_MAX = 100
 const SAMPLED_CALLERS = 10
@@ -198,7 +196,7 @@ export class Recovery extends SceneChecker {
   }
 
   #wrongStaleness(): string | undefined {
-    const limitMs = STALENESS_MS_MAX * Math.ceil(this.scene.nodes.length / MEMBERS_PER_HEARTBEAT)
+    const limitMs = calmStalenessMsMax(this.scene.nodes.length)
     for (const { name, host } of this.scene.nodes) {
       const stalenessMs = host?.reads.stalenessMs() ?? Number.POSITIVE_INFINITY
       if (stalenessMs > limitMs) return `${name} refuses reads with maxStaleness: it reports ${stalenessMs} ms`

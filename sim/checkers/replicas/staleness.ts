@@ -6,6 +6,7 @@
 
 import { MEMBERS_PER_HEARTBEAT } from '../../../src/core/membership/membership.ts'
 import type { Entry } from '../../../src/core/model/entry.ts'
+import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
@@ -15,13 +16,21 @@ import { DepartedWrites } from '../../oracle/departed-writes.ts'
 import { HeartbeatDelays } from '../../oracle/heartbeat-delays.ts'
 import { lonePartitionOf, partOf } from '../../oracle/lone-partition.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { SIM_EPOCH_MS } from '../../time/world.ts'
 
 /** Clocks and the reported staleness are rounded to whole milliseconds. */
 const ROUNDING_MS = 2
-/** In a cluster without faults, the staleness of every node is at most this per hundred members, ms. */
+/** The staleness of a healthy cluster is about two seconds. A member whose clock is behind adds one or two. */
 const CALM_STALENESS_MS_MAX = 5_000
+/** Each further hundred members lengthen the interval at which heartbeats are relayed. */
+const PER_HUNDRED_MS = 2_000
 /** After the end of the run, every node must report such a staleness within this time, ms. */
 const CALM_WITHIN_MS = 15_000
+
+/** The greatest staleness in a cluster of this size without faults. */
+export function calmStalenessMsMax(members: number): number {
+  return CALM_STALENESS_MS_MAX + PER_HUNDRED_MS * (Math.ceil(members / MEMBERS_PER_HEARTBEAT) - 1)
+}
 
 export class Staleness extends SceneChecker implements Checker {
   readonly id = 'I37'
@@ -91,7 +100,7 @@ export class Staleness extends SceneChecker implements Checker {
       const acceptedMs = this.#acceptedMs.get(write) ?? world.nowMs
       const errorMs = world.nowMs - acceptedMs - stalenessMs - ROUNDING_MS
       if (errorMs <= 0) continue
-      const unmeasurableMs = this.#unmeasurableMs(node, name, acceptedMs)
+      const unmeasurableMs = this.#unmeasurableMs(node, write, acceptedMs)
       if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
       const run = replica.members.get(name)?.heartbeat.origin ?? origin
       if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, node, run))) continue
@@ -129,11 +138,23 @@ export class Staleness extends SceneChecker implements Checker {
   }
 
   /** A node that has started since the write may have adopted the bound of a peer, and with it that peer's error. */
-  #unmeasurableMs(node: SimNode, name: string, acceptedMs: number): number {
+  #unmeasurableMs(node: SimNode, write: Entry, acceptedMs: number): number {
+    const name = nameOf(write.origin)
     const { nodes, world } = this.scene
     const vouchers = node.startedMs > acceptedMs ? this.#vouchers.get(node.nodeName) : undefined
     const observers = [node, ...nodes.filter(({ nodeName }) => vouchers?.has(nodeName))]
+    if (!this.#involvesWrongClock(write, acceptedMs, observers)) return 0
     return Math.max(...observers.map((one) => this.#delays.unmeasurableMs(one, name, acceptedMs, world.nowMs)))
+  }
+
+  /** With correct clocks at both ends, the timestamp tells the age of a write, unless it has followed a third clock. */
+  #involvesWrongClock({ origin, time }: Entry, acceptedMs: number, observers: readonly SimNode[]): boolean {
+    if (unixMsFromHlc(time) > SIM_EPOCH_MS + acceptedMs) return true
+    const { machines } = this.scene
+    const author = machines.find(({ host }) => host?.replica.origin === origin)
+    // Any member may vouch for the writes of a run that has ended.
+    const involved = author === undefined ? machines : [author, ...observers]
+    return involved.some(({ clock }) => clock.wasWronglyBelieved)
   }
 
   /** Whether the node relies on the heartbeats of another run of the author's name, which cannot account for the write. */
@@ -144,7 +165,7 @@ export class Staleness extends SceneChecker implements Checker {
   }
 
   #checkCalm(node: SimNode, stalenessMs: number | undefined): void {
-    const limitMs = CALM_STALENESS_MS_MAX * Math.ceil(this.scene.nodes.length / MEMBERS_PER_HEARTBEAT)
+    const limitMs = calmStalenessMsMax(this.scene.nodes.length)
     if (stalenessMs !== undefined && stalenessMs <= limitMs) this.#awaited.delete(node)
     else if (this.scene.world.nowMs - this.#finishedMs > CALM_WITHIN_MS)
       throw this.broken(`all faults are over, but ${node.name} still reports a staleness of ${stalenessMs} ms`)

@@ -10,7 +10,7 @@ import type { Body } from '../../../src/core/protocol/message.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { getOrInsert } from '../../get-or-insert.ts'
-import { siteOf } from '../../network/sites.ts'
+import { isShop, siteOf } from '../../network/sites.ts'
 import type { Checker, Handles } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import type { ProgressPlan } from '../../plan/plan.ts'
@@ -34,8 +34,8 @@ export class Progress extends SceneChecker implements Checker {
       : { inputs: ['push', 'piece', 'entriesReply', 'leanEntriesReply', 'successorsReply'] }
   /** By a description of the direction. */
   readonly #crossings = new Map<string, Crossing>()
-  /** Exchange → the authors whose writes it has brought. */
-  readonly #authors = new Map<number, Set<string>>()
+  /** Exchange → the shops whose writes it has brought. */
+  readonly #shops = new Map<number, Set<string>>()
   #deadlines = this.scene.plan.progress?.deadlines ?? []
 
   stepped({ name }: SimNode, _now: Now, input: Input, effects: readonly Effect[]): void {
@@ -48,16 +48,17 @@ export class Progress extends SceneChecker implements Checker {
     if (far?.bytesPerSecond !== undefined && kind !== 'push')
       this.#count(far.dialOnly ? `from ${from}` : `from ${from} to ${name}`, entries, (author) => author === from)
     // A hub that already has the backlogs of two shops passes them on as one transfer, for which no plan leaves room.
-    const authorCount = this.#countAuthors(input.message.body)
-    if (authorCount <= 1 && effects.some(isMergedAhead))
+    const shopCount = this.#countShops(input.message.body)
+    if (effects.some(isMergedAhead) && !this.isExempt('backlogsInOneTransfer', shopCount > 1))
       throw this.broken(`${name} shows a part of a transfer, although its memory suffices for one at a time`)
   }
 
-  #countAuthors(body: Body): number {
+  #countShops(body: Body): number {
     if (body.kind !== 'piece') return 0
-    const authors = getOrInsert(this.#authors, body.exchange, () => new Set<string>())
-    for (const { origin } of body.entries) authors.add(nameOf(origin))
-    return authors.size
+    const shops = getOrInsert(this.#shops, body.exchange, () => new Set<string>())
+    const authors = body.entries.map(({ origin }) => nameOf(origin))
+    for (const author of authors) if (isShop(this.scene.plan.sites, author)) shops.add(author)
+    return shops.size
   }
 
   #count(direction: string, entries: readonly WrittenEntry[], isByAuthor: Crossing['isByAuthor']): void {

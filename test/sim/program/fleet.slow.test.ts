@@ -1,7 +1,10 @@
 /** Programs under `simulate` add nodes, and remove them permanently. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { counterOf } from '../../../sim/oracle/exemptions.ts'
 import { addNode, killNode, stopNode } from '../../../sim/program/fleet.ts'
+import { simulate } from '../../../sim/program/simulate.ts'
+import { Election } from '../../../src/core/election/election.ts'
 import { holds } from './simulate-setup.ts'
 
 describe('a program with changing nodes', () => {
@@ -35,6 +38,47 @@ describe('a program with changing nodes', () => {
         for (const name of ['n1', 'n2']) killNode(cluster, name)
       },
     })
+  })
+
+  it('breaks no invariant by stopping most fixed voters', async () => {
+    await holds({
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.sleep(5_000)
+        await cluster.connect().admin.setVoters(['n1', 'n2', 'n3'])
+        for (const name of ['n1', 'n2']) await stopNode(cluster, name)
+      },
+    })
+  })
+
+  it('fails if automatic voters stop cleanly without handing over their seats', async () => {
+    const depart = vi.spyOn(Election.prototype, 'depart').mockImplementation(() => {})
+    onTestFinished(() => depart.mockRestore())
+    const { violation } = await simulate({
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.connect().put('k', 'v', { agree: true })
+        await cluster.sleep(2_000)
+        for (const name of ['n1', 'n2']) await stopNode(cluster, name)
+      },
+    })
+    expect(violation?.message).toMatch(/I35/)
+  })
+
+  it('needs no exemption if each voter recovers before the next one loses its data', async () => {
+    const { counts } = await holds({
+      isDiskless: true,
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.connect().put('k', 'v', { agree: true })
+        for (const name of cluster.nodes) {
+          await cluster.sleep(15_000)
+          cluster.crash(name)
+          cluster.start(name)
+        }
+      },
+    })
+    expect(counts).not.toHaveProperty([counterOf('votersWithLostDisks')])
   })
 
   it('cannot restart a removed node, remove the last one, or misspell an option', async () => {

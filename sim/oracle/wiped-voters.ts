@@ -1,0 +1,62 @@
+/** Decides whether a user's program has discarded the data of so many voters that the cluster needs an operator. */
+
+import type { SimNode } from '../cluster/sim-node.ts'
+import { isOperation } from '../plan/plan.ts'
+import { type Scene, serving } from './checker.ts'
+
+export class WipedVoters {
+  readonly #scene: Pick<Scene, 'plan' | 'nodes'>
+  readonly #wiped = new Set<string>()
+  /** Whether the program has only stopped nodes that must hand over their seats. Such stops never cost the quorum. */
+  #isOrderly = true
+
+  constructor(scene: Pick<Scene, 'plan' | 'nodes'>) {
+    this.#scene = scene
+  }
+
+  get isQuorumLost(): boolean {
+    if (this.#isOrderly) return false
+    return [...serving(this.#scene.nodes)].some(({ replica }) => {
+      const { holders } = replica.voting.election.seats
+      const wiped = holders.filter(({ node }) => this.#wiped.has(node))
+      return wiped.length > 0 && wiped.length >= holders.length / 2
+    })
+  }
+
+  has(name: string): boolean {
+    return this.#wiped.has(name)
+  }
+
+  /** The program has caused a fault, which may prevent a hand-over. */
+  noteFault(): void {
+    this.#isOrderly = false
+  }
+
+  noteKill(node: SimNode): void {
+    this.noteFault()
+    this.#add(node)
+  }
+
+  /** Call it before the shutdown begins. */
+  noteStop(node: SimNode): void {
+    this.#isOrderly &&= this.#mustHandOver(node)
+    this.#add(node)
+  }
+
+  /** A node that votes again has recovered its promises, so its loss does not add to this one. */
+  #add({ name }: SimNode): void {
+    for (const { node, replica } of serving(this.#scene.nodes))
+      if (replica.voting.election.votingIncarnation(node.clock.monoMs()) !== undefined) this.#wiped.delete(node.name)
+    this.#wiped.add(name)
+  }
+
+  #mustHandOver({ name, host, isDiskless }: SimNode): boolean {
+    const { plan, nodes } = this.#scene
+    const isCalm = plan.sites === undefined && plan.steps.every(isOperation) && nodes.every((node) => node.isServing)
+    if (!isCalm || host === undefined) return false
+    const { seats, hasMovableSeat } = host.replica.voting.election
+    if (seats.holders.every(({ node }) => node !== name)) return true
+    // A voter with a disk expects to return, and does not give its seat to a node without one.
+    return hasMovableSeat && (isDiskless || nodes.every((node) => !node.isDiskless))
+  }
+}

@@ -1,0 +1,180 @@
+/** Each exemption covers the situation that the manual describes, and a checker rejects the similar ones beside it. */
+
+import { describe, expect, it, vi } from 'vitest'
+import { Sessions } from '../../sim/checkers/clients/sessions.ts'
+import { Watches } from '../../sim/checkers/clients/watches.ts'
+import { joining } from '../../sim/checkers/members/joining.ts'
+import { calmStalenessMsMax, Staleness } from '../../sim/checkers/replicas/staleness.ts'
+import { Progress } from '../../sim/checkers/traffic/progress.ts'
+import type { Call } from '../../sim/history/history.ts'
+import { counterOf } from '../../sim/oracle/exemptions.ts'
+import { mayLowerMergedVersion } from '../../sim/oracle/write-fate.ts'
+import type { Plan } from '../../sim/plan/plan.ts'
+import { Simulation } from '../../sim/run/simulation.ts'
+import { planWith } from '../../sim/scenarios/scenario.ts'
+import { type Entry, liveEntry } from '../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
+import type { Effect, Input } from '../../src/core/protocol/step.ts'
+import type { Replica } from '../../src/core/replica.ts'
+
+/** Three nodes that have just met. */
+function started(plan: Partial<Plan> = {}): Simulation {
+  const scene = new Simulation(planWith({ seed: 1, nodes: 3, clients: 0, lengthMs: 60_000, steps: [], ...plan }))
+  scene.course().next()
+  scene.world.run(3_000)
+  return scene
+}
+
+function replicaOf(scene: Simulation, name: string): Replica {
+  return scene.node(name).host?.replica ?? expect.unreachable()
+}
+
+function writeOf(scene: Simulation, name: string, aheadMs = 0): Entry {
+  const time = hlcFromUnixMs(scene.unixMs + aheadMs)
+  return liveEntry('k', time, replicaOf(scene, name).origin, Uint8Array.of(1), 0)
+}
+
+describe('I9: a write below a version that was too far ahead for its node', () => {
+  function write(meanwhile: 'nothing' | 'followed' | 'crashed'): void {
+    const scene = started()
+    const node = scene.node('n1')
+    const checker = new Sessions(scene)
+    const ahead = writeOf(scene, 'n2', 30_000)
+    const written = writeOf(scene, 'n1')
+    const cover = { kind: 'awaitCoverage', op: 1, seen: [[ahead.origin, ahead.time]], withinMs: 0 } as const
+    const call = { client: 'c1', node: 'n1', outcome: 'ok', calledMs: 4_000, endedMs: 4_000 }
+    scene.node('n2').clock.wasWronglyBelieved = true
+    checker.ended({ ...call, operation: { kind: 'get', key: 'k' }, entry: ahead } as Call)
+    checker.stepped(node, node.now(), { ...cover, aheadMsMax: 1_000 })
+    if (meanwhile === 'followed') checker.stepped(node, node.now(), cover)
+    if (meanwhile === 'crashed') checker.crashed(node)
+    vi.spyOn(scene.ledger, 'writesOf').mockReturnValue([written])
+    checker.ended({ ...call, operation: { kind: 'put', key: 'k' }, version: written } as unknown as Call)
+  }
+
+  it('is excused', () => {
+    expect(() => write('nothing')).not.toThrow()
+  })
+
+  it.each(['followed', 'crashed'] as const)('is not excused once the node has %s', (meanwhile) => {
+    expect(() => write(meanwhile)).toThrow(/and then wrote/)
+  })
+})
+
+describe('I10: the repeat of an event from before the cursor', () => {
+  function repeat({ isEarly = true, isCovered = false, connections = [2] }): Readonly<Record<string, number>> {
+    const scene = started()
+    const checker = new Watches(scene)
+    const entry = writeOf(scene, 'n2')
+    const events = { client: 'c1', watch: 1, node: 'n1', prefix: '', entries: [entry], ready: false, reset: false }
+    const latestWrites = isCovered ? [[entry.origin, entry.time] as const] : []
+    vi.spyOn(scene.ledger.shortages, 'excuses').mockReturnValue(isEarly)
+    checker.watched({ ...events, connection: 1, isResumed: false })
+    checker.cursorReceived('c1', { latestWrites, restHash: undefined, at: entry.time })
+    for (const connection of connections) checker.watched({ ...events, connection, isResumed: true })
+    return scene.ledger.exemptions.counts()
+  }
+
+  it('counts as an exemption if the event was early, and the watch has resumed', () => {
+    expect(repeat({})).toEqual({ [counterOf('eventBeyondCursor')]: 1 })
+  })
+
+  it.each([{ isEarly: false }, { isCovered: true }, { connections: [1] }, { connections: [2, 2] }])(
+    'is not excused with %j',
+    (facts) => {
+      expect(() => repeat(facts)).toThrow(/c1 received/)
+    },
+  )
+})
+
+it.each([
+  [true, 'has replaced the entry that it had applied early', 'n1', false],
+  [false, 'still stores that entry', 'n1', true],
+  [false, 'has never had it', 'n3', false],
+])('I9, I10: a lower version of a merged value is excused (%s) on a node that %s', (isExcused, _, early, isStored) => {
+  const scene = started()
+  const replica = replicaOf(scene, 'n1')
+  const former = writeOf(scene, 'n2', 1)
+  vi.spyOn(scene.ledger.shortages, 'nodesAheadWith').mockReturnValue(new Set([early]))
+  vi.spyOn(replica.store, 'all').mockReturnValue(isStored ? [former] : [])
+  expect(mayLowerMergedVersion(scene.ledger, replica, former)).toBe(isExcused)
+})
+
+describe('I19: a shop that is not ready at the end', () => {
+  function finish({ dialOnly = false, atMs = 4_000 }): void {
+    const scene = started({ sites: ['n2', 'n3'].map((name) => ({ nodes: [name], isUnreachable: true, dialOnly })) })
+    scene.world.run(atMs)
+    vi.spyOn(replicaOf(scene, 'n1'), 'awaitedMembers', 'get').mockReturnValue([])
+    vi.spyOn(replicaOf(scene, 'n2'), 'awaitedMembers', 'get').mockReturnValue(['n3'])
+    joining(scene).finish?.()
+  }
+
+  it('may wait for a link just after its start', () => {
+    expect(() => finish({})).not.toThrow()
+  })
+
+  it.each([{ dialOnly: true }, { atMs: 9_000 }])('is not excused with %j', (facts) => {
+    expect(() => finish(facts)).toThrow(/n2 is still not ready/)
+  })
+})
+
+describe('I37: the staleness of n1 is too low by the delay from n2', () => {
+  function report(wrongClock: string, aheadMs: number): void {
+    const scene = started()
+    const { world, ledger } = scene
+    const reader = scene.node('n1')
+    const author = scene.node('n2')
+    const checker = new Staleness(scene)
+    const write = writeOf(scene, 'n2', aheadMs)
+    const { origin, time } = write
+    const { heartbeat } = replicaOf(scene, 'n2')
+    const logged: Effect = { kind: 'append', record: { kind: 'write', origin, upTo: time, entries: [write] } } as never
+    vi.spyOn(ledger, 'writeAt').mockReturnValueOnce(write)
+    checker.stepped(author, author.now(), { kind: 'tick' }, [logged])
+    world.run(world.nowMs + 50)
+    const replica = replicaOf(scene, 'n1')
+    vi.spyOn(replica.members, 'values').mockReturnValueOnce([{ name: 'n2', heartbeat }] as never)
+    checker.stepped(reader, reader.now(), { kind: 'linkUp', peer: 'n2' } as Input, [])
+    vi.spyOn(ledger, 'promised', 'get').mockReturnValue(new Map([[origin, time]]))
+    vi.spyOn(ledger, 'firstWriteAfter').mockReturnValue(write)
+    for (const { name } of scene.nodes)
+      vi.spyOn(replicaOf(scene, name), 'stalenessMs').mockReturnValue(name === 'n1' ? 10 : undefined)
+    scene.node(wrongClock).clock.wasWronglyBelieved = true
+    checker.sample()
+  }
+
+  it.each(['n1', 'n2'])('is excused by a wrong clock of %s', (name) => {
+    expect(() => report(name, 0)).not.toThrow()
+  })
+
+  it('is excused by a third clock that the timestamp has followed', () => {
+    expect(() => report('n3', 500)).not.toThrow()
+  })
+
+  it('is not excused by a third clock that had no effect', () => {
+    expect(() => report('n3', 0)).toThrow(/n1 reports a staleness of 10 ms/)
+  })
+})
+
+it('I37, I45: a calm cluster of 250 nodes stays below the maxStaleness that the manual recommends', () => {
+  expect(calmStalenessMsMax(250)).toBeLessThan(10_000)
+})
+
+describe('I48: a transfer that is shown in part', () => {
+  function receive(authors: readonly string[]): void {
+    const scene = started({ sites: [{ nodes: ['n2', 'n3'], dialOnly: true }] })
+    const node = scene.node('n1')
+    const body = { kind: 'piece', exchange: 1, entries: authors.map((name) => writeOf(scene, name)) }
+    const input = { kind: 'message', from: 'n2', message: { body } } as unknown as Input
+    const mergedAhead = { kind: 'append', record: { kind: 'commit', exchange: 0 } } as Effect
+    new Progress(scene).stepped(node, node.now(), input, [mergedAhead])
+  }
+
+  it('is excused if it has the writes of two shops', () => {
+    expect(() => receive(['n2', 'n3'])).not.toThrow()
+  })
+
+  it('is not excused by a write of a hub', () => {
+    expect(() => receive(['n1', 'n2'])).toThrow(/shows a part of a transfer/)
+  })
+})
