@@ -9,10 +9,10 @@ const NEW = ['a', 'b', 'c']
 /** Starts a node whose seed `pods` leads to these machines in turn. */
 function startPod(stage: DiskStage, name: string, machines: readonly string[], disk?: Disk): Started {
   let dials = 0
+  const nextMachine = (): string => (machines.length === 0 ? 'down' : (machines[dials++ % machines.length] ?? ''))
   const transport: Transport = {
     machinesAt: () => (dials === 0 ? 0 : machines.length),
-    dial: (address, events) =>
-      stage.net.dial(address === 'pods' ? (machines[dials++ % machines.length] ?? '') : address, events),
+    dial: (address, events) => stage.net.dial(address === 'pods' ? nextMachine() : address, events),
   }
   return stage.host(name, disk, ['pods'], { transport })
 }
@@ -78,6 +78,22 @@ it('lets the pods of a new cluster become ready promptly, although one is down',
   const pods = NEW.map((name) => startPod(stage, name, [...NEW, 'down']))
   await stage.time.advance(3_000)
   expect(pods.every(({ host }) => host.replica.isEstablished)).toBe(true)
+})
+
+it('selects one set of voters if the name resolves late, and first leads each pod to itself', async () => {
+  const stage = new DiskStage()
+  const answers = NEW.map((): string[] => [])
+  const pods = NEW.map((name, at) => startPod(stage, name, answers[at] ?? []))
+  await stage.time.advance(10_000)
+  for (const { host } of pods) command(host, { kind: 'autoVoters' })
+  for (const [at, name] of NEW.entries()) answers[at]?.push(name, 'down', 'down', ...NEW)
+  const lists = new Set<string>()
+  for (let ms = 0; ms < 20_000; ms += 20) {
+    if (ms === 10_000) for (const { host } of pods) command(host, { kind: 'autoVoters' })
+    await stage.time.advance(20)
+    for (const { host } of pods) lists.add(host.replica.voting.election.seats.holders.map(({ node }) => node).join())
+  }
+  expect([...lists]).toEqual(['', 'a,b,c'])
 })
 
 it('does not make a node that has never reached its seed ready by a write and a restart', async () => {
