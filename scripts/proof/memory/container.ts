@@ -23,6 +23,8 @@ copy=$1
 export LD_LIBRARY_PATH="$(dirname "$2")/../lib"
 shift 2
 exec "$copy" "$@"`
+/** As in `scripts/deploy/Dockerfile`. */
+const IMAGE_ENV = { MALLOC_MMAP_THRESHOLD_: '262144' }
 const REMOVE_ATTEMPTS = 100
 const REMOVE_PAUSE_MS = 50
 
@@ -44,7 +46,7 @@ export function createContainer(say: Say, scope: Scope, name: string, bytes: num
     // V8 chooses this size of its young generation in a small container.
     return {
       isEnforced: false,
-      options: { env: { NODE_OPTIONS: `${preload} --max-semi-space-size=1` } },
+      options: { env: { ...IMAGE_ENV, NODE_OPTIONS: `${preload} --max-semi-space-size=1` } },
       kills: () => 0,
     }
   }
@@ -63,7 +65,7 @@ function createCgroup(scope: Scope, name: string, bytes: number): Container {
   const executable = join(scope.folder('container'), 'node')
   return {
     isEnforced: true,
-    options: { inside: ['sh', '-c', ENTER_SCRIPT, folder, executable] },
+    options: { env: IMAGE_ENV, inside: ['sh', '-c', ENTER_SCRIPT, folder, executable] },
     kills: () => Number(/^oom_kill (\d+)$/m.exec(readFileSync(join(folder, files.events), 'utf8'))?.[1] ?? 0),
   }
 }
