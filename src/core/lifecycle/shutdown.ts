@@ -40,6 +40,7 @@ export class Shutdown {
   readonly #confirmedMs = new Map<string, number>()
   #op: number | undefined
   #beganMs = 0
+  #untilMs = 0
   #searchedMs = 0
 
   constructor(context: ReplicaContext, handOver: HandOver, election: StoppingElection, stoppingRuns: StoppingRuns) {
@@ -53,6 +54,7 @@ export class Shutdown {
     const { run, state, membership, options, linked } = this.#context
     this.#op = op
     this.#beganMs = now.monoMs
+    this.#untilMs = now.monoMs + SHUTDOWN_MS_MAX
     this.#searchedMs = now.monoMs
     // Peers do not answer a forgotten run, which has handed over everything when it left.
     if (membership.forgottenRuns.covers(run.origin)) {
@@ -89,8 +91,9 @@ export class Shutdown {
     const awaitsWrites = !isConfirmed && (staying.length > 0 || this.#awaitsStoppingPeer)
     // The rule `depart`.
     const awaitsVoters = this.#election.isHandingOver(now)
-    const timeoutMs = awaitsVoters && this.#canSavePromises(staying, now) ? VOLATILE_SEAT_MS_MAX : SHUTDOWN_MS_MAX
-    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#beganMs + timeoutMs) {
+    if (awaitsVoters && this.#canSavePromises(staying, now))
+      this.#untilMs = Math.min(now.monoMs + SHUTDOWN_MS_MAX, this.#beganMs + VOLATILE_SEAT_MS_MAX)
+    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) {
       if (awaitsWrites) this.#search(staying, now)
       return
     }

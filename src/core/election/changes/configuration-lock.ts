@@ -1,11 +1,13 @@
 /** Competes for the lease `hearsay/voters`, which a node must hold to change the voters. */
 
 import type { Now } from '../../protocol/step.ts'
-import { COMMAND_MS_MAX, CONFIGURATION_LEASE, type ElectionPorts, LEASE_MS_MIN } from '../base/election-ports.ts'
+import { CONFIGURATION_LEASE, type ElectionPorts, LEASE_MS_MIN } from '../base/election-ports.ts'
 import { Candidate, type CandidateEvent } from '../leases/candidate.ts'
 
-/** The first attempt of a candidate lasts a tenth of the lease time, and must outlast a round trip. */
-const LEASE_ROUND_TRIPS = 12
+/** An attempt of a candidate lasts at most a third of the lease time, and may need two round trips. */
+const LEASE_ROUND_TRIPS = 8
+/** The lease of a crashed holder must expire before the next command times out. */
+const LOCK_MS_MAX = 6_000
 
 /** The lease is as short as the lines to a quorum allow, because the voters stay frozen that long if its holder crashes. */
 export function lockConfiguration(
@@ -15,12 +17,14 @@ export function lockConfiguration(
   now: Now,
 ): Candidate {
   const neededMs = Math.ceil(LEASE_ROUND_TRIPS * quorumRoundTripMs(ports))
-  const leaseMs = Math.min(Math.max(neededMs, LEASE_MS_MIN), COMMAND_MS_MAX)
+  const leaseMs = Math.min(Math.max(neededMs, LEASE_MS_MIN), LOCK_MS_MAX)
   return new Candidate(ports, { op, name: CONFIGURATION_LEASE, leaseMs }, emit, now)
 }
 
-function quorumRoundTripMs({ voters, statusOf, roundTripOf }: ElectionPorts): number {
+/** Voters without a measurement count as the slowest of the others. */
+function quorumRoundTripMs({ self, voters, statusOf, roundTripOf }: ElectionPorts): number {
   const alive = voters.names.filter((voter) => statusOf(voter) === 'alive')
-  const ascending = alive.map((voter) => roundTripOf(voter) ?? 0).sort((one, other) => one - other)
-  return ascending[voters.quorumSize - 1] ?? 0
+  const measured = alive.flatMap((voter) => (voter === self ? 0 : (roundTripOf(voter) ?? [])))
+  const ascending = measured.sort((one, other) => one - other)
+  return ascending[voters.quorumSize - 1] ?? ascending.at(-1) ?? 0
 }
