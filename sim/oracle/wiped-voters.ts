@@ -1,4 +1,4 @@
-/** Decides whether a user's program has discarded the data of so many voters that the cluster needs an operator. */
+/** Detects when a user's program has erased a majority of the voters, so that only an operator can restore the quorum. */
 
 import type { SimNode } from '../cluster/sim-node.ts'
 import { isOperation } from '../plan/plan.ts'

@@ -2,7 +2,7 @@
  * Shuts a node down cleanly. Its disk may never be read again, so the node first waits until a member that stays has
  * every write that it knows. It does not wait if no member is alive, and never longer than `SHUTDOWN_MS_MAX`; in those
  * cases it logs how many writes may exist only on this node. An automatic voter hands over its seat within the same
- * time, unless its promises would end with it. `README.md` in this folder explains the rules.
+ * time, or within `VOLATILE_SEAT_MS_MAX` if it has no disk. `README.md` in this folder explains the rules.
  */
 
 import type { ReplicaContext } from '../context/replica-context.ts'

@@ -9,7 +9,7 @@ const LEASE_ROUND_TRIPS = 8
 /** The lease of a crashed holder must expire before the next command times out. */
 const LOCK_MS_MAX = 6_000
 
-/** The lease is as short as the lines to a quorum allow, because the voters stay frozen that long if its holder crashes. */
+/** The lease is kept short: if its holder crashes, the voters stay frozen until it expires. */
 export function lockConfiguration(
   ports: ElectionPorts,
   op: number,
