@@ -52,3 +52,27 @@ it('does not prolong the shutdown of a voter that is cut off', () => {
   run(SHUTDOWN_MS_MAX, a)
   expect(a.done).toContain(STOP)
 })
+
+function soleVoterThatStops() {
+  const [a, b] = cluster(['a', 'b'] as const, { replica: { isVolatile: true } })
+  a.agree('k')
+  run(12_000, a, b)
+  expect(votersOf(b)).toEqual(['a'])
+  a.step({ kind: 'handOver', op: STOP })
+  return [a, b] as const
+}
+
+it.each([1_500, 4_000])('moves the only seat to a successor that stalls for %i ms', (stallMs) => {
+  const [a, b] = soleVoterThatStops()
+  for (let passedMs = 0; passedMs < stallMs; passedMs += 100) a.advance(100)
+  b.advance(stallMs)
+  runSlowly(15_000, [a, b])
+  expect(votersOf(b)).toEqual(['b'])
+})
+
+it('does not prolong the shutdown for a successor whose link has closed', () => {
+  const [a, b] = soleVoterThatStops()
+  isolate(a, b)
+  run(2 * SHUTDOWN_MS_MAX, a)
+  expect(a.done).toContain(STOP)
+})

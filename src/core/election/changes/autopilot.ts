@@ -213,7 +213,7 @@ export class Autopilot {
   }
 
   #choose(now: Now): Choice | undefined {
-    const { self, node, voters, isVolatile } = this.#ports
+    const { self, node, voters, isVolatile, standings } = this.#ports
     // Voters of older versions cannot provide a snapshot.
     if (voters.names.filter((voter) => this.#canReconfigure(voter)).length < voters.quorumSize) return undefined
     const present = voters.names.map((name) => ({
@@ -226,7 +226,10 @@ export class Autopilot {
     const reached = met.map(({ name }) => name).filter((name) => node.reaches(name))
     const nearby = new Set([self, ...voters.names, ...node.linked, ...reached])
     const eligible = [...nearby].flatMap((name) => this.#eligible(name, now) ?? [])
-    return chooseVoters(present, eligible)
+    const responsive = eligible.filter(({ name }) => this.#isResponsive(name, now))
+    // The rule `depart`: a silent member may only have stalled, and without it this node's promises would be lost.
+    const isLastChance = responsive.length === 0 && isVolatile(self) && standings.departure === 'retiring'
+    return chooseVoters(present, isLastChance ? eligible : responsive)
   }
 
   #conditionOf(voter: string, now: Now): VoterCondition {
@@ -237,17 +240,24 @@ export class Autopilot {
     if (departure === 'retiring' || this.#mustNotVote(voter)) return 'retiring'
     if (departure === 'stopping' || status === 'left') return 'stopped'
     if (status === 'alive' && !this.#canReconfigure(voter)) return 'outdated'
-    return this.#eligible(voter, now) === undefined ? 'away' : 'present'
+    const isEligible = this.#eligible(voter, now) !== undefined
+    return isEligible && this.#isResponsive(voter, now) ? 'present' : 'away'
+  }
+
+  #isResponsive(name: string, { monoMs }: Now): boolean {
+    const isExcluded = monoMs < (this.#excluded.get(name) ?? Number.NEGATIVE_INFINITY)
+    return !isExcluded && this.#ports.statusOf(name) === 'alive'
   }
 
   #eligible(name: string, now: Now): Eligible | undefined {
     const { self, node, statusOf, isVolatile, standings } = this.#ports
     const heartbeat = name === self ? node.effects.heartbeat : node.membership.members.get(name)?.heartbeat
-    if (heartbeat === undefined || heartbeat.joining || statusOf(name) !== 'alive') return undefined
+    if (heartbeat === undefined || heartbeat.joining) return undefined
+    const status = statusOf(name)
+    if (status === undefined || !isPresent(status)) return undefined
     if (this.#mustNotVote(name)) return undefined
     const { vote, departure } = standings.of(name, now)
     if (vote === 'failed' || departure !== 'staying' || !this.#canReconfigure(name)) return undefined
-    if (now.monoMs < (this.#excluded.get(name) ?? Number.NEGATIVE_INFINITY)) return undefined
     return { name, hasDisk: !isVolatile(name), zone: heartbeat.zone, birth: birthOf(heartbeat.origin) }
   }
 
