@@ -41,8 +41,9 @@ function dialOnlyAdvice(views: readonly NodeView[]): readonly Finding[] {
 /** `reaches 5 members through hub1`, or `undefined` if the node neither uses a relay nor is one. */
 export function relayWords(report: StatusReport): string | undefined {
   const { relays = [], relayedMembers = 0, servedPeers = 0, unreachableMembers = [] } = report
+  const usesRelay = relays.length > 0 && relayedMembers > 0
   const words = [
-    ...(relays.length === 0 ? [] : [`reaches ${count(relayedMembers, 'member')} through ${listWords(relays)}`]),
+    ...(usesRelay ? [`reaches ${count(relayedMembers, 'member')} through ${listWords(relays)}`] : []),
     ...(unreachableMembers.length === 0 ? [] : [`cannot reach ${namesOrCount(unreachableMembers)}`]),
     ...(servedPeers === 0 ? [] : [`relays for ${count(servedPeers, 'member')}`]),
   ]
