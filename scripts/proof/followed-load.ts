@@ -49,6 +49,11 @@ export class FollowedLoad {
     return this.stop()
   }
 
+  /** Number of successful writes. */
+  get acknowledged(): number {
+    return this.#ledger.acknowledged
+  }
+
   /** Number of failed calls. */
   get failed(): number {
     return this.#tookMs.length - (this.#outcomes.get('ok') ?? 0)

@@ -80,7 +80,7 @@ export async function month(say: Say, scope: Scope, flags: MonthFlags): Promise<
 
   say(`events: ${happened}`)
   await stage('the verdict', async () => {
-    await shape.finish?.(say)
+    await shape.finish(say)
     await application.judge(say)
   })
 }

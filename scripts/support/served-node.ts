@@ -5,7 +5,7 @@ import { type Client, type Codec, connect, type Store, string } from '../../src/
 import type { Scope } from './scope.ts'
 import { type Exit, Subprocess } from './subprocess.ts'
 
-const STOP_WAIT_MS = 20_000
+const STOP_WAIT_MS = 30_000
 const TAIL_CHARS = 2_000
 const LINE_CHARS_MAX = 400
 

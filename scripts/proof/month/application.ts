@@ -1,8 +1,9 @@
 /** The application of the month: servers that use every feature at their own nodes, and clients that fail over. */
 
-import { type Store, string } from '../../../src/client/index.ts'
+import { type Store, string, type WriteOptions } from '../../../src/client/index.ts'
 import type { Say } from '../../support/part.ts'
 import type { Scope } from '../../support/scope.ts'
+import { until } from '../../support/until.ts'
 import { FollowedLoad, type LoadedStore } from '../followed-load.ts'
 import { differingKeys } from '../served-cluster.ts'
 import { AgreedWorkload } from '../upgrade/agreed-workload.ts'
@@ -13,7 +14,7 @@ import { labelled, PATIENCE_MS, type Workload } from '../upgrade/workload.ts'
 import { FlagWorkload } from './flag-workload.ts'
 import { RateLimitWorkload } from './rate-limit-workload.ts'
 import { SessionWorkload } from './session-workload.ts'
-import { DURABLE, type Shape } from './shape.ts'
+import type { Shape } from './shape.ts'
 
 const LOAD_PAUSE_MS = 500
 const QUOTED_KEYS = 10
@@ -31,21 +32,21 @@ export class Application {
   }
 
   static async start(scope: Scope, shape: Shape): Promise<Application> {
-    const { callers } = shape
+    const { callers, durable } = shape
     // The first agreed call selects the voters.
     await callers[0]?.client.get('first agreed call', { agree: true, timeout: PATIENCE_MS })
     const workloads = [
-      new FlagWorkload(callers, DURABLE),
-      new SessionWorkload(callers, DURABLE, shape.untilReplicated),
+      new FlagWorkload(callers, durable),
+      new SessionWorkload(callers, durable, shape.untilReplicated),
       new RateLimitWorkload(callers),
-      new MergedWorkload(callers, DURABLE),
+      new MergedWorkload(callers, durable),
       new AgreedWorkload(callers),
       new LeaseWorkload(callers),
       new LockWorkload(callers),
       ...shape.startWorkloads(),
     ].map((workload) => scope.keep(workload))
     const loads = shape.failoverClients.map(({ name, client, pauseMsMax = LOAD_PAUSE_MS }) => {
-      const store = durable(client.sub(`keys/${name}/`, string))
+      const store = durableStore(client.sub(`keys/${name}/`, string), durable)
       return [name, scope.keep(new FollowedLoad(store, pauseMsMax))] as const
     })
     return new Application(shape, workloads, new Map(loads))
@@ -58,7 +59,8 @@ export class Application {
       await labelled(workload, 'afterwards', workload.exercise())
       slowest = workload.name
     })
-    await Promise.all(checks)
+    const writes = [...this.#loads].map(([build, load]) => untilAcknowledged(build, load))
+    await Promise.all([...checks, ...writes])
     return slowest
   }
 
@@ -78,12 +80,17 @@ export class Application {
   }
 }
 
-function durable(store: Store<string>): LoadedStore {
+async function untilAcknowledged(build: string, load: FollowedLoad): Promise<void> {
+  const before = load.acknowledged
+  await until(`the failover client of ${build} writes`, PATIENCE_MS, () => load.acknowledged > before)
+}
+
+function durableStore(store: Store<string>, durable: WriteOptions): LoadedStore {
   return {
     get: store.get.bind(store),
     scan: store.scan.bind(store),
     watch: store.watch.bind(store),
-    put: (key, value, options) => store.put(key, value, { ...options, ...DURABLE }),
-    delete: (key, options) => store.delete(key, { ...options, ...DURABLE }),
+    put: (key, value, options) => store.put(key, value, { ...options, ...durable }),
+    delete: (key, options) => store.delete(key, { ...options, ...durable }),
   }
 }

@@ -1,13 +1,14 @@
 /** The first caller keeps raising a number. A read with `maxStaleness` must find every write that is older than that. */
 
+import type { WriteOptions } from '../../../src/client/index.ts'
 import { CallLoops, type StepOutcome } from '../upgrade/call-loops.ts'
 import type { Caller, Workload } from '../upgrade/workload.ts'
-import { DURABLE } from './shape.ts'
 
 const KEY = 'staleness/number'
 
 export class StalenessWorkload implements Workload {
   readonly name = 'reads with maxStaleness'
+  readonly #durable: WriteOptions
   readonly #maxStaleness: number
   readonly #untilPromised: () => Promise<void>
   readonly #written: { readonly number: number; readonly acknowledgedMs: number }[] = []
@@ -15,7 +16,13 @@ export class StalenessWorkload implements Workload {
   readonly #reads: CallLoops<Caller>
 
   /** `untilPromised` resolves when the manual promises again that such reads succeed. They must never be wrong. */
-  constructor(callers: readonly Caller[], maxStaleness: number, untilPromised: () => Promise<void> = async () => {}) {
+  constructor(
+    callers: readonly Caller[],
+    durable: WriteOptions,
+    maxStaleness: number,
+    untilPromised: () => Promise<void> = async () => {},
+  ) {
+    this.#durable = durable
     this.#maxStaleness = maxStaleness
     this.#untilPromised = untilPromised
     this.#writes = new CallLoops(callers.slice(0, 1), (caller, turn) => this.#write(caller, turn + 1))
@@ -37,7 +44,7 @@ export class StalenessWorkload implements Workload {
   }
 
   async #write({ client }: Caller, number: number): Promise<StepOutcome> {
-    await client.put(KEY, number, DURABLE)
+    await client.put(KEY, number, this.#durable)
     this.#written.push({ number, acknowledgedMs: performance.now() })
     return 'ok'
   }

@@ -33,7 +33,7 @@ const CHECKS_AT_ONCE = 4
 const SEED_NAME = 'pods.test'
 export const SMALL_ZONE = 'south'
 const LARGE_ZONES = ['east', 'west']
-const SMALL_ZONE_PODS = 4
+export const SMALL_ZONE_PODS = 4
 const HOSTS_PER_SUBNET = 250
 const CHILD = new URL('./pod-child.js', import.meta.url)
 

@@ -10,10 +10,12 @@ import { StalenessWorkload } from '../staleness-workload.ts'
 import { untilEqual, untilTombstonesAreCollected, writeAtEach } from '../waits.ts'
 import { EmbeddedWorkload, STALENESS_MS_MAX } from './embedded-workload.ts'
 import { EVERYDAY_EVENTS } from './events.ts'
-import { CALLER_HOSTS, Fleet, PODS } from './fleet.ts'
+import { CALLER_HOSTS, Fleet, PODS, SMALL_ZONE_PODS } from './fleet.ts'
 
-/** Every write reaches 40 processes, and all of them must fit into two cores. */
+/** Every write reaches 40 nodes, and all of them must fit into two cores. */
 const PAUSE_MS_MAX = 6_000
+/** The pods of the small zone are killed together. */
+const DURABLE = { ack: SMALL_ZONE_PODS + 1 }
 
 export async function fleetShape(scope: Scope): Promise<Shape> {
   const fleet = await Fleet.start(scope)
@@ -27,13 +29,14 @@ export async function fleetShape(scope: Scope): Promise<Shape> {
     redisUrl: `redis://${host}:${fleet.redisPort}`,
   }))
   return {
+    durable: DURABLE,
     callers,
     failoverClients: [callerOf(CURRENT.name, CALLER_HOSTS)],
     firstEvents: [],
     everydayEvents: boundTo(fleet, EVERYDAY_EVENTS),
     startWorkloads: () => [
-      new MessageWorkload(callers),
-      new StalenessWorkload(callers, STALENESS_MS_MAX, () => fleet.untilForgotten()),
+      new MessageWorkload(callers, DURABLE),
+      new StalenessWorkload(callers, DURABLE, STALENESS_MS_MAX, () => fleet.untilForgotten()),
       new EmbeddedWorkload(fleet, callerOf('checks', CALLER_HOSTS).client),
     ],
     untilComplete: () => fleet.untilComplete(),

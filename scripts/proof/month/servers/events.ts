@@ -23,15 +23,21 @@ export const EVERYDAY_EVENTS: readonly Event<Site>[] = [
 ]
 
 function deploy(site: Site, rng: Rng): Promise<string> {
-  return roll(site, rng, (at) => site.cluster.restart(at))
+  return roll(site, rng, async (at) => {
+    await site.stop(at)
+    await site.cluster.startNode(at)
+  })
 }
 
 function deployWithNewNames(site: Site, rng: Rng): Promise<string> {
   const { cluster } = site
   return roll(site, rng, async (at) => {
     // The cluster forgets a node without a disk when it stops.
-    if (at !== DISKLESS) await cluster.withClient(at, (client) => client.admin.leave())
-    await cluster.nodes[at]?.stop()
+    if (at !== DISKLESS) {
+      await cluster.withClient(at, (client) => client.admin.leave())
+      await cluster.nodes[at]?.ended
+    }
+    await site.stop(at)
     rmSync(cluster.dataDirOf(at), { recursive: true, force: true })
     cluster.names[at] = `n${at + 1}-${rng().toString(36).slice(2, 8)}`
     await cluster.startNode(at)

@@ -3,8 +3,8 @@
 import type { Scope } from '../../../support/scope.ts'
 import { CURRENT, LATEST_RELEASE, unpackRelease } from '../../release.ts'
 import { boundTo } from '../event.ts'
-import type { Shape } from '../shape.ts'
-import { writeAtEach } from '../waits.ts'
+import { type Shape, TWO_COPIES } from '../shape.ts'
+import { untilTombstonesAreCollected, writeAtEach } from '../waits.ts'
 import { EVERYDAY_EVENTS, UPGRADE } from './events.ts'
 import { Site } from './site.ts'
 
@@ -23,6 +23,7 @@ export async function serversShape(scope: Scope): Promise<Shape> {
     redisUrl: `redis://127.0.0.1:${site.redisPorts[at]}`,
   }))
   return {
+    durable: TWO_COPIES,
     callers,
     failoverClients: [released, CURRENT].map((build) => ({
       name: build.name,
@@ -32,10 +33,16 @@ export async function serversShape(scope: Scope): Promise<Shape> {
     firstEvents: boundTo(site, [UPGRADE]),
     everydayEvents: boundTo(site, EVERYDAY_EVENTS),
     startWorkloads: () => [],
-    untilComplete: () => site.untilComplete(),
+    async untilComplete() {
+      await site.untilComplete()
+      await site.untilThreeVote()
+    },
     async untilReplicated() {
       await writeAtEach(callers, 'all')
       for (const { name, client } of callers) await client.get(`audits/${name}`, { maxStaleness: STALENESS_MS_MAX })
+    },
+    async finish(say) {
+      say(await untilTombstonesAreCollected(callers))
     },
     runningUrls: () => urls,
     logs: () => new Map(nodes.map((node, at) => [site.nameOf(at), node.stderr.text])),

@@ -11,6 +11,7 @@ import { until } from '../../../support/until.ts'
 import type { Build } from '../../release.ts'
 import { ServedCluster } from '../../served-cluster.ts'
 import { PATIENCE_MS } from '../../upgrade/workload.ts'
+import { untilEqual } from '../waits.ts'
 
 /** The indexes of the nodes. */
 export const MACHINES: readonly number[] = [0, 1, 2, 3]
@@ -48,6 +49,12 @@ export class Site {
     return this.cluster.names[at] ?? ''
   }
 
+  async stop(at: number): Promise<void> {
+    const node = this.cluster.nodes[at]
+    const exit = await node?.stop()
+    if (exit?.code !== 0) throw new Error(`${this.nameOf(at)} did not shut down cleanly: ${node?.end}`)
+  }
+
   /** Resolves when the node has noticed the step. An offset of 0 makes the clock right again. */
   async setClock(at: number, offsetSeconds: number): Promise<void> {
     writeClockOffset(this.#clockFiles[at] ?? '', offsetSeconds)
@@ -70,6 +77,17 @@ export class Site {
     }).catch((error) => {
       throw new Error(`${messageOf(error)}; the nodes list ${views.join(' / ')}`)
     })
+  }
+
+  untilThreeVote(): Promise<void> {
+    return untilEqual(
+      'every node finds three available voters',
+      MACHINES.map(() => 3),
+      async () => {
+        const statuses = await this.cluster.statuses()
+        return statuses.map(({ quorum }) => quorum?.available.length)
+      },
+    )
   }
 }
 

@@ -4,7 +4,7 @@ import type { Scope } from '../../../support/scope.ts'
 import { CURRENT } from '../../release.ts'
 import { boundTo } from '../event.ts'
 import { MessageWorkload } from '../message-workload.ts'
-import type { Shape } from '../shape.ts'
+import { type Shape, TWO_COPIES } from '../shape.ts'
 import { StalenessWorkload } from '../staleness-workload.ts'
 import { untilTombstonesAreCollected, writeAtEach } from '../waits.ts'
 import { Chain } from './chain.ts'
@@ -34,11 +34,16 @@ export async function shopsShape(scope: Scope): Promise<Shape> {
   const till = scope.keep(CURRENT.connect(shopUrls, { discover: false, secret }))
   return {
     secret,
+    durable: TWO_COPIES,
     callers,
     failoverClients: [{ name: CURRENT.name, build: CURRENT, client: till }],
     firstEvents: boundTo(trade, [SWITCH_OFF]),
     everydayEvents: boundTo(trade, EVERYDAY_EVENTS),
-    startWorkloads: () => [new MessageWorkload(callers), new StalenessWorkload(callers, STALENESS_MS_MAX), trade],
+    startWorkloads: () => [
+      new MessageWorkload(callers, TWO_COPIES),
+      new StalenessWorkload(callers, TWO_COPIES, STALENESS_MS_MAX),
+      trade,
+    ],
     async untilComplete() {
       await chain.untilComplete()
       await chain.untilHubsVote()

@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { bytes } from '../../../../src/client/index.ts'
+import { bytes, type Client } from '../../../../src/client/index.ts'
 import { inLanes } from '../../../support/lanes.ts'
 import type { Workload } from '../../upgrade/workload.ts'
 import { untilEqual } from '../waits.ts'
@@ -24,6 +24,7 @@ export class Trade implements Workload {
   readonly chain: Chain
   #sales = 0
   #imports = 0
+  #scans = 0
   #transfers = 0
 
   constructor(chain: Chain) {
@@ -46,7 +47,12 @@ export class Trade implements Workload {
   /** Random bytes cannot be compressed. They replace the previous documents, so that a full copy takes a bounded time. */
   scanDocuments({ client }: Machine): Promise<void> {
     const documents = client.sub('documents/', bytes)
-    return inLanes(TILLS, DOCUMENTS, (at) => documents.put(`${at}`, randomBytes(DOCUMENT_BYTES)))
+    const scan = ++this.#scans
+    return inLanes(TILLS, DOCUMENTS, (at) => {
+      const document = randomBytes(DOCUMENT_BYTES)
+      document.writeUInt32BE(scan)
+      return documents.put(`${at}`, document)
+    })
   }
 
   /** Waits until all running nodes have the writes that this one has made so far. */
@@ -60,13 +66,20 @@ export class Trade implements Workload {
 
   async exercise(): Promise<void> {
     const sales = this.#sales - (this.chain.switchedOff === undefined ? 0 : SALES_AT_ONCE)
-    const expected = { sales, sold: sales, prices: this.#imports === 0 ? 0 : PRICES, revisions: this.#imports * PRICES }
+    const expected = {
+      sales,
+      sold: sales,
+      prices: this.#imports === 0 ? 0 : PRICES,
+      revisions: this.#imports * PRICES,
+      documents: this.#scans === 0 ? 0 : DOCUMENTS,
+    }
     for (const { name, client } of this.chain.running) {
-      await untilEqual(`${name} has all sales and prices`, expected, async () => ({
+      await untilEqual(`${name} has all sales, prices and documents`, expected, async () => ({
         sales: await client.count('sales/'),
         sold: await client.counter('sold').get(),
         prices: (await client.scan('prices/').toArray()).filter(({ value }) => value === this.#imports).length,
         revisions: (await client.admin.status()).keyHistory?.revisions,
+        documents: await this.#countLatestDocuments(client),
       }))
     }
   }
@@ -77,4 +90,9 @@ export class Trade implements Workload {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {}
+
+  async #countLatestDocuments(client: Client): Promise<number> {
+    const documents = await client.sub('documents/', bytes).scan().toArray()
+    return documents.filter(({ value }) => Buffer.from(value).readUInt32BE() === this.#scans).length
+  }
 }
