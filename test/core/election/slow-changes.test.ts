@@ -62,9 +62,12 @@ function soleVoterThatStops() {
   return [a, b] as const
 }
 
-it.each([1_500, 4_000])('moves the only seat to a successor that stalls for %i ms', (stallMs) => {
+it.each([1_500, 2_500])('moves the only seat to a successor that stalls for %i ms and is not yet dead', (stallMs) => {
   const [a, b] = soleVoterThatStops()
-  for (let passedMs = 0; passedMs < stallMs; passedMs += 100) a.advance(100)
+  for (let passedMs = 0; passedMs < stallMs; passedMs += 100) {
+    a.advance(100)
+    a.sync()
+  }
   b.advance(stallMs)
   runSlowly(15_000, [a, b])
   expect(votersOf(b)).toEqual(['b'])
