@@ -16,6 +16,7 @@ import { inLanes, startLanes } from '../../../support/lanes.ts'
 import { messageOf } from '../../../support/part.ts'
 import { RemoteModule } from '../../../support/remote-module.ts'
 import { Scope } from '../../../support/scope.ts'
+import { withClient } from '../../served-cluster.ts'
 import { PATIENCE_MS } from '../../upgrade/workload.ts'
 import { untilEqual, untilReady } from '../waits.ts'
 import type * as PodChild from './pod-child.ts'
@@ -80,6 +81,7 @@ export class Fleet {
     // The pods have a scope of their own, so that they end after the callers and the turnover.
     const fleet = new Fleet(scope.keep(new Scope()), await freePorts(2))
     await inLanes(STARTS_AT_ONCE, PODS, (at) => fleet.#add(initialZoneOf(at), CALLER_HOSTS[at]))
+    await withClient(fleet.urlOf(CALLER_HOSTS[0] ?? ''), ({ admin }) => admin.autoVoters())
     fleet.#stops = [
       fleet.#repeat(TURNOVER_PAUSE_MS, () => fleet.replace(anyOf(Math.random, fleet.dispensable))),
       fleet.#repeat(ORDER_PAUSE_MS, () => fleet.order(anyOf(Math.random, fleet.free))),

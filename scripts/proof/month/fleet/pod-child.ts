@@ -24,7 +24,6 @@ process.once('SIGTERM', async () => {
 
 export async function open(options: NodeOptions): Promise<void> {
   const node = await createNode(options)
-  await node.autoVoters()
   const instance = { node, settings: await node.mirror('settings/').ready }
   instances.set(node.name, instance)
   void receiveMessages(instance)
