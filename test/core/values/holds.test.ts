@@ -1,6 +1,6 @@
 /** The rule `lapse`: dead members without a disk delay the compaction of counters, but do not stop it. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { cluster, isolate } from '../clusters.ts'
 import { linkAll, passTime, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
@@ -19,7 +19,9 @@ function run(intervals: number, ...nodes: readonly ReplicaBench[]): void {
 }
 
 function startPod(name: string, ...peers: readonly [ReplicaBench, ...ReplicaBench[]]): ReplicaBench {
-  const pod = ReplicaBench.ready(name, { wallMs: peers[0].wallMs, replica: { ...replica, hasSeeds: true } })
+  // With equal seeds, the pods would share one shard.
+  const randomSeed = Number(name.slice(1))
+  const pod = ReplicaBench.ready(name, { randomSeed, wallMs: peers[0].wallMs, replica: { ...replica, hasSeeds: true } })
   for (const peer of peers) linkAll(peer, pod)
   run(4, ...peers, pod)
   return pod
@@ -85,4 +87,19 @@ describe('the count of a killed pod', () => {
         .shards.map(({ origin }) => origin.split('/')[0]),
     ).not.toContain('dead')
   })
+})
+
+it('the upkeep of a counter under a hold costs in proportion to its shards', () => {
+  const [a, b] = cluster(['a', 'b'] as const, { replica })
+  const lookupsPerShard = (shards: number): number => {
+    for (let pod = shardsAt(a); pod < shards; pod++) killOnePod(`p${pod}`, a, b)
+    expect(shardsAt(a)).toBe(shards)
+    const rowOf = vi.spyOn(a.replica.store, 'rowOf')
+    run(40, a, b)
+    const lookups = rowOf.mock.calls.length
+    rowOf.mockRestore()
+    return lookups / shards
+  }
+  const few = lookupsPerShard(3)
+  expect(lookupsPerShard(12)).toBeLessThan(1.5 * few)
 })

@@ -67,6 +67,7 @@ function isContained({ run, shard }: RunShard, { latest }: Counter): boolean {
 
 /** Whether a shard has a context that has seen more than the latest one. */
 function hasSeenMore({ shard }: RunShard, { shards, latest }: Counter): boolean {
+  if (shard.context === undefined) return false
   const seenOf = (context: ResetContext | undefined, run: string): number => context?.seen.get(run)?.at ?? 0
   return shards.some(({ run }) => seenOf(shard.context, run) > seenOf(latest?.shard.context, run))
 }

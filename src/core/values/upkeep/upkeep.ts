@@ -78,14 +78,16 @@ export class Upkeep implements RowObserver {
   #nextChangedRow = 0
   /** Whether the latest slice has left changed rows unchecked. */
   #isBehind = false
-  /** The shards of counters that wait for a visit, and those of them that belong to deleted counters. */
-  readonly #dueRows = new RowSet()
+  /** The shards of counters that wait for the next round. */
+  #waitingRows = new RowSet()
+  /** The shards that wait or are due, and belong to deleted counters. */
   readonly #deletedRows = new RowSet()
   readonly #deletedCacheRows = new RowSet()
   readonly #sweeps = new Map<IndexedFamily, Sweep>()
   /** The sweeps of this run's own markers. They do not wait for a round, so that little garbage accumulates. */
   readonly #ownSweeps = new Set<Sweep>()
   /** The remaining work of the current round: the due rows from this one on, and these sweeps. */
+  #dueRows = new RowSet()
   #nextDueRow = NO_ROW
   readonly #dueSweeps = new Set<Sweep>()
   #nextRoundMs = 0
@@ -116,6 +118,11 @@ export class Upkeep implements RowObserver {
   /** `#checkChanged` marks the row again if it still belongs to a deleted counter. */
   rowChanged(row: number): void {
     this.#unmarkDeleted(row)
+  }
+
+  #markDeleted(row: number, key: string): void {
+    this.#deletedRows.add(row)
+    if (isCacheKey(this.#context.options.evictPrefixes, key)) this.#deletedCacheRows.add(row)
   }
 
   #unmarkDeleted(row: number): void {
@@ -188,6 +195,8 @@ export class Upkeep implements RowObserver {
     if (now.monoMs >= this.#nextRoundMs && this.#nextDueRow === NO_ROW && upTo !== this.#roundUpTo) {
       this.#nextRoundMs = now.monoMs + (0.5 + options.rng()) * options.valueVisitMs
       this.#roundUpTo = upTo
+      this.#dueRows = this.#waitingRows
+      this.#waitingRows = new RowSet()
       if (this.#dueRows.size > 0) this.#nextDueRow = 0
       for (const sweep of this.#sweeps.values()) this.#dueSweeps.add(sweep)
     }
@@ -262,7 +271,10 @@ export class Upkeep implements RowObserver {
   #markShards(max: number): void {
     const { rowsEnd } = this.#context.state.store.records
     const end = Math.min(rowsEnd, this.#nextRecheckedRow + max)
-    for (let row = this.#nextRecheckedRow; row < end; row++) this.#families.markIfShard(row)
+    for (let row = this.#nextRecheckedRow; row < end; row++) {
+      const awaitsVisit = this.#waitingRows.has(row) || this.#dueRows.has(row)
+      if (!awaitsVisit) this.#families.markIfShard(row)
+    }
     this.#nextRecheckedRow = end < rowsEnd ? end : Number.POSITIVE_INFINITY
   }
 
@@ -288,10 +300,10 @@ export class Upkeep implements RowObserver {
           mended.add(owner)
           writesFor(transactionOf(owner)).mend(transactionOf(owner))
         }
-        if (value.hasShards) this.#noteCounter(value, '')
+        if (value.hasShards) left -= this.#noteCounter(value, '', changedRows)
       }
       const element = isHiddenKey(key) && !isMarkerKey(key) ? elementOf(key) : ''
-      if (value.hasShards && element !== '') this.#noteCounter(value, element)
+      if (value.hasShards && element !== '') left -= this.#noteCounter(value, element, changedRows)
     }
     this.#isBehind = changedRows.size > 0
   }
@@ -306,19 +318,26 @@ export class Upkeep implements RowObserver {
     else this.#ownSweeps.delete(sweep)
   }
 
-  /** Schedules a visit to the shards of an element if they need one. */
-  #noteCounter(value: Value, element: string): void {
+  /**
+   * Schedules a visit to the shards of an element if they need one. This reads all of them, so it removes them from the
+   * `remaining` rows of its job, and returns how many those were.
+   */
+  #noteCounter(value: Value, element: string, remaining: RowSet): number {
+    const { state, options } = this.#context
     const counter = readCounter(value.element(element))
     // Two nodes may have removed the last two elements at the same time.
     const isTraceOnly = element === '' && counter.shards.some(isEmpty) && value.type === undefined
-    if (!isTraceOnly && !mayCompact(counter, this.#runs, this.#context.options.endedShardsMax)) return
+    const needsVisit = isTraceOnly || mayCompact(counter, this.#runs, options.endedShardsMax)
     const isDeleted = !counter.isThere && counter.latest !== undefined
+    const formerSize = remaining.size
     for (const { key } of counter.shards) {
-      const row = this.#context.state.store.rowOf(key)
-      this.#dueRows.add(row)
-      if (isDeleted) this.#deletedRows.add(row)
-      if (isDeleted && isCacheKey(this.#context.options.evictPrefixes, key)) this.#deletedCacheRows.add(row)
+      const row = state.store.rowOf(key)
+      remaining.delete(row)
+      if (needsVisit) this.#waitingRows.add(row)
+      if (isDeleted) this.#markDeleted(row, key)
+      else this.#unmarkDeleted(row)
     }
+    return formerSize - remaining.size
   }
 
   #visitCounters(transactionOf: TransactionOf, max: number): void {
@@ -334,7 +353,7 @@ export class Upkeep implements RowObserver {
       const value = transactionOf(ownerOf(key))
       const element = elementOf(key)
       // Schedule any remaining work for the next round. The writes of this visit are checked like any other change.
-      this.#noteCounter(value.stored, element)
+      left -= this.#noteCounter(value.stored, element, this.#dueRows)
       const counterKey = key.slice(0, key.length - runOf(key).length)
       if (visited.has(counterKey)) continue
       visited.add(counterKey)
