@@ -55,6 +55,7 @@ export function writeReferenceLog({ seed, bytes }: { readonly seed: number; read
   let isDue = false
   let snapshot: LogRecord[] = []
   const state = {
+    incomingBytes: () => 0,
     memoryLimitBytes: () => Number.POSITIVE_INFINITY,
     liveBytes: () => (isDue ? 0 : Number.MAX_SAFE_INTEGER),
     endTurn: () => {},

@@ -78,3 +78,31 @@ it.each([0.3, 0.5, 0.6, 0.95])(
     expect(peakBytes).toBeLessThan(2.8 * memoryBytesMax + SEGMENT_BYTES)
   },
 )
+
+it.each([0.65, 0.75, 0.85])(
+  'a full node whose checkpoint becomes due near the end of a pull of %f of its keys needs at most 2.6 times its limit',
+  async (changedShare) => {
+    const stage = new DiskStage()
+    const disk = stage.disk()
+    const memoryBytesMax = 2_000_000
+    const replica = { ...REPLICA_DEFAULTS, memoryBytesMax, pieceBytesMax: 4_000, sliceEntriesMax: 4 }
+    const limits = { ...HOST_DEFAULTS, logQueueBytesMax: (16 / 179) * memoryBytesMax }
+    const options = { segmentBytesMax: SEGMENT_BYTES, limits, replica }
+    const peer = stage.host('a', undefined, [], options).host
+    const keys = Array.from({ length: (0.95 * memoryBytesMax) / 1_100 }, (_, n) => `k${n}`)
+    let peakBytes = 0
+    disk.onOperation(() => {
+      peakBytes = Math.max(peakBytes, disk.usedBytes)
+      return undefined
+    })
+    await stage.time.advance(1_000)
+    for (const share of [1, changedShare]) {
+      for (const key of keys.slice(0, share * keys.length)) put(peer, key, VALUE)
+      const { host } = stage.host('b', disk.mount(), ['a'], options)
+      await stage.time.advance(10_000)
+      host.close(() => {})
+      await stage.time.advance(3_000)
+    }
+    expect(peakBytes).toBeLessThan(2.6 * memoryBytesMax)
+  },
+)

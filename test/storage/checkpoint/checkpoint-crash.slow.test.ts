@@ -94,6 +94,7 @@ function openTurn(seed: number, when: 'cut' | 'slice'): OpenTurn {
     fsync: 'never',
     segmentBytesMax,
     state: {
+      incomingBytes: () => 0,
       memoryLimitBytes: () => Number.POSITIVE_INFINITY,
       liveBytes: () => {
         // The cut is near.
