@@ -24,6 +24,8 @@ const SHOP_WAIT_MS = 5_000
 const UNFINISHED_MS = 1_000
 /** The pause after a failure, ms. It doubles with each further one, up to three times `voterPatienceMs`. */
 const RETRY_MS = 100
+/** A longer pause could outlast a shutdown. */
+const DEPARTING_RETRY_MS_MAX = 1_000
 /** How long a node that failed to answer is excluded from the choice. */
 const EXCLUDED_MS = 5_000
 /** How often a voter queries the relayed neighbours that it has not met. */
@@ -190,7 +192,9 @@ export class Autopilot {
     this.counters.voterChangesFailed++
     if (this.#failures === 0)
       effects.log('warn', { silent: outcome.silent }, 'A change of the voters has failed; this node will try again')
-    this.#retryMs = monoMs + Math.min(RETRY_MS * 2 ** this.#failures, 3 * options.voterPatienceMs)
+    const isStaying = this.#ports.standings.departure === 'staying'
+    const pauseMsMax = isStaying ? 3 * options.voterPatienceMs : DEPARTING_RETRY_MS_MAX
+    this.#retryMs = monoMs + Math.min(RETRY_MS * 2 ** this.#failures, pauseMsMax)
     this.#failures++
     for (const [name, untilMs] of this.#excluded) if (monoMs >= untilMs) this.#excluded.delete(name)
     for (const name of outcome.silent) this.#excluded.set(name, monoMs + EXCLUDED_MS)
