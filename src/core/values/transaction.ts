@@ -267,23 +267,31 @@ export class Transaction {
   }
 
   #updateElements(): ReadonlyMap<string, ElementEntries> | undefined {
-    if (this.#pending.length > 0) for (const change of this.#pending.splice(0)) this.#applyToElements(change)
+    if (this.#pending.length === 0) return this.#elements
+    this.#elements ??= new Map()
+    // Counting an element reads all its shards, so it is done once for all changes of that element.
+    const formerElements = new Map<string, ElementEntries>()
+    for (const change of this.#pending.splice(0)) {
+      const element = change.key === this.key ? '' : keys.elementOf(change.key)
+      const before = this.#elements.get(element) ?? this.#originalElement(element)
+      if (!formerElements.has(element)) formerElements.set(element, before)
+      this.#elements.set(element, this.#elementAfter(change, before))
+    }
+    for (const [element, before] of formerElements) this.#updateCount(element, before, this.element(element))
     return this.#elements
   }
 
-  #applyToElements(change: ComputedChange): void {
+  #elementAfter(change: ComputedChange, { entry, shards }: ElementEntries): ElementEntries {
     const { key } = change
-    const element = key === this.key ? '' : keys.elementOf(key)
-    const before = this.#elements?.get(element) ?? this.#originalElement(element)
-    const { entry, shards } = before
     const isShard = key !== this.key && keys.isShardKey(key)
     const next = this.#entryAfter(change, isShard ? shards.find((one) => one.key === key) : entry)
     const others = (): LiveEntry[] => shards.filter((one) => one.key !== key)
-    const after = isShard
+    return isShard
       ? { entry, shards: next === undefined ? others() : [...others(), next].sort((a, b) => compareKeys(a.key, b.key)) }
       : { entry: next, shards }
-    this.#elements ??= new Map()
-    this.#elements.set(element, after)
+  }
+
+  #updateCount(element: string, before: ElementEntries, after: ElementEntries): void {
     const added = isMarker(element) ? 0 : Number(isThere(after)) - Number(isThere(before))
     if (added === 0) return
     const type = keys.typeOf(element)

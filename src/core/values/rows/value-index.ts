@@ -61,6 +61,8 @@ export class ValueIndex implements Value {
   #survivors: Map<OriginId, number> | undefined
   /** The rows that the index has still to read. */
   #unread: Iterator<number> | undefined
+  /** Element → the row of one of its shards. Placing an element reads all its shards, so `build` does it once per slice. */
+  #unplaced: Map<string, number> | undefined
   #nowMs: number
   /** Whether the shards of the empty element make a counter; `undefined` when the index must read them again. */
   #isCounted: boolean | undefined = false
@@ -116,6 +118,11 @@ export class ValueIndex implements Value {
         if (key.startsWith(this.prefix) && !keys.isMarkerKey(key)) this.update(row, key, 'unread')
       }
     }
+    for (const [element, row] of this.#unplaced ?? []) {
+      const type = keys.typeOf(element)
+      if (type !== 'plain') this.#place(type, this.element(element), row, records.keyAt(row), false)
+    }
+    this.#unplaced = undefined
     return read
   }
 
@@ -161,6 +168,11 @@ export class ValueIndex implements Value {
     const isWrittenAgain = isRenewed && !isShard && entry !== undefined
     const keepsPlace = isWrittenAgain && type !== 'ranking'
     if (type === 'plain' || keepsPlace) return
+    if (isShard && news === 'unread') {
+      this.#unplaced ??= new Map()
+      this.#unplaced.set(element, row)
+      return
+    }
     this.#place(type, isShard ? this.element(element) : { entry, shards: this.#shardsOf(element) }, row, key, isRenewed)
   }
 

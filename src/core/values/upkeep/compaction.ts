@@ -89,13 +89,14 @@ function compactedContext(
   const keep = (run: string, { at, count }: Dot, isGone: boolean): void => {
     positions.set(run, { at, count, isGone, reset: resets.get(run) })
   }
+  const runs = new Set(shards.map(({ run }) => run))
+  const endedShards = new Set(ended)
   // Some nodes may still receive a deleted shard, so keep its position until the next compaction.
-  for (const [run, position] of former?.seen ?? [])
-    if (!position.isGone && !shards.some((one) => one.run === run)) keep(run, position, true)
+  for (const [run, position] of former?.seen ?? []) if (!position.isGone && !runs.has(run)) keep(run, position, true)
   for (const one of shards) {
     const { run, shard } = one
     const position = seen.get(run)
-    if (ended.includes(one)) {
+    if (endedShards.has(one)) {
       sum += restOf(shard, position)
       isThere ||= shard.at > (position?.at ?? 0)
       keep(run, { at: Math.max(shard.at, shard.since), count: shard.count }, false)

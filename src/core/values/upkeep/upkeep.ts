@@ -12,7 +12,15 @@ import type { ReplicaContext } from '../../context/replica-context.ts'
 import { isCacheKey } from '../../model/cache-keys.ts'
 import type { Collection } from '../../model/collection.ts'
 import type { EntryChange } from '../../model/entry-change.ts'
-import { elementOf, isHiddenKey, isMarkerKey, ownerOf, runOf, shownKeyOf } from '../../model/hidden-key.ts'
+import {
+  elementOf,
+  isHiddenKey,
+  isMarkerKey,
+  ownerOf,
+  runOf,
+  shardPrefixOf,
+  shownKeyOf,
+} from '../../model/hidden-key.ts'
 import { unixMsFromHlc } from '../../model/hybrid-clock.ts'
 import { lettersOf, type OriginId } from '../../model/origin.ts'
 import type { Input, Now } from '../../protocol/step.ts'
@@ -281,8 +289,9 @@ export class Upkeep implements RowObserver {
   #checkChanged(transactionOf: TransactionOf, writer: Writer, max: number): void {
     const { changedRows } = this.#families
     const { records } = this.#context.state.store
-    const mended = new Set<string>()
-    let value: Value | undefined
+    // The store changes only after the slice, so each value and each element needs one check.
+    const checkedValues = new Map<string, Value>()
+    const checkedCounters = new Set<string>()
     for (let left = max; left > 0 && changedRows.size > 0; left--) {
       const row = changedRows.takeFrom(this.#nextChangedRow)
       this.#nextChangedRow = row + 1
@@ -290,20 +299,21 @@ export class Upkeep implements RowObserver {
       const key = records.keyAt(row)
       const owner = shownKeyOf(key)
       if (owner === HOLDS_KEY) continue
-      // The rows of one value are usually adjacent.
-      if (value?.key !== owner) {
+      let value = checkedValues.get(owner)
+      if (value === undefined) {
         // After a new marker, reading the value builds its index.
         if (isMarkerKey(key)) left -= Math.floor(this.#ports.values.indexes.rowsToBuild(owner) / MARKS_PER_CHECK)
         value = this.#ports.values.at(owner)
+        checkedValues.set(owner, value)
         this.#noteMarkers(value, writer)
-        if (!mended.has(owner) && needsMending(value, writer)) {
-          mended.add(owner)
-          writesFor(transactionOf(owner)).mend(transactionOf(owner))
-        }
+        if (needsMending(value, writer)) writesFor(transactionOf(owner)).mend(transactionOf(owner))
         if (value.hasShards) left -= this.#noteCounter(value, '', changedRows)
       }
       const element = isHiddenKey(key) && !isMarkerKey(key) ? elementOf(key) : ''
-      if (value.hasShards && element !== '') left -= this.#noteCounter(value, element, changedRows)
+      if (!value.hasShards || element === '') continue
+      const counterKey = shardPrefixOf(owner, element)
+      if (!checkedCounters.has(counterKey)) left -= this.#noteCounter(value, element, changedRows)
+      checkedCounters.add(counterKey)
     }
     this.#isBehind = changedRows.size > 0
   }
@@ -352,11 +362,11 @@ export class Upkeep implements RowObserver {
       if (!isHiddenKey(key) || isMarkerKey(key)) continue
       const value = transactionOf(ownerOf(key))
       const element = elementOf(key)
-      // Schedule any remaining work for the next round. The writes of this visit are checked like any other change.
-      left -= this.#noteCounter(value.stored, element, this.#dueRows)
-      const counterKey = key.slice(0, key.length - runOf(key).length)
+      const counterKey = shardPrefixOf(value.key, element)
       if (visited.has(counterKey)) continue
       visited.add(counterKey)
+      // Schedule any remaining work for the next round. The writes of this visit are checked like any other change.
+      left -= this.#noteCounter(value.stored, element, this.#dueRows)
       // With a delete marker, a compaction could include counts that the rule `recount` has yet to reset.
       if (value.stored.markers.deleted.size === 0) compact(value, element, this.#horizonOf(key), options.endedShardsMax)
       if (element === '' && !value.exists) leaveEmptyShard(value)
