@@ -3,7 +3,7 @@
  * Messages can be lost, but after each event some must pass between any two servers.
  */
 
-import type { Subscription, WriteOptions } from '../../../src/client/index.ts'
+import type { Subscription } from '../../../src/client/index.ts'
 import { messageOf } from '../../support/part.ts'
 import { CallLoops, isTransient, type StepOutcome } from '../upgrade/call-loops.ts'
 import { type Caller, switchedOn, type Workload } from '../upgrade/workload.ts'
@@ -23,14 +23,12 @@ interface Subscriber extends Caller {
 
 export class MessageWorkload implements Workload {
   readonly name = 'messages'
-  readonly #durable: WriteOptions
   readonly #subscribers: readonly Subscriber[]
   readonly #loops: CallLoops<Caller>
   #published = 0
   #fault: string | undefined
 
-  constructor(callers: readonly Caller[], durable: WriteOptions) {
-    this.#durable = durable
+  constructor(callers: readonly Caller[]) {
     this.#subscribers = callers.map((caller) => this.#subscribe(caller))
     this.#loops = new CallLoops(callers, (caller) => this.#publish(caller))
   }
@@ -61,7 +59,7 @@ export class MessageWorkload implements Workload {
 
   async #publish({ name, client }: Caller): Promise<StepOutcome> {
     const number = ++this.#published
-    await client.put(`${PREFIX}${name}`, number, this.#durable)
+    await client.put(`${PREFIX}${name}`, number)
     await client.publish(`${PREFIX}${name}`, number)
     return 'ok'
   }

@@ -76,6 +76,6 @@ it.each([1_500, 2_500])('moves the only seat to a successor that stalls for %i m
 it('does not prolong the shutdown for a successor whose link has closed', () => {
   const [a, b] = soleVoterThatStops()
   isolate(a, b)
-  run(2 * SHUTDOWN_MS_MAX, a)
+  run(SHUTDOWN_MS_MAX, a)
   expect(a.done).toContain(STOP)
 })

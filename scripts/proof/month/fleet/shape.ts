@@ -35,7 +35,7 @@ export async function fleetShape(scope: Scope): Promise<Shape> {
     firstEvents: [],
     everydayEvents: boundTo(fleet, EVERYDAY_EVENTS),
     startWorkloads: () => [
-      new MessageWorkload(callers, DURABLE),
+      new MessageWorkload(callers),
       new StalenessWorkload(callers, DURABLE, STALENESS_MS_MAX, () => fleet.untilForgotten()),
       new EmbeddedWorkload(fleet, callerOf('checks', CALLER_HOSTS).client),
     ],

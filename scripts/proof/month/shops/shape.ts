@@ -40,7 +40,7 @@ export async function shopsShape(scope: Scope): Promise<Shape> {
     firstEvents: boundTo(trade, [SWITCH_OFF]),
     everydayEvents: boundTo(trade, EVERYDAY_EVENTS),
     startWorkloads: () => [
-      new MessageWorkload(callers, TWO_COPIES),
+      new MessageWorkload(callers),
       new StalenessWorkload(callers, TWO_COPIES, STALENESS_MS_MAX),
       trade,
     ],
