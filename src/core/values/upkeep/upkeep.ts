@@ -329,8 +329,8 @@ export class Upkeep implements RowObserver {
   }
 
   /**
-   * Schedules a visit to the shards of an element if they need one. This reads all of them, so it removes them from the
-   * `remaining` rows of its job, and returns how many those were.
+   * Schedules a visit to the shards of an element if they need one. Removes their rows from `remaining`, so that the
+   * caller does not read the counter again, and returns the number of removed rows.
    */
   #noteCounter(value: Value, element: string, remaining: RowSet): number {
     const { state, options } = this.#context
