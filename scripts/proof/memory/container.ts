@@ -12,17 +12,20 @@ import type { ServeOptions } from '../../support/served-node.ts'
 const V1_FILES = { limit: 'memory.limit_in_bytes', swap: 'memory.swappiness', events: 'memory.oom_control' }
 const V2_FILES = { limit: 'memory.max', swap: 'memory.swap.max', events: 'memory.events' }
 /**
- * Joins the group `$0`, and runs Node.js from a copy at `$1`. The kernel charges a file to the group that first caches
- * it, so the shared executable would cost the node nothing, unlike the one in a container image.
+ * Joins the group `$0`, and runs Node.js from a copy in the folder `$1`. The kernel charges a file to the group that first
+ * caches it, so shared code would cost the node nothing, unlike that of a container image. The libraries are copied
+ * too, because some builds keep all of Node.js in one.
  */
 const ENTER_SCRIPT = `set -e
 echo $$ > "$0/cgroup.procs"
-copy=$1
-[ -e "$copy" ] || cp "$2" "$copy"
-# Some builds find their libraries relative to the executable.
-export LD_LIBRARY_PATH="$(dirname "$2")/../lib"
+image=$1
+if [ ! -e "$image/node" ]; then
+  ldd "$2" | sed -n 's/.* => \\(.*\\) (0x.*/\\1/p' | while read -r library; do cp "$library" "$image"; done
+  cp "$2" "$image/node"
+fi
 shift 2
-exec "$copy" "$@"`
+export LD_LIBRARY_PATH="$image"
+exec "$image/node" "$@"`
 /** As in `scripts/deploy/Dockerfile`. */
 const IMAGE_ENV = { MALLOC_MMAP_THRESHOLD_: '262144' }
 const REMOVE_ATTEMPTS = 100
@@ -62,10 +65,9 @@ function createCgroup(scope: Scope, name: string, bytes: number): Container {
   scope.defer(() => removeCgroup(folder))
   writeFileSync(join(folder, files.limit), `${bytes}`, { flag: 'r+' })
   if (existsSync(join(folder, files.swap))) writeFileSync(join(folder, files.swap), '0')
-  const executable = join(scope.folder('container'), 'node')
   return {
     isEnforced: true,
-    options: { env: IMAGE_ENV, inside: ['sh', '-c', ENTER_SCRIPT, folder, executable] },
+    options: { env: IMAGE_ENV, inside: ['sh', '-c', ENTER_SCRIPT, folder, scope.folder('container')] },
     kills: () => Number(/^oom_kill (\d+)$/m.exec(readFileSync(join(folder, files.events), 'utf8'))?.[1] ?? 0),
   }
 }
