@@ -61,6 +61,12 @@ export class ServedNode extends Subprocess {
     await this.#client?.close()
     return super.stop(STOP_WAIT_MS)
   }
+
+  /** Rejects unless the node exits with code 0. */
+  async stopCleanly(): Promise<void> {
+    const { code } = await this.stop()
+    if (code !== 0) throw new Error(`the node at ${this.#url} did not shut down cleanly: ${this.end}`)
+  }
 }
 
 /** Reads any bytes as text, so that values of all codecs can be compared. */

@@ -50,9 +50,7 @@ export class Site {
   }
 
   async stop(at: number): Promise<void> {
-    const node = this.cluster.nodes[at]
-    const exit = await node?.stop()
-    if (exit?.code !== 0) throw new Error(`${this.nameOf(at)} did not shut down cleanly: ${node?.end}`)
+    await this.cluster.nodes[at]?.stopCleanly()
   }
 
   /** Resolves when the node has noticed the step. An offset of 0 makes the clock right again. */

@@ -60,9 +60,7 @@ export class Machine {
   }
 
   async stop(): Promise<void> {
-    const node = this.#runs.at(-1)
-    const exit = await node?.stop()
-    if (exit?.code !== 0) throw new Error(`${this.name} did not shut down cleanly: ${node?.end}`)
+    await this.#runs.at(-1)?.stopCleanly()
   }
 
   async kill(): Promise<void> {
