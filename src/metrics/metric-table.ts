@@ -151,7 +151,7 @@ export const NODE_METRICS: readonly NodeMetric[] = [
   ),
   gauge(
     'hearsay_staleness_seconds',
-    'Upper bound on the staleness of reads: the node has all older writes of all members.',
+    'Upper bound on the staleness of reads: the node has all older writes of the members that it waits for.',
     ({ status }) => seconds(status.stalenessMs),
   ),
   gauge(
