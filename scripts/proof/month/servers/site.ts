@@ -50,7 +50,9 @@ export class Site {
   }
 
   async stop(at: number): Promise<void> {
-    await this.cluster.nodes[at]?.stopCleanly()
+    const node = this.cluster.nodes[at]
+    if (node === undefined) throw new Error(`machine ${at} has no node`)
+    await node.stopCleanly()
   }
 
   /** Resolves when the node has noticed the step. An offset of 0 makes the clock right again. */

@@ -60,7 +60,9 @@ export class Machine {
   }
 
   async stop(): Promise<void> {
-    await this.#runs.at(-1)?.stopCleanly()
+    const node = this.#runs.at(-1)
+    if (node === undefined) throw new Error(`${this.name} has never started`)
+    await node.stopCleanly()
   }
 
   async kill(): Promise<void> {
