@@ -74,7 +74,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Reads at node {{ $labels.node }} may be {{ if lt $value 1e12 }}{{ $value | humanizeDuration }}{{ else }}arbitrarily{{ end }} old'
-          description: The node has not heard from a member. `hearsay members` shows which one.
+          description: The node may lack recent writes, usually because a member is silent. `hearsay members` and `hearsay doctor` show the cause.
       - alert: HearsaySlowWrites
         expr: label_replace(histogram_quantile(0.99, sum by (job, node, exported_node, le) (rate(hearsay_write_duration_seconds_bucket[5m]))) > 1, "node", "$1", "exported_node", "(.+)")
         for: 5m
