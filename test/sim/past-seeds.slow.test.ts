@@ -43,6 +43,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'expiry-with-lower-version': 'I39: a resumed watch reports an expiry with a lower version than the value had',
   'wrong-clock-of-relayed-voter': 'I45, I46: voters without links to each other shorten a range that is years ahead',
   'first-voter-on-slow-line': 'I45: a shop on a slow line leaves the change of the voters to its hub',
+  'change-led-over-slow-line': 'I45: a node that changes the voters does not fill its slow line with repeated requests',
   'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
   'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',
 }

@@ -16,7 +16,7 @@ import { type Call, KeyCalls } from './key-calls.ts'
 const FAST_READS_MAX = 3
 /** After a denial or a missing write, further answers and pushes are awaited for this time plus two round trips. */
 const GRACE_MS = 10
-/** That wait doubles at most this often. */
+/** While the calls cannot run, that wait doubles with each timeout, at most this often. */
 const DOUBLINGS_MAX = 8
 const PAUSE_MS_MIN = 0.1
 const PAUSE_MS_MAX = 200
@@ -54,8 +54,8 @@ interface Tally {
 }
 
 /**
- * `granted`: the calls can run. `denied`: no quorum is possible any more. `obstructed`: it still is, but a voter has
- * denied the range, or this node lacks a write. `pending`: answers are under way, and nothing has gone wrong.
+ * `granted`: the calls can run. `denied`: no quorum is possible any more. `obstructed`: a voter has denied the range
+ * and further answers are awaited, or this node lacks a write. `pending`: answers are under way, and nothing has gone wrong.
  */
 type Verdict = 'granted' | 'timedOut' | 'denied' | 'obstructed' | 'pending'
 
@@ -135,7 +135,7 @@ export class Coordinator {
         this.#retry(phase, now)
         break
       case 'obstructed':
-        this.#limitWait(now)
+        this.#limitWait(now, this.#timeouts)
         break
       case 'pending':
         break
@@ -160,9 +160,9 @@ export class Coordinator {
     const grants = tally.covered.size + tally.lacking.size
     if (tally.covered.size >= quorumSize && this.#canRunCalls(tally)) return 'granted'
     if (now.monoMs >= this.dueMs) return 'timedOut'
-    // This node's own voter answers instantly, so retrying on its denial alone would flood the links to the others.
-    const awaitsFirstPeer = tally.awaited > 0 && answers.size === 1 && answers.has(this.#ports.node.options.name)
-    if (grants + tally.awaited < quorumSize && !awaitsFirstPeer) return 'denied'
+    // Retrying at the pace of the nearest voter would flood the link to a slower one, which the next attempt needs too.
+    const awaitsQuorum = tally.awaited > 0 && answers.size < quorumSize
+    if (grants + tally.awaited < quorumSize && !awaitsQuorum) return 'denied'
     return tally.denials > 0 || grants >= quorumSize ? 'obstructed' : 'pending'
   }
 
@@ -179,9 +179,9 @@ export class Coordinator {
     for (const [voter, grant] of lacking) antiEntropy.pullFrom(voter, now, () => this.#lacksWritesOf(grant, now))
   }
 
-  /** Waits only briefly for further answers and pushes, and twice as long after each attempt that has timed out. */
-  #limitWait({ monoMs }: Now): void {
-    const factor = 2 ** Math.min(this.#timeouts, DOUBLINGS_MAX)
+  /** Waits only briefly for further answers and pushes. */
+  #limitWait({ monoMs }: Now, doublings: number): void {
+    const factor = 2 ** Math.min(doublings, DOUBLINGS_MAX)
     const graceMs = (GRACE_MS + 2 * this.#ports.roundTripMs()) * factor
     this.dueMs = Math.min(this.dueMs, monoMs + graceMs)
   }
@@ -227,9 +227,9 @@ export class Coordinator {
       this.#commit()
       return
     }
-    // A further answer may make the confirmation unnecessary.
+    // A further answer may make the confirmation unnecessary. A longer wait could use up the range that it needs.
     if (isValid && awaited > 0) {
-      this.#limitWait(now)
+      this.#limitWait(now, 0)
       return
     }
     const isLive = isValid && held?.kind === 'live'

@@ -35,6 +35,8 @@ const STEP_MS = 1_000
 const ASK_EVERY_MS = 50
 /** Resent less often, because a snapshot may be several megabytes. */
 const INSTALL_EVERY_MS = 500
+/** Both intervals grow by a round trip, up to this. A measurement may include a pause, and must not stall a shutdown. */
+const ANSWER_WAIT_MS_MAX = 500
 
 export interface Goal {
   readonly nodes: readonly string[]
@@ -201,7 +203,8 @@ export class Reconfiguration implements VoterCall {
     const ballot = { epoch: this.#configuration.next, ballot: this.#lock.savedNumber }
     const ask = (node: string): void => this.#ports.send(node, { kind: 'snapshotQuery', ...ballot })
     const round = this.#newRound<SnapshotAnswer>(this.#ports.voters.names, ask, ASK_EVERY_MS, now)
-    const graceUntilMs = now.monoMs + DRAIN_MS + ASK_EVERY_MS + 2 * this.#ports.roundTripMs()
+    const lastAskMs = now.monoMs + DRAIN_MS + ASK_EVERY_MS + this.#answerWaitMs(this.#ports.voters.names)
+    const graceUntilMs = lastAskMs + 2 * this.#ports.roundTripMs()
     this.#step = { kind: 'collecting', goal, ballot, round, graceUntilMs }
   }
 
@@ -267,7 +270,13 @@ export class Reconfiguration implements VoterCall {
     now: Now,
   ): Round<Answer> {
     const untilMs = now.monoMs + STEP_MS + 2 * this.#ports.roundTripMs()
-    return new Round(nodes, ask, { askEveryMs, untilMs })
+    return new Round(nodes, ask, { askEveryMs: askEveryMs + this.#answerWaitMs(nodes), untilMs })
+  }
+
+  /** A request that is repeated before its answer can have arrived only lengthens the queue of a slow line. */
+  #answerWaitMs(nodes: readonly string[]): number {
+    const roundTripsMs = nodes.map((node) => this.#ports.roundTripOf(node) ?? 0)
+    return Math.min(Math.max(...roundTripsMs), ANSWER_WAIT_MS_MAX)
   }
 
   #end(outcome: Outcome, now: Now): void {
