@@ -44,7 +44,7 @@ export interface ResolutionOptions {
 interface Changes {
   /** Removals instead of the values, which would retain the chunks that the store releases meanwhile. */
   readonly removed: Entry[]
-  /** Touches that the version vector already covers, so that only damage explains why the node lacks them. */
+  /** Entries that the version vector already covers: a touch lost to damage, or a value whose successor has lost. */
   readonly repaired: Entry[]
   readonly staged: Entry[]
 }
