@@ -13,28 +13,30 @@ interface Holder {
 
 export class DepartedWrites {
   readonly #holders = new Map<OriginId, readonly Holder[]>()
-  /** Forgotten run → the replicas in which it was a member at that moment. */
-  readonly #witnesses = new Map<OriginId, WeakSet<Replica>>()
+  /** Forgotten run → the replicas in which it was a member at that moment → the names of all their members then. */
+  readonly #witnesses = new Map<OriginId, WeakMap<Replica, ReadonlySet<string>>>()
 
   /** `by` has just forgotten the run. Only the first call for each run counts. */
   forgotten(run: OriginId, by: SimNode, nodes: readonly SimNode[]): void {
     if (this.#holders.has(run)) return
     const holders: Holder[] = []
-    const witnesses = new WeakSet<Replica>()
+    const witnesses = new WeakMap<Replica, ReadonlySet<string>>()
     for (const node of nodes) {
       const replica = node.host?.replica
       if (replica === undefined || (node !== by && !replica.members.isCurrent(run))) continue
-      witnesses.add(replica)
+      witnesses.set(replica, new Set([...replica.members.values()].map(({ name }) => name)))
       holders.push({ node, run: replica.origin, time: replica.pendingRecords.coverage.latestWrites.get(run) })
     }
     this.#holders.set(run, holders)
     this.#witnesses.set(run, witnesses)
   }
 
-  /** Whether the replica knew the author as a member, and one of its running members has had the write since then. */
+  /** Whether the replica knew the author as a member, and one of its members of that time still runs with the write. */
   isAtMemberOf(replica: Replica, origin: OriginId, time: number): boolean {
-    if (this.#witnesses.get(origin)?.has(replica) !== true) return false
-    return (this.#holders.get(origin) ?? []).some((holder) => {
+    const members = this.#witnesses.get(origin)?.get(replica)
+    if (members === undefined) return false
+    const holders = (this.#holders.get(origin) ?? []).filter(({ run }) => members.has(nameOf(run)))
+    return holders.some((holder) => {
       const isRunning = holder.node.isServing && holder.node.host?.replica.origin === holder.run
       return (
         isRunning && holder.time >= time && replica.members.get(nameOf(holder.run))?.heartbeat.origin === holder.run

@@ -181,8 +181,11 @@ export class Shortages {
     const served = process.served.get(body.exchange)
     if (served === undefined) return
     const wasShortFor = (key: string): boolean => process.wasShortFor(key, served.beganAt)
+    // An entry that an earlier shortage has put ahead is the only one that the responder can send for its key.
+    const mayBeAhead = (entry: Entry): boolean =>
+      wasShortFor(entry.key) || this.nodesAheadWith(entry)?.has(node) === true
     for (const entry of body.entries)
-      if (!served.seen.covers(entry) && wasShortFor(entry.key)) this.#recordAppliedAhead(peers, entry)
+      if (!served.seen.covers(entry) && mayBeAhead(entry)) this.#recordAppliedAhead(peers, entry)
     const request = input.kind === 'message' ? input.message.body : undefined
     if (body.kind === 'piece' || request?.kind !== 'entriesRequest') return
     const answered = request.keyHashes.slice(0, body.answered).flatMap((k) => this.#keyOfHash.get(k) ?? [])

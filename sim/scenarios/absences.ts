@@ -44,6 +44,8 @@ export const cutOffSite: StoryFamily = {
 
 const REPLACE_EVERY_MS = 2_500
 const FIRST_CHANGE_MS = 6_000
+/** A node must have noticed its full disk before the last write, or it would never lag. */
+const NOTICE_FULL_MS = 2_500
 
 export const laggingDeploy: StoryFamily = {
   name: 'lagging-deploy',
@@ -61,7 +63,8 @@ export const laggingDeploy: StoryFamily = {
       steps.push({ kind: 'remove', atMs, forMs: 0, node, how: 'stop', isUnattended: true })
       steps.push({ kind: 'join', atMs: atMs + 100, forMs: 0, name: `n${nodes + i + 1}` })
     }
-    const atMs = Math.round(between(rng, FIRST_CHANGE_MS / 2, FIRST_CHANGE_MS + REPLACE_EVERY_MS))
+    const lastChangeMs = FIRST_CHANGE_MS + (replaced.length - 1) * REPLACE_EVERY_MS
+    const atMs = Math.round(between(rng, FIRST_CHANGE_MS / 2, lastChangeMs - NOTICE_FULL_MS))
     steps.push({ kind: 'fullDisk', atMs, forMs: lengthMs - atMs, node: lagging, leftBytes: 0 })
     const stalenessFrom = rng() < 0.25 ? { stalenessFrom: ['n1'] } : {}
     return planWith({ seed, nodes, lengthMs, isDiskless: true, ...stalenessFrom, steps })

@@ -77,7 +77,7 @@ async function check(program: Program, client: Client<string>, key: string, look
   const meanwhile = [
     () => program.breakLink(client),
     () => client.mirror({ prefix: 'other', onReset: () => {} }).ready,
-    () => client.put(`visit/${key}`, 'now'),
+    () => client.put(`visit/${key}`, 'now').catch(ignoreUnknownOutcome),
   ]
   await anyOf(rng, meanwhile)()
   await program.sleep(between(rng, 0, IDLE_MS_MAX))
@@ -85,6 +85,12 @@ async function check(program: Program, client: Client<string>, key: string, look
   if (shown === NOTICE) program.count('lossesReported')
   else if (shown === 'paid') program.count('lossesRepaired')
   else throw new Violation(SESSION_GUARANTEES, `a client wrote "paid" to ${key}, and then silently got "${shown}"`)
+}
+
+/** If a write was still sent to the crashed node, the next one may refuse its retry. */
+function ignoreUnknownOutcome(error: unknown): void {
+  const isUnknown = error instanceof HearsayError && error.message.includes('whether the first attempt was applied')
+  if (!isUnknown) throw error
 }
 
 function toNotice(error: unknown): string {

@@ -13,6 +13,8 @@ import { runScenario } from '../../sim/scenarios/index.ts'
 const TITLES: Readonly<Record<string, string>> = {
   'collected-tombstone-of-transfer':
     'I2: a full cache collects a tombstone of a transfer before an older value arrives',
+  'write-lost-in-both-logs':
+    'I2: a key keeps its previous value when a forgotten member returns with a write that both other logs have lost',
   'exhausted-nodes': 'I3: exhausted nodes give up the expired values that they keep for each other',
   'unexpired-at-new-member': 'I7: a reconciliation omits no value that has not expired by the clock of a new member',
   'collected-before-touch': 'I7: a full cache collects an expired value of a transfer before its touch arrives',
@@ -22,21 +24,29 @@ const TITLES: Readonly<Record<string, string>> = {
     'I10, I42: two parts of a cluster forget each other, and collect an expired value separately',
   'early-removal-replaced':
     'I10: the removal of a shard arrives ahead of its commit, and loses to a concurrent addition',
+  'early-delete-passed-on':
+    'I10: a delete that one node has applied ahead of its commit reaches a watch through another',
   'pulls-from-every-peer': 'I13: a node of a large cluster starts and pulls from every peer',
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
+  'increments-outlive-set': 'I18: the increments of one side of a partition outlive the expiry that the other has set',
   'shop-starts-late': 'I19: a shop still waits for a link to another one when the run ends',
   'refused-at-first-start': 'I19: a new node that a seed has refused still compares its data with every member',
+  'half-open-at-end': 'I19: delayed frames keep a half-open link alive until the run ends',
+  'ready-while-converging': 'I19: a node becomes ready within a second after its peer has received old writes',
   'link-replaced-in-shutdown': 'I26: the new run of a peer replaces a half-open link during a shutdown',
   'outlived-field-evicted-count': 'I30: a field outlives a collected eviction, and a later addition is evicted',
   'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'exhausted-before-expire': 'I30: exhausted nodes sweep an expired map before its new expiry reaches them',
+  'extension-from-the-future': 'I30: a node whose clock is far ahead extends a value that has not expired elsewhere',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
   'voter-behind-relay': 'I35: a single voter grows to three with members that it reaches only through a relay',
+  'decided-change-at-end': 'I35: an interrupted change of the voters is finished just before the run ends',
   'late-heartbeat-in-probe': 'I37: a probe delivers a lost heartbeat late, after its clock was set forward',
   'joining-heartbeat-at-new-hub': 'I37: a sole hub loses its disk, and hears of a shop as if it were still joining',
   'joining-heartbeat-at-merge': 'I37: two clusters merge, and one knows a member only from the time of its join',
   'write-ahead-not-durable': 'I37: a write ahead of the clock is not durable at the next heartbeat',
   'stop-before-partition': 'I37: two of four nodes are a majority, because a third has just stopped without a disk',
+  'holder-met-after-forgetting': 'I37: a node meets a new member that has the writes of a forgotten one',
   'deleted-count-during-merge': 'I38: a watch sees no deleted count while a reconciliation is merged',
   'mirror-keeps-returned-value': 'I39: a deleted value reappears at one node, and a mirror takes it along to another',
   'very-slow-link': 'I39: changes wait on a link of 234 bytes per second',
@@ -45,6 +55,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'first-voter-on-slow-line': 'I45: a shop on a slow line leaves the change of the voters to its hub',
   'change-led-over-slow-line': 'I45: a node that changes the voters does not fill its slow line with repeated requests',
   'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
+  'future-entry-at-start': 'I46: a node starts with its clock ahead, and its log has an entry from the future',
   'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',
 }
 

@@ -29,6 +29,7 @@ export class ReadyNodes {
   /** For each node that is not ready yet, the cluster at its start. */
   readonly #atStart = new Map<SimNode, Sample>()
   #recent: readonly Sample[] = []
+  #sampledSecond = -1
 
   constructor(scene: Scene) {
     this.#scene = scene
@@ -41,7 +42,11 @@ export class ReadyNodes {
   }
 
   sample(): void {
-    if (this.#isPrompt) this.#recent = [...this.#recent, this.#sample()].slice(-BUSY_SAMPLES)
+    // While the nodes converge, checkers are called more often.
+    const second = Math.floor(this.#scene.world.nowMs / 1_000)
+    if (!this.#isPrompt || second === this.#sampledSecond) return
+    this.#sampledSecond = second
+    this.#recent = [...this.#recent, this.#sample()].slice(-BUSY_SAMPLES)
   }
 
   /** Checks a node in the first step in which it is ready. Returns the finding, if any. */

@@ -60,7 +60,9 @@ export class VoterLists extends SceneChecker implements Checker {
     // A node that is still leaving will change the voters, and again when it returns.
     const isLeaving = [...this.scene.history.openCommands].some(({ kind }) => kind === 'leave')
     const willChange = this.#lists.size > 0 && isLeaving
-    return isUnknown || willChange || this.#findMismatch() !== undefined
+    // An interrupted change may already be decided, and is then finished before the voters can follow the members again.
+    const isFrozen = [...serving(this.scene.nodes)].some(({ replica }) => !replica.voting.election.mayGrant)
+    return isUnknown || willChange || isFrozen || this.#findMismatch() !== undefined
   }
 
   finish(): void {

@@ -148,7 +148,7 @@ export class ExpiringTotals {
   /** Whether the expiry of `ask` has ended the change on every node that has it. */
   #hasEnded(ask: MadeOperation, change: MadeOperation): boolean {
     if (!this.#view.covers(ask.version)) return false
-    const isInTime = (call: MadeOperation): boolean => unixMsFromHlc(call.time) <= endOf(ask) + ROUNDING_MS
+    const isInTime = (call: MadeOperation): boolean => earliestMsOf(call, call.time) <= endOf(ask) + ROUNDING_MS
     if (this.#setters.some((call) => knows(call, ask) && isInTime(call))) return false
     if (this.#agreedMs.has(ask)) return knows(ask, change) || change === ask || this.#joinsInTime(change, ask)
     if (ask.role !== 'touch') return false
@@ -194,7 +194,8 @@ function latestExpiryInOrder(calls: readonly MadeOperation[], nowMs: number): nu
  * The earliest time at which any node can have received a call, by that node's clock, Unix ms. This is the call's timestamp,
  * unless it is so far ahead of a machine's clock that its node does not follow it.
  */
-function earliestMsOf({ plain, version, slowestClockMs, slowestWallMs }: MadeOperation): number {
-  const stampMs = unixMsFromHlc((plain ?? version).time)
+function earliestMsOf(call: MadeOperation, time: number = (call.plain ?? call.version).time): number {
+  const { slowestClockMs, slowestWallMs } = call
+  const stampMs = unixMsFromHlc(time)
   return stampMs > slowestWallMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
 }

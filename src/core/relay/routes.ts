@@ -10,7 +10,7 @@ import { LinkLists, type RelayContext } from './link-lists.ts'
 /** A node turns to relays once it has wanted a link to a live member for this long. */
 const LINK_WITHIN_MS = 3_000
 /** A member that is not a neighbour stays wanted for this long after the latest message for it. */
-const NEEDED_MS = 15_000
+export const NEEDED_MS = 15_000
 
 export class Routes {
   readonly linkLists: LinkLists
