@@ -225,7 +225,7 @@ describeTogether('a Redis client', () => {
     ])
   })
 
-  it('messages and subscriber counts include the clients of other nodes', async () => {
+  it('messages and subscriber counts include the clients of other nodes', async ({ expect }) => {
     const [first, second] = await pair()
     const [publisher, subscriber] = [createClient({ url: first }), createClient({ url: second, RESP: 3 })]
     for (const client of [publisher, subscriber]) {
