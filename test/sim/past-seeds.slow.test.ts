@@ -54,7 +54,6 @@ const TITLES: Readonly<Record<string, string>> = {
   'wrong-clock-of-relayed-voter': 'I45, I46: voters without links to each other shorten a range that is years ahead',
   'first-voter-on-slow-line': 'I45: a shop on a slow line leaves the change of the voters to its hub',
   'change-led-over-slow-line': 'I45: a node that changes the voters does not fill its slow line with repeated requests',
-  'retries-during-freeze': 'I45: calls that frozen voters deny do not fill the slow line of a third voter',
   'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
   'future-entry-at-start': 'I46: a node starts with its clock ahead, and its log has an entry from the future',
   'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',

@@ -12,7 +12,7 @@ import { type GrantedRanges, RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 
 /** The rule `clock`: how far the end of a granted range may be ahead of the clock in the voter's log, HLC. */
 export const RANGE_UNLOGGED_MAX: number = CLOCK_UNLOGGED_MAX + RANGE_LENGTH
-/** The first retry delay that a node suggests while it cannot vote. It grows, since retries can prolong a freeze. */
+/** The retry delay that a node suggests while it cannot vote. */
 const NOT_VOTING_MS = 20
 /** The limit on requests that wait for a write, and on answers that wait for the disk. Further ones are dropped. */
 const WAITING_MAX = 20_000
@@ -32,8 +32,6 @@ export class RangeVoter {
   #unlogged: Answer[] = []
   /** Answers of earlier turns, with the index of the log record that must become durable. */
   readonly #unsynced: (Answer & { readonly index: number })[] = []
-  /** Since when this node has denied every request because it could not vote, monotonic ms. */
-  #refusingSinceMs: number | undefined
 
   constructor(ports: AgreementPorts, ranges: GrantedRanges, stableTime: () => number | undefined) {
     this.#ports = ports
@@ -60,12 +58,9 @@ export class RangeVoter {
     const incarnation = this.#timestamp(now)
     const isTooFarAhead = (begin ?? 0) > clock.limit(now.wallMs)
     if (incarnation === undefined || !this.#ports.election.mayGrant || isTooFarAhead) {
-      this.#refusingSinceMs ??= now.monoMs
-      const waitMs = Math.max(NOT_VOTING_MS, Math.floor(now.monoMs - this.#refusingSinceMs))
-      this.#ports.send(from, { kind: 'denial', key, attempt, waitMs })
+      this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: NOT_VOTING_MS })
       return
     }
-    this.#refusingSinceMs = undefined
     clock.observe(begin ?? 0, now.wallMs)
     const held = store.heldWithoutValue(key)
     const openUntil = this.#ranges.openUntil(key)
