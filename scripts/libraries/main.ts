@@ -1,6 +1,6 @@
 /**
  * `npm run libraries -- [suites…]`: installs the libraries that the manual names outside of the repository, runs them
- * against real nodes, and prints their versions. Without a name it runs all suites. `docs/libraries.md` lists them.
+ * against real nodes, and prints their versions. Without a name it runs all suites. `scripts/README.md` lists them.
  */
 
 import { join, resolve } from 'node:path'
