@@ -120,7 +120,7 @@ export class Agreement {
 
   #proceed(cause: 'turn' | 'wake' | 'tick', now: Now): void {
     this.needsTurn = false
-    this.#voter.retryConfirmations(now)
+    this.#voter.retryRequests(now)
     if (cause === 'tick') this.#tick(now)
     const { options } = this.#parts.node
     if (this.#coordinators.size > 0) this.#dialVoters(now)

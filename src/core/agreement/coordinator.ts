@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../errors.ts'
-import { type Entry, isSameEntry, isSameWrite, valueVersionOf } from '../model/entry.ts'
+import { type Entry, isSameEntry, isSameWrite, type Version, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Confirmed, Denial, Grant } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
@@ -37,6 +37,7 @@ interface Asking {
 interface Confirming {
   readonly kind: 'confirming'
   readonly attempt: number
+  readonly version: Version
   /** A grant that already reported the entry serves as a confirmation. */
   readonly answers: Map<string, Confirmed | Grant>
 }
@@ -95,6 +96,7 @@ export class Coordinator {
   advance(now: Now): void {
     this.calls.failEarly(now)
     if (this.#epoch !== this.#ports.election.seats.epoch) this.#restartForNewVoters()
+    if (this.#phase.kind !== 'pausing' && now.monoMs >= this.dueMs) this.#repeatIfUnanswered(this.#phase, now)
     if (this.#phase.kind === 'asking') this.#checkGrants(this.#phase, now)
     else if (this.#phase.kind === 'confirming') this.#checkConfirmations(this.#phase, now)
     if (this.#phase.kind === 'pausing' && now.monoMs >= this.dueMs && !this.isIdle) this.#ask(now)
@@ -107,6 +109,21 @@ export class Coordinator {
     this.#pause(0)
   }
 
+  /**
+   * A read without a range and a confirmation stay valid however late their answers are. A new attempt would discard
+   * those that are still crossing a slow line, so the same request is sent again, in case it was lost.
+   */
+  #repeatIfUnanswered(phase: Asking | Confirming, { monoMs }: Now): void {
+    const { election } = this.#ports
+    const awaitsRange = phase.kind === 'asking' && phase.begin !== undefined
+    if (awaitsRange || this.calls.waiting.size === 0 || phase.answers.size >= election.quorumSize) return
+    for (const [voter, answer] of phase.answers)
+      if (answer.kind === 'denial' || !election.isCurrent(voter, answer.incarnation)) return
+    const request = requestOf(this.key, phase)
+    for (const { node } of election.seats.holders) if (!phase.answers.has(node)) this.#ports.send(node, request)
+    this.dueMs = monoMs + RANGE_MS
+  }
+
   #ask(now: Now): void {
     const { node, election } = this.#ports
     if (this.#awaited(NO_ANSWERS) < election.quorumSize) return
@@ -117,7 +134,7 @@ export class Coordinator {
     const calls = [...this.calls.waiting]
     this.#phase = { kind: 'asking', attempt, begin, calls, sinceMs: now.monoMs, answers: new Map() }
     this.dueMs = now.monoMs + RANGE_MS
-    this.#sendToVoters({ kind: 'ask', key: this.key, attempt, begin })
+    this.#sendToVoters(requestOf(this.key, this.#phase))
   }
 
   #checkGrants(phase: Asking, now: Now): void {
@@ -267,10 +284,10 @@ export class Coordinator {
     const { key } = this
     const held = this.#ports.node.state.store.heldWithoutValue(key)
     invariant(held !== undefined && begin !== undefined, 'a coordinator has an entry confirmed only within a range')
-    const { time, origin } = held
-    this.#phase = { kind: 'confirming', attempt, answers: new Map<string, Confirmed | Grant>(agreeing) }
+    const version = { time: held.time, origin: held.origin }
+    this.#phase = { kind: 'confirming', attempt, version, answers: new Map<string, Confirmed | Grant>(agreeing) }
     this.dueMs = now.monoMs + RANGE_MS
-    this.#sendToVoters({ kind: 'confirm', key, attempt, version: { time, origin } })
+    this.#sendToVoters(requestOf(key, this.#phase))
   }
 
   #checkConfirmations(phase: Confirming, now: Now): void {
@@ -318,6 +335,12 @@ export class Coordinator {
   #sendToVoters(message: AgreementMessage): void {
     for (const { node } of this.#ports.election.seats.holders) this.#ports.send(node, message)
   }
+}
+
+function requestOf(key: string, phase: Asking | Confirming): AgreementMessage {
+  const { attempt } = phase
+  if (phase.kind === 'asking') return { kind: 'ask', key, attempt, begin: phase.begin }
+  return { kind: 'confirm', key, attempt, version: phase.version }
 }
 
 function isOlderThan({ held }: Grant, entry: Entry): boolean {

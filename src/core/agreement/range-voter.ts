@@ -14,7 +14,7 @@ import { type GrantedRanges, RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 export const RANGE_UNLOGGED_MAX: number = CLOCK_UNLOGGED_MAX + RANGE_LENGTH
 /** The retry delay that a node suggests while it cannot vote. */
 const NOT_VOTING_MS = 20
-/** The limit on requests that wait for a write, and on answers that wait for the disk. Further ones are dropped. */
+/** The limit on requests that wait for a write or a thaw, and on answers that wait for the disk. Further ones are dropped. */
 const WAITING_MAX = 20_000
 
 interface Answer {
@@ -28,6 +28,8 @@ export class RangeVoter {
   readonly #stableTime: () => number | undefined
   /** Requests to confirm a write that has not arrived yet. */
   #awaitingWrites: { readonly from: string; readonly confirm: Confirm; readonly sinceMs: number }[] = []
+  /** Denials that wait for the end of a freeze. Retries before then would fill the slow lines that the change needs. */
+  #awaitingThaw: (Answer & { readonly sinceMs: number })[] = []
   /** Answers of this turn that wait for the disk. */
   #unlogged: Answer[] = []
   /** Answers of earlier turns, with the index of the log record that must become durable. */
@@ -40,12 +42,13 @@ export class RangeVoter {
   }
 
   get isWaiting(): boolean {
-    return this.needsTurn || this.#unsynced.length > 0
+    return this.needsTurn || this.#unsynced.length > 0 || this.#awaitingThaw.length > 0
   }
 
-  /** Whether `retryConfirmations` or `logged` may have work. */
+  /** Whether `retryRequests` or `logged` may have work. */
   get needsTurn(): boolean {
-    return this.#awaitingWrites.length > 0 || this.awaitsLog
+    const hasThawed = this.#awaitingThaw.length > 0 && this.#ports.election.mayGrant
+    return this.#awaitingWrites.length > 0 || hasThawed || this.awaitsLog
   }
 
   /** Whether answers are waiting for a call of `logged`. */
@@ -54,10 +57,15 @@ export class RangeVoter {
   }
 
   ask(from: string, { key, attempt, begin }: Ask, now: Now): void {
+    if (!this.#ports.election.mayGrant) {
+      const message = { kind: 'denial', key, attempt, waitMs: 0 } as const
+      if (this.#awaitingThaw.length < WAITING_MAX) this.#awaitingThaw.push({ to: from, message, sinceMs: now.monoMs })
+      return
+    }
     const { store, clock, floor } = this.#ports.node.state
     const incarnation = this.#timestamp(now)
     const isTooFarAhead = (begin ?? 0) > clock.limit(now.wallMs)
-    if (incarnation === undefined || !this.#ports.election.mayGrant || isTooFarAhead) {
+    if (incarnation === undefined || isTooFarAhead) {
       this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: NOT_VOTING_MS })
       return
     }
@@ -105,14 +113,19 @@ export class RangeVoter {
     this.#answer(from, { kind: 'confirmed', key, attempt, incarnation }, version)
   }
 
-  retryConfirmations(now: Now): void {
+  /** Answers the requests that have waited for a write, or for the end of a freeze. */
+  retryRequests(now: Now): void {
     for (const { from, confirm, sinceMs } of this.#awaitingWrites.splice(0)) this.confirm(from, confirm, now, sinceMs)
+    if (!this.#ports.election.mayGrant) return
+    for (const { to, message } of this.#awaitingThaw.splice(0)) this.#ports.send(to, message)
   }
 
-  /** Pulls the writes whose pushes seem to be lost. */
+  /** Drops the requests that have timed out, and pulls the writes whose pushes seem to be lost. */
   tick(now: Now): void {
     const { node, antiEntropy } = this.#ports
-    this.#awaitingWrites = this.#awaitingWrites.filter(({ sinceMs }) => now.monoMs < sinceMs + RANGE_MS)
+    const isRecent = ({ sinceMs }: { readonly sinceMs: number }): boolean => now.monoMs < sinceMs + RANGE_MS
+    this.#awaitingThaw = this.#awaitingThaw.filter(isRecent)
+    this.#awaitingWrites = this.#awaitingWrites.filter(isRecent)
     for (const [from, { version }] of new Map(this.#awaitingWrites.map(({ from, confirm }) => [from, confirm])))
       if (node.run.isActive && node.reaches(from))
         antiEntropy.pullFrom(from, now, () => !node.state.coverage.versionVector.covers(version))
