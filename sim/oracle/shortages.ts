@@ -12,6 +12,7 @@ import type { Body } from '../../src/core/protocol/message.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import { getOrInsert } from '../get-or-insert.ts'
+import { CopiedRemovals } from './copied-removals.ts'
 import { versionKey } from './wiped-writes.ts'
 
 /** Keys outside the cache are affected only above this multiple of the limit. */
@@ -129,6 +130,7 @@ interface Absence {
 export class Shortages {
   /** Key → the nodes that removed its value, or replaced it with a collectable entry, before the exchange committed. */
   readonly removers: Map<string, Set<string>> = new Map()
+  readonly #copiedRemovals = new CopiedRemovals(this.removers)
   /** Key hash in the reconciliation sketch → a written key with that hash. */
   readonly #keyOfHash = new Map<number, string>()
   /** Version → the nodes that have merged it ahead of a commit. */
@@ -144,6 +146,11 @@ export class Shortages {
     return this.#ahead.get(versionKey(version))
   }
 
+  /** Whether the node has removed the key ahead of a commit, or has copied the absence of `value` from one that did. */
+  mayLack(node: string, key: string, value: Version): boolean {
+    return this.removers.get(key)?.has(node) === true || this.#copiedRemovals.has(node, key, value)
+  }
+
   /**
    * Whether a responder collected `death` during an exchange whose snapshot lacked the older `write`. The requester then
    * keeps that write, and may pass it on. `holder`, if given, must not have had the chance to drop it yet.
@@ -155,6 +162,7 @@ export class Shortages {
   }
 
   stepped(replica: Replica, input: Input, effects: readonly Effect[]): void {
+    this.#followExchanges(replica, input, effects)
     // A transfer that ran short of memory keeps substituting newer entries even after the limit has been lifted.
     const hasHadLimit = Number.isFinite(replica.memory.limits.smallest.bytes) || this.#processes.has(replica)
     if (!hasHadLimit) return
@@ -166,6 +174,15 @@ export class Shortages {
       if (effect.kind === 'append') this.#logged(replica.options.name, process, effect.record)
       if (effect.kind === 'send') this.#sent(replica.options.name, effect.to, process, effect.message.body, input)
     }
+  }
+
+  /** A node needs no limit of its own to copy a removal. */
+  #followExchanges(replica: Replica, input: Input, effects: readonly Effect[]): void {
+    const begun = input.kind === 'message' ? exchangeBegunBy(input.message.body) : undefined
+    if (begun !== undefined) this.#copiedRemovals.began(begun, replica.options.name)
+    for (const effect of effects)
+      if (effect.kind === 'append' && effect.record.kind === 'commit')
+        this.#copiedRemovals.committed(effect.record.exchange, replica)
   }
 
   #logged(node: string, process: Process, record: LogRecord): void {
