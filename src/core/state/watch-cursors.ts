@@ -152,9 +152,13 @@ export class WatchCursors {
 
   /** Whether this node may have collected, or never received, a change that the watcher lacks. */
   #mayMissSome(at: number, written: VectorEntries, knownUpTo: (origin: OriginId) => number): boolean {
-    const { store, missedDeletesUpTo, reconciledAt } = this.#state
+    const { store, coverage, missedDeletesUpTo, reconciledAt } = this.#state
     const floor = Math.max(missedDeletesUpTo, store.collected.floor)
     if (at <= reconciledAt || at < floor) return true
+    // After an early collection, a key may be gone because of a delete that this node does not cover yet. The watcher may
+    // have its value from another node, and no event would ever remove it.
+    const mayLackUncoveredDeletes = this.#currentRuns().some((run) => coverage.versionVector.get(run) < floor)
+    if (mayLackUncoveredDeletes) return true
     return written.some(([origin, time]) => knownUpTo(origin) < Math.min(time, floor))
   }
 }
