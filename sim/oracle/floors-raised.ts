@@ -91,7 +91,9 @@ export class FloorsRaised {
     if (record.kind === 'write' && nameOf(record.origin) === node) this.#recordSweeps(record.entries, members, replica)
     if (record.kind !== 'floor' && record.kind !== 'earlyFloor' && record.kind !== 'cacheFloor') return
     const cachePrefixes = record.kind === 'cacheFloor' ? record.cachePrefixes : undefined
-    const usedBytes = record.kind === 'earlyFloor' ? bytesOutsideCache(replica) : replica.store.memoryBytes
+    // The rule `transfers`: a cache also shrinks to make room for them.
+    const totalBytes = replica.store.memoryBytes + replica.memory.transfers.chargedBytes
+    const usedBytes = record.kind === 'earlyFloor' ? bytesOutsideCache(replica) : totalBytes
     const earlyKind = isShortWith(usedBytes, replica) ? 'short' : 'early'
     const kind = record.kind === 'floor' ? 'stable' : earlyKind
     this.#raises.push({ ...knowledgeOf(members, replica), node, floor: record.floor, kind, cachePrefixes })

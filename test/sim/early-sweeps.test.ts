@@ -1,4 +1,4 @@
-/** After a forgotten member has returned, only a sweep above the backlog budget may lose the touch of its former run. */
+/** Only a node that is above its backlog budget, or short of memory, may lose a touch or a delete by collecting early. */
 
 import { describe, expect, it, vi } from 'vitest'
 import { FloorsRaised } from '../../sim/oracle/floors-raised.ts'
@@ -28,5 +28,25 @@ describe('a sweep by a node that knows a later run of the author of a touch', ()
 
   it.each([{ isForgotten: false }, { isEarly: false }, { hasTouch: true }])('must not lose it with %o', (facts) => {
     expect(isExempt(facts)).toBe(false)
+  })
+})
+
+describe('an almost empty cache that collects a tombstone ahead of its commit', () => {
+  function mayReviveValue(chargedBytes: number): boolean {
+    const { replica } = ReplicaBench.ready('a', { replica: { memoryBytesMax: 100_000, evictPrefixes: ['k'] } })
+    vi.spyOn(replica.memory.transfers, 'chargedBytes', 'get').mockReturnValue(chargedBytes)
+    const floors = new FloorsRaised()
+    floors.logged('a', { kind: 'cacheFloor', ...collectionUpTo(30), cachePrefixes: ['k'] }, replica)
+    const value = { origin: 'b/1/0/aaaaaaaaaa', time: 10 }
+    const tombstone = { key: 'k', origin: 'c/1/0/cccccccccc', time: 20 }
+    return floors.isCollectedUncovered(value, tombstone, tombstone.time, new Set(['a']))
+  }
+
+  it('may revive an older value if transfers fill its memory', () => {
+    expect(mayReviveValue(90_000)).toBe(true)
+  })
+
+  it('must not revive it otherwise', () => {
+    expect(mayReviveValue(0)).toBe(false)
   })
 })
