@@ -55,7 +55,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'first-voter-on-slow-line': 'I45: a shop on a slow line leaves the change of the voters to its hub',
   'change-led-over-slow-line': 'I45: a node that changes the voters does not fill its slow line with repeated requests',
   'clock-in-envelope': 'I46: a member contradicts the clock of a starting node through a relay',
-  'future-entry-at-start': 'I46: a node starts with its clock ahead, and its log has an entry from the future',
+  'future-entry-at-start':
+    'I46: an entry from the future in its log does not make a node believe a clock that is ahead',
   'write-during-transfer': 'I49: a write replaces a transferred entry that the version vector does not cover yet',
 }
 

@@ -13,7 +13,6 @@ import { getOrInsert } from '../../get-or-insert.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
-import { greatestFollowed } from './clock-rules.ts'
 
 /** A value may end this much too early, plus rounding. */
 const EARLY_MS_MAX = 2_010
@@ -42,13 +41,6 @@ export class BelievedClocks extends SceneChecker implements Checker {
   readonly #processes = new WeakMap<object, Process>()
   /** Node → the greatest lead that it had believed before this step. Its log and its peers may still have that time. */
   readonly #formerLeadMs = new Map<SimNode, number>()
-  /** Node → the lead of the latest entry that I8 required it to follow when it read its log. */
-  readonly #loggedLeadMs = new Map<SimNode, number>()
-
-  replayed(node: SimNode): void {
-    const loggedMs = unixMsFromHlc(greatestFollowed(node, node.logReadMs))
-    this.#loggedLeadMs.set(node, loggedMs - SIM_EPOCH_MS - this.scene.world.nowMs)
-  }
 
   crashed(node: SimNode): void {
     this.#formerLeadMs.set(node, node.clock.aheadMostMs)
@@ -102,8 +94,6 @@ export class BelievedClocks extends SceneChecker implements Checker {
     const isTooFarAhead = jumpMs > 0 && offMs > Math.max(supportedMs, this.#reachedLeadMs(node)) + EARLY_MS_MAX
     const areOthersRight = others.every((clock) => clock.machineBehindMostMs < BACK_MS_MIN / 4)
     const isTooFarBack = !isStart && jumpMs < 0 && offMs < -BACK_MS_MIN && areOthersRight
-    const isInLog = isStart && offMs <= (this.#loggedLeadMs.get(node) ?? 0) + EARLY_MS_MAX
-    if (this.isExempt('futureEntryInLog', isTooFarAhead && isInLog)) return
     if (isTooFarAhead || isTooFarBack) throw this.broken(by)
   }
 

@@ -76,4 +76,23 @@ describe('a wrong clock beside two right ones', () => {
     await node.put('order', 'new', { ack: 'all' })
     for (const one of [a, b, node]) expect(one.getSync('lock')).toBe('first')
   })
+
+  it('ends no value when its node starts ahead with an entry in its log that is as far ahead', async () => {
+    const [a, b] = await startCluster('ab')
+    const seeds = [a.url, b.url]
+    const authorOptions = { name: 'author', dataDir: newFolder() }
+    const alone = await startOn({ offMs: HOUR_MS }, authorOptions)
+    await alone.put('future', 'v')
+    await alone.close()
+    const options = { name: 'c', seeds, dataDir: newFolder() }
+    const former = await startOn({ offMs: 0 }, options)
+    const author = await startOn({ offMs: HOUR_MS }, { ...authorOptions, seeds })
+    await eventually(() => former.getSync('future') === 'v')
+    await author.close()
+    await former.put('lock', 'first', { ...LOCK, ack: 3 })
+    await former.close()
+
+    const node = await startOn({ offMs: HOUR_MS }, options)
+    expect(node.getSync('lock')).toBe('first')
+  })
 })
