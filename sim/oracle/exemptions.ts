@@ -43,7 +43,6 @@ const TEXTS = {
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
   shopAwaitsLink: 'a shop is not ready just after its start, because another one is unreachable but not dial-only',
   halfOpenLinkAtEnd: 'a node becomes ready a few seconds after the end of the run, when a half-open link has timed out',
-  limitOfUnreadyNode: 'a new node applies no memory limit while it may not have found its cluster',
   answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',
   delayHiddenByWrongClock:

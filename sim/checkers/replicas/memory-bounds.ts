@@ -118,10 +118,9 @@ export class MemoryBounds extends SceneChecker implements Checker {
     const limits = nodes.map(({ memoryBytesMax }) => memoryBytesMax || Number.POSITIVE_INFINITY)
     const members = new Set(nodes.map(({ name }) => name))
     const wasLossy = this.scene.plan.steps.some(({ kind }) => LOSSY.has(kind))
-    const applying = nodes.map((node) => mustApplyLimit(node) && !this.isExempt('limitOfUnreadyNode', isUnready(node)))
     for (const { node, replica } of serving(nodes)) {
       const { bytes } = replica.memory.limits.smallest
-      const least = Math.min(...limits.filter((_, at) => applying[at]))
+      const least = Math.min(...limits.filter((_, at) => mustApplyLimit(nodes[at])))
       const hasOtherMembers = [...replica.members.values()].some(({ name }) => !members.has(name))
       const isTooLow = bytes < Math.min(...limits) && !hasOtherMembers
       if (isTooLow || (bytes > least && !this.isExempt('limitNotYetRepeated', wasLossy)))
@@ -260,16 +259,10 @@ function fixedBytesOf(replica: Replica): number {
 }
 
 /** A node that was already serving when it joined its cluster does not apply a limit below the size of the data. */
-function mustApplyLimit(node: SimNode): boolean {
-  if (!node.isServing || node.host === undefined) return false
+function mustApplyLimit(node: SimNode | undefined): boolean {
+  if (node?.isServing !== true || node.host === undefined) return false
   const { memory, store } = node.host.replica
   return !memory.limits.isHeldBack || store.memoryBytes - store.backlogBytes <= node.memoryBytesMax
-}
-
-/** Whether a new node holds its limit back because it may not have found its cluster yet, as after a seed's refusal. */
-function isUnready(node: SimNode): boolean {
-  const replica = node.host?.replica
-  return replica?.memory.limits.isHeldBack === true && replica.awaitsMember(node.now())
 }
 
 /** The key in the store to which a change puts a value. The cluster's own keys have a reserve beyond the limit. */

@@ -48,6 +48,16 @@ export const READINESS_BUGS: readonly Mutant[] = [
     replace: 'this.hasComparedWithEstablished = true',
   },
   {
+    id: 'member-counts-as-foreign',
+    rule: 'established',
+    checker: 'I33',
+    text: 'New nodes stay unready, and hold back their memory limits, because a member has rejected them earlier.',
+    scenario: 'sessions',
+    file: 'src/core/lifecycle/join.ts',
+    find: '!isPeerAddress(address)',
+    replace: 'true',
+  },
+  {
     ...COMMON,
     id: 'ready-when-exhausted',
     rule: 'exhausted',

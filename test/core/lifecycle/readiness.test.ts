@@ -5,6 +5,8 @@ import { cluster, isolate } from '../clusters.ts'
 import { checkpointOf, fill, keysOf, put, restarted } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
+const FOREIGN_SEED = { kind: 'seedIsForeign', address: 'ws://foreign' } as const
+
 function isReady({ readyCount, replica }: ReplicaBench): boolean {
   return readyCount > 0 && replica.awaitedMembers.length === 0
 }
@@ -213,16 +215,27 @@ describe('new nodes that reach each other first', () => {
 
   it('are not ready until the other cluster at their seeds has stopped', () => {
     const pair = newPair()
-    for (const node of pair) node.step({ kind: 'seedIsForeign' })
+    for (const node of pair) node.step(FOREIGN_SEED)
     runHeartbeats(10, ...pair)
     expect(pair.filter(awaitsMember)).toHaveLength(2)
     runHeartbeats(130, ...pair)
     expect(pair.filter(awaitsMember)).toHaveLength(0)
   })
 
+  it('are ready once the seed that has rejected them is their member', () => {
+    const [x, y] = newPair()
+    unlinkAll(x, y)
+    x.step({ kind: 'seedIsForeign', address: 'ws://y' })
+    y.step({ kind: 'seedIsForeign', address: 'ws://x' })
+    runHeartbeats(10, x, y)
+    linkAll(x, y)
+    runHeartbeats(5, x, y)
+    expect([x, y].filter(isReady)).toHaveLength(2)
+  })
+
   function writtenBesideOtherCluster(): readonly [ReplicaBench, ReplicaBench] {
     const pair = newPair()
-    for (const node of pair) node.step({ kind: 'seedIsForeign' })
+    for (const node of pair) node.step(FOREIGN_SEED)
     runHeartbeats(5, ...pair)
     for (const node of pair) node.write(node.name, 'v')
     runHeartbeats(5, ...pair)
@@ -239,7 +252,7 @@ describe('new nodes that reach each other first', () => {
     ['checkpoint', checkpointOf],
   ])('nor by restarting from a %s with these writes', (_, recordsOf) => {
     const pair = writtenBesideOtherCluster().map((node) => restarted(node, recordsOf(node)))
-    for (const node of pair) node.step({ kind: 'seedIsForeign' })
+    for (const node of pair) node.step(FOREIGN_SEED)
     linkAll(...pair)
     runHeartbeats(5, ...pair)
     expect(pair.filter(awaitsMember)).toHaveLength(2)
@@ -264,7 +277,7 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
     runHeartbeats(2, former, peer)
     unlinkAll(former, peer)
     const replaced = ReplicaBench.ready('a', { wallMs: peer.wallMs, replica: { hasSeeds: true } })
-    replaced.step({ kind: 'seedIsForeign' })
+    replaced.step(FOREIGN_SEED)
     linkAll(replaced, peer)
     runHeartbeats(10, replaced, peer)
     if (writer === 'replaced') replaced.write('k', 'v')
@@ -276,7 +289,7 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
   it('stops awaiting a member that it reaches after it has begun to serve', () => {
     const [early, late] = cluster(['early', 'late'] as const)
     const joiner = ReplicaBench.ready('joiner', { wallMs: early.wallMs, replica: { hasSeeds: true } })
-    joiner.step({ kind: 'seedIsForeign' })
+    joiner.step(FOREIGN_SEED)
     linkAll(joiner, early)
     runHeartbeats(3, joiner, early, late)
     expect(joiner.readyCount).toBe(1)
