@@ -18,6 +18,7 @@ import type { Call } from '../../history/history.ts'
 import { bytesOutsideCache, isCached, oldestCacheGarbageOf } from '../../oracle/cache-usage.ts'
 import { type Checker, type Handles, isMerged, serving } from '../../oracle/checker.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
+import { sharesWrongSecret } from '../../oracle/wrong-secret.ts'
 import { isOperation } from '../../plan/plan.ts'
 import { SIM_EPOCH_MS } from '../../time/world.ts'
 
@@ -128,11 +129,14 @@ export class MemoryBounds extends SceneChecker implements Checker {
     }
   }
 
-  #beforeStep({ host }: SimNode, input: Input): void {
+  #beforeStep(node: SimNode, input: Input): void {
+    const { host } = node
     if (host === undefined || (input.kind !== 'write' && input.kind !== 'agree')) return
     const { store, memory } = host.replica
     const newKeys = input.changes.flatMap(storedKeysOf).filter((key) => store.held(key)?.kind !== 'live')
-    const limitBytes = memory.limits.smallest.bytes
+    // New nodes that reach only each other announce no limit, but must keep to their own.
+    const isApart = node.memoryBytesMax > 0 && sharesWrongSecret(node, this.scene)
+    const limitBytes = Math.min(memory.limits.smallest.bytes, isApart ? node.memoryBytesMax : Number.POSITIVE_INFINITY)
     const bytes = store.memoryBytes < limitBytes ? store.memoryBytes : fixedBytesOf(host.replica)
     const isExchange = input.changes.reduce((sum, change) => sum + addedValueBytes(change, store), 0) < 0
     this.#beforeWrites.set(input, { bytes, limitBytes, isExchange, isApplying: store.isApplying, newKeys })

@@ -41,6 +41,16 @@ const BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'no-limit-while-apart',
+    rule: 'apart',
+    checker: 'I33',
+    text: 'New nodes that reach only each other accept writes beyond their memory limits.',
+    scenario: 'wrong-secret',
+    file: 'src/core/memory/memory-limits.ts',
+    find: 'isAlone || this.#appliesLocally',
+    replace: 'isAlone',
+  },
+  {
     id: 'default-not-raised',
     rule: 'raise',
     checker: 'I19',

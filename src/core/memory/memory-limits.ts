@@ -37,6 +37,8 @@ export class MemoryLimits {
   #own: MemoryLimit
   /** This node's limit while it is not allowed to apply yet (`starting-limit.ts`). */
   #heldBackBytes: number | undefined
+  /** Whether the held-back limit applies to this node alone. */
+  #appliesLocally = false
   /** The default limit for the current size of the container; `undefined` if an operator has chosen the limit. */
   #defaultBytes: number | undefined
   /** Whether `raise` has replaced the default limit. */
@@ -79,7 +81,8 @@ export class MemoryLimits {
 
   /** A held-back limit applies immediately if there are no other members whose writes it could block. */
   get #appliedOwnBytes(): number {
-    return this.#context.membership.members.size === 0 ? this.ownBytes : this.#own.bytes
+    const isAlone = this.#context.membership.members.size === 0
+    return isAlone || this.#appliesLocally ? this.ownBytes : this.#own.bytes
   }
 
   get smallest(): SmallestLimit {
@@ -102,6 +105,13 @@ export class MemoryLimits {
   holdBack(previousBytes: number): void {
     this.#heldBackBytes = this.#own.bytes
     this.#own = { ...this.#own, bytes: previousBytes }
+    this.#membershipVersion = -1
+  }
+
+  /** Sets whether this node keeps to its held-back limit. Its peers do not learn of that. */
+  applyLocally(applies: boolean): void {
+    if (applies === this.#appliesLocally) return
+    this.#appliesLocally = applies
     this.#membershipVersion = -1
   }
 
@@ -145,6 +155,7 @@ export class MemoryLimits {
 
   #announce(bytes: number): void {
     this.#heldBackBytes = undefined
+    this.#appliesLocally = false
     this.#own = { run: this.#context.run.origin, sequence: this.#own.sequence + 1, bytes }
     this.#membershipVersion = -1
     this.#send([...this.#context.linked], [this.#own])
@@ -205,7 +216,8 @@ export class MemoryLimits {
   #logOwn(): void {
     const { run, effects } = this.#context
     const bytes = this.#lastingBytes ?? this.ownBytes
-    const applies = this.ownBytes === this.#appliedOwnBytes && !run.isJoining
+    // The next start announces the logged limit unchecked.
+    const applies = this.ownBytes === this.#appliedOwnBytes && !run.isJoining && !this.#appliesLocally
     const isLogged = bytes === this.#loggedOwn.bytes && this.#isRaised === this.#loggedOwn.isRaised
     if (!applies || isLogged) return
     this.#loggedOwn = { bytes, isRaised: this.#isRaised }

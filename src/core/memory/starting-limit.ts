@@ -31,6 +31,8 @@ export class StartingLimit {
   #state: State = 'decided'
   /** The node started without data, and is not yet part of the cluster that its seeds lead to. */
   #isNewcomer = false
+  /** The node is not established, and has had no link to a member that is. */
+  #isApart = false
   /** The largest data size that a peer has reported. */
   #reportedDataBytes = 0
   /** The smallest limit that the log or a peer has reported. */
@@ -47,11 +49,12 @@ export class StartingLimit {
   }
 
   /** Called once the log has been replayed, before the node has any links. */
-  start(): void {
+  start(isEstablished: boolean): void {
     const { options, state, membership, run } = this.#context
     const limits = this.#limits
     if (limits.ownBytes === 0) return
     this.#isNewcomer = run.isJoining || (membership.isAlone && state.store.heldCount === 0)
+    this.#isApart = !isEstablished
     const previousBytes = this.#isNewcomer ? 0 : limits.loggedOwn.bytes
     if (previousBytes > 0) this.#reportedLimitBytes = previousBytes
     this.#state = 'heldBack'
@@ -65,8 +68,10 @@ export class StartingLimit {
     const dataBytes = this.#ownDataBytes
     if (run.isJoining || dataBytes <= 0 || !featureSupport.has(peer, 'catchUp')) return
     const limits = this.#limits
+    // A peer would announce its own limit unchecked if it were the same as one that applies only locally.
+    const appliedBytes = this.isHeldBack && this.#isApart ? Number.POSITIVE_INFINITY : limits.smallest.bytes
     // The limit of the peer's previous run has just ceased to apply, but the store may have been filled up to it.
-    const leastBytes = Math.min(limits.smallest.bytes, limits.latestOf(peer))
+    const leastBytes = Math.min(appliedBytes, limits.latestOf(peer))
     effects.send([peer], { kind: 'memoryUse', dataBytes, limitBytes: Number.isFinite(leastBytes) ? leastBytes : 0 })
   }
 
@@ -78,10 +83,17 @@ export class StartingLimit {
   /** After each step while the limit is held back: applies it, raises it, or stops the node. */
   settle(progress: Progress): void {
     const limits = this.#limits
+    const { linked, unestablishedPeers, membership } = this.#context
     const dataBytes = this.#dataBytes(progress)
+    // The rule `apart`.
+    this.#isApart &&= linked.size === unestablishedPeers.size
+    const isFarTooSmall = dataBytes > limits.ownBytes / LOWERED_SHARE_MIN
+    const appliesLocally = this.#isApart && progress.isServing && membership.members.size > 0 && !isFarTooSmall
+    limits.applyLocally(appliesLocally)
     this.#raiseAfterUpgrade(dataBytes)
     this.#keepPreviousLimit(dataBytes)
-    // The rule `same`.
+    if (appliesLocally && !progress.isReady) return
+    // The rule `same`. A limit that applies locally is in force too.
     const isNoLower = limits.ownBytes >= SAME_SHARE * this.#clusterLimitBytes
     const fits = limits.ownBytes >= this.#neededBytes(dataBytes)
     // An exhausted cache can only catch up once the limit makes it evict.

@@ -79,6 +79,54 @@ describe('a joining node', () => {
   })
 })
 
+describe('new nodes that a seed rejects', () => {
+  function rejected(options: Options): readonly [ReplicaBench, ReplicaBench] {
+    const x = ReplicaBench.ready('x', { replica: { ...options, hasSeeds: true } })
+    const y = ReplicaBench.ready('y', { replica: { ...options, hasSeeds: true } })
+    for (const node of [x, y]) node.step({ kind: 'seedIsForeign', address: 'ws://a' })
+    linkAll(x, y)
+    runHeartbeats(5, x, y)
+    return [x, y]
+  }
+
+  it('refuse writes at their limit', () => {
+    const [x] = rejected({ memoryBytesMax: LIMIT })
+    expect(fill(x).length).toBeLessThan(LIMIT / 1_000)
+  })
+
+  it('evict at their limit', () => {
+    const [x, y] = rejected(CACHE)
+    for (const key of keysOf('k', 2 * KEYS)) x.writeAll([put(key)])
+    runHeartbeats(2, x, y)
+    expect(y.replica.store.liveCount).toBeLessThan(LIMIT / 1_000)
+  })
+
+  it('keep their limit if they become ready with a full store', () => {
+    const [x, y] = rejected({ memoryBytesMax: LIMIT })
+    fill(x, 'x')
+    y.writeAll([put('concurrent', 10_000)])
+    runHeartbeats(130, x, y)
+    for (const { replica } of [x, y]) expect(replica.memory.limits.isHeldBack).toBe(false)
+  })
+
+  it.each(['at once', 'after a restart'])('evict nothing from the larger cluster that they reach %s', (when) => {
+    const small = { ...CACHE, memoryBytesMax: 10_000 }
+    const [first, y] = rejected(small)
+    first.write('own', 'v')
+    runHeartbeats(2, first, y)
+    unlinkAll(first, y)
+    const x = when === 'at once' ? first : restart(first, { ...small, hasSeeds: true })
+    x.step({ kind: 'seedIsForeign', address: 'ws://a' })
+    meet(x, y)
+    const { a, b } = pairWith(CACHE)
+    for (const node of [a, b]) node.advance(x.wallMs - node.wallMs)
+    linkAll(x, a)
+    runHeartbeats(5, x, y, a, b)
+    expect(x.replica.store.liveCount).toBe(KEYS + 1)
+    expect(a.replica.memory.report.limitBytes).toBe(LIMIT)
+  })
+})
+
 describe('a restarting member', () => {
   it('stops with a mistyped limit', () => {
     expect(restart(pairWith(CACHE).b, { ...CACHE, memoryBytesMax: 512 }).stops).toEqual(STOPPED)
