@@ -6,11 +6,11 @@
 import { EXPIRY_MARKER, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { HLC_PER_MS } from '../../../src/core/model/hybrid-clock.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
+import { CallSpread } from '../../oracle/call-spread.ts'
 import { type Scene, serving } from '../../oracle/checker.ts'
 import { freshIndex } from '../../oracle/fresh-index.ts'
 import { decidingRequest, isRequest } from '../../oracle/latest-request.ts'
 import { endOf, isSeen, type MadeOperation } from '../../oracle/value-ledger.ts'
-import { CallSpread } from './call-spread.ts'
 import { ROUNDING_MS } from './marked-expiry.ts'
 
 export function knows(call: MadeOperation, other: MadeOperation): boolean {

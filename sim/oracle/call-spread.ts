@@ -1,11 +1,11 @@
 /**
- * Part of I30: measures when the nodes had communicated about a call. Time is divided into rounds. A round ends when all
+ * Measures when the nodes had communicated about a call on a merged value. Time is divided into rounds. A round ends when all
  * nodes are running, and each has every write that any node had when the round began.
  */
 
-import type { OriginId } from '../../../src/core/model/origin.ts'
-import { type Scene, serving } from '../../oracle/checker.ts'
-import type { MadeOperation } from '../../oracle/value-ledger.ts'
+import type { OriginId } from '../../src/core/model/origin.ts'
+import { type Scene, serving } from './checker.ts'
+import type { MadeOperation } from './value-ledger.ts'
 
 /** Long enough for the upkeep to check what has arrived in the previous round. */
 const ROUND_MS_MIN = 300
