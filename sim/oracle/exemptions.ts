@@ -42,6 +42,8 @@ const TEXTS = {
   coreNeverMet:
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
   shopAwaitsLink: 'a shop is not ready just after its start, because another one is unreachable but not dial-only',
+  expiryReplacedFromFuture:
+    'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
   halfOpenLinkAtEnd: 'a node becomes ready a few seconds after the end of the run, when a half-open link has timed out',
   answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',

@@ -24,6 +24,8 @@ import { ROUNDING_MS } from './marked-expiry.ts'
 export interface NodeView {
   covers(version: Version): boolean
   readonly nowMs: number
+  /** Whether a call with a timestamp from the future may have replaced an expiry that seems to have passed before it. */
+  readonly allowsFutureCalls?: boolean
 }
 
 /** The totals that one node may find in one value. */
@@ -148,7 +150,9 @@ export class ExpiringTotals {
   /** Whether the expiry of `ask` has ended the change on every node that has it. */
   #hasEnded(ask: MadeOperation, change: MadeOperation): boolean {
     if (!this.#view.covers(ask.version)) return false
-    const isInTime = (call: MadeOperation): boolean => earliestMsOf(call, call.time) <= endOf(ask) + ROUNDING_MS
+    const madeMsOf = (call: MadeOperation): number =>
+      this.#view.allowsFutureCalls ? earliestMsOf(call, call.time) : unixMsFromHlc(call.time)
+    const isInTime = (call: MadeOperation): boolean => madeMsOf(call) <= endOf(ask) + ROUNDING_MS
     if (this.#setters.some((call) => knows(call, ask) && isInTime(call))) return false
     if (this.#agreedMs.has(ask)) return knows(ask, change) || change === ask || this.#joinsInTime(change, ask)
     if (ask.role !== 'touch') return false

@@ -137,6 +137,9 @@ export class MergedValues extends SceneChecker implements Checker {
         this.isExempt('contestedExpiry', totals.size > 1 && number !== possible.inOrder(element))
         continue
       }
+      const view = { covers, nowMs, allowsFutureCalls: true }
+      const withFutureCalls = new ExpiringTotals(this.scene, this.#agreedExpiry, key, view).of(element)
+      if (this.isExempt('expiryReplacedFromFuture', withFutureCalls.has(number))) continue
       const surpluses = [...this.#deletedCounts.mayStay(key, element, among)]
       if (
         this.isExempt(
