@@ -1,5 +1,6 @@
 /** The writes of forgotten runs that the remaining members had when the cluster began to forget these runs. */
 
+import type { Member } from '../../src/core/membership/member-table.ts'
 import { nameOf, type OriginId } from '../../src/core/model/origin.ts'
 import type { Replica } from '../../src/core/replica.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -31,16 +32,18 @@ export class DepartedWrites {
     this.#witnesses.set(run, witnesses)
   }
 
-  /** Whether the replica knew the author as a member, and one of its members of that time still runs with the write. */
-  isAtMemberOf(replica: Replica, origin: OriginId, time: number): boolean {
-    const members = this.#witnesses.get(origin)?.get(replica)
-    if (members === undefined) return false
-    const holders = (this.#holders.get(origin) ?? []).filter(({ run }) => members.has(nameOf(run)))
-    return holders.some((holder) => {
+  /** The members of the replica that still run with the write. Empty unless it knew the author as a member. */
+  holdersAt(replica: Replica, origin: OriginId, time: number): readonly Member[] {
+    if (this.#witnesses.get(origin)?.has(replica) !== true) return []
+    return (this.#holders.get(origin) ?? []).flatMap((holder) => {
       const isRunning = holder.node.isServing && holder.node.host?.replica.origin === holder.run
-      return (
-        isRunning && holder.time >= time && replica.members.get(nameOf(holder.run))?.heartbeat.origin === holder.run
-      )
+      const member = replica.members.get(nameOf(holder.run))
+      return isRunning && holder.time >= time && member?.heartbeat.origin === holder.run ? [member] : []
     })
+  }
+
+  /** Whether the replica had a member of this name when the cluster began to forget the run. */
+  hadMember(replica: Replica, origin: OriginId, name: string): boolean {
+    return this.#witnesses.get(origin)?.get(replica)?.has(name) === true
   }
 }

@@ -104,6 +104,8 @@ export class Staleness extends SceneChecker implements Checker {
       if (this.isExempt('delayHiddenByWrongClock', errorMs <= unmeasurableMs)) continue
       const run = replica.members.get(name)?.heartbeat.origin ?? origin
       if (this.isExempt('writeUnknownToAuthor', this.#isUnknownToAuthor(write, node, run))) continue
+      const sinceMonoMs = now.monoMs - stalenessMs - ROUNDING_MS
+      if (this.isExempt('writeAtNewMember', this.#isOnlyAtNewMembers(node, replica, write, sinceMonoMs))) continue
       const ageMs = Math.round(world.nowMs - acceptedMs)
       throw this.broken(
         `${node.name} reports a staleness of ${stalenessMs} ms, but lacks the write of ${write.key} that ${origin} accepted ${ageMs} ms ago`,
@@ -115,7 +117,23 @@ export class Staleness extends SceneChecker implements Checker {
     const name = nameOf(origin)
     const { stalenessFrom } = this.scene.plan
     if (stalenessFrom !== undefined) return name !== node.name && stalenessFrom.includes(name)
-    if (replica.members.get(name) !== undefined || this.#departed.isAtMemberOf(replica, origin, time)) return true
+    if (replica.members.get(name) !== undefined) return true
+    return this.#departed.holdersAt(replica, origin, time).length > 0 || this.#isCutOffFrom(node, replica, name)
+  }
+
+  /** Whether the node lacks a forgotten author's write only since it has met the members that have it. */
+  #isOnlyAtNewMembers(node: SimNode, replica: Replica, { origin, time }: Entry, sinceMonoMs: number): boolean {
+    const author = nameOf(origin)
+    const isDueAnyway = replica.members.get(author) !== undefined || this.#isCutOffFrom(node, replica, author)
+    if (isDueAnyway || this.scene.plan.stalenessFrom !== undefined) return false
+    const holders = this.#departed.holdersAt(replica, origin, time)
+    return holders.every(
+      ({ name, knownMs }) => knownMs >= sinceMonoMs && !this.#departed.hadMember(replica, origin, name),
+    )
+  }
+
+  /** Whether the node is in a minority, and has forgotten this member of the other side. */
+  #isCutOffFrom(node: SimNode, replica: Replica, name: string): boolean {
     const side = this.#partition === undefined ? undefined : partOf(this.#partition, node.name)
     const hasMet = replica.membership.forgottenRuns.of(name) !== undefined
     return side !== undefined && !side.includes(name) && hasMet && this.#isMinority(side)
