@@ -46,6 +46,8 @@ const TEXTS = {
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
   writeAtNewMember:
     'the staleness counts a write of a forgotten node only from the meeting with a new member that has it',
+  relayAfterEnvelope:
+    'an idle node outside a mesh still lists its links, because it has needed a relay a few seconds ago',
   halfOpenLinkAtEnd: 'a node becomes ready a few seconds after the end of the run, when a half-open link has timed out',
   answerOfStoppedProcess: 'a stale read is not checked, because the process that answered has stopped since',
   diskOfDuplicate: 'an acknowledgement counts the disk of a duplicate node, which no checker reads',

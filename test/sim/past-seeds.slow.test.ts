@@ -27,6 +27,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'early-delete-passed-on':
     'I10: a delete that one node has applied ahead of its commit reaches a watch through another',
   'pulls-from-every-peer': 'I13: a node of a large cluster starts and pulls from every peer',
+  'relay-kept-in-rings': 'I14: a node of a large cluster keeps its relay for a while after a partial partition',
   'successor-replaced-again': 'I17: a pull omits a successor that the requester has, also if it is replaced again',
   'increments-outlive-set': 'I18: the increments of one side of a partition outlive the expiry that the other has set',
   'shop-starts-late': 'I19: a shop still waits for a link to another one when the run ends',
