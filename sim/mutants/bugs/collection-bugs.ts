@@ -81,6 +81,15 @@ export const COLLECTION_BUGS: readonly Mutant[] = [
     replace: 'own',
   },
   {
+    id: 'both-values-lose',
+    checker: 'I2',
+    text: 'A reconciliation removes both values of a key if one side has lost the newer one in a damaged log.',
+    scenario: AWAY,
+    file: 'src/core/reconcile/resolve-key.ts',
+    find: 'if (wouldBothLose)',
+    replace: 'if (false)',
+  },
+  {
     id: 'theirs-never-dead',
     checker: 'I2',
     text: 'A reconciliation restores entries that the requester has seen deleted.',
