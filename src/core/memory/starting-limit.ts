@@ -85,7 +85,7 @@ export class StartingLimit {
     const limits = this.#limits
     const { linked, unestablishedPeers, membership } = this.#context
     const dataBytes = this.#dataBytes(progress)
-    // The rule `apart`.
+    // The rule `local`.
     this.#isApart &&= linked.size === unestablishedPeers.size
     const isFarTooSmall = dataBytes > limits.ownBytes / LOWERED_SHARE_MIN
     const appliesLocally = this.#isApart && progress.isServing && membership.members.size > 0 && !isFarTooSmall
