@@ -20,7 +20,7 @@ const GRACE_MS = 10
 const DOUBLINGS_MAX = 8
 const PAUSE_MS_MIN = 0.1
 const PAUSE_MS_MAX = 200
-const CONGESTED_PAUSE_MS_MAX = 2 * RANGE_MS
+export const CONGESTED_PAUSE_MS_MAX: number = 2 * RANGE_MS
 const NO_ANSWERS = { answers: new Map() }
 
 interface Asking {
@@ -40,6 +40,12 @@ interface Confirming {
   readonly version: Version
   /** A grant that already reported the entry serves as a confirmation. */
   readonly answers: Map<string, Confirmed | Grant>
+}
+
+interface Pausing {
+  readonly kind: 'pausing'
+  /** When the pause ends if no line is congested, monotonic ms. */
+  readonly uncongestedUntilMs: number
 }
 
 /** The answers to an attempt so far. */
@@ -66,7 +72,7 @@ export class Coordinator {
   dueMs = 0
   readonly key: string
   readonly #ports: AgreementPorts
-  #phase: Asking | Confirming | { readonly kind: 'pausing' } = { kind: 'pausing' }
+  #phase: Asking | Confirming | Pausing = { kind: 'pausing', uncongestedUntilMs: 0 }
   /** The epoch of the voters that the latest attempt asked. */
   #epoch = 0
   /** Attempts without a range since the last result. */
@@ -87,6 +93,8 @@ export class Coordinator {
 
   receive(from: string, answer: Grant | Denial | Confirmed): void {
     const phase = this.#phase
+    // A late denial shows that the voter was silent because of a freeze, which has now ended.
+    if (phase.kind === 'pausing' && answer.kind === 'denial') this.dueMs = phase.uncongestedUntilMs
     if (phase.kind === 'pausing' || phase.attempt !== answer.attempt || phase.answers.has(from)) return
     if (phase.kind === 'confirming' && answer.kind === 'confirmed') phase.answers.set(from, answer)
     else if (phase.kind === 'asking' && answer.kind !== 'confirmed') phase.answers.set(from, answer)
@@ -312,8 +320,10 @@ export class Coordinator {
     const pauseMs = 2 * (1 + monoMs - phase.sinceMs) + Math.max(0, ...waitsMs)
     // Answers that keep missing the whole range may be queued behind the retries themselves.
     const mayBeCongested = this.#timeouts > 1 && monoMs - phase.sinceMs >= RANGE_MS
-    const limitMs = mayBeCongested ? CONGESTED_PAUSE_MS_MAX : PAUSE_MS_MAX
-    this.#pause(monoMs + PAUSE_MS_MIN + this.#ports.node.options.rng() * Math.min(pauseMs, limitMs))
+    const share = this.#ports.node.options.rng()
+    const endOfPause = (limitMs: number): number => monoMs + PAUSE_MS_MIN + share * Math.min(pauseMs, limitMs)
+    this.#pause(endOfPause(PAUSE_MS_MAX))
+    if (mayBeCongested) this.dueMs = endOfPause(CONGESTED_PAUSE_MS_MAX)
   }
 
   #release({ attempt, begin }: Asking): void {
@@ -321,7 +331,7 @@ export class Coordinator {
   }
 
   #pause(untilMs: number): void {
-    this.#phase = { kind: 'pausing' }
+    this.#phase = { kind: 'pausing', uncongestedUntilMs: untilMs }
     this.dueMs = untilMs
   }
 

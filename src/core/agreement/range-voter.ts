@@ -8,12 +8,15 @@ import type { AgreementMessage, Ask, Confirm } from '../protocol/agreement-messa
 import type { Now } from '../protocol/step.ts'
 import { CLOCK_UNLOGGED_MAX } from '../state/replica-state.ts'
 import type { AgreementPorts } from './agreement-ports.ts'
+import { CONGESTED_PAUSE_MS_MAX } from './coordinator.ts'
 import { type GrantedRanges, RANGE_LENGTH, RANGE_MS } from './granted-ranges.ts'
 
 /** The rule `clock`: how far the end of a granted range may be ahead of the clock in the voter's log, HLC. */
 export const RANGE_UNLOGGED_MAX: number = CLOCK_UNLOGGED_MAX + RANGE_LENGTH
 /** The retry delay that a node suggests while it cannot vote. */
 const NOT_VOTING_MS = 20
+/** After this time, the coordinator has ended both its attempt and its pause, and needs no denial any more. */
+const DENIAL_KEPT_MS = RANGE_MS + CONGESTED_PAUSE_MS_MAX
 /** The limit on requests that wait for a write or a thaw, and on answers that wait for the disk. Further ones are dropped. */
 const WAITING_MAX = 20_000
 
@@ -123,9 +126,8 @@ export class RangeVoter {
   /** Drops the requests that have timed out, and pulls the writes whose pushes seem to be lost. */
   tick(now: Now): void {
     const { node, antiEntropy } = this.#ports
-    const isRecent = ({ sinceMs }: { readonly sinceMs: number }): boolean => now.monoMs < sinceMs + RANGE_MS
-    this.#awaitingThaw = this.#awaitingThaw.filter(isRecent)
-    this.#awaitingWrites = this.#awaitingWrites.filter(isRecent)
+    this.#awaitingThaw = this.#awaitingThaw.filter(({ sinceMs }) => now.monoMs < sinceMs + DENIAL_KEPT_MS)
+    this.#awaitingWrites = this.#awaitingWrites.filter(({ sinceMs }) => now.monoMs < sinceMs + RANGE_MS)
     for (const [from, { version }] of new Map(this.#awaitingWrites.map(({ from, confirm }) => [from, confirm])))
       if (node.run.isActive && node.reaches(from))
         antiEntropy.pullFrom(from, now, () => !node.state.coverage.versionVector.covers(version))

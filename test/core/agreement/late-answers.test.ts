@@ -1,8 +1,8 @@
-/** Agreed calls on saturated lines: late answers count, and a freeze causes no retries. */
+/** Agreed calls on saturated lines: late answers count, and a freeze causes few retries. */
 
 import { describe, expect, it } from 'vitest'
 import type { Message } from '../../../src/core/protocol/message.ts'
-import { cluster } from '../clusters.ts'
+import { cluster, isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
 import { deliverSent, type ReplicaBench } from '../replica-bench.ts'
 
@@ -93,8 +93,8 @@ describe('a lost request', () => {
 
 describe('a write while the voters are frozen', () => {
   /** The seats are moving to d, which does not receive them. */
-  function frozen() {
-    const nodes = cluster(['a', 'b', 'c', 'd'] as const)
+  function frozen(randomSeed = 0) {
+    const nodes = cluster(['a', 'b', 'c', 'd'] as const, { randomSeed })
     const [a] = nodes
     a.agree('k')
     run(500, ...nodes)
@@ -104,10 +104,10 @@ describe('a write while the voters are frozen', () => {
     return nodes
   }
 
-  it('is not retried', () => {
+  it('is not retried within its range', () => {
     const nodes = frozen()
     nodes[0].agree('k', PUT)
-    const sent = runDelayed(600, nodes, { install: LOST })
+    const sent = runDelayed(900, nodes, { install: LOST })
     expect(sent.filter((kind) => kind === 'ask')).toHaveLength(1)
   })
 
@@ -118,7 +118,16 @@ describe('a write while the voters are frozen', () => {
     runDelayed(100, nodes, { install: LOST })
     d.step({ kind: 'shutdown' })
     deliverSent(...nodes)
-    runDelayed(400, [a, b, c], {})
+    runDelayed(300, [a, b, c], {})
     expect(a.agreed.has(op)).toBe(true)
+  })
+
+  it.each([1, 2, 3, 4])('does not back off as on a saturated line if they stay frozen for seconds, seed %i', (seed) => {
+    const [a, b, c, d] = frozen(seed)
+    isolate(a, b, c, d)
+    const op = b.agree('k', PUT)
+    for (let ms = 0; ms < 9_000 && !b.replica.voting.election.mayGrant; ms += 100) run(100, b, c, d)
+    run(400, b, c, d)
+    expect(b.agreed.has(op)).toBe(true)
   })
 })
