@@ -42,7 +42,7 @@ const BUGS: readonly Mutant[] = [
   },
   {
     id: 'no-limit-while-apart',
-    rule: 'apart',
+    rule: 'local',
     checker: 'I33',
     text: 'New nodes that reach only each other accept writes beyond their memory limits.',
     scenario: 'wrong-secret',
