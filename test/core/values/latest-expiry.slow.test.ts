@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { decidingRequest, type ExpiryCall } from '../../../sim/oracle/latest-request.ts'
 import { isSeen } from '../../../sim/oracle/value-ledger.ts'
 import type { Version } from '../../../src/core/model/entry.ts'
+import { EXPIRY_MARKER } from '../../../src/core/model/hidden-key.ts'
 import type { Change } from '../../../src/core/model/write-request.ts'
 import { NEVER_MS } from '../../../src/core/values/expiry-order.ts'
 import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
@@ -55,6 +56,8 @@ interface Call extends ExpiryCall {
   readonly version: Version
   readonly seen: ReadonlyMap<string, number>
   readonly endMs: number
+  /** Whether it created a value after its node had seen a large one emptied, perhaps by the removal of another node. */
+  readonly recreates: boolean
 }
 
 /** Makes each change in a call of its own. Returns `undefined` if it wrote nothing. */
@@ -72,7 +75,9 @@ function make(node: ReplicaBench, change: Change, time: number): Call | undefine
   const isRequest = change.kind === 'put' || change.kind === 'touch'
   const endMs = isRequest && change.ttlMs !== undefined ? node.wallMs + change.ttlMs : NEVER_MS
   const role = node.value(key).type === undefined ? 'end' : roleOf(change)
-  return { time, role, isPlain: change.kind === 'put' ? !isCounter : isPlain, begins, version, seen, endMs }
+  const markers = node.value(key).element(EXPIRY_MARKER).shards
+  const recreates = begins && !isRequest && markers.some((one) => one.origin === node.origin && one.time > before)
+  return { time, role, isPlain: change.kind === 'put' ? !isCounter : isPlain, begins, version, seen, endMs, recreates }
 }
 
 function roleOf(change: Change): Call['role'] {
@@ -108,7 +113,10 @@ function expectModelExpiry(first: readonly Change[], steps: readonly Step[], sma
   runHeartbeats(12, ...nodes)
   expect(new Set(nodes.map(contentHash)).size).toBe(1)
   const request = decidingRequest(calls, (call, other) => isSeen(call.seen, other.version))
-  if (request !== undefined && nodes[0].value(key).type !== undefined) expectEnd(nodes, request.endMs)
+  if (request === undefined || nodes[0].value(key).type === undefined) return
+  // As in I30, a request that races with the creation of a value may be ignored.
+  const isReplaced = calls.some((call) => call.recreates && !isSeen(request.seen, call.version))
+  if (!isReplaced) expectEnd(nodes, request.endMs)
 }
 
 describe.each([
@@ -125,6 +133,16 @@ describe.each([
     })
     fc.assert(property, { numRuns: depth(10, 3_000, { ci: 80 }) })
   })
+})
+
+it('converges if a request races with a new value on a node where another node has removed the last element', () => {
+  const steps: readonly Step[] = [
+    { at: 0, changes: [add('f0'), put('f0'), touch(200_000)], next: 'collect' },
+    { at: 2, changes: [put('f1'), touch(200_000), touch(200_000)], next: 'pair' },
+    { at: 1, changes: [remove('f0')], next: 'pair' },
+    { at: 0, changes: [put('f0')], next: 'nothing' },
+  ]
+  expectModelExpiry([], steps, 1)
 })
 
 describe('a request on a plain value', () => {
