@@ -78,7 +78,7 @@ export const CLOCK_BUGS: readonly Mutant[] = [
     id: 'clock-of-one-member-adopted',
     rule: 'tie',
     text: 'A starting node prefers the clock of a single member to its own.',
-    find: "const { high } = this.#peerClocks.medians('reachedOffsetMs'",
-    replace: "const { low: high } = this.#peerClocks.medians('reachedOffsetMs'",
+    find: 'const { high } = this.#reached',
+    replace: 'const { low: high } = this.#reached',
   },
 ]

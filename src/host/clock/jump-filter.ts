@@ -10,7 +10,7 @@
 import { CLOCK_TOLERANCE_MS } from '../../core/model/hybrid-clock.ts'
 import type { Clock, Logger } from '../../core/ports.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
-import { PeerClocks } from './peer-clocks.ts'
+import { type Medians, PeerClocks } from './peer-clocks.ts'
 
 /** The clock of a peer that has been silent for this long does not count for a new jump. */
 const SILENT_MS = 10_000
@@ -110,7 +110,7 @@ export class JumpFilter {
   }
 
   get #isOutvoted(): boolean {
-    const { high } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
+    const { high } = this.#reached
     return high < this.#machineOffsetMs - CLOCK_TOLERANCE_MS
   }
 
@@ -188,15 +188,19 @@ export class JumpFilter {
     else if (kind !== 'starting') this.#warn()
   }
 
+  get #reached(): Medians {
+    return this.#peerClocks.reached(this.#machineOffsetMs, this.#clock.monoMs() + this.#sleptMs)
+  }
+
   /** How far the machine's clock is ahead of the time that most nodes have reached. */
   #unconfirmedAheadMs(): number {
-    const { low } = this.#peerClocks.medians('reachedOffsetMs', this.#machineOffsetMs)
+    const { low } = this.#reached
     return Math.max(0, this.#machineOffsetMs - low)
   }
 
   /** How far it is behind most machines. Their heartbeats may be a little old, which must not drag the time back. */
   #unconfirmedBehindMs(): number {
-    const { high } = this.#peerClocks.medians('machineOffsetMs', this.#machineOffsetMs)
+    const { high } = this.#peerClocks.machines(this.#machineOffsetMs)
     return Math.max(0, high + QUEUED_MS - this.#machineOffsetMs)
   }
 

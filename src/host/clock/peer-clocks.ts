@@ -6,12 +6,10 @@
 import { isBeforeEpoch, unixMsFromHlc } from '../../core/model/hybrid-clock.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
 
-/** Both clocks are stored as offsets from this node's elapsed time, so they remain valid while time passes. */
 interface PeerClock {
   readonly heartbeat: Heartbeat
+  /** The peer's machine clock as an offset from this node's elapsed time, so that it remains valid while time passes. */
   readonly machineOffsetMs: number
-  /** The later one of the peer's machine clock and its timestamps. */
-  readonly reachedOffsetMs: number
   /** When the heartbeat arrived, in running time. */
   readonly heardMs: number
 }
@@ -37,9 +35,7 @@ export class PeerClocks {
   }
 
   add(peer: string, heartbeat: Heartbeat, elapsedMs: number, heardMs: number): void {
-    const machineOffsetMs = heartbeat.wallMs - elapsedMs
-    const reachedOffsetMs = Math.max(heartbeat.wallMs, unixMsFromHlc(heartbeat.closedTime)) - elapsedMs
-    this.#byPeer.set(peer, { heartbeat, machineOffsetMs, reachedOffsetMs, heardMs })
+    this.#byPeer.set(peer, { heartbeat, machineOffsetMs: heartbeat.wallMs - elapsedMs, heardMs })
   }
 
   dropUnless(isMember: (peer: string) => boolean): void {
@@ -54,9 +50,23 @@ export class PeerClocks {
     return [...this.#byPeer.values()].some(({ heardMs }) => heardMs < runningMs)
   }
 
-  /** The medians of one clock of each peer, together with the clock of this machine. */
-  medians(clock: 'machineOffsetMs' | 'reachedOffsetMs', ownOffsetMs: number): Medians {
-    const offsetsMs = [...this.#byPeer.values()].map((peer) => peer[clock])
+  /** The medians of the clocks of all machines, including this one. */
+  machines(ownOffsetMs: number): Medians {
+    return this.#medians(ownOffsetMs, ({ machineOffsetMs }) => machineOffsetMs)
+  }
+
+  /**
+   * The same with the later one of each peer's machine clock and its timestamps. Timestamps that are ahead of the clock
+   * stand still until it catches up, so they do not advance with `elapsedMs`.
+   */
+  reached(ownOffsetMs: number, elapsedMs: number): Medians {
+    return this.#medians(ownOffsetMs, ({ heartbeat, machineOffsetMs }) =>
+      Math.max(machineOffsetMs, unixMsFromHlc(heartbeat.closedTime) - elapsedMs),
+    )
+  }
+
+  #medians(ownOffsetMs: number, offsetOf: (peer: PeerClock) => number): Medians {
+    const offsetsMs = [...this.#byPeer.values()].map(offsetOf)
     const sorted = [ownOffsetMs, ...offsetsMs].sort((one, other) => one - other)
     const low = sorted[Math.floor((sorted.length - 1) / 2)] ?? ownOffsetMs
     const high = sorted[Math.floor(sorted.length / 2)] ?? ownOffsetMs

@@ -38,10 +38,11 @@ class Machine {
     return this.filter.timeAt(this.#trueMs + this.offMs, this.#monoMs) - this.#trueMs
   }
 
-  hear(peer: string, offMs: number): void {
+  /** `leadMs`: how far the peer's timestamps are ahead of its clock. */
+  hear(peer: string, offMs: number, leadMs = 0): void {
     const wallMs = this.#trueMs + offMs
     const first = initialHeartbeat(`${peer}/1/1/aaaaaaaaaa`, ++this.#sequence, '', hlcFromUnixMs(wallMs))
-    this.filter.heard(peer, { ...first, wallMs })
+    this.filter.heard(peer, { ...first, wallMs, closedTime: hlcFromUnixMs(wallMs + leadMs) })
   }
 
   run(seconds: number): this {
@@ -265,4 +266,12 @@ describe.each([
     }
     fc.assert(fc.property(offsets, fc.record({ a: offsets, b: offsets, c: offsets, d: offsets }), partitions, law))
   })
+})
+
+it('follows a jump no further than the timestamps of silent peers, which stand still while they are ahead', () => {
+  const machine = running({})
+  for (const peer of ['a', 'b']) machine.hear(peer, 0, 30_000)
+  machine.run(5)
+  machine.offMs = HOUR_MS
+  expect(machine.errorMs).toBe(25_000)
 })
