@@ -32,6 +32,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'increments-outlive-set': 'I18: the increments of one side of a partition outlive the expiry that the other has set',
   'shop-starts-late': 'I19: a shop still waits for a link to another one when the run ends',
   'refused-at-first-start': 'I19: a new node that a seed has refused still compares its data with every member',
+  'shop-met-late': 'I19: a partition keeps a starting shop from learning of another one until the run ends',
   'half-open-at-end': 'I19: delayed frames keep a half-open link alive until the run ends',
   'ready-while-converging': 'I19: a node becomes ready within a second after its peer has received old writes',
   'link-replaced-in-shutdown': 'I26: the new run of a peer replaces a half-open link during a shutdown',

@@ -41,9 +41,13 @@ export class BelievedClocks extends SceneChecker implements Checker {
   readonly #processes = new WeakMap<object, Process>()
   /** Node → the greatest lead that it had believed before this step. Its log and its peers may still have that time. */
   readonly #formerLeadMs = new Map<SimNode, number>()
+  /** Node → its hybrid clock at its latest step, and at its latest crash, in Unix ms. The next run starts from the latter. */
+  readonly #hybridMs = new Map<SimNode, number>()
+  readonly #loggedMs = new Map<SimNode, number>()
 
   crashed(node: SimNode): void {
     this.#formerLeadMs.set(node, node.clock.aheadMostMs)
+    this.#loggedMs.set(node, this.#hybridMs.get(node) ?? 0)
   }
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
@@ -56,6 +60,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
     )
     if (world.nowMs - process.steppedMs > PAUSE_MS) process.resumedMs = world.nowMs
     process.steppedMs = world.nowMs
+    this.#hybridMs.set(node, unixMsFromHlc(node.host.replica.state.clock.last))
     if (node.isServing) {
       const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
@@ -101,7 +106,8 @@ export class BelievedClocks extends SceneChecker implements Checker {
   #reachedLeadMs(node: SimNode): number {
     const others = this.scene.nodes.filter((other) => other !== node)
     const closedTimes = [...(node.host?.replica.members.values() ?? [])].map(({ heartbeat }) => heartbeat.closedTime)
-    const reachedMs = Math.max(...others.map((other) => other.readMs()), ...closedTimes.map(unixMsFromHlc))
+    const othersMs = Math.max(...others.map((other) => other.readMs()), ...closedTimes.map(unixMsFromHlc))
+    const reachedMs = Math.max(othersMs, this.#loggedMs.get(node) ?? 0)
     return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, this.#formerLeadMs.get(node) ?? 0)
   }
 
