@@ -124,6 +124,18 @@ describe('an exchange', () => {
     expect(channel.committed?.entries).toEqual([])
   })
 
+  it('gets a lost piece again with the first retry, even if the previous piece is not confirmed yet', () => {
+    const pullRequester = new PullRequester(TIMES, 1, (): Entry[] => [])
+    const pieceSender = new PieceSender(LIMITS)
+    const entries = Array.from({ length: 100 }, (_, i) => liveEntry(`k${i}`, i + 10, GIVER, new Uint8Array(50)))
+    const open = () => sourceOf({ entries, versionVector: [], latestWrites: [], floor: 0 })
+    const answer = (pull: Pull) => pieceSender.answer({ peer: 'p', requester: ASKER, pull }, GIVER, 0, open) as Piece[]
+    const [first] = answer(pullRequester.begin('giver', NO_CLAIM, 0))
+    pullRequester.take('giver', first as Piece, 0)
+    const resent = pullRequester.tick(TIMES.exchangeTimeoutMs).flatMap(({ request }) => answer(request))
+    expect(resent.map(({ index }) => index)).toContain(1)
+  })
+
   it('is abandoned after several retries, and a later pull begins a new one', () => {
     const pullRequester = new PullRequester(TIMES, 1, (): Entry[] => [])
     const first = pullRequester.begin('giver', NO_CLAIM, 0)
