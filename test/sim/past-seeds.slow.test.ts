@@ -39,6 +39,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'outlived-field-evicted-count': 'I30: a field outlives a collected eviction, and a later addition is evicted',
   'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'exhausted-before-expire': 'I30: exhausted nodes sweep an expired map before its new expiry reaches them',
+  'correction-after-expiry':
+    'I30: a node corrects a field to an earlier request, because a shorter expiry has not reached it',
   'extension-from-the-future': 'I30: a node whose clock is far ahead extends a value that has not expired elsewhere',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
   'voter-behind-relay': 'I35: a single voter grows to three with members that it reaches only through a relay',

@@ -8,11 +8,12 @@
  *   shard, so including one includes all its later ones.
  */
 
-import type { Version } from '../../../src/core/model/entry.ts'
+import type { Entry, Version } from '../../../src/core/model/entry.ts'
 import { EXPIRY_MARKER, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
+import { isCorrected } from '../../../src/core/values/expiry-order.ts'
 import { ALARM } from '../../../src/core/values/markers.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { isRequest } from '../../oracle/latest-request.ts'
@@ -164,7 +165,18 @@ export class ExpiringTotals {
     const isRewritten = concurrent.some(
       (call) => call.element === change.element && lettersOf(call.version.origin) === run,
     )
-    return knows(ask, change) && !isRewritten
+    return knows(ask, change) && !isRewritten && !this.#isCorrectedWithout(change, ask)
+  }
+
+  /** Whether the upkeep of a node that may have lacked `ask` has since given an entry of the change a later expiry. */
+  #isCorrectedWithout(change: MadeOperation, ask: MadeOperation): boolean {
+    const deliveredMs = this.#agreement.deliveredMs(ask)
+    const overridesAsk = (entry: Entry): boolean =>
+      entry.time > ask.time &&
+      unixMsFromHlc(entry.time) <= deliveredMs &&
+      (entry.expiresAt ?? 0) > endOf(ask) + ROUNDING_MS
+    const rewrites = [...change.writes.keys()].flatMap((key) => this.#scene.ledger.writesOf(key))
+    return rewrites.some((entry) => isCorrected(entry) && overridesAsk(entry))
   }
 
   /** Whether a change that `ask` has not seen was made before its expiry, and cannot outlive its marker. */
