@@ -3,6 +3,7 @@
  * the disk has the entry that it reports, and a clock value that bounds the end of its range after a restart.
  */
 
+import { DRAIN_MS } from '../election/base/election-ports.ts'
 import { type Version, valueVersionOf } from '../model/entry.ts'
 import type { AgreementMessage, Ask, Confirm } from '../protocol/agreement-message.ts'
 import type { Now } from '../protocol/step.ts'
@@ -61,8 +62,7 @@ export class RangeVoter {
 
   ask(from: string, { key, attempt, begin }: Ask, now: Now): void {
     if (!this.#ports.election.mayGrant) {
-      const message = { kind: 'denial', key, attempt, waitMs: 0 } as const
-      if (this.#awaitingThaw.length < WAITING_MAX) this.#awaitingThaw.push({ to: from, message, sinceMs: now.monoMs })
+      this.#denyDuringFreeze(from, { key, attempt, begin }, now)
       return
     }
     const { store, clock, floor } = this.#ports.node.state
@@ -85,6 +85,14 @@ export class RangeVoter {
     // A hybrid clock that has followed a faster one stalls until real time catches up, so advance it explicitly.
     if (now.monoMs >= untilMs) clock.observe(end, now.wallMs)
     this.#ports.send(from, { kind: 'denial', key, attempt, waitMs: Math.floor(now.monoMs - sinceMs) })
+  }
+
+  #denyDuringFreeze(to: string, { key, attempt, begin }: Omit<Ask, 'kind'>, { monoMs }: Now): void {
+    const message = { kind: 'denial', key, attempt, waitMs: DRAIN_MS } as const
+    // The rule `drain`: another voter may have granted this range just before it froze, and is waiting for its release.
+    const mayBeAwaited = begin !== undefined && this.#ports.election.mayConfirm(monoMs)
+    if (mayBeAwaited) this.#ports.send(to, message)
+    else if (this.#awaitingThaw.length < WAITING_MAX) this.#awaitingThaw.push({ to, message, sinceMs: monoMs })
   }
 
   /** The shortened ranges still block all keys for `maxClockSkewMs`, so this must not wait for the next call. */
