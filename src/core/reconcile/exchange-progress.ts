@@ -60,13 +60,13 @@ export class ExchangeProgress {
 
   /**
    * The rule `giveWay`. Records that another exchange is waiting for this one, and returns whether this one must end.
-   * Starting again would cost about as long as it has lasted, so that is how long its link is worth waiting for.
+   * Starting again would cost about as long as it took until its latest reply, so that is how long its link is worth waiting for.
    */
   contest(nowMs: number): boolean {
     if (!this.isSuspended) return false
     if (nowMs - this.#contestedMs > CONTEST_PAUSE_MS_MAX) this.#contestedSinceMs = nowMs
     this.#contestedMs = nowMs
-    return nowMs - this.#contestedSinceMs >= this.#contestedSinceMs - this.beganMs
+    return nowMs - this.#contestedSinceMs >= this.#advancedMs - this.beganMs
   }
 
   /** What the requester must do now. */
