@@ -8,6 +8,7 @@ import { liveEntry } from '../../src/core/model/entry.ts'
 import { cluster, contentHash, isolate } from './clusters.ts'
 import {
   deliverAll,
+  deliverOnce,
   deliverUntilMerging,
   linkAll,
   passTime,
@@ -66,6 +67,17 @@ describe('two nodes that have seen the same writes but have different entries', 
     runHeartbeats(60, a, b)
     expect(contentHash(a)).toBe(contentHash(b))
     expect(countOf('deepPullsCommitted', a, b)).toBeGreaterThan(0)
+  })
+
+  it.each([undefined, 3_600_000])('tell the node that must remove a value with a ttl of %s to compare too', (ttlMs) => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    a.write('k', 'v', ttlMs)
+    runHeartbeats(2, a, b)
+    b.replica.store.clear('k')
+    b.command({ kind: 'sync', peer: 'a' })
+    const sent: string[] = []
+    while (deliverOnce(a, b)) sent.push(...b.sent.map(({ message }) => message.body.kind))
+    expect(sent.slice(sent.indexOf('entriesRequest'))).toContain('digest')
   })
 
   it("are repaired by an operator's sync, which reports the differences", () => {

@@ -161,8 +161,9 @@ export class Resolution {
     const resolved = resolveKey(own, remote, this.#ownCovers, this.#remoteCovers)
     const greatest = remote === undefined ? own : mergeEntry(own, remote)
     // It is normal for only one side to have collected a tombstone or an expired value.
-    const isPermanent = greatest?.kind === 'live' && greatest.expiresAt === undefined
-    if (isPermanent && !isSameEntry(resolved, greatest)) this.counts.unexplained++
+    const mayBeCollectedUpTo = Math.max(this.#context.state.clock.last, this.#removals.floor)
+    const isLasting = greatest?.kind === 'live' && collectableFrom(greatest) > mayBeCollectedUpTo
+    if (isLasting && !isSameEntry(resolved, greatest)) this.counts.unexplained++
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++
     if (isTaken && this.#ownCovers(resolved)) {
