@@ -18,8 +18,8 @@ export const CLOCK_BUGS: readonly Mutant[] = [
     id: 'clock-confirmed-by-half',
     rule: 'confirm',
     text: 'In a cluster of two, a node lets its own clock confirm a jump ahead.',
-    find: 'const { low } = this.#peerClocks',
-    replace: 'const { high: low } = this.#peerClocks',
+    find: 'const { low } = this.#reached',
+    replace: 'const { high: low } = this.#reached',
   },
   {
     ...FILTER,
