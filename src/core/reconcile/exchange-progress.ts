@@ -22,6 +22,8 @@ export class ExchangeProgress {
   readonly #timeouts: ExchangeTimeouts
   /** When the latest reply arrived. */
   #advancedMs: number
+  /** The work of earlier exchanges with this peer that had to give way. */
+  #discardedMs = 0
   #retries = 0
   #contestedSinceMs = 0
   #contestedMs = Number.NEGATIVE_INFINITY
@@ -31,6 +33,15 @@ export class ExchangeProgress {
     this.beganMs = nowMs
     this.heardMs = nowMs
     this.#advancedMs = nowMs
+  }
+
+  /** How long this exchange has lasted until its latest reply, together with those that it replaces. */
+  get workedMs(): number {
+    return this.#discardedMs + this.#advancedMs - this.beganMs
+  }
+
+  replaces(discardedMs: number): void {
+    this.#discardedMs = discardedMs
   }
 
   /** A reply has arrived. */
@@ -60,13 +71,13 @@ export class ExchangeProgress {
 
   /**
    * The rule `giveWay`. Records that another exchange is waiting for this one, and returns whether this one must end.
-   * Starting again would cost about as long as it took until its latest reply, so that is how long its link is worth waiting for.
+   * Starting again would cost about as long as it has worked, so that is how long its link is worth waiting for.
    */
   contest(nowMs: number): boolean {
     if (!this.isSuspended) return false
     if (nowMs - this.#contestedMs > CONTEST_PAUSE_MS_MAX) this.#contestedSinceMs = nowMs
     this.#contestedMs = nowMs
-    return nowMs - this.#contestedSinceMs >= this.#advancedMs - this.beganMs
+    return nowMs - this.#contestedSinceMs >= this.workedMs
   }
 
   /** What the requester must do now. */

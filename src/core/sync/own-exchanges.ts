@@ -58,6 +58,8 @@ export class OwnExchanges {
   readonly #claims: PullClaims
   /** The exchanges whose responder was established when they began. */
   readonly #withEstablished = new WeakSet<Transfer>()
+  /** Member → how long the exchanges had worked that gave way since the latest commit from it. */
+  readonly #discardedMs = new Map<string, number>()
 
   constructor(context: ReplicaContext, { memory, reconciliation, commits, pauseRequests }: Parts) {
     const { options } = context
@@ -178,10 +180,13 @@ export class OwnExchanges {
   #noteBegun(peer: string, isBeside: boolean): void {
     const transfer = this.transferFrom(peer)
     if (transfer !== undefined && this.#context.isEstablishedPeer(peer)) this.#withEstablished.add(transfer)
+    transfer?.progress.replaces(this.#discardedMs.get(peer) ?? 0)
     if (isBeside) this.#counts.exchangesBeside++
   }
 
-  #giveWay({ peer }: Transfer): void {
+  /** The rule `giveWay`. */
+  #giveWay({ peer, progress }: Transfer): void {
+    this.#discardedMs.set(peer, progress.workedMs)
     this.#counts.exchangesGivenWay++
     this.drop(peer)
   }
@@ -238,6 +243,7 @@ export class OwnExchanges {
   #complete(pull: OwnPull<Staged>, last: Piece, end: ResponderState, now: Now): void {
     const { effects, options, salvagedEntries } = this.#context
     const { peer, exchange, staged, claim } = pull
+    this.#discardedMs.delete(peer)
     if (last.index > 0) effects.send([peer], { kind: 'exchangeEnded', exchange })
     // A pull this short has certainly fitted into one window, so the peer has resumed its pushes.
     if (last.index < options.pieceWindow) this.#pauseRequests.forgetPeer(peer)
@@ -313,6 +319,7 @@ export class OwnExchanges {
   #commitFinding(transfer: Transfer | undefined, finding: Finding | undefined, now: Now): void {
     if (finding === undefined || !this.#claims.checkOriginCount(finding.claims.versionVector)) return
     const { peer, exchange, staged, claims, isShortened, comparison } = finding
+    this.#discardedMs.delete(peer)
     const wasEstablished = transfer !== undefined && this.#withEstablished.has(transfer)
     this.#commits.begin(
       { exchange, staged, last: [], claims, isShortened },
@@ -334,6 +341,8 @@ export class OwnExchanges {
       this.#context.effects.send([peer], request)
     }
     this.#reconciliation.tick(now)
+    const { members } = this.#context.membership
+    for (const peer of this.#discardedMs.keys()) if (members.get(peer) === undefined) this.#discardedMs.delete(peer)
     if (this.#commits.isApplying) return
     this.queue.prune((peer) => this.transferFrom(peer) !== undefined || this.#reconciliation.isRequiredWith(peer))
   }

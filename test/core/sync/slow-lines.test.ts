@@ -187,6 +187,29 @@ describe('a node with a long pull', () => {
   })
 })
 
+describe('two long pulls that must take turns', () => {
+  it('both finish, although each line is up only while the other is down', () => {
+    const [hub, one, other] = cluster(['hub', 'one', 'other'] as const, {
+      replica: { ...SMALL.replica, pieceWindowMax: 2, memoryBytesMax: 40_000 },
+    })
+    unlinkAll(hub, one, other)
+    for (const shop of [one, other]) fill(shop, shop.name)
+    // The line falls silent some time before its link closes.
+    const connectBriefly = (shop: ReplicaBench): void => {
+      linkAll(hub, shop)
+      for (let round = 0; round < 14; round++) {
+        if (round < 7) deliverOnce(hub, shop)
+        for (const node of [hub, one, other]) node.advance(250)
+      }
+      unlinkAll(hub, shop)
+      for (const node of [hub, shop]) node.sent = []
+    }
+    for (let turn = 0; turn < 16; turn++) for (const shop of [one, other]) connectBriefly(shop)
+    expect(hub.replica.counters.exchangesGivenWay).toBeGreaterThan(0)
+    expect(hub.replica.store.heldCount).toBe(2 * COUNT)
+  })
+})
+
 describe('a dial-only node with a long upload', () => {
   it.each([
     { peer: 'refuses another hub, which waits for the next digest', address: 'ws://other', heldCount: 0 },
