@@ -102,6 +102,25 @@ describe.each([
 })
 
 describe('a node', () => {
+  it('is fresh again after two shops have set their clocks back, even if its line needs longer than a heartbeat', () => {
+    const { hub, a, b, all } = star(DIAL_ONLY)
+    const far = ReplicaBench.ready('far', { ...DIAL_ONLY, wallMs: hub.wallMs })
+    linkAll(hub, far)
+    runHeartbeats(7, ...all, far)
+    for (const shop of [a, b]) unlinkAll(hub, shop)
+    runHeartbeats(30, ...all, far)
+    for (const shop of [a, b]) shop.wallMs -= 20_000
+    for (const shop of [a, b]) linkAll(hub, shop)
+    let onItsWay: typeof far.sent = []
+    for (let second = 0; second < 30; second++) {
+      for (const node of [...all, far]) node.advance(1_200)
+      onItsWay = far.sent.splice(0, far.sent.length, ...onItsWay)
+      deliverAll(...all, far)
+      for (const node of [...all, far]) node.sync()
+    }
+    expect(far.replica.stalenessMs(far)).toBeLessThan(8_000)
+  })
+
   it('learns from its relay of a forgotten run whose announcement was lost', () => {
     const { hub, a, all } = star(DIAL_ONLY)
     const other = ReplicaBench.ready('other', { wallMs: hub.wallMs })
