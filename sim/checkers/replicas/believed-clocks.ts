@@ -45,6 +45,10 @@ export class BelievedClocks extends SceneChecker implements Checker {
   readonly #hybridMs = new Map<SimNode, number>()
   readonly #loggedMs = new Map<SimNode, number>()
 
+  diskReplaced(node: SimNode): void {
+    if (this.scene.ledger.recordsOf(node.name).length === 0) this.#hybridMs.delete(node)
+  }
+
   crashed(node: SimNode): void {
     this.#formerLeadMs.set(node, node.clock.aheadMostMs)
     this.#loggedMs.set(node, this.#hybridMs.get(node) ?? 0)
@@ -66,6 +70,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
       if (!isOrdered) this.#checkTime(node, process, offMs)
       process.offMs = offMs
+      if (effects.some(isClockReset)) this.#loggedMs.delete(node)
       this.#formerLeadMs.set(node, node.clock.aheadMostMs)
     }
     if (input.kind === 'message') noteHeard(process, input.from, input.message.heartbeat, world.nowMs)

@@ -13,7 +13,6 @@ import { EXPIRY_MARKER, shardPrefixOf } from '../../../src/core/model/hidden-key
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
-import { isCorrected } from '../../../src/core/values/expiry-order.ts'
 import { ALARM } from '../../../src/core/values/markers.ts'
 import type { Scene } from '../../oracle/checker.ts'
 import { isRequest } from '../../oracle/latest-request.ts'
@@ -168,15 +167,13 @@ export class ExpiringTotals {
     return knows(ask, change) && !isRewritten && !this.#isCorrectedWithout(change, ask)
   }
 
-  /** Whether the upkeep of a node that may have lacked `ask` has since given an entry of the change a later expiry. */
+  /** Whether the upkeep of a node that lacked `ask` has since given an entry of the change a later expiry. */
   #isCorrectedWithout(change: MadeOperation, ask: MadeOperation): boolean {
-    const deliveredMs = this.#agreement.deliveredMs(ask)
+    const { ledger } = this.#scene
     const overridesAsk = (entry: Entry): boolean =>
-      entry.time > ask.time &&
-      unixMsFromHlc(entry.time) <= deliveredMs &&
-      (entry.expiresAt ?? 0) > endOf(ask) + ROUNDING_MS
-    const rewrites = [...change.writes.keys()].flatMap((key) => this.#scene.ledger.writesOf(key))
-    return rewrites.some((entry) => isCorrected(entry) && overridesAsk(entry))
+      entry.time > ask.time && (entry.expiresAt ?? 0) > endOf(ask) + ROUNDING_MS
+    const rewrites = [...change.writes.keys()].flatMap((key) => ledger.writesOf(key))
+    return rewrites.some((entry) => overridesAsk(entry) && ledger.corrections.wasMadeWithout(entry, ask.version))
   }
 
   /** Whether a change that `ask` has not seen was made before its expiry, and cannot outlive its marker. */

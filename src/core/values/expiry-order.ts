@@ -27,7 +27,7 @@ export function correctedExpiry(ms: number): number {
   return askedExpiry(ms) + 1
 }
 
-export function isCorrected(entry: EntryHead): boolean {
+export function isCorrected(entry: Pick<EntryHead, 'renews' | 'expiresAt'>): boolean {
   return entry.renews !== undefined && (entry.expiresAt ?? 0) % 2 === 1
 }
 
