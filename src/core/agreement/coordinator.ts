@@ -93,7 +93,7 @@ export class Coordinator {
 
   receive(from: string, answer: Grant | Denial | Confirmed): void {
     const phase = this.#phase
-    // A late denial shows that the voter was silent because of a freeze, which has now ended.
+    // A late denial shows that a freeze has ended, or that the voter's line has caught up with that request.
     if (phase.kind === 'pausing' && answer.kind === 'denial') this.dueMs = phase.uncongestedUntilMs
     if (phase.kind === 'pausing' || phase.attempt !== answer.attempt || phase.answers.has(from)) return
     if (phase.kind === 'confirming' && answer.kind === 'confirmed') phase.answers.set(from, answer)

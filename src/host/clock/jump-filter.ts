@@ -84,7 +84,7 @@ export class JumpFilter {
     return isUndecided ? Math.max(0, Math.ceil(this.#ignoredMs)) : 0
   }
 
-  /** The rule `start`. `loggedMs` is the latest time in the log, or `undefined` if the node has never been a member. */
+  /** The rule `start`. `loggedMs`: how far its clock had come in the log, or `undefined` if the node was never a member. */
   start(loggedMs: number | undefined): void {
     this.#readClocks()
     this.#state = { kind: 'starting', hasLoggedTime: loggedMs !== undefined }
