@@ -97,6 +97,8 @@ function twoStalledWrites(cast: Cast): readonly Step[] {
     ...stalledWrite(cast, cast.p, 0, 30, freeMs),
     ...stalledWrite(cast, cast.x, 1_100, 1_130, freeMs + ms(cast.rng, 500, 1_000)),
     ...otherWrites(cast, cast.q, 1_200),
+    // A voter can forget the second range only after its end.
+    ...otherWrites(cast, cast.q, 2_150),
   ]
 }
 
