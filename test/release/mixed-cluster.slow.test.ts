@@ -26,7 +26,17 @@ function useMixedCluster(released: () => Build): void {
 }
 
 describe.each(RELEASES)('a cluster with a node of $commit', (release) => {
-  useMixedCluster(useRelease(release))
+  const released = useRelease(release)
+  useMixedCluster(released)
+
+  it('replicates with a node that offers compression', async () => {
+    const hub = await released().createNode({ ...QUIET, name: 'hub' })
+    atEnd(() => hub.close())
+    const shop = await startNode({ name: 'shop', seeds: [hub.url], compression: true })
+    const value = 'text '.repeat(10_000)
+    expect(await hub.get('up', { after: await shop.put('up', value) })).toBe(value)
+    expect(await shop.get('down', { after: await hub.put('down', value) })).toBe(value)
+  })
 
   it('brings each write to all nodes and clients, of either version', async () => {
     const stores: readonly Store[] = [...nodes, ...clients]
