@@ -23,6 +23,16 @@ export const STALENESS_BUGS: readonly Mutant[] = [
     replace: 'this.#allSince',
   },
   {
+    id: 'newcomer-after-restart',
+    checker: 'I37',
+    scenario: 'brisk',
+    text: "A new member's second run lowers the staleness, although the writes of its first run are missing.",
+    rule: 'newcomer',
+    file: 'src/core/membership/staleness.ts',
+    find: 'newcomer?.run === member.heartbeat.origin',
+    replace: 'newcomer !== undefined',
+  },
+  {
     id: 'staleness-in-any-view',
     checker: 'I37',
     scenario: 'stale-reads',

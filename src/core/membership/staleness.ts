@@ -7,7 +7,7 @@
  */
 
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
-import { birthOf, parseOrigin } from '../model/origin.ts'
+import { birthOf, type OriginId, parseOrigin } from '../model/origin.ts'
 import type { Heartbeat, MemberBound } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Coverage } from '../state/coverage.ts'
@@ -25,8 +25,8 @@ const NEVER: Instant = { monoMs: Number.NEGATIVE_INFINITY, wallMs: Number.NEGATI
 interface Bound {
   /** This node has all writes that any run of this name accepted before that instant. */
   since: Instant
-  /** The rule `newcomer`: heartbeats with an unknown view can advance `since` up to this instant. */
-  readonly newcomerSince: Instant
+  /** The rule `newcomer`: heartbeats of this run with an unknown view can advance `since` up to that instant. */
+  readonly newcomer: { readonly run: OriginId; readonly since: Instant } | undefined
   /** The version of the latest view of this node that the member has shared. */
   sharedVersion: number
   /** The version of the first view without this member; `undefined` while it is one. */
@@ -123,7 +123,7 @@ export class Staleness {
       const since = before(askedAt, boundMs)
       const bound = this.#bounds.get(name)
       const goneVersion = this.#membershipVersion
-      if (bound === undefined) this.#bounds.set(name, { since, newcomerSince: NEVER, sharedVersion: -1, goneVersion })
+      if (bound === undefined) this.#bounds.set(name, { since, newcomer: undefined, sharedVersion: -1, goneVersion })
       else if (ageOf(since, now) < ageOf(bound.since, now)) bound.since = since
     }
   }
@@ -134,9 +134,10 @@ export class Staleness {
     return member === undefined ? keptMs : Math.min(keptMs, this.#measuredMs(member, bound, now))
   }
 
-  #measuredMs(member: Member, { newcomerSince }: Bound, now: Now): number {
+  #measuredMs(member: Member, { newcomer }: Bound, now: Now): number {
     const lagMs = this.#ofCurrentRunMs(member, now)
     const hasSharedView = this.#sharedVersionOf(member) !== undefined
+    const newcomerSince = newcomer?.run === member.heartbeat.origin ? newcomer.since : NEVER
     return hasSharedView ? lagMs : Math.max(lagMs, ageOf(newcomerSince, now))
   }
 
@@ -154,7 +155,7 @@ export class Staleness {
     const bornEarlierMs = Math.max(0, this.#allSince.wallMs - unixMsFromHlc(birthOf(firstHeartbeat.origin)))
     return {
       since: wasJoining ? before(this.#allSince, bornEarlierMs) : NEVER,
-      newcomerSince: isFirstRun ? this.#allSince : NEVER,
+      newcomer: isFirstRun ? { run: heartbeat.origin, since: this.#allSince } : undefined,
       sharedVersion: wasJoining ? this.#membershipVersion : -1,
       goneVersion: undefined,
     }
