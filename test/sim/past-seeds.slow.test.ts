@@ -45,7 +45,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
   'voter-behind-relay': 'I35: a single voter grows to three with members that it reaches only through a relay',
   'decided-change-at-end': 'I35: an interrupted change of the voters is finished just before the run ends',
-  'range-races-with-freeze': 'I36: only one voter grants a range before the freeze, and its release must not be delayed',
+  'range-races-with-freeze':
+    'I36: only one voter grants a range before the freeze, and its release must not be delayed',
   'late-heartbeat-in-probe': 'I37: a probe delivers a lost heartbeat late, after its clock was set forward',
   'joining-heartbeat-at-new-hub': 'I37: a sole hub loses its disk, and hears of a shop as if it were still joining',
   'joining-heartbeat-at-merge': 'I37: two clusters merge, and one knows a member only from the time of its join',
