@@ -39,6 +39,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'outlived-field-evicted-count': 'I30: a field outlives a collected eviction, and a later addition is evicted',
   'eviction-removes-reset': 'I30: a count that was reset returns, because its run adds while the value is evicted',
   'exhausted-before-expire': 'I30: exhausted nodes sweep an expired map before its new expiry reaches them',
+  'floor-ahead-during-reconciliation': 'I7: a responder whose clock is far ahead collects a removal after its snapshot',
   'correction-after-expiry':
     'I30: a node corrects a field to an earlier request, because a shorter expiry has not reached it',
   'extension-from-the-future': 'I30: a node whose clock is far ahead extends a value that has not expired elsewhere',

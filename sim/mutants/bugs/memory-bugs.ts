@@ -333,7 +333,7 @@ const BUGS: readonly Mutant[] = [
     checker: 'I7',
     text: 'A requester does not raise its collection floor for the expired entries that the responder omitted.',
     file: RESOLUTION,
-    find: 'this.raiseFloor(collectableFrom(expired));',
+    find: 'this.raiseFloor(Math.min(collectableFrom(expired), this.#context.state.clock.last));',
     replace: '',
   },
   {

@@ -183,14 +183,15 @@ export class Resolution {
     const own = this.#context.state.store.borrow(expired.key)
     const isHeld = isSameWrite(own, expired)
     if (isHeld) return
-    this.raiseFloor(collectableFrom(expired))
+    // A floor in the future would make every pull unsafe until then.
+    this.raiseFloor(Math.min(collectableFrom(expired), this.#context.state.clock.last))
     const resolved = resolveKey(own, expired, this.#ownCovers, this.#remoteCovers)
     if (own?.kind === 'live' && resolved !== own) changes.removed.push(removalOf(own))
   }
 
-  /** A floor in the future would make every pull unsafe until then. */
+  /** The commit covers entries that the responder has dropped up to this time, so the node's floor must reach it. */
   raiseFloor(time: number): void {
-    this.#removals.floor = Math.max(this.#removals.floor, Math.min(time, this.#context.state.clock.last))
+    this.#removals.floor = Math.max(this.#removals.floor, time)
   }
 
   /** A commit would skip these entries, since they are not new. */
