@@ -41,7 +41,7 @@ const TEXTS = {
     'idle nodes exchange more than usual, because they are still compacting or removing entries of merged values',
   coreNeverMet:
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
-  shopAwaitsLink: 'a starting shop is not ready just after it has learned of an unreachable one that is not dial-only',
+  shopAwaitsLink: 'a shop that has just started or learned of an unreachable one without dialOnly is not ready',
   expiryReplacedFromFuture:
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',
   writeAtNewMember:

@@ -71,7 +71,7 @@ export class ExchangeProgress {
 
   /**
    * The rule `giveWay`. Records that another exchange is waiting for this one, and returns whether this one must end.
-   * Starting again would cost about as long as it has worked, so that is how long its link is worth waiting for.
+   * The more work would be wasted, the longer its link is worth waiting for.
    */
   contest(nowMs: number): boolean {
     if (!this.isSuspended) return false
