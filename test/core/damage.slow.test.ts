@@ -80,6 +80,19 @@ describe('two nodes that have seen the same writes but have different entries', 
     expect(sent.slice(sent.indexOf('entriesRequest'))).toContain('digest')
   })
 
+  it.each([
+    ['cache/k', false],
+    ['k', true],
+  ])('repair a missing %s, and report damage only outside the cache', (key, isReported) => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { evictPrefixes: ['cache/'] } })
+    a.write(key, 'v', 3_600_000)
+    runHeartbeats(10, a, b)
+    b.replica.store.clear(key)
+    runHeartbeats(16, a, b)
+    expect(contentHash(a)).toBe(contentHash(b))
+    expect(countOf('fingerprintDiffers', a, b) > 0).toBe(isReported)
+  })
+
   it("are repaired by an operator's sync, which reports the differences", () => {
     const [a, b] = cluster(['a', 'b'] as const)
     a.write('k', 'v')

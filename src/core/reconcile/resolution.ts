@@ -6,6 +6,7 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import type { Staging } from '../memory/staging.ts'
+import { isEvictable } from '../model/cache-keys.ts'
 import {
   collectableFrom,
   type Entry,
@@ -57,6 +58,8 @@ export class Resolution {
     taken: 0,
     removed: 0,
   }
+  /** The unexplained differences outside the cache. A full cache collects its evictions before its peers have them. */
+  damagedKeys = 0
   /** The rule `ceiling`: the node has left out values, so it must not commit. */
   isPartial = false
   readonly #context: ReplicaContext
@@ -163,7 +166,10 @@ export class Resolution {
     // It is normal for only one side to have collected a tombstone or an expired value.
     const mayBeCollectedUpTo = Math.max(this.#context.state.clock.last, this.#removals.floor)
     const isLasting = greatest?.kind === 'live' && collectableFrom(greatest) > mayBeCollectedUpTo
-    if (isLasting && !isSameEntry(resolved, greatest)) this.counts.unexplained++
+    if (isLasting && !isSameEntry(resolved, greatest)) {
+      this.counts.unexplained++
+      if (!isEvictable(this.#context.options.evictPrefixes, greatest)) this.damagedKeys++
+    }
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++
     if (isTaken && this.#ownCovers(resolved)) {
