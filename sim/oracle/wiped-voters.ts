@@ -4,13 +4,19 @@ import type { SimNode } from '../cluster/sim-node.ts'
 import { isOperation } from '../plan/plan.ts'
 import { type Scene, serving } from './checker.ts'
 
+/** A fault may prevent the hand-over of a node that stops less than this before or after it. */
+const SETTLE_MS = 30_000
+
 export class WipedVoters {
-  readonly #scene: Pick<Scene, 'plan' | 'nodes'>
+  readonly #scene: Pick<Scene, 'plan' | 'nodes' | 'world'>
   readonly #wiped = new Set<string>()
   /** Whether the program has only stopped nodes that must hand over their seats. Such stops never cost the quorum. */
   #isOrderly = true
+  #activeFaults = 0
+  #healedMs = Number.NEGATIVE_INFINITY
+  #stoppedMs = Number.NEGATIVE_INFINITY
 
-  constructor(scene: Pick<Scene, 'plan' | 'nodes'>) {
+  constructor(scene: Pick<Scene, 'plan' | 'nodes' | 'world'>) {
     this.#scene = scene
   }
 
@@ -29,18 +35,29 @@ export class WipedVoters {
 
   /** The program has caused a fault, which may prevent a hand-over. */
   noteFault(): void {
-    this.#isOrderly = false
+    this.#activeFaults++
+    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs)
+  }
+
+  noteHealed(): void {
+    this.#activeFaults--
+    this.#healedMs = this.#scene.world.nowMs
   }
 
   noteKill(node: SimNode): void {
-    this.noteFault()
+    this.#isOrderly = false
     this.#add(node)
   }
 
   /** Call it before the shutdown begins. */
   noteStop(node: SimNode): void {
-    this.#isOrderly &&= this.#mustHandOver(node)
+    this.#isOrderly &&= this.#activeFaults === 0 && this.#isLongAgo(this.#healedMs) && this.#mustHandOver(node)
+    this.#stoppedMs = this.#scene.world.nowMs
     this.#add(node)
+  }
+
+  #isLongAgo(atMs: number): boolean {
+    return this.#scene.world.nowMs - atMs >= SETTLE_MS
   }
 
   /** A node that votes again has recovered its promises, so its loss does not add to this one. */

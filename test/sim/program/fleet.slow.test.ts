@@ -65,6 +65,26 @@ describe('a program with changing nodes', () => {
     expect(violation?.message).toMatch(/I35/)
   })
 
+  it.each([
+    [2_000, true],
+    [31_000, false],
+  ])('excuses a missing hand-over %i ms after a partition has healed: %s', async (calmMs, isExcused) => {
+    const depart = vi.spyOn(Election.prototype, 'depart').mockImplementation(() => {})
+    onTestFinished(() => depart.mockRestore())
+    const { violation } = await simulate({
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.connect().put('k', 'v', { agree: true })
+        cluster.partition(['n1', 'n2'])
+        await cluster.sleep(1_000)
+        cluster.heal()
+        await cluster.sleep(calmMs)
+        for (const name of ['n1', 'n2']) await stopNode(cluster, name)
+      },
+    })
+    expect(violation?.message).toEqual(isExcused ? undefined : expect.stringMatching(/I35/))
+  })
+
   it('needs no exemption if each voter recovers before the next one loses its data', async () => {
     const { counts } = await holds({
       isDiskless: true,
