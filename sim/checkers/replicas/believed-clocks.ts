@@ -44,9 +44,14 @@ export class BelievedClocks extends SceneChecker implements Checker {
   /** Node → its hybrid clock at its latest step, and at its latest crash, in Unix ms. The next run starts from the latter. */
   readonly #hybridMs = new Map<SimNode, number>()
   readonly #loggedMs = new Map<SimNode, number>()
+  /** Nodes that have not served since their log was emptied, and so cannot remember a former lead. */
+  readonly #wiped = new Set<SimNode>()
 
   diskReplaced(node: SimNode): void {
-    if (this.scene.ledger.recordsOf(node.name).length === 0) this.#hybridMs.delete(node)
+    this.#wiped.delete(node)
+    if (this.scene.ledger.recordsOf(node.name).length > 0) return
+    this.#hybridMs.delete(node)
+    this.#wiped.add(node)
   }
 
   crashed(node: SimNode): void {
@@ -70,6 +75,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
       if (!isOrdered) this.#checkTime(node, process, offMs)
       process.offMs = offMs
+      this.#wiped.delete(node)
       if (effects.some(isClockReset)) this.#loggedMs.delete(node)
       this.#formerLeadMs.set(node, node.clock.aheadMostMs)
     }
@@ -113,7 +119,8 @@ export class BelievedClocks extends SceneChecker implements Checker {
     const closedTimes = [...(node.host?.replica.members.values() ?? [])].map(({ heartbeat }) => heartbeat.closedTime)
     const othersMs = Math.max(...others.map((other) => other.readMs()), ...closedTimes.map(unixMsFromHlc))
     const reachedMs = Math.max(othersMs, this.#loggedMs.get(node) ?? 0)
-    return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, this.#formerLeadMs.get(node) ?? 0)
+    const formerLeadMs = this.#wiped.has(node) ? 0 : (this.#formerLeadMs.get(node) ?? 0)
+    return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, formerLeadMs)
   }
 
   #witnessesOf({ host, clock }: SimNode, { heard, resumedMs }: Process): readonly string[] {
