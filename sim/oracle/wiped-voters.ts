@@ -10,7 +10,7 @@ const SETTLE_MS = 30_000
 export class WipedVoters {
   readonly #scene: Pick<Scene, 'plan' | 'nodes' | 'world'>
   readonly #wiped = new Set<string>()
-  /** Whether the program has only stopped nodes that must hand over their seats. Such stops never cost the quorum. */
+  /** Whether every removed node had to hand over its seat, undisturbed by faults. Such stops never cost the quorum. */
   #isOrderly = true
   #activeFaults = 0
   #healedMs = Number.NEGATIVE_INFINITY
@@ -36,7 +36,7 @@ export class WipedVoters {
   /** The program has caused a fault, which may prevent a hand-over. */
   noteFault(): void {
     this.#activeFaults++
-    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs)
+    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs) && !this.#isSeatWiped
   }
 
   noteHealed(): void {
@@ -54,6 +54,12 @@ export class WipedVoters {
     this.#isOrderly &&= this.#activeFaults === 0 && this.#isLongAgo(this.#healedMs) && this.#mustHandOver(node)
     this.#stoppedMs = this.#scene.world.nowMs
     this.#add(node)
+  }
+
+  /** While a removed node keeps its seat, a voter that crashes may never vote again. */
+  get #isSeatWiped(): boolean {
+    const holders = [...serving(this.#scene.nodes)].flatMap(({ replica }) => replica.voting.election.seats.holders)
+    return holders.some(({ node }) => this.#wiped.has(node))
   }
 
   #isLongAgo(atMs: number): boolean {

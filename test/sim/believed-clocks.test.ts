@@ -10,7 +10,7 @@ import type { Input, Now } from '../../src/core/protocol/step.ts'
 const LEAD_MS = 30_000
 
 /** n1 starts from a disk with these records, hears two correct clocks, and believes its former lead again. */
-function startAhead(records: readonly object[], leadOfPeersMs = 0): void {
+function startAhead(records: readonly object[], leadOfPeersMs = 0, joinMs = 0): void {
   const heartbeat = { origin: '', sequence: 1, closedTime: 0 }
   const peers = ['n2', 'n3'].map((name) => ({
     name,
@@ -30,12 +30,19 @@ function startAhead(records: readonly object[], leadOfPeersMs = 0): void {
   checker.diskReplaced(node)
   checker.crashed(node)
   for (const { name } of peers) checker.stepped(node, now, { kind: 'linkUp', peer: name, heartbeat } as Input, [])
-  checker.stepped(Object.assign(node, { isServing: true }), now, { kind: 'tick' }, [])
+  scene.world.nowMs = joinMs
+  const later = { wallMs: now.wallMs + joinMs } as Now
+  checker.stepped(Object.assign(node, { isServing: true }), later, { kind: 'tick' }, [])
 }
 
 it('excuses a former lead that the log or the peers may still have', () => {
   expect(() => startAhead([{}])).not.toThrow()
   expect(() => startAhead([], LEAD_MS)).not.toThrow()
+})
+
+it('excuses a lead that the peers had at the beginning of a slow start', () => {
+  expect(() => startAhead([], LEAD_MS, 2_300)).not.toThrow()
+  expect(() => startAhead([], 0, 2_300)).toThrow(/off by 30000 ms/)
 })
 
 it('does not excuse a former lead at a start with an empty log', () => {

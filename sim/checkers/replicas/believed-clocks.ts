@@ -44,14 +44,14 @@ export class BelievedClocks extends SceneChecker implements Checker {
   /** Node → its hybrid clock at its latest step, and at its latest crash, in Unix ms. The next run starts from the latter. */
   readonly #hybridMs = new Map<SimNode, number>()
   readonly #loggedMs = new Map<SimNode, number>()
-  /** Nodes that have not served since their log was emptied, and so cannot remember a former lead. */
-  readonly #wiped = new Set<SimNode>()
+  /** Node that has not served since its log was emptied → the greatest lead that it may have learned again since then. */
+  readonly #relearnedLeadMs = new Map<SimNode, number>()
 
   diskReplaced(node: SimNode): void {
-    this.#wiped.delete(node)
+    this.#relearnedLeadMs.delete(node)
     if (this.scene.ledger.recordsOf(node.name).length > 0) return
     this.#hybridMs.delete(node)
-    this.#wiped.add(node)
+    this.#relearnedLeadMs.set(node, 0)
   }
 
   crashed(node: SimNode): void {
@@ -70,12 +70,13 @@ export class BelievedClocks extends SceneChecker implements Checker {
     if (world.nowMs - process.steppedMs > PAUSE_MS) process.resumedMs = world.nowMs
     process.steppedMs = world.nowMs
     this.#hybridMs.set(node, unixMsFromHlc(node.host.replica.state.clock.last))
+    if (this.#relearnedLeadMs.has(node)) this.#relearnedLeadMs.set(node, this.#reachedLeadMs(node))
     if (node.isServing) {
       const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
       if (!isOrdered) this.#checkTime(node, process, offMs)
       process.offMs = offMs
-      this.#wiped.delete(node)
+      this.#relearnedLeadMs.delete(node)
       if (effects.some(isClockReset)) this.#loggedMs.delete(node)
       this.#formerLeadMs.set(node, node.clock.aheadMostMs)
     }
@@ -119,7 +120,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
     const closedTimes = [...(node.host?.replica.members.values() ?? [])].map(({ heartbeat }) => heartbeat.closedTime)
     const othersMs = Math.max(...others.map((other) => other.readMs()), ...closedTimes.map(unixMsFromHlc))
     const reachedMs = Math.max(othersMs, this.#loggedMs.get(node) ?? 0)
-    const formerLeadMs = this.#wiped.has(node) ? 0 : (this.#formerLeadMs.get(node) ?? 0)
+    const formerLeadMs = this.#relearnedLeadMs.get(node) ?? this.#formerLeadMs.get(node) ?? 0
     return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, formerLeadMs)
   }
 

@@ -85,6 +85,22 @@ describe('a program with changing nodes', () => {
     expect(violation?.message).toEqual(isExcused ? undefined : expect.stringMatching(/I35/))
   })
 
+  it('excuses a lost quorum if a voter crashes while a stopped one still has its seat', async () => {
+    await holds({
+      seconds: 1,
+      async workload(cluster) {
+        await cluster.connect().put('k', 'v', { agree: true })
+        await cluster.sleep(2_000)
+        await stopNode(cluster, 'n1')
+        await cluster.sleep(31_000)
+        cluster.crash('n2')
+        cluster.start('n2')
+        await cluster.sleep(31_000)
+        await stopNode(cluster, 'n2')
+      },
+    })
+  })
+
   it('needs no exemption if each voter recovers before the next one loses its data', async () => {
     const { counts } = await holds({
       isDiskless: true,
