@@ -5,13 +5,14 @@ import { BelievedClocks } from '../../sim/checkers/replicas/believed-clocks.ts'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'
 import type { Scene } from '../../sim/oracle/checker.ts'
 import { SIM_EPOCH_MS } from '../../sim/time/world.ts'
+import { hlcFromUnixMs } from '../../src/core/model/hybrid-clock.ts'
 import type { Input, Now } from '../../src/core/protocol/step.ts'
 
 const LEAD_MS = 30_000
 
 /** n1 starts from a disk with these records, hears two correct clocks, and believes its former lead again. */
 function startAhead(records: readonly object[], leadOfPeersMs = 0, joinMs = 0): void {
-  const heartbeat = { origin: '', sequence: 1, closedTime: 0 }
+  const heartbeat = { origin: '', sequence: 1, closedTime: hlcFromUnixMs(SIM_EPOCH_MS + leadOfPeersMs) }
   const peers = ['n2', 'n3'].map((name) => ({
     name,
     clock: { aheadMostMs: 0, machineAheadMostMs: 0 },

@@ -70,7 +70,9 @@ export class BelievedClocks extends SceneChecker implements Checker {
     if (world.nowMs - process.steppedMs > PAUSE_MS) process.resumedMs = world.nowMs
     process.steppedMs = world.nowMs
     this.#hybridMs.set(node, unixMsFromHlc(node.host.replica.state.clock.last))
-    if (this.#relearnedLeadMs.has(node)) this.#relearnedLeadMs.set(node, this.#reachedLeadMs(node))
+    const relearnedMs = this.#relearnedLeadMs.get(node)
+    if (relearnedMs !== undefined)
+      this.#relearnedLeadMs.set(node, Math.max(relearnedMs, latestHeardMs(node) - SIM_EPOCH_MS - world.nowMs))
     if (node.isServing) {
       const offMs = now.wallMs - SIM_EPOCH_MS - world.nowMs
       const isOrdered = node.clock.isDateReplaced() || effects.some(isClockReset)
@@ -117,8 +119,7 @@ export class BelievedClocks extends SceneChecker implements Checker {
   /** How far the members or the node's own log have already followed a clock that was believed earlier. */
   #reachedLeadMs(node: SimNode): number {
     const others = this.scene.nodes.filter((other) => other !== node)
-    const closedTimes = [...(node.host?.replica.members.values() ?? [])].map(({ heartbeat }) => heartbeat.closedTime)
-    const othersMs = Math.max(...others.map((other) => other.readMs()), ...closedTimes.map(unixMsFromHlc))
+    const othersMs = Math.max(...others.map((other) => other.readMs()), latestHeardMs(node))
     const reachedMs = Math.max(othersMs, this.#loggedMs.get(node) ?? 0)
     const formerLeadMs = this.#relearnedLeadMs.get(node) ?? this.#formerLeadMs.get(node) ?? 0
     return Math.max(reachedMs - SIM_EPOCH_MS - this.scene.world.nowMs, formerLeadMs)
@@ -131,6 +132,12 @@ export class BelievedClocks extends SceneChecker implements Checker {
       atMs > sinceMs && (host?.replica.members.get(name)?.knownMs ?? Number.POSITIVE_INFINITY) <= clock.monoMsAt(atMs)
     return [...heard].filter(([name, { atMs }]) => isWitness(name, atMs)).map(([name]) => name)
   }
+}
+
+/** The latest timestamp in the heartbeats that the node has received, in Unix ms. */
+function latestHeardMs({ host }: SimNode): number {
+  const members = [...(host?.replica.members.values() ?? [])]
+  return Math.max(...members.map(({ heartbeat }) => unixMsFromHlc(heartbeat.closedTime)))
 }
 
 function noteHeard({ heard }: Process, peer: string, heartbeat: Heartbeat, atMs: number): void {
