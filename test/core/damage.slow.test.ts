@@ -81,10 +81,17 @@ describe('two nodes that have seen the same writes but have different entries', 
   })
 
   it.each([
-    ['cache/k', false],
-    ['k', true],
-  ])('repair a missing %s, and report damage only outside the cache', (key, isReported) => {
-    const [a, b] = cluster(['a', 'b'] as const, { replica: { evictPrefixes: ['cache/'] } })
+    { key: 'cache/k', writes: 1_000, isReported: false },
+    { key: 'cache/k', writes: 10, isReported: true },
+    { key: 'k', writes: 1_000, isReported: true },
+  ])('report damage unless the key is in a full cache: $key after $writes writes', ({ key, writes, isReported }) => {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { evictPrefixes: ['cache/'], memoryBytesMax: 20_000 } })
+    for (let i = 0; i < writes; i++) {
+      const writer = i % 2 === 0 ? a : b
+      writer.write(`cache/${i}`, 'v'.repeat(100))
+      deliverAll(a, b)
+    }
+    runHeartbeats(16, a, b)
     a.write(key, 'v', 3_600_000)
     runHeartbeats(10, a, b)
     b.replica.store.clear(key)

@@ -58,7 +58,7 @@ export class Resolution {
     taken: 0,
     removed: 0,
   }
-  /** The unexplained differences outside the cache. A full cache collects its evictions before its peers have them. */
+  /** The unexplained differences for which no eviction can account. */
   damagedKeys = 0
   /** The rule `ceiling`: the node has left out values, so it must not commit. */
   isPartial = false
@@ -168,7 +168,7 @@ export class Resolution {
     const isLasting = greatest?.kind === 'live' && collectableFrom(greatest) > mayBeCollectedUpTo
     if (isLasting && !isSameEntry(resolved, greatest)) {
       this.counts.unexplained++
-      if (!isEvictable(this.#context.options.evictPrefixes, greatest)) this.damagedKeys++
+      if (!this.#mayBeEvicted(greatest)) this.damagedKeys++
     }
     const isTaken = resolved !== own && resolved !== undefined
     if (isTaken) this.counts.taken++
@@ -182,6 +182,12 @@ export class Resolution {
     // The commit replaces a value only with a greater entry. Any other loser needs an explicit removal.
     const isReplaced = resolved === own || own === undefined || isSameEntry(resolved, greatest)
     if (!isReplaced) changes.removed.push(removalOf(own))
+  }
+
+  /** A full cache collects its evictions before its peers have them. */
+  #mayBeEvicted(entry: Entry): boolean {
+    const { state, options } = this.#context
+    return state.cacheFloor > 0 && isEvictable(options.evictPrefixes, entry)
   }
 
   /** The rule `omit`: the entry is treated as if it had been merged and then immediately collected. */
