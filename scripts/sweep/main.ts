@@ -55,13 +55,16 @@ async function sweep(target: Target): Promise<void> {
   await soak({ shape, from: argv.from, seeds, jobs: argv.jobs, saved: (seed) => results?.find(seed), report })
   const seconds = Math.round((performance.now() - startedMs) / 1_000)
   const meanOf = (name: string): string => `${name} ${((tally.counts[name] ?? 0) / tally.ran).toFixed(1)}`
-  const means = Object.keys(argv.counts ? tally.counts : target.reaches).map(meanOf)
+  const shown = argv.counts ? [tally.counts] : [target.reaches, ...Object.values(target.reachesWith ?? {})]
+  const means = shown.flatMap(Object.keys).map(meanOf)
   const name = `${scenario ?? 'random'}${shortMemory ? ' with short memory' : ''}`
   const resumed =
     results === undefined
       ? ''
       : ` (${results.found} saved earlier, ${results.foundOfOtherBuilds} of them by other builds)`
-  say(`${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; per run: ${means.join(', ')}`)
+  say(
+    `${name}: ${seeds} seeds${resumed}, ${tally.failed.length} failed, ${seconds} s; mean of all runs: ${means.join(', ')}`,
+  )
   for (const { seed, violation } of tally.failed)
     failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)
   failures.push(...missedCounters(target, tally))

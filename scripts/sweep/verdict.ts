@@ -2,6 +2,7 @@
 
 import { FAULT_FAMILIES } from '../../sim/faults/index.ts'
 import type { Exemption } from '../../sim/oracle/exemptions.ts'
+import { FEATURES, featureCounter } from '../../sim/plan/features.ts'
 import type { SoakTally } from '../../sim/soak/soak-tally.ts'
 import type { Target } from './targets.ts'
 
@@ -36,10 +37,19 @@ const EXEMPT_SHARE_MAX: Readonly<Partial<Record<Exemption, number>>> = {
 }
 const RARE_EXEMPT_SHARE_MAX = 0.02
 
-export function missedCounters({ scenario = 'random', reaches }: Target, { ran, counts }: Counted): string[] {
+export function missedCounters({ scenario = 'random', reaches, reachesWith }: Target, tally: Counted): string[] {
+  const { counts } = tally
+  const ofFeatures = FEATURES.flatMap((feature) => {
+    const ran = counts[featureCounter(feature)] ?? 0
+    return missedMeans(`${scenario} with ${feature}`, reachesWith?.[feature] ?? {}, { ran, counts })
+  })
+  return [...missedMeans(scenario, reaches, tally), ...ofFeatures]
+}
+
+function missedMeans(subject: string, reaches: Target['reaches'], { ran, counts }: Counted): string[] {
   return Object.entries(reaches).flatMap(([name, least]) => {
-    const mean = (counts[name] ?? 0) / ran
-    return mean >= least ? [] : [`${scenario} reaches ${name} ${mean.toFixed(2)} times a run, and must reach ${least}`]
+    const mean = ran === 0 ? 0 : (counts[name] ?? 0) / ran
+    return mean >= least ? [] : [`${subject} reaches ${name} ${mean.toFixed(2)} times a run, and must reach ${least}`]
   })
 }
 

@@ -28,6 +28,15 @@ it('reports a counter below its target', () => {
   ])
 })
 
+it('judges the counter of a feature by the runs that have it', () => {
+  const target = { scenario: 'combined', seeds: 10, reaches: {}, reachesWith: { leases: { leasesGranted: 10 } } }
+  const missed = (runs: number) =>
+    missedCounters(target, { ran: 10, counts: { leasesGranted: 40, 'feature leases': runs } })
+  expect(missed(4)).toEqual([])
+  expect(missed(5)).toEqual(['combined with leases reaches leasesGranted 8.00 times a run, and must reach 10'])
+  expect(missed(0)).toHaveLength(1)
+})
+
 it('reports a fault family that never struck', () => {
   const missed = missedFaults({ ran: 1, counts: { 'strikes of crash': 1 } })
   expect(missed).toContain('no run had the fault powerLoss')
