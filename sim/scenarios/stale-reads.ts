@@ -3,7 +3,7 @@
  * the arrival of a delayed heartbeat says little about its age. I37 checks that the reported staleness still holds.
  */
 
-import { between } from '../faults/family/draw.ts'
+import { offsetUpTo } from '../faults/family/draw.ts'
 import { drawPlan } from '../plan/swarm.ts'
 import { World } from '../time/world.ts'
 import type { StoryFamily } from './scenario.ts'
@@ -21,7 +21,7 @@ export const staleReads: StoryFamily = {
   draw(seed) {
     const plan = drawPlan({ seed, nodes: NODES, seconds: SECONDS, opsPerSecond: OPS_PER_SECOND, faults: FAULTS })
     const rng = new World(seed).rng('story')
-    const clocksMs = Array.from({ length: NODES }, () => Math.round(between(rng, -CLOCK_OFF_MS_MAX, CLOCK_OFF_MS_MAX)))
+    const clocksMs = Array.from({ length: NODES }, () => offsetUpTo(rng, CLOCK_OFF_MS_MAX))
     return { ...plan, clocksMs }
   },
 }

@@ -46,7 +46,9 @@ describe('the seeds of the sweep', () => {
   })
 
   it('generate plans that can be stored and replayed', () => {
-    for (const plan of PLANS) expect(parsePlan(planText(plan)), `seed ${plan.seed}`).toEqual(plan)
+    // Seed 64 draws a clock offset just below zero.
+    for (const plan of [...PLANS, combined.draw(64)])
+      expect(parsePlan(planText(plan)), `seed ${plan.seed}`).toEqual(plan)
   })
 })
 
