@@ -33,10 +33,10 @@ export class WipedVoters {
     return this.#wiped.has(name)
   }
 
-  /** The program has caused a fault, which may prevent a hand-over. */
-  noteFault(): void {
+  /** The program has caused a fault, which may prevent a hand-over. `downNode` is the node that it has taken down. */
+  noteFault(downNode?: string): void {
     this.#activeFaults++
-    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs) && !this.#isSeatWiped
+    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs) && !this.#votesBesideWipedSeat(downNode)
   }
 
   noteHealed(): void {
@@ -57,9 +57,9 @@ export class WipedVoters {
   }
 
   /** While a removed node keeps its seat, a voter that crashes may never vote again. */
-  get #isSeatWiped(): boolean {
+  #votesBesideWipedSeat(name: string | undefined): boolean {
     const holders = [...serving(this.#scene.nodes)].flatMap(({ replica }) => replica.voting.election.seats.holders)
-    return holders.some(({ node }) => this.#wiped.has(node))
+    return holders.some(({ node }) => node === name) && holders.some(({ node }) => this.#wiped.has(node))
   }
 
   #isLongAgo(atMs: number): boolean {

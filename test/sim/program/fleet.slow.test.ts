@@ -85,6 +85,28 @@ describe('a program with changing nodes', () => {
     expect(violation?.message).toEqual(isExcused ? undefined : expect.stringMatching(/I35/))
   })
 
+  it.each([100, 40_000])('demands a hand-over despite a partition of %i ms between two stops', async (cutMs) => {
+    const run = () =>
+      simulate({
+        seconds: 1,
+        async workload(cluster) {
+          await cluster.connect().put('k', 'v', { agree: true })
+          await cluster.sleep(2_000)
+          await stopNode(cluster, 'n1')
+          await cluster.sleep(31_000)
+          cluster.partition(['n2'])
+          await cluster.sleep(cutMs)
+          cluster.heal()
+          await cluster.sleep(31_000)
+          await stopNode(cluster, 'n2')
+        },
+      })
+    expect((await run()).violation).toBeUndefined()
+    const depart = vi.spyOn(Election.prototype, 'depart').mockImplementation(() => {})
+    onTestFinished(() => depart.mockRestore())
+    expect((await run()).violation?.message).toMatch(/I35/)
+  })
+
   it('excuses a lost quorum if a voter crashes while a stopped one still has its seat', async () => {
     await holds({
       seconds: 1,
