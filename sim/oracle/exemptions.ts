@@ -21,6 +21,8 @@ const TEXTS = {
   floorByClockAhead: 'a node collects garbage too soon, but only by as much as a wrong clock has put its time ahead',
   admissionDuringMerge:
     'a node above its limit accepts a key, because the write first merges a pull and so frees memory',
+  indexOfForcedMarker:
+    'a node exceeds its ceiling by the indexes of its own markers, because the plan gives markers even to small values',
   dataOfBothSides:
     'a node exceeds its memory bound for transfers, because it merges the data that both sides of a partition accepted',
   backlogsInOneTransfer: 'a node shows a part of a transfer, because it lacks the memory for the backlogs of two shops',

@@ -44,6 +44,7 @@ const TITLES: Readonly<Record<string, string>> = {
     'I30: a node corrects a field to an earlier request, because a shorter expiry has not reached it',
   'extension-from-the-future': 'I30: a node whose clock is far ahead extends a value that has not expired elsewhere',
   'release-overtakes-request': 'I32: a range stays open if its release overtakes its request',
+  'markers-at-ceiling': 'I33: clients delete three tiny values with markers while their node is at its ceiling',
   'voter-behind-relay': 'I35: a single voter grows to three with members that it reaches only through a relay',
   'decided-change-at-end': 'I35: an interrupted change of the voters is finished just before the run ends',
   'range-races-with-freeze':

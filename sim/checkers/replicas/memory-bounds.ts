@@ -9,9 +9,11 @@ import { elementKeyOf, isHiddenKey, isShardKey, ownerOf } from '../../../src/cor
 import { isRevisionKey } from '../../../src/core/model/history-key.ts'
 import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { RESERVED_PREFIX } from '../../../src/core/model/key.ts'
+import { nameOf } from '../../../src/core/model/origin.ts'
 import { type Change, changeSize } from '../../../src/core/model/write-request.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
+import { LISTED_ROWS_MAX } from '../../../src/core/values/rows/families.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { AGREED_PREFIX } from '../../faults/node/agreed-calls.ts'
 import type { Call } from '../../history/history.ts'
@@ -34,6 +36,8 @@ const OVERSHOOT_FACTOR = 9 / 8
 const CACHE_FACTOR = 17 / 16
 /** Evicting a large value writes a marker, which needs memory for an index before the elements are removed. */
 const TURN_SLACK_BYTES = 3_000
+/** The memory of the index of one merged value. */
+const INDEX_BYTES = 2_500
 /** A node neither evicts nor refuses a small write below this share of its limit. */
 const NEARLY_FULL_SHARE = 0.9
 /** A node evicts no live value while the remains of deleted values use more than this fraction of its limit. */
@@ -226,10 +230,12 @@ export class MemoryBounds extends SceneChecker implements Checker {
     // Lifting the limit also removes the ceiling.
     if (ceilingBytes === undefined || memoryBytesMax === 0) return
     const { usedBytes, transferBytes } = replica.memory.report
-    if (usedBytes + transferBytes > ceilingBytes + ONE_MORE_BYTES)
-      throw this.broken(
-        `${name} uses ${usedBytes} bytes and ${transferBytes} for transfers, and its ceiling is ${ceilingBytes}`,
-      )
+    const excessBytes = usedBytes + transferBytes - ceilingBytes - ONE_MORE_BYTES
+    if (excessBytes <= 0) return
+    if (this.isExempt('indexOfForcedMarker', excessBytes <= INDEX_BYTES * forcedIndexCountOf(replica))) return
+    throw this.broken(
+      `${name} uses ${usedBytes} bytes and ${transferBytes} for transfers, and its ceiling is ${ceilingBytes}`,
+    )
   }
 
   #checkTransfers({ name }: SimNode, replica: Replica): void {
@@ -260,6 +266,17 @@ function fixedBytesOf(replica: Replica): number {
   const revisions = replica.store.all().filter(({ key }) => isRevisionKey(key))
   const historyBytes = revisions.reduce((sum, entry) => sum + entrySize(entry) + REVISION_BYTES, 0)
   return bytesOutsideCache(replica) - Math.min(historyBytes, HISTORY_SHARE * replica.memory.limits.smallest.bytes)
+}
+
+/**
+ * The number of small values that have an index because this node has written a marker for them. Some plans force that
+ * with a low `smallValueEntriesMax`, which users cannot set.
+ */
+function forcedIndexCountOf({ values, store, options }: Replica): number {
+  if (options.smallValueEntriesMax >= LISTED_ROWS_MAX) return 0
+  const isOwn = (row: number): boolean => nameOf(store.records.borrowAt(row).origin) === options.name
+  const small = [...values.families.indexed()].filter(({ rows }) => rows.size <= LISTED_ROWS_MAX)
+  return small.filter(({ markers }) => markers.some(isOwn)).length
 }
 
 /** A node that was already serving when it joined its cluster does not apply a limit below the size of the data. */
