@@ -510,9 +510,9 @@ it('immediately rejects what no node would accept, and removes everything when w
   await mirror.wipe()
   expect(readdirSync(folder)).toEqual([])
   expect(mirror.size).toBe(0)
-  expect(() => offline(connect(NOWHERE), { name: 'ada' })).toThrow('folder')
-  for (const name of ['', '.', '..', '\ud800'])
-    expect(() => offline(connect(NOWHERE), { name, folder })).toThrow('name must')
+  await using client = connect(NOWHERE)
+  expect(() => offline(client, { name: 'ada' })).toThrow('folder')
+  for (const name of ['', '.', '..', '\ud800']) expect(() => offline(client, { name, folder })).toThrow('name must')
 })
 
 it('removes only its own files', async ({ folder, device }) => {

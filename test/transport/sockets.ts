@@ -11,6 +11,7 @@ import type { Link, LinkEvents, Logger, Transport } from '../../src/core/ports.t
 import { systemTimers } from '../../src/platform/clock.ts'
 import { type Listening, type ListenOptions, listenWs } from '../../src/transport/ws-listener.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
 import { SUITE_LIMITS, type TransportWorld } from '../support/transport-suite.ts'
 import { Witness } from '../support/witness.ts'
 
@@ -18,9 +19,13 @@ export const DIAL_OPTIONS = { ...SUITE_LIMITS, path: '/peer', dialTimeoutMs: 30_
 
 const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
-/** Runs the event loop until `holds` returns true. Only the time limit of the test ends the wait. */
+/** Runs the event loop until `holds` returns true. It measures its limit by the uptime, which no test fakes. */
 export async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise<void>((resolve) => setImmediate(resolve))
+  const endSeconds = process.uptime() + PATIENCE_MS / 1_000
+  while (!holds()) {
+    if (process.uptime() > endSeconds) throw new Error(`This never became true: ${holds}`)
+    await new Promise<void>((resolve) => setImmediate(resolve))
+  }
 }
 
 export async function listen(
@@ -41,12 +46,16 @@ export async function listen(
   return listening
 }
 
-/** A listener that takes links at `/peer` and `/`, with the links and their events. */
-export async function witnessed(options: Partial<ListenOptions> = {}, witnessOf = (_link: Link) => new Witness()) {
+/** A listener that takes links at `paths`, with the links and their events. */
+export async function witnessed(
+  options: Partial<ListenOptions> = {},
+  witnessOf = (_link: Link) => new Witness(),
+  paths = ['/peer', '/'],
+) {
   const saw: Witness[] = []
   const links: Link[] = []
   const listener = await listen((path, link) => {
-    if (path !== '/peer' && path !== '/') return undefined
+    if (!paths.includes(path)) return undefined
     links.push(link)
     saw.push(witnessOf(link))
     return saw.at(-1)

@@ -21,4 +21,5 @@ class Owner extends Witness {
   }
 }
 
-export const start = (options?: Partial<ListenOptions>) => witnessed(options, (link) => new Owner(link))
+export const start = (options?: Partial<ListenOptions>, paths?: string[]) =>
+  witnessed(options, (link) => new Owner(link), paths)
