@@ -27,6 +27,8 @@ await office.put('prices/tea', 4)
 await until(async () => (await south.get('prices/tea')) === 4)
 console.log('south sells tea for', await south.get('prices/tea'))
 
+// `ack: 'all'` counts the members that north knows, and the other shops have only just joined.
+await until(() => north.status().members.alive === 4)
 // The office relays the write and the acknowledgements, since the shops have no link to each other.
 await north.put('orders/17', 'two crates', { ack: 'all' })
 console.log('west has the order of north:', await west.get('orders/17'))
