@@ -33,15 +33,20 @@ export class WipedVoters {
     return this.#wiped.has(name)
   }
 
-  /** The program has caused a fault, which may prevent a hand-over. `downNode` is the node that it has taken down. */
-  noteFault(downNode?: string): void {
+  /** The program has caused a fault, which may prevent a hand-over. */
+  noteFault(): void {
     this.#activeFaults++
-    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs) && !this.#votesBesideWipedSeat(downNode)
+    this.#isOrderly &&= this.#isLongAgo(this.#stoppedMs)
   }
 
   noteHealed(): void {
     this.#activeFaults--
     this.#healedMs = this.#scene.world.nowMs
+  }
+
+  /** The node keeps its disk. */
+  noteCrash({ name }: SimNode): void {
+    this.#isOrderly &&= !this.#votesBesideWipedSeat(name)
   }
 
   noteKill(node: SimNode): void {
@@ -57,7 +62,7 @@ export class WipedVoters {
   }
 
   /** While a removed node keeps its seat, a voter that crashes may never vote again. */
-  #votesBesideWipedSeat(name: string | undefined): boolean {
+  #votesBesideWipedSeat(name: string): boolean {
     const holders = [...serving(this.#scene.nodes)].flatMap(({ replica }) => replica.voting.election.seats.holders)
     return holders.some(({ node }) => node === name) && holders.some(({ node }) => this.#wiped.has(node))
   }

@@ -85,7 +85,12 @@ describe('a program with changing nodes', () => {
     expect(violation?.message).toEqual(isExcused ? undefined : expect.stringMatching(/I35/))
   })
 
-  it.each([100, 40_000])('demands a hand-over despite a partition of %i ms between two stops', async (cutMs) => {
+  it.each([
+    ['partition', 100],
+    ['partition', 40_000],
+    ['pause', 100],
+    ['pause', 40_000],
+  ])('demands a hand-over despite a %s of %i ms between two stops', async (fault, faultMs) => {
     const run = () =>
       simulate({
         seconds: 1,
@@ -94,9 +99,11 @@ describe('a program with changing nodes', () => {
           await cluster.sleep(2_000)
           await stopNode(cluster, 'n1')
           await cluster.sleep(31_000)
-          cluster.partition(['n2'])
-          await cluster.sleep(cutMs)
-          cluster.heal()
+          if (fault === 'pause') cluster.pause('n2')
+          else cluster.partition(['n2'])
+          await cluster.sleep(faultMs)
+          if (fault === 'pause') cluster.resume('n2')
+          else cluster.heal()
           await cluster.sleep(31_000)
           await stopNode(cluster, 'n2')
         },
