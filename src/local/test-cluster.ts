@@ -1,0 +1,109 @@
+/**
+ * What a local cluster and a simulated one share: their type, the checks of their arguments, and their errors. A story
+ * that uses only this type runs unchanged on both.
+ */
+
+import type { Client, ConnectOptions } from '../client/client.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
+import { duration, listWords } from '../diagnosis/words.ts'
+
+const CONVERGED_TIMEOUT_MS = 30_000
+const TIMEOUT_MS_MAX = 2 ** 31 - 1
+
+/** The options of `converged`. */
+export interface ConvergedOptions {
+  /** How long to wait, in ms. Default 30,000. */
+  readonly timeout?: number | undefined
+}
+
+/**
+ * The calls that `startCluster` of `hearsay/local` and the workloads of `hearsay/sim` have in common. Await every call
+ * except `connect`: real processes need time where the simulator needs none. Calls with an unknown node name fail with
+ * `ERR_INVALID_ARGUMENT`.
+ */
+export interface TestCluster {
+  /** The names of the nodes: `n1`, `n2`, … */
+  readonly nodes: readonly string[]
+  /**
+   * Connects a client to the first of the given nodes that answers, by default of all nodes. Unless `discover` is false,
+   * it also fails over to the other members. A partition never separates it from the given nodes, but while it is
+   * connected, it cannot reach a discovered node on another side. So its agreed calls fail in a minority.
+   */
+  connect<V = unknown>(nodes?: string | readonly string[], options?: ConnectOptions<V>): Client<V>
+  /**
+   * Cuts the links between these groups of nodes, in addition to earlier partitions. A node in no group is isolated.
+   * The result is a function that ends only this partition.
+   */
+  partition(...groups: (readonly string[])[]): (() => void) | Promise<() => Promise<void>>
+  /** Ends all partitions. */
+  heal(): void | Promise<void>
+  /** Kills the process of a node. Its disk stays, and it is down until you call `start`. */
+  crash(node: string): void | Promise<void>
+  /** Shuts a node down cleanly. Its disk stays, and it is down until you call `start`. */
+  stop(node: string): Promise<void>
+  /** Starts a node that is down. */
+  start(node: string): void | Promise<void>
+  /** Freezes the process of a node until you call `resume`. Its connections stay open. */
+  pause(node: string): void | Promise<void>
+  /** Lets a paused node continue. */
+  resume(node: string): void | Promise<void>
+  /** Resolves after `ms` milliseconds of the cluster's time. */
+  sleep(ms: number): Promise<void>
+  /**
+   * Waits until all running nodes have the same data. Nodes that are down or paused do not count. Rejects with an
+   * `ERR_TIMEOUT` that says which nodes differ.
+   */
+  converged(options?: ConvergedOptions): Promise<void>
+}
+
+/** The data of a running node. `fingerprint` is `undefined` while the node does not serve. */
+export interface NodeContents {
+  readonly name: string
+  readonly fingerprint: string | undefined
+}
+
+export function unknownNode(name: unknown, names: readonly string[]): HearsayError {
+  if (typeof name === 'string') return invalidArgument(`unknown node ${name}; known nodes: ${names.join(', ')}`)
+  return invalidArgument(`expected the name of one node, such as 'n1', not ${JSON.stringify(name)}`)
+}
+
+/** Checks the arguments of `partition`. Throws `ERR_INVALID_ARGUMENT`. */
+export function checkGroups(groups: readonly (readonly string[])[], names: readonly string[]): void {
+  const isGroup = (group: unknown): boolean => Array.isArray(group) && !group.some(Array.isArray)
+  if (!groups.every(isGroup))
+    throw invalidArgument("partition takes one array of names for each side, as in partition(['n1', 'n2'], ['n3'])")
+  for (const name of groups.flat()) if (!names.includes(name)) throw unknownNode(name, names)
+}
+
+/** Checks the argument of `converged`, and returns its timeout in ms. Throws `ERR_INVALID_ARGUMENT`. */
+export function convergedTimeoutOf(options: ConvergedOptions = {}): number {
+  const isObject = typeof options === 'object' && options !== null
+  if (!isObject || Object.keys(options).some((name) => name !== 'timeout'))
+    throw invalidArgument('converged has only the option timeout, as in converged({ timeout: 5_000 })')
+  const { timeout = CONVERGED_TIMEOUT_MS } = options
+  checkMs('timeout', timeout)
+  return timeout
+}
+
+/** Throws `ERR_INVALID_ARGUMENT`. */
+export function checkMs(name: string, ms: unknown): void {
+  const isValid = typeof ms === 'number' && ms >= 0 && ms <= TIMEOUT_MS_MAX
+  if (!isValid) throw invalidArgument(`${name} must be a number of ms from 0 to ${TIMEOUT_MS_MAX}, not ${String(ms)}`)
+}
+
+export function haveSameContents(nodes: readonly NodeContents[]): boolean {
+  return nodes.every(({ fingerprint }) => fingerprint !== undefined && fingerprint === nodes[0]?.fingerprint)
+}
+
+/** The error of `converged`, for the running nodes. */
+export function notConverged(nodes: readonly NodeContents[], timeoutMs: number, isPartitioned: boolean): HearsayError {
+  const namesWith = (fingerprint: string | undefined): string[] =>
+    nodes.filter((node) => node.fingerprint === fingerprint).map(({ name }) => name)
+  const groups = [...new Set(nodes.flatMap(({ fingerprint }) => fingerprint ?? []))].map(namesWith)
+  const silent = namesWith(undefined)
+  const reasons: string[] = []
+  if (groups.length > 1) reasons.push(`the data differs between ${groups.map((names) => names.join(',')).join(' | ')}`)
+  if (silent.length > 0) reasons.push(`${listWords(silent)} did not answer`)
+  if (isPartitioned) reasons.push('a partition is still in effect, so heal it first')
+  return new HearsayError('ERR_TIMEOUT', `the nodes did not converge in ${duration(timeoutMs)}: ${reasons.join('; ')}`)
+}
