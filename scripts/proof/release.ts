@@ -18,6 +18,9 @@ export type Feature =
   | 'memory limit'
   | 'staged removals'
   | 'establishment'
+  | 'history'
+  | 'early revocations'
+  | 'missed members'
 
 export interface Release {
   /** Also the name of its folder in `test/release`. */
@@ -36,6 +39,21 @@ export const RELEASES: readonly Release[] = [
   {
     commit: '9463a512',
     features: ['merged values', 'agreement', 'devices', 'Yjs', 'memory limit', 'staged removals', 'establishment'],
+  },
+  {
+    commit: '36cd601a',
+    features: [
+      'merged values',
+      'agreement',
+      'devices',
+      'Yjs',
+      'memory limit',
+      'staged removals',
+      'establishment',
+      'history',
+      'early revocations',
+      'missed members',
+    ],
   },
 ]
 

@@ -1,23 +1,16 @@
 /** This version learns from the log of a release whether its node was established, also where the writes imply the opposite. */
 
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { releasesWith } from '../../scripts/proof/release.ts'
 import { ReplicaBench } from '../core/replica-bench.ts'
 import { newFolder } from '../platform/folders.ts'
-import { openImage } from '../storage/log-fixture.ts'
 import { QUIET } from '../support/nodes.ts'
+import { OWNER, recordsIn } from './logged-records.ts'
 import { useRelease } from './unpacked-release.ts'
-
-const OWNER = { cluster: 'hearsay', name: 'a' }
 
 /** Replays the log in a replica without peers, which cannot learn the answer in another way. */
 function isEstablishedBy(dataDir: string): boolean {
-  const segments = readdirSync(dataDir).filter((name) => name.endsWith('.log'))
-  const image = new Map(segments.map((name) => [name, Uint8Array.from(readFileSync(join(dataDir, name)))]))
-  const { error, records } = openImage(image, OWNER)
-  expect(error).toBeUndefined()
+  const records = recordsIn(dataDir)
   expect(records.map(({ kind }) => kind)).toContain('establishment')
   return new ReplicaBench(OWNER.name, { replica: { hasSeeds: true }, log: records }).replica.isEstablished
 }
