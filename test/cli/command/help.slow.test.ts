@@ -29,6 +29,16 @@ describe('help', () => {
     for (const { name, summary } of VERBS) expect(help).toContain(` ${name} ${summary}`)
   })
 
+  it('groups the verbs by task, beginning with those for trying hearsay', async () => {
+    expect(await helpOf()).toMatch(/store\. Try hearsay: demo .* sim .* Read and write keys: get /)
+  })
+
+  it.each([40, 80])('fits the list of verbs into %d columns', async (columns) => {
+    const line = await parseCommandLine(VERBS, ['--help'], columns)
+    const lines = line.kind === 'text' ? line.text.split('\n') : expect.unreachable()
+    expect(lines.filter(({ length }) => length > columns)).toEqual([])
+  })
+
   it('loads a verb by its name', async () => {
     for (const { name } of VERBS) expect(await loadVerbsFor([name, '--help'], {})).toMatchObject([{ name }])
     // Only the flags of all verbs show whether a variable is mistyped.
@@ -116,7 +126,7 @@ describe('help', () => {
     const { code, stdout, stderr } = await run([])
     expect(code).toBe(2)
     expect(stdout).toBe('')
-    expect(stderr).toContain('Verbs:')
+    expect(stderr).toContain('Try hearsay:')
   })
 
   it('shows the version with --version', async () => {
