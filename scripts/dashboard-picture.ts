@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { COMMAND_LINE } from '../src/cli/demo/spawn-node.ts'
+import { commandPath } from '../src/local/spawn-node.ts'
 import { Chromium, findChromium } from './support/chromium.ts'
 import { freePorts } from './support/free-ports.ts'
 import { Scope } from './support/scope.ts'
@@ -30,7 +30,7 @@ const scope = new Scope()
 const folder = scope.folder('picture')
 const [port] = await freePorts(1)
 const flags = ['--nodes', '5', '--port', String(port), '--dir', join(folder, 'nodes')]
-const demo = scope.keep(new Subprocess(process.execPath, [COMMAND_LINE, 'demo', ...flags]))
+const demo = scope.keep(new Subprocess(process.execPath, [commandPath(), 'demo', ...flags]))
 const [, url = ''] = await demo.until(/Dashboard: (\S+)/)
 const report = async (): Promise<string> => (await fetch(new URL('nodes', url))).text()
 demo.write(`${BEFORE.join('\n')}\n`)

@@ -91,6 +91,15 @@ describeTogether('the package', () => {
     expect(await runInPackage(process.execPath, COMMAND, ...words)).toMatchObject({ code: 0 })
   })
 
+  it.each([
+    ['an ES module', "import('hearsay/local')"],
+    ['CommonJS', "Promise.resolve(require('./dist/src/commonjs/local.cjs'))"],
+  ])('starts a local cluster from %s', async (_, load) => {
+    const use = 'async (cluster) => { console.log(await cluster.connect().count()); await cluster.close() }'
+    const program = `${load}.then(({ startCluster }) => startCluster({ nodes: 1 })).then(${use})`
+    expect((await runInPackage(process.execPath, '-e', program)).stdout).toContain('0')
+  })
+
   it("writes the simulator's report", async () => {
     const report = join(scratchFolder(), 'run.html')
     await runInPackage(process.execPath, COMMAND, 'sim', 'replay', '1', '--scenario', 'brisk', '--report', report)
@@ -137,6 +146,7 @@ describeTogether('the package', () => {
       'hearsay/socket.io': ['createAdapter'],
       'hearsay/yjs': ['HearsayProvider'],
       'hearsay/msgpack': ['msgpack'],
+      'hearsay/local': ['startCluster'],
       'hearsay/sim': Object.keys(await import('../sim/index.ts')).sort(),
     }
     const names = JSON.stringify(Object.keys(exported))

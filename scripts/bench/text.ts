@@ -14,7 +14,7 @@ import { HearsayProvider } from 'hearsay/yjs'
 import { WebSocket } from 'ws'
 import type { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
-import { ServedCluster } from '../proof/served-cluster.ts'
+import { startCluster } from '../../src/local/index.ts'
 import { RemoteModule } from '../support/remote-module.ts'
 import { TcpLine } from '../support/tcp-line.ts'
 import { until } from '../support/until.ts'
@@ -54,8 +54,7 @@ export const text: Bench = {
   name: 'text',
   about: 'people who type into a text of Yjs: traffic, stored size, a key press, opening; bare: Hocuspocus, in memory',
   async run(options, scope) {
-    const cluster = await ServedCluster.start(scope, {})
-    await cluster.untilLinked()
+    const cluster = scope.keep(await startCluster())
     const [url = ''] = cluster.urls
     const server = new RemoteModule<{ serve: typeof serve }>(scope, 'server', new URL(import.meta.url))
     const ours: Side = { url, open: openOurs, storedBytes: (name) => bytesBelow(url, `${name}/`) }

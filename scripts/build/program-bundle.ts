@@ -1,6 +1,6 @@
 /**
- * Bundles the `hearsay` command into `dist/src/program`, and the modules `hearsay`, `hearsay/client`, `hearsay/offline` and
- * `hearsay/sim` into `dist/src/library`. That halves the CPU time of their start: Node.js loads a few large files instead of 80 to 300 small
+ * Bundles the `hearsay` command into `dist/src/program`, and the modules `hearsay`, `hearsay/client`, `hearsay/offline`,
+ * `hearsay/local` and `hearsay/sim` into `dist/src/library`. That halves the CPU time of their start: Node.js loads a few large files instead of 80 to 300 small
  * ones. Each verb stays a file of its own, and loads when it runs. Files in `chunks/` are as deep as those in
  * `src/cli/…`, so that paths relative to a module stay right. All are ASCII, since one other character makes V8 read a
  * whole file as UTF-16. Each bundle for Node.js first checks the version of Node.js (`node-version/`).
@@ -16,7 +16,7 @@ const YARGS_FALLBACK = 'mainFilename || process.cwd()'
 const SIMULATOR_PATH = '`../../../sim/'
 const CHECK_FILE = 'scripts/node-version/library.js'
 /** The other entries run in browsers too, and need a store from one of these. */
-const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline', 'sim'])
+const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline', 'local', 'sim'])
 
 /**
  * The library contains a copy of ws, because the package breaks when an application bundles it: esbuild cannot convert its
@@ -80,7 +80,7 @@ async function bundleCommand(root: string): Promise<void> {
   const shared = sharedModules(root)
   const { output } = await build({
     cwd: root,
-    input: { main: 'scripts/node-version/command.js', 'chunks/exit-with-parent': 'src/cli/demo/exit-with-parent.ts' },
+    input: { main: 'scripts/node-version/command.js', 'chunks/exit-with-parent': 'src/local/exit-with-parent.ts' },
     platform: 'node',
     external: (id, importer) => id in shared || isLoadedAtRunTime(id, importer),
     plugins: [
@@ -134,6 +134,7 @@ async function bundleLibrary(root: string): Promise<void> {
       hearsay: 'src/index.ts',
       client: 'src/client/index.ts',
       offline: 'src/offline/index.ts',
+      local: 'src/local/index.ts',
       sim: 'sim/index.ts',
       // The command loads the first two by their paths, and the simulator runs the third in its threads.
       'sim-command': 'sim/command.ts',
@@ -200,6 +201,7 @@ async function bundleCommonJs(root: string): Promise<void> {
     'socket-io': 'src/adapters/socket-io.js',
     yjs: 'src/adapters/yjs.js',
     msgpack: 'src/client/store/msgpack-codec.js',
+    local: 'src/local/index.js',
     sim: 'sim/index.js',
   }
   const { output } = await build({

@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CommandModule } from 'yargs'
-import { until as poll } from '../../src/cli/io/poll.ts'
+import { until as poll } from '../../src/platform/poll.ts'
 import { ChildCluster } from '../proof/child-cluster.ts'
 import { machineMs } from '../support/machine-clock.ts'
 import { type OptionsOf, say } from '../support/part.ts'

@@ -2,9 +2,9 @@
 
 import type { StatusReport } from '../../src/client/index.ts'
 import { type ChildNode, childNode } from '../bench/remote-node.ts'
-import { LocalCluster, type NodeSettings } from '../support/local-cluster.ts'
 import type { Scope } from '../support/scope.ts'
 import { until } from '../support/until.ts'
+import { CustomCluster, type NodeSettings } from './custom-cluster.ts'
 
 const GATHER_WAIT_MS = 120_000
 
@@ -22,7 +22,7 @@ export interface Death {
   readonly atMs: number
 }
 
-export class ChildCluster extends LocalCluster<ChildNode> {
+export class ChildCluster extends CustomCluster<ChildNode> {
   readonly #scope: Scope
   readonly #hosts: readonly NodeHost[]
 

@@ -8,14 +8,12 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, type WriteOptions } from '../../src/client/index.ts'
+import { startCluster } from '../../src/local/index.ts'
 import { storeErrorOf } from '../chaos/ledger.ts'
 import { inLanes } from '../support/lanes.ts'
 import type { Say } from '../support/part.ts'
 import type { Scope } from '../support/scope.ts'
-import { until } from '../support/until.ts'
-import { ServedCluster } from './served-cluster.ts'
 
-const WITH_FAULTS = { flags: ['--faults'] }
 const ADDITIONS = 50_000
 const CHANGES = 5_000
 /** Calls in flight of each client. */
@@ -34,14 +32,15 @@ interface Tally {
 }
 
 export async function merged(say: Say, scope: Scope, { rounds = 20 }: { rounds?: number }): Promise<void> {
-  const cluster = await ServedCluster.start(scope, WITH_FAULTS)
-  const { urls } = cluster
+  const cluster = scope.keep(await startCluster())
+  const { nodes, urls } = cluster
   // Each client begins at another node, and goes on at the next one when its node has gone.
   const clients = urls.map((_, at) => scope.keep(connect([...urls.slice(at), ...urls.slice(0, at)])))
+  const readers = nodes.map((name) => cluster.connect(name, { discover: false }))
   const added: Tally = { made: 0, unsure: 0 }
   for (let round = 0; round < rounds; round++) {
     const fault = FAULTS[round % FAULTS.length] ?? 'a cut'
-    const victim = Math.floor(round / FAULTS.length) % urls.length
+    const victim = nodes[Math.floor(round / FAULTS.length) % nodes.length] ?? ''
     // A lost disk takes the writes that no other node has.
     const options: WriteOptions = { timeout: CALL_MS, ...(fault === 'a lost disk' ? { ack: 'majority' } : {}) }
     const changed: Tally = { made: 0, unsure: 0 }
@@ -52,26 +51,16 @@ export async function merged(say: Say, scope: Scope, { rounds = 20 }: { rounds?:
       ]),
     )
     await sleep(FAULT_MS / 4)
-    if (fault === 'a cut') {
-      const others = urls.flatMap((_, at) => (at === victim ? [] : [`n${at + 1}`]))
-      await cluster.withClient(victim, (client) => client.admin.fault(others))
-      await sleep(FAULT_MS)
-      await cluster.withClient(victim, (client) => client.admin.fault([]))
-    } else {
-      await cluster.nodes[victim]?.kill()
-      if (fault === 'a lost disk') rmSync(join(cluster.folder, `n${victim + 1}`), { recursive: true })
-      await sleep(FAULT_MS)
-      await cluster.restart(victim, WITH_FAULTS)
-    }
+    if (fault === 'a cut') await cluster.partition(nodes.filter((name) => name !== victim))
+    else await cluster.crash(victim)
+    if (fault === 'a lost disk') rmSync(join(cluster.dir, victim), { recursive: true })
+    await sleep(FAULT_MS)
+    await (fault === 'a cut' ? cluster.heal() : cluster.start(victim))
     await load
-    let counts: readonly number[] = []
-    let sizes: readonly number[] = []
-    await until('all nodes agree', AGREE_MS, async () => {
-      counts = await cluster.atEach((client) => client.counter('visits').get())
-      sizes = await cluster.atEach((client) => client.map(`round/${round}`).size())
-      return new Set(counts).size === 1 && new Set(sizes).size === 1
-    }).catch(() => say('the nodes do not agree'))
-    say(`${fault} of n${victim + 1}: ${judge(counts, added)} additions, ${judge(sizes, changed)} fields`)
+    await cluster.converged({ timeout: AGREE_MS })
+    const counts = await Promise.all(readers.map((client) => client.counter('visits').get()))
+    const sizes = await Promise.all(readers.map((client) => client.map(`round/${round}`).size()))
+    say(`${fault} of ${victim}: ${judge(counts, added)} additions, ${judge(sizes, changed)} fields`)
   }
 }
 

@@ -1,10 +1,11 @@
 /** Nodes of `hearsay serve`, by default n1, n2 and n3, which keep their addresses and data folders over restarts. */
 
 import { type Client, connect, type StatusReport, string } from '../../src/client/index.ts'
-import { freeAddresses, LocalCluster, type NodeSettings, serveFlags } from '../support/local-cluster.ts'
+import { freeAddresses } from '../support/free-ports.ts'
 import type { Scope } from '../support/scope.ts'
 import { BASE64, contentsOf, ServedNode, type ServeOptions } from '../support/served-node.ts'
 import { until } from '../support/until.ts'
+import { CustomCluster, type NodeSettings, serveFlags } from './custom-cluster.ts'
 
 export const NODES = 3
 const SETTLE_MS = 30_000
@@ -12,7 +13,7 @@ const SETTLE_MS = 30_000
 /** Options that a node gets at each of its starts, by its index. */
 export type OptionsOf = (at: number) => ServeOptions & { readonly isDiskless?: boolean }
 
-export class ServedCluster extends LocalCluster<ServedNode, ServeOptions> {
+export class ServedCluster extends CustomCluster<ServedNode, ServeOptions> {
   readonly #scope: Scope
   readonly #optionsOf: OptionsOf
 

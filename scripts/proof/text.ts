@@ -8,13 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import * as Y from 'yjs'
 import { HearsayProvider } from '../../src/adapters/yjs.ts'
 import { bytes, connect } from '../../src/client/index.ts'
+import { startCluster } from '../../src/local/index.ts'
 import { offline } from '../../src/offline/index.ts'
 import type { Say } from '../support/part.ts'
 import type { Scope } from '../support/scope.ts'
 import { until } from '../support/until.ts'
-import { ServedCluster } from './served-cluster.ts'
 
-const WITH_FAULTS = { flags: ['--faults'] }
 const FAULTS = ['a cut', 'a kill', 'a kill, and a restart of the offline devices'] as const
 const PREFIX = 'text/'
 const EDITS = 2_000
@@ -26,8 +25,8 @@ interface Editor {
 }
 
 export async function text(say: Say, scope: Scope, { rounds = 5 }: { rounds?: number }): Promise<void> {
-  const cluster = await ServedCluster.start(scope, WITH_FAULTS)
-  const { urls } = cluster
+  const cluster = scope.keep(await startCluster())
+  const { nodes, urls } = cluster
   const folder = scope.folder('devices')
   const truth = new Y.Doc()
   /** A device knows one node only, so it is offline while that node is down. */
@@ -60,20 +59,21 @@ export async function text(say: Say, scope: Scope, { rounds = 5 }: { rounds?: nu
   for (let round = 0; round < rounds; round++) {
     const fault = FAULTS[round % FAULTS.length]
     const victim = (round + Math.floor(round / FAULTS.length)) % urls.length
-    const refuse = (names: string[]) => cluster.withClient(victim, (client) => client.admin.fault(names))
+    const name = nodes[victim] ?? ''
     await reopenDevices(victim)
     await edit(EDITS / 4)
-    await (fault === 'a cut' ? refuse(['n1', 'n2', 'n3'].toSpliced(victim, 1)) : cluster.nodes[victim]?.kill())
+    await (fault === 'a cut' ? cluster.partition(nodes.toSpliced(victim, 1)) : cluster.crash(name))
     await edit(EDITS / 4)
     if (fault === FAULTS[2]) await reopenDevices(victim)
     await edit(EDITS / 4)
-    await Promise.all([fault === 'a cut' ? refuse([]) : cluster.restart(victim, WITH_FAULTS), edit(EDITS / 4)])
+    await Promise.all([fault === 'a cut' ? cluster.heal() : cluster.start(name), edit(EDITS / 4)])
     const isTrue = ({ doc }: Editor): boolean => contentOf(doc) === contentOf(truth)
     await until('all documents have all edits', AGREE_MS, () => [...editors, ...devices].every(isTrue))
     const reader = await open(victim)
     await until('a new reader has all edits', AGREE_MS, () => isTrue(reader)).finally(reader.close)
-    const keys = await cluster.withClient(victim, (client) => client.count(PREFIX))
-    say(`n${victim + 1}, ${fault}: ${(round + 1) * EDITS} edits, ${truth.getText().length} letters, ${keys} keys`)
+    await using client = cluster.connect(name)
+    const keys = await client.count(PREFIX)
+    say(`${name}, ${fault}: ${(round + 1) * EDITS} edits, ${truth.getText().length} letters, ${keys} keys`)
   }
 }
 

@@ -1,7 +1,7 @@
 /** Runs `hearsay serve`, in any version, as a child process with a client for it. */
 
-import { COMMAND_LINE, EXIT_WITH_PARENT_FLAGS } from '../../src/cli/demo/spawn-node.ts'
 import { type Client, type Codec, connect, type Store, string } from '../../src/client/index.ts'
+import { commandPath, exitWithParentFlags } from '../../src/local/spawn-node.ts'
 import type { Scope } from './scope.ts'
 import { type Exit, Subprocess } from './subprocess.ts'
 
@@ -25,9 +25,9 @@ export class ServedNode extends Subprocess {
   /** Resolves when the node is ready. If the node ends before, rejects with its last error. */
   static async start(
     scope: Scope,
-    { flags = [], main = COMMAND_LINE, env, inside = [] }: ServeOptions,
+    { flags = [], main = commandPath(), env, inside = [] }: ServeOptions,
   ): Promise<ServedNode> {
-    const [program = '', ...args] = [...inside, process.execPath, ...EXIT_WITH_PARENT_FLAGS, main, 'serve', ...flags]
+    const [program = '', ...args] = [...inside, process.execPath, ...exitWithParentFlags(), main, 'serve', ...flags]
     const node = new ServedNode(program, args, {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],

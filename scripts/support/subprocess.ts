@@ -5,7 +5,7 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { Writable } from 'node:stream'
-import { askToStop, whenEnded } from '../../src/cli/demo/spawn-node.ts'
+import { askToStop, whenEnded } from '../../src/local/spawn-node.ts'
 
 /** Characters of output that an error quotes. */
 const QUOTED_CHARS = 2_000

@@ -1,6 +1,6 @@
 /** Waits for a condition, with a time limit. */
 
-import { until as poll } from '../../src/cli/io/poll.ts'
+import { until as poll } from '../../src/platform/poll.ts'
 
 /** Returns the time until the condition holds, ms. Throws after `limitMs`. */
 export async function until(what: string, limitMs: number, holds: () => Promise<boolean> | boolean): Promise<number> {

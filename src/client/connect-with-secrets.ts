@@ -1,9 +1,11 @@
 /** `connect` for programs that know the cluster's secrets, such as nodes and operator tools. The secrets may change. */
 
 import { issueToken } from '../access/delegation.ts'
-import type { Access, Secrets } from '../access/secret.ts'
+import { type Access, readSecrets, type Secrets } from '../access/secret.ts'
+import { HearsayError } from '../core/errors.ts'
 import { CLUSTER_DEFAULT } from '../core/model/cluster-name.ts'
 import { systemTimers } from '../platform/clock.ts'
+import { isRegularFile, readTextFileSync } from '../platform/text-file.ts'
 import { createWsTransport } from '../transport/ws-transport.ts'
 import { type Connect, connectOver } from './client.ts'
 import { CLIENT_LINK } from './connection/connection.ts'
@@ -22,4 +24,22 @@ export function connectWith(access: Access): Connect {
 function operatorToken(secrets: Secrets, cluster: string | undefined): string {
   const issuer = { cluster: cluster || CLUSTER_DEFAULT, secrets, nowMs: Date.now() }
   return issueToken(JSON.stringify({ name: 'secret', admin: true }), undefined, issuer)
+}
+
+/** Reads the secret file again for each connection, so that a client outlasts a rotation of the secret. */
+export function reloadingAccess(initial: string, path: string | undefined): Access {
+  let secrets = readSecrets(initial, 'secret')
+  // A pipe can be read only once.
+  const isReloadable = path !== undefined && isRegularFile(path)
+  return {
+    secrets() {
+      try {
+        if (isReloadable) secrets = readSecrets(readTextFileSync(path, 'secretFile'), 'secretFile')
+      } catch (error) {
+        // The file may be half written. If the previous secrets are outdated, the node's refusal is reported.
+        if (!(error instanceof HearsayError)) throw error
+      }
+      return secrets
+    },
+  }
 }

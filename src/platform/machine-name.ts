@@ -10,40 +10,55 @@
 
 import { createHash } from 'node:crypto'
 import { unlink } from 'node:fs/promises'
+import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connectError, listenAt } from './local-socket.ts'
+import { connectError, listenAt, type OnConnection } from './local-socket.ts'
 
 /** The limit of macOS. Node.js 20 would truncate a longer path, and different names would then be equal. */
 const SOCKET_PATH_BYTES_MAX = 103
 const HASH_CHARS = 32
+/** A name of this length fills an abstract address. Node.js 20 pads shorter ones, so later versions do not find them. */
+export const PORTABLE_NAME_CHARS = 99
 
 /**
  * Takes a name, and returns a function that frees it. Returns `undefined` if a living process has the name, which may be
  * this one. Where the system refuses such sockets, every process gets the name.
  */
-export async function takeName(name: string): Promise<(() => void) | undefined> {
+export async function takeName(name: string, onConnection?: OnConnection): Promise<(() => void) | undefined> {
+  const path = pathOf(name)
   if (process.platform === 'linux') {
-    const { error, close } = await listenAt(`\0hearsay/${name}`)
+    const { error, close } = await listenAt(path, onConnection)
     return error?.code === 'EADDRINUSE' ? undefined : close
   }
-  const file = `hearsay-${createHash('sha256').update(name).digest('hex').slice(0, HASH_CHARS)}`
-  if (process.platform === 'win32') return takeUnanswered(`\\\\.\\pipe\\${file}`)
-  const path = join(tmpdir(), file)
+  if (process.platform === 'win32') return takeUnanswered(path, onConnection)
   if (Buffer.byteLength(path) > SOCKET_PATH_BYTES_MAX) return () => undefined
   // If the file of a dead process cannot be removed, listening fails, and the next step handles that.
   if ((await connectError(path))?.code === 'ECONNREFUSED') await unlink(path).catch(() => undefined)
-  return takeUnanswered(path)
+  return takeUnanswered(path, onConnection)
+}
+
+/** Connects to the holder of a name. Resolves with `undefined` if there is none. */
+export function connectToName(name: string): Promise<Socket | undefined> {
+  return new Promise((resolve) => {
+    const socket = connect(pathOf(name), () => resolve(socket)).on('error', () => resolve(undefined))
+  })
+}
+
+function pathOf(name: string): string {
+  if (process.platform === 'linux') return `\0hearsay/${name}`
+  const file = `hearsay-${createHash('sha256').update(name).digest('hex').slice(0, HASH_CHARS)}`
+  return process.platform === 'win32' ? `\\\\.\\pipe\\${file}` : join(tmpdir(), file)
 }
 
 /**
  * Only an accepted connection proves that a holder is alive. `EADDRINUSE` does not: a leftover file causes it too, and
  * so does a sandbox that denies named pipes.
  */
-async function takeUnanswered(path: string): Promise<(() => void) | undefined> {
+async function takeUnanswered(path: string, onConnection?: OnConnection): Promise<(() => void) | undefined> {
   const isHeld = async (): Promise<boolean> => (await connectError(path)) === undefined
   if (await isHeld()) return undefined
-  const { error, close } = await listenAt(path)
+  const { error, close } = await listenAt(path, onConnection)
   const hasLostRace = error?.code === 'EADDRINUSE' && (await isHeld())
   return hasLostRace ? undefined : close
 }

@@ -13,16 +13,22 @@ const COMMIT_FILE = 'dist/src/commit.json'
  * outside of a clone, and `unknown` if package.json is not next to the code, as in a bundle.
  */
 export function programVersion(): string {
+  const manifest = ownPackage()
+  if (manifest === undefined) return 'unknown'
+  const { commit } = readJson(new URL(COMMIT_FILE, manifest.url))
+  return typeof commit === 'string' ? `${manifest.version}+${commit}` : manifest.version
+}
+
+/** The package.json of hearsay; `undefined` if it is not next to the code. */
+export function ownPackage(): { readonly url: URL; readonly version: string } | undefined {
   // A bundler that converts this module to CommonJS leaves `import.meta` empty.
-  if (!import.meta.url) return 'unknown'
+  if (!import.meta.url) return undefined
   for (const path of ['../../package.json', '../../../package.json', '../../../../package.json']) {
     const url = new URL(path, import.meta.url)
     const { name, version } = readJson(url)
-    if (name !== 'hearsay' || typeof version !== 'string') continue
-    const { commit } = readJson(new URL(COMMIT_FILE, url))
-    return typeof commit === 'string' ? `${version}+${commit}` : version
+    if (name === 'hearsay' && typeof version === 'string') return { url, version }
   }
-  return 'unknown'
+  return undefined
 }
 
 /** Returns an empty object if there is no such file. */

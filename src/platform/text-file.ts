@@ -3,7 +3,7 @@
  * steps, so a change is accepted only after two consecutive polls have seen it.
  */
 
-import { closeSync, constants, createReadStream, openSync } from 'node:fs'
+import { closeSync, constants, createReadStream, openSync, statSync } from 'node:fs'
 import { HearsayError } from '../core/errors.ts'
 import type { Timers } from '../core/ports.ts'
 import { isNamedPipe, readNow } from './named-pipe.ts'
@@ -94,4 +94,8 @@ export function followText(
     isOver = true
     cancel()
   }
+}
+
+export function isRegularFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true
 }

@@ -6,7 +6,7 @@
  */
 
 import { lookup } from 'node:dns/promises'
-import { connect, isIP } from 'node:net'
+import { connect, createServer, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { isLoopback } from '../access/host-name.ts'
 
@@ -52,5 +52,18 @@ function acceptsConnection(host: string, port: number): Promise<boolean> {
     socket.once('connect', () => finish(socket.localPort !== socket.remotePort))
     socket.once('timeout', () => finish(false))
     socket.on('error', () => finish(false))
+  })
+}
+
+/**
+ * Resolves with the system's error code, such as `EADDRINUSE`, or with `undefined` if the address is free. An empty host
+ * means all interfaces.
+ */
+export async function bindError(host: string, port: number): Promise<string | undefined> {
+  if (await isPortServed(host, port)) return 'EADDRINUSE'
+  return new Promise((resolve) => {
+    const server = createServer()
+    server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code ?? 'unknown'))
+    server.listen({ host, port }, () => server.close(() => resolve(undefined)))
   })
 }

@@ -10,9 +10,8 @@ import { createAdapter } from '../../src/adapters/socket-io.ts'
 import { msgpack } from '../../src/client/store/msgpack-codec.ts'
 import type { Store } from '../../src/client/store/store.ts'
 import type { HearsayNode } from '../../src/node/create-node.ts'
-import { until } from '../scenarios/served.ts'
 import { atEnd } from '../support/cleanup.ts'
-import { listen, startClient, startCluster, startNode } from '../support/nodes.ts'
+import { listen, startClient, startCluster, startNode, until } from '../support/nodes.ts'
 
 let node: HearsayNode<unknown>
 let client: Store<unknown>

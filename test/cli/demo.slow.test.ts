@@ -1,6 +1,5 @@
 /** Runs the built `hearsay demo` with real nodes, and types commands through a pipe, like a script. */
 
-import { existsSync, readFileSync } from 'node:fs'
 import { sep } from 'node:path'
 import { expect, it } from 'vitest'
 import { freePorts } from '../../scripts/support/free-ports.ts'
@@ -8,8 +7,9 @@ import { Subprocess } from '../../scripts/support/subprocess.ts'
 import { atEnd, describeTogether, scratchFolder } from '../support/cleanup.ts'
 import { DocPage } from '../support/doc-page.ts'
 import { eventually } from '../support/nodes.ts'
-import { PROGRAM, spawnOnTerminal, spawnProgram } from '../support/programs.ts'
+import { isAlive, PROGRAM, spawnOnTerminal, spawnProgram } from '../support/programs.ts'
 import { IS_WINDOWS, itNeeds } from '../support/system.ts'
+import { run } from './command.ts'
 
 const TOUR = new DocPage('docs/tour.md')
 const STOP_WAIT_MS = 15_000
@@ -38,10 +38,10 @@ class Script {
 
   /** Runs one command and resolves with its output. */
   async ask(line: string): Promise<string> {
-    const mark = `mark${++this.#commands}`
+    const mark = `# mark ${++this.#commands}`
     const begin = this.output.length
     this.program.write(`${line}\n${mark}\n`)
-    await this.program.until(new RegExp(`no such verb: "${mark}"`))
+    await this.program.until(new RegExp(`hearsay> ${mark}\n`))
     const answer = this.output.slice(begin)
     const echo = `hearsay> ${line}\n`
     return answer.slice(answer.indexOf(echo) + echo.length, answer.indexOf(`hearsay> ${mark}`))
@@ -61,16 +61,6 @@ class Script {
   /** The pids of all nodes that the demo has ever started. */
   pids(): readonly number[] {
     return [...new Set([...this.output.matchAll(/pid (\d+)/g)].map(([, pid]) => Number(pid)))]
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    // A zombie has ended, too. In a container there may be no parent that collects it.
-    return !(existsSync('/proc/self/stat') && /\) [ZX] /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')))
-  } catch {
-    return false
   }
 }
 
@@ -176,7 +166,8 @@ describeTogether('the demo', () => {
     )
     expect(await script.ask('status')).toMatch(/n2 +down +ended unexpectedly/)
     expect(await script.quit()).toContain('n1, n3 have stopped.')
-    expect(script.program.end).toBe('exit code 0')
+    expect(script.output).toContain('unknown or malformed command: put a\n')
+    expect(script.program.end).toBe('exit code 2')
     expect(script.pids()).toHaveLength(5)
     expect(script.pids().filter(isAlive)).toEqual([])
 
@@ -257,7 +248,20 @@ describeTogether('the demo', () => {
     await script.ask('pause n3 4')
     expect(await script.ask('lead n1')).toContain('n1 leads after')
     expect(await script.ask('lead n2')).toContain('n2 leads after')
+    // A call that fails is no mistake of the script.
+    await script.ask('kill n2')
+    expect(await script.ask('get a n2')).toContain('ERR_UNREACHABLE')
     await script.quit()
+    expect(script.program.end).toBe('exit code 0')
+  })
+
+  it('takes the actions of `hearsay local`, also while its first node is down', async () => {
+    const dir = scratchFolder()
+    const script = await start(dir, '--nodes', '2')
+    const env = { HEARSAY_URL: (await run(['local', 'url', 'n1', '--dir', dir])).stdout.trim() }
+    await run(['local', 'crash', 'n1'], { env })
+    await run(['local', 'partition', 'n2'], { env })
+    expect(await script.ask('status')).toContain('network cut: n2 | n1; one node is up')
   })
 
   itNeeds('terminal')(

@@ -8,8 +8,8 @@ import { string } from '../../src/client/codecs/codec.ts'
 import { connect } from '../../src/client/connect.ts'
 import { DeviceMirror } from '../../src/offline/device-mirror.ts'
 import type { Conflict } from '../../src/offline/index.ts'
-import { until } from '../scenarios/served.ts'
 import { itOnDevice as it, NOWHERE } from '../support/device-bench.ts'
+import { until } from '../support/nodes.ts'
 import { A, virtual } from '../support/virtual-client.ts'
 
 it('keeps the mirrors of two prefixes apart', async ({ node, start, end }) => {

@@ -15,8 +15,8 @@ import { createNode } from '../../src/node/create-node.ts'
 import { DeviceMirror } from '../../src/offline/device-mirror.ts'
 import { type Conflict, type OfflineMirror, offline } from '../../src/offline/index.ts'
 import type { DeviceStorage } from '../../src/offline/storage/device-storage.ts'
-import { until } from '../scenarios/served.ts'
 import { itOnDevice as it, NOWHERE } from '../support/device-bench.ts'
+import { until } from '../support/nodes.ts'
 
 /** Both writes are one batch, so that no pause of the machine lets the value expire before its touch. */
 async function putAndProlong(node: Store, key: string, value: unknown, ttl: number): Promise<void> {

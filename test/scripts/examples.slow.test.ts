@@ -3,6 +3,7 @@
  * tests wait for the output of a program or for a change in the store, never for a time.
  */
 
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { Chromium, findChromium } from '../../scripts/support/chromium.ts'
@@ -10,8 +11,7 @@ import { freePorts } from '../../scripts/support/free-ports.ts'
 import type { Subprocess } from '../../scripts/support/subprocess.ts'
 import { connect } from '../../src/client/connect.ts'
 import { createNode, type HearsayNode } from '../../src/node/create-node.ts'
-import { until } from '../scenarios/served.ts'
-import { startClient, startNode } from '../support/nodes.ts'
+import { startClient, startNode, until } from '../support/nodes.ts'
 import { spawnProgram } from '../support/programs.ts'
 import { IS_WINDOWS, itNeeds } from '../support/system.ts'
 
@@ -33,6 +33,13 @@ it('the example shops runs a chain, whose shops keep selling without their offic
   await program.until(/west holds the lock/)
   await program.until(/without the office, north counts 5\nwith the office, north counts 15/)
   expect((await program.ended).code).toBe(0)
+})
+
+it.each(['split-brain', 'crash-recovery', 'permanent-delete'])('the example %s prints what it says', async (name) => {
+  const source = readFileSync(join(import.meta.dirname, `../../scripts/examples/${name}.js`), 'utf8')
+  const program = example(name, [], { FORCE_COLOR: '0' })
+  await program.ended
+  expect(program.stdout.text).toBe([...source.matchAll(/\/\/ prints (.*\n)/g)].map(([, line]) => line).join(''))
 })
 
 describe('the example', () => {

@@ -1,11 +1,17 @@
-/** Real nodes, clients and servers in this process, on free ports. Each closes at the end of its test. */
+/** Real nodes, clients and servers on free ports. Each closes at the end of its test. */
 
 import { once } from 'node:events'
 import { Server as HttpServer } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import { expect, vi } from 'vitest'
+import { until as untilWithin } from '../../scripts/support/until.ts'
 import type { Client, ConnectOptions } from '../../src/client/client.ts'
 import { connect } from '../../src/client/connect.ts'
+import {
+  type LocalCluster,
+  type LocalClusterOptions,
+  startCluster as startLocalCluster,
+} from '../../src/local/index.ts'
 import { createNode, type HearsayNode, type NodeOptions, startNode as startUntil } from '../../src/node/create-node.ts'
 import { atEnd } from './cleanup.ts'
 import { PATIENCE_MS } from './patience.ts'
@@ -42,6 +48,13 @@ export async function startCluster(names: string, options: NodeOptions = {}): Pr
 
 type Cluster = [a: HearsayNode, b: HearsayNode, c: HearsayNode, ...more: HearsayNode[]]
 
+/** Starts a cluster whose nodes have processes of their own. */
+export async function startProcesses(options?: LocalClusterOptions): Promise<LocalCluster> {
+  const cluster = await startLocalCluster(options)
+  atEnd(() => cluster.close())
+  return cluster
+}
+
 /** Starts a node that is the only voter of its cluster. */
 export async function startVoter(options: NodeOptions = {}): Promise<HearsayNode> {
   const node = await startNode(options)
@@ -72,4 +85,9 @@ export async function listen(server: Server): Promise<string> {
 /** Polls until the result is truthy, for conditions that have no event to wait for. */
 export function eventually<T>(look: () => T | Promise<T>): Promise<T> {
   return vi.waitUntil(look, { timeout: PATIENCE_MS, interval: 5 })
+}
+
+/** Like `eventually`, with a description for the failure. */
+export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  await untilWithin(what, PATIENCE_MS, holds)
 }

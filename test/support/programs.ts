@@ -1,6 +1,7 @@
 /** Starts programs in separate processes, as users do. Each is killed at the end of its test. */
 
 import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Subprocess, type SubprocessOptions, type Transcript } from '../../scripts/support/subprocess.ts'
 import { atEnd } from './cleanup.ts'
@@ -39,4 +40,14 @@ export function spawnOnTerminal(command: string, env: Record<string, string>, cw
 /** Returns the address in the first line of `serve`. */
 export async function urlOf(output: Pick<Transcript, 'until'>): Promise<string> {
   return (await output.until(/wss?:\/\/[\w.]+:\d+/))[0]
+}
+
+export function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    // A zombie has ended, too. In a container there may be no parent that collects it.
+    return !(existsSync('/proc/self/stat') && /\) [ZX] /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')))
+  } catch {
+    return false
+  }
 }

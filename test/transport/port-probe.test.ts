@@ -4,9 +4,8 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { freePorts } from '../../scripts/support/free-ports.ts'
-import { bindError } from '../../src/cli/io/system-error.ts'
 import { createNode } from '../../src/index.ts'
-import { isPortServed } from '../../src/transport/port-probe.ts'
+import { bindError, isPortServed } from '../../src/transport/port-probe.ts'
 
 /** Opens a port of another program. Afterwards every bind to it succeeds, as beside all interfaces on macOS. */
 async function occupyPort(): Promise<number> {

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { COMMAND_LINE } from '../../../src/cli/demo/spawn-node.ts'
+import { commandPath } from '../../../src/local/spawn-node.ts'
 import type { ServedCluster } from '../served-cluster.ts'
 import { type Fault, LOSING_DISK, VETERAN } from './fault-plan.ts'
 
@@ -43,7 +43,7 @@ export async function inject(cluster: ServedCluster, { kind, victim }: Fault): P
 /** Rejects unless the backup succeeds and is intact. */
 async function backUp(cluster: ServedCluster, node: number): Promise<void> {
   const hearsay = (...args: string[]): Promise<unknown> =>
-    promisify(execFile)(process.execPath, [COMMAND_LINE, ...args], { timeout: COMMAND_MS_MAX })
+    promisify(execFile)(process.execPath, [commandPath(), ...args], { timeout: COMMAND_MS_MAX })
   const file = join(cluster.folder, 'soak.backup')
   await hearsay('backup', cluster.urls[node] ?? '', file)
   await hearsay('log', 'verify', file)

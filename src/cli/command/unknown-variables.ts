@@ -4,8 +4,9 @@
  * set such variables.
  */
 
+import { LAUNCH_VARIABLE } from '../../local/launch-settings.ts'
 import { envName, flagName } from '../../node/setting-names.ts'
-import { DASHBOARD, type Env } from '../io/io.ts'
+import type { Env } from '../io/io.ts'
 import type { Flags } from './flags.ts'
 import { nearest, relatedFlag } from './synonyms.ts'
 import type { Verb } from './verb.ts'
@@ -15,8 +16,8 @@ const OURS = /^HEARSAY_/
 const OF_SERVICE = /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP|SCTP)(_|$)/
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//
 
-/** `hearsay elect` sets the first one for its command, and the demo the second one for its nodes. */
-const SET_BY_VERBS: readonly string[] = ['HEARSAY_FENCE', DASHBOARD]
+/** `hearsay elect` sets the first one for its command, and a local cluster the second one for its nodes. */
+const SET_BY_VERBS: readonly string[] = ['HEARSAY_FENCE', LAUNCH_VARIABLE]
 
 /** Whether a verb with these flags knows every variable of hearsay in the environment. */
 export function knowsVariables(flags: Flags, env: Env): boolean {

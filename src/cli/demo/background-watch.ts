@@ -4,14 +4,15 @@
  */
 
 import { Writable } from 'node:stream'
+import type { NodeGroup } from '../../local/node-group.ts'
+import { until } from '../../platform/poll.ts'
 import { runCommand } from '../command/run-command.ts'
 import type { Verb } from '../command/verb.ts'
 import type { StopSignal } from '../io/exit-codes.ts'
 import type { Io } from '../io/io.ts'
 import { Output } from '../io/output.ts'
-import { until } from '../io/poll.ts'
 import { toLine } from '../terminal/value-form.ts'
-import type { LocalCluster } from './local-cluster.ts'
+import { untilSpread } from './patience.ts'
 
 /** The longest wait for a write to spread, and for the watch to report it. */
 const CHANGE_WAIT_MS = 5_000
@@ -26,7 +27,7 @@ export class BackgroundWatch {
   readonly target: WatchTarget
   /** The line that a user would type. */
   readonly command: string
-  readonly #cluster: LocalCluster
+  readonly #cluster: NodeGroup
   readonly #stopListeners = new Set<(signal: StopSignal) => void>()
   /** The output of the verb that `newLines` has not returned yet. */
   #unread = ''
@@ -34,7 +35,7 @@ export class BackgroundWatch {
   #printed = ''
   #isOver = false
 
-  constructor(target: WatchTarget, cluster: LocalCluster, verbs: readonly Verb[], io: Io) {
+  constructor(target: WatchTarget, cluster: NodeGroup, verbs: readonly Verb[], io: Io) {
     const words = ['watch', target.key, target.node]
     this.target = target
     this.command = words.join(' ')
@@ -59,7 +60,7 @@ export class BackgroundWatch {
   /** Waits until the watch has caught up with its side of the cluster, and returns what it has printed since last time. */
   async newLines(): Promise<readonly string[]> {
     const { key, node } = this.target
-    await this.#cluster.untilSpread(CHANGE_WAIT_MS)
+    await untilSpread(this.#cluster, CHANGE_WAIT_MS)
     const reading = this.#cluster.find(node)?.client?.get(key, { timeout: CHANGE_WAIT_MS })
     // If the node is unreachable, there is nothing to wait for.
     const value = await reading?.catch(() => undefined)

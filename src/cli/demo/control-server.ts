@@ -16,13 +16,13 @@ import type { Logger } from '../../core/ports.ts'
 import { ClusterViews } from '../../diagnosis/cluster-views.ts'
 import { errorAnswer, SAFE_HEADERS, wrongMethod } from '../../http/http-error.ts'
 import { HttpViews, VIEW_PATHS } from '../../http/http-views.ts'
+import type { NodeGroup } from '../../local/node-group.ts'
 import type { HttpAnswer, HttpRequest } from '../../transport/http-requests.ts'
 import { listenWs } from '../../transport/ws-listener.ts'
 import { usage } from '../command/verb.ts'
-import { FAULTS, nodeOf } from './cluster-verbs.ts'
-import type { LocalCluster } from './local-cluster.ts'
+import { formatSides, nodeOf } from '../local/typed-nodes.ts'
+import { FAULTS } from './cluster-verbs.ts'
 import { dashboardOf } from './places.ts'
-import { formatSides } from './status-table.ts'
 
 const CONTROL_PATH = '/control'
 export const TEXT_PATH = '/text'
@@ -39,7 +39,7 @@ const SILENT: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error:
  * Listens where the dashboards of the nodes look for the server. Resolves with a function that stops it. Rejects with
  * `ERR_ADDRESS_IN_USE`.
  */
-export async function openControls(cluster: LocalCluster): Promise<() => Promise<void>> {
+export async function openControls(cluster: NodeGroup): Promise<() => Promise<void>> {
   const { nodes, controls } = dashboardOf(cluster.places)
   const views = new ClusterViews({ connect, timers: universalTimers, cluster: '', nodes: () => nodes })
   const httpViews = new HttpViews(views, universalTimers)
@@ -60,7 +60,7 @@ export async function openControls(cluster: LocalCluster): Promise<() => Promise
   }
 }
 
-async function answer(request: HttpRequest, cluster: LocalCluster, views: HttpViews): Promise<HttpAnswer> {
+async function answer(request: HttpRequest, cluster: NodeGroup, views: HttpViews): Promise<HttpAnswer> {
   const { method, headers, link } = request
   const { host = '', origin = `http://${host}` } = headers
   const refusal = refusalOfPage(link.page ?? { origin, host }, LOCAL_PAGES)
@@ -76,7 +76,7 @@ async function answer(request: HttpRequest, cluster: LocalCluster, views: HttpVi
   return { ...found, headers: { ...found.headers, ...toPage } }
 }
 
-async function answerPage(request: HttpRequest, cluster: LocalCluster, views: HttpViews): Promise<HttpAnswer> {
+async function answerPage(request: HttpRequest, cluster: NodeGroup, views: HttpViews): Promise<HttpAnswer> {
   const { method, path } = request
   const view = VIEW_PATHS.find((each) => each === path)
   if (view !== undefined) return views.answer(view, request, ALL_RIGHTS)
@@ -85,14 +85,14 @@ async function answerPage(request: HttpRequest, cluster: LocalCluster, views: Ht
   return method === 'POST' ? answerAction(request, cluster) : wrongMethod(request, 'POST')
 }
 
-function textPage({ places }: LocalCluster): HttpAnswer {
+function textPage({ places }: NodeGroup): HttpAnswer {
   const page = readFileSync(new URL('../../dashboard/text.html', import.meta.url), 'utf8')
   const nodes = JSON.stringify(dashboardOf(places).nodes)
   const headers = { 'cache-control': 'no-store', 'content-security-policy': "frame-ancestors 'none'" }
   return { status: 200, contentType: 'text/html; charset=utf-8', headers, body: page.replace('>[]<', `>${nodes}<`) }
 }
 
-async function answerAction(request: HttpRequest, cluster: LocalCluster): Promise<HttpAnswer> {
+async function answerAction(request: HttpRequest, cluster: NodeGroup): Promise<HttpAnswer> {
   // Another site cannot send this content type without a CORS preflight.
   if (request.headers['content-type'] !== 'application/json')
     throw usage('an order is JSON, with the content type application/json')
@@ -114,7 +114,7 @@ function parseAction(text: string): Action {
 }
 
 /** Every action except `write` runs a verb of the prompt. The response does not wait for the nodes to converge. */
-async function carryOut(action: Action, cluster: LocalCluster): Promise<string> {
+async function carryOut(action: Action, cluster: NodeGroup): Promise<string> {
   const name = typeof action.node === 'string' ? action.node : ''
   if (action.do === 'write') return write(name, cluster)
   const [verb, operand] = action.do === 'cut' ? ['partition', sidesAfter(action, cluster)] : [action.do, name]
@@ -124,13 +124,13 @@ async function carryOut(action: Action, cluster: LocalCluster): Promise<string> 
 }
 
 /** The argument of `partition` that isolates these nodes, in addition to any existing partition. */
-function sidesAfter({ nodes }: Action, { sides, names }: LocalCluster): string {
+function sidesAfter({ nodes }: Action, { sides, names }: NodeGroup): string {
   const isApart = (name: string): boolean => Array.isArray(nodes) && nodes.includes(name)
   const previous = sides.length === 0 ? [names] : sides
   return formatSides(previous.flatMap((side) => [side.filter((name) => !isApart(name)), side.filter(isApart)]))
 }
 
-async function write(name: string, cluster: LocalCluster): Promise<string> {
+async function write(name: string, cluster: NodeGroup): Promise<string> {
   const { client } = nodeOf(cluster, name)
   if (client === undefined) return `${name} is down.`
   const value = JSON.stringify(`from ${name}`)

@@ -5,6 +5,7 @@
 
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { NodeGroup } from '../../local/node-group.ts'
 import { runCommand } from '../command/run-command.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
@@ -13,7 +14,6 @@ import { stopSignal } from '../io/io.ts'
 import { closableOutput } from '../repl/closable-output.ts'
 import { splitLine } from '../terminal/shell-words.ts'
 import { BackgroundWatch, type WatchTarget } from './background-watch.ts'
-import type { LocalCluster } from './local-cluster.ts'
 
 export const PROMPT = 'hearsay> '
 const STEP_SECONDS_MAX = 999
@@ -109,7 +109,7 @@ interface TourPrompt {
   readonly pause: ((text: string) => Promise<unknown>) | undefined
 }
 
-export function tourVerb(cluster: LocalCluster, prompt: () => TourPrompt): Verb {
+export function tourVerb(cluster: NodeGroup, prompt: () => TourPrompt): Verb {
   return defineVerb({
     name: 'tour',
     summary: 'Take a guided tour of flags, watches, partitions, crashes and leaders.',
@@ -134,7 +134,7 @@ export function secondsOf(typed: string, most: number): number {
 
 /** Ctrl-C ends the tour. A verb that still runs then ends by itself and prints nothing more. */
 async function guide(
-  cluster: LocalCluster,
+  cluster: NodeGroup,
   { verbs, pause }: TourPrompt,
   everyMs: number | undefined,
   io: VerbIo,
@@ -182,7 +182,7 @@ async function guide(
 }
 
 /** Describes the partition and the stopped nodes that an interrupted tour leaves behind. */
-function remainingFaults({ nodes, sides }: LocalCluster): readonly string[] {
+function remainingFaults({ nodes, sides }: NodeGroup): readonly string[] {
   const down = nodes.filter(({ state }) => state.kind === 'down')
   return [
     ...(sides.length === 0 ? [] : ['The network is still cut. To heal it: heal']),

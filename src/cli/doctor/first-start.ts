@@ -3,7 +3,7 @@
 import type { NodeInspection } from '../../diagnosis/node-inspection.ts'
 import { isEveryInterface, parseListen } from '../../node/node-options.ts'
 import { linkUrl } from '../../transport/link-url.ts'
-import { bindError } from '../io/system-error.ts'
+import { bindError } from '../../transport/port-probe.ts'
 
 interface PlannedNode {
   readonly listen: string

@@ -7,7 +7,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Readable } from 'node:stream'
 import { isatty } from 'node:tty'
-import { until } from '../io/poll.ts'
+import { until } from '../../platform/poll.ts'
 import { isInForeground } from '../terminal/foreground.ts'
 import { cannotRun, exitCodeOf, type RunningCommand } from './running-command.ts'
 import { hasOnlyZombies } from './zombies.ts'

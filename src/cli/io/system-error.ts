@@ -1,8 +1,6 @@
 /** Turns errors of `node:fs` into messages for users, without the name of the failed system call. */
 
-import { createServer } from 'node:net'
 import { isFull } from '../../core/ports.ts'
-import { isPortServed } from '../../transport/port-probe.ts'
 
 /** Returns a reason such as `ENOENT: no such file or directory`. */
 export function reasonOf(error: Error): string {
@@ -26,17 +24,4 @@ export function systemWords(error: NodeJS.ErrnoException): string {
 /** Returns a message about a file that cannot be read. Once the file is open, the error itself no longer names it. */
 export function readWords(path: string, error: NodeJS.ErrnoException): string {
   return error.code === 'ENOENT' ? `there is nothing at ${path}` : `cannot read ${path}: ${reasonOf(error)}`
-}
-
-/**
- * Resolves with the system's error code, such as `EADDRINUSE`, or with `undefined` if the address is free. An empty host
- * means all interfaces.
- */
-export async function bindError(host: string, port: number): Promise<string | undefined> {
-  if (await isPortServed(host, port)) return 'EADDRINUSE'
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code ?? 'unknown'))
-    server.listen({ host, port }, () => server.close(() => resolve(undefined)))
-  })
 }

@@ -15,9 +15,8 @@ import { spanUpTo } from '../command/flags.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
-import { CommandGroup, passSignals } from '../elect/command-group.ts'
-import { CommandTree } from '../elect/command-tree.ts'
 import type { RunningCommand } from '../elect/running-command.ts'
+import { forwardSignals, startCommand } from '../elect/start-command.ts'
 import { EXIT, EXIT_BY_SIGNAL, type StopSignal } from '../io/exit-codes.ts'
 import { plain } from '../terminal/style.ts'
 
@@ -25,7 +24,6 @@ import { plain } from '../terminal/style.ts'
 const STOP_SHARE = 1 / 4
 const KILL_SHARE = 1 / 10
 const CHECK_MS = 50
-const IS_WINDOWS: boolean = process.platform === 'win32'
 
 export const elect: Verb = defineVerb({
   name: 'elect',
@@ -79,7 +77,7 @@ export const elect: Verb = defineVerb({
       stopped.abort()
       group?.kill(signals.length === 1 ? signal : 'SIGKILL')
     }, 'twice')
-    if (!IS_WINDOWS) io.defer(passSignals(() => (group instanceof CommandGroup ? group : undefined)))
+    forwardSignals(() => group, io)
     try {
       for (;;) {
         // cron mails all output, and it is normal for another machine to run the job.
@@ -113,14 +111,6 @@ export const elect: Verb = defineVerb({
     }
   },
 })
-
-function startCommand(command: readonly string[], env: NodeJS.ProcessEnv, io: VerbIo): RunningCommand {
-  const onKillFailed = (reason: string): void =>
-    io.tell(`hearsay: processes that the command has started may still run, because taskkill failed: ${plain(reason)}`)
-  const onLeftovers = (): void => io.tell('hearsay: the command has ended; stopping the processes that it left')
-  if (IS_WINDOWS) return new CommandTree(command, env, onKillFailed)
-  return new CommandGroup(command, env, io.stdin.isTTY === true, onLeftovers)
-}
 
 /**
  * Whether another invocation has already run the job. Each machine uses its own clock, as its cron does. A recorded run

@@ -4,9 +4,9 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../../src/client/index.ts'
 import type { HostNames } from '../../../support/host-names.ts'
-import { serveFlags } from '../../../support/local-cluster.ts'
 import type { Scope } from '../../../support/scope.ts'
 import { ServedNode, type ServeOptions } from '../../../support/served-node.ts'
+import { serveFlags } from '../../custom-cluster.ts'
 import { CURRENT } from '../../release.ts'
 
 export interface MachineSettings {

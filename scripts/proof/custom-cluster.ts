@@ -1,13 +1,12 @@
 /**
- * The launcher of the clusters that tests, proofs and benchmarks run on this machine as nodes n1, n2, and so on. Each
- * node keeps its address and data folder across restarts, and has all addresses as its seeds. A subclass decides which
- * program runs a node.
+ * The base of the clusters for which `startCluster` is not enough: earlier releases, containers, wrong clocks, network
+ * namespaces and embedded nodes. Each node keeps its address and data folder across restarts, and has all addresses as
+ * its seeds. A subclass decides which program runs a node.
  */
 
 import { join } from 'node:path'
 import type { StatusReport } from '../../src/client/index.ts'
-import { freePorts } from './free-ports.ts'
-import { until } from './until.ts'
+import { until } from '../support/until.ts'
 
 const LINK_WAIT_MS = 30_000
 
@@ -19,7 +18,7 @@ export interface NodeSettings {
   readonly seeds: readonly string[]
 }
 
-export abstract class LocalCluster<Node, Options = never> {
+export abstract class CustomCluster<Node, Options = never> {
   readonly nodes: Node[] = []
   /** Changing a name gives the node a new identity and an empty folder at its next start. */
   readonly names: string[]
@@ -65,10 +64,6 @@ export abstract class LocalCluster<Node, Options = never> {
   async untilLinked(): Promise<void> {
     await until('all nodes are linked', LINK_WAIT_MS, () => this.areAlive())
   }
-}
-
-export async function freeAddresses(count: number): Promise<readonly string[]> {
-  return (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
 }
 
 type ServeSettings = Omit<NodeSettings, 'dataDir'> & { readonly dataDir: string | undefined }

@@ -1,0 +1,193 @@
+/** `startCluster` and its result: a group of real nodes behind the calls that the simulator has too. */
+
+import { readFileSync } from 'node:fs'
+import type { Client, ConnectOptions } from '../client/client.ts'
+import { partsOf } from '../client/client-parts.ts'
+import { HearsayError, invalidArgument } from '../core/errors.ts'
+import { until } from '../platform/poll.ts'
+import { sleep } from '../platform/real-timers.ts'
+import { connectToNodes } from './cluster-client.ts'
+import { checkClusterOptions, type LocalClusterOptions } from './cluster-options.ts'
+import { untilAllConverged, untilRecovered } from './group-waits.ts'
+import type { LocalNode } from './local-node.ts'
+import type { NodeGroup, Sides } from './node-group.ts'
+import { type OpenGroup, openGroup } from './open-group.ts'
+import { type ConvergedOptions, checkGroups, checkMs, convergedTimeoutOf, type TestCluster } from './test-cluster.ts'
+
+const RELEASE_WAIT_MS = 1_000
+
+/**
+ * A cluster of `hearsay serve` processes on this machine. Each call resolves when it has taken effect. After `close`,
+ * calls fail with `ERR_CLOSED`.
+ */
+export interface LocalCluster extends TestCluster, AsyncDisposable {
+  /** The `ws://` addresses, in the order of `nodes`. A node keeps its address when it restarts. */
+  readonly urls: readonly string[]
+  /** The `redis://` addresses of the nodes that have the option `resp`. */
+  readonly redisUrls: readonly string[]
+  /** The folder that contains the data folder `n1`, the log file `n1.log`, and so on. */
+  readonly dir: string
+  /**
+   * Cuts the links between these groups of nodes, in addition to earlier partitions. A node in no group is isolated.
+   * Resolves with a function that ends only this partition.
+   */
+  partition(...groups: (readonly string[])[]): Promise<() => Promise<void>>
+  /** Ends all partitions. Resolves when the running nodes are linked again; `converged` waits for their data. */
+  heal(): Promise<void>
+  /** Kills a node with SIGKILL. Its disk stays, and it is down until you call `start`. */
+  crash(node: string): Promise<void>
+  /**
+   * Starts a node that is down. Resolves when it serves, and is linked to the running nodes on its side. If it cannot
+   * start, rejects with its reason.
+   */
+  start(node: string): Promise<void>
+  /** Freezes a node until you call `resume`. Its connections stay open. `ERR_UNREACHABLE` if it is down. */
+  pause(node: string): Promise<void>
+  /** Lets a paused node continue. Resolves when it is linked again. */
+  resume(node: string): Promise<void>
+  /** Returns what a node has logged since the cluster started, across its restarts. */
+  log(node: string): string
+  /** Closes the clients of `connect`, ends all nodes, and removes a temporary folder. It may be called again. */
+  close(): Promise<void>
+}
+
+/**
+ * Starts the nodes `n1`, `n2`, … as processes on free loopback ports. Resolves when all calls work, including locks.
+ * `HEARSAY_*` variables have no effect. The nodes end with this process, even if it is killed.
+ *
+ * Rejects with `ERR_INVALID_ARGUMENT`, `ERR_FOLDER_IN_USE`, `ERR_TIMEOUT`, or the error of a node that cannot start. No
+ * process then remains.
+ */
+export async function startCluster(options: LocalClusterOptions = {}): Promise<LocalCluster> {
+  return new RunningCluster(await openGroup(checkClusterOptions(options)))
+}
+
+class RunningCluster implements LocalCluster {
+  readonly nodes: readonly string[]
+  readonly urls: readonly string[]
+  readonly redisUrls: readonly string[]
+  readonly dir: string
+  readonly #group: NodeGroup
+  readonly #closeGroup: () => Promise<void>
+  readonly #partitions = new Set<Sides>()
+  #clients: readonly Pick<Client, 'status' | 'close'>[] = []
+  #closing: Promise<void> | undefined
+
+  constructor({ group, dir, close }: OpenGroup) {
+    this.nodes = group.names
+    this.urls = group.places.map(({ url }) => url)
+    this.redisUrls = group.places.flatMap(({ options: { resp } }) => (resp === undefined ? [] : `redis://${resp}`))
+    this.dir = dir
+    this.#group = group
+    this.#closeGroup = close
+  }
+
+  connect<V = unknown>(nodes: string | readonly string[] = this.nodes, options: ConnectOptions<V> = {}): Client<V> {
+    const group = this.#group
+    const places = [nodes].flat().map((name) => this.#node(name).place)
+    const isCutOff = (port: number): boolean => {
+      const target = group.places.find((place) => place.port === port)
+      // The first dial, which precedes the assignment of `client`, goes to a given node.
+      if (target === undefined || places.includes(target)) return false
+      return group.beyondCut(client.node ?? '').includes(target.name)
+    }
+    const client: Client<V> = connectToNodes(places, options, isCutOff)
+    this.#clients = [...this.#clients.filter(({ status }) => status !== 'closed'), client]
+    return client
+  }
+
+  async partition(...groups: (readonly string[])[]): Promise<() => Promise<void>> {
+    checkGroups(groups, this.#group.names)
+    const twice = groups.flat().find((name, index, named) => named.indexOf(name) !== index)
+    if (twice !== undefined) throw invalidArgument(`${twice} can be on one side only`)
+    const partition = groups.map((names) => [...names])
+    this.#partitions.add(partition)
+    await this.#applyPartitions()
+    return () => this.#endPartitions([partition])
+  }
+
+  heal(): Promise<void> {
+    return this.#endPartitions([...this.#partitions])
+  }
+
+  async crash(name: string): Promise<void> {
+    await this.#node(name).crash()
+  }
+
+  stop(name: string): Promise<void> {
+    return this.#group.stop(name)
+  }
+
+  async start(name: string): Promise<void> {
+    await this.#node(name).start()
+    await untilRecovered(this.#group)
+  }
+
+  async pause(name: string): Promise<void> {
+    const isPaused = await this.#node(name).pause()
+    if (!isPaused) throw new HearsayError('ERR_UNREACHABLE', `${name} is down, so it cannot be paused`)
+  }
+
+  async resume(name: string): Promise<void> {
+    await this.#node(name).resume()
+    await untilRecovered(this.#group)
+  }
+
+  async sleep(ms: number): Promise<void> {
+    checkMs('the time to sleep', ms)
+    this.#group.checkOpen()
+    await sleep(ms)
+  }
+
+  async converged(options?: ConvergedOptions): Promise<void> {
+    await untilAllConverged(this.#group, convergedTimeoutOf(options))
+  }
+
+  log(name: string): string {
+    return readFileSync(this.#node(name).place.logFile, 'utf8')
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async #close(): Promise<void> {
+    // A client first releases its leases, which can take long if its node is paused or has no quorum.
+    for (const client of this.#clients) void client.close()
+    await until(RELEASE_WAIT_MS, () => this.#clients.every(({ status }) => status === 'closed'))
+    await Promise.all([this.#closeGroup(), ...this.#clients.map((client) => partsOf(client).bytes.close())])
+  }
+
+  #node(name: string): LocalNode {
+    this.#group.checkOpen()
+    return this.#group.get(name)
+  }
+
+  async #endPartitions(partitions: readonly Sides[]): Promise<void> {
+    for (const partition of partitions) this.#partitions.delete(partition)
+    await this.#applyPartitions()
+    await untilRecovered(this.#group)
+  }
+
+  #applyPartitions(): Promise<void> {
+    return this.#group.partition(combinedSides([...this.#partitions], this.#group.names))
+  }
+}
+
+/** Two nodes are on the same side if every partition has them in one group. */
+function combinedSides(partitions: readonly Sides[], names: readonly string[]): Sides {
+  const sides: string[][] = []
+  for (const name of names) {
+    const isTogether = (other: string): boolean =>
+      partitions.every((groups) => groups.some((group) => group.includes(name) && group.includes(other)))
+    const side = sides.find((others) => others.every(isTogether))
+    if (side === undefined) sides.push([name])
+    else side.push(name)
+  }
+  return sides.length > 1 ? sides : []
+}
