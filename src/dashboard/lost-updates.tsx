@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { useContext } from 'preact/hooks'
 import { fromBase64 } from '../client/connection/remote-leases.ts'
 import type { ConflictReport } from '../core/protocol/report.ts'
+import { lostUpdatesOf } from '../diagnosis/lost-updates.ts'
 import type { TimelineEvent } from '../diagnosis/timeline.ts'
 import { keysLink } from './parts/route.ts'
 import { usePolled } from './parts/server-call.ts'
@@ -18,8 +19,6 @@ const EVERY_MS = 3_000
 /** The timeline also reloads after each reported loss, so it can poll rarely. */
 const TIMELINE_EVERY_MS = 60_000
 const FOUND_MAX = 50
-/** Nodes report lost updates every five seconds, and their clocks differ slightly. */
-const REPORTED_WITHIN_MS = 10_000
 /** The maximum number of lost updates listed under one event. */
 const PER_EVENT_MAX = 3
 
@@ -63,11 +62,9 @@ export function LostUpdates({ prefix }: { readonly prefix: string }): JSX.Elemen
   )
 }
 
-/** The latest lost updates that the nodes found around the time of the event. */
-export function LostUpdatesOf({ atMs, latestMs, found }: TimelineEvent & { readonly found: Found }): JSX.Element {
-  const own = found.filter(
-    ({ foundMs }) => foundMs > atMs - REPORTED_WITHIN_MS && foundMs < latestMs + REPORTED_WITHIN_MS,
-  )
+/** The latest of the lost updates that the event counts. */
+export function LostUpdatesOf({ found, ...event }: TimelineEvent & { readonly found: Found }): JSX.Element {
+  const own = lostUpdatesOf(event, found)
   return (
     <ul>
       {own.slice(0, PER_EVENT_MAX).map((one) => (

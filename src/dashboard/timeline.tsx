@@ -23,7 +23,7 @@ export function Timeline({ events }: Pick<History, 'events'>): JSX.Element {
       {latest.length === 0 && <p class="quiet">No events since the nodes started.</p>}
       <ol class="timeline">
         {shown.map((event) => (
-          <EventItem key={`${event.atMs} ${event.text} ${event.about}`} {...event}>
+          <EventItem key={`${event.atMs} ${event.text} ${event.about} ${event.nodes[0]}`} {...event}>
             {event.isLoss && <LostUpdatesOf {...event} found={found} />}
           </EventItem>
         ))}

@@ -20,6 +20,12 @@ it.each<[string, EventReport['about'], string, string]>([
   ['A member joined', { member: 'n2', address: 'ws://n2' }, 'n2 joined the cluster.', ''],
   ['The link to a peer closed', { peer: 'n2', reason: 'timeout' }, 'n1 lost the connection to n2.', 'timeout'],
   ['The voters have changed', { voters: 'n1, n2, n3' }, 'The voters changed to n1, n2 and n3.', ''],
+  [
+    'A member is dead, according to other members',
+    { member: 'n2' },
+    'n1 heard from other members that n2 is dead.',
+    '',
+  ],
   ['The node is ready', { keys: 3 }, 'n1 became ready.', ''],
   ['A line of a later version', { bytes: 7 }, 'A line of a later version.', 'bytes 7'],
 ])('tells "%s" as a sentence', (text, about, sentence, details) => {
@@ -31,7 +37,5 @@ it('tells the death of a member once, whoever noticed it first', () => {
     ['n2', 'A member is dead', { member: 'n3' }],
     ['n1', 'A member is dead, according to other members', { member: 'n3' }],
   )
-  expect(told).toMatchObject([
-    { sentence: 'n1 and n2 got no response from n3, and marked it as dead.', nodes: ['n1', 'n2'] },
-  ])
+  expect(told).toMatchObject([{ sentence: 'n1 and n2 marked n3 as dead.', nodes: ['n1', 'n2'] }])
 })

@@ -1,7 +1,8 @@
 /** The events of several nodes are merged into one timeline. */
 
 import { expect, it } from 'vitest'
-import type { EventReport } from '../../src/core/protocol/report.ts'
+import type { ConflictReport, EventReport } from '../../src/core/protocol/report.ts'
+import { lostUpdatesOf } from '../../src/diagnosis/lost-updates.ts'
 import { timelineOf } from '../../src/diagnosis/timeline.ts'
 
 function event(atMs: number, text: string, about: EventReport['about'] = {}): EventReport {
@@ -24,4 +25,68 @@ it('merges the reports of one event from several nodes, and orders events by tim
 it('shows a reason without the name of its field', () => {
   const events = [event(1_000, 'A member was forgotten', { member: 'n3', why: 'it has stopped' })]
   expect(timelineOf([{ name: 'n1', events }])[0]?.about).toBe('n3, it has stopped')
+})
+
+const closed = (atMs: number) => event(atMs, 'The link to a peer closed', { peer: 'n3' })
+const healed = (atMs: number) => event(atMs, 'An operator has healed all cut links')
+const died = (atMs: number, member = 'n3') => event(atMs, 'A member is dead', { member })
+const loss = (atMs: number, lost: number, lostVersions?: string[]) => ({
+  ...event(atMs, 'Lost', { lost }),
+  lostVersions,
+})
+
+function merge(n1: EventReport[], n2: EventReport[]) {
+  return timelineOf([
+    { name: 'n1', events: n1 },
+    { name: 'n2', events: n2 },
+  ])
+}
+
+it.each([
+  ['heals that were seconds apart', [healed(0)], healed(4_000)],
+  ['links that closed seconds apart', [closed(0)], closed(4_000)],
+  ['links that closed before and after a heal', [closed(0), healed(50)], closed(100)],
+  ['deaths before and after a return', [died(0), event(50, 'A member is alive again', { member: 'n3' })], died(100)],
+  ['reports with different counts', [{ ...died(0), times: 2 }], died(100)],
+  [
+    'repetitions that ended at different times',
+    [{ ...died(0), times: 2 }],
+    { ...died(100), times: 2, latestMs: 60_000 },
+  ],
+  ['lost updates of nodes that do not identify them', [loss(0, 1)], loss(100, 1)],
+])('does not merge %s', (_, earlier, later) => {
+  expect(merge(earlier, [later]).at(-1)?.nodes).toEqual(['n2'])
+})
+
+it('merges links that closed together', () => {
+  expect(merge([closed(0)], [closed(20)])).toMatchObject([{ nodes: ['n1', 'n2'] }])
+})
+
+it('lists each death once, in whichever order and way the nodes learn of it', () => {
+  const heard = (atMs: number, member: string) =>
+    event(atMs, 'A member is dead, according to other members', { member })
+  expect(merge([died(0, 'n3'), heard(30, 'n4')], [died(10, 'n4'), heard(20, 'n3')])).toMatchObject([
+    { text: 'A member is dead', about: 'n3', nodes: ['n1', 'n2'] },
+    { text: 'A member is dead', about: 'n4', nodes: ['n2', 'n1'] },
+  ])
+})
+
+it.each([
+  ['1 lost update', loss(100, 1, ['1/a'])],
+  ['2 lost updates', loss(100, 1, ['2/a'])],
+  ['3 lost updates', loss(100, 3, ['1/a', '2/a', '3/a'])],
+  ['at least 50 lost updates', loss(100, 50, ['2/a'])],
+])('counts each lost write once: %s', (about, other) => {
+  expect(merge([loss(0, 1, ['1/a'])], [other])).toMatchObject([{ about }])
+})
+
+it('does not count a lost update again when another node detects it later', () => {
+  const late = [loss(30_000, 1, ['1/a']), loss(60_000, 2, ['2/a', '3/a'])]
+  const timeline = merge([loss(0, 2, ['1/a', '2/a'])], late)
+  expect(timeline.map(({ about }) => about)).toEqual(['2 lost updates', '1 lost update'])
+})
+
+it('lists only the lost updates that an event counts', () => {
+  const found = [1, 2].map((time) => ({ lost: { time, origin: 'a' }, foundMs: 0 }) as ConflictReport)
+  expect(lostUpdatesOf(loss(0, 1, ['2/a']), found)).toEqual([found[1]])
 })

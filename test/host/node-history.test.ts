@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import type { Logger } from '../../src/core/ports.ts'
-import type { StatusReport } from '../../src/core/protocol/report.ts'
+import type { ConflictReport, StatusReport } from '../../src/core/protocol/report.ts'
 import type { ActivityReport } from '../../src/host/reports/activity-report.ts'
 import { DurationHistogram } from '../../src/host/reports/duration-histogram.ts'
 import { EventJournal } from '../../src/host/reports/event-journal.ts'
@@ -41,13 +41,34 @@ it('counts an event that repeats itself, and keeps 1,000', () => {
   expect(events.since(clock.nowMs)).toEqual([])
 })
 
+it('keeps the order of events that alternate', () => {
+  const { events } = journal()
+  const story = ['dead', 'alive', 'dead', 'alive']
+  for (const text of story) events.info({ member: 'n2' }, text)
+  expect(events.since(0).map(({ text }) => text)).toEqual(story)
+})
+
+it('counts a flood of alternating events, which would displace all others', () => {
+  const { events } = journal()
+  for (let i = 0; i < 5_000; i++) events.info({ member: 'n2' }, i % 2 === 0 ? 'dead' : 'alive')
+  expect(events.since(0).map(({ times }) => times)).toEqual([...Array(18).fill(1), 2_491, 2_491])
+})
+
+it('keeps successive lost updates apart', () => {
+  const { events } = journal()
+  for (const version of ['1/a', '2/a']) events.note('warn', { lost: 1 }, 'lost', [version])
+  expect(events.since(0)).toMatchObject([{ lostVersions: ['1/a'] }, { lostVersions: ['2/a'] }])
+})
+
 it('records updates lost since the start, but not those found in the log', () => {
   const { clock, events } = journal()
   const node = { conflicts: 3, recovery: {} as object | undefined }
   const noDurations = new DurationHistogram().read()
   const activity = { writes: noDurations, logSyncs: noDurations } as ActivityReport
+  const found = [5, 4, 3, 2, 1].map((time) => ({ lost: { time, origin: 'a' } }) as ConflictReport)
+  const reads = { conflicts: (_prefix: string, limit: number) => found.slice(0, limit) }
   new NodeHistory(events, clock).follow(
-    { status: () => node as unknown as StatusReport, activity: () => activity },
+    { status: () => node as unknown as StatusReport, activity: () => activity, reads },
     clock,
   )
   node.recovery = undefined
@@ -55,7 +76,7 @@ it('records updates lost since the start, but not those found in the log', () =>
   expect(clock.nowMs).toBeLessThan(2_000)
   node.conflicts = 5
   clock.step()
-  expect(events.since(0)).toMatchObject([{ about: { lost: 2 } }])
+  expect(events.since(0)).toMatchObject([{ about: { lost: 2 }, lostVersions: ['5/a', '4/a'] }])
 })
 
 it('computes the quantiles of the durations between two readings', () => {

@@ -16,7 +16,7 @@ export const events: Verb = defineVerb({
   name: 'events',
   summary: 'Show recent cluster events: failed members, partitions, slow disks, wrong clocks.',
   details:
-    'Each node keeps its latest 1,000 events in memory. The list combines the events of all nodes that answer, oldest first. A repeated event is listed once, with a count.',
+    'Each node keeps its latest 1,000 events in memory. The list combines the events of all nodes that answer, oldest first. An event that repeats in a row, or very often, is listed with a count.',
   flags: {
     since: {
       type: 'string',

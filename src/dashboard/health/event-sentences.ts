@@ -3,7 +3,7 @@
  * keeps its words, and its fields become details.
  */
 
-import type { TimelineEvent } from '../../diagnosis/timeline.ts'
+import { DEAD, DEAD_BY_GOSSIP, type TimelineEvent } from '../../diagnosis/timeline.ts'
 import { listWords, namesOrCount } from '../../diagnosis/words.ts'
 import { byName } from '../picture/cluster-graph.ts'
 import { toSentence } from './sentences.ts'
@@ -21,14 +21,11 @@ interface EventWords {
   readonly subject: string
 }
 
-/** Reports of a member's death within this time are one event. */
-const TOGETHER_MS = 10_000
-const DEAD = 'A member is dead'
-
 /** Sentences that include the first field of their log line. */
 const ABOUT_SUBJECT: Readonly<Record<string, (words: EventWords) => string>> = {
   'A member joined': ({ subject }) => `${subject} joined the cluster.`,
-  [DEAD]: ({ who, subject }) => `${who} got no response from ${subject}, and marked it as dead.`,
+  [DEAD]: ({ who, subject }) => `${who} marked ${subject} as dead.`,
+  [DEAD_BY_GOSSIP]: ({ who, subject }) => `${who} heard from other members that ${subject} is dead.`,
   'A member is alive again': ({ who, subject }) => `${who} heard from ${subject} again.`,
   'A member has stopped': ({ subject }) => `${subject} shut down cleanly.`,
   'A member came back as a new instance': ({ subject }) => `${subject} came back as a new instance.`,
@@ -56,25 +53,7 @@ const ABOUT_REPORTER: Readonly<Record<string, (who: string) => string>> = {
 
 /** Keeps the order of the events. */
 export function tellEvents(events: readonly TimelineEvent[]): readonly ToldEvent[] {
-  return mergeDeaths(events).map(tellEvent)
-}
-
-/** Nodes log the death of a member in different words, depending on who noticed it first. */
-function mergeDeaths(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
-  const merged: TimelineEvent[] = []
-  for (const logged of events) {
-    const event = logged.text.startsWith(DEAD) ? { ...logged, text: DEAD } : logged
-    const previous = merged.at(-1)
-    if (previous === undefined || !isSameDeath(previous, event)) merged.push(event)
-    else merged[merged.length - 1] = { ...event, nodes: [...previous.nodes, ...event.nodes] }
-  }
-  return merged
-}
-
-function isSameDeath(earlier: TimelineEvent, later: TimelineEvent): boolean {
-  const isSameMember = earlier.text === DEAD && later.text === DEAD && earlier.about === later.about
-  const isSameTime = earlier.times === later.times && later.latestMs - earlier.latestMs < TOGETHER_MS
-  return isSameMember && isSameTime && !later.nodes.some((name) => earlier.nodes.includes(name))
+  return events.map(tellEvent)
 }
 
 function tellEvent(event: TimelineEvent): ToldEvent {

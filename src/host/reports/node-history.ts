@@ -4,7 +4,14 @@
  */
 
 import type { Clock, Timers } from '../../core/ports.ts'
-import type { HistoryReport, Quantiles, SampleReport, StatusReport } from '../../core/protocol/report.ts'
+import {
+  type ConflictReport,
+  type HistoryReport,
+  lostVersionOf,
+  type Quantiles,
+  type SampleReport,
+  type StatusReport,
+} from '../../core/protocol/report.ts'
 import type { ActivityReport } from './activity-report.ts'
 import type { DurationCounts } from './duration-histogram.ts'
 import type { EventJournal } from './event-journal.ts'
@@ -14,11 +21,14 @@ const INTERVAL_MS = 5_000
 const START_INTERVAL_MS = 100
 /** 15 minutes. */
 const SAMPLES_MAX = 180
+/** An event identifies this many lost updates, and only counts the others. */
+const LOST_VERSIONS_MAX = 20
 
 /** The reports of a node. */
 interface Observed {
   status(): StatusReport
   activity(): ActivityReport
+  readonly reads: { conflicts(prefix: string, limit: number): readonly ConflictReport[] }
 }
 
 interface Reading {
@@ -66,9 +76,14 @@ export class NodeHistory {
     this.#previous = now
     if (previous === undefined) return
     const lost = now.conflicts - previous.conflicts
-    if (lost > 0) this.#journal.note('warn', { lost }, 'A key was written concurrently, and the later write won')
+    if (lost > 0) this.#noteLostUpdates(node, lost)
     this.#samples.push(sampleOf(previous, now, status))
     if (this.#samples.length > SAMPLES_MAX) this.#samples.shift()
+  }
+
+  #noteLostUpdates({ reads }: Observed, lost: number): void {
+    const versions = reads.conflicts('', Math.min(lost, LOST_VERSIONS_MAX)).map(lostVersionOf)
+    this.#journal.note('warn', { lost }, 'A key was written concurrently, and the later write won', versions)
   }
 
   #noteLeases({ leases = [] }: StatusReport): void {
