@@ -34,6 +34,8 @@ describe.each(releasesWith('early revocations'))('the log of a new node of $comm
     const key = 'hearsay/revoked/shop'
     await using seed = await released().createNode({ ...QUIET, name: 'seed' })
     await seed.put(key, 1)
+    // A catch-up of one round trip would overtake the revocation.
+    for (let at = 0; at < 40; at++) await seed.put(`filler ${at}`, 'x'.repeat(250_000))
     const options = { ...QUIET, ...OWNER, dataDir, seeds: [seed.url], joinTimeoutMs: 60_000 }
     await using old = await released().createNode(options)
     await old.close()
