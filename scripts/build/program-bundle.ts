@@ -80,7 +80,7 @@ async function bundleCommand(root: string): Promise<void> {
   const shared = sharedModules(root)
   const { output } = await build({
     cwd: root,
-    input: { main: 'scripts/node-version/command.js', 'chunks/exit-with-parent': 'src/local/exit-with-parent.ts' },
+    input: { main: 'scripts/node-version/command.js' },
     platform: 'node',
     external: (id, importer) => id in shared || isLoadedAtRunTime(id, importer),
     plugins: [

@@ -1,9 +1,9 @@
 /** Runs `hearsay serve`, in any version, as a child process with a client for it. */
 
 import { type Client, type Codec, connect, type Store, string } from '../../src/client/index.ts'
-import { commandPath, exitWithParentFlags } from '../../src/local/spawn-node.ts'
+import { commandPath } from '../../src/local/spawn-node.ts'
 import type { Scope } from './scope.ts'
-import { type Exit, Subprocess } from './subprocess.ts'
+import { EXIT_WITH_PARENT_FLAGS, type Exit, Subprocess } from './subprocess.ts'
 
 const STOP_WAIT_MS = 30_000
 const TAIL_CHARS = 2_000
@@ -27,7 +27,7 @@ export class ServedNode extends Subprocess {
     scope: Scope,
     { flags = [], main = commandPath(), env, inside = [] }: ServeOptions,
   ): Promise<ServedNode> {
-    const [program = '', ...args] = [...inside, process.execPath, ...exitWithParentFlags(), main, 'serve', ...flags]
+    const [program = '', ...args] = [...inside, process.execPath, ...EXIT_WITH_PARENT_FLAGS, main, 'serve', ...flags]
     const node = new ServedNode(program, args, {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],

@@ -7,6 +7,12 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { Writable } from 'node:stream'
 import { askToStop, whenEnded } from '../../src/local/spawn-node.ts'
 
+/** Flags for a Node.js program that should end with its parent. Its `stdio` must include an `ipc` channel. */
+export const EXIT_WITH_PARENT_FLAGS: readonly string[] = [
+  '--import',
+  new URL('./exit-with-parent.js', import.meta.url).href,
+]
+
 /** Characters of output that an error quotes. */
 const QUOTED_CHARS = 2_000
 

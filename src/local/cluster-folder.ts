@@ -16,7 +16,11 @@ const LEFTOVERS_WAIT_MS = 8_000
  */
 export async function takeFolder(dir: string, onWait: (dataDir: string) => void = () => {}): Promise<() => void> {
   makeFolder(dir)
-  const unlock = await lockFolder(dir)
+  const unlock = await lockFolder(dir).catch((error: HearsayError) => {
+    // For a holder in this process, the lock's own message has advice for embedded nodes.
+    const isOwn = error.code === 'ERR_FOLDER_IN_USE' && error.message.includes('createNode')
+    throw isOwn ? new HearsayError(error.code, `this process already uses ${dir}: close that cluster first`) : error
+  })
   try {
     for (const name of nodesIn(dir)) await untilUnused(join(dir, name), onWait)
     return unlock

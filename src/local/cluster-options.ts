@@ -38,7 +38,7 @@ export type LocalNodeOptions = {
 export type LocalClusterOptions = LocalNodeOptions & {
   /** The number of nodes, 1 to 32. Default 3. */
   readonly nodes?: number | undefined
-  /** A folder for the data and the logs, which is kept for the next start. Default: a temporary one, which is removed. */
+  /** A folder that keeps the data, and the logs of the latest start. Default: a temporary one, which is removed. */
   readonly dir?: string | undefined
   /** Options of single nodes, such as `{ n3: { zone: 'west' } }`. They override those for all nodes. */
   readonly perNode?: Readonly<Record<string, LocalNodeOptions>> | undefined

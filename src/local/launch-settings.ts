@@ -17,6 +17,7 @@ export interface LaunchSettings {
 /** A message to the process of a node. A pause lasts as long as its file exists. */
 export type NodeOrder = { readonly kind: 'stop' } | { readonly kind: 'pause'; readonly file: string }
 
-export function launchSettingsIn(env: Readonly<Record<string, string | undefined>>): LaunchSettings {
-  return JSON.parse(env[LAUNCH_VARIABLE] || '{}')
+export function launchSettingsIn(env: Readonly<Record<string, string | undefined>>): LaunchSettings | undefined {
+  const text = env[LAUNCH_VARIABLE]
+  return text ? JSON.parse(text) : undefined
 }

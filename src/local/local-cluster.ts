@@ -45,7 +45,7 @@ export interface LocalCluster extends TestCluster, AsyncDisposable {
   pause(node: string): Promise<void>
   /** Lets a paused node continue. Resolves when it is linked again. */
   resume(node: string): Promise<void>
-  /** Returns what a node has logged since the cluster started, across its restarts. */
+  /** Returns what a node has logged since the cluster started, across its restarts. Call it before `close`. */
   log(node: string): string
   /** Closes the clients of `connect`, ends all nodes, and removes a temporary folder. It may be called again. */
   close(): Promise<void>

@@ -98,11 +98,12 @@ export class NodeGroup {
     }
   }
 
-  /** Rejects with `ERR_TIMEOUT` if the node is down without a clean shutdown. */
+  /** Rejects with `ERR_UNREACHABLE` if the node is down without a clean shutdown. */
   async stop(name: string): Promise<void> {
     const isClean = await this.get(name).stop()
     this.checkOpen()
-    if (!isClean) throw new HearsayError('ERR_TIMEOUT', `${name} is down, but did not shut down cleanly: see its log`)
+    if (!isClean)
+      throw new HearsayError('ERR_UNREACHABLE', `${name} is down, but did not shut down cleanly: see its log`)
   }
 
   /** Replaces the partition. Resolves when no link crosses it. */

@@ -17,17 +17,8 @@ const FOREIGN_VARIABLE = /(^|\s)HEARSAY_|^FORCE_COLOR$/i
 
 /** The file of the `hearsay` command. */
 export function commandPath(): string {
-  return fileURLToPath(programFile('main.js'))
-}
-
-/** Flags for any Node.js program that should end with its parent. */
-export function exitWithParentFlags(): readonly string[] {
-  return ['--import', programFile('chunks/exit-with-parent.js').href]
-}
-
-function programFile(name: string): URL {
   const manifest = ownPackage()?.url
-  if (manifest !== undefined) return new URL(`dist/src/program/${name}`, manifest)
+  if (manifest !== undefined) return fileURLToPath(new URL('dist/src/program/main.js', manifest))
   throw invalidArgument('hearsay/local cannot find the hearsay command in a bundle: mark the package as external')
 }
 
@@ -41,7 +32,7 @@ export function spawnNode({ options, logFile }: Place, settings: LaunchSettings)
   const env = { ...inherited, ...(secret && { HEARSAY_SECRET: secret }), [LAUNCH_VARIABLE]: JSON.stringify(settings) }
   const log = openSync(logFile, 'a')
   try {
-    return spawn(process.execPath, [...exitWithParentFlags(), commandPath(), 'serve', ...words], {
+    return spawn(process.execPath, [commandPath(), 'serve', ...words], {
       stdio: ['ignore', 'pipe', log, 'ipc'],
       env,
       // In its own process group, a node does not receive Ctrl-C from the terminal, so its owner decides when it stops.

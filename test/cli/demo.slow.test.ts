@@ -249,6 +249,7 @@ describeTogether('the demo', () => {
     expect(await script.ask('lead n1')).toContain('n1 leads after')
     expect(await script.ask('lead n2')).toContain('n2 leads after')
     // A call that fails is no mistake of the script.
+    expect(await script.ask('add flags/beta 1')).toContain('ERR_INVALID')
     await script.ask('kill n2')
     expect(await script.ask('get a n2')).toContain('ERR_UNREACHABLE')
     await script.quit()

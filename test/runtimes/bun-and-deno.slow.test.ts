@@ -48,6 +48,20 @@ describe.each(['bun', 'deno'])('under %s', (runtime) => {
     expect(program.stdout.text).toBe('hello\n')
   })
 
+  it('a local cluster pauses its nodes, and takes actions from a shell', async () => {
+    const folder = projectFolder(`
+      const { startCluster } = ${importOf('local')}
+      const cluster = await startCluster({ nodes: 1 })
+      await cluster.pause('n1')
+      await cluster.resume('n1')
+      await cluster.close()`)
+    expect(await start(runtime, ['--allow-all'], ['app.mjs'], folder).ended).toMatchObject({ code: 0 })
+    const action = [...(runtime === 'deno' ? ['deno', 'run', '--allow-all'] : ['bun']), PROGRAM, 'local', 'heal']
+    await start(runtime, ['--allow-all'], [PROGRAM, 'local', 'run', '--nodes', '1', '--', ...action], folder).until(
+      /is whole/,
+    )
+  })
+
   it('an embedded node locks its data folder, and recovers after a crash', async () => {
     const folder = projectFolder(COUNTING_NODE)
     const startCounting = (): Subprocess => start(runtime, NODE_WITH_FOLDER, ['app.mjs'], folder)

@@ -10,7 +10,7 @@ import type { Socket } from 'node:net'
 import { type ErrorCode, HearsayError } from '../../core/errors.ts'
 import type { NodeGroup } from '../../local/node-group.ts'
 import { LOOPBACK } from '../../local/place.ts'
-import { connectToName, PORTABLE_NAME_CHARS, takeName } from '../../platform/machine-name.ts'
+import { connectToName, takeAll, takePortableName } from '../../platform/machine-name.ts'
 import { usage } from '../command/verb.ts'
 import { carryOut, type LocalAction } from './actions.ts'
 
@@ -40,13 +40,10 @@ export async function acceptActions(group: NodeGroup, dir: string): Promise<() =
     const reply = await run(socket).catch(toReply)
     socket.end(`${JSON.stringify(reply)}\n`)
   }
-  const releases = await Promise.all(channels.map((channel) => takeName(channel, answer)))
-  const close = (): void => {
-    for (const release of releases) release?.()
-  }
-  if (!releases.includes(undefined)) return close
-  close()
-  throw new HearsayError('ERR_ADDRESS_IN_USE', 'one of the ports belongs to a stopped node of another local cluster')
+  const close = await takeAll(channels.map((channel) => takePortableName(channel, answer)))
+  if (close !== undefined) return close
+  const ports = group.places.map(({ port }) => port).join(', ')
+  throw new HearsayError('ERR_ADDRESS_IN_USE', `a stopped node of another local cluster has one of the ports ${ports}`)
 }
 
 /** Resolves with the line to print, or with `undefined` if there is no such cluster. Rejects with the action's error. */
@@ -69,7 +66,7 @@ function channelsOf(choice: ClusterChoice): readonly string[] {
 }
 
 function channelOf(place: string): string {
-  return `local/${createHash('sha256').update(place).digest('hex')}`.padEnd(PORTABLE_NAME_CHARS, '.')
+  return `local/${createHash('sha256').update(place).digest('hex')}`
 }
 
 function toReply(error: unknown): ActionReply {

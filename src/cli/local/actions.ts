@@ -1,7 +1,7 @@
 /** The actions of `hearsay local`. They run in the process that owns the nodes, and end when they have taken effect. */
 
 import { duration, listWords } from '../../diagnosis/words.ts'
-import { untilAllConverged, untilRecovered } from '../../local/group-waits.ts'
+import { untilAllConverged, untilLinked, untilRecovered } from '../../local/group-waits.ts'
 import type { LocalNode } from '../../local/local-node.ts'
 import type { NodeGroup } from '../../local/node-group.ts'
 import { convergedTimeoutOf } from '../../local/test-cluster.ts'
@@ -22,6 +22,7 @@ export async function carryOut(action: LocalAction, group: NodeGroup): Promise<s
       // Each word is a side, but the shell also splits `n1, n2` into two words.
       const text = action.words.join('|').replace(/\|?,\|?/g, ',')
       await group.partition(parseSides(text, group, 'hearsay local partition n1,n2 n3'))
+      await untilLinked(group)
       return `the network is cut: ${formatSides(group.sides)}`
     }
     case 'heal':
@@ -43,7 +44,7 @@ export async function carryOut(action: LocalAction, group: NodeGroup): Promise<s
       const node = onlyNode(action, group)
       await node.start()
       await untilRecovered(group)
-      return `${node.name} is up`
+      return `${node.name} is ${node.state.kind}`
     }
     case 'converged': {
       refuseWords(action)

@@ -100,7 +100,9 @@ function chosenCluster({ url, dir }: LocalArgs, io: VerbIo): ClusterChoice {
   if (dir === '' || url?.length === 0) throw usage(`${dir === '' ? '--dir' : '--url'} is empty`)
   if (dir !== undefined) return { dir }
   const urls = url ?? (resolveFlags({ url: FLAGS.url }, {}, io.env) as LocalArgs).url
-  return urls === undefined ? { dir: DEMO_DIR } : { urls }
+  if (urls !== undefined) return { urls }
+  if (io.env.HEARSAY_URL !== undefined) throw usage('HEARSAY_URL is empty; unset it to select the demo of this folder')
+  return { dir: io.env.HEARSAY_DIR || DEMO_DIR }
 }
 
 function noCluster(choice: ClusterChoice): HearsayError {

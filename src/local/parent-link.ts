@@ -1,11 +1,11 @@
 /**
- * Preloaded into each node of a local cluster. It ends the node when the IPC channel to its parent closes, which happens
+ * Runs in each node of a local cluster. It ends the node when the IPC channel to its parent closes, which happens
  * even if the parent is killed. The channel never keeps a node alive, and also carries the orders to stop and to pause.
  */
 
 import { existsSync, rmSync } from 'node:fs'
 import { hasParentEnded } from '../platform/parent.ts'
-import { launchSettingsIn, type NodeOrder } from './launch-settings.ts'
+import type { NodeOrder } from './launch-settings.ts'
 
 /** An orphan that has not stopped after this time is killed. */
 const STOP_WAIT_MS = 5_000
@@ -22,8 +22,7 @@ function kill(): void {
   process.kill(process.pid, 'SIGKILL')
 }
 
-function endAsOrphan(): void {
-  const { temporaryFolder } = launchSettingsIn(process.env)
+function endAsOrphan(temporaryFolder: string | undefined): void {
   if (temporaryFolder === undefined) {
     stop()
     setTimeout(kill, STOP_WAIT_MS).unref()
@@ -43,11 +42,14 @@ function pauseWhileExists(file: string): void {
   while (!hasParentEnded() && existsSync(file)) Atomics.wait(cell, 0, 0, POLL_MS)
 }
 
-process.once('disconnect', endAsOrphan)
-process.on('message', (order: NodeOrder) => {
-  if (order.kind === 'stop') stop()
-  else process.send?.('paused', () => pauseWhileExists(order.file))
-})
-process.channel?.unref()
-// The parent may have ended while this module was loading.
-if (process.connected === false) endAsOrphan()
+/** An orphan removes `temporaryFolder`. Without one, it shuts down cleanly. */
+export function followParent(temporaryFolder: string | undefined): void {
+  process.once('disconnect', () => endAsOrphan(temporaryFolder))
+  process.on('message', (order: NodeOrder) => {
+    if (order.kind === 'stop') stop()
+    else process.send?.('paused', () => pauseWhileExists(order.file))
+  })
+  process.channel?.unref()
+  // The parent may have ended while this process was starting.
+  if (process.connected === false) endAsOrphan(temporaryFolder)
+}
