@@ -420,7 +420,7 @@ export class Devices implements DeviceEvents {
       for (const tab of [...device.tabs])
         if (isAway || this.#chance(0.3)) this.#reload(device, tab, this.#any(this.#nodes))
     }
-    cluster.heal()
+    void cluster.heal()
     await Promise.all(this.#writes)
     let difference = await this.#difference()
     for (const untilMs = cluster.now() + AGREE_MS; typeof difference === 'string' && cluster.now() < untilMs; ) {

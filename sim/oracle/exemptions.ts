@@ -43,6 +43,9 @@ const TEXTS = {
     'idle nodes exchange more than usual, because they are still compacting or removing entries of merged values',
   coreNeverMet:
     'the connected nodes need not agree, because no seed links them, and they lack addresses or a common founder',
+  strandedByProgram:
+    'the nodes need not agree, because a program has removed the hubs or seeds through which they would meet',
+  lineTooSlow: 'time limits and idle traffic are not checked, because the line of a site is too slow for probes',
   shopAwaitsLink: 'a shop that has just started or learned of an unreachable one without dialOnly is not ready',
   expiryReplacedFromFuture:
     'a part of a merged value outlives its expiry, because a call with a timestamp from the future has replaced that',

@@ -25,8 +25,21 @@ export class WipedVoters {
     return [...serving(this.#scene.nodes)].some(({ replica }) => {
       const { holders } = replica.voting.election.seats
       const wiped = holders.filter(({ node }) => this.#wiped.has(node))
-      return wiped.length > 0 && wiped.length >= holders.length / 2
+      const unable = holders.filter(({ node }) => this.#wiped.has(node) || this.#isRecovering(node))
+      return wiped.length > 0 && unable.length >= holders.length / 2
     })
+  }
+
+  get isOrderly(): boolean {
+    return this.#isOrderly
+  }
+
+  /** A voter that has restarted may need all other voters to recover its promises. */
+  #isRecovering(name: string): boolean {
+    return [...serving(this.#scene.nodes)].some(
+      ({ node, replica }) =>
+        node.name === name && replica.voting.election.votingIncarnation(node.clock.monoMs()) === undefined,
+    )
   }
 
   has(name: string): boolean {

@@ -1,7 +1,8 @@
 /** The calls with which a program adds nodes to its simulated cluster, and removes them permanently. */
 
 import { HearsayError } from '../../src/core/errors.ts'
-import { type Cluster, Program } from './program.ts'
+import type { Cluster } from './cluster.ts'
+import { Program } from './program.ts'
 
 /** The machine of a new node. */
 export interface AddNodeOptions {

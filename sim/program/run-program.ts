@@ -3,18 +3,18 @@
  */
 
 import type { SimLimits } from '../cluster/sim-limits.ts'
-import { Violation } from '../history/violation.ts'
+import { PROGRAM_ENDS, Violation } from '../history/violation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { asViolation, type RunResult, resultOf, wordsOf } from '../run/run.ts'
-import { PROGRAM_ENDS, type RunWatch, Simulation } from '../run/simulation.ts'
+import { type RunWatch, Simulation } from '../run/simulation.ts'
 import { outsideTurn } from '../time/event-loop-turn.ts'
 import { setTripwire, wireDoors } from '../time/tripwire-error.ts'
-import { type Cluster, Program } from './program.ts'
+import { Program } from './program.ts'
 
 /** The program starts after this time, even if a fault still keeps some node from serving, simulated ms. */
 const READY_MS_MAX = 10_000
 
-export type Workload = (cluster: Cluster) => Promise<void>
+export type Workload = (cluster: Program) => Promise<void>
 
 interface ProgramRun {
   readonly result: RunResult
@@ -30,6 +30,7 @@ export async function runProgram(
   workload: Workload,
   watch: RunWatch = {},
   limits?: SimLimits,
+  windDown?: (simulation: Simulation, program: Program) => Iterable<number>,
 ): Promise<ProgramRun> {
   const simulation = new Simulation(plan, watch, limits)
   const program = new Program(simulation)
@@ -44,9 +45,10 @@ export async function runProgram(
       },
     )
   }
+  const course = simulation.course(() => program.isBusy, windDown?.(simulation, program))
   const unwire = wireDoors()
   try {
-    await drive(simulation, program, begin, () => error !== undefined).finally(unwire)
+    await drive(simulation, program, course, begin, () => error !== undefined, watch.progress).finally(unwire)
     if (error === undefined) await done
     else throw error instanceof Violation ? error : new Violation(PROGRAM_ENDS, wordsOf(error))
   } catch (thrown) {
@@ -58,7 +60,7 @@ export async function runProgram(
 }
 
 /** An error before the first `await` of the program counts as a rejection, too. */
-async function start(workload: Workload, program: Cluster): Promise<void> {
+async function start(workload: Workload, program: Program): Promise<void> {
   await workload(program)
 }
 
@@ -66,20 +68,23 @@ async function start(workload: Workload, program: Cluster): Promise<void> {
 async function drive(
   simulation: Simulation,
   program: Program,
+  course: Iterable<number>,
   begin: () => void,
   hasFailed: () => boolean,
+  progress: RunWatch['progress'],
 ): Promise<void> {
   const { world, nodes } = simulation
   let hasBegun = false
   const mayBegin = (): boolean =>
     !hasBegun && (world.nowMs >= READY_MS_MAX || nodes.every(({ isServing }) => isServing))
-  for (const untilMs of simulation.course(() => program.isBusy)) {
+  for (const untilMs of course) {
     let isMore = true
     while (isMore) {
       const disarm = setTripwire()
       try {
         isMore = false
         while (world.step(untilMs)) {
+          program.isTouched ||= program.waits.resolveDue()
           if (!program.isTouched && !mayBegin()) continue
           isMore = true
           break
@@ -88,6 +93,8 @@ async function drive(
         disarm()
       }
       program.isTouched = false
+      // Without running nodes there may be no events.
+      program.waits.resolveDue()
       if (mayBegin()) {
         hasBegun = true
         begin()
@@ -96,5 +103,6 @@ async function drive(
       if (hasFailed()) return
     }
     world.run(untilMs)
+    progress?.(untilMs)
   }
 }

@@ -63,8 +63,8 @@ export const lostWrites: StoryFamily = {
     program.crash(doomed)
     const restart = async (): Promise<void> => {
       await program.sleep(between(program.rng('restart'), 0, 2 * IDLE_MS_MAX))
-      heal()
-      program.start(doomed)
+      void heal()
+      void program.start(doomed)
     }
     await Promise.all([restart(), ...buyers.map(({ client, key, look }) => check(program, client, key, look))])
   },

@@ -103,7 +103,7 @@ class MirroredBatches {
       await program.sleep(between(rng, 1_000, 3_000))
       const heal = program.partition(shuffled(rng, program.nodes).slice(1))
       await program.sleep(between(rng, 2_000, 9_000))
-      heal()
+      void heal()
     }
   }
 

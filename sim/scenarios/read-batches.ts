@@ -52,7 +52,7 @@ async function partition(program: Program, rng: Rng): Promise<void> {
   await program.sleep(between(rng, 0, 2_000))
   const heal = program.partition(shuffled(rng, program.nodes).slice(1))
   await program.sleep(between(rng, 500, 3_000))
-  heal()
+  void heal()
 }
 
 async function read(program: Program, rng: Rng, untilMs: number): Promise<void> {

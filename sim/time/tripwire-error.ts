@@ -71,6 +71,17 @@ export function setTripwire(): () => void {
   }
 }
 
+/** Calls a function that is no part of the run, such as a display of progress, and so may use the machine's clock. */
+export function outsideRun(call: () => void): void {
+  const outer = touched
+  touched = undefined
+  try {
+    call()
+  } finally {
+    touched = outer
+  }
+}
+
 /**
  * Keeps the guards installed until the returned function is called. Installing them is slower than a typical step of a
  * user's program, so a run that sets the tripwire often installs them only once.

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../sim/plan/plan-text.ts'
 import { drawPlan, SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { newFolder } from '../platform/folders.ts'
+import { recordingIn } from '../sim/report/sample-recording.ts'
 import { run } from './command.ts'
 
 /** A short run that fails as expected. */
@@ -45,6 +46,16 @@ describe('sim run', () => {
 })
 
 describe('sim replay', () => {
+  it('announces the run, and prints the summary of its report', async () => {
+    const report = join(newFolder(), 'run.html')
+    const { stdout, stderr } = await run(['sim', 'replay', '1', '--scenario', 'split-brain', '--report', report])
+    const { lostUpdates } = recordingIn(readFileSync(report, 'utf8'))
+    expect(stderr).toMatch(/^simulating \d+ s of \d nodes, seed 1\n/)
+    expect(stdout).toMatch(/^ {2}at [\d.]+ s for [\d.]+ s: partition/m)
+    expect(stdout).toContain(`\n${lostUpdates.length} lost updates.`)
+    expect(stdout).toMatch(/^Agreed again at .* after the last fault ended/m)
+  })
+
   it('repeats the run of a seed, and of the plan that it wrote', async () => {
     const file = join(newFolder(), 'plan.json')
     const replay = ['sim', 'replay', '3', '--seconds', '1']

@@ -1,13 +1,16 @@
 /**
  * I11: peers soon notice that a node has crashed, and soon notice that it is back, after any network fault. The time
  * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance,
- * and a partition does not disturb the nodes within one of its sides.
+ * and a partition does not disturb the nodes within one of its sides. The faults of a program and slow lines are
+ * disturbances too.
  */
 
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { Fault } from '../../faults/index.ts'
+import { isShop } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { isLineTooSlow } from '../../oracle/line-delays.ts'
 import { lonePartitionOf, partOf } from '../../oracle/lone-partition.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { isOperation } from '../../plan/plan.ts'
@@ -43,13 +46,15 @@ export class FailureDetection extends SceneChecker implements Checker {
   /** A node and a member → when that node first knew of the member. */
   readonly #metMs = new Map<string, number>()
   readonly #partition = lonePartitionOf(this.scene.plan)
+  /** When a cut, a slow line or the lack of a hub last kept messages from arriving. */
   #cutMs = 0
+  #wasLineSlow = false
 
   stepped(node: SimNode, _now: Now, _input: Input, effects: readonly Effect[]): void {
     for (const effect of effects) {
       if (effect.kind !== 'log' || !effect.text.startsWith('A member is dead')) continue
       const { member: name } = effect.fields as { readonly member: string }
-      if (this.#partition !== undefined && partOf(this.#partition, node.name).includes(name))
+      if (this.#isOnSameSide(node, name))
         throw this.broken(`${node.name} considers ${name} dead, although no fault has come between them`)
       if (effect.text !== 'A member is dead' || this.nodeOf(name)?.host === undefined) continue
       const ms = this.#undisturbedMs(node, name, PAUSE_TOLERATED_MS)
@@ -64,6 +69,9 @@ export class FailureDetection extends SceneChecker implements Checker {
     const { nodes, world } = this.scene
     // The simulator cuts off the core of the cluster in addition to the planned faults.
     if (nodes.some(({ name }) => this.scene.network.isAnyCut(name))) this.#cutMs = world.nowMs
+    const isSlow = this.scene.network.isSaturated || isLineTooSlow(this.scene)
+    this.#wasLineSlow ||= isSlow
+    if (isSlow || this.scene.hasProgramStrandedNode) this.#cutMs = world.nowMs
     for (const node of nodes) {
       const state = stateOf(node)
       if (this.#since.get(node)?.state !== state) this.#since.set(node, { state, ms: world.nowMs })
@@ -82,6 +90,14 @@ export class FailureDetection extends SceneChecker implements Checker {
           throw this.broken(`${name} has been down for ${downMs} ms, but is ${status} to ${node.name}`)
       }
     }
+  }
+
+  /** Whether a planned partition is the only fault so far, and does not separate the two. */
+  #isOnSameSide(node: SimNode, name: string): boolean {
+    if (this.#partition === undefined || this.scene.programFaults.lastMs !== undefined) return false
+    const side = partOf(this.#partition, node.name)
+    const hasHub = side.some((member) => !isShop(this.scene.plan.sites, member))
+    return side.includes(name) && hasHub && !this.#wasLineSlow
   }
 
   /** Returns for how long the node has known of the member, ms. After two clusters merge, that is less than its uptime. */
@@ -109,11 +125,11 @@ export class FailureDetection extends SceneChecker implements Checker {
    * lasted at most `pauseToleratedMs` is ignored.
    */
   #undisturbedMs(node: SimNode, name: string, pauseToleratedMs = 0): number {
-    const { world } = this.scene
+    const { world, programFaults } = this.scene
     const other = this.nodeOf(name)
     if (other === undefined || !other.isServing || other.pausedMs > pauseToleratedMs) return 0
     const pausedAtMs = world.nowMs - other.pausedMs
-    let lastMs = this.#cutMs
+    let lastMs = Math.max(this.#cutMs, programFaults.lastMs ?? 0)
     for (const { kind, atMs, forMs } of this.#disturbances) {
       const isThisPause = other.isPaused && kind === 'pause' && atMs >= pausedAtMs
       if (atMs <= world.nowMs && !isThisPause) lastMs = Math.max(lastMs, Math.min(world.nowMs, atMs + forMs))

@@ -10,6 +10,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 import { anyOf } from '../../faults/family/draw.ts'
 import { isShop } from '../../network/sites.ts'
 import { serving } from '../../oracle/checker.ts'
+import { isLineTooSlow } from '../../oracle/line-delays.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 import { calmStalenessMsMax } from '../replicas/staleness.ts'
 import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
@@ -17,6 +18,7 @@ import { CALL_MS, LAST_CALLS, type LastCall } from './last-calls.ts'
 const POLL_MS = 100
 /** Enough for two handshakes on the slowest links. */
 const LINK_CHOICE_MS = 2_000
+const DOWNLOAD_MS_MAX = 3_600_000
 const RETRY_MS = 2_000
 /** Agreed calls may pause for `maxClockSkewMs` and a few seconds after a voter has believed a clock that was far ahead. */
 const PAUSE_MS = 65_000
@@ -37,6 +39,7 @@ export class Recovery extends SceneChecker {
   #absent: SimNode | undefined;
 
   *probe(): Generator<number, void> {
+    if (isLineTooSlow(this.scene)) return
     yield* this.#until(() => this.#wrongMembership() ?? this.#wrongStaleness())
     const rng = this.scene.world.rng('last calls')
     const { nodes } = this.scene
@@ -104,7 +107,20 @@ export class Recovery extends SceneChecker {
     this.#restarted = node
     node.crash('none', false)
     node.start()
+    if (node.isDiskless) yield* this.#awaitDownload()
     yield* this.#until(() => (node.isServing ? this.#wrongMembership() : `${node.name} does not serve after a restart`))
+  }
+
+  /** An empty node copies all data, which takes longer than a call on a slow line. */
+  *#awaitDownload(): Generator<number, void> {
+    const { network, plan, world } = this.scene
+    if (plan.sites?.some(({ bytesPerSecond }) => bytesPerSecond !== undefined) !== true) return
+    const untilMs = world.nowMs + DOWNLOAD_MS_MAX
+    let busyMs = world.nowMs
+    while (world.nowMs < Math.min(untilMs, busyMs + CALL_MS)) {
+      yield world.nowMs + POLL_MS
+      if (network.isSaturated) busyMs = world.nowMs
+    }
   }
 
   /** The first merged value also enables touches, so a touch is a first use only if it comes first. */

@@ -8,6 +8,7 @@ import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { isShop } from '../../network/sites.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
+import { isLineTooSlow, linkDelayMsMax } from '../../oracle/line-delays.ts'
 import { SceneChecker } from '../../oracle/scene-checker.ts'
 
 const POLL_MS = 100
@@ -40,7 +41,7 @@ export class Relays extends SceneChecker implements Checker {
   *probe(): Generator<number, void> {
     const { nodes, plan, world } = this.scene
     const shops = nodes.filter(({ name }) => isShop(plan.sites, name))
-    if (shops.length === 0) return
+    if (shops.length === 0 || isLineTooSlow(this.scene)) return
     yield world.nowMs + SETTLE_MS
     for (const untilMs = world.nowMs + WATCH_MS; world.nowMs < untilMs; yield world.nowMs + POLL_MS)
       this.#checkStaleness(shops)
@@ -66,21 +67,11 @@ export class Relays extends SceneChecker implements Checker {
     host.write([{ kind: 'put', key, value: Buffer.from(name) }], (error) => {
       failure = error
     })
-    const withinMs = 2 * this.#linkDelayMsMax + SPREAD_MARGIN_MS
+    const withinMs = 2 * linkDelayMsMax(this.scene.plan, AHEAD_BYTES) + SPREAD_MARGIN_MS
     yield world.nowMs + withinMs
     // I45 judges whether a node may refuse the write.
     if (failure !== undefined) return
     const lacking = nodes.find((node) => node.host?.reads.get(key) === undefined)
     if (lacking !== undefined) throw this.broken(`a write of ${name} has not reached ${lacking.name} in ${withinMs} ms`)
-  }
-
-  get #linkDelayMsMax(): number {
-    const { delayMs, sites = [] } = this.scene.plan
-    const { near, far, regions, matrixMs = [] } = delayMs
-    const baseMs = regions.length > 1 ? Math.max(far[1], ...matrixMs.flat()) : near[1]
-    const lineMs = sites.map(
-      ({ delayMs = 0, bytesPerSecond = Number.POSITIVE_INFINITY }) => delayMs + (1_000 * AHEAD_BYTES) / bytesPerSecond,
-    )
-    return baseMs + Math.max(0, ...lineMs)
   }
 }

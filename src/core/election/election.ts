@@ -47,7 +47,7 @@ const CLOCK_JUMP_MS = 1_000
 const VOTERS_DISCOVERY_MS = 2_000
 /** The ids of internal calls start here, to avoid collisions with the ids that the host assigns. */
 const FIRST_OWN_CALL: number = 2 ** 50
-const NO_VOTERS_ADVICE = `run \`hearsay voters auto\` or \`hearsay voters set NAME…\`, or start the nodes with the option \`voters\`; ${FIRST_VOTERS_RISK}`
+const NO_VOTERS_ADVICE = `call \`admin.autoVoters()\` on a client or node, run \`hearsay voters auto\` or \`hearsay voters set NAME…\`, or start the nodes with the option \`voters\`; ${FIRST_VOTERS_RISK}`
 const RESERVED: Refusal = {
   code: 'ERR_INVALID_ARGUMENT',
   reason: `the voters use the lease ${CONFIGURATION_LEASE} themselves`,

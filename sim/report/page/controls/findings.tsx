@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks'
 import { SafeText, Table } from '../../../../src/dashboard/parts/table.tsx'
 import type { ConcurrentWrite, RecordedEvent, RecordedLoss } from '../../../history/recording.ts'
 import type { Board } from '../board/board.ts'
-import { counted, keyWords, roughSeconds, valueWords } from '../board/words.ts'
+import { counted, keyWords, roughSeconds, writeWords } from '../board/words.ts'
 import { goTo } from './picking.ts'
 
 /** A list starts with this many rows, and each click adds `MORE_ROWS`. */
@@ -69,13 +69,12 @@ function List<Item>({ id, title, columns, items, children: row }: ListProps<Item
   )
 }
 
-function WriteCell({ write: { isDelete, value, node, atMs } }: { readonly write: ConcurrentWrite }): JSX.Element {
-  const unknown = isDelete ? 'delete' : 'write'
+function WriteCell({ write }: { readonly write: ConcurrentWrite }): JSX.Element {
   return (
     <td>
-      <SafeText text={value === undefined ? unknown : valueWords(value)} />{' '}
+      <SafeText text={writeWords(write)} />{' '}
       <span class="hint">
-        at {node}, {roughSeconds(atMs)}
+        at {write.node}, {roughSeconds(write.atMs)}
       </span>
     </td>
   )

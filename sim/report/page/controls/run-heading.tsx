@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
 import type { RecordedViolation, Recording } from '../../../history/recording.ts'
+import { PROGRAM_ENDS, verdictOf } from '../../../history/violation.ts'
 import { counted, inSeconds, roughSeconds } from '../board/words.ts'
 
 export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
@@ -21,7 +22,7 @@ export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
             <span class="verdict held">✓ All invariants held</span>
           ) : (
             <span class="verdict broken">
-              ✕ {violation.id} broken at {inSeconds(violation.atMs)} s{at}
+              ✕ {verdictOf(violation, 'broken')} at {inSeconds(violation.atMs)} s{at}
             </span>
           )}
         </h1>
@@ -39,18 +40,21 @@ export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
 }
 
 /** The finding of a program that threw is a stack trace. Its frames are one click away. */
-function Finding({ violation: { rule, finding } }: { readonly violation: RecordedViolation }): JSX.Element {
+function Finding({ violation: { id, rule, finding } }: { readonly violation: RecordedViolation }): JSX.Element {
   const lines = finding.split('\n').map((line) => escapeUnsafe(line))
   const isFrame = (line: string): boolean => /^ +at /.test(line)
   const message = lines.filter((line) => line !== '' && !isFrame(line))
+  const isOfProgram = id === PROGRAM_ENDS.id
   const frames = lines.filter(isFrame)
   return (
     <div class="finding">
+      {!isOfProgram && (
+        <p>
+          <b>Rule:</b> {rule}
+        </p>
+      )}
       <p>
-        <b>Rule:</b> {rule}
-      </p>
-      <p>
-        <b>Found:</b> {message.join('\n')}
+        <b>{isOfProgram ? 'Error:' : 'Found:'}</b> {message.join('\n')}
       </p>
       {frames.length > 0 && (
         <details>

@@ -7,6 +7,7 @@ import type { JSX } from 'preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { Table } from '../../../../src/dashboard/parts/table.tsx'
 import type { RecordedEvent } from '../../../history/recording.ts'
+import { verdictOf } from '../../../history/violation.ts'
 import type { Board } from '../board/board.ts'
 import { arrowed, eventInvolves, inSeconds, pageLineOf } from '../board/words.ts'
 import { goTo } from './picking.ts'
@@ -71,7 +72,7 @@ export function TraceList({ board }: { readonly board: Board }): JSX.Element {
           <tr class="broken">
             <td>{inSeconds(violation.atMs)}</td>
             <td colSpan={2}>
-              {violation.id} is broken: {violation.finding}
+              {verdictOf(violation)}: {violation.finding}
             </td>
           </tr>
         )}

@@ -1,0 +1,16 @@
+/** Detects nodes that cannot find their cluster, because the machines that they would dial are gone permanently. */
+
+import { isShop } from '../network/sites.ts'
+import { type Scene, serving } from './checker.ts'
+
+export function isAnyStranded({ nodes, machines, plan }: Scene): boolean {
+  if (machines.length === nodes.length) return false
+  if (nodes.every(({ name }) => isShop(plan.sites, name))) return true
+  return [...serving(nodes)].some(({ node, replica }) => {
+    const others = nodes.filter((other) => other !== node)
+    if (others.some(({ address }) => node.seeds.includes(address))) return false
+    // A node that began alone has no stable time until it has reached a seed.
+    const awaitsSeed = replica.stableTime() === undefined
+    return awaitsSeed || others.some(({ name }) => replica.members.get(name)?.status !== 'alive')
+  })
+}

@@ -1,0 +1,60 @@
+/** The types of the cluster that a user's program receives. `program.ts` implements them. */
+
+import type { Client, ConnectOptions } from '../../src/client/client.ts'
+import type { Rng } from '../../src/core/model/rng.ts'
+import type { TestCluster } from '../../src/local/test-cluster.ts'
+
+/**
+ * A simulated cluster, as your program sees it. All times are simulated. Calls with an unknown node name throw
+ * `ERR_INVALID_ARGUMENT`.
+ *
+ * Faults begin and end immediately. If you await `heal`, `start`, `resume` or the function that ends a partition, the
+ * program also waits until the running nodes serve and have their links again, for at most 30 seconds.
+ */
+export interface Cluster {
+  readonly seed: number
+  /** The current nodes, oldest first. `addNode`, `stopNode` and `killNode` change them. */
+  readonly nodes: readonly string[]
+  /**
+   * Connects a real client. It tries the given nodes in order, by default all of them. Unless `discover` is false, it
+   * also fails over to the other members. `partition` only separates nodes from each other, so the client keeps its
+   * connection, and can still reach all given nodes. It cannot reach a discovered node beyond the partition while it is
+   * connected.
+   */
+  connect<V = unknown>(nodes?: string | readonly string[], options?: ConnectOptions<V>): Client<V>
+  /** Resolves after `ms` simulated milliseconds. Never wait for anything outside the simulation. */
+  sleep(ms: number): Promise<void>
+  /** The true time, Unix ms. Use it instead of `Date.now`. */
+  now(): number
+  /** Returns random numbers 0 ≤ x < 1 that depend only on the seed. Use it instead of `Math.random`. */
+  readonly random: Rng
+  /**
+   * Partitions the cluster into these groups; a node in no group is isolated. Returns a function that ends this
+   * partition.
+   *
+   * A connected client cannot dial a discovered node across the partition, although a real client might reach it. So
+   * its agreed calls fail in a minority. It can still reach all nodes that were passed to `connect`.
+   */
+  partition(...parts: (readonly string[])[]): () => void
+  /** Stalls all frames from one node to another. Returns a function that delivers them together and ends the stall. */
+  hold(from: string, to: string): () => void
+  /** Cuts a client off from all nodes, like a device that is offline. Returns a function that restores its network. */
+  disconnect(client: Pick<Client, 'status'>): () => void
+  /** Ends all partitions, holds and disconnections that the program made. */
+  heal(): void
+  /**
+   * Kills the process of a node; its disk stays. The node is down until you call `start`, or until the program ends.
+   */
+  crash(node: string): void
+  /** Starts a node that is down. */
+  start(node: string): void
+  /** Pauses the process of a node until you call `resume`, or until the program ends. */
+  pause(node: string): void
+  /** Resumes a paused node; its process continues where it stopped. */
+  resume(node: string): void
+  /** Adds a line to the trace. */
+  say(text: string): void
+}
+
+/** What `simulate` passes to a workload: a `Cluster` that also has all calls of a `TestCluster`. */
+export interface SimulatedCluster extends Cluster, Pick<TestCluster, 'stop' | 'converged'> {}

@@ -1,0 +1,96 @@
+/** The nodes that a program has crashed, stopped or paused. The simulator leaves them so until the program ends. */
+
+import type { SimNode } from '../cluster/sim-node.ts'
+import type { Simulation } from '../run/simulation.ts'
+
+export class Outages {
+  readonly #simulation: Simulation
+  readonly #say: (text: string) => void
+  readonly #down = new Set<SimNode>()
+  /** Node → function that ends its pause. */
+  readonly #paused = new Map<SimNode, () => void>()
+  /** Node → function that records the end of its outage for the report. */
+  readonly #recorded = new Map<SimNode, () => void>()
+
+  constructor(simulation: Simulation, say: (text: string) => void) {
+    this.#simulation = simulation
+    this.#say = say
+  }
+
+  crash(node: SimNode): void {
+    // Otherwise the nemesis would start the node when faults end.
+    node.isKeptDown = true
+    node.crash('none', false)
+    this.#paused.delete(node)
+    this.#noteDown(node, `${node.name} crashes`)
+    this.#say(`kill ${node.name}`)
+  }
+
+  /** Begins a clean shutdown. */
+  stop(node: SimNode): void {
+    this.resume(node)
+    node.isKeptDown = true
+    this.#noteDown(node, `${node.name} is stopped`)
+    this.#say(`stop ${node.name}`)
+    // The node starts only if the program has asked for that during the shutdown.
+    node.stop(() => node.start())
+  }
+
+  start(node: SimNode): void {
+    if (this.#down.delete(node)) {
+      node.isKeptDown = false
+      this.#recordEnd(node)
+    }
+    if (node.host !== undefined) return
+    this.#say(`start ${node.name}`)
+    node.start()
+  }
+
+  pause(node: SimNode): void {
+    if (this.#paused.has(node) || this.#down.has(node)) return
+    this.#paused.set(node, node.pause())
+    this.#record(node, `${node.name} is paused`)
+  }
+
+  resume(node: SimNode): void {
+    const resume = this.#paused.get(node)
+    this.#paused.delete(node)
+    if (!this.#down.has(node)) this.#recordEnd(node)
+    resume?.()
+  }
+
+  /** The node is being removed, so nothing starts it again. */
+  keepDown(node: SimNode): void {
+    this.#down.delete(node)
+    node.isKeptDown = true
+  }
+
+  /** The node has been removed. */
+  forget(node: SimNode): void {
+    this.#paused.delete(node)
+    this.#recordEnd(node)
+  }
+
+  endAll(): void {
+    for (const node of [...this.#paused.keys()]) this.resume(node)
+    for (const node of this.#down) this.start(node)
+  }
+
+  #noteDown(node: SimNode, label: string): void {
+    if (node.isDiskless) this.#simulation.wipedByProgram.noteKill(node)
+    else this.#simulation.wipedByProgram.noteCrash(node)
+    if (!this.#down.has(node)) this.#record(node, label)
+    this.#down.add(node)
+  }
+
+  #record(node: SimNode, label: string): void {
+    this.#recordEnd(node)
+    this.#simulation.wipedByProgram.noteFault()
+    this.#recorded.set(node, this.#simulation.recordFault(label, [node.name]))
+  }
+
+  #recordEnd(node: SimNode): void {
+    this.#recorded.get(node)?.()
+    if (this.#recorded.delete(node)) this.#simulation.wipedByProgram.noteHealed()
+  }
+}

@@ -1,0 +1,105 @@
+/** The checkers accept programs that do nothing wrong, whatever they do to the cluster and however they end. */
+
+import { expect, it } from 'vitest'
+import { addNode, killNode, type SimulatedCluster, type SimulateOptions, type Site } from '../../../sim/index.ts'
+import { holds } from './simulate-setup.ts'
+
+function shops(line: Partial<Site>): Site[] {
+  return ['n2', 'n3'].map((name) => ({ nodes: [name], isUnreachable: true, dialOnly: true, ...line }))
+}
+
+/** A program that causes this fault in a settled cluster, and leaves it for a while. */
+function lasting(fault: (cluster: SimulatedCluster) => unknown): (cluster: SimulatedCluster) => Promise<void> {
+  return async (cluster) => {
+    await cluster.sleep(15_000)
+    await fault(cluster)
+    await cluster.sleep(40_000)
+  }
+}
+
+async function putLargeValue(cluster: SimulatedCluster): Promise<void> {
+  await cluster.sleep(5_000)
+  await cluster.connect('n1').put('k', 'v'.repeat(300_000))
+}
+
+const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
+  'crashes the only hub': { sites: shops({ delayMs: 40 }), workload: lasting((cluster) => cluster.crash('n1')) },
+  'removes the only hub, and adds a node without seeds': {
+    sites: shops({}),
+    workload: lasting((cluster) => {
+      killNode(cluster, 'n1')
+      addNode(cluster)
+    }),
+  },
+  'holds a link for long': { nodes: 2, workload: lasting((cluster) => cluster.hold('n1', 'n2')) },
+  'crashes a node beside a planned partition': {
+    seconds: 5,
+    faults: [{ kind: 'partition', atMs: 3_000, forMs: 1_000, parts: [['n1'], ['n2', 'n3']] }],
+    workload: lasting((cluster) => cluster.crash('n3')),
+  },
+  'runs while a planned partition cuts off the only hub': {
+    seconds: 60,
+    sites: shops({}),
+    faults: [{ kind: 'partition', atMs: 8_000, forMs: 50_000, parts: [['n1'], ['n2', 'n3']] }],
+    workload: async () => {},
+  },
+  'saturates a line with one value': { sites: shops({ bytesPerSecond: 4_000 }), workload: putLargeValue },
+  'leaves much data on diskless shops': {
+    seed: 234,
+    isDiskless: true,
+    sites: shops({ bytesPerSecond: 20_000 }),
+    workload: putLargeValue,
+  },
+  'expects the goodbye of a node on a slow line': {
+    isDiskless: true,
+    sites: shops({ bytesPerSecond: 20_000 }),
+    async workload(cluster) {
+      await cluster.sleep(5_000)
+      await cluster.stop('n3')
+      await cluster.sleep(6_000)
+      const members = await cluster.connect('n1').admin.members()
+      expect(members.map(({ name }) => name)).not.toContain('n3')
+    },
+  },
+  'has lines that are slower than probes': { sites: shops({ delayMs: 600 }), workload: lasting(() => {}) },
+  'has a hub with a line of its own': {
+    sites: [{ nodes: ['n1'], delayMs: 50 }, ...shops({ delayMs: 50 })],
+    workload: async () => {},
+  },
+  'ends with a lease': { workload: async (cluster) => void (await cluster.connect().acquire('scheduler')) },
+  'leaves a writer running': {
+    async workload(cluster) {
+      const kv = cluster.connect()
+      const write = async (): Promise<void> => {
+        for (;;) await Promise.all([kv.put('k', cluster.now()), cluster.sleep(500)])
+      }
+      void write()
+    },
+  },
+  'has no quorum for minutes': {
+    seconds: 5,
+    async workload(cluster) {
+      await cluster.connect().put('agreed/k', 1, { agree: true })
+      cluster.partition(['n1'], ['n2'], ['n3'])
+      await cluster.sleep(120_000)
+    },
+  },
+  'removes one voter while another is down': {
+    async workload(cluster) {
+      cluster.crash('n2')
+      killNode(cluster, 'n1')
+    },
+  },
+  'removes the seed before a new node has reached it': {
+    nodes: 1,
+    async workload(cluster) {
+      addNode(cluster)
+      killNode(cluster, 'n1')
+    },
+  },
+}
+
+// Seed 3 includes the long idle phase.
+it.each(Object.entries(PROGRAMS))('accepts a program that %s', async (_, options) => {
+  await holds({ seed: 3, seconds: 0, ...options })
+})

@@ -1,0 +1,65 @@
+/** The calls that simulated clusters share with local ones, and how a program learns of its mistakes. */
+
+import { expect, expectTypeOf, it } from 'vitest'
+import {
+  type Cluster,
+  type SimulatedCluster,
+  type SimulateOptions,
+  simulate,
+  type TestCluster,
+} from '../../../sim/index.ts'
+import { holds } from './simulate-setup.ts'
+
+function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<unknown> {
+  return holds({ nodes: 2, seconds: 0, workload })
+}
+
+it('offers a TestCluster, and requires nothing new of a Cluster', () => {
+  expectTypeOf<SimulatedCluster>().toExtend<TestCluster>()
+  expectTypeOf<Cluster>().not.toHaveProperty('stop')
+  expectTypeOf<SimulateOptions['workload']>().parameter(0).toEqualTypeOf<Cluster>()
+})
+
+it('says which nodes have not converged', () =>
+  onTwoNodes(async (cluster) => {
+    cluster.partition(['n1'], ['n2'])
+    await cluster.converged()
+    await cluster.connect('n1').put('k', 1)
+    await expect(cluster.converged({ timeout: 500 })).rejects.toThrow('differs between n1 | n2; a partition')
+  }))
+
+it('stops nodes that are paused or down', () =>
+  onTwoNodes(async (cluster) => {
+    cluster.pause('n1')
+    cluster.crash('n2')
+    await Promise.all([cluster.stop('n1'), cluster.stop('n2')])
+    await expect(cluster.converged()).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
+  }))
+
+it('starts a node that is still stopping when the program ends', () =>
+  onTwoNodes(async (cluster) => void cluster.stop('n1')))
+
+it('explains that the sides of a partition are arrays', () =>
+  onTwoNodes(async (cluster) => {
+    expect(() => cluster.partition('n1' as never, 'n2' as never)).toThrow('one array of names for each side')
+  }))
+
+it('names the call that gives a cluster voters', () =>
+  holds({
+    nodes: 1,
+    seconds: 0,
+    likeLocal: false,
+    async workload(cluster) {
+      const kv = cluster.connect()
+      await expect(kv.acquire('job')).rejects.toThrow('admin.autoVoters()')
+      await kv.admin.autoVoters()
+      await kv.acquire('job')
+    },
+  }))
+
+it('reports a failed assertion as a failure of the program', async () => {
+  const result = await simulate({ nodes: 1, workload: () => Promise.reject(new Error('no milk')) })
+  expect(result.violation?.message).toMatch(/^Your program failed: Error: no milk/)
+  expect(result.trace()).toMatch(/^Your program failed at .*\n {2}Error: no milk$/m)
+  expect(result.report()).toContain('<title>seed 1: Your program failed')
+})
