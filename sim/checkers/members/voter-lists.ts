@@ -54,6 +54,15 @@ export class VoterLists extends SceneChecker implements Checker {
     }
   }
 
+  /** A cluster that has lost every copy of its voter list begins again with automatic voters. */
+  diskReplaced(emptied: SimNode): void {
+    if (this.#lists.size === 0 || this.scene.plan.voters !== undefined) return
+    const mayKnowVoters = ({ host, isServing, isDiskless }: SimNode): boolean =>
+      host?.hasVoters === true || (!isServing && !isDiskless)
+    if (this.scene.nodes.some((node) => node !== emptied && mayKnowVoters(node))) return
+    this.#possible = [...this.#possible, { kind: 'automatic' }]
+  }
+
   isWaiting(): boolean {
     // While all nodes restart, none of them shows whether the voters still have to move.
     const isUnknown = this.#lists.size > 0 && !this.scene.nodes.some(({ isServing }) => isServing)

@@ -84,6 +84,14 @@ const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
       await cluster.sleep(120_000)
     },
   },
+  'names voters, and then wipes all nodes': {
+    isDiskless: true,
+    likeLocal: true,
+    async workload(cluster) {
+      await cluster.connect().admin.setVoters(['n1'])
+      for (const node of cluster.nodes) cluster.crash(node)
+    },
+  },
   'removes one voter while another is down': {
     async workload(cluster) {
       cluster.crash('n2')
@@ -98,6 +106,20 @@ const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
     },
   },
 }
+
+it('accepts the idle traffic of two nodes', async () => {
+  for (let seed = 3; seed <= 18; seed += 3)
+    await holds({
+      seed,
+      nodes: 2,
+      seconds: 0,
+      workload: (cluster) =>
+        cluster
+          .connect('n2')
+          .put('k', 1, { ack: 'all' })
+          .then(() => {}),
+    })
+})
 
 // Seed 3 includes the long idle phase.
 it.each(Object.entries(PROGRAMS))('accepts a program that %s', async (_, options) => {

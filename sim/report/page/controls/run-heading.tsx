@@ -54,7 +54,7 @@ function Finding({ violation: { id, rule, finding } }: { readonly violation: Rec
         </p>
       )}
       <p>
-        <b>{isOfProgram ? 'Error:' : 'Found:'}</b> {message.join('\n')}
+        <b>Found:</b> {message.join('\n')}
       </p>
       {frames.length > 0 && (
         <details>
