@@ -1,7 +1,7 @@
 /** The states of a cluster for which a program waits: its nodes are linked, have voters, or have the same data. */
 
 import { HearsayError } from '../../src/core/errors.ts'
-import { haveSameContents, notConverged } from '../../src/local/test-cluster.ts'
+import { haveConverged, notConverged } from '../../src/local/test-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { isShop } from '../network/sites.ts'
 import { type Scene, serving } from '../oracle/checker.ts'
@@ -51,9 +51,10 @@ export async function untilConverged({ nodes, network, world }: Scene, timeoutMs
     const contents = nodes.filter(isRunning).map(({ name, host, isServing }) => ({
       name,
       fingerprint: isServing ? host?.replica.store.fingerprint() : undefined,
+      isSaving: host?.logPendingBytes !== 0,
     }))
     if (contents.length === 0) throw new HearsayError('ERR_UNREACHABLE', 'no node is running')
-    if (haveSameContents(contents)) return
+    if (haveConverged(contents)) return
     if (world.nowMs >= untilMs) {
       const isPartitioned = contents.some(({ name }) => network.isAnyCut(name))
       throw notConverged(contents, timeoutMs, isPartitioned)

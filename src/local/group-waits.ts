@@ -9,7 +9,7 @@ import { duration, listWords } from '../diagnosis/words.ts'
 import { until } from '../platform/poll.ts'
 import type { LocalNode } from './local-node.ts'
 import { type NodeGroup, type NodeView, REPORT_WAIT_MS } from './node-group.ts'
-import { haveSameContents, type NodeContents, notConverged } from './test-cluster.ts'
+import { haveConverged, haveSameContents, type NodeContents, notConverged } from './test-cluster.ts'
 
 const SETTLE_WAIT_MS = 30_000
 /** Voters that all reach each other recover within this time, unless most of them have lost their disks. */
@@ -59,12 +59,10 @@ export async function untilConverged(group: NodeGroup, limitMs: number, sideOf?:
     views = await group.view(sideOf === undefined ? group.running : group.reachableFrom(sideOf))
     group.checkOpen()
     if (views.length === 0) throw new HearsayError('ERR_UNREACHABLE', 'no node is running')
-    return areEqual(views) && views.every(isSaved)
+    return haveConverged(views.map(contentsOf))
   })
   if (tookMs !== undefined) return tookMs
-  if (!areEqual(views)) throw notConverged(views.map(contentsOf), limitMs, group.sides.length > 0)
-  const writing = listWords(views.filter((view) => !isSaved(view)).map(({ node }) => node.name))
-  throw new HearsayError('ERR_TIMEOUT', `the data is equal, but ${writing} did not save it in ${duration(limitMs)}`)
+  throw notConverged(views.map(contentsOf), limitMs, group.sides.length > 0)
 }
 
 /** Like `untilConverged`, but a script must not pass because a node has failed, or has yet to begin its start. */
@@ -83,11 +81,8 @@ export function areEqual(views: readonly NodeView[]): boolean {
 }
 
 function contentsOf({ node, report }: NodeView): NodeContents {
-  return { name: node.name, fingerprint: report?.fingerprint }
-}
-
-function isSaved({ report }: NodeView): boolean {
-  return report?.logPendingBytes === 0 && report.isMerging !== true
+  const isSaving = report?.logPendingBytes !== 0 || report.isMerging === true
+  return { name: node.name, fingerprint: report?.fingerprint, isSaving }
 }
 
 async function untilNone(group: NodeGroup, limitMs: number, find: () => Promise<readonly string[]>): Promise<number> {

@@ -50,8 +50,8 @@ export interface TestCluster {
   /** Resolves after `ms` milliseconds of the cluster's time. */
   sleep(ms: number): Promise<void>
   /**
-   * Waits until all running nodes have the same data. Nodes that are down or paused do not count. Rejects with an
-   * `ERR_TIMEOUT` that says which nodes differ.
+   * Waits until all running nodes have the same data on disk. Nodes that are down or paused do not count. Rejects
+   * with an `ERR_TIMEOUT` that says which nodes differ.
    */
   converged(options?: ConvergedOptions): Promise<void>
 }
@@ -60,6 +60,8 @@ export interface TestCluster {
 export interface NodeContents {
   readonly name: string
   readonly fingerprint: string | undefined
+  /** Whether a crash could still lose a part of it. */
+  readonly isSaving: boolean
 }
 
 export function unknownNode(name: unknown, names: readonly string[]): HearsayError {
@@ -95,6 +97,10 @@ export function haveSameContents(nodes: readonly NodeContents[]): boolean {
   return nodes.every(({ fingerprint }) => fingerprint !== undefined && fingerprint === nodes[0]?.fingerprint)
 }
 
+export function haveConverged(nodes: readonly NodeContents[]): boolean {
+  return haveSameContents(nodes) && !nodes.some(({ isSaving }) => isSaving)
+}
+
 /** The error of `converged`, for the running nodes. */
 export function notConverged(nodes: readonly NodeContents[], timeoutMs: number, isPartitioned: boolean): HearsayError {
   const namesWith = (fingerprint: string | undefined): string[] =>
@@ -104,6 +110,8 @@ export function notConverged(nodes: readonly NodeContents[], timeoutMs: number, 
   const reasons: string[] = []
   if (groups.length > 1) reasons.push(`the data differs between ${groups.map((names) => names.join(',')).join(' | ')}`)
   if (silent.length > 0) reasons.push(`${listWords(silent)} did not answer`)
-  if (isPartitioned) reasons.push('a partition is still in effect, so heal it first')
+  const saving = nodes.filter(({ isSaving }) => isSaving).map(({ name }) => name)
+  if (reasons.length === 0) reasons.push(`the data is equal, but not yet on the disk of ${listWords(saving)}`)
+  else if (isPartitioned) reasons.push('a partition is still in effect, so heal it first')
   return new HearsayError('ERR_TIMEOUT', `the nodes did not converge in ${duration(timeoutMs)}: ${reasons.join('; ')}`)
 }

@@ -11,7 +11,7 @@ import {
 import { holds } from './simulate-setup.ts'
 
 function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<unknown> {
-  return holds({ nodes: 2, seconds: 0, workload })
+  return holds({ nodes: 2, seconds: 0, likeLocal: true, workload })
 }
 
 it('offers a TestCluster, and requires nothing new of a Cluster', () => {
@@ -26,6 +26,16 @@ it('says which nodes have not converged', () =>
     await cluster.converged()
     await cluster.connect('n1').put('k', 1)
     await expect(cluster.converged({ timeout: 500 })).rejects.toThrow('differs between n1 | n2; a partition')
+  }))
+
+it('converges only when a crash cannot undo that', () =>
+  onTwoNodes(async (cluster) => {
+    await cluster.connect('n1').put('k', 1)
+    await cluster.converged()
+    cluster.crash('n1')
+    cluster.crash('n2')
+    await cluster.start('n2')
+    expect(await cluster.connect('n2').get('k')).toBe(1)
   }))
 
 it('stops nodes that are paused or down', () =>
@@ -48,7 +58,6 @@ it('names the call that gives a cluster voters', () =>
   holds({
     nodes: 1,
     seconds: 0,
-    likeLocal: false,
     async workload(cluster) {
       const kv = cluster.connect()
       await expect(kv.acquire('job')).rejects.toThrow('admin.autoVoters()')

@@ -86,6 +86,6 @@ const FOR_THREE_NODES: Record<string, Story> = {
 
 describe.each([1, 2, 3, 5])('a story on %i nodes', (nodes) => {
   it.each(Object.entries({ ...FOR_ANY_SIZE, ...(nodes === 3 ? FOR_THREE_NODES : {}) }))('%s', async (_, workload) => {
-    for (let seed = 1; seed <= SEEDS; seed++) await holds({ seed, nodes, seconds: 0, workload })
+    for (let seed = 1; seed <= SEEDS; seed++) await holds({ seed, nodes, seconds: 0, likeLocal: true, workload })
   })
 })
