@@ -9,6 +9,7 @@
  */
 
 import { asInternalRead } from '../client/calls/internal-read.ts'
+import { callRules, checkOptions, LENIENT, ruleFor, uses, warns } from '../client/calls/option-rules.ts'
 import { json } from '../client/codecs/codec.ts'
 import { nearestTtl } from '../client/store/batch-operations.ts'
 import type { Store } from '../client/store/store.ts'
@@ -29,6 +30,13 @@ const COUNTER_SPARE_BYTES = 24
 const REUSE_MS = 1_000
 /** The maximum number of cached windows. When it is exceeded the cache is cleared, which costs each client one read. */
 const WINDOWS_MAX = 10_000
+
+const OPTIONS = callRules<OutageOptions>('RateLimitStore', {
+  ...LENIENT,
+  ...uses('timeout'),
+  ...ruleFor(['prefix', 'namespace'], warns('pass the prefix as the second argument')),
+  ...ruleFor(['ttl', 'windowMs'], warns('pass windowMs to rateLimit')),
+})
 
 /** The window of a client, as of its latest hit on this server. */
 interface KnownWindow {
@@ -74,7 +82,9 @@ export class RateLimitStore {
   readonly #unsent = new UnsentWrites()
 
   /** With `passOnStoreError`, calls wait 1,000 ms unless the adapter or its client has a `timeout`. */
-  constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', { timeout }: OutageOptions = {}) {
+  constructor(store: Pick<Store<unknown>, 'sub'>, prefix = 'rate-limit/', options: OutageOptions = {}) {
+    checkOptions(OPTIONS, options)
+    const { timeout } = options
     this.#store = store.sub(prefix, json)
     this.prefix = settingsOf(this.#store).prefix ?? prefix
     this.#timeoutMs = timeout

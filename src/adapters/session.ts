@@ -10,7 +10,8 @@
 
 import type { SessionData } from 'express-session'
 import { Store as ExpressStore } from 'express-session'
-import { checkOptionNames, isWhole } from '../client/calls/call-options.ts'
+import { isWhole } from '../client/calls/call-options.ts'
+import { callRules, checkOptions, STRICT, uses } from '../client/calls/option-rules.ts'
 import { json } from '../client/codecs/codec.ts'
 import type { Store } from '../client/store/store.ts'
 import type { FoundEntry } from '../client/store/store-parts.ts'
@@ -41,6 +42,11 @@ export interface SessionStoreOptions extends OutageOptions {
   readonly touchAfter?: number | undefined
 }
 
+const OPTIONS = callRules<SessionStoreOptions>('SessionStore', {
+  ...STRICT,
+  ...uses('prefix', 'ttl', 'touchAfter', 'timeout'),
+})
+
 /** Gets the `HearsayError` of a call, or `null` and its result. */
 export type SessionCallback<T = void> = (error: unknown, result?: T) => void
 
@@ -56,7 +62,7 @@ export class SessionStore extends ExpressStore {
   /** Throws `ERR_INVALID_ARGUMENT` for wrong options. */
   constructor(store: Pick<Store<unknown>, 'sub'>, options: SessionStoreOptions = {}) {
     super()
-    checkOptionNames(options, ['prefix', 'ttl', 'touchAfter', 'timeout'])
+    checkOptions(OPTIONS, options)
     const { prefix = 'session/', ttl: ttlMs = DAY_MS, touchAfter: touchAfterMs = 0, timeout } = options
     if (!isWhole(ttlMs, 1)) throw invalidArgument('ttl must be a whole number of ms above 0')
     if (!isWhole(touchAfterMs, 0)) throw invalidArgument('touchAfter must be a whole number of ms, 0 or more')

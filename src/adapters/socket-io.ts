@@ -21,6 +21,7 @@ import {
 } from 'socket.io-adapter'
 import { inCallerContext } from '../client/calls/caller-context.ts'
 import { asInternalRead } from '../client/calls/internal-read.ts'
+import { callRules, checkOptions, LENIENT, ruleFor, uses, warns } from '../client/calls/option-rules.ts'
 import { bytes } from '../client/codecs/codec.ts'
 import type { ByteMessage } from '../client/store/byte-store.ts'
 import type { Store } from '../client/store/store.ts'
@@ -38,6 +39,12 @@ const GOODBYE_MS = 1_000
 /** The methods of socket.io's default adapter, which act only on the sockets of this server. */
 const local = Adapter.prototype
 
+const OPTIONS = callRules<ClusterAdapterOptions & OutageOptions>('createAdapter', {
+  ...LENIENT,
+  ...uses('timeout', 'heartbeatInterval', 'heartbeatTimeout'),
+  ...ruleFor(['key', 'prefix', 'channelPrefix'], warns('to keep applications apart, pass store.sub(prefix)')),
+})
+
 /**
  * Returns the `adapter` option for a socket.io server: `new Server({ adapter: createAdapter(node) })`. Servers
  * communicate if their stores belong to the same cluster and have the same prefix.
@@ -49,6 +56,7 @@ export function createAdapter(
   store: Pick<Store<unknown>, 'sub'>,
   options: ClusterAdapterOptions & OutageOptions = {},
 ): (namespace: { readonly name: string }) => ClusterAdapter {
+  checkOptions(OPTIONS, options)
   const channels = store.sub('socket.io', bytes)
   const breaker = new CircuitBreaker(channels, options.timeout)
   const router = new ChannelRouter(subscriberOf(channels), '/')

@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+
 /**
  * The entry point of `hearsay`: passes streams and signals to a command, and exits with its code. The first signal asks
  * the verb to shut down cleanly. A second signal ends the program immediately, as does the first if no verb listens for
@@ -6,6 +7,7 @@
  */
 
 import { isatty } from 'node:tty'
+import { muteWarnings } from '../client/calls/warnings.ts'
 import { runCommand } from './command/run-command.ts'
 import { EXIT, EXIT_BY_SIGNAL, type StopSignal } from './io/exit-codes.ts'
 import { type Io, readEnvironment } from './io/io.ts'
@@ -58,6 +60,7 @@ function fatal(error: unknown): never {
   process.exit(EXIT.bug)
 }
 
+muteWarnings()
 process.on('uncaughtException', fatal)
 process.on('unhandledRejection', fatal)
 for (const signal of Object.keys(EXIT_BY_SIGNAL) as StopSignal[]) process.on(signal, stop)

@@ -9,12 +9,13 @@ import { isRegularFile, readTextFileSync } from '../platform/text-file.ts'
 import { createWsTransport } from '../transport/ws-transport.ts'
 import { type Connect, connectOver } from './client.ts'
 import { CLIENT_LINK } from './connection/connection.ts'
+import { toUrls } from './node-urls.ts'
 
 /** Each connection authenticates with one of the current secrets. */
 export function connectWith(access: Access): Connect {
   const transport = createWsTransport(CLIENT_LINK, access)
   return (urls, options = {}) => {
-    const needsToken = access.secrets().all.length > 0 && [urls].flat().some((url) => `${url}`.startsWith('wss:'))
+    const needsToken = access.secrets().all.length > 0 && toUrls(urls).some((url) => url.startsWith('wss:'))
     const token = options.token ?? (needsToken ? () => operatorToken(access.secrets(), options.cluster) : undefined)
     return connectOver({ transport, afterTurn: systemTimers.afterTurn })(urls, { ...options, token })
   }

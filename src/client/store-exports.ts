@@ -43,6 +43,7 @@ export type {
   ChannelEvent,
   Counter,
   DeleteOptions,
+  DeletePrefixOptions,
   ElementMirrorOptions,
   ElementWatchOptions,
   GetOptions,

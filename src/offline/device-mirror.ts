@@ -6,7 +6,6 @@
 import {
   abortedError,
   type CallOptions,
-  checkCallOptions,
   closedError,
   onAbort,
   TIMEOUT_MS_DEFAULT,
@@ -14,14 +13,17 @@ import {
 } from '../client/calls/call-options.ts'
 import { toPromise } from '../client/calls/call-promise.ts'
 import { KeyPrefix } from '../client/calls/key-prefix.ts'
+import { checkCall, checkOptions } from '../client/calls/option-rules.ts'
 import type { Client } from '../client/client.ts'
 import { type ClientParts, partsOf } from '../client/client-parts.ts'
 import { lenientDecode } from '../client/codecs/value-decoder.ts'
 import { toTtl } from '../client/store/batch-operations.ts'
-import { refuseAgree } from '../client/store/consistency-options.ts'
+import { toCondition } from '../client/store/consistency-options.ts'
 import { MIRROR_BYTES_MAX } from '../client/store/live-mirror.ts'
+import type { PutOptions } from '../client/store/store.ts'
 import { HearsayError, invalidArgument } from '../core/errors.ts'
 import { drawId } from '../core/model/rng.ts'
+import { meetsCondition } from '../core/model/write-request.ts'
 import { storeAttempt } from './attempt.ts'
 import { baseOf, type Change, withSent } from './change.ts'
 import { FLIGHT_MS } from './change-sender.ts'
@@ -33,6 +35,7 @@ import { MirrorView } from './mirror-view.ts'
 import { NodeEntries } from './node-entries.ts'
 import { NodeTime } from './node-time.ts'
 import type { OfflineMirror, OfflineOptions } from './offline-options.ts'
+import { DEVICE_CALLS } from './offline-options.ts'
 import type { DeviceStorage, Journal } from './storage/device-storage.ts'
 import type { TabEvents, TabMessage, Tabs } from './tabs.ts'
 import { YJS_PARTS, type YjsParts } from './yjs-parts.ts'
@@ -53,7 +56,7 @@ export interface DevicePorts {
   joinTabs?(events: TabEvents): Tabs
 }
 
-type ChangeOptions = Parameters<OfflineMirror['set']>[2]
+type ChangeOptions = Pick<PutOptions, 'ttl' | 'ifVersion'> | undefined
 
 export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   readonly ready: Promise<this>
@@ -164,7 +167,7 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   readonly delete = (key: string, options?: object): Promise<void> => this.#make(key, () => undefined, options)
 
   readonly sync = async (options: CallOptions = {}): Promise<void> => {
-    checkCallOptions(options, ['signal', 'timeout'])
+    checkCall(DEVICE_CALLS.sync, options)
     const { signal, timeout = TIMEOUT_MS_DEFAULT } = options
     await toPromise((done) => {
       const check = (): void => {
@@ -242,19 +245,22 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
   async #makeChange(key: string, encode: () => Uint8Array | undefined, options: ChangeOptions): Promise<void> {
     const { store, entries, time, clock, prefix } = this.#device
     const full = prefix.full(key)
-    refuseAgree(options)
     const value = encode()
+    checkOptions(value === undefined ? DEVICE_CALLS.delete : DEVICE_CALLS.set, options, key)
+    const ifVersion = toCondition(options?.ifVersion)
     const ttlMs = value && toTtl(options?.ttl)
     const madeMs = clock.wallMs()
     const made = { value, expiresAt: ttlMs && madeMs + ttlMs, madeMs, monoMs: clock.monoMs(), sent: [] }
     // The base of the change is unknown until the store is loaded. Journal a draft in case the page closes before then.
     if (this.#state === 'opening') {
       const draft = { ...made, ...store.stamp(), base: undefined, behindMs: undefined, isDraft: true }
-      this.#journal?.add(full, draft)
+      // A draft has no place for a condition.
+      if (ifVersion === undefined) this.#journal?.add(full, draft)
       await this.ready
       this.#journal?.remove(full, draft)
     }
     if (this.#state === 'closed') throw closedError()
+    if (ifVersion !== undefined) this.#checkCondition(key, ifVersion)
     const [bytes, bytesMax] = [value?.length ?? 0, this.#link.valueBytesMax]
     if (bytes > bytesMax)
       throw new HearsayError(
@@ -270,6 +276,14 @@ export class DeviceMirror<V> extends MirrorView<V> implements OfflineMirror<V> {
     this.flushNotifications()
     const error = await store.save()
     if (error !== undefined) throw error
+  }
+
+  /** Judges by what the device shows. A write that it has not seen leads to a conflict, as for every change. */
+  #checkCondition(key: string, ifVersion: PutOptions['ifVersion']): void {
+    const { entries, prefix } = this.#device
+    const entry = this.unsent.has(key) ? undefined : entries.live(prefix.full(key))
+    const holds = ifVersion === null ? !this.has(key) : meetsCondition({ ifVersion }, entry)
+    if (!holds) throw new HearsayError('ERR_VERSION_CHANGED', `the version of ${key} is not the expected one`)
   }
 
   /** The rule `condition`: a change that replaces an unsent one inherits its base. */

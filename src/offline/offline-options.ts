@@ -1,6 +1,16 @@
 /** The types of `hearsay/offline`, and the checks of its options. */
 
-import { type CallOptions, checkOptionNames } from '../client/calls/call-options.ts'
+import type { CallOptions } from '../client/calls/call-options.ts'
+import {
+  type CallTable,
+  callRules,
+  callTable,
+  checkOptions as checkNames,
+  STRICT,
+  uses,
+} from '../client/calls/option-rules.ts'
+import { warnIfPattern } from '../client/calls/warnings.ts'
+import { DEVICE_ROWS } from '../client/store/call-table.ts'
 import type { Mirror } from '../client/store/store.ts'
 import { type HearsayError, invalidArgument } from '../core/errors.ts'
 
@@ -35,9 +45,22 @@ export interface OfflineOptions<V = unknown> {
   readonly onError?: ((error: HearsayError) => void) | undefined
 }
 
+const OFFLINE = callRules<OfflineOptions>('offline', {
+  ...STRICT,
+  ...uses('name', 'prefix', 'folder', 'bytesMax', 'merge', 'onConflict', 'onError'),
+})
+
+type PlainCall = keyof Mirror | 'snapshot' | 'adopt' | 'wipe'
+
+export const DEVICE_CALLS: CallTable<OfflineMirror, PlainCall> = callTable<OfflineMirror, PlainCall>(
+  'offline.',
+  DEVICE_ROWS,
+)
+
 /** Throws `ERR_INVALID_ARGUMENT`. */
 export function checkOptions<V>(options: OfflineOptions<V>): void {
-  checkOptionNames(options, ['name', 'prefix', 'folder', 'bytesMax', 'merge', 'onConflict', 'onError'])
+  checkNames(OFFLINE, options ?? null)
+  warnIfPattern('offline', options.prefix)
   const { name, bytesMax = 0, merge, onConflict, onError } = options
   if (typeof name !== 'string' || name === '') throw invalidArgument('name must be a non-empty string')
   if (!(bytesMax >= 0)) throw invalidArgument('bytesMax must be a number of bytes')

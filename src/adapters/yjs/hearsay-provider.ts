@@ -5,8 +5,8 @@
 
 import { Awareness } from 'y-protocols/awareness'
 import * as Y from 'yjs'
-import { checkOptionNames } from '../../client/calls/call-options.ts'
 import { inCallerContext } from '../../client/calls/caller-context.ts'
+import { callRules, checkOptions, LENIENT, refuses, ruleFor, uses, warns } from '../../client/calls/option-rules.ts'
 import { bytes } from '../../client/codecs/codec.ts'
 import type { Store } from '../../client/store/store.ts'
 import { storePartsOf } from '../../client/store/store-parts.ts'
@@ -30,6 +30,16 @@ const STILL_CONNECTING_MS = 1_000
 const REPORTED_MAX = 100
 const STAYS_DELETED =
   'the document was deleted from the store, and is not saved again until it is edited; to restore it, use `await new HearsayProvider(store, doc).destroy()`'
+
+const OPTIONS = callRules<ProviderOptions>('HearsayProvider', {
+  ...LENIENT,
+  nonObject: refuses(),
+  ...uses('connect', 'awareness', 'mirror'),
+  // These tune the connection of y-websocket.
+  ...ruleFor(['WebSocketPolyfill', 'protocols', 'resyncInterval', 'maxBackoffTime', 'disableBc'], 'harmless'),
+  ...ruleFor(['params', 'token'], warns('pass credentials to connect')),
+  ...ruleFor(['name', 'room', 'prefix'], warns('select the document with store.sub(prefix)')),
+})
 
 /** `string & {}` allows any name without losing autocompletion of the known ones. */
 type EventName = keyof ProviderEvents | (string & {})
@@ -347,8 +357,7 @@ function replaceMember(provider: HearsayProvider, name: string, value: unknown):
 function checkArguments(store: Pick<Store<unknown>, 'sub'>, doc: Y.Doc, options: ProviderOptions): void {
   if (typeof store?.sub !== 'function') throw invalidArgument("store must be a store, such as kv.sub('text/plan/')")
   if (!(doc instanceof Y.Doc)) throw invalidArgument('doc is not a Y.Doc of this copy of yjs')
-  // Unknown names are allowed, since programs pass the further options of y-websocket.
-  checkOptionNames(options)
+  checkOptions(OPTIONS, options)
   const { connect, awareness } = options
   if (connect !== undefined && typeof connect !== 'boolean') throw invalidArgument('connect must be a boolean')
   if (awareness && awareness.doc?.guid !== doc.guid) throw invalidArgument('awareness must be an Awareness of this doc')

@@ -21,13 +21,10 @@ export const TIMEOUT_MS_DEFAULT = 10_000
 /** The longest delay that timers support, 24.8 days. Longer timeouts, including `Infinity`, are capped at this. */
 export const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
 
-/**
- * Throws `ERR_INVALID_ARGUMENT` for an option of a wrong type or range, and for a name that is not in `known`. Throws
- * `ERR_ABORTED` when `signal` is aborted already.
- */
-export function checkCallOptions(options: CallOptions | undefined, known?: readonly string[]): void {
+/** Throws `ERR_INVALID_ARGUMENT` for a wrong type or range, and `ERR_ABORTED` when `signal` is aborted already. */
+export function checkCallOptions(options: CallOptions | undefined): void {
   if (options === undefined) return
-  checkOptionNames(options, known)
+  if (typeof options !== 'object' || options === null) throw invalidArgument('options must be an object')
   const { signal, timeout } = options
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
     throw invalidArgument('timeout must be a number of milliseconds, 0 or more')
@@ -61,16 +58,6 @@ export function onAbort(signal: AbortSignal | undefined, end: (signal: AbortSign
   return () => {
     ends.delete(end)
     if (ends.size === 0) signal.removeEventListener('abort', abortAll)
-  }
-}
-
-/** Throws `ERR_INVALID_ARGUMENT` for an unknown option, since a misspelt one would have no effect and go unnoticed. */
-export function checkOptionNames(options: object, known?: readonly string[]): void {
-  if (typeof options !== 'object' || options === null) throw invalidArgument('options must be an object')
-  if (known === undefined) return
-  for (const name of Object.keys(options)) {
-    if (!known.includes(name) && options[name as keyof object] !== undefined)
-      throw invalidArgument(`there is no option ${name}`)
   }
 }
 

@@ -7,6 +7,7 @@ import { HearsayError, invalidArgument } from '../../core/errors.ts'
 import { checkKey, compareKeys, fitsUtf8, KEY_BYTES_MAX } from '../../core/model/key.ts'
 import { checkRange, type KeyRange, prefixRange } from '../../core/model/key-range.ts'
 import { isWhole } from './call-options.ts'
+import { warnIfPattern, warnOnce } from './warnings.ts'
 
 /**
  * A range of keys, with the option names of abstract-level: at most one lower and one upper bound. Each bound is a
@@ -21,17 +22,22 @@ export interface RangeOptions {
   readonly lte?: string | undefined
 }
 
+const ONE_ARGUMENT = 'use { prefix, … } for options and `for await` for results'
+
 /**
- * Interprets a string in place of the options as a prefix. `more` contains the caller's remaining arguments. JavaScript
- * code might pass options or a callback after the prefix, which throws `ERR_INVALID_ARGUMENT` instead of being ignored.
+ * Interprets a string in place of the options as a prefix. `more` contains the caller's remaining arguments, where
+ * JavaScript code might pass options or a callback. After a prefix, they throw `ERR_INVALID_ARGUMENT`.
  */
 export function toOptions<O extends RangeOptions>(
+  call: string,
   given: string | O = {} as O,
   more: readonly unknown[] = [],
 ): O | RangeOptions {
-  if (typeof given !== 'string') return given
-  if (more[0] !== undefined) throw invalidArgument('use { prefix, … } for options and `for await` for results')
-  return { prefix: given }
+  if (more[0] !== undefined && typeof given === 'string') throw invalidArgument(ONE_ARGUMENT)
+  if (more[0] !== undefined) warnOnce(`${call} ignores its second argument: ${ONE_ARGUMENT}`)
+  const options = typeof given === 'string' ? { prefix: given } : given
+  warnIfPattern(call, options?.prefix)
+  return options
 }
 
 /** The options `limit` and `reverse` with their defaults. Throws `ERR_INVALID_ARGUMENT`. */

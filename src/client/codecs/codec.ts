@@ -6,6 +6,7 @@
 
 import { HearsayError } from '../../core/errors.ts'
 import { fitsUtf8 } from '../../core/model/key.ts'
+import { warnOfLostContents } from './lost-contents.ts'
 import { decodeText, encodeIntoPool, encodeText } from './utf8.ts'
 
 /**
@@ -40,8 +41,8 @@ const strictCodecs = new WeakSet<object>()
  * functions, promises and circular objects. It also rejects Map, Set, bytes, bigints, NaN and infinite numbers, which
  * the codec of `hearsay/msgpack` supports.
  *
- * Inside an object or array, the rules of `JSON.stringify` apply: a date becomes text, a Map becomes `{}`, NaN becomes
- * null, and a field with `undefined` is omitted.
+ * Inside an object or array, the rules of `JSON.stringify` apply: a date becomes text, NaN becomes null, and a field
+ * with `undefined` is omitted. A promise, Map or Set becomes `{}`, with a warning.
  */
 export const json: JsonCodec = strictCodec<unknown>({
   name: 'json',
@@ -61,6 +62,7 @@ function jsonTextOf(value: unknown): string {
   const isRefused = ArrayBuffer.isView(value) || (typeof value === 'bigint' && !hasJsonForm(value))
   const text = isRefused ? undefined : JSON.stringify(value)
   const isBlank = text === '{}' || text === 'null'
+  if (text !== undefined && !isBlank) warnOfLostContents(value, text)
   if (text !== undefined && (!isBlank || hasJsonForm(value))) return text
   const kind = kindOf(value)
   throw invalidValue(`JSON cannot hold ${kind}; ${REMEDIES.get(kind) ?? 'the codec msgpack holds more'}`)

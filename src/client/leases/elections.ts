@@ -4,10 +4,12 @@ import { LEASE_MS_MAX, LEASE_MS_MIN } from '../../core/election/base/election-po
 import { type ErrorCode, HearsayError, invalidArgument } from '../../core/errors.ts'
 import { isKey } from '../../core/model/key.ts'
 import type { LeaseEvent, LeaseListener } from '../../core/protocol/step.ts'
-import { abortedError, checkCallOptions, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
+import { abortedError, closedError, isWhole, onAbort, TIMEOUT_MS_MAX } from '../calls/call-options.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
 import { Deadline } from '../calls/deadline.ts'
+import { type CallTable, callTable, checkCall, STRICT, uses } from '../calls/option-rules.ts'
+import { warn } from '../calls/warnings.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { HeldLease } from './held-lease.ts'
 import type { Elections, Lease, LeaseHolder, LeaseOptions } from './lease.ts'
@@ -19,8 +21,12 @@ const NAME_CHARS_MAX = 256
 const WORK_MS_MAX = 3_000
 /** The errors that a call gets because its lease has ended. */
 const ENDS: readonly ErrorCode[] = ['ERR_ABORTED', 'ERR_LEASE_LOST']
-const OPTIONS: readonly string[] = ['signal', 'timeout', 'leaseMs', 'onNoVoters']
-const WATCH_OPTIONS: readonly string[] = ['signal']
+const COMPETITION = { ...STRICT, ...uses('signal', 'timeout', 'leaseMs', 'onNoVoters') }
+export const ELECTION_CALLS: CallTable<Elections> = callTable<Elections>('', {
+  acquire: COMPETITION,
+  lead: COMPETITION,
+  watchLease: { ...STRICT, ...uses('signal') },
+})
 
 let hasWarned = false
 
@@ -54,7 +60,7 @@ export function electionsOf<V>(source: LeaseSource, codec: Codec<V>): OpenElecti
   }
   const lead: Elections<V>['lead'] = async (name, work, options) => {
     if (typeof work !== 'function') throw invalidArgument('lead needs a function that does the work')
-    checkCallOptions(options, OPTIONS)
+    checkCall(ELECTION_CALLS.lead, options)
     const noVoters = requestingVoters(source, name)
     for (;;) {
       const lease = await acquire(name, options, noVoters)
@@ -108,7 +114,7 @@ function requestingVoters(source: LeaseSource, name: string): OnNoVoters {
       if (hasTold || code === 'ERR_CLOSED') return
       hasTold = true
       // Nodes of older versions do not support the request.
-      warn(`the lease ${name} must wait, because ${code === 'ERR_NO_VOTERS' ? message : refusal.message}`)
+      warn(`lead: the lease ${name} must wait, because ${code === 'ERR_NO_VOTERS' ? message : refusal.message}`)
     } finally {
       isAsking = false
     }
@@ -139,14 +145,8 @@ function warnOfReturn(name: string): void {
   if (hasWarned) return
   hasWarned = true
   warn(
-    `the function returned at once, so the lease ${name} is released; to keep it, let the function await lease.ended`,
+    `lead: the function returned at once, so the lease ${name} is released; to keep it, let the function await lease.ended`,
   )
-}
-
-function warn(text: string): void {
-  // biome-ignore lint/suspicious/noConsole: a browser has no other place for a warning.
-  if (globalThis.process?.emitWarning === undefined) console.warn(`hearsay: lead: ${text}`)
-  else globalThis.process.emitWarning(`lead: ${text}`)
 }
 
 /** A slow reader skips intermediate holders. */
@@ -169,7 +169,7 @@ function holdersOf(
     wake()
   }
   const holders = async function* (): AsyncGenerator<LeaseHolder, undefined> {
-    checkCallOptions(options, WATCH_OPTIONS)
+    checkCall(ELECTION_CALLS.watchLease, options)
     checkName(name)
     const handle = source.watch(name, (event) => {
       if (event instanceof HearsayError) fail(event)
@@ -233,7 +233,7 @@ function acquireLease<V>(
   noVoters: OnNoVoters | undefined,
 ): Promise<HeldLease<V>> {
   return new Promise((resolve) => {
-    checkCallOptions(options, OPTIONS)
+    checkCall(ELECTION_CALLS.acquire, options)
     const { leaseMs = LEASE_MS_DEFAULT, timeout = Number.POSITIVE_INFINITY, signal, onNoVoters } = options ?? {}
     checkName(name)
     if (!isWhole(leaseMs, LEASE_MS_MIN, LEASE_MS_MAX))

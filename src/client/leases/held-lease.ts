@@ -6,9 +6,12 @@ import type { Clock, Timers } from '../../core/ports.ts'
 import type { LeaseEvent, LeaseHandle } from '../../core/protocol/step.ts'
 import { failedCall } from '../calls/call-promise.ts'
 import { inCallerContext } from '../calls/caller-context.ts'
+import { type CallTable, callTable, checkOptions, LENIENT } from '../calls/option-rules.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { Lease } from './lease.ts'
 import type { LeaseSource } from './lease-source.ts'
+
+export const LEASE_CALLS: CallTable<Lease, 'release'> = callTable<Lease, 'release'>('lease.', { save: { ...LENIENT } })
 
 export class HeldLease<V> implements Lease<V> {
   readonly name: string
@@ -85,7 +88,8 @@ export class HeldLease<V> implements Lease<V> {
     return this.#state === undefined ? undefined : this.#codec.decode(this.#state)
   }
 
-  save(value: V): Promise<void> {
+  save(value: V, options?: unknown): Promise<void> {
+    checkOptions(LEASE_CALLS.save, options)
     return new Promise((settle) => {
       const bytes = this.#codec.encode(value)
       if (bytes.length > STATE_BYTES_MAX)

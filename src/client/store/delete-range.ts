@@ -1,12 +1,17 @@
 /**
  * Deletes all keys in a range with a series of batches. Each batch is atomic, but the deletion as a whole is not.
- * Several batches are in flight concurrently, so thousands of keys need only a few round trips.
+ * Several batches are in flight concurrently, so thousands of keys need only a few round trips. Revocations of
+ * tokens remain unless the range aims at them, because a revoked token would work again.
  */
 
-import { HearsayError } from '../../core/errors.ts'
-import { type KeyRange, rangeBehind } from '../../core/model/key-range.ts'
+import { HearsayError, invalidArgument } from '../../core/errors.ts'
+import { RESERVED_PREFIX, REVOKED_PREFIX } from '../../core/model/key.ts'
+import { type KeyRange, prefixRange, rangeBehind } from '../../core/model/key-range.ts'
 import { asMaybeApplied } from '../calls/call-options.ts'
-import type { ScanOptions, Store, WriteOptions } from './store.ts'
+import { toRange } from '../calls/range-options.ts'
+import { warnIfPattern, warnOnce } from '../calls/warnings.ts'
+import type { DeletePrefixOptions, ScanOptions, Store, WriteOptions } from './store.ts'
+import { STORE_PARTS, type StoreParts } from './store-parts.ts'
 
 /** The number of keys per batch. A node deletes this many in less than 10 ms. */
 const STEP_KEYS = 500
@@ -18,6 +23,25 @@ interface DeleteRangeOptions extends WriteOptions {
   readonly limit?: number | undefined
 }
 
+/** The range of `deletePrefix`. Throws `ERR_INVALID_ARGUMENT` if an unset variable may have widened it. */
+export function rangeToDelete(prefix: string, options: DeletePrefixOptions = {}): KeyRange {
+  if (prefix === undefined || prefix === '') throw invalidArgument('an empty prefix would delete everything')
+  warnIfPattern('deletePrefix', prefix)
+  for (const bounds of [
+    ['gt', 'gte'],
+    ['lt', 'lte'],
+  ] as const) {
+    const named = bounds.find((bound) => bound in options)
+    if (named !== undefined && !bounds.some((bound) => options[bound]))
+      throw invalidArgument(`${named} has no value: omit it to delete without that bound`)
+  }
+  const { gt, gte, lt, lte } = options
+  const range = toRange({ prefix, gt, gte, lt, lte })
+  if ([gt, gte, lt, lte].some((bound) => bound?.startsWith(prefix) === false))
+    warnOnce('a bound of deletePrefix lies outside its prefix: bounds are whole keys, which begin with the prefix')
+  return range
+}
+
 /**
  * Deletes the keys in order, and returns their number. Keys that are written concurrently into the part already
  * processed remain. An error has `maybeApplied` if some keys were already deleted.
@@ -27,6 +51,11 @@ export async function deleteRange(
   range: KeyRange,
   { reverse = false, limit = Number.POSITIVE_INFINITY, ack, signal, timeout }: DeleteRangeOptions = {},
 ): Promise<number> {
+  // An application's wrapper of a store does not reveal its prefix.
+  const { prefix } = (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS] ?? {}
+  const isEverything = prefix === '' && limit === Number.POSITIVE_INFINITY && !Object.values(range).some(Boolean)
+  if (isEverything) warnOnce('clear deletes all keys of the cluster: to limit it, give the adapter store.sub(prefix)')
+  const isSpared = sparedKeys(prefix ?? '', range)
   let rest = range
   let deleted = 0
   const deleteAll = async (deletes: readonly { type: 'del'; key: string }[]): Promise<void> => {
@@ -48,8 +77,9 @@ export async function deleteRange(
       const keys = await readKeys(store, { ...rest, reverse, limit: wanted, signal, timeout })
       const last = keys.at(-1)
       if (last === undefined) break
-      const steps = Array.from({ length: Math.ceil(keys.length / STEP_KEYS) }, (_, step) =>
-        keys.slice(step * STEP_KEYS, (step + 1) * STEP_KEYS).map((key) => ({ type: 'del', key }) as const),
+      const doomed = keys.filter((key) => !isSpared(key))
+      const steps = Array.from({ length: Math.ceil(doomed.length / STEP_KEYS) }, (_, step) =>
+        doomed.slice(step * STEP_KEYS, (step + 1) * STEP_KEYS).map((key) => ({ type: 'del', key }) as const),
       )
       const outcomes = await Promise.allSettled(steps.map(deleteAll))
       const failed = outcomes.find((outcome) => outcome.status === 'rejected')
@@ -62,6 +92,14 @@ export async function deleteRange(
     if (deleted === 0 || !(error instanceof HearsayError) || error.maybeApplied) throw error
     throw asMaybeApplied(error)
   }
+}
+
+function sparedKeys(storePrefix: string, { gt, gte, lt, lte }: KeyRange): (key: string) => boolean {
+  const isReserved = (bound?: string): boolean =>
+    bound !== undefined && (storePrefix + bound).startsWith(RESERVED_PREFIX)
+  const endsInReserved = isReserved(lt ?? lte) || storePrefix + lt === prefixRange(RESERVED_PREFIX).lt
+  const isIntended = storePrefix.startsWith(REVOKED_PREFIX) || (isReserved(gt ?? gte) && endsInReserved)
+  return (key) => !isIntended && (storePrefix + key).startsWith(REVOKED_PREFIX)
 }
 
 /** A failover ends the scan, whose snapshot was on the former node. The deletion needs no particular snapshot. */

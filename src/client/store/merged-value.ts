@@ -11,10 +11,12 @@ import { isSum } from '../../core/model/watch-event.ts'
 import type { Change, ChangeResult } from '../../core/model/write-request.ts'
 import type { Content, PartsQuery } from '../../core/values/reading.ts'
 import { KeyPrefix } from '../calls/key-prefix.ts'
+import { type CallRules, type CallTable, checkOptions } from '../calls/option-rules.ts'
 import type { Codec } from '../codecs/codec.ts'
 import { type DecodeOptions, LEFT_OUT, reporterOf, undecodable } from '../codecs/value-decoder.ts'
 import { toTtl } from './batch-operations.ts'
 import type { Followed, Parts } from './byte-store.ts'
+import { COUNTER_CALLS, MAP_CALLS, RANKING_CALLS, SET_CALLS } from './call-table.ts'
 import type {
   AddOptions,
   ElementMirrorOptions,
@@ -23,6 +25,7 @@ import type {
   EmbeddedMap,
   EmbeddedRanking,
   EmbeddedSet,
+  MergedCollection,
   Mirror,
   ReadOptions,
   TopOptions,
@@ -32,12 +35,16 @@ import type {
 
 /** The operations that merged values need from their store. Keys include the prefix. */
 export interface ValuesPort {
-  parts(key: string, query: PartsQuery, options: ReadOptions | undefined): Promise<Parts>
+  parts(rules: CallRules, key: string, query: PartsQuery, options: ReadOptions | undefined): Promise<Parts>
   /** Only on embedded stores. */
-  partsNow(key: string, query: PartsQuery, options: object | undefined): Parts
-  write(changes: readonly Change[], options: WriteOptions | undefined): Promise<readonly ChangeResult[]>
-  watch<V>(followed: Followed<V>, options: ElementWatchOptions): Watch<V>
-  mirror<V>(followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
+  partsNow(rules: CallRules, key: string, query: PartsQuery, options: object | undefined): Parts
+  write(
+    rules: CallRules,
+    changes: readonly Change[],
+    options: WriteOptions | undefined,
+  ): Promise<readonly ChangeResult[]>
+  watch<V>(rules: CallRules, followed: Followed<V>, options: ElementWatchOptions): Watch<V>
+  mirror<V>(rules: CallRules, followed: Followed<V>, options: ElementMirrorOptions): Mirror<V>
 }
 
 /** The number of elements per request. A value up to this size is read atomically. */
@@ -74,17 +81,21 @@ export abstract class MergedValue {
     throw invalidArgument(`this key holds a ${holds}, not a ${wanted}`)
   }
 
-  protected async content(name: string, options: ReadOptions | undefined): Promise<Uint8Array | number | undefined> {
+  protected async content(
+    rules: CallRules,
+    name: string,
+    options: ReadOptions | undefined,
+  ): Promise<Uint8Array | number | undefined> {
     const [content] = this.elementsIn(
-      await this.port.parts(this.key, { element: this.elementOf(name), limit: 1 }, options),
+      await this.port.parts(rules, this.key, { element: this.elementOf(name), limit: 1 }, options),
     ).values()
     return content
   }
 
-  protected async addTo(name: string, by: number, options: AddOptions | undefined): Promise<number> {
+  protected async addTo(rules: CallRules, name: string, by: number, options: AddOptions | undefined): Promise<number> {
     if (!Number.isFinite(by)) throw invalidArgument('only numbers can be added')
     const change: Change = { kind: 'add', key: this.key, ttlMs: toTtl(options?.ttl), element: this.elementOf(name), by }
-    const [sum] = await this.port.write([change], options)
+    const [sum] = await this.port.write(rules, [change], options)
     return Number(sum)
   }
 }
@@ -94,33 +105,40 @@ export class CounterValue extends MergedValue implements EmbeddedCounter {
 
   async add(by = 1, options?: AddOptions): Promise<number> {
     if (!Number.isSafeInteger(by)) throw invalidArgument('a counter adds whole numbers')
-    return await this.addTo('', by, options)
+    return await this.addTo(COUNTER_CALLS.add, '', by, options)
   }
 
   async get(options?: ReadOptions): Promise<number> {
-    return numberOf(await this.content('', options))
+    return numberOf(await this.content(COUNTER_CALLS.get, '', options))
   }
 
   getSync(options?: object): number {
-    return numberOf(this.elementsIn(this.port.partsNow(this.key, { element: '', limit: 1 }, options)).get(''))
+    return numberOf(
+      this.elementsIn(this.port.partsNow(COUNTER_CALLS.getSync, this.key, { element: '', limit: 1 }, options)).get(''),
+    )
   }
 
-  async set(value: number, { ttl, ...options }: AddOptions = {}): Promise<void> {
+  async set(value: number, given?: AddOptions): Promise<void> {
+    const options = asObject(COUNTER_CALLS.set, given)
     if (!Number.isSafeInteger(value)) throw invalidArgument('a counter holds whole numbers')
     // Use a plain put. Writing the counter's element instead would keep the expiry of the previous value.
-    const change: Change = { kind: 'put', key: this.key, value: text.encode(String(value)), ttlMs: toTtl(ttl) }
-    await this.port.write([change], options)
+    const change: Change = { kind: 'put', key: this.key, value: text.encode(String(value)), ttlMs: toTtl(options?.ttl) }
+    await this.port.write(COUNTER_CALLS.set, [change], options)
   }
 }
 
+type CollectionCalls = CallTable<MergedCollection<unknown>>
+
 /** A map, a set or a ranking. Readers get a `V` for each element. */
 abstract class Collection<V> extends MergedValue {
+  protected abstract readonly calls: CollectionCalls
+
   watch(options: ElementWatchOptions = {}): Watch<V> {
-    return this.port.watch(this.#followed(options), options)
+    return this.port.watch(this.calls.watch, this.#followed(options), options)
   }
 
   mirror(options: ElementMirrorOptions = {}): Mirror<V> {
-    return this.port.mirror(this.#followed(options), options)
+    return this.port.mirror(this.calls.mirror, this.#followed(options), options)
   }
 
   /** The elements are stored as hidden keys, whose common prefix is the key of the element with an empty name. */
@@ -148,24 +166,32 @@ abstract class Collection<V> extends MergedValue {
   }
 
   async size(options?: ReadOptions): Promise<number> {
-    const parts = await this.port.parts(this.key, { limit: 0 }, options)
+    const parts = await this.port.parts(this.calls.size, this.key, { limit: 0 }, options)
     const { size } = this.elementsIn(parts)
     return parts.size ?? size
   }
 
-  protected async elements(options: ReadOptions | undefined, query: PartsQuery = ALL): Promise<Parts['elements']> {
+  protected async elements(
+    rules: CallRules,
+    options: ReadOptions | undefined,
+    query: PartsQuery = ALL,
+  ): Promise<Parts['elements']> {
     const pages = this.#pages(query)
     for (
       let step = pages.next();
       ;
-      step = pages.next(await this.port.parts(this.key, step.value as PartsQuery, options))
+      step = pages.next(await this.port.parts(rules, this.key, step.value as PartsQuery, options))
     )
       if (step.done) return step.value
   }
 
-  protected elementsNow(options: object | undefined, query: PartsQuery = ALL): Parts['elements'] {
+  protected elementsNow(rules: CallRules, options: object | undefined, query: PartsQuery = ALL): Parts['elements'] {
     const pages = this.#pages(query)
-    for (let step = pages.next(); ; step = pages.next(this.port.partsNow(this.key, step.value as PartsQuery, options)))
+    for (
+      let step = pages.next();
+      ;
+      step = pages.next(this.port.partsNow(rules, this.key, step.value as PartsQuery, options))
+    )
       if (step.done) return step.value
   }
 
@@ -183,18 +209,24 @@ abstract class Collection<V> extends MergedValue {
   }
 
   /** Writes the elements, or removes them if there is no `value`. Returns whether any of them existed. */
-  protected async write(names: readonly string[], value?: Uint8Array, options?: WriteOptions): Promise<boolean> {
+  protected async write(
+    rules: CallRules,
+    names: readonly string[],
+    value?: Uint8Array,
+    options?: WriteOptions,
+  ): Promise<boolean> {
     if (names.length === 0) return false
     const changes = names.map((name): Change => {
       const [key, element] = [this.key, this.elementOf(name)]
       return value === undefined ? { kind: 'removeElement', key, element } : { kind: 'putElement', key, element, value }
     })
-    return (await this.port.write(changes, options)).includes(true)
+    return (await this.port.write(rules, changes, options)).includes(true)
   }
 }
 
 export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
   protected readonly type = 'map'
+  protected readonly calls: CollectionCalls = MAP_CALLS
   readonly #codec: Codec<V>
 
   constructor(port: ValuesPort, key: string, codec: Codec<V>) {
@@ -203,32 +235,32 @@ export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
   }
 
   async get(name: string, options?: ReadOptions): Promise<V | undefined> {
-    const content = await this.content(name, options)
+    const content = await this.content(MAP_CALLS.get, name, options)
     return content === undefined ? undefined : this.decode(name, content)
   }
 
   async has(name: string, options?: ReadOptions): Promise<boolean> {
-    return (await this.content(name, options)) !== undefined
+    return (await this.content(MAP_CALLS.has, name, options)) !== undefined
   }
 
   async set(name: string, value: V, options?: WriteOptions): Promise<void> {
-    await this.write([name], this.#codec.encode(value), options)
+    await this.write(MAP_CALLS.set, [name], this.#codec.encode(value), options)
   }
 
   async add(name: string, by = 1, options?: AddOptions): Promise<number> {
-    return this.addTo(name, by, options)
+    return this.addTo(MAP_CALLS.add, name, by, options)
   }
 
   async delete(name: string, options?: WriteOptions): Promise<boolean> {
-    return this.write([name], undefined, options)
+    return this.write(MAP_CALLS.delete, [name], undefined, options)
   }
 
   async entries(options?: ReadOptions & DecodeOptions): Promise<Map<string, V>> {
-    return this.#all(await this.elements(options), options)
+    return this.#all(await this.elements(MAP_CALLS.entries, options), options)
   }
 
   entriesSync(options?: DecodeOptions): Map<string, V> {
-    return this.#all(this.elementsNow(options), options)
+    return this.#all(this.elementsNow(MAP_CALLS.entriesSync, options), options)
   }
 
   #all(fields: Parts['elements'], options: DecodeOptions | undefined): Map<string, V> {
@@ -254,25 +286,26 @@ export class MapValue<V> extends Collection<V> implements EmbeddedMap<V> {
 
 export class SetValue extends Collection<true> implements EmbeddedSet {
   protected readonly type = 'set'
+  protected readonly calls: CollectionCalls = SET_CALLS
 
   async add(...members: readonly string[]): Promise<void> {
-    await this.write(members, NO_BYTES)
+    await this.write(SET_CALLS.add, members, NO_BYTES)
   }
 
   async delete(...members: readonly string[]): Promise<boolean> {
-    return this.write(members)
+    return this.write(SET_CALLS.delete, members)
   }
 
   async has(member: string, options?: ReadOptions): Promise<boolean> {
-    return (await this.content(member, options)) !== undefined
+    return (await this.content(SET_CALLS.has, member, options)) !== undefined
   }
 
   async values(options?: ReadOptions): Promise<Set<string>> {
-    return new Set((await this.elements(options)).keys())
+    return new Set((await this.elements(SET_CALLS.values, options)).keys())
   }
 
   valuesSync(options?: object): Set<string> {
-    return new Set(this.elementsNow(options).keys())
+    return new Set(this.elementsNow(SET_CALLS.valuesSync, options).keys())
   }
 
   protected decode(): true {
@@ -282,37 +315,45 @@ export class SetValue extends Collection<true> implements EmbeddedSet {
 
 export class RankingValue extends Collection<number> implements EmbeddedRanking {
   protected readonly type = 'ranking'
+  protected readonly calls: CollectionCalls = RANKING_CALLS
 
   async set(member: string, score: number, options?: WriteOptions): Promise<void> {
     if (!Number.isFinite(score)) throw invalidArgument('a score is a number')
-    await this.write([member], text.encode(String(score)), options)
+    await this.write(RANKING_CALLS.set, [member], text.encode(String(score)), options)
   }
 
   async add(member: string, by = 1, options?: AddOptions): Promise<number> {
-    return this.addTo(member, by, options)
+    return this.addTo(RANKING_CALLS.add, member, by, options)
   }
 
   async delete(member: string, options?: WriteOptions): Promise<boolean> {
-    return this.write([member], undefined, options)
+    return this.write(RANKING_CALLS.delete, [member], undefined, options)
   }
 
   async score(member: string, options?: ReadOptions): Promise<number | undefined> {
-    const content = await this.content(member, options)
+    const content = await this.content(RANKING_CALLS.score, member, options)
     return content === undefined ? undefined : numberOf(content)
   }
 
   async top(options: TopOptions = {}): Promise<[member: string, score: number][]> {
-    const { limit, min, max, reverse, ...others } = options
-    return topOf(await this.elements(others, queryOf(options)), { limit, min, max, reverse })
+    const checked = asObject(RANKING_CALLS.top, options)
+    return topOf(await this.elements(RANKING_CALLS.top, checked, queryOf(options)), options)
   }
 
   topSync(options: TopOptions = {}): [member: string, score: number][] {
-    return topOf(this.elementsNow(options, queryOf(options)), options)
+    return topOf(this.elementsNow(RANKING_CALLS.topSync, options, queryOf(options)), options)
   }
 
   protected decode(_: string, content: Content): number {
     return numberOf(content)
   }
+}
+
+/** For calls that only warn about a number in place of their options. */
+function asObject<O extends object>(rules: CallRules, options: O | undefined): O | undefined {
+  if (typeof options === 'object') return options
+  checkOptions(rules, options)
+  return undefined
 }
 
 function queryOf(options: TopOptions): PartsQuery {

@@ -23,6 +23,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   readonly #decode: LenientDecode<V>
   readonly #keys: KeyPrefix
   readonly #owner: MessageStreamOwner
+  readonly #isWanted: (channel: string) => boolean
   #messages: ByteMessage[] = []
   #bytes = 0
   /** Whether the reader must receive a `gap` before the next message. */
@@ -30,8 +31,14 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   #setReady = (): void => {}
   #refuse = (_: HearsayError): void => {}
 
-  constructor(decode: LenientDecode<V>, keys: KeyPrefix, owner: MessageStreamOwner) {
+  constructor(
+    decode: LenientDecode<V>,
+    keys: KeyPrefix,
+    owner: MessageStreamOwner,
+    isWanted: (channel: string) => boolean,
+  ) {
     super()
+    this.#isWanted = isWanted
     this.#decode = decode
     this.#keys = keys
     this.#owner = owner
@@ -49,7 +56,7 @@ export class MessageStream<V> extends EventStream<ChannelEvent<V>> implements Su
   }
 
   push(message: ByteMessage): void {
-    if (this.isOver) return
+    if (this.isOver || !this.#isWanted(message.channel)) return
     this.#messages.push(message)
     this.#bytes += sizeOf(message)
     while (this.#messages.length > MESSAGES_WAITING_MAX || this.#bytes > MESSAGE_BYTES_WAITING_MAX) {

@@ -3,6 +3,7 @@
 import type { Version } from '../../core/model/entry.ts'
 import type { Ack } from '../../core/model/write-request.ts'
 import type { CallOptions } from '../calls/call-options.ts'
+import type { RangeOptions } from '../calls/range-options.ts'
 
 /** Options of all reads. */
 export interface ReadOptions extends CallOptions {
@@ -40,8 +41,8 @@ export interface GetOptions extends ReadOptions, AgreeOptions {}
 export interface WriteOptions extends CallOptions {
   /**
    * The number of members that must have the write on disk before the call resolves, including the node that accepts
-   * it: a positive integer, `'majority'` or `'all'`. The last two count all members, including unreachable ones.
-   * Default 1.
+   * it: a positive integer, `'majority'` or `'all'`. The last two count all members that the node knows, including
+   * unreachable ones. Default 1.
    *
    * If `timeout` (default 10,000 ms) passes first, the call fails with `ERR_NOT_ACKNOWLEDGED`, and the error's `acks`
    * is the number of members that had the write. The write is not rolled back, and continues to replicate.
@@ -56,13 +57,17 @@ export interface BatchOptions extends WriteOptions, AgreeOptions {}
 export interface DeleteOptions extends WriteOptions, AgreeOptions {
   /**
    * The node applies the write only if this is its current version of the key, or with `null`, only if the key has no
-   * value. Otherwise the call fails with `ERR_VERSION_CHANGED` and changes nothing.
+   * value. Otherwise the call fails with `ERR_VERSION_CHANGED` and changes nothing. `undefined` means no
+   * condition, so for a key that may be missing, write `ifVersion: entry?.version ?? null`.
    *
    * Without `agree`, another node may accept another write at the same time, and the later write wins. The check then
    * protects against an outdated page in a browser, but not against concurrent writers on other nodes.
    */
   readonly ifVersion?: Version | null | undefined
 }
+
+/** Options of `deletePrefix`. The bounds are whole keys, as in a scan. One that is present must not be `undefined`. */
+export interface DeletePrefixOptions extends WriteOptions, Omit<RangeOptions, 'prefix'> {}
 
 /** Options of `put`. */
 export interface PutOptions extends DeleteOptions {
