@@ -27,6 +27,8 @@ export const KEY_PATH = '/kv/'
 const BYTES = 'application/octet-stream'
 /** How often an agreed write is attempted when it loses to concurrent writes, before it fails with `ERR_OVERLOADED`. */
 const ATTEMPTS_MAX = 32
+/** Matches the name of the parameter in a form, a multipart form or JSON. */
+const ELEMENT_PARAMETER = /(?:^|[?&"])(field|member)s?(?:[=[]|%5B|"\s*:|"\r\n)/
 
 type KeyStore = Pick<Store<Uint8Array>, 'getEntry' | 'put' | 'delete' | 'map' | 'set' | 'ranking'>
 type TypeAt = (key: string) => MergedType | undefined
@@ -82,6 +84,11 @@ export async function answerKey(
       checkQuery(query, part === undefined ? ['ack', 'agree', 'field', 'member'] : [part])
       if (!mayWrite(client.rights, key)) throw notAllowed('deleting this key')
       if (part !== undefined) return changeElement(request, store, key, typeAt(key), undefined)
+      if (hasBody(request) && hasElements(typeAt(key))) {
+        refuseElementIn(await request.body(valueBytesMax))
+        request.releaseBody()
+        if (!mayWrite(client.rights, key)) throw notAllowed('deleting this key')
+      }
       // A PUT needs no pacing, because it never replaces a map, set or ranking.
       const rewriteBytes = (): number => reads.rewriteBytes([{ kind: 'delete', key }])
       return writeConditionally(request, store, key, async (options) =>
@@ -91,6 +98,21 @@ export async function answerKey(
     default:
       return wrongMethod(request, 'GET, HEAD, PUT, DELETE, OPTIONS')
   }
+}
+
+function hasBody({ headers }: HttpRequest): boolean {
+  return Number(headers['content-length']) > 0 || headers['transfer-encoding'] !== undefined
+}
+
+function hasElements(type: MergedType | undefined): boolean {
+  return type !== undefined && type !== 'counter'
+}
+
+/** `curl -X DELETE -d field=a` means one field, so it must not delete the whole map. */
+function refuseElementIn(body: Uint8Array): void {
+  const [, name] = ELEMENT_PARAMETER.exec(textOf(body) ?? '') ?? []
+  if (name === undefined) return
+  throw new HearsayError('ERR_USAGE', `the ${name} belongs in the URL, not in the body: DELETE /kv/KEY?${name}=NAME`)
 }
 
 /**

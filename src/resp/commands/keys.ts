@@ -13,9 +13,9 @@ import { parseGlob } from '../glob.ts'
 import type { Keyspace } from '../keyspace.ts'
 import type { Reply, ReplyWriter } from '../reply-writer.ts'
 import type { Args } from '../request-parser.ts'
-import { RespError } from '../resp-error.ts'
+import { RespError, SYNTAX } from '../resp-error.ts'
 import type { CommandDefinition, CommandTable, RespSession } from '../resp-session.ts'
-import { at, inSlices, inWrites, scanAt, whenCounted } from './definition.ts'
+import { at, inSlices, inWrites, optionAt, scanAt, whenCounted } from './definition.ts'
 import { typeNameOf } from './elements.ts'
 
 /** Entries that one slice reads. */
@@ -52,14 +52,20 @@ export const KEYS: CommandTable = {
   dbsize: counting(['readonly', 'fast'], ({ keys, shared }, writer) =>
     writer.integer(shared.sizes.census.countOf(keys.database).keys),
   ),
-  flushdb: { arity: -1, needs: 'flushOfShared', flags: ['write'], run: (session) => flush(session, [session.keys]) },
+  flushdb: {
+    arity: -1,
+    needs: 'flushOfShared',
+    flags: ['write'],
+    run: (session, args) => flush(session, args, [session.keys]),
+  },
   flushall: {
     arity: -1,
     needs: 'flush',
     flags: ['write'],
-    run: (session) =>
+    run: (session, args) =>
       flush(
         session,
+        args,
         Array.from({ length: DATABASES }, (_, database) => session.keys.in(database)),
       ),
   },
@@ -120,7 +126,10 @@ function visitAll(session: RespSession, range: KeyRange, visit: (entry: LiveEntr
 }
 
 /** Deletes the keys of these databases that are visible on this node, page by page. */
-function flush(session: RespSession, databases: Keyspace[]): void {
+function flush(session: RespSession, args: Args, databases: Keyspace[]): void {
+  // Whoever passes a pattern or the number of a database wants to keep the other keys.
+  const hasOnlyMode = args.length === 2 && ['async', 'sync'].includes(optionAt(args, 1))
+  if (args.length > 1 && !hasOnlyMode) throw new RespError(SYNTAX)
   for (const keys of databases) keys.range()
   let last: string | undefined
   const nextPage = (): readonly Change[] | undefined => {
