@@ -2,6 +2,7 @@
 
 import type { StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
+import { checkPatterns } from './prefix-patterns.ts'
 import { byNumber, count, duration, listWords, namesOrCount, size } from './words.ts'
 
 const found = findingsOf('history')
@@ -10,7 +11,11 @@ export function checkKeyHistory(all: readonly StatusReport[]): readonly Finding[
   const statuses = all.filter(({ state }) => state !== 'recovering')
   if (statuses.every(({ keyHistory }) => keyHistory === undefined)) return []
   const prefixes = [...new Set(statuses.flatMap(({ keyHistory }) => keyHistory?.prefixes ?? []))]
-  const problems = [...settingFindings(statuses, prefixes), ...statuses.flatMap(gapFindings)]
+  const problems = [
+    ...checkPatterns('history', 'historyPrefixes', prefixes),
+    ...settingFindings(statuses, prefixes),
+    ...statuses.flatMap(gapFindings),
+  ]
   return problems.length > 0 ? problems : [found('ok', `changes under ${prefixWords(prefixes)} are recorded`)]
 }
 

@@ -3,6 +3,7 @@
 import type { MemoryReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeView } from './node-inspection.ts'
+import { checkPatterns } from './prefix-patterns.ts'
 import { byNumber, count, listWords, namesOrCount, size } from './words.ts'
 
 /** Above this share of the heap limit, V8 spends much of its time on garbage collection. */
@@ -22,12 +23,14 @@ export function checkMemory(views: readonly NodeView[]): readonly Finding[] {
   const reporting = statuses.filter((status): status is Reporting => status.memory !== undefined)
   const absent = views.flatMap(({ members }) => members.filter(({ status }) => status === 'dead' || status === 'left'))
   const down = absent.map(({ name }) => name).filter((name) => !statuses.some((status) => status.name === name))
+  const evictPrefixes = reporting.flatMap(({ memory }) => memory.evictPrefixes)
   return [
     ...checkLimits(reporting, down),
     ...reporting.flatMap(checkOwnLimit),
     ...checkBacklogs(reporting),
     ...checkOutOfSync(reporting),
     ...checkEvictPrefixes(reporting),
+    ...checkPatterns('memory', 'evictPrefixes', evictPrefixes),
     ...statuses.flatMap(checkHeap),
   ]
 }
