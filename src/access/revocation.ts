@@ -45,6 +45,11 @@ export function revocationOf(
   return { until, value, ttl: Number.isFinite(until) ? Math.ceil(endMs - nodeMs) : undefined }
 }
 
+/** Whether replacing the current value of a revocation would make some tokens valid again. */
+export function shortensRevocation(value: Uint8Array, current: Uint8Array | undefined): boolean {
+  return toSeconds(value) < toSeconds(current)
+}
+
 function revocationTimeOf(name: string, read: Read): number {
   return toSeconds(read(REVOKED_PREFIX + name))
 }

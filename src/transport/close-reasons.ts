@@ -63,11 +63,20 @@ export function hasAnsweredAllWrites(words: string): boolean {
   return words === closeWords(CLOSE_GOING_AWAY, ANSWERED_ALL_WRITES)
 }
 
+/** What OpenSSL reports when the answer to its handshake is plain text. */
+const NO_TLS = /wrong.version.number|packet.length.too.long/i
+const NO_TLS_WORDS = 'this port does not use TLS; connect with ws://, or give the node a certificate'
+/** A node with a secret and no certificate accepts only handshakes with a pre-shared key. */
+const NO_CERTIFICATE = /alert.handshake.failure/i
+const NO_CERTIFICATE_WORDS = 'the server refused the TLS handshake; if the node has no certificate, connect with ws://'
+
 /** The text for an error of a socket, of a name lookup, or of the WebSocket protocol. */
 export function errorWords(error: Error & { code?: string | undefined }): string {
   const first = firstCause(error)
   const code = first.code ?? ''
   if (code.startsWith('WS_ERR_')) return `protocol error: ${first.message} (${code})`
+  if (NO_TLS.test(first.message)) return `EPROTO: ${NO_TLS_WORDS}`
+  if (NO_CERTIFICATE.test(first.message)) return `EPROTO: ${NO_CERTIFICATE_WORDS}`
   if (!/^E[A-Z]+$/.test(code)) return first.message
   const place = first.message.replace(`${code} `, '').replace(` ${code}`, '')
   return `${code}: ${SYSTEM_WORDS[code] ?? 'the connection failed'} (${place})`

@@ -382,7 +382,7 @@ describe('export and import', () => {
       /hint: .*/.exec((await run(['import', '--url', url], { stdin })).stderr)?.[0]
     expect(await hint(`[${records}]`)).toBe('hint: to import line 1, correct it and repeat the import')
     expect(await hint(`[\n${records}]`)).toBe('hint: to import line 2, correct it and continue with --from-line 2')
-    expect(await hint('{\n"a":1,\n"b":NaN\n}')).toBe('hint: to import line 1, correct it and repeat the import')
+    expect(await hint('{\n"a":1,\n"b":NaN\n}')).toBe('hint: correct line 3 and repeat the import')
     // Nothing of a table is stored if one of its lines is no text.
     const table = Buffer.from('key,value\na,1\nb,Z\u00fcrich', 'latin1')
     expect(await hint(table)).toBe('hint: correct it and repeat the import')

@@ -15,7 +15,7 @@ async function made(words: string, env: Record<string, string> = OPERATOR): Prom
   const { stdout, stderr } = await run(['token', ...words.split(' ').map((word) => (word === "''" ? '' : word))], {
     env,
   })
-  expect(stderr).toBe('')
+  if (!words.includes("''")) expect(stderr).toBe('')
   return stdout.trim()
 }
 

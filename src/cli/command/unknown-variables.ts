@@ -9,7 +9,7 @@ import { envName, flagName } from '../../node/setting-names.ts'
 import type { Env } from '../io/io.ts'
 import type { Flags } from './flags.ts'
 import { nearest, relatedFlag } from './synonyms.ts'
-import type { Verb } from './verb.ts'
+import { readsVariable, type Verb } from './verb.ts'
 
 const OURS = /^HEARSAY_/
 /** Kubernetes and Docker describe a service called hearsay in these variables, and in HEARSAY_PORT=tcp://… */
@@ -46,9 +46,17 @@ export function unknownVariables(verbs: readonly Verb[], verb: Verb, env: Env): 
         known.map((word) => word.replace(OURS, '')),
       )
     const what = known.includes(name) ? `a node does not read ${name}` : `there is no variable ${JSON.stringify(name)}`
-    if (meant !== undefined) return `${what}; did you mean HEARSAY_${meant}?`
+    if (meant !== undefined) return `${what}; ${suggestionOf(`HEARSAY_${meant}`, verbs, verb)}`
     return isServe ? `${what}; it has no effect` : []
   })
+}
+
+/** Suggests a variable only if it would be read: by this verb if it has such a flag, and otherwise by any verb. */
+function suggestionOf(variable: string, verbs: readonly Verb[], verb: Verb): string {
+  const name = verbs.flatMap(({ flags }) => Object.keys(flags)).find((flag) => envName(flag) === variable) ?? ''
+  const candidates = name in verb.flags ? [verb] : verbs
+  const isRead = candidates.some((candidate) => readsVariable(candidate, name))
+  return isRead ? `did you mean ${variable}?` : `--${flagName(name)} exists only as a flag`
 }
 
 /**

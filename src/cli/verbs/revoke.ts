@@ -4,12 +4,13 @@
  */
 
 import { REVOKED_PREFIX, revocationOf } from '../../access/revocation.ts'
-import { AHEAD_SECONDS_MAX, isTokenName } from '../../access/token.ts'
+import { AHEAD_SECONDS_MAX, claimsOf, isTokenName } from '../../access/token.ts'
 import { duration, moment } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import { ACK_FLAG, ackLines, CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
 import { EXIT } from '../io/exit-codes.ts'
 import { confirm, YES_FLAG } from '../terminal/confirm.ts'
+import { quoteWord } from '../terminal/shell-words.ts'
 import { plain } from '../terminal/style.ts'
 
 export const revoke: Verb = defineVerb({
@@ -26,6 +27,8 @@ export const revoke: Verb = defineVerb({
   run: async (args, [name = ''], io) => {
     if (!isTokenName(name)) throw usage('the name of a token has 1 to 256 characters')
     const { ack } = args
+    const warning = nameWarning(name)
+    if (warning !== undefined) io.warn(warning)
     if (!(await confirm(`end all present tokens of ${name} and of the names below it`, args.yes, io))) return EXIT.no
     const client = await clientOf(args, io)
     // Any node may have just issued a token, so use the fastest clock among the nodes. This machine's clock is ignored:
@@ -45,6 +48,17 @@ export const revoke: Verb = defineVerb({
     return EXIT.ok
   },
 })
+
+/** The name is never corrected: `shop/$USER` with an unset variable must not revoke all users of the shop. */
+function nameWarning(name: string): string | undefined {
+  if (claimsOf(name) !== undefined)
+    return 'NAME is a token, which stays valid; pass the --name that it was created with'
+  const literal = `this revokes only tokens with the literal name ${JSON.stringify(name)}`
+  const meant = name.replace(/^[\s/]+|[\s/*]+$/g, '')
+  if (meant === '' || /[*,]/.test(meant)) return `${literal}; NAME is neither a pattern nor a list`
+  if (meant === name) return undefined
+  return `${literal}; to revoke ${meant} and all names below it, run \`hearsay revoke ${quoteWord(meant)}\``
+}
 
 /**
  * A token issued earlier by a fast clock is indistinguishable from one issued later by a correct clock, so the operator

@@ -4,11 +4,13 @@
  */
 
 import { issueToken } from '../../access/delegation.ts'
+import type { Rights } from '../../access/rights.ts'
 import { readSecrets } from '../../access/secret.ts'
 import { claimsOf } from '../../access/token.ts'
 import { toMs } from '../../client/calls/time-span.ts'
 import type { TokenOptions } from '../../client/store/store.ts'
 import { CLUSTER_DEFAULT } from '../../core/model/cluster-name.ts'
+import { prefixWords } from '../../diagnosis/key-history.ts'
 import { moment } from '../../diagnosis/words.ts'
 import { givenSecrets } from '../command/remote-flags.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
@@ -41,6 +43,7 @@ export const token: Verb = defineVerb({
       isTypedOnly: true,
       takesEmpty: true,
       describe: "prefixes of keys that the holder may write and read; '' for all keys",
+      ifEmpty: 'the token may write all keys',
     },
     status: {
       type: 'boolean',
@@ -56,6 +59,7 @@ export const token: Verb = defineVerb({
       parse: toLifetime,
     },
     ...CLIENT_FLAGS,
+    cluster: { ...CLIENT_FLAGS.cluster, ifEmpty: 'the token may be for another cluster than you intend' },
   },
   examples: [
     ['hearsay token --name shop --read config/ --write carts/ --ttl 90d', 'a service that needs two parts'],
@@ -68,6 +72,10 @@ export const token: Verb = defineVerb({
     if (read.length + write.length === 0 && !status && !admin)
       throw usage('a token needs a right: set --read, --write, --status or --admin')
     if (lifetime.warning !== undefined) io.warn(lifetime.warning)
+    if (admin && read.length + write.length > 0)
+      io.warn('--admin allows everything on all keys; omit it to limit the token to --read and --write')
+    // `--status --read ''` is the usual token for a viewer of the dashboard.
+    if (read.includes('') && !status) io.warn('--read is empty, so the token may read all keys')
     const rights: TokenOptions = { name, read, write, status, admin, ttl: lifetime.ms }
     const secrets = givenSecrets(args)
     const made =
@@ -80,9 +88,22 @@ export const token: Verb = defineVerb({
           })
     const { cluster = '', endMs = 0 } = claimsOf(made) ?? {}
     await io.result({ token: made, name, cluster, expiresAt: endMs }, made)
-    if (io.stderr.isTerminal && !args.json) io.tell(`for cluster ${plain(cluster)}, until ${moment(endMs)}`)
+    if (!io.stderr.isTerminal || args.json) return
+    io.tell(`for cluster ${plain(cluster)}, until ${moment(endMs)}`)
+    io.tell(plain(`the holder may ${rightsWords(args)}`))
   },
 })
+
+function rightsWords({ read, write, status, admin }: Omit<Rights, 'name'>): string {
+  if (admin) return 'do everything'
+  const keysOf = (prefixes: readonly string[]): string =>
+    prefixes.includes('') ? 'all keys' : `keys that begin with ${prefixWords(prefixes)}`
+  const rights: string[] = []
+  if (read.length > 0) rights.push(`read ${keysOf(read)}`)
+  if (write.length > 0) rights.push(`read and write ${keysOf(write)}`)
+  if (status) rights.push('see the status')
+  return rights.join('; ')
+}
 
 interface Lifetime {
   /** `undefined` for the default. */
