@@ -8,7 +8,7 @@ import { scratchFolder } from '../support/cleanup.ts'
 export const ROOT: string = join(import.meta.dirname, '../..')
 
 /** The source of an `await import(…)` of a bundle, as the package ships it. */
-export function importOf(bundle: 'hearsay' | 'client'): string {
+export function importOf(bundle: 'hearsay' | 'client' | 'local'): string {
   const url = pathToFileURL(join(ROOT, `dist/src/library/${bundle}.js`))
   return `await import(${JSON.stringify(url)})`
 }
