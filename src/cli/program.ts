@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-
 /**
  * The entry point of `hearsay`: passes streams and signals to a command, and exits with its code. The first signal asks
  * the verb to shut down cleanly. A second signal ends the program immediately, as does the first if no verb listens for
