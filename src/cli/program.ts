@@ -6,6 +6,7 @@
  */
 
 import { isatty } from 'node:tty'
+import { muteWarnings } from '../client/calls/warnings.ts'
 import { runCommand } from './command/run-command.ts'
 import { EXIT, EXIT_BY_SIGNAL, type StopSignal } from './io/exit-codes.ts'
 import { type Io, readEnvironment } from './io/io.ts'
@@ -58,6 +59,7 @@ function fatal(error: unknown): never {
   process.exit(EXIT.bug)
 }
 
+muteWarnings()
 process.on('uncaughtException', fatal)
 process.on('unhandledRejection', fatal)
 for (const signal of Object.keys(EXIT_BY_SIGNAL) as StopSignal[]) process.on(signal, stop)
