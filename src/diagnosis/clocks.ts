@@ -6,9 +6,10 @@
 import { isBeforeEpoch } from '../core/model/hybrid-clock.ts'
 import type { StatusReport } from '../core/protocol/report.ts'
 import { REPLICA_DEFAULTS } from '../core/replica-options.ts'
+import { urlFlag } from './advised-commands.ts'
 import { type Finding, findingsOf } from './finding.ts'
 import type { NodeInspection } from './node-inspection.ts'
-import { duration, moment, withoutPasswords } from './words.ts'
+import { duration, moment } from './words.ts'
 
 /** With clocks this far apart, the order of two close writes may be wrong. */
 const WARN_MS = 1_000
@@ -72,7 +73,7 @@ function offFinding(name: string, offMs: number, isOneOfTwo: boolean): Finding {
  */
 function refusals(inspections: readonly NodeInspection[]): readonly Finding[] {
   return inspections.flatMap(({ url, status }) => {
-    const trouble = clockTrouble(status, `hearsay clock reset --url ${withoutPasswords(url)}`)
+    const trouble = clockTrouble(status, `hearsay clock reset ${urlFlag(url)}`)
     if (trouble !== undefined) return found('fail', `${status.name} ${trouble.what}`, trouble.advice)
     const ignored = ignoredClock(status)
     return ignored === undefined ? [] : found('warn', `${status.name} ${ignored.what}`, ignored.advice)

@@ -23,7 +23,13 @@ function settingFindings(statuses: readonly StatusReport[], prefixes: readonly s
   const advice = 'set the same historyPrefixes on all nodes'
   if (prefixes.length === 0) {
     const what = `the cluster has a history, but writes at ${namesOrCount(statuses.map(({ name }) => name))} are not recorded`
-    return [found('warn', what, `${advice}, or remove the history with: hearsay history --erase`)]
+    return [
+      found(
+        'warn',
+        what,
+        `${advice}; if no node should keep a history, erase that of the whole cluster with: hearsay history --erase`,
+      ),
+    ]
   }
   return prefixes.flatMap((prefix) => {
     const lacking = statuses.filter(({ keyHistory }) => !keyHistory?.prefixes.some((one) => prefix.startsWith(one)))

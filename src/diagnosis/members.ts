@@ -128,6 +128,7 @@ function diskFinding({ name, disk, state, salvage, refusal }: StatusReport): Fin
   }
   if (salvage === undefined) return undefined
   const what = `${name} holds back ${count(salvage.entries, 'entry', 'entries')} salvaged from its damaged log`
-  const advice = byNumber(salvage.awaits, 'start this member, or forget it', 'start these members, or forget them')
+  const start = byNumber(salvage.awaits, 'start this member', 'start these members')
+  const advice = `${start}; forget a member only if it is permanently gone, because it may have the only copy of a damaged write`
   return found('warn', `${what} until it has asked ${listWords(salvage.awaits)}`, advice)
 }

@@ -173,6 +173,7 @@ describeTogether('the demo', () => {
 
     const again = await start(dir, '--nodes', '2')
     expect(again.output).toContain('Not started: n3 of an earlier start')
+    expect(again.output).toContain('--fresh deletes the data of all nodes')
     expect(await again.ask('get a')).toBe('all agree: 2\n')
 
     // When the demo itself is killed, all its nodes end.

@@ -230,37 +230,40 @@ describe('export and import', () => {
     expect(existsSync(`${file}.part`)).toBe(false)
   })
 
-  it('keep the partial export after a lost node, and show how to continue', async () => {
-    const value = 'x'.repeat(1_000)
-    await node.batch(Array.from({ length: 1_000 }, (_, i) => ({ type: 'put', key: `k${i}`, value })))
-    const { stdout: all } = await run(['export', '--url', node.url])
-    // A connection that breaks for good halfway.
-    let left = all.length / 2
-    const way = createServer((near) => {
-      const far = connect(Number(new URL(node.url).port), '127.0.0.1')
-      near.pipe(far).on('error', () => {})
-      near.on('error', () => {})
-      far.on('data', (bytes) => {
-        left -= bytes.length
-        near.write(bytes)
-        if (left > 0) return
-        way.close()
-        near.destroy()
-        far.destroy()
+  it.each(['k', '-k'])(
+    'keep the partial export after a lost node, and show how to continue: keys like %s1',
+    async (prefix) => {
+      const value = 'x'.repeat(1_000)
+      await node.batch(Array.from({ length: 1_000 }, (_, i) => ({ type: 'put', key: `${prefix}${i}`, value })))
+      const { stdout: all } = await run(['export', '--url', node.url])
+      // A connection that breaks for good halfway.
+      let left = all.length / 2
+      const way = createServer((near) => {
+        const far = connect(Number(new URL(node.url).port), '127.0.0.1')
+        near.pipe(far).on('error', () => {})
+        near.on('error', () => {})
+        far.on('data', (bytes) => {
+          left -= bytes.length
+          near.write(bytes)
+          if (left > 0) return
+          way.close()
+          near.destroy()
+          far.destroy()
+        })
       })
-    })
-    const file = join(newFolder(), 'backup')
-    const flags = ['--url', await listen(way), '--timeout', '500']
-    const { code, stderr } = await run(['export', '--out', file, ...flags])
-    const [, key = ''] =
-      /^ {2}hint: the entries so far are in \S+[/\\]backup\.part'?; .* --gt (\S+) >> \S+$/m.exec(stderr) ?? []
-    expect(code).toBe(3)
-    expect(key).toEqual(expect.stringMatching(/^k/))
-    expect(existsSync(file)).toBe(false)
-    const { stdout: rest } = await run(['export', '--gt', key, '--url', node.url])
-    expect(rest.length).toBeLessThan(all.length)
-    expect(readFileSync(`${file}.part`, 'utf8') + rest === all).toBe(true)
-  })
+      const file = join(newFolder(), 'backup')
+      const flags = ['--url', await listen(way), '--timeout', '500']
+      const { code, stderr } = await run(['export', '--out', file, ...flags])
+      const [, bound = ''] =
+        /^ {2}hint: the entries so far are in \S+[/\\]backup\.part'?; .* (--gt.\S+) >> \S+$/m.exec(stderr) ?? []
+      expect(code).toBe(3)
+      expect(bound).toContain(prefix)
+      expect(existsSync(file)).toBe(false)
+      const { stdout: rest } = await run(['export', ...bound.split(' '), '--url', node.url])
+      expect(rest.length).toBeLessThan(all.length)
+      expect(readFileSync(`${file}.part`, 'utf8') + rest === all).toBe(true)
+    },
+  )
 
   it('read the key from a field, add a prefix, and keep the --text columns as text', async () => {
     const flags = ['--key', 'id', '--prefix', 'users/', '--url', url]

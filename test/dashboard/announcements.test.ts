@@ -111,7 +111,7 @@ describe('a partition', () => {
 describe('a missing node', () => {
   it('is announced once, although it is a voter too', () => {
     expect(announce(cluster([['n1', 'n3']]), 'n2')).toMatchObject([
-      { verdict: 'fail', title: 'n2 is not responding', remedy: expect.stringContaining('`hearsay forget n2`') },
+      { verdict: 'fail', title: 'n2 is not responding', remedy: expect.stringContaining('`hearsay forget n2 --url ') },
     ])
   })
 
@@ -131,7 +131,7 @@ describe('a missing node', () => {
   it('comes with the command that replaces it, if it is a fixed voter', () => {
     const quorum = { exists: true, available: ['n1', 'n3'], failuresTolerated: 0, isSelfNamed: false }
     const answers = cluster([['n1', 'n3']]).map((one) => ({ ...one, status: { ...one.status, quorum } }))
-    expect(announce(answers, 'n2')[0]?.remedy).toContain('`hearsay voters replace n2 MEMBER`')
+    expect(announce(answers, 'n2')[0]?.remedy).toContain('`hearsay voters replace n2 MEMBER --url ')
   })
 
   it('is a failure if no other node answers either', () => {

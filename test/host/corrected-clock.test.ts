@@ -19,7 +19,7 @@ it('advises a clock reset in the error, the log and the status, and never calls 
   await time.advance(100)
   expect(refused.error).toMatchObject({ code: 'ERR_CLOCK_SKEW', message: expect.stringContaining('clock reset') })
   const lines = logged.filter(({ fields }) => 'clock' in fields).map(({ text }) => text)
-  expect(lines).toEqual(Array(2).fill(expect.stringMatching(/far ahead.*hearsay clock reset/)))
+  expect(lines).toEqual(Array(2).fill(expect.stringMatching(/far ahead.*hearsay clock reset --url/)))
   expect(clockTrouble(host.status(), 'reset')).toEqual({
     what: expect.stringMatching(/^refuses writes/),
     advice: 'its clock is right again, so run: reset',

@@ -70,9 +70,3 @@ export function splitBegun(line: string, escapes: Escapes = SHELL_ESCAPES): Begu
   const isBegun = begins < line.length
   return { before: isBegun ? words.slice(0, -1) : words, begun: isBegun ? (words.at(-1) ?? '') : '', begins, open }
 }
-
-/** Quotes a word so that it is safe both at the prompt and in a shell, which has more special characters. */
-export function quoteWord(word: string): string {
-  if (word !== '' && !/[\s"'\\$`!&|;<>()*?[\]{}~#^]/.test(word)) return word
-  return `'${word.replaceAll("'", "'\\''")}'`
-}

@@ -68,7 +68,9 @@ export const drop: Verb = defineVerb({
     const type = await mergedTypeAt(client.admin, key)
     if (type === undefined && !(await client.has(key))) return io.missing(key)
     if (type === undefined || type === 'counter')
-      throw invalidArgument(`${key} holds no map, set or ranking; \`hearsay del\` deletes it`)
+      throw invalidArgument(
+        `${key} holds no map, set or ranking; to change a part of its value, write the whole value with \`hearsay put\``,
+      )
     const wereThere = await Promise.all(names.map((name) => client[type](key).delete(name)))
     await io.result({ key, dropped: names.filter((_, at) => wereThere[at]) })
     return EXIT.ok

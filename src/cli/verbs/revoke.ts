@@ -5,12 +5,12 @@
 
 import { REVOKED_PREFIX, revocationOf } from '../../access/revocation.ts'
 import { AHEAD_SECONDS_MAX, claimsOf, isTokenName } from '../../access/token.ts'
+import { quoteWord, urlFlag } from '../../diagnosis/advised-commands.ts'
 import { duration, moment } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import { ACK_FLAG, ackLines, CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
 import { EXIT } from '../io/exit-codes.ts'
 import { confirm, YES_FLAG } from '../terminal/confirm.ts'
-import { quoteWord } from '../terminal/shell-words.ts'
 import { plain } from '../terminal/style.ts'
 
 export const revoke: Verb = defineVerb({
@@ -27,7 +27,7 @@ export const revoke: Verb = defineVerb({
   run: async (args, [name = ''], io) => {
     if (!isTokenName(name)) throw usage('the name of a token has 1 to 256 characters')
     const { ack } = args
-    const warning = nameWarning(name)
+    const warning = nameWarning(name, io.typedUrl)
     if (warning !== undefined) io.warn(warning)
     if (!(await confirm(`end all present tokens of ${name} and of the names below it`, args.yes, io))) return EXIT.no
     const client = await clientOf(args, io)
@@ -50,14 +50,18 @@ export const revoke: Verb = defineVerb({
 })
 
 /** The name is never corrected: `shop/$USER` with an unset variable must not revoke all users of the shop. */
-function nameWarning(name: string): string | undefined {
+function nameWarning(name: string, url: string | undefined): string | undefined {
   if (claimsOf(name) !== undefined)
     return 'NAME is a token, which stays valid; pass the --name that it was created with'
   const literal = `this revokes only tokens with the literal name ${JSON.stringify(name)}`
   const meant = name.replace(/^[\s/]+|[\s/*]+$/g, '')
   if (meant === '' || /[*,]/.test(meant)) return `${literal}; NAME is neither a pattern nor a list`
   if (meant === name) return undefined
-  return `${literal}; to revoke ${meant} and all names below it, run \`hearsay revoke ${quoteWord(meant)}\``
+  const words = ['hearsay revoke']
+  if (url !== undefined) words.push(urlFlag(url))
+  if (meant.startsWith('-')) words.push('--')
+  words.push(quoteWord(meant))
+  return `${literal}; to revoke ${meant} and all names below it, run \`${words.join(' ')}\``
 }
 
 /**

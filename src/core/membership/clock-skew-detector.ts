@@ -37,9 +37,9 @@ interface Offset {
 /** The advice at the end of a log line or error. Correcting the wall clock does not undo earlier timestamps. */
 export const CLOCK_ADVICE: Readonly<Record<ClockState, string>> = {
   ok: '',
-  ahead: '; correct the clock of the machine if it is wrong, then run `hearsay clock reset`',
+  ahead: '; correct the clock of the machine if it is wrong, then run `hearsay clock reset --url THIS_NODE`',
   behind: '; correct the clock of the machine',
-  stopped: '; correct the clock of the machine, or run `hearsay clock reset` if it is right',
+  stopped: '; correct the clock of the machine, or run `hearsay clock reset --url THIS_NODE` if it is right',
 }
 
 /**

@@ -6,6 +6,7 @@
  */
 
 import { FORGET_RISK } from '../../core/election/base/advice.ts'
+import { withAddress } from '../../diagnosis/advised-commands.ts'
 import type { Finding, Verdict } from '../../diagnosis/finding.ts'
 import { isForgettingRisky, modeIn, votersIn } from '../../diagnosis/voters.ts'
 import { namesOrCount } from '../../diagnosis/words.ts'
@@ -71,7 +72,12 @@ export function announcementsOf(nodes: readonly NodeReport[], findings: readonly
     ...remaining.map((finding) => announceFinding(finding, names)),
   ]
   if (problems.length === 0) return [announceHealth(reachability)]
-  return problems.sort((one, other) => Number(other.verdict === 'fail') - Number(one.verdict === 'fail'))
+  const url = reachability.running[0]?.url
+  const addressed = problems.map((problem) => ({
+    ...problem,
+    remedy: problem.remedy && withAddress(problem.remedy, url),
+  }))
+  return addressed.sort((one, other) => Number(other.verdict === 'fail') - Number(one.verdict === 'fail'))
 }
 
 /** Whether another announcement already tells the cause of this finding. */
