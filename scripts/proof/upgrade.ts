@@ -8,7 +8,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { quoteWord } from '../../src/cli/terminal/shell-words.ts'
+import { quoteWord } from '../../src/diagnosis/advised-commands.ts'
 import { freePorts } from '../support/free-ports.ts'
 import type { Say } from '../support/part.ts'
 import { Scope } from '../support/scope.ts'

@@ -35,7 +35,13 @@ function cluster(sides: readonly string[][], names = NAMES, absent: Partial<Memb
         stableTimeAwaits: awaited,
       }
       const members = names.map((other) =>
-        memberReport({ name: other, origin: other, address: 'ws://node', ...(awaited.includes(other) ? absent : {}) }),
+        memberReport({
+          name: other,
+          origin: other,
+          self: other === name,
+          address: 'ws://node',
+          ...(awaited.includes(other) ? absent : {}),
+        }),
       )
       return { name, url: '', roundTripMs: 1, aheadMs: 0, status: status as StatusReport, members }
     }),

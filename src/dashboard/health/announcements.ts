@@ -72,7 +72,8 @@ export function announcementsOf(nodes: readonly NodeReport[], findings: readonly
     ...remaining.map((finding) => announceFinding(finding, names)),
   ]
   if (problems.length === 0) return [announceHealth(reachability)]
-  const url = reachability.running[0]?.url
+  const members = reachability.running.flatMap((node) => node.members)
+  const url = members.find(({ self, address }) => self && address !== '')?.address
   const addressed = problems.map((problem) => ({
     ...problem,
     remedy: problem.remedy && withAddress(problem.remedy, url),
