@@ -77,6 +77,13 @@ it('conflicts names a member that it cannot ask', async () => {
   expect(await at(hub, 'conflicts')).toEqual(ends(0, 'could not ask shop'))
 })
 
+it.each(['revert  --since 1h', 'history  --erase'])('%s says that an empty prefix means all keys', async (line) => {
+  const node = await startNode(RECORDING)
+  await node.put('shop/k', 1)
+  expect(await at(node, line, { terminal: true, stdin: 'n\n' })).toEqual(ends(1, 'all keys?'))
+  expect(await at(node, `${line} --yes`)).toEqual(ends(0, 'applies to all keys'))
+})
+
 describe('with tokens', () => {
   it('reading needs all keys, and erasing needs admin', async () => {
     const node = await startNode({ ...RECORDING, secret })

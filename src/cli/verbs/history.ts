@@ -6,6 +6,7 @@ import { count, moment } from '../../diagnosis/words.ts'
 import { defineVerb, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
+import { confirmUnder } from '../history/confirmation.ts'
 import { gapWarnings, HISTORY_HINTS, readGapReport } from '../history/gaps.ts'
 import { type ListedRevision, listRevisions } from '../history/revision-list.ts'
 import { isSelected, SELECTION_FLAGS, selectionOf } from '../history/selection.ts'
@@ -14,7 +15,7 @@ import { EXIT } from '../io/exit-codes.ts'
 import { inGroups } from '../records/key-pages.ts'
 import { readLines } from '../records/line-reader.ts'
 import { Spool } from '../records/spool.ts'
-import { confirmStrictly, YES_FLAG } from '../terminal/confirm.ts'
+import { YES_FLAG } from '../terminal/confirm.ts'
 import { keyText } from '../terminal/key-form.ts'
 import { headedTable, plain } from '../terminal/style.ts'
 import { CODEC_FLAG, type CodecName } from '../terminal/value-form.ts'
@@ -54,7 +55,7 @@ export const history: Verb = defineVerb({
     if (args.erase) {
       for (const { cause, node } of report.gaps)
         if (cause === 'unreceived') io.warn(`${node} may have further revisions: erase again when it is back`)
-      return erase(selected(), client, args, io)
+      return erase(prefix, selected(), client, args, io)
     }
     if (args.json) for await (const revision of selected()) await io.print(jsonOf(revision, args.codec))
     else await printTable(selected(), args.codec, io)
@@ -109,6 +110,7 @@ async function printTable(revisions: Revisions, codec: CodecName, io: VerbIo): P
 }
 
 async function erase(
+  prefix: string,
   revisions: Revisions,
   client: Client<Uint8Array>,
   args: { yes: boolean },
@@ -127,7 +129,7 @@ async function erase(
   }
   if (
     total > 0 &&
-    !(await confirmStrictly(`erase ${count(total, 'revision')} of ${count(keys, 'key')}`, args.yes, io))
+    !(await confirmUnder(prefix, `erase ${count(total, 'revision')} of ${count(keys, 'key')}`, args.yes, io))
   ) {
     io.tell('nothing was erased')
     return EXIT.no

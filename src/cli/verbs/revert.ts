@@ -4,6 +4,7 @@ import { count } from '../../diagnosis/words.ts'
 import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { AGREE_EXIT_CODES, AGREE_FLAG, CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
+import { confirmUnder } from '../history/confirmation.ts'
 import { gapWarnings, HISTORY_HINTS, lacksRevisions, readGapReport } from '../history/gaps.ts'
 import { inBatches, Reverter } from '../history/reverter.ts'
 import { listRevisions } from '../history/revision-list.ts'
@@ -13,7 +14,7 @@ import { undosOf } from '../history/undo.ts'
 import { UndoSpool } from '../history/undo-spool.ts'
 import type { Verdict } from '../history/verdict.ts'
 import { EXIT } from '../io/exit-codes.ts'
-import { confirmStrictly, DRY_RUN_FLAG, YES_FLAG } from '../terminal/confirm.ts'
+import { DRY_RUN_FLAG, YES_FLAG } from '../terminal/confirm.ts'
 import { keyText } from '../terminal/key-form.ts'
 import { plain } from '../terminal/style.ts'
 import { CODEC_FLAG, type CodecName } from '../terminal/value-form.ts'
@@ -51,7 +52,7 @@ export const revert: Verb = defineVerb({
     const report = await readGapReport(client, prefix)
     const warnings = gapWarnings(report, prefix, selection)
     for (const warning of warnings) io.warn(warning)
-    if (planned.size > 0 && !(await confirmStrictly(`revert ${count(planned.size, 'key')}`, args.yes, io))) {
+    if (planned.size > 0 && !(await confirmUnder(prefix, `revert ${count(planned.size, 'key')}`, args.yes, io))) {
       io.tell('nothing was reverted')
       return EXIT.no
     }
