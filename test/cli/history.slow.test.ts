@@ -127,6 +127,8 @@ describe('history', () => {
     ['history --since 2026-03-01T10:00', 2, 'needs a time zone'],
     ['history --since 2026-02-30T10:00Z', 2, 'must be a duration'],
     ['history --since 1m --until 1h', 2, 'must not be later'],
+    ['events --since 2020-03-01T10:00Z', 0, ''],
+    ['events --since 9999999999', 2, 'in the future'],
     ['revert shop/', 2, 'needs --since'],
   ])('explains %s', async (line, code, words) => {
     expect(await at(await startNode(RECORDING), line)).toEqual(ends(code, words))

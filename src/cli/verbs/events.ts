@@ -1,14 +1,14 @@
 /** `hearsay events`: merges the recent events of all nodes into one timeline. */
 
+import type { Admin } from '../../client/admin.ts'
 import { type TimelineEvent, timelineOf } from '../../diagnosis/timeline.ts'
 import { moment } from '../../diagnosis/words.ts'
-import { spanUpTo } from '../command/flags.ts'
-import { defineVerb, type Verb } from '../command/verb.ts'
+import { parseTime, TIME_FORMS, type TypedTime } from '../command/typed-time.ts'
+import { defineVerb, usage, type Verb } from '../command/verb.ts'
 import { CLIENT_FLAGS, clientOf, tryClient } from '../connection/node-client.ts'
+import { clockOfNode } from '../records/node-clock.ts'
 import { type Colour, plain, table } from '../terminal/style.ts'
 
-/** A hundred years. */
-const SINCE_MS_MAX = 100 * 365 * 86_400_000
 const HEAD = ['TIME', 'SEEN BY', 'EVENT']
 const COLOURS: Readonly<Record<TimelineEvent['level'], Colour>> = { info: 'dim', warn: 'yellow', error: 'red' }
 
@@ -20,8 +20,8 @@ export const events: Verb = defineVerb({
   flags: {
     since: {
       type: 'string',
-      describe: 'only events of the last 30m, 12h or 7d (default: all)',
-      parse: spanUpTo(SINCE_MS_MAX),
+      describe: `only events from this time on: ${TIME_FORMS}`,
+      parse: parseTime,
     },
     ...CLIENT_FLAGS,
   },
@@ -34,7 +34,7 @@ export const events: Verb = defineVerb({
     const client = await clientOf(args, io)
     const members = await client.admin.members()
     const asked = members.filter(({ self, status, address }) => !self && status === 'alive' && address !== '')
-    const options = { withinMs: args.since }
+    const options = { withinMs: args.since && (await msSince(args.since, client.admin)) }
     const own = { name: members.find(({ self }) => self)?.name ?? '', ...(await client.admin.history(options)) }
     // Nodes that are unreachable, or too old to keep a history, are skipped.
     const others = asked.map(({ name, address }) =>
@@ -52,3 +52,11 @@ export const events: Verb = defineVerb({
     for (const line of lines) await io.print(line)
   },
 })
+
+async function msSince({ kind, ms }: TypedTime, admin: Admin): Promise<number> {
+  if (kind === 'ago') return ms
+  const clock = await clockOfNode(admin)
+  const nowMs = clock()
+  if (ms > nowMs) throw usage(`--since is in the future: the node's time is ${moment(nowMs)}`)
+  return Math.max(1, Math.ceil(nowMs - ms))
+}
