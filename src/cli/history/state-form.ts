@@ -1,6 +1,7 @@
 /** Formats what a key held before or after a change. */
 
 import { hasContent, type KeyState } from '../../core/history/revision.ts'
+import { kindWords } from '../../undo/key-states.ts'
 import { fitText } from '../terminal/style.ts'
 import { type CodecName, jsonMember, toLine } from '../terminal/value-form.ts'
 
@@ -10,10 +11,6 @@ export function stateText(state: KeyState, codec: CodecName): string {
   if (state.kind === 'absent') return '-'
   if (!hasContent(state)) return `(${kindWords(state)})`
   return fitText(toLine(codecOf(state, codec), state.value), VALUE_COLUMNS_MAX)
-}
-
-export function kindWords({ kind }: KeyState): string {
-  return kind === 'large' ? 'a value above 1 MiB' : `a ${kind}`
 }
 
 /** JSON with `fields`, and the states as `before` and `after`. Values are copied verbatim, so long numbers stay exact. */

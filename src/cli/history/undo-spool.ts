@@ -4,9 +4,9 @@
  */
 
 import { deserialize, serialize } from 'node:v8'
+import type { Undo } from '../../undo/undo.ts'
 import { readLines } from '../records/line-reader.ts'
 import { Spool } from '../records/spool.ts'
-import type { Undo } from './undo.ts'
 
 export class UndoSpool {
   /** The number of undos. */

@@ -1,5 +1,6 @@
 /** Reads the entries of a range for an export, so that plain and merged values come from the same snapshot. */
 
+import { scanToEnd } from '../../client/scan-to-end.ts'
 import { toRange } from '../../client/calls/range-options.ts'
 import type { Client } from '../../client/client.ts'
 import { partsOf } from '../../client/client-parts.ts'
@@ -12,7 +13,7 @@ import { rangeBehind } from '../../core/model/key-range.ts'
 import type { MergedType, PageEntry } from '../../core/model/page-entry.ts'
 import { decodeElementList } from '../../wire/client/element-list.ts'
 import { REQUESTS } from '../../wire/client/requests.ts'
-import { mergedKeys, scanToEnd, withTypes } from './key-pages.ts'
+import { mergedKeys, withTypes } from './key-pages.ts'
 
 type Range = Omit<ScanOptions, 'limit' | 'reverse'>
 

@@ -1,7 +1,6 @@
 /** The flags with which `history` and `revert` select changes. */
 
-import type { Revision } from '../../core/history/revision.ts'
-import { nameOf } from '../../core/model/origin.ts'
+import type { Selection } from '../../undo/selection.ts'
 import { parseTime, resolveTime, type TypedTime } from '../command/typed-time.ts'
 import { usage } from '../command/verb.ts'
 
@@ -32,15 +31,6 @@ interface SelectionArgs {
   readonly by: string | undefined
 }
 
-export interface Selection {
-  /** In Unix ms, and infinite without the flag. */
-  readonly fromMs: number
-  readonly toMs: number
-  readonly by: string | undefined
-  /** Whether the same command would select another period later. */
-  readonly isSliding: boolean
-}
-
 /** `nowMs` is the time of the node, because this machine's clock may be wrong. */
 export function selectionOf({ since, until, by }: SelectionArgs, nowMs: number): Selection {
   const fromMs = since === undefined ? Number.NEGATIVE_INFINITY : resolveTime(since, nowMs)
@@ -49,10 +39,4 @@ export function selectionOf({ since, until, by }: SelectionArgs, nowMs: number):
   // An unset variable in a script becomes an empty name.
   if (by === '') throw usage('--by is empty')
   return { fromMs, toMs, by, isSliding: since?.kind === 'ago' }
-}
-
-export function isSelected({ fromMs, toMs, by }: Selection, revision: Revision): boolean {
-  const writer = revision.by ?? nameOf(revision.version.origin)
-  const isInPeriod = revision.atMs >= fromMs && revision.atMs <= toMs
-  return isInPeriod && (by === undefined || by === writer)
 }

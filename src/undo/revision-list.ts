@@ -1,9 +1,9 @@
 /** Streams the revisions of a node in key order, the newest of each key first, and marks the writes that were lost. */
 
-import type { Client } from '../../client/client.ts'
-import { HearsayError } from '../../core/errors.ts'
-import { decodeRevision, type Revision, revisionsUnder } from '../../core/history/revision.ts'
-import { scanToEnd } from '../records/key-pages.ts'
+import type { Client } from '../client/client.ts'
+import { scanToEnd } from '../client/scan-to-end.ts'
+import { HearsayError } from '../core/errors.ts'
+import { decodeRevision, type Revision, revisionsUnder } from '../core/history/revision.ts'
 
 export interface ListedRevision extends Revision {
   readonly storedKey: string

@@ -1,21 +1,15 @@
-/** Asks a node where its history is incomplete, and words the gaps that concern a selection. */
+/** Words the gaps of the history that concern a selection. */
 
-import type { Client } from '../../client/client.ts'
-import { HearsayError } from '../../core/errors.ts'
 import type { GapCause, GapReport, NodeGap } from '../../core/history/gap-report.ts'
-import { decodeJson, joinGaps, overlaps } from '../../core/history/manifest.ts'
-import { namedPartOf } from '../../core/history/revision.ts'
-import { GAP_REPORTS } from '../../core/model/history-key.ts'
+import { joinGaps, overlaps } from '../../core/history/manifest.ts'
 import { prefixWords } from '../../diagnosis/key-history.ts'
 import { moment, namesOrCount } from '../../diagnosis/words.ts'
-import type { Selection } from './selection.ts'
+import type { Selection } from '../../undo/selection.ts'
 
 export const HISTORY_HINTS = {
   ERR_NOT_ALLOWED: 'reading the history needs the right to read all keys, and erasing it needs the right admin',
   ERR_PROTOCOL: 'use the same version of hearsay for the nodes and this command',
 } as const
-
-const SKIPS: readonly GapCause[] = ['memory', 'disk', 'batch', 'outdatedMember']
 
 const CAUSES: Readonly<Record<GapCause, (nodes: string) => string>> = {
   unrecorded: (nodes) => `${nodes} accepted writes, but no history of these keys is kept for that time`,
@@ -28,13 +22,6 @@ const CAUSES: Readonly<Record<GapCause, (nodes: string) => string>> = {
   dropped: () => 'the oldest revisions were dropped to save memory',
   erased: () => 'revisions were erased',
   various: () => 'it has too many gaps to list',
-}
-
-export async function readGapReport(client: Client<Uint8Array>, prefix: string): Promise<GapReport> {
-  const [entry] = await client.scan({ prefix: GAP_REPORTS + namedPartOf(prefix) }).toArray()
-  if (entry === undefined)
-    throw new HearsayError('ERR_PROTOCOL', 'this node has an older version, which keeps no history')
-  return decodeJson(entry.value)
 }
 
 /** One sentence for each cause. Without `--since`, the period is the time for which the node keeps revisions. */
@@ -57,18 +44,6 @@ export function gapWarnings(report: GapReport, prefix: string, selection: Select
   )
   const isPartial = prefix !== '' && !prefixes.some((one) => prefix.startsWith(one))
   return isPartial ? [`the history is incomplete: it covers only ${prefixWords(prefixes)}`, ...warnings] : warnings
-}
-
-/** Whether writes of the period are known to have no revision, rather than only suspected. */
-export function lacksRevisions({ prefixes, gaps }: GapReport, { fromMs, toMs }: Selection): boolean {
-  if (prefixes.length === 0) return true
-  return gaps.some((gap) => (SKIPS.includes(gap.cause) || gap.cause === 'dropped') && overlaps(gap, fromMs, toMs))
-}
-
-/** Whether the node may have a write of the key from `atMs` on, but no revision of it. */
-export function mayMissLaterChanges({ gaps }: GapReport, key: string, atMs: number): boolean {
-  const later = gaps.filter(({ prefix, toMs }) => toMs >= atMs && key.startsWith(prefix))
-  return later.some(({ cause }) => SKIPS.includes(cause) || cause === 'unrecorded' || cause === 'erased')
 }
 
 function sentenceOf(gaps: readonly NodeGap[], fromMs: number, toMs: number): string {

@@ -1,13 +1,12 @@
 /** Applies undos to a node. Every write is conditional on the entry that was read, so a newer write is never replaced. */
 
-import { toPromise } from '../../client/calls/call-promise.ts'
-import type { Client } from '../../client/client.ts'
-import { partsOf } from '../../client/client-parts.ts'
-import { mergedTypeAt } from '../../client/merged-type.ts'
-import { type ErrorCode, HearsayError } from '../../core/errors.ts'
-import { revisionsOf } from '../../core/history/revision.ts'
-import type { Change } from '../../core/model/write-request.ts'
-import type { NodeClock } from '../records/node-clock.ts'
+import { toPromise } from '../client/calls/call-promise.ts'
+import type { Client } from '../client/client.ts'
+import { partsOf } from '../client/client-parts.ts'
+import { mergedTypeAt } from '../client/merged-type.ts'
+import { type ErrorCode, HearsayError } from '../core/errors.ts'
+import { revisionsOf } from '../core/history/revision.ts'
+import type { Change } from '../core/model/write-request.ts'
 import { isSameValue, stateOf } from './key-states.ts'
 import type { Undo } from './undo.ts'
 import { CHANGED_SINCE, type Verdict, verdictOn } from './verdict.ts'
@@ -30,7 +29,8 @@ const KEY_ERRORS: readonly ErrorCode[] = [
 type Way = 'plain' | 'agreed' | 'counter'
 
 interface ReverterOptions {
-  readonly clock: NodeClock
+  /** The time of the node, in Unix ms. */
+  readonly clock: () => number
   /** Whether all plain values get agreed writes, and not only those whose latest write was one. */
   readonly agree: boolean
 }

@@ -1,9 +1,9 @@
 /** A list reaches its end and contains each key once, even if the node drops the snapshot of the scan. */
 
 import { expect, it } from 'vitest'
-import { scanToEnd } from '../../../src/cli/records/key-pages.ts'
-import { bytes } from '../../../src/client/codecs/codec.ts'
-import { A, virtual } from '../../support/virtual-client.ts'
+import { scanToEnd } from '../../src/client/scan-to-end.ts'
+import { bytes } from '../../src/client/codecs/codec.ts'
+import { A, virtual } from '../support/virtual-client.ts'
 
 it.each([
   [{}, ['a', 'b', 'c', 'd', 'dd', 'e']],

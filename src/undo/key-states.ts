@@ -1,8 +1,8 @@
 /** Compares what a key held at different moments. */
 
-import { textOf } from '../../client/codecs/codec.ts'
-import { ABSENT, hasContent, type KeyState } from '../../core/history/revision.ts'
-import { compareBytes, type Entry } from '../../core/model/entry.ts'
+import { textOf } from '../client/codecs/codec.ts'
+import { ABSENT, hasContent, type KeyState } from '../core/history/revision.ts'
+import { compareBytes, type Entry } from '../core/model/entry.ts'
 
 /** No number has a longer text. */
 const NUMBER_BYTES_MAX = 400
@@ -33,4 +33,8 @@ export function isSameValue(one: KeyState, other: KeyState): boolean {
 
 export function isSameExpiry(one: KeyState, other: KeyState): boolean {
   return Math.abs((one.expiresAt ?? 0) - (other.expiresAt ?? 0)) <= EXPIRY_TOLERANCE_MS
+}
+
+export function kindWords({ kind }: KeyState): string {
+  return kind === 'large' ? 'a value above 1 MiB' : `a ${kind}`
 }

@@ -1,10 +1,9 @@
 /** Decides from an undo and the current entry of its key whether a revert writes, and what. */
 
-import { ABSENT, hasContent, type KeyState } from '../../core/history/revision.ts'
-import { type Entry, isSameWrite } from '../../core/model/entry.ts'
-import type { Change } from '../../core/model/write-request.ts'
-import { countOf, hasExpired, isSameExpiry, isSameValue, stateOf } from './key-states.ts'
-import { kindWords } from './state-form.ts'
+import { ABSENT, hasContent, type KeyState } from '../core/history/revision.ts'
+import { type Entry, isSameWrite } from '../core/model/entry.ts'
+import type { Change } from '../core/model/write-request.ts'
+import { countOf, hasExpired, isSameExpiry, isSameValue, kindWords, stateOf } from './key-states.ts'
 import type { LostCount, Undo } from './undo.ts'
 
 export interface Restoration {

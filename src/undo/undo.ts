@@ -4,9 +4,9 @@
  * so a second run arrives at the same value as the first.
  */
 
-import type { GapReport } from '../../core/history/gap-report.ts'
-import type { KeyState, Revision } from '../../core/history/revision.ts'
-import { nameOf } from '../../core/model/origin.ts'
+import type { GapReport } from '../core/history/gap-report.ts'
+import type { KeyState, Revision } from '../core/history/revision.ts'
+import { nameOf } from '../core/model/origin.ts'
 import { mayMissLaterChanges } from './gaps.ts'
 import { countOf, hasExpired, isSameValue } from './key-states.ts'
 import type { ListedRevision } from './revision-list.ts'
