@@ -26,6 +26,8 @@ export interface GapReport {
   readonly keepMs: number
   /** The latest first. */
   readonly gaps: readonly NodeGap[]
+  /** How many bytes of revisions this node would record for a revert. Version 0.6.0 does not report it. */
+  readonly revertRoomBytes?: number
 }
 
 type Manifests = ReadonlyMap<OriginId, Manifest>

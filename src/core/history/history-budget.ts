@@ -8,6 +8,8 @@ import type { RevisionRows } from './revision-rows.ts'
 
 /** The share of the memory limit for living revisions. */
 const LIVING_SHARE = 1 / 8
+/** Revisions keep this share even in a full store, so that a runaway writer cannot wipe a small history. */
+const FLOOR_SHARE = 1 / 64
 /**
  * The share that also includes dropped revisions until their collection. It is below the budget of the backlog, so that
  * the history alone never makes a node collect other tombstones early.
@@ -36,7 +38,7 @@ export class HistoryBudget {
   get bytes(): number {
     const { limits, backlog } = this.#memory
     const freeBytes = limits.smallest.bytes - (backlog.dataBytes - this.#rows.livingBytes)
-    return Math.max(0, Math.min(LIVING_SHARE * this.#limitBytes, freeBytes / 2))
+    return Math.max(FLOOR_SHARE * this.#limitBytes, Math.min(LIVING_SHARE * this.#limitBytes, freeBytes / 2))
   }
 
   /** The rule `yield`: the memory that counts as free when a write is admitted. */
@@ -45,14 +47,23 @@ export class HistoryBudget {
     return allBytes === 0 ? 0 : Math.min(allBytes, ALL_SHARE * this.#limitBytes)
   }
 
+  /** The memory that is left for the revisions of a revert, whichever keys it changes. */
+  get revertRoomBytes(): number {
+    return Math.max(0, Math.floor(this.#roomWithin(this.bytes, HOT_SHARE)))
+  }
+
   /** The memory that is left for a revision like this one. */
   roomFor({ isRevert, before, after, version, replacedTime }: Revision): number {
-    if (this.#store.isFull) return 0
     // A revert displaces nothing, or it could drop the revisions that it needs after an interruption.
     const livingBytesMax = isRevert ? this.bytes : TURN_FACTOR * this.bytes
     const isOverwrite = before.kind !== 'absent' && after.kind !== 'absent'
     const isHot = isOverwrite && version.time - replacedTime < HOT_MS * HLC_PER_MS
-    const allBytesMax = (isHot ? HOT_SHARE : ALL_SHARE) * this.#limitBytes
+    return this.#roomWithin(livingBytesMax, isHot ? HOT_SHARE : ALL_SHARE)
+  }
+
+  #roomWithin(livingBytesMax: number, allShare: number): number {
+    if (this.#store.isFull) return 0
+    const allBytesMax = allShare * this.#limitBytes
     return Math.min(livingBytesMax - this.#rows.livingBytes, allBytesMax - this.#rows.allBytes)
   }
 

@@ -113,7 +113,9 @@ export class KeyHistory {
       return
     }
     const report = gapReport(this.#context, range.gte.slice(GAP_REPORTS.length))
-    visit(liveEntry(range.gte, 0, run.origin, encodeJson(report)))
+    const isPaused = this.#isDiskFull || this.#outdatedMember !== undefined
+    const revertRoomBytes = isPaused ? 0 : this.budget.revertRoomBytes
+    visit(liveEntry(range.gte, 0, run.origin, encodeJson({ ...report, revertRoomBytes })))
   }
 
   /** Runs after each step of the replica. */

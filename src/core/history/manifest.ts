@@ -20,7 +20,7 @@ export interface Manifest {
   readonly gaps: readonly Gap[]
 }
 
-/** A gap names only the folder of its keys, since the key of an erased revision may itself be confidential. */
+/** A gap names only the folder of its keys. */
 const FOLDER = /^.{0,63}[/:]/su
 
 export function overlaps(gap: Gap<string>, fromMs: number, toMs: number): boolean {

@@ -56,7 +56,9 @@ export class OwnManifest {
   }
 
   noteRemoved(cause: RemovalCause, key: string, atMs: number, expiresAt: number): void {
-    this.#cover(cause, key, atMs, 0)
+    // The rule `nameless`.
+    const configured = this.#options.historyPrefixes.find((prefix) => key.startsWith(prefix)) ?? ''
+    this.#cover(cause, cause === 'erased' ? configured : key, atMs, 0)
     this.#keepUntil(expiresAt)
   }
 

@@ -21,6 +21,7 @@ import {
   ABSENT,
   decodeRevision,
   encodeRevision,
+  hasContent,
   type KeyState,
   type Revision,
   revisionKeyOf,
@@ -36,6 +37,8 @@ const ENTRY_BYTES = 100
 const KEY_CHAR_BYTES = 12
 /** The memory of a revision without its key and values. It also keeps a batch below 55,000 revisions. */
 export const REVISION_BYTES: number = ROW_BYTES + 110
+const FINGERPRINT_BYTES = 64
+const NO_VALUES: ReadonlySet<string> = new Set()
 
 /** A write of a client that the node has accepted. */
 export interface AcceptedWrite {
@@ -89,8 +92,10 @@ export class Recorder {
       const nowMs = unixMsFromHlc(this.#context.state.clock.now(now.wallMs))
       apply([manifest.withProvisionalGap(nowMs)])
     }
+    const createsKeys = drafts.some(({ before }) => before.kind === 'absent')
+    const movedOut = createsKeys ? this.#unrecordedDeletesOf(changes, now) : NO_VALUES
     const version = apply(computed)
-    const revisions = drafts.map((draft) => this.#complete(draft, version, options, now))
+    const revisions = drafts.map((draft) => this.#complete(draft, version, options, movedOut, now))
     const puts = revisions.length === 0 ? [] : this.#putsOf(revisions, manifest, write)
     if (keepsManifest) puts.push(...manifest.takeChanges())
     if (puts.length > 0) apply(puts)
@@ -119,7 +124,7 @@ export class Recorder {
     const drafts = new Map<string, Draft>()
     for (const change of changes) {
       const { kind, key } = change
-      if (kind !== 'put' && kind !== 'delete') continue
+      if (kind !== 'put' && kind !== 'delete' && !isRevert(change)) continue
       if (isRevisionKey(key)) noteRemoval(manifest, 'erased', store.borrow(key))
       else if (this.isRecorded(key) || isRevert(change)) {
         const held = this.#parts.values.visible.read(key, () => now)
@@ -134,14 +139,31 @@ export class Recorder {
     return [...drafts.values()]
   }
 
-  #complete(draft: Draft, last: Version, { by, agree = false }: WriteRequestOptions, now: Now): Revision {
+  /** The rule `moved`: the fingerprints of the values that the write deletes without a revision. */
+  #unrecordedDeletesOf(changes: readonly Change[], now: Now): ReadonlySet<string> {
+    const deletes = changes.filter(({ kind, key }) => kind === 'delete' && !this.isRecorded(key))
+    if (deletes.length === 0) return NO_VALUES
+    const states = deletes.map(({ key }) => this.#stateOf(this.#parts.values.visible.read(key, () => now)))
+    return new Set(states.filter(hasContent).map(fingerprintOf))
+  }
+
+  #complete(
+    draft: Draft,
+    last: Version,
+    { by, agree = false }: WriteRequestOptions,
+    movedOut: ReadonlySet<string>,
+    now: Now,
+  ): Revision {
     const { key, before, replacedTime, isRevert } = draft
     const held = this.#parts.values.visible.read(key, () => now)
     // The version of a merged value may be that of a shard that this write has left alone.
     const isNew = held?.origin === last.origin && held.time !== replacedTime
     const version = isNew ? { time: held.time, origin: held.origin } : last
     const atMs = unixMsFromHlc(this.#context.state.clock.last)
-    return { key, version, atMs, by, before, after: this.#stateOf(held), replacedTime, isAgreed: agree, isRevert }
+    const after = this.#stateOf(held)
+    const isCreated = before.kind === 'absent' && hasContent(after)
+    const isMovedIn = isCreated && movedOut.size > 0 && movedOut.has(fingerprintOf(after))
+    return { key, version, atMs, by, before, after, replacedTime, isAgreed: agree, isRevert, isMovedIn }
   }
 
   #stateOf(held: Entry | undefined): KeyState {
@@ -159,7 +181,7 @@ export class Recorder {
     let addedBytes = 0
     for (const revision of revisions) {
       const { key, atMs, by = '', before, after } = revision
-      const bytes = REVISION_BYTES + 2 * key.length + by.length + before.value.length + after.value.length
+      const bytes = revisionBytesOf(key, before, after) + by.length
       const cause = this.#causeToSkip(revision, bytes, addedBytes, write)
       manifest.noteWrite(atMs)
       if (cause !== undefined) {
@@ -181,20 +203,25 @@ export class Recorder {
     revision: Revision,
     bytes: number,
     addedBytes: number,
-    { changes, options = {} }: AcceptedWrite,
+    { options = {} }: AcceptedWrite,
   ): SkipCause | undefined {
     if (this.#batchBytes + bytes > BATCH_BYTES_MAX) return 'batch'
-    if (restoresCounter(revision, changes)) return undefined
+    // The rule `restored`.
+    if (revision.isRevert && revision.after.kind === 'counter') return undefined
     if (this.#parts.hasOutdatedMember()) return 'outdatedMember'
     if (options.usesDiskReserve === true) return 'disk'
     return addedBytes + bytes > this.#parts.budget.roomFor(revision) ? 'memory' : undefined
   }
 }
 
-/** The rule `restored`. The total reads as a plain number, so only the addition after its put identifies a counter. */
-function restoresCounter({ key, isRevert }: Revision, changes: readonly Change[]): boolean {
-  const last = changes.at(-1)
-  return isRevert && last?.kind === 'add' && last.key === key
+/** The approximate memory of a revision. */
+export function revisionBytesOf(key: string, before: KeyState, after: KeyState): number {
+  return REVISION_BYTES + 2 * key.length + before.value.length + after.value.length
+}
+
+/** Two values may share a fingerprint, which only makes a revert skip a key. */
+function fingerprintOf({ value }: KeyState): string {
+  return `${value.length}:${value.subarray(0, FINGERPRINT_BYTES).join()}`
 }
 
 /** Notes the gap that the deletion of this revision leaves. */

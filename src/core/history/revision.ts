@@ -30,6 +30,8 @@ export interface Revision {
   readonly replacedTime: number
   readonly isAgreed: boolean
   readonly isRevert: boolean
+  /** The write has created the key, and deleted the same value from a key that has no history. */
+  readonly isMovedIn: boolean
 }
 
 export const VALUE_BYTES_MAX: number = 2 ** 20
@@ -39,6 +41,7 @@ const FORMAT = 1
 const LINE_FEED = 10
 const AGREED = 1
 const REVERT = 2
+const MOVED_IN = 4
 /** The part of a key that always fits into the key of its revision. */
 const NAMED_CHARS_MAX = 200
 const NAME_SEED = seedOf('history')
@@ -84,7 +87,8 @@ export function revisionKeyOf({ key, version }: Revision): string {
 
 export function encodeRevision(revision: Revision): Uint8Array {
   const { key, version, atMs, by = '', replacedTime, before, after } = revision
-  const flags = (revision.isAgreed ? AGREED : 0) | (revision.isRevert ? REVERT : 0)
+  const flags =
+    (revision.isAgreed ? AGREED : 0) | (revision.isRevert ? REVERT : 0) | (revision.isMovedIn ? MOVED_IN : 0)
   const head: Head = [key, version.time, atMs, by, replacedTime, flags, headOf(before), headOf(after)]
   const line = keyBytesOf(`${JSON.stringify(head)}\n`)
   const beforeAt = 1 + line.length
@@ -114,6 +118,7 @@ export function decodeRevision(bytes: Uint8Array, origin: string): Revision | un
     replacedTime,
     isAgreed: (flags & AGREED) !== 0,
     isRevert: (flags & REVERT) !== 0,
+    isMovedIn: (flags & MOVED_IN) !== 0,
   }
 }
 

@@ -42,7 +42,7 @@ export class JoinedAdditions {
   /** Records a completed write. If it was a single integer addition, later additions may join it. */
   begin([change, second]: readonly Change[], [sum]: readonly ChangeResult[], storeChanges: number): void {
     const isAddition = change?.kind === 'add' && second === undefined && Number.isSafeInteger(sum)
-    this.#latest = isAddition && Number.isSafeInteger(change.by) ? change : undefined
+    this.#latest = isAddition && Number.isSafeInteger(change.by) && change.reverts === undefined ? change : undefined
     this.#sum = Number(sum)
     this.#storeChanges = storeChanges
   }
@@ -61,7 +61,7 @@ export class JoinedAdditions {
   canJoin({ changes, options }: WriteInput, storeChanges: number): boolean {
     if (this.#latest === undefined) return false
     const [change] = changes
-    if (change?.kind !== 'add' || changes.length > 1) return false
+    if (change?.kind !== 'add' || change.reverts !== undefined || changes.length > 1) return false
     const { key, element, by, ifVersion } = change
     if (options?.idempotencyKey !== undefined || ifVersion !== undefined || !Number.isSafeInteger(this.#by + by))
       return false

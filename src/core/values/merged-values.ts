@@ -7,11 +7,12 @@
 
 import type { ReplicaContext } from '../context/replica-context.ts'
 import { invalidArgument } from '../errors.ts'
+import { type Version, valueVersionOf } from '../model/entry.ts'
 import type { EntryChange } from '../model/entry-change.ts'
 import { typeOf, VALUE_TYPES } from '../model/hidden-key.ts'
 import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import { lettersOf } from '../model/origin.ts'
-import type { Change, ChangeResult, PlainChange } from '../model/write-request.ts'
+import { type Change, type ChangeResult, isCounterRevert, type PlainChange } from '../model/write-request.ts'
 import type { Feature } from '../protocol/features.ts'
 import type { Now } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
@@ -20,7 +21,7 @@ import { readCounter } from './counter.ts'
 import { askedExpiry } from './expiry-order.ts'
 import { JoinedAdditions } from './joined-additions.ts'
 import { KeyCount } from './key-count.ts'
-import { add, deleteAll, expire, isCounter, put, remove, set, setKeepingExpiry } from './operations.ts'
+import { add, addToBase, deleteAll, expire, isCounter, put, remove, set, setKeepingExpiry } from './operations.ts'
 import { leaveEmptyShard } from './removals.ts'
 import { RewriteCost } from './rewrite-cost.ts'
 import type { Families } from './rows/families.ts'
@@ -84,6 +85,15 @@ export class MergedValues {
     return this.joinedAdditions.sumOf(key, element, this.#state.store.changes)
   }
 
+  /** Whether the node has this write, and only increments and touches of the key have followed it. */
+  isLatestReset(key: string, version: Version): boolean {
+    const { store, coverage } = this.#state
+    const base = store.borrowStored(key)
+    const baseTime = base === undefined ? 0 : valueVersionOf(base).time
+    const resetTime = readCounter(this.at(key).element('')).latest?.shard.context?.time ?? 0
+    return coverage.versionVector.covers(version) && Math.max(baseTime, resetTime) <= version.time
+  }
+
   /** Whether no change belongs to a merged value. A plain change at the key of one applies to the whole value. */
   arePlain(changes: readonly Change[]): changes is readonly PlainChange[] {
     return !changes.some((change) => 'element' in change || this.families.has(change.key))
@@ -139,6 +149,7 @@ function checkType(value: Transaction, element: string): void {
 
 function applyChange(value: Transaction, change: Change, usesMarker: boolean): ChangeResult {
   if (change.kind === 'add' || change.kind === 'putElement') checkType(value, change.element)
+  if (isCounterRevert(change)) return addToBase(value, change.by)
   if (change.kind === 'add') return add(value, change.element, change.by, expiryAfter(value, change.ttlMs))
   if (change.kind === 'putElement') return put(value, change.element, change.value)
   if (change.kind === 'removeElement') return remove(value, change.element)

@@ -3,7 +3,7 @@
 import type { ValueType } from '../model/hidden-key.ts'
 import type { MergedType } from '../model/page-entry.ts'
 import type { Element } from './collection.ts'
-import { type Content, contentOf } from './counter.ts'
+import { type Content, contentOf, isThere, numberOf } from './counter.ts'
 import { collectionOf, type Value } from './value.ts'
 import { bytesOf } from './value-json.ts'
 
@@ -68,5 +68,14 @@ export function readParts(value: Value, { element, after, scores, limit }: Parts
 export function mergedTypeOf(value: Value): MergedType | undefined {
   const { type = 'plain' } = value
   if (type !== 'plain') return type
-  return typeof contentOf(value.element('')) === 'number' ? 'counter' : undefined
+  const { entry, shards } = value.element('')
+  const isNumber = entry === undefined || numberOf(entry) !== undefined
+  const hasAdditions = isThere({ entry: undefined, shards })
+  return isNumber && hasAdditions ? 'counter' : undefined
+}
+
+/** Whether readers see just the entry of the key itself. That includes a counter whose additions sum to 0. */
+export function readsAsPlain(value: Value): boolean {
+  const { type = 'plain' } = value
+  return type === 'plain' && typeof contentOf(value.element('')) !== 'number'
 }

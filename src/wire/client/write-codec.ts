@@ -2,7 +2,7 @@
 
 import type { Version } from '../../core/model/entry.ts'
 import { KEY_BYTES_MAX } from '../../core/model/key.ts'
-import { type Ack, type Change, isRevert, newValueOf } from '../../core/model/write-request.ts'
+import { type Ack, type Change, isCounterRevert, isRevert, newValueOf } from '../../core/model/write-request.ts'
 import { readKey, readLabel, readValue, readVersion } from '../encoding/checked-fields.ts'
 import type { FrameReader } from '../encoding/frame-reader.ts'
 import type { FrameWriter, Packable } from '../encoding/frame-writer.ts'
@@ -41,19 +41,20 @@ export function readWrite(reader: FrameReader, id: number): WriteMessage {
   }
 }
 
-/** A change has four fields, five if it is a revert, or six if it affects a merged value. */
+/** A change has four fields, or six if it affects a merged value. A revert has one more. */
 function writeChanges(writer: FrameWriter, changes: readonly Change[]): void {
   writer.array(changes.length)
   for (const change of changes) {
-    writer.array('element' in change ? 6 : 4 + Number(isRevert(change)))
+    writer.array(('element' in change ? 6 : 4) + Number(isRevert(change)))
     writer.write(change.key)
     writer.write(newValueOf(change))
     writer.write(packTtl(change))
     writer.write(packCondition(change.ifVersion))
-    if (isRevert(change)) writer.write(true)
-    if (!('element' in change)) continue
-    writer.write(change.element)
-    writer.write(change.kind === 'add' ? change.by : undefined)
+    if ('element' in change) {
+      writer.write(change.element)
+      writer.write(change.kind === 'add' ? change.by : undefined)
+    }
+    if (isRevert(change)) writer.write(isCounterRevert(change) ? packCondition(change.reverts) : true)
   }
 }
 
@@ -87,9 +88,11 @@ function readChanges(reader: FrameReader): readonly Change[] {
   if (length === 0) reader.fail('a change in a write')
   const changes = new Array<Change>(length)
   for (let i = 0; i < length; i++) {
-    const fields = reader.arrayLength(6, 'change')
-    if (fields < 4) reader.fail('4 to 6 fields: change')
-    changes[i] = fields === 5 ? readRevert(reader) : readChange(reader, fields === 6)
+    const fields = reader.arrayLength(7, 'change')
+    if (fields < 4) reader.fail('4 to 7 fields: change')
+    if (fields === 5) changes[i] = readRevert(reader)
+    else if (fields === 7) changes[i] = readCounterRevert(reader)
+    else changes[i] = readChange(reader, fields === 6)
   }
   return changes
 }
@@ -122,6 +125,13 @@ function readRevert(reader: FrameReader): Change {
   if (change.kind !== 'put' && change.kind !== 'delete') reader.fail('a put or a delete: revert')
   if (!reader.boolean('revert')) reader.fail('true: revert')
   return { ...change, isRevert: true }
+}
+
+function readCounterRevert(reader: FrameReader): Change {
+  const change = readChange(reader, true)
+  if (change.kind !== 'add' || change.element !== '') reader.fail('an addition to a counter: revert')
+  reader.array(2, 'reverts')
+  return { ...change, reverts: readVersion(reader) }
 }
 
 function readCondition(reader: FrameReader): Version | null | undefined {

@@ -45,6 +45,7 @@ describe('a revision', () => {
     replacedTime: 3,
     isAgreed: false,
     isRevert: true,
+    isMovedIn: false,
   }
 
   it('has the documented key and bytes', () => {
@@ -171,6 +172,14 @@ describe('with a memory limit', () => {
     expect(causes(a, 'shop/price/')).toEqual([])
   })
 
+  it('a small history survives a writer that fills the store under another prefix', () => {
+    const a = recording('a', { memoryBytesMax })
+    for (const text of '12345') a.write('shop/k', text)
+    for (let at = 0; a.refusals.length === 0; at++) a.write(`other/${at}`, 'v'.repeat(1_000))
+    runHeartbeats(2, a)
+    expect(changes(a)).toHaveLength(5)
+  })
+
   /** The tombstones of dropped revisions then pile up. */
   function floodedWithoutMember(historyPrefixes: string[]) {
     const [a, b] = [recording('a', { memoryBytesMax, historyPrefixes }), recording('b')]
@@ -210,6 +219,13 @@ describe('a gap is reported', () => {
     a.writeAll([{ kind: 'delete', key: 'shop/k' }], { usesDiskReserve: true })
     expect(changes(a)).toEqual(['shop/k >1'])
     expect(causes(ReplicaBench.ready('a', { log: a.records }))).toEqual(['disk'])
+  })
+
+  it('for an erasure, without the name of the key', () => {
+    const a = recording()
+    a.write('shop/zoe/address', '1')
+    a.writeAll(revisions(a).map((revision) => ({ kind: 'delete', key: revisionKeyOf(revision) })))
+    expect(gapReport(a.replica, 'shop/').gaps).toMatchObject([{ cause: 'erased', prefix: 'shop/' }])
   })
 
   it('for a node without the option, but not for one that has written only other keys', () => {
