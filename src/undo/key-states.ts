@@ -8,6 +8,8 @@ import { compareBytes, type Entry } from '../core/model/entry.ts'
 const NUMBER_BYTES_MAX = 400
 /** A restored expiry is late by the time that its write has taken. */
 const EXPIRY_TOLERANCE_MS = 5_000
+/** Sums of fractions are not exact. */
+const COUNT_TOLERANCE = 4 * Number.EPSILON
 
 export function stateOf(entry: Entry | undefined, isCounter = false): KeyState {
   if (entry?.kind !== 'live') return ABSENT
@@ -19,6 +21,11 @@ export function countOf(state: KeyState): number {
   if (state.kind === 'absent') return 0
   const text = hasContent(state) && state.value.length <= NUMBER_BYTES_MAX ? textOf(state.value) : undefined
   return text?.trim() ? Number(text) : Number.NaN
+}
+
+/** Whether the amount is a rounding error beside these numbers. */
+export function isNegligible(amount: number, one: KeyState, other: KeyState): boolean {
+  return Math.abs(amount) <= COUNT_TOLERANCE * Math.max(Math.abs(countOf(one)), Math.abs(countOf(other)))
 }
 
 export function hasExpired({ expiresAt }: KeyState, nowMs: number): boolean {

@@ -1,16 +1,18 @@
 /**
  * Works out from the history alone what each key would hold without its selected changes. Only the latest changes of a
- * key can be undone, back to the first one that is not selected or not recorded. Earlier reverts do not end that series,
- * so a second run arrives at the same value as the first.
+ * key can be undone, back to the first one that is not selected or not recorded. An earlier revert and the changes that
+ * it has undone cancel out, so a second run arrives at the same value as the first.
  */
 
 import type { GapReport } from '../core/history/gap-report.ts'
 import type { KeyState, Revision } from '../core/history/revision.ts'
+import { unixMsFromHlc } from '../core/model/hybrid-clock.ts'
 import { nameOf } from '../core/model/origin.ts'
+import { EarlierRevert } from './earlier-revert.ts'
 import { mayMissLaterChanges } from './gaps.ts'
 import { countOf, hasExpired, isSameValue } from './key-states.ts'
 import type { ListedRevision } from './revision-list.ts'
-import { isSelected, type Selection } from './selection.ts'
+import { isToBeUndone, type Selection } from './selection.ts'
 
 /** The effect of the undone changes on a number, apart from the increments between them. */
 export interface LostCount {
@@ -21,11 +23,15 @@ export interface LostCount {
   readonly isFromOneNode: boolean
 }
 
+export type Obstacle = 'reverted' | 'movedIn' | 'beyondRetention'
+
 export interface Undo {
   /** The latest revision of the key. */
   readonly latest: Pick<ListedRevision, 'key' | 'storedKey' | 'version' | 'after' | 'isAgreed'>
-  /** The latest revision is a revert that is not to be undone. */
-  readonly isReverted: boolean
+  /** Why the history forbids a write, unless the key has the old value already. */
+  readonly obstacle?: Obstacle | undefined
+  /** The target is a value that an earlier revert has removed. */
+  readonly undoesRevert?: boolean
   /** A gap follows the latest revision. */
   readonly mayMissChanges: boolean
   /** `undefined` if a change that is not selected has followed the selected ones. */
@@ -33,6 +39,8 @@ export interface Undo {
   /** `undefined` unless all values are numbers, and none has expired. */
   readonly lostCount: LostCount | undefined
 }
+
+const NO_COUNT: LostCount = { amount: 0, wasCounter: false, isFromOneNode: true }
 
 /** Yields an undo for each key with a selected change. The memory does not depend on the number of revisions. */
 export async function* undosOf(
@@ -42,13 +50,11 @@ export async function* undosOf(
 ): AsyncIterableIterator<Undo> {
   let series: Series | undefined
   for await (const revision of revisions) {
-    // A later run of the same command must not undo this one.
-    const isWanted = isSelected(selection, revision) && !(revision.isRevert && selection.isSliding)
     if (series?.key !== revision.key) {
       if (series?.undo !== undefined) yield series.undo
-      series = new Series(revision, isWanted, report)
+      series = new Series(revision, selection, report)
     }
-    series.add(revision, isWanted)
+    series.add(revision)
   }
   if (series?.undo !== undefined) yield series.undo
 }
@@ -57,42 +63,80 @@ export async function* undosOf(
 class Series {
   readonly key: string
   undo: Undo | undefined
-  readonly #head: Pick<Undo, 'latest' | 'isReverted' | 'mayMissChanges'>
-  readonly #nowMs: number
-  /** `selected`: `#newer` is the oldest revision that `undo` includes. */
-  #state: 'open' | 'selected' | 'ended' = 'open'
+  readonly #head: Pick<Undo, 'latest' | 'mayMissChanges'>
+  readonly #selection: Selection
+  readonly #report: GapReport
+  /** `selected`: `#newer` is the oldest revision that `undo` includes. `cancelled`: `#revert` has undone the next one. */
+  #state: 'open' | 'selected' | 'cancelled' | 'ended' = 'open'
   #newer: Revision | undefined
-  #lostCount: LostCount | undefined = { amount: 0, wasCounter: false, isFromOneNode: true }
+  #lostCount: LostCount | undefined = NO_COUNT
+  /** The last revert that the series has passed without undoing it, and the undo of the changes that followed that. */
+  #revert: EarlierRevert | undefined
+  #undoSinceRevert: Undo | undefined
 
   constructor(
-    { key, storedKey, version, after, isAgreed, isRevert, atMs }: ListedRevision,
-    isWanted: boolean,
+    { key, storedKey, version, after, isAgreed, atMs }: ListedRevision,
+    selection: Selection,
     report: GapReport,
   ) {
     this.key = key
     this.#head = {
       latest: { key, storedKey, version, after, isAgreed },
-      isReverted: isRevert && !isWanted,
       mayMissChanges: mayMissLaterChanges(report, key, atMs),
     }
-    this.#nowMs = report.nowMs
+    this.#selection = selection
+    this.#report = report
   }
 
-  add(revision: Revision, isWanted: boolean): void {
-    const lostCount = this.#lostCountWith(revision)
+  add(revision: ListedRevision): void {
+    const isWanted = isToBeUndone(this.#selection, revision)
+    const mayStartRevert = this.#revert?.pass(revision) === true
+    this.#lostCount = this.#lostCountWith(revision)
+    if (this.#state === 'cancelled') this.#addCancelled(isWanted, mayStartRevert)
+    else if (this.#state !== 'ended') this.#addEffective(revision, isWanted)
+    if (this.#state === 'ended') this.#addBeyondEnd(isWanted, mayStartRevert)
+    this.#newer = revision
+  }
+
+  /** The rule `cancelled`. */
+  #addCancelled(isWanted: boolean, isOldest: boolean): void {
+    if (isWanted)
+      this.undo ??= { ...this.#head, target: this.#head.latest.after, lostCount: NO_COUNT, obstacle: 'reverted' }
+    if (isOldest) this.#state = 'open'
+  }
+
+  #addEffective(revision: Revision, isWanted: boolean): void {
+    const lostCount = this.#lostCount
     const wasUnseen = this.#state === 'selected' && revision.version.time > (this.#newer?.replacedTime ?? 0)
     // Without the undone changes, this concurrent write would have won.
     if (wasUnseen && !isWanted) this.undo = { ...this.#head, target: revision.after, lostCount: undefined }
     const isOfOthers = !isWanted && !revision.isRevert
     if (isOfOthers || this.#hasUnrecordedSuccessor(revision, lostCount)) this.#state = 'ended'
-    if (this.#state === 'ended') {
-      if (isWanted) this.undo ??= { ...this.#head, target: undefined, lostCount: undefined }
-      return
+    else if (isWanted) {
+      const { before: target, isRevert: undoesRevert } = revision
+      this.#state = 'selected'
+      this.undo = { ...this.#head, target, lostCount, undoesRevert, obstacle: this.#obstacleBefore(revision) }
+    } else {
+      this.#state = 'cancelled'
+      this.#revert = new EarlierRevert(revision)
+      this.#undoSinceRevert = this.undo
     }
-    this.#newer = revision
-    this.#lostCount = lostCount
-    this.#state = isWanted ? 'selected' : 'open'
-    if (isWanted) this.undo = { ...this.#head, target: revision.before, lostCount }
+  }
+
+  #addBeyondEnd(isWanted: boolean, mayStartRevert: boolean): void {
+    // The earlier revert may have reached this far, and then the target is a value that it has removed.
+    if (mayStartRevert && this.undo !== undefined)
+      this.undo = this.#undoSinceRevert ?? { ...this.undo, obstacle: 'reverted' }
+    if (isWanted) this.undo ??= { ...this.#head, target: undefined, lostCount: undefined }
+  }
+
+  /** What speaks against restoring the state before this revision. */
+  #obstacleBefore({ isMovedIn, before, replacedTime }: Revision): Obstacle | undefined {
+    if (isMovedIn) return 'movedIn'
+    const { fromMs, by } = this.#selection
+    const writtenMs = unixMsFromHlc(replacedTime)
+    const isSelectedToo = before.kind === 'plain' && by === undefined && writtenMs >= fromMs
+    return isSelectedToo && writtenMs <= this.#report.nowMs - this.#report.keepMs ? 'beyondRetention' : undefined
   }
 
   /** An expiry does not count, and neither do increments that the revert can keep. */
@@ -107,7 +151,7 @@ class Series {
   #lostCountWith({ before, after, version }: Revision): LostCount | undefined {
     const known = this.#lostCount
     const amount = countOf(before) - countOf(after)
-    if (known === undefined || !Number.isFinite(amount) || hasExpired(after, this.#nowMs)) return undefined
+    if (known === undefined || !Number.isFinite(amount) || hasExpired(after, this.#report.nowMs)) return undefined
     return {
       amount: known.amount + amount,
       wasCounter: known.wasCounter || before.kind === 'counter' || after.kind === 'counter',

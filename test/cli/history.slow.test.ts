@@ -2,29 +2,11 @@
 
 import { describe, expect, it } from 'vitest'
 import { REVISIONS } from '../../src/core/model/history-key.ts'
-import type { HearsayNode } from '../../src/node/create-node.ts'
 import { eventually, startClient, startCluster, startNode, startVoter } from '../support/nodes.ts'
-import { ends, run } from './command.ts'
+import { ends } from './command.ts'
+import { at, contents, linesOf, mark, RECORDING } from './history-setup.ts'
 
-const RECORDING = { historyPrefixes: ['shop/'] }
 const secret = 'a7'.repeat(8) + '0123456789abcdef'.repeat(3)
-
-const at = ({ url }: HearsayNode, line: string, options: Parameters<typeof run>[1] = {}) =>
-  run([...line.split(' '), '--url', url], options)
-const linesOf = ({ stdout }: { stdout: string }) =>
-  stdout
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line))
-const contents = async (node: HearsayNode) =>
-  Object.fromEntries((await node.scan('shop/').toArray()).map(({ key, value }) => [key.slice(5), value]))
-
-/** A time after all earlier writes, and not after the next one. */
-async function mark(): Promise<string> {
-  const startMs = Date.now()
-  await eventually(() => Date.now() > startMs + 20)
-  return new Date(startMs + 10).toISOString()
-}
 
 /** c writes 80 and deletes tea while it is cut off. a and then b overwrite both keys. */
 async function afterPartition() {

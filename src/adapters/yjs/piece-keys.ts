@@ -41,6 +41,12 @@ export function parseKey(key: string): PieceKey | undefined {
   return { firstKey: `#${id}.0.${count}`, author, index: Number(index), count: Number(count) }
 }
 
+/** The prefix of the document to which a whole key belongs, or `undefined` if it is not the key of a piece. */
+export function documentOf(key: string): string | undefined {
+  const match = PIECE_KEY.exec(key)
+  return match === null ? undefined : key.slice(0, match.index)
+}
+
 /** Gives keys to the updates of one provider. */
 export class PieceKeys {
   readonly author: string = drawAuthor()

@@ -1,5 +1,6 @@
 /** The flags with which `history` and `revert` select changes. */
 
+import { moment } from '../../diagnosis/words.ts'
 import type { Selection } from '../../undo/selection.ts'
 import { parseTime, resolveTime, type TypedTime } from '../command/typed-time.ts'
 import { usage } from '../command/verb.ts'
@@ -39,4 +40,10 @@ export function selectionOf({ since, until, by }: SelectionArgs, nowMs: number):
   // An unset variable in a script becomes an empty name.
   if (by === '') throw usage('--by is empty')
   return { fromMs, toMs, by, isSliding: since?.kind === 'ago' }
+}
+
+/** The period as absolute times, so that a slip in `--since` shows. */
+export function periodWords({ fromMs, toMs }: Selection, nowMs: number): string {
+  const end = moment(Math.min(toMs, nowMs))
+  return Number.isFinite(fromMs) ? `from ${moment(fromMs)} to ${end}` : `up to ${end}`
 }

@@ -1,29 +1,27 @@
 /** `hearsay history`: lists or erases the recorded puts and deletes of keys. */
 
-import type { Client } from '../../client/client.ts'
 import { nameOf } from '../../core/model/origin.ts'
-import { count, moment } from '../../diagnosis/words.ts'
+import { moment } from '../../diagnosis/words.ts'
 import { readGapReport } from '../../undo/gaps.ts'
 import { type ListedRevision, listRevisions } from '../../undo/revision-list.ts'
 import { isSelected } from '../../undo/selection.ts'
 import { defineVerb, type Verb } from '../command/verb.ts'
 import type { VerbIo } from '../command/verb-io.ts'
 import { CLIENT_FLAGS, clientOf } from '../connection/node-client.ts'
-import { confirmUnder } from '../history/confirmation.ts'
+import { erase } from '../history/erasure.ts'
 import { gapWarnings, HISTORY_HINTS } from '../history/gap-warnings.ts'
+import { LeftOut } from '../history/left-out.ts'
 import { SELECTION_FLAGS, selectionOf } from '../history/selection-flags.ts'
 import { changeJson, stateText } from '../history/state-form.ts'
 import { EXIT } from '../io/exit-codes.ts'
 import { inGroups } from '../records/key-pages.ts'
-import { readLines } from '../records/line-reader.ts'
-import { Spool } from '../records/spool.ts'
 import { YES_FLAG } from '../terminal/confirm.ts'
 import { keyText } from '../terminal/key-form.ts'
 import { headedTable, plain } from '../terminal/style.ts'
 import { CODEC_FLAG, type CodecName } from '../terminal/value-form.ts'
 
 const HEAD = ['TIME', 'KEY', 'BY', 'NODE', 'BEFORE', 'AFTER', 'NOTE']
-/** This many revisions share the widths of their columns, or a batch of deletes. */
+/** This many revisions share the widths of their columns. */
 const GROUP_SIZE = 500
 
 type Revisions = AsyncIterable<ListedRevision>
@@ -51,16 +49,16 @@ export const history: Verb = defineVerb({
     const client = await clientOf(args, io)
     const report = await readGapReport(client, prefix)
     const selection = selectionOf(args, report.nowMs)
+    if (args.erase) return erase(client, { prefix, selection, report }, args.yes, io)
+    const leftOut = new LeftOut(selection)
     async function* selected(): Revisions {
-      for await (const revision of listRevisions(client, prefix)) if (isSelected(selection, revision)) yield revision
-    }
-    if (args.erase) {
-      for (const { cause, node } of report.gaps)
-        if (cause === 'unreceived') io.warn(`${node} may have further revisions: erase again when it is back`)
-      return erase(prefix, selected(), client, args, io)
+      for await (const revision of leftOut.observe(listRevisions(client, prefix)))
+        if (isSelected(selection, revision)) yield revision
     }
     if (args.json) for await (const revision of selected()) await io.print(jsonOf(revision, args.codec))
     else await printTable(selected(), args.codec, io)
+    const slip = leftOut.warning(report.nowMs)
+    if (slip !== undefined) io.warn(slip)
     // Revisions may have been dropped while the list was read.
     for (const warning of gapWarnings(await readGapReport(client, prefix), prefix, selection)) io.warn(warning)
     return EXIT.ok
@@ -109,35 +107,4 @@ async function printTable(revisions: Revisions, codec: CodecName, io: VerbIo): P
     hasHead = true
   }
   if (!hasHead) io.tell('no recorded changes')
-}
-
-async function erase(
-  prefix: string,
-  revisions: Revisions,
-  client: Client<Uint8Array>,
-  args: { yes: boolean },
-  io: VerbIo,
-): Promise<number> {
-  const spool = new Spool()
-  io.defer(() => spool.close())
-  let total = 0
-  let keys = 0
-  let lastKey: string | undefined
-  for await (const { key, storedKey } of revisions) {
-    if (key !== lastKey) keys++
-    lastKey = key
-    spool.add(JSON.stringify(storedKey))
-    total++
-  }
-  if (
-    total > 0 &&
-    !(await confirmUnder(prefix, `erase ${count(total, 'revision')} of ${count(keys, 'key')}`, args.yes, io))
-  ) {
-    io.tell('nothing was erased')
-    return EXIT.no
-  }
-  for await (const lines of inGroups(readLines(spool.bytes()), GROUP_SIZE))
-    await client.batch(lines.map(({ text }) => ({ type: 'del', key: JSON.parse(text) })))
-  await io.result({ erased: total }, `erased ${count(total, 'revision')}`)
-  return EXIT.ok
 }

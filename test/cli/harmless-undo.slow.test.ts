@@ -1,0 +1,155 @@
+/** An undo makes nothing worse, and says what it does. The scenario `reverts` covers races and faults. */
+
+import { describe, expect, it } from 'vitest'
+import { eventually, startClient, startNode, startVoter } from '../support/nodes.ts'
+import { ends } from './command.ts'
+import { at, contents, linesOf, mark, RECORDING } from './history-setup.ts'
+
+const HOUR = { ttl: 3_600_000 }
+const secret = 'a7'.repeat(8) + '0123456789abcdef'.repeat(3)
+
+async function withTokens() {
+  const node = await startNode({ ...RECORDING, secret })
+  const as = async (name: string) => startClient(node.url, { token: await node.token({ name, write: ['shop/'] }) })
+  const command = (line: string) => at(node, line, { env: { HEARSAY_SECRET: secret } })
+  return { node, as, command }
+}
+
+describe('a revert', () => {
+  // The key begins as 100. `undo all` omits `--by`.
+  it.each([
+    ['put ada 1, put bob 2, undo bob, undo ada', 100],
+    ['put ada 1, put bob 2, undo all, put bob 3, undo bob', 100],
+    ['put ada 1, put bob 100, put bob 3, undo all, undo bob', 100],
+    ['put ada 1, put bob 2, undo bob, put bob 3, undo bob', 1],
+    ['put ada 1, put bob 2, undo ada', 2],
+    ['add cy 5, put ada 1, add cy 5, put bob 2, add cy 5, undo bob, add cy 5, undo ada', 120],
+    ['add cy 5, put ada 1, undo ada, add cy 5, put ada 2, add cy 5, undo ada', 115],
+  ])('after %s leaves %s, even if each runs twice', async (steps, expected) => {
+    const { node, as, command } = await withTokens()
+    await node.put('shop/k', 100)
+    const since = await mark()
+    for (const step of steps.split(', ')) {
+      const [verb, name = '', number] = step.split(' ')
+      const client = await as(name)
+      const by = name === 'all' ? '' : ` --by ${name}`
+      if (verb === 'put') await client.put('shop/k', Number(number))
+      else if (verb === 'add') await client.counter('shop/k').add(Number(number))
+      else for (const _ of [1, 2]) await command(`revert shop/ --since ${since} --yes${by}`)
+    }
+    expect(await node.get('shop/k')).toBe(expected)
+  })
+
+  it.each([
+    ['shop/old', 1_500_000, 'cannot keep'],
+    ['unrecorded', 10, 'its only copy'],
+  ])('keeps a value that was moved from %s', async (source, length, reason) => {
+    const node = await startNode({ ...RECORDING, valueBytesMax: 2 ** 21 })
+    const value = 'x'.repeat(length)
+    await node.put(source, value)
+    await node.batch([
+      { type: 'put', key: 'shop/new', value },
+      { type: 'del', key: source },
+    ])
+    expect((await at(node, 'revert shop/ --since 1h --yes')).stdout).toContain(reason)
+    expect(await node.has('shop/new')).toBe(true)
+  })
+
+  it('keeps a lock, but removes a mistaken expiry from an agreed value', async () => {
+    const node = await startVoter(RECORDING)
+    await node.put('shop/price', 1, { agree: true })
+    const since = await mark()
+    for (const key of ['shop/lock', 'shop/price']) await node.put(key, 2, { ...HOUR, agree: true })
+    await at(node, `revert shop/ --since ${since} --yes`)
+    expect(await contents(node)).toEqual({ lock: 2, price: 1 })
+  })
+
+  it('deletes a Yjs update only together with all later ones', async () => {
+    const { node, as, command } = await withTokens()
+    for (const name of ['bob', 'ada']) await (await as(name)).put(`shop/text/#${name}.0.1`, 1)
+    await command('revert shop/ --since 1h --by bob --yes')
+    expect(await node.count('shop/')).toBe(2)
+    await command('revert shop/ --since 1h --yes')
+    expect(await node.count('shop/')).toBe(0)
+  })
+
+  it('restores a counter as a counter, without its mistaken expiry', async () => {
+    const node = await startNode(RECORDING)
+    await node.counter('shop/n').add(7)
+    await node.put('shop/n', 7, HOUR)
+    await at(node, 'revert shop/ --since 1h --yes')
+    expect(linesOf(await at(node, 'export --codec msgpack'))).toEqual([{ key: 'shop/n', type: 'counter', value: 7 }])
+  })
+
+  it('undoes a put that a touch has followed, with the flag that it advises', async () => {
+    const node = await startNode(RECORDING)
+    await node.put('shop/k', 1)
+    await node.touch('shop/k', HOUR)
+    const { stdout } = await at(node, 'revert shop/ --since 1h --yes')
+    await at(node, `revert shop/ --since 1h --yes ${/--\S+/.exec(stdout)}`)
+    expect(await contents(node)).toEqual({})
+  })
+
+  it('states its period and its effects before and after', async () => {
+    const node = await startNode(RECORDING)
+    for (const key of ['shop/a', 'shop/b']) await node.put(key, 1)
+    const since = await mark()
+    await node.delete('shop/a')
+    for (const key of ['shop/b', 'shop/c', 'shop/d']) await node.put(key, 2)
+    const { stderr } = await at(node, `revert shop/ --since ${Date.parse(since)}`, { terminal: true, stdin: 'y\n' })
+    expect(stderr).toContain(`${since.slice(11, -1)} UTC to `)
+    expect(stderr).toContain('(change 1, recreate 1, delete 2, skip 0)?')
+    expect(stderr).toContain('1 changed, 1 recreated, 2 deleted, 0 skipped')
+    expect(stderr).not.toContain('cannot be undone')
+  })
+
+  it('warns before its question if the history has no room for it', async () => {
+    const node = await startNode({ ...RECORDING, memoryBytesMax: 32 * 2 ** 20 })
+    for (let index = 0; index < 30; index++) await node.put(`shop/${index}`, 'v'.repeat(100_000))
+    expect(await at(node, 'revert shop/ --since 1h')).toEqual(ends(2, 'cannot be undone'))
+  })
+
+  it('warns that it undoes an earlier revert', async () => {
+    const node = await startNode(RECORDING)
+    await node.put('shop/k', 1)
+    const since = await mark()
+    await at(node, 'revert shop/ --since 1h --yes')
+    expect(await at(node, `revert shop/ --since ${since}`)).toEqual(ends(2, 'undoes an earlier revert of 1 key'))
+  })
+})
+
+it.each([
+  ['revert shop/ --since 1h --by backend --yes', 'related writers, such as backend/job'],
+  ['history shop/ --by backend --erase --yes', 'related writers, such as backend/job'],
+  ['revert shop/ --since 1h --by bakend --yes', 'whose writers include backend'],
+  ['revert shop/ --since 9999999999 --yes', 'in the future'],
+  ['history shop/ --by backend --erase --yes', 'in the other revisions of "shop/k"'],
+  ['history shop/ --erase --yes', 'may still be stored in "shop/k"'],
+])('%s says: %s', async (line, words) => {
+  const { as, command } = await withTokens()
+  for (const name of ['backend', 'backend/job']) await (await as(name)).put('shop/k', name)
+  expect((await command(line)).stderr).toContain(words)
+})
+
+it('an erasure names a folder that stays in the gap of dropped revisions', async () => {
+  const node = await startNode({ ...RECORDING, memoryBytesMax: 32 * 2 ** 20 })
+  for (let index = 0; index < 50; index++) await node.put(`shop/zoe/${index}`, 'v'.repeat(100_000))
+  await eventually(() => Number(node.status().counters.revisionsDropped) > 0)
+  expect(await at(node, 'history shop/zoe/ --erase --yes')).toEqual(ends(0, '"shop/zoe/" remains in a gap'))
+})
+
+it('import --missing-only completes a map as it advises, and keeps newer fields', async () => {
+  const node = await startNode({ memoryBytesMax: 32 * 2 ** 20 })
+  const value = Object.fromEntries(Array.from({ length: 400 }, (_, index) => [`f${index}`, 'x'.repeat(30_000)]))
+  const stdin = JSON.stringify({ key: 'catalog', type: 'map', value })
+  const catalog = node.map('catalog')
+  for (let index = 0; index < 26; index++) await node.put(`tmp/${index}`, 'x'.repeat(1_000_000))
+  const { stderr } = await at(node, 'import --missing-only', { stdin })
+  await node.deletePrefix('tmp/')
+  await catalog.set('f0', 'newer')
+  expect(await at(node, 'import --missing-only', { stdin })).toEqual(ends(0, '--complete catalog'))
+  expect(await catalog.size()).toBeLessThan(400)
+  await at(node, `import --missing-only ${/continue with (.*)/.exec(stderr)?.[1]}`, { stdin })
+  expect(await catalog.size()).toBe(400)
+  expect(await catalog.get('f0')).toBe('newer')
+})

@@ -1,0 +1,55 @@
+/** The verdicts that need an old history or an older node. */
+
+import { expect, it } from 'vitest'
+import type { KeyState } from '../../src/core/history/revision.ts'
+import { liveEntry } from '../../src/core/model/entry.ts'
+import { HLC_PER_MS, unixMsFromHlc } from '../../src/core/model/hybrid-clock.ts'
+import type { ListedRevision } from '../../src/undo/revision-list.ts'
+import { undosOf } from '../../src/undo/undo.ts'
+import { verdictOn } from '../../src/undo/verdict.ts'
+
+const version = { time: 9_000 * HLC_PER_MS, origin: 'a/1/1/abcdefghij' }
+const nowMs = unixMsFromHlc(version.time)
+const state = (kind: KeyState['kind'], text: string): KeyState => ({
+  kind,
+  value: Buffer.from(text),
+  expiresAt: undefined,
+})
+const MISTAKE = state('plain', '5')
+
+/** The mistake has replaced a value that was 8 s old, and revisions are kept for 5 s. The node has version 0.6.0. */
+async function verdictOf(before: KeyState, current: KeyState, agoMs: number) {
+  async function* revisions(): AsyncIterable<ListedRevision> {
+    const flags = { isAgreed: false, isRevert: false, isMovedIn: false, isLost: false }
+    const replacedTime = 1_000 * HLC_PER_MS
+    yield { ...flags, key: 'k', storedKey: '', version, atMs: nowMs, by: 'ada', before, after: MISTAKE, replacedTime }
+  }
+  const selection = { fromMs: nowMs - agoMs, toMs: nowMs, by: undefined, isSliding: true }
+  const report = { nowMs, keepMs: 5_000, prefixes: [''], gaps: [] }
+  const { value: undo } = await undosOf(revisions(), selection, report).next()
+  const entry = liveEntry('k', version.time + Number(current !== MISTAKE), version.origin, current.value)
+  return verdictOn(undo, {
+    entry,
+    current,
+    nowMs,
+    canRevertCounters: false,
+    includeTouched: false,
+    isNeededUpdate: false,
+  })
+}
+
+it.each([
+  [7_000, 'restored'],
+  [8_500, 'skipped'],
+])('a period of %i ms restores no intermediate value from beyond the retention: %s', async (agoMs, kind) => {
+  expect(await verdictOf(state('plain', '1'), MISTAKE, agoMs)).toMatchObject({ kind })
+})
+
+it('an older node gets a put for an idle counter', async () => {
+  const verdict = await verdictOf(state('counter', '50'), MISTAKE, 1_000)
+  expect(verdict).toMatchObject({ changes: [{ kind: 'put', ifVersion: version }, { by: 0 }] })
+})
+
+it('an older node gets no write for a counter in use', async () => {
+  expect(await verdictOf(state('counter', '50'), state('counter', '6'), 1_000)).toMatchObject({ kind: 'skipped' })
+})
