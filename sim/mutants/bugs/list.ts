@@ -20,6 +20,7 @@ import { PRESENCE_BUGS } from './presence-bugs.ts'
 import { READINESS_BUGS } from './readiness-bugs.ts'
 import { RECONFIGURATION_BUGS } from './reconfiguration-bugs.ts'
 import { RELAY_BUGS } from './relay-bugs.ts'
+import { REVERT_BUGS } from './revert-bugs.ts'
 import { SERVING_BUGS } from './serving-bugs.ts'
 import { SESSION_BUGS } from './session-bugs.ts'
 import { STALENESS_BUGS } from './staleness-bugs.ts'
@@ -47,6 +48,7 @@ export const MUTANTS_BY_AREA: Readonly<Record<string, readonly Mutant[]>> = {
   staleness: STALENESS_BUGS,
   relays: RELAY_BUGS,
   history: HISTORY_BUGS,
+  reverts: REVERT_BUGS,
   getMany: GET_MANY_BUGS,
   sessions: SESSION_BUGS,
   watches: WATCH_BUGS,
