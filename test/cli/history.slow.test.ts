@@ -2,29 +2,11 @@
 
 import { describe, expect, it } from 'vitest'
 import { REVISIONS } from '../../src/core/model/history-key.ts'
-import type { HearsayNode } from '../../src/node/create-node.ts'
 import { eventually, startClient, startCluster, startNode, startVoter } from '../support/nodes.ts'
-import { ends, run } from './command.ts'
+import { ends } from './command.ts'
+import { at, contents, linesOf, mark, RECORDING } from './history-setup.ts'
 
-const RECORDING = { historyPrefixes: ['shop/'] }
 const secret = 'a7'.repeat(8) + '0123456789abcdef'.repeat(3)
-
-const at = ({ url }: HearsayNode, line: string, options: Parameters<typeof run>[1] = {}) =>
-  run([...line.split(' '), '--url', url], options)
-const linesOf = ({ stdout }: { stdout: string }) =>
-  stdout
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line))
-const contents = async (node: HearsayNode) =>
-  Object.fromEntries((await node.scan('shop/').toArray()).map(({ key, value }) => [key.slice(5), value]))
-
-/** A time after all earlier writes, and not after the next one. */
-async function mark(): Promise<string> {
-  const startMs = Date.now()
-  await eventually(() => Date.now() > startMs + 20)
-  return new Date(startMs + 10).toISOString()
-}
 
 /** c writes 80 and deletes tea while it is cut off. a and then b overwrite both keys. */
 async function afterPartition() {
@@ -77,6 +59,13 @@ it('conflicts names a member that it cannot ask', async () => {
   expect(await at(hub, 'conflicts')).toEqual(ends(0, 'could not ask shop'))
 })
 
+it.each(['revert  --since 1h', 'history  --erase'])('%s says that an empty prefix means all keys', async (line) => {
+  const node = await startNode(RECORDING)
+  await node.put('shop/k', 1)
+  expect(await at(node, line, { terminal: true, stdin: 'n\n' })).toEqual(ends(1, 'all keys?'))
+  expect(await at(node, `${line} --yes`)).toEqual(ends(0, 'applies to all keys'))
+})
+
 describe('with tokens', () => {
   it('reading needs all keys, and erasing needs admin', async () => {
     const node = await startNode({ ...RECORDING, secret })
@@ -120,6 +109,8 @@ describe('history', () => {
     ['history --since 2026-03-01T10:00', 2, 'needs a time zone'],
     ['history --since 2026-02-30T10:00Z', 2, 'must be a duration'],
     ['history --since 1m --until 1h', 2, 'must not be later'],
+    ['events --since 2020-03-01T10:00Z', 0, ''],
+    ['events --since 9999999999', 2, 'in the future'],
     ['revert shop/', 2, 'needs --since'],
   ])('explains %s', async (line, code, words) => {
     expect(await at(await startNode(RECORDING), line)).toEqual(ends(code, words))

@@ -66,7 +66,10 @@ const PROGRAMS: Record<string, SimulateOptions<SimulatedCluster>> = {
     sites: [{ nodes: ['n1'], delayMs: 50 }, ...shops({ delayMs: 50 })],
     workload: async () => {},
   },
-  'ends with a lease': { workload: async (cluster) => void (await cluster.connect().acquire('scheduler')) },
+  'ends with a lease': {
+    likeLocal: true,
+    workload: async (cluster) => void (await cluster.connect().acquire('scheduler')),
+  },
   'leaves a writer running': {
     async workload(cluster) {
       const kv = cluster.connect()

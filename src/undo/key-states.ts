@@ -1,13 +1,15 @@
 /** Compares what a key held at different moments. */
 
-import { textOf } from '../../client/codecs/codec.ts'
-import { ABSENT, hasContent, type KeyState } from '../../core/history/revision.ts'
-import { compareBytes, type Entry } from '../../core/model/entry.ts'
+import { textOf } from '../client/codecs/codec.ts'
+import { ABSENT, hasContent, type KeyState } from '../core/history/revision.ts'
+import { compareBytes, type Entry } from '../core/model/entry.ts'
 
 /** No number has a longer text. */
 const NUMBER_BYTES_MAX = 400
 /** A restored expiry is late by the time that its write has taken. */
 const EXPIRY_TOLERANCE_MS = 5_000
+/** Sums of fractions are not exact. */
+const COUNT_TOLERANCE = 4 * Number.EPSILON
 
 export function stateOf(entry: Entry | undefined, isCounter = false): KeyState {
   if (entry?.kind !== 'live') return ABSENT
@@ -19,6 +21,11 @@ export function countOf(state: KeyState): number {
   if (state.kind === 'absent') return 0
   const text = hasContent(state) && state.value.length <= NUMBER_BYTES_MAX ? textOf(state.value) : undefined
   return text?.trim() ? Number(text) : Number.NaN
+}
+
+/** Whether the amount is a rounding error beside these numbers. */
+export function isNegligible(amount: number, one: KeyState, other: KeyState): boolean {
+  return Math.abs(amount) <= COUNT_TOLERANCE * Math.max(Math.abs(countOf(one)), Math.abs(countOf(other)))
 }
 
 export function hasExpired({ expiresAt }: KeyState, nowMs: number): boolean {
@@ -33,4 +40,8 @@ export function isSameValue(one: KeyState, other: KeyState): boolean {
 
 export function isSameExpiry(one: KeyState, other: KeyState): boolean {
   return Math.abs((one.expiresAt ?? 0) - (other.expiresAt ?? 0)) <= EXPIRY_TOLERANCE_MS
+}
+
+export function kindWords({ kind }: KeyState): string {
+  return kind === 'large' ? 'a value above 1 MiB' : `a ${kind}`
 }
