@@ -29,7 +29,6 @@ it.each<Slip>([
   ['type Number', (kv) => kv.counter('a').set(1, 5_000)],
   ['second argument', (kv) => kv.count({ prefix: 'a' }, { lt: 'ab' })],
   ['not a pattern', (kv) => kv.deletePrefix('a/*')],
-  ['whole keys', (kv) => kv.deletePrefix('a/', { lt: '2025' })],
   ['await it first', (kv) => kv.put('a', { users: [Promise.resolve(1)] })],
   ['write all keys', (kv) => kv.token({ name: 'a', write: '' })],
   ['omit admin', (kv) => kv.sub('a/').token({ name: 'a', admin: true })],
@@ -65,6 +64,8 @@ it.each<Slip>([
   ['a date for a bound', (kv) => kv.deletePrefix('a/', new Date())],
   ['an ignored namespace', (kv) => new KeyvHearsay(kv, wrong({ namespace: 'cache' })).clear()],
   ['an ignored prefix', (kv) => new KeyvHearsay(kv, wrong('cache/')).clear()],
+  ['a relative bound', (kv) => kv.deletePrefix('a/', { gt: '2' })],
+  ['a prefix for Level', (kv) => new HearsayLevel(kv, wrong({ prefix: 'b/' })).clear()],
   ['a dry run', (kv) => kv.leave({ dryRun: true })],
 ])('refuses to destroy data despite %s', async (_, call) => {
   const node = await startNode()
@@ -77,6 +78,13 @@ it.each<Slip>([
   ['deletePrefix', (kv) => kv.deletePrefix('h')],
   ['a sub-store', (kv) => kv.sub('hear').deletePrefix('say')],
   ['Keyv', (kv) => new KeyvHearsay(kv).clear()],
+  [
+    'an iteration',
+    async (kv) => {
+      const cache = new KeyvHearsay(kv)
+      for await (const [key] of cache.iterator()) await cache.delete(key)
+    },
+  ],
   ['Keyv below hearsay/', (kv) => new KeyvHearsay(kv.sub('hearsay/')).clear()],
   ['Level', (kv) => new HearsayLevel(kv).clear({ gte: 'hearsay/', reverse: true, limit: 1 })],
 ])('a broad delete spares revocations: %s', async (_, call) => {
@@ -101,7 +109,8 @@ it('lets one of two agreed batches claim a key', async () => {
 it('applies a batch of several keys while its condition holds', async () => {
   const kv: any = await startNode()
   const ifVersion = await kv.put('b', 0)
-  await kv.batch([put('a'), put('b')], { ifVersion })
+  await warningsOf(() => Promise.all([kv.batch([put('a'), put('b')], { ifVersion }), kv.sub('').put('a', 'later')]))
+  expect(await kv.get('a')).toBe('later')
   await expect(kv.batch([put('a'), put('b')], { ifVersion })).rejects.toMatchObject(CHANGED)
   await kv.batch([{ type: 'del', key: 'a' }, put('c')], { ifVersion: null })
   await expect(kv.batch([put('a'), put('c')], { ifVersion: null })).rejects.toMatchObject(CHANGED)
@@ -117,6 +126,16 @@ it('writes a field while its condition holds', async () => {
     await expect(cart.set('milk', 3, { ifVersion: null })).rejects.toMatchObject(CHANGED)
   })
   expect(await kv.get('cart')).toEqual({ milk: 2, tea: 1 })
+})
+
+it('refuses a field in a batch only for a collection', async () => {
+  const kv: any = startClient((await startNode()).url)
+  await kv.map('cart').set('tea', 1)
+  await warningsOf(async () => {
+    await expect(kv.batch([{ type: 'del', key: 'cart', field: 'milk' }])).rejects.toThrow('all of the map')
+    await kv.batch([{ ...put('a'), member: 'ada' }])
+  })
+  expect(await kv.getMany(['cart', 'a'])).toEqual([{ tea: 1 }, 1])
 })
 
 it('connects to the address of the dashboard, also as a URL', async () => {

@@ -24,8 +24,9 @@ export function checkUnreadVariables(call: Invocation): readonly string[] {
     const isSwitch = SWITCHES.includes(name) || verb.flags[name]?.type === 'boolean'
     for (const [variable, value] of spellingsOf(name, env)) {
       if (value === '' || (isSwitch && isOff(value))) continue
-      // A script sets this so that its puts only create keys.
-      const isForPut = name === 'ifVersion' && value === 'none'
+      // A script sets this so that its puts only create keys, which cannot be meant for a verb that deletes.
+      const overwrites = refused.includes('missingOnly') && args.missingOnly !== true
+      const isForPut = name === 'ifVersion' && value === 'none' && !overwrites
       const isRefused = refused.includes(name) && args.dryRun !== true && !isForPut
       const problem = `${verb.name} does not read ${variable}`
       if (isRefused) throw usage(`${problem}, so nothing was changed; ${adviceFor(verb, name)}`)
@@ -55,6 +56,7 @@ function spellingsOf(name: string, env: Env): readonly (readonly [variable: stri
 
 function adviceFor(verb: Verb, name: string): string {
   if (name in verb.flags) return `pass --${flagName(name)} instead`
+  if (name === 'missingOnly' && verb.name === 'put') return 'unset it, and pass --if-version none instead'
   if (operandIndex(verb, name) !== -1) return `pass the argument ${name.toUpperCase()} instead`
-  return `it has no --${flagName(name)} either, so unset the variable if you want to run it without that`
+  return `it has no --${flagName(name)} either, so unset the variable if it is meant for another command`
 }

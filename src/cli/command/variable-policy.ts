@@ -65,7 +65,7 @@ export const VARIABLE_POLICIES: Readonly<Record<string, VariablePolicy | ((call:
   log: ({ operands }) => (operands[0] === 'repair' ? IRREVERSIBLE : HARMLESS),
   clock: IRREVERSIBLE,
   import: { ...OVERWRITES, warned: [...OVERWRITES.warned, ...LISTS.warned] },
-  export: ({ args }) => (args.out === undefined ? LISTS : COPIES),
+  export: ({ args }) => (args.out === undefined ? LISTS : { ...COPIES, ...IRREVERSIBLE }),
   backup: ({ args }) => (args.force ? { ...COPIES, ...IRREVERSIBLE } : COPIES),
   restore: COPIES,
   secret: HARMLESS,

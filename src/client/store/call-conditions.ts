@@ -3,36 +3,57 @@
  * all the same. Such a call succeeds while the condition holds, and otherwise fails with `ERR_VERSION_CHANGED`.
  */
 
-import { HearsayError } from '../../core/errors.ts'
+import { HearsayError, invalidArgument } from '../../core/errors.ts'
 import type { Version } from '../../core/model/entry.ts'
 import { type Change, meetsCondition } from '../../core/model/write-request.ts'
 import { GET_MANY_MAX } from '../../wire/encoding/limits.ts'
 import type { CallOptions } from '../calls/call-options.ts'
 import { warnOnce } from '../calls/warnings.ts'
 import type { ByteStore } from './byte-store.ts'
+import { toCondition } from './consistency-options.ts'
+import { changesOf, type PlannedChanges } from './ordered-writes.ts'
+import type { DeleteOptions } from './store.ts'
 
 type Changes = readonly Change[]
 
-/** Returns the changes with their conditions. The result is a promise only if that needs a read, to keep writes in order. */
-export function withCondition(
-  changes: Changes,
-  ifVersion: Version | null,
-  bytes: ByteStore,
-  { signal, timeout }: CallOptions,
-): Changes | Promise<Changes> {
+/** Adds the `ifVersion` of a call to its changes. Throws `ERR_INVALID_ARGUMENT` for an invalid one. */
+export function withCondition(changes: Changes, options: DeleteOptions | undefined, bytes: ByteStore): PlannedChanges {
+  const ifVersion = toCondition(options?.ifVersion)
+  if (options === undefined || ifVersion === undefined) return changes
+  const { signal, timeout } = options
   const guard = (isGuarded: (change: Change) => boolean): Changes =>
     changes.map((change) => (change.ifVersion === undefined && isGuarded(change) ? { ...change, ifVersion } : change))
   const [first] = changes
   const keys = [...new Set(changes.map(({ key }) => key))]
   if (ifVersion === null && first !== undefined && 'element' in first)
-    return checkElementAbsent(first, bytes, { signal, timeout }).then(() => changes)
+    return () => checkElementAbsent(first, bytes, { signal, timeout }).then(() => changes)
   if (keys.length === 1) return guard(() => true)
   if (ifVersion === null) {
     // A move deletes a key that exists, and puts one that must not.
     const hasPut = changes.some(({ kind }) => kind === 'put')
     return guard(({ kind }) => kind === 'put' || !hasPut)
   }
-  return keyWithVersion(keys, ifVersion, bytes, { signal, timeout }).then((found) => guard(({ key }) => key === found))
+  warnOnce('ifVersion of a batch guards only the key with that version: give each operation its own')
+  return () =>
+    keyWithVersion(keys, ifVersion, bytes, { signal, timeout }).then((found) => guard(({ key }) => key === found))
+}
+
+/**
+ * Refuses a batch that names a field or member, but would change the whole collection. For a plain value, such a property
+ * may belong to the program's own record.
+ */
+export function unlessWidened(
+  planned: PlannedChanges,
+  keys: readonly string[],
+  bytes: ByteStore,
+  { signal, timeout }: CallOptions = {},
+): PlannedChanges {
+  if (keys.length === 0) return planned
+  const check = async (key: string): Promise<void> => {
+    const { type } = await bytes.parts(key, { limit: 0 }, { signal, timeout })
+    if (type !== 'plain') throw invalidArgument(`a batch would change all of the ${type} ${key}: use ${type}(key)`)
+  }
+  return () => Promise.all(keys.map(check)).then(() => changesOf(planned))
 }
 
 /** A version belongs to one key. The node checks that key again with the write. */
@@ -57,7 +78,9 @@ async function checkElementAbsent(
   bytes: ByteStore,
   options: CallOptions,
 ): Promise<void> {
-  warnOnce('ifVersion: null is not atomic for a field or member: to claim a name, put a key of its own with agree')
+  warnOnce(
+    'ifVersion: null is not atomic between clients for a field or member: to claim a name, put a key of its own with agree',
+  )
   const { elements } = await bytes.parts(key, { element, limit: 1 }, options)
   if (elements.size > 0) throw new HearsayError('ERR_VERSION_CHANGED', `${key} has this field or member already`)
 }

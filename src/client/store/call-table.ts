@@ -41,10 +41,14 @@ const RANGE = ['prefix', 'key', ...BOUNDS] as const
 
 const isOff = (value: unknown): boolean => !value
 const isVersion = (value: unknown): boolean => typeof value === 'object' && !(value instanceof Date)
-const coversKey = (prefix: unknown, key: string | undefined): boolean => String(key).startsWith(String(prefix ?? ''))
+const coversKey = (prefix: unknown, key: string | undefined): boolean =>
+  key === undefined || String(key).startsWith(String(prefix ?? ''))
 
 const NO_AGREE = refuses('agree is an option only of get, getEntry, has, put, delete and batch of a store', isOff)
-const ONE_KEY = { prefix: warns('pass the whole key, or use sub(prefix) or deletePrefix', coversKey) }
+const ONE_KEY = {
+  prefix: warns('pass the whole key, or use sub(prefix) or deletePrefix', coversKey),
+  key: warns('it applies to the whole value at its first argument', (value, key) => value === key),
+}
 
 const SHARED = {
   ...uses('signal', 'timeout'),
@@ -98,7 +102,7 @@ export const STORE_CALLS: CallTable<EmbeddedStore<unknown>, PlainStoreCall> = ca
   get: KEY_READ,
   getEntry: KEY_READ,
   has: KEY_READ,
-  getMany: { ...READ, ...uses('onError') },
+  getMany: { ...READ, prefix: ONE_KEY.prefix, ...uses('onError') },
   getSync: { ...SYNC_READ, ...AS_CALLBACK },
   hasSync: { ...SYNC_READ, ...AS_CALLBACK },
   getManySync: { ...SYNC_READ, ...uses('onError') },
@@ -106,7 +110,12 @@ export const STORE_CALLS: CallTable<EmbeddedStore<unknown>, PlainStoreCall> = ca
   delete: { ...KEY_WRITE, ...uses('agree') },
   touch: { ...KEY_WRITE, ...uses('ttl') },
   update: { ...STRICT, ...uses('signal', 'timeout', 'ttl'), agree: 'harmless' },
-  batch: { ...WRITE, ...uses('agree', 'ifVersion'), ttl: warns('give each operation its own ttl', isOff) },
+  batch: {
+    ...WRITE,
+    prefix: ONE_KEY.prefix,
+    ...uses('agree', 'ifVersion'),
+    ttl: warns('give each operation its own ttl', isOff),
+  },
   deletePrefix: {
     ...WRITE,
     ...uses(...BOUNDS, 'limit', 'reverse'),
@@ -123,7 +132,11 @@ export const STORE_CALLS: CallTable<EmbeddedStore<unknown>, PlainStoreCall> = ca
   count: { ...RANGE_READ, limit: warns('it counts the whole range') },
   watch: WATCH,
   mirror: MIRROR,
-  publish: { ...WRITE, ...ONE_KEY, ...ruleFor(['ack', 'ttl', 'ifVersion'], warns('a message is not stored; use put')) },
+  publish: {
+    ...WRITE,
+    ...ONE_KEY,
+    ...ruleFor(['ack', 'ttl', 'ifVersion'], warns('a message is not stored; use put', isOff)),
+  },
   subscribe: { ...STREAM, from: warns('messages are not stored; watch keys instead', isOff) },
   token: {
     ...CALL,
@@ -135,8 +148,14 @@ export const STORE_CALLS: CallTable<EmbeddedStore<unknown>, PlainStoreCall> = ca
   ranking: HANDLE,
 })
 
-const ADD = { ...WRITE, ...uses('ttl'), ifVersion: warns('additions always merge; for a condition, use update') }
-const ELEMENT_DELETE = { ...WRITE, ...uses('ifVersion') }
+const UNBOUNDED = ruleFor([...BOUNDS, 'limit'], warns('it writes whatever the current value is'))
+const ADD = {
+  ...WRITE,
+  ...UNBOUNDED,
+  ...uses('ttl'),
+  ifVersion: warns('additions always merge; for a condition, keep the number in a plain key and use update'),
+}
+const ELEMENT_DELETE = { ...WRITE, ...UNBOUNDED, ...uses('ifVersion') }
 const ELEMENT_SET = { ...ELEMENT_DELETE, ttl: warns('only the whole value can expire, so touch its key', isOff) }
 
 const WHOLE_VALUE = warns('it covers all elements, so filter the result')

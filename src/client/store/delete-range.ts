@@ -18,6 +18,8 @@ const STEP_KEYS = 500
 const STEPS_IN_FLIGHT_MAX = 8
 
 interface DeleteRangeOptions extends WriteOptions {
+  /** The program believes that it has limited the adapter to a part of the store. */
+  readonly hasIgnoredScope?: boolean
   readonly reverse?: boolean | undefined
   /** The maximum number of keys. Default: all. */
   readonly limit?: number | undefined
@@ -37,8 +39,10 @@ export function rangeToDelete(prefix: string, options: DeletePrefixOptions = {})
   }
   const { gt, gte, lt, lte } = options
   const range = toRange({ prefix, gt, gte, lt, lte })
-  if ([gt, gte, lt, lte].some((bound) => bound?.startsWith(prefix) === false))
-    warnOnce('a bound of deletePrefix lies outside its prefix: bounds are whole keys, which begin with the prefix')
+  // With the prefix `orders/`, `gt: '2025'` would exclude nothing.
+  const isRelative = (bound?: string): boolean => bound !== undefined && bound[0] !== prefix[0]
+  if ([gt, gte, lt, lte].some(isRelative))
+    throw invalidArgument('a bound lies outside the prefix: bounds are whole keys, which begin with the prefix')
   return range
 }
 
@@ -49,13 +53,16 @@ export function rangeToDelete(prefix: string, options: DeletePrefixOptions = {})
 export async function deleteRange(
   store: Pick<Store<unknown>, 'keys' | 'batch'>,
   range: KeyRange,
-  { reverse = false, limit = Number.POSITIVE_INFINITY, ack, signal, timeout }: DeleteRangeOptions = {},
+  { reverse = false, limit = Number.POSITIVE_INFINITY, hasIgnoredScope, ack, signal, timeout }: DeleteRangeOptions = {},
 ): Promise<number> {
-  // An application's wrapper of a store does not reveal its prefix.
-  const { prefix } = (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS] ?? {}
+  const prefix = prefixOf(store)
   const isEverything = prefix === '' && limit === Number.POSITIVE_INFINITY && !Object.values(range).some(Boolean)
-  if (isEverything) warnOnce('clear deletes all keys of the cluster: to limit it, give the adapter store.sub(prefix)')
-  const isSpared = sparedKeys(prefix ?? '', range)
+  if (isEverything && hasIgnoredScope)
+    throw invalidArgument(
+      'clear would delete all keys, because the adapter ignores its namespace: use store.sub(prefix)',
+    )
+  if (isEverything) warnOnce('clear deletes all keys of the cluster, because the adapter did not get a sub-store')
+  const isSpared = sparedKeys(store, range)
   let rest = range
   let deleted = 0
   const deleteAll = async (deletes: readonly { type: 'del'; key: string }[]): Promise<void> => {
@@ -94,7 +101,14 @@ export async function deleteRange(
   }
 }
 
-function sparedKeys(storePrefix: string, { gt, gte, lt, lte }: KeyRange): (key: string) => boolean {
+/** An application's wrapper of a store does not reveal its prefix. */
+function prefixOf(store: object): string | undefined {
+  return (store as { readonly [STORE_PARTS]?: StoreParts })[STORE_PARTS]?.prefix
+}
+
+/** Returns whether a key is a revocation that the range covers only by accident. */
+export function sparedKeys(store: object, { gt, gte, lt, lte }: KeyRange): (key: string) => boolean {
+  const storePrefix = prefixOf(store) ?? ''
   const isReserved = (bound?: string): boolean =>
     bound !== undefined && (storePrefix + bound).startsWith(RESERVED_PREFIX)
   const endsInReserved = isReserved(lt ?? lte) || storePrefix + lt === prefixRange(RESERVED_PREFIX).lt

@@ -8,7 +8,10 @@ export function claimsOf({ read = [], write = [], ...rights }: TokenOptions, sto
   const toPrefixes = (right: string, given: string | readonly string[]): unknown[] => {
     const prefixes = [given].flat().map((prefix) => (typeof prefix === 'string' ? storePrefix + prefix : prefix))
     for (const prefix of prefixes) warnIfPattern('token', prefix)
-    if (prefixes.includes('')) warnOnce(`a token with an empty prefix in ${right} may ${right} all keys of the cluster`)
+    // The viewer of a dashboard is meant to read everything.
+    const isViewer = right === 'read' && rights.status === true
+    if (prefixes.includes('') && !isViewer)
+      warnOnce(`a token with an empty prefix in ${right} may ${right} all keys of the cluster`)
     return prefixes
   }
   const claims = { ...rights, read: toPrefixes('read', read), write: toPrefixes('write', write) }

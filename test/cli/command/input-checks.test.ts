@@ -51,6 +51,8 @@ describe('a command', () => {
     ...destructive.map((line) => `DRY_RUN=1 ${line}`),
     'DRYRUN=yes import',
     'MISSING_ONLY=1 import',
+    'IF_VERSION=none import',
+    'DRY_RUN=1 export --out keys',
     'MISSING_ONLY=1 put k v',
     'BY=ada revert a --since 1h',
     'BY=0 history --erase',
