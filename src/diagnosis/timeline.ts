@@ -31,13 +31,9 @@ const DETAILS: ReadonlySet<string> = new Set(['origin', 'mine', 'address', 'url'
 
 export const DEAD = 'A member is dead'
 export const DEAD_BY_GOSSIP = 'A member is dead, according to other members'
-const STATUS_CHANGES: ReadonlySet<string> = new Set([
-  DEAD,
-  DEAD_BY_GOSSIP,
-  'A member is alive again',
-  'A member has stopped',
-  'A member came back as a new instance',
-])
+const ALIVE = 'A member is alive again'
+const RESTARTED = 'A member came back as a new instance'
+const STATUS_CHANGES: ReadonlySet<string> = new Set([DEAD, DEAD_BY_GOSSIP, ALIVE, 'A member has stopped'])
 const NETWORK_CHANGES: ReadonlySet<string> = new Set([
   'An operator has cut the links to these members',
   'An operator has healed all cut links',
@@ -62,46 +58,56 @@ export function timelineOf(
 
 function groupReports(reports: readonly Report[]): readonly Group[] {
   const groups: Group[] = []
-  const latestBySubject = new Map<string, Group>()
-  const changes = new Changes()
+  const openBySubject = new Map<string, Group>()
+  const byLostVersion = new Map<string, Group>()
   for (const report of reports) {
     const subject = subjectOf(report)
-    const latest = latestBySubject.get(subject)
-    const isOpen = latest?.every((earlier) => changes.isCurrent(earlier))
-    if (latest !== undefined && isOpen && isSameEvent(latest, report)) latest.push(report)
-    else {
-      const group: Group = [report]
+    const open = openBySubject.get(subject)
+    const simultaneous = open !== undefined && isSameEvent(open, report) ? open : undefined
+    let group = overlappingLoss(report, byLostVersion) ?? simultaneous
+    if (group === undefined) {
+      group = [report]
       groups.push(group)
-      latestBySubject.set(subject, group)
-    }
-    changes.add(report)
+      openBySubject.set(subject, group)
+    } else group.push(report)
+    for (const version of identifiedVersions(report)) byLostVersion.set(version, group)
+    closeSuperseded(openBySubject, report)
   }
   return groups
 }
 
-/** Tracks which reports their own node has superseded, such as a death by a return, or a closed link by a heal. */
-class Changes {
-  /** The reports since the latest change, by node and topic. */
-  readonly #byTopic = new Map<string, Report[]>()
-  readonly #superseded = new Set<Report>()
+/**
+ * If a report lists only some of its lost writes, those that an earlier line has counted cannot be subtracted. So it
+ * joins the line with which it shares a write, however old that line is.
+ */
+function overlappingLoss(report: Report, byLostVersion: ReadonlyMap<string, Group>): Group | undefined {
+  if (listsAllVersions(report)) return undefined
+  return identifiedVersions(report)
+    .map((version) => byLostVersion.get(version))
+    .find((group) => group !== undefined)
+}
 
-  add(report: Report): void {
-    const { node, text, about } = report
-    const isChange = STATUS_CHANGES.has(text) || NETWORK_CHANGES.has(text)
-    if (!isChange && !isAboutLink(report)) return
-    const topic = STATUS_CHANGES.has(text) ? `${node} member ${about.member}` : `${node} network`
-    const current = this.#byTopic.get(topic) ?? []
-    if (isChange) {
-      for (const earlier of current) this.#superseded.add(earlier)
-      current.length = 0
-    }
-    current.push(report)
-    this.#byTopic.set(topic, current)
+/** Reports from before and after a change belong to different events, such as two returns with a death in between. */
+function closeSuperseded(openBySubject: Map<string, Group>, report: Report): void {
+  const isChange = STATUS_CHANGES.has(report.text) || NETWORK_CHANGES.has(report.text)
+  if (!isChange) return
+  for (const [subject, group] of openBySubject) {
+    if (supersedes(report, group)) openBySubject.delete(subject)
   }
+}
 
-  isCurrent(report: Report): boolean {
-    return !this.#superseded.has(report)
+function supersedes(change: Report, group: Group): boolean {
+  if (group.at(-1) === change) return false
+  const [first] = group
+  if (STATUS_CHANGES.has(change.text)) {
+    const isSameMember = first.about.member === change.about.member
+    // A restart is reported both as a new instance and as a return.
+    if (first.text === RESTARTED) return isSameMember && change.text !== ALIVE
+    return isSameMember && STATUS_CHANGES.has(first.text)
   }
+  // One cut reaches the nodes one after another, and each closes its links at once.
+  if (isAboutLink(first)) return group.some(({ node }) => node === change.node)
+  return true
 }
 
 /** Equal for all reports that can belong to one event. */
@@ -116,7 +122,7 @@ function isSameEvent(group: Group, report: Report): boolean {
   const apartMs = Math.max(report.atMs - first.atMs, Math.abs(report.latestMs - first.latestMs))
   if (apartMs >= (isAboutLink(report) ? LINKS_TOGETHER_MS : TOGETHER_MS)) return false
   // Equal counts do not show whether two nodes have detected the same lost updates.
-  if (report.about.lost !== undefined) return isIdentifiedLoss(report)
+  if (report.about.lost !== undefined && !isIdentifiedLoss(report)) return false
   return group.every(({ node }) => node !== report.node)
 }
 
@@ -126,6 +132,14 @@ function isAboutLink({ text, about }: Report): boolean {
 
 function isIdentifiedLoss({ lostVersions, times }: Report): boolean {
   return lostVersions !== undefined && times === 1
+}
+
+function identifiedVersions(report: Report): readonly string[] {
+  return isIdentifiedLoss(report) ? (report.lostVersions ?? []) : []
+}
+
+function listsAllVersions({ lostVersions, about }: Report): boolean {
+  return lostVersions?.length === about.lost
 }
 
 function toEvent(group: Group): TimelineEvent {
@@ -143,9 +157,8 @@ function toEvent(group: Group): TimelineEvent {
 /** Counts each lost write once, however many nodes have detected it. `undefined` if earlier lines have counted all. */
 function toLossEvent(group: Group, counted: ReadonlySet<string>): TimelineEvent | undefined {
   const event = toEvent(group)
-  const identified = [...new Set(group.flatMap(({ lostVersions = [] }) => lostVersions))]
-  const isComplete = group.every(({ lostVersions, about }) => lostVersions?.length === about.lost)
-  if (isComplete) {
+  const identified = [...new Set(group.flatMap(identifiedVersions))]
+  if (group.every(listsAllVersions)) {
     const lostVersions = identified.filter((version) => !counted.has(version))
     if (lostVersions.length === 0) return undefined
     return { ...event, about: count(lostVersions.length, 'lost update'), lostVersions }

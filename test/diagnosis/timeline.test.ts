@@ -30,6 +30,7 @@ it('shows a reason without the name of its field', () => {
 const closed = (atMs: number) => event(atMs, 'The link to a peer closed', { peer: 'n3' })
 const healed = (atMs: number) => event(atMs, 'An operator has healed all cut links')
 const died = (atMs: number, member = 'n3') => event(atMs, 'A member is dead', { member })
+const returned = (atMs: number) => event(atMs, 'A member is alive again', { member: 'n3' })
 const loss = (atMs: number, lost: number, lostVersions?: string[]) => ({
   ...event(atMs, 'Lost', { lost }),
   lostVersions,
@@ -46,7 +47,8 @@ it.each([
   ['heals that were seconds apart', [healed(0)], healed(4_000)],
   ['links that closed seconds apart', [closed(0)], closed(4_000)],
   ['links that closed before and after a heal', [closed(0), healed(50)], closed(100)],
-  ['deaths before and after a return', [died(0), event(50, 'A member is alive again', { member: 'n3' })], died(100)],
+  ['deaths before and after a return', [died(0), returned(50)], died(100)],
+  ['returns before and after a heal', [returned(0), healed(8_900)], returned(9_000)],
   ['reports with different counts', [{ ...died(0), times: 2 }], died(100)],
   [
     'repetitions that ended at different times',
@@ -56,6 +58,24 @@ it.each([
   ['lost updates of nodes that do not identify them', [loss(0, 1)], loss(100, 1)],
 ])('does not merge %s', (_, earlier, later) => {
   expect(merge(earlier, [later]).at(-1)?.nodes).toEqual(['n2'])
+})
+
+it.each([
+  ['a death', died(5_000)],
+  ['a heal', healed(5_000)],
+])('does not merge returns if the later node reports %s in between', (_, change) => {
+  expect(merge([returned(0)], [change, returned(9_000)]).at(-1)?.nodes).toEqual(['n2'])
+})
+
+const restarted = (atMs: number) => event(atMs, 'A member came back as a new instance', { member: 'n3' })
+
+it('merges both reports of a restart', () => {
+  const timeline = merge([restarted(0), returned(0)], [restarted(20), returned(20)])
+  expect(timeline).toMatchObject([{ nodes: ['n1', 'n2'] }, { nodes: ['n1', 'n2'] }])
+})
+
+it('does not merge restarts before and after a death', () => {
+  expect(merge([restarted(0), died(50)], [restarted(100)]).at(-1)?.nodes).toEqual(['n2'])
 })
 
 it('merges links that closed together', () => {
@@ -84,6 +104,22 @@ it('does not count a lost update again when another node detects it later', () =
   const late = [loss(30_000, 1, ['1/a']), loss(60_000, 2, ['2/a', '3/a'])]
   const timeline = merge([loss(0, 2, ['1/a', '2/a'])], late)
   expect(timeline.map(({ about }) => about)).toEqual(['2 lost updates', '1 lost update'])
+})
+
+/** A report that identifies only 20 of its lost updates. */
+function largeLoss(atMs: number, lost: number, origin: string): EventReport {
+  const versions = Array.from({ length: 20 }, (_, time) => `${time}/${origin}`)
+  return loss(atMs, lost, versions)
+}
+
+it.each([10_001, 60_000])('counts a large loss once when another node reports it at %i ms', (atMs) => {
+  const timeline = merge([loss(0, 1, ['1/a']), largeLoss(9_999, 30, 'b')], [largeLoss(atMs, 30, 'b')])
+  expect(timeline.map(({ about }) => about)).toEqual(['1 lost update', 'at least 30 lost updates'])
+})
+
+it('keeps successive losses of one node apart', () => {
+  const timeline = merge([largeLoss(0, 100, 'a'), largeLoss(5_000, 100, 'b')], [])
+  expect(timeline.map(({ about }) => about)).toEqual(['100 lost updates', '100 lost updates'])
 })
 
 it('lists only the lost updates that an event counts', () => {
