@@ -12,9 +12,11 @@ const CHANGING_COMMAND =
  */
 export function withAddress(message: string, url: string | undefined): string {
   if (url === undefined) return message
-  return message.replace(CHANGING_COMMAND, (command) =>
-    command.includes(' --url ') ? command : `${command} ${urlFlag(url)}`,
-  )
+  return message.replace(CHANGING_COMMAND, (command, verb) => {
+    // With a list, these two would not say which node they change.
+    const isAmbiguous = url.includes(',') && (verb === 'leave' || verb === 'clock reset')
+    return command.includes(' --url ') ? command : `${command} ${urlFlag(isAmbiguous ? 'THIS_NODE' : url)}`
+  })
 }
 
 export function urlFlag(url: string): string {

@@ -23,8 +23,11 @@ export function lacksRevisions({ prefixes, gaps }: GapReport, { fromMs, toMs }: 
   return gaps.some((gap) => (SKIPS.includes(gap.cause) || gap.cause === 'dropped') && overlaps(gap, fromMs, toMs))
 }
 
-/** Whether the node may have a write of the key from `atMs` on, but no revision of it. */
+/**
+ * Whether the node may have a write of the key from `atMs` on, but no revision of it. An erasure does not count: its gap
+ * covers all keys of a configured prefix, and the node itself refuses to revert a counter that was set again.
+ */
 export function mayMissLaterChanges({ gaps }: GapReport, key: string, atMs: number): boolean {
   const later = gaps.filter(({ prefix, toMs }) => toMs >= atMs && key.startsWith(prefix))
-  return later.some(({ cause }) => SKIPS.includes(cause) || cause === 'unrecorded' || cause === 'erased')
+  return later.some(({ cause }) => SKIPS.includes(cause) || cause === 'unrecorded')
 }

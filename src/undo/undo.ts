@@ -32,6 +32,8 @@ export interface Undo {
   readonly obstacle?: Obstacle | undefined
   /** The target is a value that an earlier revert has removed. */
   readonly undoesRevert?: boolean
+  /** Any revision of the key is of an agreed write. The holder of a lock may have renewed it with a plain one. */
+  readonly wasAgreed?: boolean
   /** A gap follows the latest revision. */
   readonly mayMissChanges: boolean
   /** `undefined` if a change that is not selected has followed the selected ones. */
@@ -51,18 +53,19 @@ export async function* undosOf(
   let series: Series | undefined
   for await (const revision of revisions) {
     if (series?.key !== revision.key) {
-      if (series?.undo !== undefined) yield series.undo
+      if (series?.undo !== undefined) yield { ...series.undo, wasAgreed: series.wasAgreed }
       series = new Series(revision, selection, report)
     }
     series.add(revision)
   }
-  if (series?.undo !== undefined) yield series.undo
+  if (series?.undo !== undefined) yield { ...series.undo, wasAgreed: series.wasAgreed }
 }
 
 /** Follows the revisions of one key, the newest first. */
 class Series {
   readonly key: string
   undo: Undo | undefined
+  wasAgreed = false
   readonly #head: Pick<Undo, 'latest' | 'mayMissChanges'>
   readonly #selection: Selection
   readonly #report: GapReport
@@ -96,6 +99,7 @@ class Series {
     else if (this.#state !== 'ended') this.#addEffective(revision, isWanted)
     if (this.#state === 'ended') this.#addBeyondEnd(isWanted, mayStartRevert)
     this.#newer = revision
+    this.wasAgreed ||= revision.isAgreed
   }
 
   /** The rule `cancelled`. */

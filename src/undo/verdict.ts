@@ -96,8 +96,10 @@ function counterGoal(undo: Undo, { amount, isFromOneNode }: LostCount, target: K
   const { current, entry, includeTouched, canRevertCounters } = situation
   const { after: latest, version } = undo.latest
   const total = countOf(current) + amount
-  const restoresExpiry = target.kind !== 'absent' && (includeTouched || isSameExpiry(latest, current))
-  const { expiresAt } = restoresExpiry ? target : current
+  const expiring = target.kind === 'absent' ? current : target
+  const isTouched = !isSameExpiry(latest, current) && !isSameExpiry(expiring, current)
+  if (isTouched && !includeTouched) return { reason: REASONS.touched }
+  const { expiresAt } = expiring
   const to: KeyState = { kind: 'counter', value: Buffer.from(String(total)), expiresAt }
   const isMissing = current.kind === 'absent' && target.kind !== 'absent'
   if (isNegligible(amount, target, latest) && isSameExpiry(to, current) && !isMissing) return 'unchanged'
@@ -113,10 +115,14 @@ function counterGoal(undo: Undo, { amount, isFromOneNode }: LostCount, target: K
 }
 
 /** Why the write could do harm, although nobody has changed the key since. */
-function harmOf({ obstacle, latest }: Undo, { to }: Write, { current, isNeededUpdate }: Situation): string | undefined {
+function harmOf(
+  { obstacle, wasAgreed }: Undo,
+  { to }: Write,
+  { current, isNeededUpdate }: Situation,
+): string | undefined {
   if (obstacle !== undefined) return REASONS[obstacle]
   // The rule `locks`.
-  if (latest.isAgreed && !isPermanent(current) && !isPermanent(to)) return REASONS.lock
+  if (wasAgreed && !isPermanent(current) && !isPermanent(to)) return REASONS.lock
   return isNeededUpdate ? REASONS.document : undefined
 }
 

@@ -91,3 +91,7 @@ it('forget warns only on the minority side of a partition', async () => {
   expect(await run(['forget', 'n1', '--url', minority])).toEqual(ends(0, 'may itself be cut off'))
   expect(await run(['forget', 'n3', '--force', '--url', majority])).toEqual(ends(0, /^$/))
 })
+
+it('does not give a list of addresses to a command that changes one node', () => {
+  expect(withAddress('hearsay clock reset', 'a:1,b:1')).toBe('hearsay clock reset --url THIS_NODE')
+})

@@ -64,6 +64,41 @@ describe('a revert', () => {
     expect(await contents(node)).toEqual({ lock: 2, price: 1 })
   })
 
+  it('keeps a renewed lock, and a value that was moved over another one', async () => {
+    const node = await startVoter(RECORDING)
+    await node.put('shop/page', 'old')
+    await node.put('draft', 'new')
+    const since = await mark()
+    for (const agree of [true, false]) await node.put('shop/lock', 'ada', { ...HOUR, agree })
+    await node.batch([
+      { type: 'put', key: 'shop/page', value: 'new' },
+      { type: 'del', key: 'draft' },
+    ])
+    await at(node, `revert shop/ --since ${since} --yes`)
+    expect(await contents(node)).toEqual({ lock: 'ada', page: 'new' })
+  })
+
+  it('does not leave a counter with an expiry that followed the mistake', async () => {
+    const node = await startNode(RECORDING)
+    await node.counter('shop/n').add(50)
+    await node.put('shop/n', 0)
+    await node.touch('shop/n', HOUR)
+    expect((await at(node, 'revert shop/ --since 1h --yes')).stdout).toContain('--include-touched')
+    await at(node, 'revert shop/ --since 1h --yes --include-touched')
+    expect(linesOf(await at(node, 'export'))).toEqual([{ key: 'shop/n', type: 'counter', value: 50 }])
+  })
+
+  it('restores a counter after another key was erased', async () => {
+    const node = await startNode(RECORDING)
+    await node.counter('shop/n').add(50)
+    await node.delete('shop/n')
+    await node.counter('shop/n').add(5)
+    await node.put('shop/zoe', 1)
+    await at(node, 'history shop/zoe --erase --yes')
+    await at(node, 'revert shop/n --since 1h --yes')
+    expect(await node.get('shop/n')).toBe(55)
+  })
+
   it('deletes a Yjs update only together with all later ones', async () => {
     const { node, as, command } = await withTokens()
     for (const name of ['bob', 'ada']) await (await as(name)).put(`shop/text/#${name}.0.1`, 1)

@@ -92,8 +92,7 @@ export class Recorder {
       const nowMs = unixMsFromHlc(this.#context.state.clock.now(now.wallMs))
       apply([manifest.withProvisionalGap(nowMs)])
     }
-    const createsKeys = drafts.some(({ before }) => before.kind === 'absent')
-    const movedOut = createsKeys ? this.#unrecordedDeletesOf(changes, now) : NO_VALUES
+    const movedOut = drafts.length > 0 ? this.#unrecordedDeletesOf(changes, now) : NO_VALUES
     const version = apply(computed)
     const revisions = drafts.map((draft) => this.#complete(draft, version, options, movedOut, now))
     const puts = revisions.length === 0 ? [] : this.#putsOf(revisions, manifest, write)
@@ -161,8 +160,7 @@ export class Recorder {
     const version = isNew ? { time: held.time, origin: held.origin } : last
     const atMs = unixMsFromHlc(this.#context.state.clock.last)
     const after = this.#stateOf(held)
-    const isCreated = before.kind === 'absent' && hasContent(after)
-    const isMovedIn = isCreated && movedOut.size > 0 && movedOut.has(fingerprintOf(after))
+    const isMovedIn = hasContent(after) && movedOut.size > 0 && movedOut.has(fingerprintOf(after))
     return { key, version, atMs, by, before, after, replacedTime, isAgreed: agree, isRevert, isMovedIn }
   }
 
