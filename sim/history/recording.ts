@@ -14,7 +14,7 @@ export interface Recording {
   readonly clients: readonly string[]
   /** The time at which faults and client operations ended. */
   readonly calmMs: number
-  /** The time at which the simulator began to make calls of its own; undefined if the run failed before. */
+  /** The time at which the simulator began to make calls of its own; undefined if the run failed or skipped them. */
   readonly finalChecksMs: number | undefined
   readonly endedMs: number
   readonly violation: RecordedViolation | undefined

@@ -57,7 +57,7 @@ export class WipedVoters {
     this.#healedMs = this.#scene.world.nowMs
   }
 
-  /** The node keeps its disk. */
+  /** If the node has no disk, call `noteKill` too. */
   noteCrash({ name }: SimNode): void {
     this.#isOrderly &&= !this.#votesBesideWipedSeat(name)
   }

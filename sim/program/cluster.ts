@@ -8,8 +8,9 @@ import type { TestCluster } from '../../src/local/test-cluster.ts'
  * A simulated cluster, as your program sees it. All times are simulated. Calls with an unknown node name throw
  * `ERR_INVALID_ARGUMENT`.
  *
- * Faults begin and end immediately. If you await `heal`, `start`, `resume` or the function that ends a partition, the
- * program also waits until the running nodes serve and have their links again, for at most 30 seconds.
+ * Faults begin and end immediately. With `likeLocal`, you can also await their effect: `heal`, `start`, `resume` and
+ * the function that ends a partition wait until the running nodes serve and have their links again, for at most 30
+ * seconds. `crash` and `stop` wait until the node's clients have seen their connections close, for at most 5 seconds.
  */
 export interface Cluster {
   readonly seed: number

@@ -22,6 +22,7 @@ export class Outages {
     node.isKeptDown = true
     node.crash('none', false)
     this.#paused.delete(node)
+    this.#simulation.wipedByProgram.noteCrash(node)
     this.#noteDown(node, `${node.name} crashes`)
     this.#say(`kill ${node.name}`)
   }
@@ -78,7 +79,6 @@ export class Outages {
 
   #noteDown(node: SimNode, label: string): void {
     if (node.isDiskless) this.#simulation.wipedByProgram.noteKill(node)
-    else this.#simulation.wipedByProgram.noteCrash(node)
     if (!this.#down.has(node)) this.#record(node, label)
     this.#down.add(node)
   }

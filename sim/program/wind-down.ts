@@ -8,6 +8,8 @@ import type { Program } from './program.ts'
 import { areLinked } from './readiness.ts'
 
 const POLL_MS = 100
+/** Work that the program has not awaited may never end. */
+const BACKGROUND_MS_MAX = 30_000
 const SETTLE_MS_MAX = 30_000
 /** A line that is still saturated after this time fails the final checks. */
 const DRAIN_MS_MAX = 3_600_000
@@ -17,6 +19,9 @@ const AFTER_SATURATION_MS = 30_000
 /** Yields the time up to which the world may run next. */
 export function* windDown(simulation: Simulation, program: Program): Generator<number, void> {
   const { world, network, nodes } = simulation
+  const abandonMs = world.nowMs + BACKGROUND_MS_MAX
+  while (program.hasBackgroundWork && world.nowMs < abandonMs) yield world.nowMs + POLL_MS
+
   const beganMs = world.nowMs
   let busyUntilMs = beganMs
   function* waitWhile(isPending: () => boolean, withinMs: number): Generator<number, void> {

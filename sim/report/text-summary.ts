@@ -15,15 +15,27 @@ export function textSummary(recording: Recording): readonly string[] {
   return [
     answerLine(faults),
     ...listed(board.outcome.faults.map(faultLine), LISTED_FAULTS_MAX),
-    answerLine(writes),
+    answerLine(writes) + writesNote(board),
     answerLine(losses),
     ...listed(recording.lostUpdates.map(lossLine), LISTED_LOSSES_MAX),
-    answerLine(agreement),
+    answerLine(agreement) + agreementNote(board),
   ]
 }
 
 function answerLine([headline, detail]: Answer): string {
   return `${headline}. ${detail.replaceAll('\n', '. ')}`
+}
+
+/** The last lines of a replay count acknowledged calls instead. */
+function writesNote({ outcome }: Board): string {
+  return outcome.writes.size === 0 ? '' : ' Counts each key of a batch, acknowledged or not.'
+}
+
+/** The last lines of a replay measure from the last write instead. */
+function agreementNote({ outcome: { agreement, writes } }: Board): string {
+  const lastWrite = [...writes].at(-1)
+  if (agreement.kind !== 'again' || lastWrite === undefined || lastWrite.atMs <= agreement.atMs) return ''
+  return ` Writes continued until ${roughSeconds(lastWrite.atMs)}.`
 }
 
 function listed(lines: readonly string[], max: number): readonly string[] {

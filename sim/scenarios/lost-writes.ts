@@ -60,7 +60,7 @@ export const lostWrites: StoryFamily = {
     await Promise.all(buyers.map(({ client, key }) => client.put(key, 'open', { ack: 'all' })))
     const heal = program.partition(others)
     await Promise.all(buyers.map(({ client, key }) => client.put(key, 'paid')))
-    program.crash(doomed)
+    void program.crash(doomed)
     const restart = async (): Promise<void> => {
       await program.sleep(between(program.rng('restart'), 0, 2 * IDLE_MS_MAX))
       void heal()

@@ -149,8 +149,8 @@ class Reverts {
     await program.sleep(between(this.#rng, 0, REVERT_MS))
     inject()
     await program.sleep(between(this.#rng, 0, anyOf(this.#rng, [REVERT_MS, 1_000])))
-    program.heal()
-    program.start(node)
+    void program.heal()
+    void program.start(node)
   }
 
   async #check(node: string): Promise<void> {

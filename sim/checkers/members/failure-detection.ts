@@ -1,8 +1,8 @@
 /**
  * I11: peers soon notice that a node has crashed, and soon notice that it is back, after any network fault. The time
  * limits count from the last disturbance of both nodes. Few lost frames and short pauses do not count as a disturbance,
- * and a partition does not disturb the nodes within one of its sides. The faults of a program and slow lines are
- * disturbances too.
+ * and a partition does not disturb the nodes within one of its sides. Other disturbances are the faults of a program,
+ * lines that are too slow for probes, and lines that a user's program saturates.
  */
 
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
@@ -69,7 +69,8 @@ export class FailureDetection extends SceneChecker implements Checker {
     const { nodes, world } = this.scene
     // The simulator cuts off the core of the cluster in addition to the planned faults.
     if (nodes.some(({ name }) => this.scene.network.isAnyCut(name))) this.#cutMs = world.nowMs
-    const isSlow = this.scene.network.isSaturated || isLineTooSlow(this.scene)
+    const isSaturatedByUser = this.scene.hasUserProgram && this.scene.network.isSaturated
+    const isSlow = isSaturatedByUser || isLineTooSlow(this.scene)
     this.#wasLineSlow ||= isSlow
     if (isSlow || this.scene.hasProgramStrandedNode) this.#cutMs = world.nowMs
     for (const node of nodes) {

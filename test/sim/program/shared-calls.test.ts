@@ -10,8 +10,8 @@ import {
 } from '../../../sim/index.ts'
 import { holds } from './simulate-setup.ts'
 
-function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<unknown> {
-  return holds({ nodes: 2, seconds: 0, likeLocal: true, workload })
+async function onTwoNodes(workload: (cluster: SimulatedCluster) => Promise<void>): Promise<void> {
+  await holds({ nodes: 2, seconds: 0, likeLocal: true, workload })
 }
 
 it('offers a TestCluster, and requires nothing new of a Cluster', () => {
@@ -37,6 +37,48 @@ it('converges only when a crash cannot undo that', () =>
     await cluster.start('n2')
     expect(await cluster.connect('n2').get('k')).toBe(1)
   }))
+
+it.each(['crash', 'stop'] as const)('resolves %s when clients have seen their connections close', (end) =>
+  onTwoNodes(async (cluster) => {
+    const kv = cluster.connect()
+    await kv.put('k', 1)
+    for (const node of [...cluster.nodes, ...cluster.nodes]) {
+      await cluster[end](node)
+      await kv.put('k', node)
+      await cluster.start(node)
+    }
+  }),
+)
+
+it('ends faults in no simulated time without likeLocal', () =>
+  holds({
+    nodes: 2,
+    seconds: 0,
+    async workload(cluster) {
+      await cluster.connect('n1').put('k', 1)
+      const beganMs = cluster.now()
+      const undo = cluster.partition(['n1'], ['n2'])
+      await cluster.crash('n1')
+      await cluster.start('n1')
+      await cluster.resume('n2')
+      await undo()
+      await cluster.heal()
+      expect(cluster.now()).toBe(beganMs)
+    },
+  }))
+
+it('runs work that the program has not awaited', async () => {
+  let writes = 0
+  async function writeLater(cluster: Cluster): Promise<void> {
+    for (const key of ['a', 'b']) {
+      await cluster.sleep(1_500)
+      await cluster.connect().put(key, 1)
+      writes++
+    }
+  }
+  await holds({ nodes: 1, seconds: 0, workload: async (cluster) => void writeLater(cluster) })
+  expect(writes).toBe(2)
+})
 
 it('stops nodes that are paused or down', () =>
   onTwoNodes(async (cluster) => {

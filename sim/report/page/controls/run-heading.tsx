@@ -5,6 +5,7 @@ import { useRef, useState } from 'preact/hooks'
 import { escapeUnsafe } from '../../../../src/diagnosis/safe-text.ts'
 import type { RecordedViolation, Recording } from '../../../history/recording.ts'
 import { PROGRAM_ENDS, verdictOf } from '../../../history/violation.ts'
+import { passedVerdictOf } from '../board/verdict.ts'
 import { counted, inSeconds, roughSeconds } from '../board/words.ts'
 
 export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
@@ -19,7 +20,7 @@ export function RunHeading({ run }: { readonly run: Recording }): JSX.Element {
         <h1>
           Seed {seed}{' '}
           {violation === undefined ? (
-            <span class="verdict held">✓ All invariants held</span>
+            <span class="verdict held">✓ {passedVerdictOf(run)}</span>
           ) : (
             <span class="verdict broken">
               ✕ {verdictOf(violation, 'broken')} at {inSeconds(violation.atMs)} s{at}
