@@ -29,7 +29,8 @@ it.each<Slip>([
   ['type Number', (kv) => kv.counter('a').set(1, 5_000)],
   ['second argument', (kv) => kv.count({ prefix: 'a' }, { lt: 'ab' })],
   ['not a pattern', (kv) => kv.deletePrefix('a/*')],
-  ['await it first', (kv) => kv.put('a', { users: [Promise.resolve(1)] })],
+  // A process that has written many values searches only a sample.
+  ['await it first', (kv) => kv.batch(Array(101).fill({ ...put('a'), value: { users: [Promise.resolve(1)] } }))],
   ['write all keys', (kv) => kv.token({ name: 'a', write: '' })],
   ['omit admin', (kv) => kv.sub('a/').token({ name: 'a', admin: true })],
   ['ignores the token', (kv) => startClient(kv.url, { secret, token: 'a' })],

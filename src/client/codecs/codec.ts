@@ -42,7 +42,7 @@ const strictCodecs = new WeakSet<object>()
  * the codec of `hearsay/msgpack` supports.
  *
  * Inside an object or array, the rules of `JSON.stringify` apply: a date becomes text, NaN becomes null, and a field
- * with `undefined` is omitted. A promise, Map or Set becomes `{}`, with a warning.
+ * with `undefined` is omitted. A promise, Map or Set becomes `{}`, usually with a warning.
  */
 export const json: JsonCodec = strictCodec<unknown>({
   name: 'json',

@@ -2,17 +2,17 @@
 
 import { warnOnce } from '../calls/warnings.ts'
 
-/** Empty objects are usually harmless. So after this many values with one, only a sample is searched. */
-const SEARCHES_FREE = 1_000
+/** After this many values, only a sample is searched, so that a busy process pays nothing measurable. */
+const SEARCHES_FREE = 10_000
 const SEARCH_EVERY = 101
 const OBJECTS_MAX = 1_000
 
-let suspects = 0
+let encoded = 0
 
 export function warnOfLostContents(value: unknown, text: string): void {
+  encoded++
+  if (encoded > SEARCHES_FREE && encoded % SEARCH_EVERY !== 0) return
   if (typeof value !== 'object' || !text.includes('{}')) return
-  suspects++
-  if (suspects > SEARCHES_FREE && suspects % SEARCH_EVERY !== 0) return
   const objects = [value]
   for (const object of objects) {
     if (object === null || 'toJSON' in object) continue
