@@ -1,4 +1,4 @@
-/** The checkers of leases, agreed values and the backlog grant an exemption for a wrong clock only if it affected the result. */
+/** The checkers of leases, agreed values, the backlog and the staleness grant an exemption for a wrong clock only if it affected the result. */
 
 import { describe, expect, it } from 'vitest'
 import type { AgreedCallFault } from '../../sim/faults/node/agreed-calls.ts'
@@ -89,5 +89,29 @@ describe('an early collection', () => {
     const { violation, counts } = runPlan({ ...plan, memory })
     expect(violation).toBeUndefined()
     expect(counts[counterOf('floorByClockAhead')]).toBe(1)
+  })
+})
+
+describe('a staleness that a starting node has adopted from a peer that then stops', () => {
+  function isTooLow(peerRate: number): boolean {
+    const steps: Step[] = [
+      { kind: 'move', atMs: 2_600, client: 'c1', node: 'n3' },
+      { kind: 'drift', atMs: 3_000, forMs: 13_000, node: 'n2', rate: peerRate },
+      { kind: 'oneWay', atMs: 4_000, forMs: 12_000, from: ['n3'], to: ['n1', 'n2'] },
+      { kind: 'put', atMs: 4_100, client: 'c1', key: 'k1', value: 'v1' },
+      { kind: 'crash', atMs: 11_000, forMs: 500, node: 'n1', isSilent: false },
+      { kind: 'crash', atMs: 14_500, forMs: 1_000, node: 'n2', isSilent: false },
+    ]
+    const { violation, counts } = runPlan(planWith({ seed: 1, nodes: 3, clients: 1, lengthMs: 16_000, steps }))
+    expect(violation).toBeUndefined()
+    return counts[counterOf('delayHiddenByWrongClock')] === 1
+  }
+
+  it('is an upper bound if the clocks are correct', () => {
+    expect(isTooLow(1)).toBe(false)
+  })
+
+  it('may be too low by the time that the clock of the peer had lost', () => {
+    expect(isTooLow(0.5)).toBe(true)
   })
 })

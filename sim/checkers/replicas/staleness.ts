@@ -10,6 +10,7 @@ import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { nameOf } from '../../../src/core/model/origin.ts'
 import type { Effect, Input, Now } from '../../../src/core/protocol/step.ts'
 import type { Replica } from '../../../src/core/replica.ts'
+import type { NodeClock } from '../../cluster/node-clock.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { type Checker, type Handles, serving } from '../../oracle/checker.ts'
 import { DepartedWrites } from '../../oracle/departed-writes.ts'
@@ -44,8 +45,6 @@ export class Staleness extends SceneChecker implements Checker {
   readonly #acceptedMs = new WeakMap<Entry, number>()
   /** Nodes that have not reported a small staleness since the end of the run. */
   readonly #awaited = new Set<SimNode>()
-  /** Node → the nodes whose bounds it has received, directly or through others. */
-  readonly #vouchers = new Map<string, ReadonlySet<string>>()
   #finishedMs = Number.POSITIVE_INFINITY
 
   stepped(node: SimNode, now: Now, input: Input, effects: readonly Effect[]): void {
@@ -53,7 +52,8 @@ export class Staleness extends SceneChecker implements Checker {
     this.#delays.noteOwn(node, world.nowMs)
     const hasHeartbeat = input.kind === 'message' && this.#delays.mayBringHeartbeat(node, input.message)
     if (hasHeartbeat) this.#delays.noteReceived(node, input.from, world.nowMs)
-    if (input.kind === 'message' && input.message.body.kind === 'stalenessBounds') this.#noteVoucher(node, input.from)
+    if (input.kind === 'message' && input.message.body.kind === 'stalenessBounds')
+      this.#delays.noteVoucher(node, input.message.heartbeat.origin, world.nowMs)
     if (input.kind === 'linkUp') this.#delays.noteReceived(node, input.peer, world.nowMs)
     for (const effect of effects) {
       if (effect.kind !== 'append') continue
@@ -150,29 +150,20 @@ export class Staleness extends SceneChecker implements Checker {
     return side.length <= (nodes - departed.length) / 2
   }
 
-  #noteVoucher({ nodeName }: SimNode, peer: string): void {
-    const earlier = [nodeName, peer].flatMap((name) => [...(this.#vouchers.get(name) ?? [])])
-    this.#vouchers.set(nodeName, new Set([...earlier, peer]))
-  }
-
-  /** A node that has started since the write may have adopted the bound of a peer, and with it that peer's error. */
   #unmeasurableMs(node: SimNode, write: Entry, acceptedMs: number): number {
-    const name = nameOf(write.origin)
-    const { nodes, world } = this.scene
-    const vouchers = node.startedMs > acceptedMs ? this.#vouchers.get(node.nodeName) : undefined
-    const observers = [node, ...nodes.filter(({ nodeName }) => vouchers?.has(nodeName))]
-    if (!this.#involvesWrongClock(write, acceptedMs, observers)) return 0
-    return Math.max(...observers.map((one) => this.#delays.unmeasurableMs(one, name, acceptedMs, world.nowMs)))
+    const accepted = { name: nameOf(write.origin), acceptedMs }
+    const { errorMs, clocks } = this.#delays.unmeasurableAge(node, accepted, this.scene.world.nowMs)
+    return this.#involvesWrongClock(write, acceptedMs, clocks) ? errorMs : 0
   }
 
   /** With correct clocks at both ends, the timestamp tells the age of a write, unless it has followed a third clock. */
-  #involvesWrongClock({ origin, time }: Entry, acceptedMs: number, observers: readonly SimNode[]): boolean {
+  #involvesWrongClock({ origin, time }: Entry, acceptedMs: number, clocks: Iterable<NodeClock>): boolean {
     if (unixMsFromHlc(time) > SIM_EPOCH_MS + acceptedMs) return true
     const { machines } = this.scene
     const author = machines.find(({ host }) => host?.replica.origin === origin)
     // Any member may vouch for the writes of a run that has ended.
-    const involved = author === undefined ? machines : [author, ...observers]
-    return involved.some(({ clock }) => clock.wasWronglyBelieved)
+    const involved = author === undefined ? machines.map(({ clock }) => clock) : [author.clock, ...clocks]
+    return involved.some((clock) => clock.wasWronglyBelieved)
   }
 
   /** Whether the node relies on the heartbeats of another run of the author's name, which cannot account for the write. */
