@@ -19,7 +19,11 @@ const argv = yargs(hideBin(process.argv))
   .scriptName('npm run sim:sweep --')
   .usage('$0\n\nRuns seeds of every scenario, and checks that they reach what they are meant to test.')
   .option('from', { type: 'number', default: 1, describe: 'the first seed of each scenario' })
-  .option('times', { type: 'number', default: 1, describe: 'run this many times the usual number of seeds' })
+  .option('times', {
+    type: 'number',
+    default: 1,
+    describe: 'run this many times the usual number of seeds; below 1, the statistics are not judged',
+  })
   .option('brisk-times', { type: 'number', describe: 'the same for the scenario brisk; by default as --times' })
   .option('jobs', { type: 'number', default: availableParallelism(), describe: 'number of threads' })
   .option('results', { type: 'string', describe: 'save passed seeds in this folder, and skip those that it has' })
@@ -27,6 +31,8 @@ const argv = yargs(hideBin(process.argv))
   .strict()
   .parseSync()
 
+/** The means and shares of fewer runs depend too much on their seeds. */
+const judgesStatistics = argv.times >= 1
 const build = currentBuild()
 const total = new SoakTally()
 /** The many short runs of `brisk` must not dilute the share of the others that need an exemption. */
@@ -50,7 +56,7 @@ async function sweep(target: Target): Promise<void> {
     failures.push(...wrongKeys(one).map((text) => `${text}\n  ${replayOf(one.seed)}`))
     return true
   }
-  const seeds = target.seeds * (isBrisk ? (argv.briskTimes ?? argv.times) : argv.times)
+  const seeds = Math.ceil(target.seeds * (isBrisk ? (argv.briskTimes ?? argv.times) : argv.times))
   const shape = { ...SWARM_DEFAULTS, scenario, shortMemory }
   await soak({ shape, from: argv.from, seeds, jobs: argv.jobs, saved: (seed) => results?.find(seed), report })
   const seconds = Math.round((performance.now() - startedMs) / 1_000)
@@ -67,11 +73,12 @@ async function sweep(target: Target): Promise<void> {
   )
   for (const { seed, violation } of tally.failed)
     failures.push(`${violation?.id} is broken: ${violation?.finding}\n  ${replayOf(seed)}`)
-  failures.push(...missedCounters(target, tally))
+  if (judgesStatistics || target.isFixed) failures.push(...missedCounters(target, tally))
 }
 
 for (const target of TARGETS) await sweep(target)
-failures.push(...missedFaults(total), ...new Set([...grownExemptions(fullRuns), ...grownExemptions(total)]))
+if (judgesStatistics)
+  failures.push(...missedFaults(total), ...new Set([...grownExemptions(fullRuns), ...grownExemptions(total)]))
 
 say(`\nRuns that needed an exemption of a checker, out of ${total.ran}:`)
 for (const { name, text, runs } of total.exemptions()) say(`${String(runs).padStart(5)}  ${name}: ${text}`)

@@ -10,6 +10,8 @@ import { listen, startClient, startCluster, until } from '../support/nodes.ts'
 import { ODD_KEYS } from './odd-keys.ts'
 import { recordCalls } from './store-calls.ts'
 
+const HOUR_MS = 3_600_000
+
 let nodes: readonly HearsayNode<unknown>[]
 let client: Store<unknown>
 
@@ -61,14 +63,14 @@ describe('hearsay/rate-limit', () => {
 
   it('allows as many requests as the limit, whichever servers receive them', async () => {
     const stores = [nodes[0]!, client].map((store) => new RateLimitStore(store, 'shared/'))
-    const options = { windowMs: 60_000, limit: 5, legacyHeaders: false, standardHeaders: 'draft-6' as const }
+    const options = { windowMs: HOUR_MS, limit: 5, legacyHeaders: false, standardHeaders: 'draft-6' as const }
     const urls = await Promise.all(stores.map((store) => serve(rateLimit({ ...options, store }))))
     const codes: number[] = []
     for (let hit = 1; hit <= 7; hit++) {
       const { status, headers } = await fetch(urls[hit % 2] ?? '')
       codes.push(status)
       expect(Number(headers.get('ratelimit-remaining'))).toBe(Math.max(0, 5 - hit))
-      expect(Number(headers.get('ratelimit-reset'))).toBeGreaterThan(50)
+      expect(Number(headers.get('ratelimit-reset'))).toBeGreaterThan(HOUR_MS / 2 / 1_000)
       const seen = async (): Promise<boolean> =>
         (await Promise.all(nodes.map((node) => node.get('shared/127.0.0.1')))).every((hits) => hits === hit)
       await until('both nodes have the hit', seen)
@@ -105,10 +107,11 @@ describe('hearsay/rate-limit', () => {
 
   it('reports one reset time per window, and supports decrement and reset', async () => {
     const store = new RateLimitStore(client)
-    store.init({ windowMs: 30_000 })
+    store.init({ windowMs: HOUR_MS })
     const first = await store.increment('ada')
     expect(await store.increment('ada')).toEqual({ totalHits: 2, resetTime: first.resetTime })
-    expect(Math.abs((first.resetTime?.getTime() ?? 0) - Date.now() - 30_000)).toBeLessThan(10_000)
+    expect(first.resetTime?.getTime()).toBe((await client.getEntry('rate-limit/ada'))?.expiresAt)
+    expect(((first.resetTime?.getTime() ?? 0) - Date.now()) / HOUR_MS).toBeCloseTo(1, 1)
     await store.decrement('ada')
     expect(await store.get('ada')).toEqual({ totalHits: 1, resetTime: first.resetTime })
     await store.resetKey('ada')

@@ -112,7 +112,7 @@ describe('`hearsay token`', () => {
     const { stdout } = await run(['token', '--name', 'x', '--status', '--ttl', '2h', '--json'], { env: OPERATOR })
     const { expiresAt, ...facts } = JSON.parse(stdout)
     expect(facts).toEqual({ token: expect.stringMatching(/^eyJ/), name: 'x', cluster: 'hearsay' })
-    expect(Math.round((expiresAt - Date.now()) / 60_000)).toBe(120)
+    expect((expiresAt - Date.now()) / 3_600_000).toBeCloseTo(2, 1)
   })
 })
 

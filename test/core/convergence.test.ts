@@ -47,7 +47,7 @@ describe('three nodes', () => {
           expect(nodes.map((one) => one.read('last'))).toEqual([`${i}`, `${i}`, `${i}`])
         }
       }),
-      { numRuns: depth(6, 150, { ci: 55 }) },
+      { numRuns: depth(6, 150) },
     )
   })
 })

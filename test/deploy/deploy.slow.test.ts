@@ -47,8 +47,8 @@ async function deploy(
 }
 
 describe('real nodes', () => {
-  itNeeds('linux').each(ENGINES)('form a cluster with voters, a secret and a memory limit under %s', async (engine) => {
-    const { started, kv } = await deploy(engine)
+  itNeeds('linux').each(ENGINES)('form a cluster that outlasts their replacement under %s', async (engine) => {
+    const { containers, started, kv } = await deploy(engine)
     await kv.put('stock', 1, { agree: true })
     for (const container of started) {
       const { spec, url, process } = container
@@ -61,11 +61,7 @@ describe('real nodes', () => {
       expect((await fetch(`${url.replace('ws:', 'http:')}/kv/stock`)).status).toBe(401)
       expect(process.stderr.text).not.toMatch(/HEARSAY_/)
     }
-  })
 
-  itNeeds('linux').each(ENGINES)('keep their data when all are replaced at once under %s', async (engine) => {
-    const { containers, started, kv } = await deploy(engine)
-    await kv.put('stock', 1, { agree: true })
     await Promise.all(started.map((container) => containers.stop(container)))
     await Promise.all(started.map(({ spec }) => containers.start(spec)))
     expect(await kv.update('stock', (stock = 0) => stock + 1)).toBe(2)

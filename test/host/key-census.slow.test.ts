@@ -80,7 +80,7 @@ describe('the census of keys', () => {
         }
       }
     })
-    await fc.assert(law, { numRuns: depth(15, 5_000, { ci: 866 }) })
+    await fc.assert(law, { numRuns: depth(15, 5_000) })
   })
 
   it('reads no entry to count plain keys', () => {

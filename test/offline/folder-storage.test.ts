@@ -49,7 +49,7 @@ async function reopen(on: Bench) {
 }
 
 it('a change that was saved survives a power cut, and a torn one changes nothing', async () => {
-  for (let seed = 1; seed <= depth(5, 400, { ci: 89 }); seed++) {
+  for (let seed = 1; seed <= depth(5, 400); seed++) {
     const on = bench(seed)
     if (seed % 2 === 0) on.disk.loseTail = 'unsynced'
     // Every third store grows so fast that it is compacted on the way.

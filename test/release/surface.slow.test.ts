@@ -1,6 +1,6 @@
 /**
- * Scripts and programs that were written against a release keep working: nothing that it has is missing. The soak runs the
- * bundled command, with a process for each call.
+ * Scripts and programs that were written against a release keep working: nothing that it has is missing. At full depth,
+ * this runs the bundled command, with a process for each call.
  */
 
 import { readFileSync } from 'node:fs'
@@ -11,6 +11,8 @@ import { commandOf, surfaceOf } from '../../scripts/surface/command-surface.ts'
 import { guardedEntries, readManifest } from '../../scripts/surface/package-entries.ts'
 import { exportsByEntry, readPublicTypes } from '../../scripts/surface/public-types.ts'
 import { EXIT_OF_ERROR } from '../../src/cli/io/exit-codes.ts'
+import { start } from '../cli/command.ts'
+import { IS_FULL_DEPTH } from '../support/depth.ts'
 import { ROOT } from '../support/doc-page.ts'
 import { PROGRAM } from '../support/programs.ts'
 
@@ -21,7 +23,7 @@ interface Surface {
 let present: object
 
 beforeAll(async () => {
-  const ofCommand = await surfaceOf(commandOf(PROGRAM))
+  const ofCommand = await surfaceOf(IS_FULL_DEPTH ? commandOf(PROGRAM) : (argv, stdin) => start(argv, { stdin }))
   const { exports } = readPublicTypes(ROOT, guardedEntries(readManifest(ROOT)))
   present = { ...ofCommand, errors: EXIT_OF_ERROR, exports: exportsByEntry(exports) }
 })

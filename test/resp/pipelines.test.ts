@@ -87,7 +87,7 @@ describe('pipelined commands', () => {
         for (const one of all) expected += await alone(one.split(','))
         expect(await together(all.flatMap((one) => one.split(',')))).toBe(expected.replaceAll('@db/1/', ''))
       }),
-      { numRuns: depth(10, 60, { ci: 60 }) },
+      { numRuns: depth(10, 60) },
     )
   })
 

@@ -114,11 +114,15 @@ describeTogether('a Redis client', () => {
     const { socket } = await redisSocket(made.redisUrl)
     await made.put('big', 'x'.repeat(1_000_000))
     socket.pause()
-    const before = process.memoryUsage().rss
-    socket.write('GET big\r\n'.repeat(2_000))
-    await new Promise((resolve) => setTimeout(resolve, 500))
-    expect(process.memoryUsage().rss - before).toBeLessThan(200_000_000)
-    expect(await redis(made.redisUrl).ping()).toBe('PONG')
+    const other = redis(made.redisUrl)
+    socket.write('INCR answered\r\nGET big\r\n'.repeat(500))
+    await eventually(() => other.exists('answered'))
+    // Each round trip gives the node a turn in which it could answer more.
+    for (let turn = 0; turn < 100; turn++) await other.ping()
+    // The buffers of the kernel take a few replies.
+    expect(Number(await other.get('answered'))).toBeLessThan(50)
+    const metrics = await (await fetch(`${made.url.replace('ws', 'http')}/metrics`)).text()
+    expect(Number(/^hearsay_connection_memory_bytes\S* (\S+)$/m.exec(metrics)?.[1])).toBeLessThan(5_000_000)
   })
 })
 

@@ -9,6 +9,7 @@ import { describe, expect, it } from 'vitest'
 import { redisVersion } from '../../scripts/bench/redis-server.ts'
 import { findChromium } from '../../scripts/support/chromium.ts'
 import { scratchFolder } from '../support/cleanup.ts'
+import { IS_FULL_DEPTH } from '../support/depth.ts'
 
 const MAIN = join(import.meta.dirname, '../../dist/scripts/bench/main.js')
 
@@ -82,6 +83,9 @@ const ROWS: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
+/** Even at a tiny size, these take minutes together. */
+const WITH_MANY_PROCESSES = ['applications', 'sizes', 'spread', 'resp', 'page']
+
 interface BenchReport {
   readonly bench: string
   readonly rows: readonly { readonly what: string; readonly hearsay: object }[]
@@ -92,17 +96,20 @@ function runBench(...flags: string[]): { status: number | null; stdout: string; 
 }
 
 describe('npm run bench', () => {
-  it.each(Object.entries(ROWS))('%s prints its rows, and leaves no files', (name, rows) => {
-    const folder = scratchFolder()
-    const { status, stdout, stderr } = runBench(name, '--json', '--dir', folder, ...TINY)
-    expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-    expect(readdirSync(folder)).toEqual([])
-    const report = JSON.parse(stdout) as BenchReport
-    expect(report.bench).toBe(name)
-    expect(report.rows.map(({ what }) => what)).toEqual(rows)
-    for (const { hearsay } of report.rows)
-      expect(hearsay).toMatchObject({ median: expect.any(Number), rounds: expect.any(Array) })
-  })
+  it.each(Object.entries(ROWS).filter(([name]) => IS_FULL_DEPTH || !WITH_MANY_PROCESSES.includes(name)))(
+    '%s prints its rows, and leaves no files',
+    (name, rows) => {
+      const folder = scratchFolder()
+      const { status, stdout, stderr } = runBench(name, '--json', '--dir', folder, ...TINY)
+      expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
+      expect(readdirSync(folder)).toEqual([])
+      const report = JSON.parse(stdout) as BenchReport
+      expect(report.bench).toBe(name)
+      expect(report.rows.map(({ what }) => what)).toEqual(rows)
+      for (const { hearsay } of report.rows)
+        expect(hearsay).toMatchObject({ median: expect.any(Number), rounds: expect.any(Array) })
+    },
+  )
 
   it('prints a table for each benchmark without --json', () => {
     const { status, stdout } = runBench('get', 'client', ...TINY)

@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest'
 import { ELECTION_BUGS } from '../../sim/mutants/bugs/election-bugs.ts'
 import { MUTANTS } from '../../sim/mutants/bugs/list.ts'
-import { huntWithStoredPlan } from '../../sim/mutants/hunt.ts'
+import { huntWithStoredPlan, TIMINGS_MAX } from '../../sim/mutants/hunt.ts'
+import { depth } from '../support/depth.ts'
 
 describe('planted bugs', () => {
   it('are found with their stored plans', async () => {
@@ -14,6 +15,6 @@ describe('planted bugs', () => {
 
   it('are not found in code whose behaviour is unchanged', async () => {
     const mutant = ELECTION_BUGS.find(({ id }) => id === 'replaced-voter-returns')!
-    expect(await huntWithStoredPlan({ ...mutant, replace: `(${mutant.find})` })).toBeUndefined()
+    expect(await huntWithStoredPlan({ ...mutant, replace: `(${mutant.find})` }, depth(2, TIMINGS_MAX))).toBeUndefined()
   })
 })

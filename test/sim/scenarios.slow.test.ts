@@ -1,19 +1,14 @@
-/** Each scenario satisfies all invariants, except those marked `off`, which must fail. */
+/** The plans of the scenarios. Those marked `off` must fail, and `npm run sim:sweep` runs all others. */
 
 import { describe, expect, it } from 'vitest'
 import { parsePlan, planText } from '../../sim/plan/plan-text.ts'
 import { drawPlan, SWARM_DEFAULTS } from '../../sim/plan/swarm.ts'
 import { runPlan } from '../../sim/run/run.ts'
 import { runScenario, SCENARIOS, STORY_FAMILIES, scenarioOf, scenarioPlan } from '../../sim/scenarios/index.ts'
-import { planOf } from '../../sim/scenarios/scenario.ts'
 import { runSeed } from '../../sim/soak/soak.ts'
-import { MESH_MAX } from '../../src/core/membership/topology.ts'
-import { depth } from '../support/depth.ts'
+import { depth, IS_FULL_DEPTH } from '../support/depth.ts'
 
 const SEED = 20
-/** `npm run sim:sweep` runs the full load of each scenario, and many more seeds. */
-const LIGHT_OPS_PER_SECOND = 5
-const SEEDS = [1, 2]
 
 describe('scenarios', () => {
   it('have unique names for the command line', () => {
@@ -42,17 +37,6 @@ describe('scenarios', () => {
     }
   })
 
-  it.each(SCENARIOS.filter(({ off }) => off === undefined))('satisfy all invariants: $name', (scenario) => {
-    for (const seed of scenario.nodes > MESH_MAX ? [1] : SEEDS) {
-      const { violation, counts, acknowledged } = runPlan(
-        planOf({ ...scenario, opsPerSecond: LIGHT_OPS_PER_SECOND }, seed),
-      )
-      expect(violation?.message, `seed ${seed}`).toBeUndefined()
-      expect(acknowledged).toBeGreaterThan(20)
-      for (const { kind } of scenario.faults) expect(counts[`strikes of ${kind}`], kind).toBeGreaterThan(0)
-    }
-  })
-
   it.each(SCENARIOS.filter(({ off }) => off !== undefined))('fail if they are marked as off: $name', ({ name }) => {
     expect(runPlan(scenarioPlan(name, SEED)).violation?.id).toMatch(/^I(0|4|15)$/)
   })
@@ -75,15 +59,9 @@ describe('a scenario that is generated from the seed', () => {
       expect(first === other).toBe(false)
     },
   )
-
-  // `npm run sim:sweep` runs the first seeds of all families.
-  it.each(['brisk', 'agreed'])('satisfies all invariants: %s', async (name) => {
-    const { violation } = await runScenario(name, scenarioPlan(name, 1))
-    expect(violation?.message).toBeUndefined()
-  })
 })
 
-describe('a seed with a rare event', () => {
+describe.runIf(IS_FULL_DEPTH)('a seed with a rare event', () => {
   it.each([
     { scenario: 'combined', seed: 2033, shortMemory: false, event: 'a read between two attempts of a write' },
     { scenario: 'counting', seed: 2433, shortMemory: false, event: 'a reconciliation that removes an expiry marker' },

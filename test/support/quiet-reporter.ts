@@ -4,9 +4,10 @@
  */
 
 import { MinimalReporter, type TestModule } from 'vitest/node'
+import { IS_FULL_DEPTH } from './depth.ts'
 
 /** About twice the duration of the longest quick files on two cores. */
-const QUICK_FILE_MS_MAX = 8_000
+const QUICK_FILE_MS_MAX = 5_000
 
 export class QuietReporter extends MinimalReporter {
   override onTestRunEnd(...run: Parameters<MinimalReporter['onTestRunEnd']>): void {
@@ -18,8 +19,7 @@ export class QuietReporter extends MinimalReporter {
 
 function slownessOf(module: TestModule): string[] {
   const { duration } = module.diagnostic()
-  const hasUsualSamples = (process.env.TEST_DEPTH ?? 'quick') === 'quick'
-  const isQuickRun = module.project.name === 'quick' && hasUsualSamples
+  const isQuickRun = module.project.name === 'quick' && !IS_FULL_DEPTH
   if (!isQuickRun || duration <= QUICK_FILE_MS_MAX) return []
   const seconds = Math.round(duration / 1_000)
   return [`${module.relativeModuleId} took ${seconds} s. Speed it up, or move its long tests to a .slow.test.ts file.`]

@@ -31,8 +31,8 @@ export interface StoreLaw {
   readonly isLarge: boolean
 }
 
-export function storeSuite(open: OpenStore): void {
-  for (const { name, run } of storeLaws(open)) test(name, run)
+export function storeSuite(open: OpenStore, isWanted = (_law: StoreLaw): boolean => true): void {
+  for (const { name, run } of storeLaws(open).filter(isWanted)) test(name, run)
 }
 
 /** `open` must return an empty store each time. */

@@ -70,7 +70,7 @@ describe('encoded edits', () => {
       })
       expect(contentOf(reader)).toEqual(contentOf(compactor))
     })
-    fc.assert(law, { numRuns: depth(5, 2_000, { ci: 200 }) })
+    fc.assert(law, { numRuns: depth(5, 2_000) })
   })
 
   it('are applied if two updates need parts of each other', () => {

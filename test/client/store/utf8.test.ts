@@ -15,6 +15,6 @@ it.each([encodeText, encodeIntoPool])('%o returns UTF-8 that later calls leave u
       expect(encoded.map((bytes) => Buffer.from(bytes).toString())).toEqual(texts)
       expect(encoded.map(decodeText)).toEqual(texts)
     }),
-    { numRuns: depth(10, 100, { ci: 100 }) },
+    { numRuns: depth(10, 100) },
   )
 })

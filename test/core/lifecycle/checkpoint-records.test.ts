@@ -139,7 +139,7 @@ describe('a checkpoint', () => {
           expect(again.replica.conflicts.count).toBe(0)
         }
       }),
-      { numRuns: depth(5, 1_000, { ci: 141 }) },
+      { numRuns: depth(5, 1_000) },
     )
   })
 
@@ -189,7 +189,7 @@ describe('a frozen checkpoint', () => {
         expect(expected.filter((entry) => !replica.coverage.versionVector.covers(entry))).toEqual([])
         expect(node.replica.store.snapshotBytes).toBe(0)
       }),
-      { numRuns: depth(5, 1_000, { ci: 141 }) },
+      { numRuns: depth(5, 1_000) },
     )
   })
 

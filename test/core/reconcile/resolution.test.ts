@@ -125,7 +125,7 @@ describe('a reconciliation in slices', () => {
           expect(shownAt(requester, resolvedAtOnce(responder, crashed))).toEqual(expected)
         }
       }),
-      { numRuns: depth(3, 300, { ci: 49 }) },
+      { numRuns: depth(3, 300) },
     )
   })
 
@@ -158,7 +158,7 @@ describe('a reconciliation in slices', () => {
         expect(KEYS.map((key) => a.read(key))).toEqual(KEYS.map((key) => b.read(key)))
         expect([a, b].map(({ replica }) => replica.memory.report.transferBytes)).toEqual([0, 0])
       }),
-      { numRuns: depth(5, 1_000, { ci: 122 }) },
+      { numRuns: depth(5, 1_000) },
     )
   })
 })

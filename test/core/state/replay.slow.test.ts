@@ -70,7 +70,7 @@ describe('a replayed log', () => {
           expect(again.replica.heartbeat.forgottenHash).toBe(node.replica.heartbeat.forgottenHash)
         }
       }),
-      { numRuns: depth(5, 60, { ci: 30 }), examples: [[EVERY_RECORD]] },
+      { numRuns: depth(5, 60), examples: [[EVERY_RECORD]] },
     )
     // Only some of the random histories reconcile a value that has expired.
     kinds.delete('reconciled')

@@ -63,6 +63,6 @@ it('a store has the same entries, counts and digests whether it loads values fro
       }
       expect(factsOf(loaded)).toEqual(factsOf(merged))
     }),
-    { numRuns: depth(5, 400, { ci: 126 }) },
+    { numRuns: depth(5, 400) },
   )
 })

@@ -125,7 +125,7 @@ it('every node computes the correct total after every step', () => {
         for (const one of lives) assert.equal(one.node.total, expected(one.known))
       }
     }),
-    { numRuns: depth(30, 5_000, { ci: 1_225 }) },
+    { numRuns: depth(30, 5_000) },
   )
 })
 

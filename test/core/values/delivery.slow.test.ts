@@ -86,7 +86,7 @@ describe('a merged value', () => {
         const totals = nodes.map((node) => node.total)
         expect(totals).toEqual(nodes.map(() => expected(operations)))
       }),
-      { numRuns: depth(100, 500, { ci: 500 }) },
+      { numRuns: depth(100, 500) },
     )
   })
 
@@ -110,7 +110,7 @@ describe('a merged value', () => {
         const found = nodes.map((node) => new Set(readParts(node.value, { limit: 99 }, 999).elements.keys()))
         expect(found).toEqual(nodes.map(() => new Set(left.map(String))))
       }),
-      { numRuns: depth(100, 300, { ci: 300 }) },
+      { numRuns: depth(100, 300) },
     )
   })
 })

@@ -122,7 +122,7 @@ describe('a large value', () => {
         expect(large).toEqual(small)
         expect(bulk).toEqual(small)
       }),
-      { numRuns: depth(1, 2_000, { ci: 173 }) },
+      { numRuns: depth(1, 2_000) },
     )
   })
 

@@ -131,7 +131,7 @@ describe.each([
     const property = fc.property(smallMax, fc.boolean(), stepsOf(change), (smallValueEntriesMax, exists, steps) => {
       expectModelExpiry(exists || first.length > 1 ? first : [], steps, smallValueEntriesMax)
     })
-    fc.assert(property, { numRuns: depth(10, 3_000, { ci: 80 }) })
+    fc.assert(property, { numRuns: depth(10, 3_000) })
   })
 })
 

@@ -78,5 +78,5 @@ it('maintains an index that equals one rebuilt from the same entries, after any 
       expect(indexFault(node.value, fresh.value)).toBeUndefined()
     }
   })
-  fc.assert(property, { numRuns: depth(30, 300, { ci: 300 }) })
+  fc.assert(property, { numRuns: depth(30, 300) })
 })
