@@ -1,7 +1,8 @@
 /** A value may outlive a tombstone that a full responder collects during a reconciliation, but only until the next one. */
 
 import { describe, expect, it } from 'vitest'
-import { Shortages } from '../../sim/oracle/shortages.ts'
+import type { SimNode } from '../../sim/cluster/sim-node.ts'
+import { Ledger } from '../../sim/oracle/ledger.ts'
 import { liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import { VersionVector } from '../../src/core/model/version-vector.ts'
 import type { Effect, Input } from '../../src/core/protocol/step.ts'
@@ -22,7 +23,10 @@ function fullReplica(name: string): Replica {
 
 /** The responder takes its snapshot, receives the writes up to `receivedUpTo`, and then reports the key as absent. */
 function afterReconciliation(receivedUpTo: number = DELETION.time) {
-  const shortages = new Shortages()
+  const ledger = new Ledger()
+  const { shortages } = ledger
+  const writes = { kind: 'write', origin: ORIGIN, upTo: DELETION.time, entries: [VALUE, DELETION] } as const
+  ledger.stepped({ name: 'n3' } as SimNode, { kind: 'turn' }, [{ kind: 'append', index: 0, record: writes }], 0)
   const responder = fullReplica('n1')
   const requester = fullReplica('n2')
   const request = (body: object, ...effects: object[]): void =>
@@ -37,7 +41,7 @@ function afterReconciliation(receivedUpTo: number = DELETION.time) {
   const body = { kind: 'successorsReply', exchange: 1, entries: [], answered: 1, floor: DELETION.time }
   request({ kind: 'entriesRequest', keyHashes: [KEY_HASH] }, { kind: 'send', to: ['n2'], message: { body } })
   commit(1)
-  const mayHold = (holder: Replica): boolean => shortages.isCollectedDuringExchange(VALUE, DELETION, holder)
+  const mayHold = (holder: Replica): boolean => ledger.isCornerCase(VALUE.key, VALUE, holder)
   return { responder, requester, request, commit, mayHold }
 }
 

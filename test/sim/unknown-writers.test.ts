@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { SimNode } from '../../sim/cluster/sim-node.ts'
+import { FloorsRaised } from '../../sim/oracle/floors-raised.ts'
 import { Ledger } from '../../sim/oracle/ledger.ts'
 import { type Entry, liveEntry, tombstone } from '../../src/core/model/entry.ts'
 import type { LogRecord } from '../../src/core/protocol/log-record.ts'
@@ -53,5 +54,30 @@ describe('the write of a run that the collecting node has not met', () => {
 
   it('does not excuse the return of an older value', () => {
     expect(ledgerAfter('forgotten').isCornerCase('k', OVERWRITTEN)).toBe(false)
+  })
+})
+
+describe('a second node that collects a tombstone without knowing the author of an older write', () => {
+  /** The node a has received the write, and collects first. The node c has only the delete. */
+  function maySurvive({ isForgotten }: { isForgotten: boolean }): boolean {
+    const floors = new FloorsRaised()
+    const a = ReplicaBench.ready('a').replica
+    const c = ReplicaBench.ready('c').replica
+    a.coverage.noteWrite(SURVIVOR.origin, SURVIVOR.time)
+    floors.logged('a', { kind: 'member', origin: c.origin, address: '' }, a)
+    if (isForgotten) floors.logged('a', { kind: 'forgottenRuns', runs: [c.origin] }, a)
+    for (const replica of [a, c]) {
+      replica.coverage.noteWrite(DELETER, DELETION.time)
+      floors.logged(replica.options.name, { kind: 'floor', floor: DELETION.time }, replica)
+    }
+    return floors.mayOutlive(SURVIVOR, DELETION, DELETION.time, false)
+  }
+
+  it('may let that write survive if the first node had forgotten the second', () => {
+    expect(maySurvive({ isForgotten: true })).toBe(true)
+  })
+
+  it('must not if the first node has waited for it', () => {
+    expect(maySurvive({ isForgotten: false })).toBe(false)
   })
 })

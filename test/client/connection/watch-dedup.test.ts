@@ -19,6 +19,13 @@ it.each([
   expect(dedup.hasUnconfirmedExpiry).toBe(false)
 })
 
+it('reports an expiry that has a lower version than the merged value had', () => {
+  const dedup = new WatchDedup()
+  dedup.addIfNew(liveEntry('k', 20, ORIGIN, Uint8Array.of(1), 0, EXPIRES_AT), true)
+  dedup.expectRepeats()
+  expect(dedup.addIfNew(tombstone('k', 10, ORIGIN, 0, EXPIRES_AT), false)).toBe(true)
+})
+
 it.each([
   ['forgets an event that a cursor covers', [[ORIGIN, 10]], true],
   ['drops the repeat of an event that was ahead of the next cursor', [[ORIGIN, 9]], false],

@@ -337,6 +337,18 @@ describe('the rule `omit`', () => {
     expect(restarted(c, c.records).read('ended0000')).toBeUndefined()
   })
 
+  it('omits no value that is unexpired by the clock of a peer that has linked since the last heartbeat', () => {
+    const [a, b, c] = absentMember()
+    for (const node of [a, b]) node.wallMs += 3_600_000
+    reconcile(a, b, c, () => {
+      c.advance(a.monoMs - c.monoMs)
+      c.sync()
+      linkAll(a, c)
+    })
+    expect(c.replica.counters.deepPullsCommitted).toBe(1)
+    expect(c.read('ended0000')).toBeDefined()
+  })
+
   it('sends all values to a requester without the feature', () => {
     const [a, b, c] = absentMember()
     const bodies = reconcile(a, b, c, () => {

@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareWrites, type Entry, isExpired } from '../../../src/core/model/entry.ts'
+import { hlcFromUnixMs } from '../../../src/core/model/hybrid-clock.ts'
 import { resolveKey } from '../../../src/core/reconcile/resolve-key.ts'
 import { depth } from '../../support/depth.ts'
 import { cluster, contentHash, runAlone } from '../clusters.ts'
@@ -141,6 +142,22 @@ describe('a reconciliation in slices', () => {
     expect(c.replica.counters.deepPullsCommitted).toBe(1)
     deliverAll(a, c)
     expect(contentHash(c)).toBe(contentHash(a))
+  })
+
+  it('adopts a floor that the responder has raised since its snapshot, even if the clock cannot follow it', () => {
+    const recent = [{ side: 0, key: 'new', text: 'x' as const, ttlMs: undefined }]
+    const [responder, requester] = driftedApart({ shared: [], collected: [], recent })
+    const floor = hlcFromUnixMs(requester.wallMs + 3_600_000)
+    reconcile(responder, requester, () => {
+      for (const sent of responder.sent) {
+        const { body } = sent.message
+        if (body.kind !== 'entriesReply') continue
+        const withFloor = { ...body, kind: 'successorsReply', omitted: [], correction: '0'.repeat(16), floor } as const
+        sent.message = { ...sent.message, body: withFloor }
+      }
+    })
+    expect(requester.replica.state.clock.last).toBeLessThan(floor)
+    expect(requester.replica.floor).toBe(floor)
   })
 
   it('converges under any writes of both sides between its messages', () => {

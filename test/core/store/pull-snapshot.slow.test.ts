@@ -7,7 +7,7 @@ import { compareKeys } from '../../../src/core/model/key.ts'
 import { ORIGINS } from '../arbitraries.ts'
 import { aStoreStep, heldOf, newStore, SteppedStore } from './stepped-store.ts'
 
-const [ORIGIN = ''] = ORIGINS
+const [ORIGIN = '', READER = ''] = ORIGINS
 const NOTHING_SEEN = { get: () => -1 }
 const someSteps = fc.array(aStoreStep, { maxLength: 40, size: 'max' })
 const anEnd = fc.constantFrom('oldest' as const, 'newest' as const)
@@ -44,6 +44,19 @@ describe('the snapshot of a pull', () => {
       expect(read.map(({ key }) => key)).toEqual(held.map(({ key }) => key))
       expect(read.filter((entry, at) => compareEntries(entry, held[at] as Entry) < 0)).toEqual([])
     })
+  })
+
+  it('omits a successor that the reader has, even if it is replaced again when there is memory for a copy', () => {
+    const store = newStore()
+    const put = (time: number, origin: string) => store.apply(liveEntry('k', time, origin, new Uint8Array(1)))
+    const seen = { get: (origin: string) => (origin === READER ? 20 : -1) }
+    let hasMemory = false
+    put(10, ORIGIN)
+    const snapshot = store.takePullSnapshot({ seen, mayCopy: () => hasMemory })
+    put(20, READER)
+    hasMemory = true
+    put(30, ORIGIN)
+    expect(snapshot.take(1_000)).toEqual([])
   })
 
   it('keeps only the latest copies while it is read faster than the store is overwritten', () => {
