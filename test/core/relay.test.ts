@@ -1,6 +1,6 @@
 /** Members without a link reach each other through a peer. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { FEATURES } from '../../src/core/protocol/features.ts'
 import type { Envelope } from '../../src/core/protocol/message.ts'
 import { run } from './election/run-nodes.ts'
@@ -65,11 +65,12 @@ describe.each([
     expect(a.reports.map(({ report }) => report.peer)).toEqual(['b'])
   })
 
-  it('are fresh again after one has set its clock back while it was cut off', () => {
+  it.each([0, 0.99])('are fresh again after one has set its clock back while cut off, if chance gives %d', (chance) => {
     const { hub, a, b, all } = star(options)
+    vi.spyOn(b.replica.options, 'rng').mockReturnValue(chance)
     unlinkAll(hub, a)
-    runHeartbeats(30, ...all)
     a.wallMs -= 20_000
+    runHeartbeats(30, ...all)
     linkAll(hub, a)
     runHeartbeats(30, ...all)
     expect(b.replica.stalenessMs({ wallMs: b.wallMs, monoMs: b.monoMs })).toBeLessThan(5_000)
@@ -173,6 +174,59 @@ describe('a node', () => {
     connect([hub, a], [hub, b])
     expect(a.replica.routes.relays).toEqual([])
     expect([...hub.replica.routes.served]).toEqual([])
+  })
+})
+
+describe('voters in shops', () => {
+  const votersOf = ({ replica }: ReplicaBench): readonly string[] =>
+    replica.voting.election.seats.holders.map(({ node }) => node).sort()
+
+  it('grow from one to three, although the other shop has sent nothing since the voter has restarted', () => {
+    const { hub, a, b, all } = star()
+    a.command({ kind: 'nameVoters', nodes: ['a'], isAgain: false })
+    run(1_000, ...all)
+    unlinkAll(hub, a)
+    const restarted = ReplicaBench.ready('a', { log: a.records, wallMs: a.wallMs })
+    linkAll(hub, restarted)
+    runHeartbeats(7, hub, restarted, b)
+    expect(votersOf(hub)).toEqual(['a'])
+    restarted.command({ kind: 'autoVoters' })
+    run(15_000, hub, restarted, b)
+    expect(votersOf(hub)).toEqual(['a', 'b', 'hub'])
+  })
+
+  it('leave a change of the voters to their hub', () => {
+    const { hub, a, all } = star(DIAL_ONLY)
+    const step = vi.spyOn(a, 'step')
+    hub.agree('k')
+    run(3_000, ...all)
+    const leaders = step.mock.calls.flatMap(([input]) => {
+      if (input.kind !== 'message' || input.message.body.kind !== 'election') return []
+      return input.message.body.message.kind === 'snapshotQuery' ? [input.from] : []
+    })
+    expect(votersOf(hub)).toEqual(['hub'])
+    expect(leaders).toContain('hub')
+  })
+
+  it('accept a write a minute after they have restarted with corrected clocks', () => {
+    const former = star()
+    const { wallMs } = former.hub
+    const third = ReplicaBench.ready('c', { wallMs })
+    linkAll(former.hub, third)
+    runHeartbeats(7, ...former.all, third)
+    former.hub.command({ kind: 'nameVoters', nodes: ['a', 'b', 'c'], isAgain: false })
+    run(500, ...former.all, third)
+    for (const node of [...former.all, third]) node.wallMs += 3_600_000
+    runHeartbeats(2, ...former.all, third)
+
+    const restart = ({ name, records }: ReplicaBench) => ReplicaBench.ready(name, { log: records, wallMs })
+    const hub = restart(former.hub)
+    const all = connect([hub, restart(former.a)], [hub, restart(former.b)], [hub, restart(third)])
+    for (const node of all) node.command({ kind: 'resetClock' })
+    runHeartbeats(60, ...all)
+    const op = hub.agree('k', { kind: 'put', key: 'k', value: Buffer.from('v') })
+    run(500, ...all)
+    expect(hub.agreed.has(op)).toBe(true)
   })
 })
 

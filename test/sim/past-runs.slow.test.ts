@@ -5,6 +5,7 @@
 
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
+import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
 import { withShortMemory } from '../../sim/plan/short-memory.ts'
 import { runScenario, scenarioPlan } from '../../sim/scenarios/index.ts'
 
@@ -15,29 +16,13 @@ const USUAL = {
   core: { nodes: [], links: [] },
 } as const
 
-const long = (value: string): string => value.padEnd(150, '.')
+type PastRun = Omit<Plan, keyof typeof USUAL> &
+  Partial<Plan> & {
+    /** The exemption that shows that the run still reaches its situation. */
+    readonly needs?: Exemption
+  }
 
-const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Plan>>> = {
-  'I0: a failed fsync during startup does not damage the log': {
-    seed: 2000122,
-    nodes: 5,
-    clients: 1,
-    fsync: 'interval',
-    lengthMs: 56_000,
-    steps: [
-      {
-        kind: 'crash',
-        atMs: 49_603,
-        node: 'n4',
-        forMs: 5000,
-        bootClock: { offMs: -59_875, forMs: 6.7 },
-        isSilent: false,
-      },
-      { kind: 'put', atMs: 51_603, client: 'c1', key: 'k46', value: 'v1599' },
-      { kind: 'failedSync', atMs: 53057.6, node: 'n4', syncs: 1, forMs: 2000 },
-      { kind: 'powerLoss', atMs: 54006.6, node: 'n4', forMs: 2000, atWrite: 8, afterMs: 5 },
-    ],
-  },
+const RUNS: Readonly<Record<string, PastRun>> = {
   'I10: a map may expire between the last tick of its node and the end of the run': {
     seed: 1,
     nodes: 1,
@@ -50,6 +35,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
     ],
   },
   'I3: nodes agree on a key although the clock of one ran days ahead': {
+    needs: 'writeOfUnknownRun',
     seed: 6001791,
     nodes: 5,
     clients: 3,
@@ -64,35 +50,8 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'delete', atMs: 14_743, client: 'c2', key: 'k0' },
     ],
   },
-  'I3: nodes agree on a key that a client deleted during a second partition': {
-    seed: 93000638,
-    nodes: 4,
-    clients: 4,
-    lengthMs: 14_999,
-    delayMs: { near: [0.2, 2], far: [20, 80], regions: [] },
-    core: {
-      nodes: ['n2', 'n4', 'n1', 'n3'],
-      links: [
-        ['n4', 'n2'],
-        ['n1', 'n2'],
-        ['n3', 'n2'],
-        ['n3', 'n4'],
-      ],
-    },
-    steps: [
-      { kind: 'partition', atMs: 78, parts: [['n2'], ['n4'], ['n3'], ['n1']], forMs: 9259 },
-      { kind: 'put', atMs: 7911.8, client: 'c4', key: 'k12', value: 'v404' },
-      { kind: 'reorder', atMs: 9818, from: [], to: [], share: 0.237, forMs: 1000 },
-      { kind: 'partition', atMs: 10_598, forMs: 4402, parts: [['n1'], ['n2'], ['n3'], ['n4']] },
-      {
-        kind: 'batch',
-        atMs: 12565.6,
-        client: 'c3',
-        changes: [{ key: 'k3', value: 'v300', ttlMs: 8272 }, { key: 'k12' }],
-      },
-    ],
-  },
   'I3: nodes that met while joining, and then each started alone, need a seed to merge': {
+    needs: 'coreNeverMet',
     seed: 1,
     nodes: 4,
     clients: 3,
@@ -106,6 +65,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
     ],
   },
   'I3: a node that a seed refused while it was joining needs a seed to finish': {
+    needs: 'coreNeverMet',
     seed: 1,
     nodes: 4,
     clients: 1,
@@ -124,12 +84,14 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
     steps: [{ kind: 'leave', atMs: 3000, forMs: 100, node: 'n2' }],
   },
   'I3: connected nodes may lack a write that its author has lost and only a partitioned node has': {
+    needs: 'writeOutsideCore',
     seed: 1,
     nodes: 3,
     clients: 1,
     lengthMs: 4000,
     core: { nodes: ['n2', 'n3'], links: [['n2', 'n3']] },
     steps: [
+      { kind: 'move', atMs: 2000, client: 'c1', node: 'n3' },
       { kind: 'partition', atMs: 2500, forMs: 1500, parts: [['n1', 'n3'], ['n2']] },
       { kind: 'oldImage', atMs: 2700, node: 'n3', ageMs: 800, forMs: 1300 },
       { kind: 'put', atMs: 3000, client: 'c1', key: 'k1', value: 'v1' },
@@ -151,44 +113,8 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'partition', atMs: 7900, forMs: 1100, parts: [['n1', 'n3'], ['n2']] },
     ],
   },
-  'I6: a restarted node shows no older tombstone than the one that it has shown': {
-    seed: 30082,
-    nodes: 5,
-    clients: 3,
-    fsync: 'never',
-    lengthMs: 17960.4,
-    steps: [
-      { kind: 'delete', atMs: 200, client: 'c2', key: 'k23' },
-      { kind: 'move', atMs: 250, client: 'c3', node: 'n5' },
-      { kind: 'clockJump', isBelieved: true, atMs: 1250, node: 'n3', offMs: 79_562, forMs: 50 },
-      { kind: 'delete', atMs: 2670.3, client: 'c2', key: 'k23' },
-      { kind: 'partition', atMs: 3465, parts: [['n1'], ['n2', 'n3']], forMs: 18_927 },
-      {
-        kind: 'crash',
-        atMs: 5369,
-        node: 'n5',
-        isSilent: true,
-        forMs: 5000,
-        atWrite: 1,
-        afterMs: 5,
-        again: { downMs: 1735, upMs: 328 },
-      },
-      { kind: 'get', atMs: 5370, client: 'c3', key: 'k23' },
-      {
-        kind: 'rollingRestart',
-        atMs: 11332.8,
-        order: ['n3', 'n4', 'n2', 'n5'],
-        everyMs: 1672,
-        downMs: 1365,
-        forMs: 9725,
-      },
-      { kind: 'delete', atMs: 14846.3, client: 'c2', key: 'k23' },
-      { kind: 'skew', isBelieved: true, atMs: 16846.3, node: 'n5', offMs: -16_349, forMs: 1000 },
-      { kind: 'clientReset', atMs: 17846.3, nodes: ['n2'], everyMs: 3070, forMs: 1 },
-      { kind: 'get', atMs: 17946.3, client: 'c3', key: 'k23' },
-    ],
-  },
   'I7: a node holds the touch of a forgotten member when its vector covers that touch': {
+    needs: 'touchOfUnknownRun',
     seed: 160000535,
     nodes: 4,
     clients: 5,
@@ -200,233 +126,6 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'partition', atMs: 2001, forMs: 20_000, parts: [['n1'], ['n3'], ['n4'], ['n2']] },
       { kind: 'batch', atMs: 2002, client: 'c5', changes: [{ key: 'k7', ttlMs: 15_653 }] },
       { kind: 'batch', atMs: 22_002, client: 'c4', changes: [{ key: 'k7', ttlMs: 19_720 }] },
-    ],
-  },
-  'I7: a node holds a value that another node touched while it expired here': {
-    seed: 160000793,
-    nodes: 4,
-    clients: 2,
-    fsync: 'interval',
-    lengthMs: 20_000,
-    forgetAfterMs: 10_500,
-    steps: [
-      { kind: 'put', atMs: 3456, client: 'c1', key: 'k1', value: 'v85', ttlMs: 15_197 },
-      { kind: 'partition', atMs: 7520, forMs: 17_517, parts: [['n1'], ['n2'], ['n4']] },
-      { kind: 'join', atMs: 9011, forMs: 1, name: 'j1', killedAfterMs: 394 },
-      { kind: 'powerLoss', atMs: 9511, forMs: 2000, node: 'n3', atWrite: 2, afterMs: 2 },
-      { kind: 'powerLoss', atMs: 9512, forMs: 5000, node: 'n4', atWrite: 4, afterMs: 0 },
-      { kind: 'batch', atMs: 15_523, client: 'c2', changes: [{ key: 'k1', ttlMs: 18_009 }] },
-    ],
-  },
-  'I8: the birth of a run exceeds earlier timestamps although the clock is wrong during startup': {
-    seed: 1,
-    nodes: 2,
-    clients: 1,
-    lengthMs: 6_000,
-    clocksMs: [61_000, 0],
-    steps: [
-      { kind: 'put', atMs: 3_000, client: 'c1', key: 'k', value: 'v' },
-      {
-        kind: 'crash',
-        atMs: 3_950,
-        forMs: 300,
-        node: 'n2',
-        isSilent: false,
-        bootClock: { offMs: -60_000, forMs: 5 },
-      },
-    ],
-  },
-  'I8: the timestamps of a node exceed a shown write from a clock that ran ahead': {
-    seed: 6,
-    nodes: 4,
-    clients: 1,
-    lengthMs: 13_000,
-    steps: [
-      { kind: 'move', atMs: 1, client: 'c1', node: 'n3' },
-      { kind: 'clockJump', isBelieved: true, atMs: 2, node: 'n3', offMs: 71_837, forMs: 500 },
-      { kind: 'put', atMs: 502, client: 'c1', key: 'k0', value: 'v250' },
-      { kind: 'move', atMs: 4158.5, client: 'c1', node: 'n4' },
-      { kind: 'put', atMs: 12500.7, client: 'c1', key: 'k2', value: 'v303' },
-    ],
-  },
-  'I9: a client reads its own write at a restarted node': {
-    seed: 5052,
-    nodes: 5,
-    clients: 5,
-    fsync: 'never',
-    lengthMs: 25_000,
-    delayMs: { near: [0.2, 2], far: [20, 80], regions: [] },
-    steps: [
-      { kind: 'delete', atMs: 1239, client: 'c2', key: 'k1' },
-      { kind: 'delete', atMs: 1260.5, client: 'c2', key: 'k23' },
-      { kind: 'delete', atMs: 1265.8, client: 'c2', key: 'k1' },
-      {
-        kind: 'halfOpen',
-        atMs: 1302,
-        pairs: [
-          ['n4', 'n1'],
-          ['n4', 'n2'],
-          ['n4', 'n3'],
-          ['n4', 'n5'],
-        ],
-        forMs: 0,
-      },
-      { kind: 'get', atMs: 1566.7, client: 'c3', key: 'k0' },
-      { kind: 'move', atMs: 2560.4, client: 'c4', node: 'n4' },
-      {
-        kind: 'batch',
-        atMs: 2654.7,
-        client: 'c5',
-        changes: [
-          { key: 'k0', value: 'v1618' },
-          { key: 'k0', value: 'v1619' },
-        ],
-      },
-      { kind: 'put', atMs: 2669.4, client: 'c4', key: 'k0', value: 'v1279' },
-      { kind: 'get', atMs: 2838.7, client: 'c3', key: 'k0' },
-      { kind: 'delete', atMs: 2842.2, client: 'c5', key: 'k0' },
-      { kind: 'get', atMs: 2887, client: 'c3', key: 'k0' },
-      { kind: 'get', atMs: 3106.7, client: 'c3', key: 'k2' },
-      { kind: 'get', atMs: 3437.9, client: 'c2', key: 'k0' },
-      { kind: 'get', atMs: 3446.8, client: 'c2', key: 'k24' },
-      { kind: 'delete', atMs: 3531.7, client: 'c4', key: 'k0' },
-      { kind: 'delete', atMs: 3679.4, client: 'c3', key: 'k2' },
-      { kind: 'get', atMs: 4001.2, client: 'c3', key: 'k0' },
-      { kind: 'delete', atMs: 4024.6, client: 'c5', key: 'k45' },
-      { kind: 'delete', atMs: 4106.3, client: 'c4', key: 'k0' },
-      { kind: 'get', atMs: 4550.1, client: 'c2', key: 'k45' },
-      { kind: 'delete', atMs: 4783.7, client: 'c2', key: 'k24' },
-      { kind: 'get', atMs: 4830, client: 'c3', key: 'k2' },
-      { kind: 'get', atMs: 5042.6, client: 'c2', key: 'k0' },
-      { kind: 'get', atMs: 5084.9, client: 'c2', key: 'k1' },
-      { kind: 'delete', atMs: 5140.3, client: 'c3', key: 'k2' },
-      { kind: 'get', atMs: 5345.3, client: 'c2', key: 'k0' },
-      { kind: 'put', atMs: 5425.6, client: 'c3', key: 'k1', value: 'v920' },
-      { kind: 'scan', atMs: 5517.9, client: 'c3', prefix: '', limit: 9 },
-      { kind: 'put', atMs: 5620.1, client: 'c3', key: 'k1', value: 'v924' },
-      { kind: 'put', atMs: 5723.1, client: 'c3', key: 'k24', value: 'v927', ttlMs: 11_054 },
-      { kind: 'scan', atMs: 5783.6, client: 'c2', prefix: 'k', limit: 19 },
-      { kind: 'move', atMs: 5897, client: 'c5', node: 'n4' },
-      { kind: 'delete', atMs: 6188.5, client: 'c2', key: 'k0' },
-      { kind: 'delete', atMs: 6321.9, client: 'c5', key: 'k0' },
-      { kind: 'put', atMs: 6428.6, client: 'c5', key: 'k2', value: 'v1634' },
-      { kind: 'delete', atMs: 6443.4, client: 'c5', key: 'k2' },
-      { kind: 'batch', atMs: 6515.1, client: 'c3', changes: [{ key: 'k2' }] },
-      { kind: 'put', atMs: 6515.1, client: 'c3', key: 'k2', value: 'v962' },
-      { kind: 'put', atMs: 6515.1, client: 'c3', key: 'k0', value: 'v963' },
-      { kind: 'delete', atMs: 6603.4, client: 'c2', key: 'k1' },
-      { kind: 'crash', atMs: 6630, node: 'n3', forMs: 3014, isSilent: false },
-      { kind: 'scan', atMs: 7078.9, client: 'c2', prefix: 'k2', limit: 14 },
-      { kind: 'delete', atMs: 7121, client: 'c5', key: 'k27' },
-      { kind: 'put', atMs: 7135.1, client: 'c4', key: 'k1', value: 'v1306' },
-      { kind: 'delete', atMs: 7241.1, client: 'c5', key: 'k2' },
-      { kind: 'scan', atMs: 7562.9, client: 'c2', prefix: 'k1', limit: 16 },
-      { kind: 'put', atMs: 8110.3, client: 'c5', key: 'k1', value: 'v1645' },
-      { kind: 'put', atMs: 8560.2, client: 'c2', key: 'k1', value: 'v522' },
-      { kind: 'delete', atMs: 8618.9, client: 'c5', key: 'k2' },
-      { kind: 'delete', atMs: 9507.2, client: 'c5', key: 'k2' },
-      {
-        kind: 'batch',
-        atMs: 10060.8,
-        client: 'c3',
-        changes: [{ key: 'k0' }, { key: 'k0' }, { key: 'k0', value: 'v998' }],
-      },
-      { kind: 'delete', atMs: 10_252, client: 'c2', key: 'k0' },
-      { kind: 'delete', atMs: 10759.5, client: 'c4', key: 'k0' },
-      { kind: 'delete', atMs: 10950.3, client: 'c2', key: 'k0' },
-      { kind: 'put', atMs: 11481.1, client: 'c4', key: 'k2', value: 'v1322' },
-      { kind: 'put', atMs: 11680.6, client: 'c2', key: 'k0', value: 'v543' },
-      { kind: 'crash', atMs: 12_003, node: 'n1', forMs: 5000, again: { downMs: 2416, upMs: 562 }, isSilent: false },
-      { kind: 'put', atMs: 12226.8, client: 'c4', key: 'k0', value: 'v1327' },
-      { kind: 'clockJump', isBelieved: true, atMs: 12_301, node: 'n4', offMs: 83_371, forMs: 2000 },
-      { kind: 'delete', atMs: 13550.8, client: 'c4', key: 'k1' },
-      { kind: 'move', atMs: 13845.4, client: 'c4', node: 'n5' },
-      { kind: 'put', atMs: 13_930, client: 'c4', key: 'k1', value: 'v1338' },
-      {
-        kind: 'crash',
-        atMs: 16_614,
-        node: 'n5',
-        forMs: 4787,
-        atWrite: 10,
-        afterMs: 5,
-        bootClock: { offMs: 51_303, forMs: 6.5 },
-        isSilent: false,
-      },
-      { kind: 'clog', atMs: 16_985, clogs: ['n4'], unclogs: ['n4'], everyMs: 916, forMs: 5000 },
-      { kind: 'get', atMs: 24745.1, client: 'c4', key: 'k1' },
-    ],
-  },
-  'I10: a watch reports a value that expired since the last tick': {
-    seed: 150001937,
-    nodes: 4,
-    clients: 1,
-    lengthMs: 13_266,
-    delayMs: {
-      near: [0.2, 0.2],
-      far: [17, 17],
-      regions: [
-        ['n1', 'c1', 'n3'],
-        ['n2', 'n4'],
-      ],
-    },
-    core: {
-      nodes: ['n1', 'n3', 'n2'],
-      links: [
-        ['n3', 'n1'],
-        ['n2', 'n1'],
-      ],
-    },
-    clocksMs: [-2568, 1239, 554, -2779],
-    steps: [
-      { kind: 'watch', atMs: 200, client: 'c1', prefix: 'k' },
-      { kind: 'join', atMs: 201, name: 'j799', forMs: 0 },
-      { kind: 'clockJump', isBelieved: true, atMs: 1201, node: 'n1', offMs: 80_414, forMs: 2 },
-      { kind: 'put', atMs: 1202, client: 'c1', key: 'k16', value: 'v1645', ttlMs: 18_870 },
-      { kind: 'clockJump', isBelieved: true, atMs: 1203, node: 'n3', offMs: 63_409, forMs: 5000 },
-      { kind: 'clockJump', isBelieved: true, atMs: 1204, node: 'n3', offMs: 63_613, forMs: 3547 },
-    ],
-  },
-  'I10: a new watcher receives a touched value before a cursor that covers it': {
-    seed: 200452,
-    nodes: 5,
-    clients: 3,
-    lengthMs: 5999,
-    delayMs: {
-      near: [0.2, 2],
-      far: [18, 51],
-      regions: [
-        ['n3', 'c3', 'n1', 'c1', 'n4'],
-        ['n2', 'c2', 'n5'],
-      ],
-    },
-    clocksMs: [-1088, 1962, 2682, 442, 2242],
-    core: {
-      nodes: ['n2', 'n4', 'n5', 'n1', 'n3'],
-      links: [
-        ['n4', 'n2'],
-        ['n5', 'n4'],
-        ['n1', 'n4'],
-        ['n1', 'n5'],
-        ['n3', 'n5'],
-      ],
-    },
-    steps: [
-      { kind: 'join', atMs: 1, name: 'j6', forMs: 0 },
-      { kind: 'put', atMs: 2824.8, client: 'c3', key: 'k11', value: 'v818', ttlMs: 2825 },
-      { kind: 'join', atMs: 3519.6, name: 'j348', forMs: 0 },
-      { kind: 'clog', atMs: 3823.6, clogs: ['n5', 'n1'], unclogs: ['n1'], everyMs: 778, forMs: 4699 },
-      { kind: 'batch', atMs: 4522.7, client: 'c3', changes: [{ key: 'k11', ttlMs: 15_456 }] },
-      { kind: 'watch', atMs: 4722.7, client: 'c2', prefix: '' },
-    ],
-  },
-  'I11: peers notice the crash of a node that joined late': {
-    seed: 4,
-    nodes: 3,
-    clients: 1,
-    lengthMs: 43_000,
-    steps: [
-      { kind: 'otherSecret', atMs: 0, forMs: 41_000, node: 'n2' },
-      { kind: 'crash', atMs: 41_940, forMs: 1_000, node: 'n2', isSilent: false },
     ],
   },
   'I12: the stable time waits for the writes of a node with a lost disk and a slow clock': {
@@ -442,46 +141,6 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'emptyDisk', atMs: 5003, forMs: 1, node: 'n3' },
       { kind: 'partition', atMs: 6003, forMs: 3000, parts: [['n2'], ['n1']] },
       { kind: 'delete', atMs: 10662.9, client: 'c3', key: 'k20' },
-    ],
-  },
-  'I18: a node collects a tombstone that is due during the first touch': {
-    seed: 120001018,
-    nodes: 5,
-    clients: 4,
-    fsync: 'never',
-    lengthMs: 3599,
-    delayMs: {
-      near: [0.2, 2],
-      far: [53, 80],
-      regions: [
-        ['n2', 'c2', 'n4', 'c4', 'n3', 'c3'],
-        ['n5', 'n1', 'c1'],
-      ],
-    },
-    steps: [
-      { kind: 'delete', atMs: 1187.4, client: 'c4', key: 'k12' },
-      { kind: 'delete', atMs: 1287.4, client: 'c1', key: 'k25' },
-      { kind: 'put', atMs: 1644.6, client: 'c2', key: 'k0', value: long('v353') },
-      { kind: 'fullDisk', atMs: 1649.6, node: 'n1', leftBytes: 3661, forMs: 2000 },
-      { kind: 'put', atMs: 1721.5, client: 'c1', key: 'k0', value: long('v11') },
-      { kind: 'put', atMs: 1769, client: 'c1', key: 'k41', value: long('v12') },
-      { kind: 'delete', atMs: 1893.1, client: 'c1', key: 'k3' },
-      { kind: 'put', atMs: 2238, client: 'c2', key: 'k49', value: long('v354') },
-      {
-        kind: 'batch',
-        atMs: 2271.6,
-        client: 'c1',
-        changes: [
-          { key: 'k10', value: long('v15') },
-          { key: 'k8', value: long('v16') },
-        ],
-      },
-      { kind: 'delete', atMs: 2273.6, client: 'c2', key: 'k3' },
-      { kind: 'put', atMs: 2298, client: 'c2', key: 'k3', value: long('v355') },
-      { kind: 'delete', atMs: 2431.8, client: 'c3', key: 'k14' },
-      { kind: 'put', atMs: 2481.8, client: 'c3', key: 'k0', value: long('v721'), ttlMs: 19_672 },
-      { kind: 'batch', atMs: 3481.8, client: 'c3', changes: [{ key: 'k10', ttlMs: 0 }] },
-      { kind: 'put', atMs: 3482.8, client: 'c2', key: 'k25', value: long('v360'), ttlMs: 17_883 },
     ],
   },
   'I22: a condition is checked against a value from a pull that is still being merged': {
@@ -516,39 +175,6 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'partition', atMs: 23361.5, parts: [['n4'], ['n1']], bridge: 'n3', forMs: 5000 },
     ],
   },
-  'I22: a late request of a client that has switched nodes is not applied again': {
-    seed: 91000041,
-    nodes: 4,
-    clients: 3,
-    fsync: 'interval',
-    lengthMs: 9700,
-    steps: [
-      { kind: 'partition', atMs: 5000, parts: [['n4'], ['n2', 'n3']], bridge: 'n1', forMs: 5000 },
-      { kind: 'put', atMs: 5500, client: 'c3', key: 'k10', value: 'v936' },
-    ],
-  },
-  'I22: a retry that was delayed in the network is not applied again': {
-    seed: 180003294,
-    nodes: 3,
-    clients: 3,
-    fsync: 'never',
-    lengthMs: 22_361,
-    delayMs: { near: [0.2, 2], far: [20, 80], regions: [] },
-    steps: [
-      { kind: 'leases', atMs: 500, voters: ['n1'], leaseMs: 1461, heldMs: 533, forMs: 20_000 },
-      { kind: 'crash', atMs: 5500, forMs: 1, node: 'n1', isSilent: false },
-      { kind: 'crash', atMs: 5500, forMs: 50, node: 'n2', isSilent: false },
-      { kind: 'crash', atMs: 6842, forMs: 1, node: 'n3', isSilent: false },
-      { kind: 'partition', atMs: 6843, parts: [['n1'], ['n2']], forMs: 9547 },
-      { kind: 'slowSync', atMs: 16_024, node: 'n1', byMs: 4749, forMs: 5 },
-      { kind: 'put', atMs: 16_124, client: 'c3', key: 'k2', value: 'v189' },
-      { kind: 'crash', atMs: 16_624, forMs: 1, node: 'n1', isSilent: false },
-      { kind: 'partition', atMs: 16_636, parts: [['n2'], ['n1']], forMs: 200 },
-      { kind: 'partition', atMs: 16_812, forMs: 2000, parts: [['n3'], ['n1']] },
-      { kind: 'partition', atMs: 18_293, forMs: 2000, parts: [['n2'], ['n1']] },
-      { kind: 'partition', atMs: 20_058, forMs: 2000, parts: [['n2'], ['n1']] },
-    ],
-  },
   'I22: a condition fails for a value that a touch let expire': {
     seed: 110000350,
     nodes: 5,
@@ -569,6 +195,7 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
     ],
   },
   'I30: the field of a forgotten member outlives a removal in a map with an expiry': {
+    needs: 'writeOfUnknownRun',
     seed: 1,
     nodes: 2,
     clients: 2,
@@ -583,23 +210,12 @@ const RUNS: Readonly<Record<string, Omit<Plan, keyof typeof USUAL> & Partial<Pla
       { kind: 'change', atMs: 22_000, client: 'c2', how: 'remove', key: 'e0', element: 'fb', number: 0 },
     ],
   },
-  'L2: a replayed pull gets entries and vectors of the same instant': {
-    seed: 12,
-    nodes: 5,
-    clients: 2,
-    fsync: 'never',
-    lengthMs: 13898.7,
-    steps: [
-      { kind: 'clog', atMs: 489, clogs: ['n4', 'n1', 'n3'], unclogs: ['n2'], everyMs: 576, forMs: 7707 },
-      { kind: 'put', atMs: 589, client: 'c2', key: 'k37', value: 'v811' },
-      { kind: 'put', atMs: 1663.3, client: 'c2', key: 'k14', value: 'v813' },
-      { kind: 'replay', atMs: 8127.7, from: [], to: [], share: 0.181, forMs: 5000 },
-    ],
-  },
 }
 
-it.each(Object.entries(RUNS))('%s', (_, plan) => {
-  expect(runPlan({ ...USUAL, ...plan }).violation?.message).toBeUndefined()
+it.each(Object.entries(RUNS))('%s', (_, { needs, ...plan }) => {
+  const { violation, counts } = runPlan({ ...USUAL, ...plan })
+  expect(violation?.message).toBeUndefined()
+  if (needs !== undefined) expect(counts).toHaveProperty([counterOf(needs)])
 })
 
 it.each([

@@ -50,6 +50,18 @@ describe('a write-back', () => {
     expect(isAccepted(afterRanges([KEY, KEY]))).toBe(true)
   })
 
+  it.each([
+    [true, ['release', 'ask']],
+    [false, ['ask', 'release']],
+  ] as const)('is accepted (%s) after a range whose messages have arrived in the order %j', (isExpected, kinds) => {
+    const writeBacks = newWriteBacks()
+    const range = { key: KEY, attempt: 0, begin: RANGE_LENGTH }
+    writeBacks.sent('n1', 'n2', { kind: 'ask', ...range })
+    for (const kind of kinds) writeBacks.received('n2', { kind, ...range })
+    writeBacks.sent('n1', 'n2', { kind: 'ask', key: KEY, attempt: 1, begin: WRITE_BACK.time })
+    expect(isAccepted(writeBacks)).toBe(isExpected)
+  })
+
   it('must not follow an interrupted range of another key', () => {
     expect(isAccepted(afterRanges(['other', 'second', KEY]))).toBe(false)
   })

@@ -109,6 +109,24 @@ describe('an agreed write', () => {
     expect(a.read('k')).toBe('d')
   })
 
+  it('whose condition fails waits only briefly for a silent third voter, even after many timeouts', () => {
+    const [a, b, c] = voters()
+    const op = 9_999
+    a.step({ kind: 'agree', op, key: 'k', changes: [create('late')], withinMs: 60_000 })
+    const isAsking = () =>
+      a.sent.some(({ message: { body } }) => body.kind === 'agreement' && body.messages.at(-1)?.kind === 'ask')
+    for (let ms = 0; ms < 20_000 || !isAsking(); ms += 100) {
+      a.sent.push(...a.sent.splice(0).filter(({ message }) => message.body.kind !== 'agreement'))
+      deliverAll(a, b, c)
+      for (const node of [a, b, c]) node.sync()
+      for (const node of [a, b, c]) node.advance(100)
+    }
+    // The voter b grants the range before it has this value, so only c could save the confirmation.
+    a.write('k', 'v')
+    run(400, a, b)
+    expect(outcome(a, op)).toBe('ERR_VERSION_CHANGED')
+  })
+
   it('waits for the disks of a quorum', () => {
     const [a, b, c] = voters()
     const op = a.agree('k', create('v'))
@@ -389,24 +407,6 @@ describe('an agreed read', () => {
     const op = a.agree('k')
     run(500, a, b, c)
     expect(outcome(a, op)).toBe('')
-  })
-
-  it('waits only briefly for a silent third voter, even after many timeouts', () => {
-    const [a, b, c] = voters()
-    const op = 9_999
-    a.step({ kind: 'agree', op, key: 'k', changes: [], withinMs: 60_000 })
-    const isAsking = () =>
-      a.sent.some(({ message: { body } }) => body.kind === 'agreement' && body.messages.at(-1)?.kind === 'ask')
-    for (let ms = 0; ms < 20_000 || !isAsking(); ms += 100) {
-      a.sent.push(...a.sent.splice(0).filter(({ message }) => message.body.kind !== 'agreement'))
-      deliverAll(a, b, c)
-      for (const node of [a, b, c]) node.sync()
-      for (const node of [a, b, c]) node.advance(100)
-    }
-    // The voter b grants the range before it has this value, so only c could save the confirmation.
-    a.write('k', 'v')
-    run(400, a, b)
-    expect(outcome(a, op)).toBe('v')
   })
 
   it('finds a write that its node has missed', () => {

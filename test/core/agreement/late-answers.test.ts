@@ -1,6 +1,6 @@
 /** Agreed calls on saturated lines: late answers count, and a freeze causes few retries. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Message } from '../../../src/core/protocol/message.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { run } from '../election/run-nodes.ts'
@@ -64,6 +64,14 @@ describe('answers that take longer than a range', () => {
     expect(nodes[0].agreed.has(op)).toBe(true)
     expect(sent.filter((kind) => kind === 'ask')).toHaveLength(1)
   })
+
+  it('make a write pause for up to two ranges, so that the line can drain', () => {
+    const nodes = threeVoters()
+    vi.spyOn(nodes[0].replica.options, 'rng').mockReturnValue(0.99)
+    nodes[0].agree('k', PUT)
+    const sent = runDelayed(4_000, nodes, { grant: LOST, denial: LOST })
+    expect(sent.filter((kind) => kind === 'ask')).toHaveLength(2)
+  })
 })
 
 describe('a lost request', () => {
@@ -89,6 +97,18 @@ describe('a lost request', () => {
     runDelayed(3_000, nodes, { ask: LOST })
     expect(runDelayed(3_000, nodes, {})).not.toContain('ask')
   })
+})
+
+it('a write releases its range immediately while the voters drain, since they may be waiting for it', () => {
+  const nodes = cluster(['a', 'b', 'c', 'd'] as const)
+  const [a, b, , d] = nodes
+  a.agree('k')
+  run(500, ...nodes)
+  a.command({ kind: 'nameVoters', nodes: ['d'], isAgain: false })
+  runDelayed(STEP_MS, nodes, { snapshotQuery: LOST })
+  expect(b.replica.voting.election.mayGrant).toBe(false)
+  d.agree('k', PUT)
+  expect(runDelayed(STEP_MS, nodes, { snapshotQuery: LOST })).toContain('release')
 })
 
 describe('a write while the voters are frozen', () => {

@@ -1,6 +1,7 @@
 /** The voters change even if every message takes a large part of a second. */
 
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { Round } from '../../../src/core/election/base/round.ts'
 import { SHUTDOWN_MS_MAX } from '../../../src/core/lifecycle/shutdown.ts'
 import { cluster, isolate } from '../clusters.ts'
 import { deliverOnce, type ReplicaBench } from '../replica-bench.ts'
@@ -43,6 +44,26 @@ it('moves the seats of two voters without disks that stop together', () => {
   for (const node of [a, b]) node.step({ kind: 'handOver', op: STOP })
   runSlowly(20_000, nodes)
   expect(votersOf(c).toSorted()).toEqual(['c', 'd', 'e'])
+})
+
+it('does not repeat a request for a snapshot that is still on its way', () => {
+  const nodes = withoutDisks()
+  const [a] = nodes
+  const countQueries = () => a.bodies('election').filter(({ message }) => message.kind === 'snapshotQuery').length
+  a.command({ kind: 'nameVoters', nodes: ['d'], isAgain: false })
+  for (let ms = 0; ms < 10_000 && countQueries() === 0; ms += DELAY_MS) runSlowly(DELAY_MS, nodes)
+  a.advance(DELAY_MS)
+  expect(countQueries(), 'one for each other voter').toBe(2)
+})
+
+it('repeats a request only once a second when it has been unanswered for long', () => {
+  const ask = vi.fn()
+  const round = new Round(['b'], ask, { askEveryMs: 50 })
+  for (let monoMs = 0; monoMs < 10_000; monoMs += 50) {
+    if (monoMs === 5_000) ask.mockClear()
+    round.askIfDue({ monoMs, wallMs: monoMs })
+  }
+  expect(ask).toHaveBeenCalledTimes(5)
 })
 
 it('does not prolong the shutdown of a voter that is cut off', () => {

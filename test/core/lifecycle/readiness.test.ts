@@ -233,6 +233,28 @@ describe('new nodes that reach each other first', () => {
     expect([x, y].filter(isReady)).toHaveLength(2)
   })
 
+  it('pull from a further member beside the other cluster, if no digest compares them', () => {
+    const [x, y] = newPair()
+    for (const node of [x, y]) node.step(FOREIGN_SEED)
+    runHeartbeats(5, x, y)
+    const z = ReplicaBench.ready('z', { wallMs: y.wallMs, replica: { hasSeeds: true } })
+    z.step(FOREIGN_SEED)
+    linkAll(y, z)
+    runHeartbeats(3, x, y, z)
+    linkAll(x, z)
+    x.advance(100)
+    expect(x.replica.awaitedMembers).toEqual(['z'])
+    for (let round = 0; round < 30; round++) {
+      for (const node of [x, y, z]) {
+        node.advance(100)
+        node.sent = node.sent.filter(({ message }) => message.body.kind !== 'digest')
+      }
+      deliverOnce(x, y, z)
+    }
+    expect(awaitsMember(x)).toBe(true)
+    expect(x.replica.awaitedMembers).toEqual([])
+  })
+
   function writtenBesideOtherCluster(): readonly [ReplicaBench, ReplicaBench] {
     const pair = newPair()
     for (const node of pair) node.step(FOREIGN_SEED)

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { DEPARTED_MAX } from '../../../src/core/membership/staleness.ts'
 import { initialHeartbeat } from '../../../src/core/protocol/message.ts'
 import { cluster, isolate, returningNode } from '../clusters.ts'
-import { deliverAll, linkAll, passTime, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
+import { deliverAll, linkAll, memberUpdateOf, passTime, ReplicaBench, runHeartbeats } from '../replica-bench.ts'
 
 const DAY_MS = 86_400_000
 
@@ -52,6 +52,17 @@ describe('the staleness while the members change', () => {
       expect(stalenessOf(a)).toBeLessThan(4_000)
     }
     expect(joiner.replica.isJoining).toBe(true)
+  })
+
+  it('covers the whole run of a member that is known only by an old heartbeat from its join', () => {
+    const [a, b] = cluster(['a', 'b'] as const)
+    const { heartbeat } = ReplicaBench.ready('c', { wallMs: a.wallMs, replica: { hasSeeds: true } }).replica
+    const joinedMs = a.monoMs
+    expect(heartbeat.joining).toBe(true)
+    // Meanwhile c may have joined a separate cluster, and written there.
+    runHeartbeats(10, a, b)
+    a.receive(b, { kind: 'gossip', updates: [memberUpdateOf(heartbeat)] })
+    expect(stalenessOf(a)).toBeGreaterThanOrEqual(a.monoMs - joinedMs)
   })
 
   it('is unknown when a forgotten member returns, whose writes may be of any age', () => {

@@ -64,7 +64,8 @@ describe('a log after a failed sync', () => {
       crash(on, 'none')
       // A start that was killed while it copied the segment.
       beginOpen(on)
-      while (!on.disk.names().includes(CHECKPOINT_DRAFT)) on.time.step()
+      while (!on.disk.names().includes(CHECKPOINT_DRAFT) && on.time.step());
+      expect(on.disk.names()).toContain(CHECKPOINT_DRAFT)
       crash(on, 'none')
       const next = openWell(on)
       expect(next.warnings).toEqual([])
