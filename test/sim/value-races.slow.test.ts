@@ -64,11 +64,11 @@ describe('a race with an expiry', () => {
     expect(acceptedTotals('fa', steps)).toEqual([7, 7])
   })
 
-  it('I30: a node whose clock is far ahead extends a value that has expired only there', () => {
+  it.each([60_000, 70_000])('I30: a node that is %i ms ahead extends a value that has expired only there', (offMs) => {
     const steps: Step[] = [
       change(3_000, 'c1', 'add', 'fa', 5),
       change(3_100, 'c1', 'expire', '', 4),
-      { kind: 'clockJump', isBelieved: true, atMs: 4_000, node: 'n2', offMs: 70_000, forMs: 2_000 },
+      { kind: 'clockJump', isBelieved: true, atMs: 4_000, node: 'n2', offMs, forMs: 2_000 },
       change(4_500, 'c2', 'add', 'fb', 1),
       change(4_600, 'c2', 'expire', '', 500),
     ]

@@ -10,7 +10,7 @@
 
 import type { Entry, Version } from '../../../src/core/model/entry.ts'
 import { EXPIRY_MARKER, shardPrefixOf } from '../../../src/core/model/hidden-key.ts'
-import { unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
+import { hlcFromUnixMs, unixMsFromHlc } from '../../../src/core/model/hybrid-clock.ts'
 import { lettersOf } from '../../../src/core/model/origin.ts'
 import { REPLICA_DEFAULTS } from '../../../src/core/replica-options.ts'
 import { ALARM } from '../../../src/core/values/markers.ts'
@@ -209,6 +209,6 @@ function latestExpiryInOrder(calls: readonly MadeOperation[], nowMs: number): nu
  */
 function earliestMsOf(call: MadeOperation, time: number = (call.plain ?? call.version).time): number {
   const { slowestClockMs, slowestWallMs } = call
-  const stampMs = unixMsFromHlc(time)
-  return stampMs > slowestWallMs + REPLICA_DEFAULTS.maxClockSkewMs ? slowestClockMs : stampMs
+  const isFollowed = time <= hlcFromUnixMs(slowestWallMs + REPLICA_DEFAULTS.maxClockSkewMs)
+  return isFollowed ? unixMsFromHlc(time) : slowestClockMs
 }
