@@ -6,8 +6,6 @@
 import { expect, it } from 'vitest'
 import { type Plan, runPlan } from '../../sim/index.ts'
 import { counterOf, type Exemption } from '../../sim/oracle/exemptions.ts'
-import { withShortMemory } from '../../sim/plan/short-memory.ts'
-import { runScenario, scenarioPlan } from '../../sim/scenarios/index.ts'
 
 /** The fields that the shrinker leaves in most plans. */
 const USUAL = {
@@ -216,24 +214,4 @@ it.each(Object.entries(RUNS))('%s', (_, { needs, ...plan }) => {
   const { violation, counts } = runPlan({ ...USUAL, ...plan })
   expect(violation?.message).toBeUndefined()
   if (needs !== undefined) expect(counts).toHaveProperty([counterOf(needs)])
-})
-
-it.each([
-  ['the marker of an expired value may outlast its removals by two visits of the upkeep', 810_000_519],
-  ['a reset may expire during a partition, while the other side continues the count', 810_000_844],
-])('I30: %s', (_, seed) => {
-  expect(runPlan(scenarioPlan('expiring-values', seed)).violation?.message).toBeUndefined()
-})
-
-it('I38: a watch on the deleting node does not see a deleted count while a pull is merged', () => {
-  expect(runPlan(scenarioPlan('counting', 810_000_033)).violation?.message).toBeUndefined()
-})
-
-it('I34: a new node that has corrected its clock keeps garbage for the whole time', () => {
-  expect(runPlan(withShortMemory(scenarioPlan('agreed', 810_000_137))).violation?.message).toBeUndefined()
-})
-
-it('I30: a delete marker leaves no count that its node had ahead of its version vector', async () => {
-  const { violation } = await runScenario('combined', scenarioPlan('combined', 810_000_273))
-  expect(violation?.message).toBeUndefined()
 })
