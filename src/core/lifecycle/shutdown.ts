@@ -13,6 +13,7 @@ import { nameOf, type OriginId } from '../model/origin.ts'
 import type { StoppingRun } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { HandOver } from './hand-over.ts'
+import { Phases, type Transitions } from './phases.ts'
 import { MEET_MS } from './readiness.ts'
 
 /** The timeout of the hand-over. Supervisors kill a process that takes much longer to stop. */
@@ -29,6 +30,19 @@ const SLOW_SEARCH_MS = 1_000
 
 type StoppingElection = Pick<Election, 'depart' | 'isHandingOver' | 'leaseTrouble'>
 
+/** The times are monotonic. */
+interface Stopping {
+  readonly kind: 'stopping'
+  readonly op: number
+  readonly beganMs: number
+  untilMs: number
+  searchedMs: number
+}
+
+type Phase = { readonly kind: 'running' | 'stopped' } | Stopping
+
+const TRANSITIONS: Transitions<Phase> = { running: ['stopping'], stopping: ['stopped'], stopped: [] }
+
 export class Shutdown {
   readonly #context: ReplicaContext
   readonly #handOver: HandOver
@@ -38,10 +52,7 @@ export class Shutdown {
   readonly #announced = new Set<OriginId>()
   /** Peer of an older version → when it confirmed the writes, monotonic ms. */
   readonly #confirmedMs = new Map<string, number>()
-  #op: number | undefined
-  #beganMs = 0
-  #untilMs = 0
-  #searchedMs = 0
+  readonly #phases = new Phases<Phase>(TRANSITIONS, { kind: 'running' })
 
   constructor(context: ReplicaContext, handOver: HandOver, election: StoppingElection, stoppingRuns: StoppingRuns) {
     this.#context = context
@@ -52,13 +63,11 @@ export class Shutdown {
 
   begin(op: number, now: Now): void {
     const { run, state, membership, options, linked } = this.#context
-    this.#op = op
-    this.#beganMs = now.monoMs
-    this.#untilMs = now.monoMs + SHUTDOWN_MS_MAX
-    this.#searchedMs = now.monoMs
+    const beganMs = now.monoMs
+    this.#phases.enter({ kind: 'stopping', op, beganMs, untilMs: beganMs + SHUTDOWN_MS_MAX, searchedMs: beganMs })
     // Peers do not answer a forgotten run, which has handed over everything when it left.
     if (membership.forgottenRuns.covers(run.origin)) {
-      this.#end()
+      this.#end(op)
       return
     }
     this.#announce([...linked], this.#takeNews())
@@ -71,30 +80,31 @@ export class Shutdown {
   }
 
   linked(peer: string): void {
-    if (this.#op !== undefined) this.#announce([peer], this.#stoppingRuns.all())
+    if (this.#phases.is('stopping')) this.#announce([peer], this.#stoppingRuns.all())
   }
 
   /** A peer of an older version would mistake this node for one that stays. */
   mayConfirmTo(peer: string): boolean {
-    return this.#op === undefined || this.#context.featureSupport.has(peer, 'stopping')
+    return !this.#phases.is('stopping') || this.#context.featureSupport.has(peer, 'stopping')
   }
 
   tick(): void {
-    if (this.#op !== undefined) this.#announce([...this.#context.linked], this.#takeNews())
+    if (this.#phases.is('stopping')) this.#announce([...this.#context.linked], this.#takeNews())
   }
 
   /** Called after each step. Completes the shutdown when there is nothing left to wait for, or at the timeout. */
   settle(now: Now): void {
-    if (this.#op === undefined) return
+    const phase = this.#phases.current
+    if (phase.kind !== 'stopping') return
     const staying = this.#staying(now)
     const isConfirmed = !this.#handOver.isInProgress || staying.some(({ name }) => this.#isSuccessor(name, now))
     const awaitsWrites = !isConfirmed && (staying.length > 0 || this.#awaitsStoppingPeer)
     // The rule `depart`.
     const awaitsVoters = this.#election.isHandingOver(now)
     if (awaitsVoters && this.#canSavePromises(staying, now))
-      this.#untilMs = Math.min(now.monoMs + SHUTDOWN_MS_MAX, this.#beganMs + VOLATILE_SEAT_MS_MAX)
-    if ((awaitsWrites || awaitsVoters) && now.monoMs < this.#untilMs) {
-      if (awaitsWrites) this.#search(staying, now)
+      phase.untilMs = Math.min(now.monoMs + SHUTDOWN_MS_MAX, phase.beganMs + VOLATILE_SEAT_MS_MAX)
+    if ((awaitsWrites || awaitsVoters) && now.monoMs < phase.untilMs) {
+      if (awaitsWrites) this.#search(phase, staying, now)
       return
     }
     if (!isConfirmed) this.#logUnconfirmedWrites(staying.length > 0)
@@ -102,7 +112,7 @@ export class Shutdown {
       this.#context.effects.log('warn', {}, 'This node stops before the voters have finished their change')
     const news = this.#takeNews()
     if (news.length > 0) this.#announce([...this.#context.linked], news)
-    this.#end()
+    this.#end(phase.op)
   }
 
   /** Whether this node's promises exist only in memory, and a change of the voters can still move them. */
@@ -111,10 +121,10 @@ export class Shutdown {
     return this.#election.leaseTrouble(now) === undefined
   }
 
-  #end(): void {
+  #end(op: number): void {
+    this.#phases.enter({ kind: 'stopped' })
     this.#handOver.end()
-    if (this.#op !== undefined) this.#context.effects.done(this.#op)
-    this.#op = undefined
+    this.#context.effects.done(op)
   }
 
   #announce(peers: readonly string[], others: readonly StoppingRun[]): void {
@@ -160,12 +170,12 @@ export class Shutdown {
   }
 
   /** Dials members that may stay, since all neighbours may be stopping or silent. */
-  #search(staying: readonly Member[], { monoMs }: Now): void {
+  #search(phase: Stopping, staying: readonly Member[], { monoMs }: Now): void {
     const { linked, effects, options } = this.#context
     const unlinked = staying.filter(({ name }) => !linked.has(name))
     const intervalMs = unlinked.length === staying.length ? SEARCH_MS : SLOW_SEARCH_MS
-    if (monoMs - this.#searchedMs < intervalMs) return
-    this.#searchedMs = monoMs
+    if (monoMs - phase.searchedMs < intervalMs) return
+    phase.searchedMs = monoMs
     for (let dials = 0; dials < SEARCH_DIALS && unlinked.length > 0; dials++) {
       const [member] = unlinked.splice(Math.floor(options.rng() * unlinked.length), 1)
       if (member !== undefined) effects.dial(member.name)
