@@ -16,11 +16,6 @@ export function isLocalName(hostName: string): boolean {
   return LOCAL_NAME.test(hostName)
 }
 
-/** Removes the user and password from a URL, for logs and for responses to unauthenticated clients. */
-export function withoutUser(url: string): string {
-  return url.replace(/:\/\/[^/]*@/, '://')
-}
-
 /** Returns the host name of a URL, normalized as in browsers, or `undefined` if the URL is invalid. */
 export function hostNameOf(url: string): string | undefined {
   const plain = withoutZone(url)

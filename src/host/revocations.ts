@@ -36,7 +36,7 @@ export class Revocations {
 
   /** Whether this starting node has reached a member, and does not have its revocations yet. */
   get areAwaited(): boolean {
-    return this.#ports.replica().awaitsRevocations
+    return this.#ports.replica().startup.awaitsRevocations
   }
 
   /** Called after each step. */

@@ -99,5 +99,5 @@ it('disregards the rejection by a seed that has become a member, even before any
   await stage.time.advance(1_000)
   stage.host('old', undefined, ['a', 'far'])
   await stage.time.advance(6_000)
-  expect(a.host.peering.rejectingSeeds).toEqual(['far (it belongs to cluster third)'])
+  expect(a.host.replica.seeds.rejecting(stage.time.monoMs())).toEqual(['far (it belongs to cluster third)'])
 })

@@ -27,7 +27,7 @@ async function expectOutside(stage: DiskStage, pods: readonly Started[]): Promis
   for (const { host } of pods) command(host, { kind: 'autoVoters' })
   await stage.time.advance(10_000)
   expect(pods.some(({ host }) => host.hasVoters)).toBe(false)
-  expect(pods.some(({ host }) => host.replica.isEstablished)).toBe(false)
+  expect(pods.some(({ host }) => host.replica.run.isEstablished)).toBe(false)
 }
 
 it('holds back a later pod that first reaches a rejected one', async () => {
@@ -77,7 +77,7 @@ it('lets the pods of a new cluster become ready promptly, although one is down',
   const stage = new DiskStage()
   const pods = NEW.map((name) => startPod(stage, name, [...NEW, 'down']))
   await stage.time.advance(3_000)
-  expect(pods.every(({ host }) => host.replica.isEstablished)).toBe(true)
+  expect(pods.every(({ host }) => host.replica.run.isEstablished)).toBe(true)
 })
 
 it('selects one set of voters if the name resolves late, and first leads each pod to itself', async () => {

@@ -12,7 +12,7 @@ import { useRelease } from './unpacked-release.ts'
 function isEstablishedBy(dataDir: string): boolean {
   const records = recordsIn(dataDir)
   expect(records.map(({ kind }) => kind)).toContain('establishment')
-  return new ReplicaBench(OWNER.name, { replica: { hasSeeds: true }, log: records }).replica.isEstablished
+  return new ReplicaBench(OWNER.name, { replica: { hasSeeds: true }, log: records }).replica.run.isEstablished
 }
 
 describe.each(releasesWith('establishment'))('a node with a data folder of $commit', (release) => {

@@ -69,8 +69,8 @@ export const CLOCK_BUGS: readonly Mutant[] = [
     checker: 'I8',
     rule: 'replay',
     text: 'A restarted node does not follow the entries of its log that came within the skew limit while it was down.',
-    file: 'src/core/replica.ts',
-    find: 'this.state.followLog(now)',
+    file: 'src/core/lifecycle/startup.ts',
+    find: 'this.#context.state.followLog(now)',
     replace: '{}',
   },
   {

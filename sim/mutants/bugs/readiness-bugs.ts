@@ -53,8 +53,8 @@ export const READINESS_BUGS: readonly Mutant[] = [
     checker: 'I33',
     text: 'New nodes stay unready, and hold back their memory limits, because a member has rejected them earlier.',
     scenario: 'sessions',
-    file: 'src/core/lifecycle/join.ts',
-    find: '!isPeerAddress(address)',
+    file: 'src/core/membership/seed-table.ts',
+    find: '!this.#isPeerAddress(seed)',
     replace: 'true',
   },
   {

@@ -57,7 +57,7 @@ export class Voting {
 
   tick(input: TickInput, now: Now): void {
     this.election.isDiskFull = input.isDiskFull === true
-    this.election.formerPeers.tick(input, now)
+    this.election.formerPeers.tick(now)
     this.election.tick(now)
   }
 

@@ -3,6 +3,7 @@
 import { FeatureSupport } from '../membership/feature-support.ts'
 import { GossipSchedule } from '../membership/gossip-schedule.ts'
 import { Membership } from '../membership/membership.ts'
+import { SeedTable } from '../membership/seed-table.ts'
 import { Staleness } from '../membership/staleness.ts'
 import type { OriginId } from '../model/origin.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
@@ -21,6 +22,7 @@ export class ReplicaContext {
   readonly run: OwnRun
   readonly state: ReplicaState
   readonly membership: Membership
+  readonly seeds: SeedTable
   readonly schedule: GossipSchedule
   readonly pendingRecords: PendingRecords = new PendingRecords()
   readonly effects: Effects = new Effects(this.pendingRecords)
@@ -42,6 +44,7 @@ export class ReplicaContext {
     this.state = new ReplicaState(options)
     this.run = new OwnRun(options, this.state, this.effects)
     this.membership = new Membership(options, this.state.coverage, this.effects, this.linked, this.featureSupport)
+    this.seeds = new SeedTable({ options, run: this.run, members: this.membership.members, linked: this.linked })
     this.schedule = new GossipSchedule(options.rng, monoMs)
     this.staleness = new Staleness(this.membership.members, this.state.coverage)
     const { stalenessFrom, name } = options

@@ -11,8 +11,6 @@ import type { ReplicaContext } from '../context/replica-context.ts'
 import type { LogRecord } from '../protocol/log-record.ts'
 
 export class Establishment {
-  /** Once true, it stays true. Other classes only read it. */
-  isEstablished = false
   readonly #context: ReplicaContext
   /** What the latest record says. */
   #logged: boolean | undefined
@@ -27,11 +25,11 @@ export class Establishment {
 
   /** Called once the log has been replayed. */
   start(): void {
-    this.isEstablished = !this.#context.run.isJoining && (this.#logged ?? this.#isImplied)
+    this.#context.run.isEstablished = !this.#context.run.isJoining && (this.#logged ?? this.#isImplied)
   }
 
   establish(): void {
-    this.isEstablished = true
+    this.#context.run.isEstablished = true
     if (!(this.#logged ?? this.#isImplied)) this.#log(true)
   }
 
@@ -42,7 +40,7 @@ export class Establishment {
 
   /** The records for a checkpoint. */
   records(): readonly LogRecord[] {
-    const { isEstablished } = this
+    const { isEstablished } = this.#context.run
     const isNeeded = isEstablished ? !this.#isImplied : this.#logged === false
     return isNeeded ? [{ kind: 'establishment', isEstablished }] : []
   }

@@ -12,7 +12,6 @@ import { unixMsFromHlc } from '../model/hybrid-clock.ts'
 import type { Heartbeat } from '../protocol/message.ts'
 import type { Now } from '../protocol/step.ts'
 import type { AntiEntropy } from '../sync/anti-entropy.ts'
-import type { Establishment } from './establishment.ts'
 
 /** A starting node normally links to a running member within this time. */
 export const MEET_MS = 1_000
@@ -35,7 +34,6 @@ export class Readiness {
   readonly #context: ReplicaContext
   readonly #antiEntropy: AntiEntropy
   readonly #memory: MemoryGuard
-  readonly #establishment: Establishment
   /** Member → the run that this node's log knew at the start. */
   readonly #loggedRuns = new Map<string, string>()
   /** Member → the first of its heartbeats that this node has seen in this round. */
@@ -55,11 +53,10 @@ export class Readiness {
   #roundMsMax = FIRST_ROUND_MS_MAX
   #nextPullMs = 0
 
-  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard, establishment: Establishment) {
+  constructor(context: ReplicaContext, antiEntropy: AntiEntropy, memory: MemoryGuard) {
     this.#context = context
     this.#antiEntropy = antiEntropy
     this.#memory = memory
-    this.#establishment = establishment
   }
 
   /** Called once the log has been replayed. */
@@ -185,7 +182,7 @@ export class Readiness {
     // The rule `peers`.
     if (linked.has(name)) return true
     // The rule `established`.
-    const mayHaveTheData = !this.#establishment.isEstablished && !this.#exited.has(name)
+    const mayHaveTheData = !this.#context.run.isEstablished && !this.#exited.has(name)
     if (mayHaveTheData && nowMs - this.#startedMs < options.readyAloneAfterMs) return true
     return membership.topology.wants(name) && nowMs < this.#linkDeadlineMs(member)
   }

@@ -19,8 +19,8 @@ export interface ReplicaOptions {
    * its own state.
    */
   readonly hasSeeds: boolean
-  /** Whether this node lists its own address as a seed. `hasSeeds` does not count that one. */
-  readonly isOwnSeed?: boolean
+  /** The seed addresses that the host dials. They may include this node's own, which `hasSeeds` does not count. */
+  readonly seeds?: readonly string[]
   /** Whether no earlier process had this address, as with a random port, so that no previous peer will dial it. */
   readonly isAddressNew?: boolean
   /** The option `voters`. If it is set, calls wait for the voters indefinitely. */

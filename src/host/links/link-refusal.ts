@@ -13,6 +13,7 @@ import { nameOf, type OriginId } from '../../core/model/origin.ts'
 import { type Link, REFUSED } from '../../core/ports.ts'
 import { STRICT_FEATURES, type StrictFeature } from '../../core/protocol/features.ts'
 import type { Body, Heartbeat } from '../../core/protocol/message.ts'
+import type { DialFailure } from '../../core/protocol/step.ts'
 import type { PeerHello } from '../../wire/peer/codec.ts'
 import { parseFeatures } from '../../wire/peer/hello-features.ts'
 
@@ -35,7 +36,7 @@ export interface DialPurpose {
 /** The state of this node that determines which links it accepts. */
 export interface OwnNode {
   heartbeat(): Heartbeat
-  /** The founders of this node's cluster; see `Replica.founders`. */
+  /** The founders of this node's cluster; see `Startup.founders`. */
   founders(): readonly OriginId[] | undefined
   /** Whether this node has stored entries that versions without this feature cannot store. */
   hasHeld(feature: StrictFeature): boolean
@@ -173,8 +174,14 @@ const MISMATCHES: readonly RegExp[] = [
  * Whether a dial reached a running server, and failed because the settings of the two sides differ. A proxy's 404 or 5xx
  * does not count, since it may only mean that the node behind it is down.
  */
-export function isMismatch(reason: string): boolean {
+function isMismatch(reason: string): boolean {
   return MISMATCHES.some((pattern) => pattern.test(reason))
+}
+
+/** Classifies a dial that has ended with this reason before a node was accepted or refused. */
+export function failureOf(reason: string): DialFailure {
+  if (reason.startsWith(REFUSED)) return { kind: 'refused', reason }
+  return { kind: isMismatch(reason) ? 'mismatch' : 'unreachable', reason }
 }
 
 /** The host in `host:port`. The port of an incoming connection changes each time. */

@@ -464,10 +464,10 @@ describe('a cluster without voters', () => {
   })
 
   it('selects its only node as the voter, unless a seed is silent', () => {
-    const node = ReplicaBench.ready('a')
-    node.step({ kind: 'tick', silentSeeds: ['ws://b'] })
+    const node = ReplicaBench.ready('a', { replica: { seeds: ['ws://b'] } })
     const op = node.agree('k', create('v'))
     expect(votersOf(node)).toEqual([])
+    node.dialSeed('ws://b', 'self')
     run(500, node)
     expect(outcome(node, op)).toBe('v')
     expect(votersOf(node)).toEqual(['a'])

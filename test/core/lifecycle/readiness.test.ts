@@ -5,7 +5,7 @@ import { cluster, isolate } from '../clusters.ts'
 import { checkpointOf, fill, keysOf, put, restarted } from '../memory/short-memory.ts'
 import { deliverAll, deliverOnce, linkAll, ReplicaBench, runHeartbeats, unlinkAll } from '../replica-bench.ts'
 
-const FOREIGN_SEED = { kind: 'seedIsForeign', address: 'ws://foreign' } as const
+const SEEDS = { hasSeeds: true, seeds: ['ws://seeds', 'ws://foreign', 'ws://x', 'ws://y'] }
 
 function isReady({ readyCount, replica }: ReplicaBench): boolean {
   return readyCount > 0 && replica.awaitedMembers.length === 0
@@ -16,7 +16,7 @@ function copyOfStuckNode(): Record<'stuck' | 'healthy' | 'joiner', ReplicaBench>
   const [stuck, healthy] = cluster(['stuck', 'healthy'] as const)
   healthy.write('k', 'v')
   healthy.sent = []
-  const joiner = ReplicaBench.ready('joiner', { wallMs: stuck.wallMs, replica: { hasSeeds: true } })
+  const joiner = ReplicaBench.ready('joiner', { wallMs: stuck.wallMs, replica: SEEDS })
   linkAll(stuck, joiner)
   runHeartbeats(2, stuck, joiner)
   return { stuck, healthy, joiner }
@@ -80,7 +80,7 @@ describe('new nodes that are cut off during their first copy', () => {
     const [source, other] = cluster(['source', 'other'] as const, { replica })
     source.writeAll(keysOf('k', 40).map((key) => put(key, 30)))
     source.sent = []
-    const options = { wallMs: source.wallMs, replica: { ...replica, hasSeeds: true } }
+    const options = { wallMs: source.wallMs, replica: { ...replica, ...SEEDS } }
     const x = ReplicaBench.ready('x', options)
     const y = ReplicaBench.ready('y', options)
     linkAll(source, x, y)
@@ -115,7 +115,7 @@ describe('new nodes that are cut off during their first copy', () => {
   it('do not replace the source for a later node whose copy is cut off too', () => {
     const { source, x, y } = interrupted()
     runHeartbeats(LONG_HEARTBEATS, source, x, y)
-    const replica = { pieceBytesMax: 50, pieceWindow: 1, hasSeeds: true }
+    const replica = { pieceBytesMax: 50, pieceWindow: 1, ...SEEDS }
     const later = ReplicaBench.ready('later', { wallMs: source.wallMs, replica })
     linkAll(later, x)
     x.advance(100)
@@ -142,21 +142,21 @@ describe('new nodes that are cut off during their first copy', () => {
 
   it('are not established by a pull that began before its responder was', () => {
     const { source } = interrupted()
-    const replica = { pieceBytesMax: 50, pieceWindow: 1, hasSeeds: true }
+    const replica = { pieceBytesMax: 50, pieceWindow: 1, ...SEEDS }
     const joiner = ReplicaBench.ready('joiner', { wallMs: source.wallMs, replica })
     joiner.step({ kind: 'linkUp', peer: 'source', heartbeat: source.replica.heartbeat, isEstablished: false })
     source.link(joiner)
     joiner.advance(100)
     while (joiner.replica.isJoining) deliverOnce(source, joiner)
     expect(joiner.records).toContainEqual({ kind: 'establishment', isEstablished: false })
-    expect(joiner.replica.isEstablished).toBe(false)
+    expect(joiner.replica.run.isEstablished).toBe(false)
   })
 
   it.each([0, LONG_HEARTBEATS])('keep awaiting the source if they restart after %i heartbeats', (heartbeats) => {
     const { x, y } = interrupted()
     runHeartbeats(heartbeats, x, y)
-    const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: { hasSeeds: true }, log: x.records })
-    again.step({ kind: 'seedIsSelf' })
+    const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: SEEDS, log: x.records })
+    again.dialSeed('ws://seeds', 'self')
     runHeartbeats(30, again)
     expect(again.replica.awaitedMembers).toContain('source')
   })
@@ -165,15 +165,15 @@ describe('new nodes that are cut off during their first copy', () => {
     const { x, y } = interrupted()
     runHeartbeats(LONG_HEARTBEATS, x, y)
     const log = x.records.filter(({ kind }) => kind !== 'establishment')
-    const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: { hasSeeds: true }, log })
+    const again = ReplicaBench.ready('x', { wallMs: x.wallMs, replica: SEEDS, log })
     runHeartbeats(30, again)
     expect(again.replica.awaitedMembers).toContain('source')
   })
 
   it('keep awaiting a source that has not sent a piece yet', () => {
     const { source } = interrupted()
-    const early = ReplicaBench.ready('early', { wallMs: source.wallMs, replica: { hasSeeds: true } })
-    early.step({ kind: 'seedIsSelf' })
+    const early = ReplicaBench.ready('early', { wallMs: source.wallMs, replica: SEEDS })
+    early.dialSeed('ws://seeds', 'self')
     linkAll(source, early)
     unlinkAll(source, early)
     runHeartbeats(30, early)
@@ -193,8 +193,8 @@ describe('new nodes that are cut off during their first copy', () => {
 
 describe('new nodes that reach each other first', () => {
   function newPair(): readonly [ReplicaBench, ReplicaBench] {
-    const x = ReplicaBench.ready('x', { replica: { hasSeeds: true } })
-    const y = ReplicaBench.ready('y', { replica: { hasSeeds: true } })
+    const x = ReplicaBench.ready('x', { replica: SEEDS })
+    const y = ReplicaBench.ready('y', { replica: SEEDS })
     linkAll(x, y)
     return [x, y]
   }
@@ -207,7 +207,7 @@ describe('new nodes that reach each other first', () => {
   ])('%s', (_, ticks, isJoining) => {
     const [x] = newPair()
     for (let tick = 0; tick < ticks; tick++) {
-      x.step({ kind: 'seedUnexplored' })
+      x.step({ kind: 'seedsUnexplored', addresses: ['ws://seeds'] })
       x.advance(100)
     }
     expect(x.replica.isJoining).toBe(isJoining)
@@ -215,7 +215,7 @@ describe('new nodes that reach each other first', () => {
 
   it('are not ready until the other cluster at their seeds has stopped', () => {
     const pair = newPair()
-    for (const node of pair) node.step(FOREIGN_SEED)
+    for (const node of pair) node.dialSeed('ws://foreign', 'foreign')
     runHeartbeats(10, ...pair)
     expect(pair.filter(awaitsMember)).toHaveLength(2)
     runHeartbeats(130, ...pair)
@@ -225,8 +225,8 @@ describe('new nodes that reach each other first', () => {
   it('are ready once the seed that has rejected them is their member', () => {
     const [x, y] = newPair()
     unlinkAll(x, y)
-    x.step({ kind: 'seedIsForeign', address: 'ws://y' })
-    y.step({ kind: 'seedIsForeign', address: 'ws://x' })
+    x.dialSeed('ws://y', 'foreign')
+    y.dialSeed('ws://x', 'foreign')
     runHeartbeats(10, x, y)
     linkAll(x, y)
     runHeartbeats(5, x, y)
@@ -257,7 +257,7 @@ describe('new nodes that reach each other first', () => {
 
   function writtenBesideOtherCluster(): readonly [ReplicaBench, ReplicaBench] {
     const pair = newPair()
-    for (const node of pair) node.step(FOREIGN_SEED)
+    for (const node of pair) node.dialSeed('ws://foreign', 'foreign')
     runHeartbeats(5, ...pair)
     for (const node of pair) node.write(node.name, 'v')
     runHeartbeats(5, ...pair)
@@ -274,7 +274,7 @@ describe('new nodes that reach each other first', () => {
     ['checkpoint', checkpointOf],
   ])('nor by restarting from a %s with these writes', (_, recordsOf) => {
     const pair = writtenBesideOtherCluster().map((node) => restarted(node, recordsOf(node)))
-    for (const node of pair) node.step(FOREIGN_SEED)
+    for (const node of pair) node.dialSeed('ws://foreign', 'foreign')
     linkAll(...pair)
     runHeartbeats(5, ...pair)
     expect(pair.filter(awaitsMember)).toHaveLength(2)
@@ -283,7 +283,7 @@ describe('new nodes that reach each other first', () => {
   it('do not await each other after a restart, although the cluster has no data', () => {
     const [x, y] = newPair()
     runHeartbeats(5, x, y)
-    const again = ReplicaBench.ready('y', { wallMs: y.wallMs, replica: { hasSeeds: true }, log: y.records })
+    const again = ReplicaBench.ready('y', { wallMs: y.wallMs, replica: SEEDS, log: y.records })
     runHeartbeats(3, again)
     expect(isReady(again)).toBe(true)
   })
@@ -298,8 +298,8 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
     if (writer === 'former') former.write('k', 'v')
     runHeartbeats(2, former, peer)
     unlinkAll(former, peer)
-    const replaced = ReplicaBench.ready('a', { wallMs: peer.wallMs, replica: { hasSeeds: true } })
-    replaced.step(FOREIGN_SEED)
+    const replaced = ReplicaBench.ready('a', { wallMs: peer.wallMs, replica: SEEDS })
+    replaced.dialSeed('ws://foreign', 'foreign')
     linkAll(replaced, peer)
     runHeartbeats(10, replaced, peer)
     if (writer === 'replaced') replaced.write('k', 'v')
@@ -310,8 +310,8 @@ describe('a node with a new disk, one of whose seeds belongs to another cluster'
 
   it('stops awaiting a member that it reaches after it has begun to serve', () => {
     const [early, late] = cluster(['early', 'late'] as const)
-    const joiner = ReplicaBench.ready('joiner', { wallMs: early.wallMs, replica: { hasSeeds: true } })
-    joiner.step(FOREIGN_SEED)
+    const joiner = ReplicaBench.ready('joiner', { wallMs: early.wallMs, replica: SEEDS })
+    joiner.dialSeed('ws://foreign', 'foreign')
     linkAll(joiner, early)
     runHeartbeats(3, joiner, early, late)
     expect(joiner.readyCount).toBe(1)
@@ -326,7 +326,7 @@ describe('a new node whose member writes as fast as it can', () => {
   /** The writer's heartbeats arrive immediately, and its writes only by pulls that take this many heartbeats. */
   function afterPullsOf(heartbeats: number): ReplicaBench {
     const writer = ReplicaBench.ready('writer')
-    const joiner = ReplicaBench.ready('joiner', { replica: { hasSeeds: true, exchangeTimeoutMs: 60_000 } })
+    const joiner = ReplicaBench.ready('joiner', { replica: { ...SEEDS, exchangeTimeoutMs: 60_000 } })
     linkAll(writer, joiner)
     let pieces: ReplicaBench['sent'] = []
     for (let beat = 1; beat <= 60; beat++) {
@@ -463,7 +463,7 @@ it('a ready node that falls behind stays ready, and reports the member that it l
 describe('a node that cannot connect to the DNS name of a running member', () => {
   function behindStaleDns(): Record<'a' | 'hidden' | 'joiner', ReplicaBench> {
     const [a, hidden] = cluster(['a', 'b.svc'] as const)
-    const joiner = ReplicaBench.ready('joiner', { wallMs: a.wallMs, replica: { hasSeeds: true } })
+    const joiner = ReplicaBench.ready('joiner', { wallMs: a.wallMs, replica: SEEDS })
     linkAll(a, joiner)
     runHeartbeats(2, a, hidden, joiner)
     joiner.step({ kind: 'dialRefused', address: 'ws://b.svc' })
@@ -488,7 +488,7 @@ describe('a node that cannot connect to the DNS name of a running member', () =>
 
 it('a starting seed compares with a crowd of peers at once', () => {
   const peers = Array.from({ length: 40 }, (_, at) => ReplicaBench.ready(`p${at}`))
-  const seed = ReplicaBench.ready('seed', { replica: { hasSeeds: true } })
+  const seed = ReplicaBench.ready('seed', { replica: SEEDS })
   for (const peer of peers) linkAll(seed, peer)
   for (let hop = 0; hop < 20; hop++) {
     seed.advance(80)

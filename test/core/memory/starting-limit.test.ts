@@ -23,7 +23,7 @@ function pairWith(options: Options): Record<'a' | 'b', ReplicaBench> {
 }
 
 function newcomer(name: string, { wallMs }: ReplicaBench, options: Options): ReplicaBench {
-  return ReplicaBench.ready(name, { wallMs, randomSeed: 1, replica: { ...options, hasSeeds: true } })
+  return ReplicaBench.ready(name, { wallMs, randomSeed: 1, replica: { ...options, hasSeeds: true, seeds: ['ws://a'] } })
 }
 
 function restart({ name, wallMs, records }: ReplicaBench, replica: Options, log = records): ReplicaBench {
@@ -81,9 +81,9 @@ describe('a joining node', () => {
 
 describe('new nodes that a seed rejects', () => {
   function rejected(options: Options): readonly [ReplicaBench, ReplicaBench] {
-    const x = ReplicaBench.ready('x', { replica: { ...options, hasSeeds: true } })
-    const y = ReplicaBench.ready('y', { replica: { ...options, hasSeeds: true } })
-    for (const node of [x, y]) node.step({ kind: 'seedIsForeign', address: 'ws://a' })
+    const x = ReplicaBench.ready('x', { replica: { ...options, hasSeeds: true, seeds: ['ws://a'] } })
+    const y = ReplicaBench.ready('y', { replica: { ...options, hasSeeds: true, seeds: ['ws://a'] } })
+    for (const node of [x, y]) node.dialSeed('ws://a', 'foreign')
     linkAll(x, y)
     runHeartbeats(5, x, y)
     return [x, y]
@@ -115,8 +115,8 @@ describe('new nodes that a seed rejects', () => {
     first.write('own', 'v')
     runHeartbeats(2, first, y)
     unlinkAll(first, y)
-    const x = when === 'at once' ? first : restart(first, { ...small, hasSeeds: true })
-    x.step({ kind: 'seedIsForeign', address: 'ws://a' })
+    const x = when === 'at once' ? first : restart(first, { ...small, hasSeeds: true, seeds: ['ws://a'] })
+    x.dialSeed('ws://a', 'foreign')
     meet(x, y)
     const { a, b } = pairWith(CACHE)
     for (const node of [a, b]) node.advance(x.wallMs - node.wallMs)

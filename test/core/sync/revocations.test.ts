@@ -44,7 +44,7 @@ describe('a node that is catching up', () => {
     const [, b] = catchingUp()
     expect(knowsEarly(b)).toBe(true)
     expect(b.readyCount).toBe(1)
-    expect(b.replica.awaitsRevocations).toBe(false)
+    expect(b.replica.startup.awaitsRevocations).toBe(false)
   })
 
   it('shows them to no reader', () => {
@@ -112,7 +112,7 @@ describe('clients with a token', () => {
     const [, b] = afterAbsence()
     runHeartbeats(1, b)
     expect(b.readyCount).toBe(1)
-    expect(b.replica.awaitsRevocations).toBe(false)
+    expect(b.replica.startup.awaitsRevocations).toBe(false)
   })
 
   it('wait while a starting node lacks offered revocations, and briefly after the link breaks', () => {
@@ -121,9 +121,9 @@ describe('clients with a token', () => {
     deliverOnce(a, b)
     runHeartbeats(6, b)
     unlinkAll(a, b)
-    expect(b.replica.awaitsRevocations).toBe(true)
+    expect(b.replica.startup.awaitsRevocations).toBe(true)
     runHeartbeats(5, b)
-    expect(b.replica.awaitsRevocations).toBe(false)
+    expect(b.replica.startup.awaitsRevocations).toBe(false)
   })
 
   it('wait until a starting node has caught up with an earlier version', () => {
@@ -133,9 +133,9 @@ describe('clients with a token', () => {
     linkAll(a, b)
     runWithoutData(6, a, b)
     expect(knowsEarly(b)).toBe(false)
-    expect(b.replica.awaitsRevocations).toBe(true)
+    expect(b.replica.startup.awaitsRevocations).toBe(true)
     runHeartbeats(10, a, b)
-    expect(b.replica.awaitsRevocations).toBe(false)
+    expect(b.replica.startup.awaitsRevocations).toBe(false)
   })
 
   it('wait for what an earlier version has revoked during a long pull', () => {
@@ -151,15 +151,15 @@ describe('clients with a token', () => {
     deliverOnce(a, b)
     expect(b.read(KEY)).toBe('1')
     expect(b.read(`${KEY}2`)).toBeUndefined()
-    expect(b.replica.awaitsRevocations).toBe(true)
+    expect(b.replica.startup.awaitsRevocations).toBe(true)
     runHeartbeats(3, a, b)
-    expect(b.replica.awaitsRevocations).toBe(false)
+    expect(b.replica.startup.awaitsRevocations).toBe(false)
   })
 
   it('are not interrupted by a new link', () => {
     const [a, b] = afterAbsence()
     linkAll(a, b)
-    expect(a.replica.awaitsRevocations).toBe(false)
+    expect(a.replica.startup.awaitsRevocations).toBe(false)
   })
 })
 

@@ -6,7 +6,7 @@
 import type { ReplicaContext } from '../../context/replica-context.ts'
 import { REDIAL_MS_MAX } from '../../membership/dialer.ts'
 import { nameOf, type OriginId } from '../../model/origin.ts'
-import type { Now, SeedStates } from '../../protocol/step.ts'
+import type { Now } from '../../protocol/step.ts'
 import { FORGET_RISK, firstFew } from './advice.ts'
 
 /** The time within which running nodes reconnect to a restarted seed. */
@@ -56,13 +56,13 @@ export class FormerPeers {
     this.#runsWithVoters = [...others, run]
   }
 
-  tick({ silentSeeds = [], rejectingSeeds = [] }: SeedStates, { monoMs }: Now): void {
+  tick({ monoMs }: Now): void {
     const memberCount = this.#node.membership.members.size
     // The seed may have just restarted, and the former peers of this node may know only its address.
     const mayHaveMetSeed = this.#silentSeeds.length > 0 && memberCount > this.#memberCount
     if (this.#foundMs === undefined || mayHaveMetSeed) this.#foundMs = monoMs + FOUND_BY_PEERS_MS
-    this.#silentSeeds = silentSeeds
-    this.#rejectingSeeds = rejectingSeeds
+    this.#silentSeeds = this.#node.seeds.silent
+    this.#rejectingSeeds = this.#node.seeds.rejecting(monoMs)
     this.#memberCount = memberCount
   }
 

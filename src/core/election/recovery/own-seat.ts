@@ -364,11 +364,11 @@ export class OwnSeat {
   /** The rule `single`: the disk may be a copy from before the seat moved, and only other members can tell. */
   #mayHaveSuccessors(check: SeatCheck, now: Now): boolean {
     const { voters, node, formerPeers } = this.#ports
-    const { trustDisk, hasSeeds, isOwnSeed = false } = node.options
+    const { trustDisk, hasSeeds, seeds = [], address } = node.options
     const isSingle = voters.names.length === 1 && this.#voter?.configuration?.isAutomatic === true
     if (!isSingle || trustDisk || !formerPeers.mayStillArrive(now)) return false
     const members = [...node.membership.members.values()]
-    if (members.length === 0) return hasSeeds || isOwnSeed
+    if (members.length === 0) return hasSeeds || seeds.includes(address)
     return members.some(({ name }) => !check.hasHeard(name))
   }
 

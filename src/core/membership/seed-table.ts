@@ -1,0 +1,159 @@
+/**
+ * What this node has learned by dialling its seeds. It answers one question for the start and for the first voters: may
+ * this node's cluster be running elsewhere? `../lifecycle/README.md` compares the answers.
+ */
+
+import { invariant } from '../errors.ts'
+import { withoutUser } from '../model/address.ts'
+import { REFUSED } from '../ports.ts'
+import type { ReplicaOptions } from '../protocol/options.ts'
+import type { DialFailure, DialOutcome } from '../protocol/step.ts'
+import type { OwnRun } from '../state/own-run.ts'
+import type { MemberTable } from './member-table.ts'
+
+/** A server that has rejected this node is assumed to be running for this long. */
+const REJECTION_MS = 120_000
+
+class Seed {
+  readonly address: string
+  /** The address for logs and reports. */
+  readonly label: string
+  /** The latest other node that has accepted this one there. */
+  name: string | undefined
+  /** Whether this node has answered its own dial there. The address may lead to other nodes too. */
+  hasLedToSelf = false
+  /** Whether the address resolves to machines that the host has not tried yet. */
+  isUnexplored = false
+  /** Why the latest failed dial has failed. */
+  failure: DialFailure | undefined
+  /** The latest rejection by any server, and the monotonic time until which it counts. */
+  rejection: { readonly reason: string; readonly untilMs: number } | undefined
+  /** Until when a rejection counts that has probably come from a node. Never after `rejection.untilMs`. */
+  foreignUntilMs = Number.NEGATIVE_INFINITY
+
+  constructor(address: string) {
+    this.address = address
+    this.label = withoutUser(address)
+  }
+}
+
+interface Parts {
+  readonly options: Pick<ReplicaOptions, 'address' | 'seeds'>
+  readonly run: Pick<OwnRun, 'isEstablished'>
+  readonly members: MemberTable
+  readonly linked: ReadonlySet<string>
+}
+
+export class SeedTable {
+  /** `10.0.0.5:7070: the node has another secret`: the latest refusal since this node had a link. */
+  refusal: string | undefined
+  readonly #parts: Parts
+  readonly #seeds: readonly Seed[]
+  #wasRefused = false
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#seeds = [...new Set(parts.options.seeds)].map((address) => new Seed(address))
+  }
+
+  dialled(address: string, outcome: DialOutcome, nowMs: number): void {
+    const seed = this.#at(address)
+    if (outcome.kind === 'reached') seed.name = outcome.name
+    else if (outcome.kind === 'self') seed.hasLedToSelf = true
+    else this.#failed(seed, outcome, nowMs)
+  }
+
+  setUnexplored(addresses: readonly string[]): void {
+    for (const seed of this.#seeds) seed.isUnexplored = addresses.includes(seed.address)
+  }
+
+  linked(): void {
+    this.refusal = undefined
+  }
+
+  failureAt(address: string): DialFailure | undefined {
+    return this.#at(address).failure
+  }
+
+  /** Whether a seed has refused this node, which has no link. */
+  get isRefused(): boolean {
+    return this.#wasRefused && this.#parts.linked.size === 0
+  }
+
+  get hasUnexplored(): boolean {
+    return this.#seeds.some(({ isUnexplored }) => isUnexplored)
+  }
+
+  /** Whether a node of another cluster has recently answered. The own address of a linked member hides no cluster. */
+  hasForeign(nowMs: number): boolean {
+    return this.#seeds.some((seed) => nowMs < seed.foreignUntilMs && !this.#isPeerAddress(seed))
+  }
+
+  /** Whether this node may be the first of its cluster: it answers at its seeds, and no other cluster does. */
+  isFirstNode(nowMs: number): boolean {
+    return this.#seeds.some(({ hasLedToSelf }) => hasLedToSelf) && !this.hasForeign(nowMs)
+  }
+
+  /** The seeds that may lead to a node other than this one and its members. */
+  get silent(): readonly string[] {
+    const isExploring = !this.#parts.run.isEstablished
+    const silent = this.#seeds.filter((seed) => this.#isSilent(seed) || (isExploring && seed.isUnexplored))
+    return silent.map(({ label }) => label)
+  }
+
+  /**
+   * `10.0.0.5:7070 (the node has another secret)`, for each seed that has recently rejected this node. An established
+   * node ignores seeds that lead to its members. A new one ignores only their own addresses, because a shared name or a
+   * load balancer may lead both to the cluster and to other new nodes.
+   */
+  rejecting(nowMs: number): readonly string[] {
+    return this.#seeds.flatMap((seed) => {
+      const { label, rejection } = seed
+      if (rejection === undefined || nowMs >= rejection.untilMs) return []
+      const mayHideCluster = this.#parts.run.isEstablished ? this.#isSilent(seed) : !this.#isMemberAddress(seed)
+      return mayHideCluster ? [`${label} (${rejection.reason})`] : []
+    })
+  }
+
+  /** `10.0.0.5:7070 (no answer yet)`, for each seed. */
+  get summary(): string {
+    return this.#seeds.map(({ label, failure }) => `${label} (${failure?.reason ?? 'no answer yet'})`).join(', ')
+  }
+
+  #failed(seed: Seed, failure: DialFailure, nowMs: number): void {
+    const { options, linked } = this.#parts
+    const { kind } = failure
+    seed.failure = failure
+    if (kind === 'unreachable') return
+    const reason = failure.reason.replace(REFUSED, '').trim()
+    const untilMs = nowMs + REJECTION_MS
+    seed.rejection = { reason, untilMs }
+    // A mismatch alone may come from any server. If the address also leads to nodes, it comes from their peers.
+    const leadsToNodes = seed.name !== undefined || (seed.hasLedToSelf && seed.address !== options.address)
+    if (kind !== 'mismatch' || leadsToNodes) seed.foreignUntilMs = untilMs
+    if (kind !== 'refused' || linked.size > 0) return
+    this.#wasRefused = true
+    this.refusal = `${seed.label}: ${reason}`
+  }
+
+  #at(address: string): Seed {
+    const seed = this.#seeds.find((one) => one.address === address)
+    invariant(seed !== undefined, 'the host reports only the dials of seeds')
+    return seed
+  }
+
+  #isSilent(seed: Seed): boolean {
+    const { options, members } = this.#parts
+    if (seed.hasLedToSelf || seed.address === options.address) return false
+    return members.get(seed.name ?? '') === undefined && !this.#isMemberAddress(seed)
+  }
+
+  #isMemberAddress({ address }: Seed): boolean {
+    return [...this.#parts.members.values()].some(({ heartbeat }) => heartbeat.address === address)
+  }
+
+  #isPeerAddress({ address }: Seed): boolean {
+    const { linked, members } = this.#parts
+    return [...linked].some((peer) => members.get(peer)?.heartbeat.address === address)
+  }
+}
