@@ -30,6 +30,7 @@ const LABELS: Labels = {
   clientReset: ({ nodes }) => `client links reset at ${listed(nodes)}`,
   halfOpen: () => 'half-open links',
   stranger: ({ node }) => `stranger connects to ${node}`,
+  foreignAnswer: ({ node }) => `foreign answers to ${node}`,
   otherSecret: ({ node, sharedWith = [] }) => `wrong secret at ${listed([node, ...sharedWith])}`,
 
   crash: ({ node }) => `${node} crashes`,

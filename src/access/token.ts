@@ -14,6 +14,11 @@ import type { Secret, Secrets } from './secret.ts'
 export const TOKEN_SECONDS_MAX: number = 400 * 86_400
 /** How far the clock of a token's issuer may be ahead. */
 export const AHEAD_SECONDS_MAX = 60
+
+/** Reasons of `checkToken`. It judges the times only if the signature is valid. */
+export const UNKNOWN_SIGNER = 'it was not signed with a secret of this node'
+export const EXPIRED = 'it has expired, according to the clock of this node'
+export const NOT_YET_VALID = 'it is not valid yet, according to the clock of this node'
 const TOKEN_LETTERS_MAX = 4_096
 const NAME_LETTERS_MAX = 256
 const PREFIXES_MAX = 64
@@ -68,7 +73,7 @@ export function checkToken(text: string, cluster: string, { all }: Secrets, nowM
   const given = Buffer.from(signature)
   // Try all secrets, because other issuers may omit `kid`.
   const secret = all.find((one) => isSame(given, Buffer.from(signatureOf(`${head}.${body}`, one))))
-  if (secret === undefined) return { refused: 'it was not signed with a secret of this node' }
+  if (secret === undefined) return { refused: UNKNOWN_SIGNER }
   const token = tokenOf(decoded(body), cluster, nowMs / 1_000)
   return typeof token === 'string' ? { refused: token } : { token, secretId: secret.id }
 }
@@ -107,8 +112,8 @@ function tokenOf(claims: Readonly<Record<string, unknown>> | undefined, cluster:
     return `its claim aud must name the cluster ${cluster}`
   if (!isSeconds(exp)) return 'its claim exp must be its expiry time in Unix seconds'
   if (!isSeconds(iat) || !isSeconds(nbf) || !isSeconds(first)) return 'its times must be in Unix seconds'
-  if (exp <= now) return 'it has expired, according to the clock of this node'
-  if (Math.max(iat, nbf) > now + AHEAD_SECONDS_MAX) return 'it is not valid yet, according to the clock of this node'
+  if (exp <= now) return EXPIRED
+  if (Math.max(iat, nbf) > now + AHEAD_SECONDS_MAX) return NOT_YET_VALID
   // Allow for rounding errors in fractional times.
   if (exp - (iat || now) > TOKEN_SECONDS_MAX + 0.001) return 'it is valid for more than 400 days'
   if (!isPrefixes(read) || !isPrefixes(write)) return 'its claims read and write must be arrays of at most 64 prefixes'

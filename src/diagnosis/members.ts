@@ -1,8 +1,8 @@
 /** Checks the cluster as the answering nodes report it: missing members and disks. */
 
 import { SECOND_SET } from '../core/election/base/advice.ts'
+import { adviceOnDial, adviceOnRefusal } from '../core/membership/dial-reasons.ts'
 import { RUNS_MAX } from '../core/membership/forgotten-runs.ts'
-import { NO_ROOM_FOR_MEMBER } from '../core/membership/member-table.ts'
 import type { MemberStatus } from '../core/protocol/message.ts'
 import type { MemberReport, StatusReport } from '../core/protocol/report.ts'
 import { type Finding, findingsOf } from './finding.ts'
@@ -24,19 +24,28 @@ const ADVICE: Readonly<Record<Exclude<MemberStatus, 'alive'>, (name: string) => 
   left: (name) => `start it, because the cluster waits for it; if it is permanently gone, run: hearsay forget ${name}`,
 }
 
-/** Finds nodes that could not join a cluster through their seeds. */
-export function checkSeeds(inspections: readonly NodeInspection[]): readonly Finding[] {
+/** Finds nodes that cannot reach their cluster through their seeds. */
+export function checkSeeds(inspections: readonly Pick<NodeInspection, 'status' | 'members'>[]): readonly Finding[] {
   const found = findingsOf('seeds')
-  return inspections.flatMap(({ status: { name, refusal, unmetSeeds } }) => {
-    if (refusal !== undefined) {
-      const isFull = refusal.endsWith(NO_ROOM_FOR_MEMBER)
-      const remedy = isFull ? 'forget the members that will not return' : 'give both nodes the same secret'
-      return found('fail', `a seed refuses ${name}: ${refusal}`, remedy)
-    }
-    if (unmetSeeds === undefined) return []
+  return inspections.flatMap(({ status, members }) => {
+    const { name, refusal, unmetSeeds } = status
+    if (refusal !== undefined) return found('fail', `a seed refuses ${name}: ${refusal}`, adviceOnRefusal(refusal))
+    // An outdated seed does no harm while the node reaches its cluster.
+    const mayBeCutOff = members.length === 1 || members.some(isMissing)
+    if (unmetSeeds === undefined) return mayBeCutOff ? checkDials(status) : []
     const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
     const advice = `correct its seeds, secret or cluster name; if it is the first node of a new cluster, add its own address to them; beside a running cluster, that can create ${SECOND_SET}`
     return found('fail', what, advice)
+  })
+}
+
+/** A seed that is merely down is left to `checkMembers`. */
+function checkDials({ name, seedFailures = [] }: StatusReport): readonly Finding[] {
+  return seedFailures.flatMap(({ seed, reason }) => {
+    const advice = adviceOnDial(reason)
+    return advice === undefined
+      ? []
+      : findingsOf('seeds')('warn', `${name} cannot dial its seed ${seed}: ${reason}`, advice)
   })
 }
 

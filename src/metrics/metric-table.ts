@@ -56,8 +56,8 @@ export const NODE_METRICS: readonly NodeMetric[] = [
     ['recovering', 'joining', 'running', 'read-only', 'stopped'],
     // A node that has met no member, or is catching up, is reported as joining, because it cannot replace another node
     // yet.
-    ({ state, unmetSeeds, awaitedMembers = [] }) => {
-      const isCatchingUp = state === 'running' && awaitedMembers.length > 0
+    ({ state, unmetSeeds, refusal, awaitedMembers = [] }) => {
+      const isCatchingUp = state === 'running' && (awaitedMembers.length > 0 || refusal !== undefined)
       return unmetSeeds !== undefined || isCatchingUp ? 'joining' : state
     },
   ),

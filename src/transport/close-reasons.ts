@@ -64,7 +64,7 @@ export function hasAnsweredAllWrites(words: string): boolean {
 }
 
 /** What OpenSSL reports when the answer to its handshake is plain text. */
-const NO_TLS = /wrong.version.number|packet.length.too.long/i
+export const NO_TLS: RegExp = /wrong.version.number|packet.length.too.long/i
 const NO_TLS_WORDS = 'this port does not use TLS; connect with ws://, or give the node a certificate'
 /** A node with a secret and no certificate accepts only handshakes with a pre-shared key. */
 const NO_CERTIFICATE = /alert.handshake.failure/i

@@ -9,7 +9,9 @@ import { versions } from 'node:process'
 import { connect as connectTls, getCiphers } from 'node:tls'
 import type { ClientOptions } from 'ws'
 import type { Secret, Secrets } from '../access/secret.ts'
+import { FOREIGN_TLS, OTHER_SECRET, PLAIN_ANSWER } from '../core/membership/dial-reasons.ts'
 import { REFUSED } from '../core/ports.ts'
+import { NO_TLS } from './close-reasons.ts'
 
 export const KEYED_SUITE = 'ECDHE-PSK-CHACHA20-POLY1305'
 /** Deno lacks all suites with a pre-shared key. */
@@ -74,8 +76,7 @@ export class KeyedDial {
       if (isReached && secrets.acceptsNone) {
         this.#socket = connectTcp(place)
         done(undefined, this.#socket)
-      } else
-        done(isReached && isHandshakeError(error) ? new Error(REFUSED + (isNode ? OTHER_SECRET : NO_SECRET)) : error)
+      } else done(isReached && isHandshakeError(error) ? new Error(REFUSED + refusalOf(error, isNode)) : error)
     }
     socket.once('connect', () => {
       isReached = true
@@ -88,8 +89,11 @@ export class KeyedDial {
   }) as unknown as Connect
 }
 
-const OTHER_SECRET = 'the node has another secret'
-const NO_SECRET = 'no node with a secret listens there'
+/** `isNode`: the other side has offered pre-shared keys. */
+function refusalOf({ message }: Error, isNode: boolean): string {
+  if (isNode) return OTHER_SECRET
+  return NO_TLS.test(message) ? PLAIN_ANSWER : FOREIGN_TLS
+}
 
 function isHandshakeError({ code = '' }: { readonly code?: string }): boolean {
   return code === 'EPROTO' || code.startsWith('ERR_SSL_')

@@ -8,6 +8,7 @@ import { connect as connectTls } from 'node:tls'
 import { describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { type Access, OPEN_ACCESS, readSecrets } from '../../src/access/secret.ts'
+import { FOREIGN_TLS, PLAIN_ANSWER } from '../../src/core/membership/dial-reasons.ts'
 import { type Link, REFUSED, type Transport } from '../../src/core/ports.ts'
 import { type Certificate, readCertificate } from '../../src/transport/certificate.ts'
 import { createWsTransport } from '../../src/transport/ws-transport.ts'
@@ -46,7 +47,7 @@ describe('a link with a secret', () => {
     ['the second secret of the node', T, `${S} ${T}`, 'open'],
     ['a second secret that the node has', `${T} ${S}`, S, 'open'],
     ['another secret', T, S, `${REFUSED}the node has another secret`],
-    ['a node without one', S, 'none', `${REFUSED}no node with a secret listens there`],
+    ['a node without one', S, 'none', REFUSED + FOREIGN_TLS],
     ['a node without one, while it needs none itself', `${S} none`, 'none', 'open'],
     ['another secret, while it needs none itself', `${T} none`, `${S} none`, 'open'],
   ])('meets %s', async (_what, own, ofNode, outcome) => {
@@ -86,8 +87,9 @@ describe('a link with a secret', () => {
     const { listener } = await listenWith(OPEN_ACCESS, CERTIFICATE)
     const plain = await listen(() => new Witness())
     const mail = await tcpServer((socket) => socket.end('220 mail.example.org ESMTP\r\n'))
-    for (const { port } of [listener, plain, mail])
-      expect(await dial(port, closed)).toBe(`${REFUSED}no node with a secret listens there`)
+    const portal = await tcpServer((socket) => socket.end('HTTP/1.1 302 Found\r\nLocation: /login\r\n\r\n'))
+    expect(await dial(listener.port, closed)).toBe(REFUSED + FOREIGN_TLS)
+    for (const { port } of [plain, mail, portal]) expect(await dial(port, closed)).toBe(REFUSED + PLAIN_ANSWER)
   })
 
   it('shows no frame and no secret to the network', async () => {

@@ -4,8 +4,8 @@ import type { StatusReport } from '../../core/protocol/report.ts'
 import { count, namesOrCount } from '../../diagnosis/words.ts'
 
 /** Why the node may lack the writes of other members. */
-export function whyStuck({ behindMembers = [], unmetSeeds, memory }: StatusReport): string | undefined {
-  if (unmetSeeds !== undefined) return 'has not reached its cluster'
+export function whyStuck({ behindMembers = [], unmetSeeds, refusal, memory }: StatusReport): string | undefined {
+  if (unmetSeeds !== undefined || refusal !== undefined) return 'has not reached its cluster'
   if (behindMembers.length > 0) return `is behind ${namesOrCount(behindMembers)}`
   return memory?.state === 'exhausted' ? 'has no memory for the writes of other nodes' : undefined
 }

@@ -71,6 +71,8 @@ export class Startup {
   #comparedCount = 0
   /** If this node started alone and empty: the monotonic time at which it becomes ready even without a member. */
   #unreadyUntilMs = 0
+  /** Whether the rule `refused` keeps this node from being ready. */
+  #isRefused = false
   /** The host then decides whether to believe the machine's clock, so the next step is the first with the final time. */
   #hasJustAdmittedClients = false
 
@@ -95,6 +97,11 @@ export class Startup {
   /** Whether this node started alone and empty, and may still be missing a cluster that runs elsewhere. */
   awaitsMember(nowMs: number): boolean {
     return nowMs < this.#unreadyUntilMs
+  }
+
+  /** Why a seed refuses this node, while that keeps it from serving or from being ready. */
+  get refusal(): string | undefined {
+    return !this.isServing || this.#isRefused ? this.#context.seeds.refusal : undefined
   }
 
   /** Whether this node has reached a member, and does not have its revocations yet. */
@@ -268,9 +275,9 @@ export class Startup {
       this.#comparedMs ??= now.monoMs
       if (this.#phases.is('returning')) this.#enter({ kind: 'catchingUp' })
     }
-    const awaitedMember = this.awaitsMember(now.monoMs)
+    const mightMissCluster = this.#mayMissCluster(now.monoMs)
     this.#judgeSeeds(now.monoMs)
-    const hasNews = compared.size !== this.#comparedCount || awaitedMember !== this.awaitsMember(now.monoMs)
+    const hasNews = compared.size !== this.#comparedCount || mightMissCluster !== this.#mayMissCluster(now.monoMs)
     if (isTick || this.#mayAdmitClients(now) || hasNews) this.#checkReadiness(now)
     this.#comparedCount = compared.size
   }
@@ -282,12 +289,19 @@ export class Startup {
     if (mayHideCluster && !run.isEstablished) this.#unreadyUntilMs = createdMs + options.readyAloneAfterMs
     // The node is the first of its cluster or has found a member, so its seeds are not wrong.
     else if (seeds.isFirstNode(nowMs) || this.#comparedMs !== undefined) this.#unreadyUntilMs = 0
+    // The rule `refused`. A node that is not established awaits a member instead.
+    const hasReturnedAlone = run.isEstablished && this.#comparedMs === undefined
+    this.#isRefused = hasReturnedAlone && seeds.isStillRefused(nowMs) && nowMs < createdMs + options.readyAloneAfterMs
+  }
+
+  #mayMissCluster(nowMs: number): boolean {
+    return this.#isRefused || this.awaitsMember(nowMs)
   }
 
   #checkReadiness(now: Now): void {
     const { effects, options } = this.#context
     const wasServing = this.isServing
-    const mayMissCluster = this.awaitsMember(now.monoMs)
+    const mayMissCluster = this.#mayMissCluster(now.monoMs)
     if (wasServing && mayMissCluster) {
       // No round can make the node ready yet, and each one would double the time that the rule `recent` allows.
       this.readiness.updateAwaited(now.monoMs)
@@ -315,8 +329,11 @@ export class Startup {
 
   /** How long the clients of a returning node wait for its first comparison. */
   get #searchMs(): number {
-    const { seeds, linked, options } = this.#context
-    if (seeds.isRefused) return Number.POSITIVE_INFINITY
-    return linked.size > 0 ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
+    const { seeds, linked, options, membership, state } = this.#context
+    // The rule `refused`: a restart does not let a new node serve an empty store next to its cluster.
+    const isNew = membership.isAlone && state.store.heldCount === 0
+    if (seeds.isRefused && isNew) return Number.POSITIVE_INFINITY
+    const mayReachMember = linked.size > 0 || seeds.isRefused
+    return mayReachMember ? options.joinTimeoutMs : Math.min(MEET_MS, options.joinTimeoutMs)
   }
 }

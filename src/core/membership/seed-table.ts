@@ -7,6 +7,7 @@ import { invariant } from '../errors.ts'
 import { withoutUser } from '../model/address.ts'
 import { REFUSED } from '../ports.ts'
 import type { ReplicaOptions } from '../protocol/options.ts'
+import type { StatusReport } from '../protocol/report.ts'
 import type { DialFailure, DialOutcome } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
 import type { MemberTable } from './member-table.ts'
@@ -26,6 +27,8 @@ class Seed {
   isUnexplored = false
   /** Why the latest failed dial has failed. */
   failure: DialFailure | undefined
+  /** Whether no dial has succeeded since `failure`. */
+  isFailing = false
   /** The latest rejection by any server, and the monotonic time until which it counts. */
   rejection: { readonly reason: string; readonly untilMs: number } | undefined
   /** Until when a rejection counts that has probably come from a node. Never after `rejection.untilMs`. */
@@ -49,7 +52,8 @@ export class SeedTable {
   refusal: string | undefined
   readonly #parts: Parts
   readonly #seeds: readonly Seed[]
-  #wasRefused = false
+  /** When a seed last refused this node while it had no link, in monotonic ms. */
+  #refusedMs: number | undefined
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -58,6 +62,7 @@ export class SeedTable {
 
   dialled(address: string, outcome: DialOutcome, nowMs: number): void {
     const seed = this.#at(address)
+    seed.isFailing = 'reason' in outcome
     if (outcome.kind === 'reached') seed.name = outcome.name
     else if (outcome.kind === 'self') seed.hasLedToSelf = true
     else this.#failed(seed, outcome, nowMs)
@@ -75,9 +80,14 @@ export class SeedTable {
     return this.#at(address).failure
   }
 
-  /** Whether a seed has refused this node, which has no link. */
+  /** Whether a seed has ever refused this node, which has no link. */
   get isRefused(): boolean {
-    return this.#wasRefused && this.#parts.linked.size === 0
+    return this.#refusedMs !== undefined && this.#parts.linked.size === 0
+  }
+
+  /** Whether a seed has recently refused this node, which has had no link since. */
+  isStillRefused(nowMs: number): boolean {
+    return this.refusal !== undefined && this.#refusedMs !== undefined && nowMs < this.#refusedMs + REJECTION_MS
   }
 
   get hasUnexplored(): boolean {
@@ -120,19 +130,28 @@ export class SeedTable {
     return this.#seeds.map(({ label, failure }) => `${label} (${failure?.reason ?? 'no answer yet'})`).join(', ')
   }
 
+  /** The seeds whose latest dial has failed, unless their member has opened a link itself. */
+  get failures(): StatusReport['seedFailures'] {
+    return this.#seeds.flatMap((seed) => {
+      const { label, name = '', failure, isFailing } = seed
+      const isLinked = this.#parts.linked.has(name) || this.#isPeerAddress(seed)
+      return isFailing && failure !== undefined && !isLinked ? [{ seed: label, reason: withoutCode(failure) }] : []
+    })
+  }
+
   #failed(seed: Seed, failure: DialFailure, nowMs: number): void {
     const { options, linked } = this.#parts
     const { kind } = failure
     seed.failure = failure
     if (kind === 'unreachable') return
-    const reason = failure.reason.replace(REFUSED, '').trim()
+    const reason = withoutCode(failure)
     const untilMs = nowMs + REJECTION_MS
     seed.rejection = { reason, untilMs }
     // A mismatch alone may come from any server. If the address also leads to nodes, it comes from their peers.
     const leadsToNodes = seed.name !== undefined || (seed.hasLedToSelf && seed.address !== options.address)
     if (kind !== 'mismatch' || leadsToNodes) seed.foreignUntilMs = untilMs
     if (kind !== 'refused' || linked.size > 0) return
-    this.#wasRefused = true
+    this.#refusedMs = nowMs
     this.refusal = `${seed.label}: ${reason}`
   }
 
@@ -156,4 +175,8 @@ export class SeedTable {
     const { linked, members } = this.#parts
     return [...linked].some((peer) => members.get(peer)?.heartbeat.address === address)
   }
+}
+
+function withoutCode({ reason }: DialFailure): string {
+  return reason.replace(REFUSED, '').trim()
 }

@@ -6,6 +6,7 @@
 
 import { type Access, accepts } from '../../access/secret.ts'
 import { hasCommon } from '../../core/lifecycle/cluster-identity.ts'
+import { LACKS_SECRET } from '../../core/membership/dial-reasons.ts'
 import { MEMBERS_MAX, NO_ROOM_FOR_MEMBER } from '../../core/membership/member-table.ts'
 import type { WrittenEntry } from '../../core/model/entry.ts'
 import { isHiddenKey } from '../../core/model/hidden-key.ts'
@@ -109,6 +110,12 @@ function needsFeature({ key, renews }: WrittenEntry, feature: StrictFeature): bo
   return feature === 'touch' ? renews !== undefined : isHiddenKey(key)
 }
 
+/** Refuses a peer whose proof has failed for this reason. */
+export function refusalOfProof(reason: string, { remote }: Link): Refusal {
+  const text = 'Refused a link to a node that could not authenticate'
+  return { reason: REFUSED + reason, outcome: reason, subject: `${hostOf(remote)} ${reason}`, text, fields: { reason } }
+}
+
 /** Validates the first hello of a peer. Returns `undefined` if the link is accepted. */
 export function refusalOf(
   { cluster, heartbeat, features }: PeerHello,
@@ -119,7 +126,7 @@ export function refusalOf(
   const name = nameOf(heartbeat.origin)
   if (!hasProof(candidate, own.access))
     return {
-      reason: `${REFUSED}the cluster has a secret, and this node has none`,
+      reason: REFUSED + LACKS_SECRET,
       outcome: 'it has no secret',
       // The subject omits the name, or an unauthenticated peer could flood the log by varying it.
       subject: `${hostOf(link.remote)} without a secret`,

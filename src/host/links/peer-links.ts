@@ -50,6 +50,7 @@ import {
   type OwnNode,
   type Refusal,
   refusalOf,
+  refusalOfProof,
   refusalOfVersion,
 } from './link-refusal.ts'
 import { LinkSilence, type SilenceLimits, SilentLinks } from './link-silence.ts'
@@ -523,16 +524,23 @@ export class PeerLinks {
     this.#close(connection, reason)
   }
 
+  #checkProof(connection: Connection, peer: string, token: string): void {
+    const proof = this.#proof.check(token, peer)
+    if ('refused' in proof) this.#closeRefused(connection, peer, refusalOfProof(proof.refused, connection.link))
+    else {
+      connection.secretId = proof.secretId
+      this.#opened(connection)
+    }
+  }
+
   #helloReceived(connection: Connection, hello: PeerHello): void {
     const name = nameOf(hello.heartbeat.origin)
     const { dialled } = connection
     if (connection.isClosing) return
     const token = parseProof(hello.features)
-    const isProven = hasProof(connection, this.#options.access)
-    if (token !== '' && !isProven) connection.secretId = this.#proof.secretIdOf(token, name)
-    if (token !== '' && hasProof(connection, this.#options.access)) {
+    if (token !== '') {
       // The usual hello follows.
-      if (!isProven) this.#opened(connection)
+      if (!hasProof(connection, this.#options.access)) this.#checkProof(connection, name, token)
       return
     }
     connection.founders = parseFounders(hello.features) ?? []
@@ -623,7 +631,8 @@ export class PeerLinks {
     if (peer !== undefined) this.#linkDown(connection, peer, reason)
     // A node may send its hello before it has judged the one of this node.
     const isRefusedLate = peer !== undefined && reason === CLUSTER_IS_FULL
-    if (dialled !== undefined && (!connection.isSettled || isRefusedLate)) this.#events.failed(dialled, reason)
+    if (dialled !== undefined && (!connection.isSettled || isRefusedLate))
+      this.#events.failed(dialled, this.#proof.explain(dialled, reason))
   }
 
   #linkDown(connection: Connection, peer: string, reason: string): void {

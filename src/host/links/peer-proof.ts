@@ -3,13 +3,28 @@
  * knowledge of the cluster's secret. The dialling node therefore sends a single-use token that is valid for a minute.
  */
 
-import type { Access } from '../../access/secret.ts'
-import { checkToken, signToken } from '../../access/token.ts'
+import type { Access, Secret } from '../../access/secret.ts'
+import { checkToken, EXPIRED, NOT_YET_VALID, signToken, UNKNOWN_SIGNER } from '../../access/token.ts'
+import {
+  CLOCK_AHEAD,
+  CLOCK_BEHIND,
+  INVALID_PROOF,
+  LACKS_SECRET,
+  OTHER_SECRET,
+  UNEXPLAINED_PROOF,
+} from '../../core/membership/dial-reasons.ts'
 import type { Clock } from '../../core/ports.ts'
 import type { Heartbeat } from '../../core/protocol/message.ts'
 
 const TOKEN_SECONDS = 60
 const RIGHTS = { read: [], write: [], status: false, admin: false, peer: true }
+
+/** What the refusal of a token means if it was made a moment ago. */
+const CAUSES: ReadonlyMap<string, string> = new Map([
+  [UNKNOWN_SIGNER, OTHER_SECRET],
+  [EXPIRED, CLOCK_BEHIND],
+  [NOT_YET_VALID, CLOCK_AHEAD],
+])
 
 interface PeerProofOptions {
   readonly cluster: string
@@ -32,9 +47,9 @@ export class PeerProof {
 
   /** Returns a token for a dial to this address; `undefined` if the transport proves the secret, or there is none. */
   tokenFor(address: string): string | undefined {
-    const { cluster, access, clock, heartbeat } = this.#options
-    const [secret] = access.secrets().all
-    if (secret === undefined || !address.startsWith('wss:')) return undefined
+    const { cluster, clock, heartbeat } = this.#options
+    const secret = this.#secretFor(address)
+    if (secret === undefined) return undefined
     const issuedAt = Math.floor(clock.wallMs() / 1_000)
     const times = { issuedAt, firstIssuedAt: issuedAt, expiresAt: issuedAt + TOKEN_SECONDS }
     // Each token has a unique name, which begins with the name of the node.
@@ -42,20 +57,27 @@ export class PeerProof {
     return signToken({ name, ...RIGHTS, ...times }, cluster, secret)
   }
 
-  /**
-   * Validates and consumes a token of this peer. Returns the id of the secret that signed it; `undefined` if it is
-   * invalid.
-   */
-  secretIdOf(text: string, peer: string): string | undefined {
+  /** Corrects the reason of a failed dial if an earlier version has mistaken a refused token for a missing one. */
+  explain(address: string, reason: string): string {
+    return this.#secretFor(address) === undefined ? reason : reason.replace(LACKS_SECRET, UNEXPLAINED_PROOF)
+  }
+
+  #secretFor(address: string): Secret | undefined {
+    return address.startsWith('wss:') ? this.#options.access.secrets().all[0] : undefined
+  }
+
+  /** Validates and consumes a token of this peer. Returns the id of the secret that signed it, or why it is refused. */
+  check(text: string, peer: string): { readonly secretId: string } | { readonly refused: string } {
     const { cluster, access, clock } = this.#options
     const checked = checkToken(text, cluster, access.secrets(), clock.wallMs())
-    if ('refused' in checked) return undefined
+    if ('refused' in checked) return { refused: CAUSES.get(checked.refused) ?? `${INVALID_PROOF}: ${checked.refused}` }
     const { name, peer: isForPeers, issuedAt, expiresAt } = checked.token
     const nowS = clock.wallMs() / 1_000
     for (const [used, endS] of this.#used) if (endS <= nowS) this.#used.delete(used)
     const isOfPeer = isForPeers && name.startsWith(`${peer}/`) && expiresAt - issuedAt <= TOKEN_SECONDS
-    if (!isOfPeer || this.#used.has(name)) return undefined
+    if (!isOfPeer) return { refused: `${INVALID_PROOF}: it was not made for a link of that node` }
+    if (this.#used.has(name)) return { refused: `${INVALID_PROOF}: it was used before` }
     this.#used.set(name, expiresAt)
-    return checked.secretId
+    return { secretId: checked.secretId }
   }
 }
