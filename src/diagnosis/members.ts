@@ -31,7 +31,7 @@ export function checkSeeds(inspections: readonly Pick<NodeInspection, 'status' |
     const { name, refusal, unmetSeeds } = status
     if (refusal !== undefined) return found('fail', `a seed refuses ${name}: ${refusal}`, adviceOnRefusal(refusal))
     // An outdated seed does no harm while the node reaches its cluster.
-    const mayBeCutOff = members.length === 1 || members.some(isMissing)
+    const mayBeCutOff = status.links === 0 || members.some(isMissing)
     if (unmetSeeds === undefined) return mayBeCutOff ? checkDials(status) : []
     const what = `${name} started alone with an empty store, because none of its seeds leads to a member: ${unmetSeeds}`
     const advice = `correct its seeds, secret or cluster name; if it is the first node of a new cluster, add its own address to them; beside a running cluster, that can create ${SECOND_SET}`
