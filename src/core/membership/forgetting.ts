@@ -11,7 +11,8 @@ import type { Effects } from '../state/effects.ts'
 import type { FeatureSupport } from './feature-support.ts'
 import { ForgottenRuns, isAbove, RUNS_MAX } from './forgotten-runs.ts'
 import { type Member, type MemberTable, silenceOf } from './member-table.ts'
-import { Minority } from './minority.ts'
+import { isScaledDown, Minority } from './minority.ts'
+import type { SeedTable } from './seed-table.ts'
 
 /** The maximum number of forgotten runs in one message. */
 const RUNS_SENT_MAX = 4_096
@@ -57,13 +58,14 @@ export class Forgetting {
   }
 
   /** Forgets the members that have been silent for too long, and returns them. */
-  forgetSilent(now: Now): readonly Member[] {
+  forgetSilent(seeds: SeedTable, now: Now): readonly Member[] {
     const { options, members, effects } = this.#parts
     const isSilent = (member: Member): boolean => silenceOf(member, now.monoMs) >= options.forgetAfterMs
     const silent = options.forgetAfterMs > 0 ? [...members.values()].filter(isSilent) : []
     if (silent.length === 0 && !this.minority.missesMembers) return []
-    if (this.minority.hearsMajority(effects.heartbeat.origin, now)) this.#confirm(this.minority.missedRuns, undefined)
-    else this.#miss(silent.map(({ heartbeat }) => heartbeat.origin))
+    if (this.minority.hearsMajority(effects.heartbeat.origin, seeds, now))
+      this.#confirm(this.minority.missedRuns, undefined)
+    else this.#miss(silent.filter((member) => !isScaledDown(member, seeds)).map(({ heartbeat }) => heartbeat.origin))
     return silent.filter(({ heartbeat }) => this.#forget(heartbeat.origin, 'silent for too long', 'warn'))
   }
 

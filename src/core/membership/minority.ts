@@ -10,10 +10,16 @@ import type { LogRecord } from '../protocol/log-record.ts'
 import type { Now } from '../protocol/step.ts'
 import type { Effects } from '../state/effects.ts'
 import { isAbove } from './forgotten-runs.ts'
-import { isPresent, MEMBERS_MAX, type MemberTable, silenceOf } from './member-table.ts'
+import { isPresent, MEMBERS_MAX, type Member, type MemberTable, silenceOf } from './member-table.ts'
+import type { SeedTable } from './seed-table.ts'
 
 /** A new node counts towards a majority after this time at the latest. A deploy adds nodes for less than that. */
 const NEW_NODE_MS_MAX = 10 * 60_000
+
+/** Whether the rule ignores this member. A seed is expected back, and may have restarted behind a partition. */
+export function isScaledDown(member: Member, seeds: SeedTable): boolean {
+  return member.status === 'left' && !seeds.mayLeadTo(member)
+}
 
 export class Minority {
   readonly #members: MemberTable
@@ -85,10 +91,11 @@ export class Minority {
   }
 
   /** Whether this node and the members that it hears outnumber the silent and the missed ones. */
-  hearsMajority(self: OriginId, now: Now): boolean {
+  hearsMajority(self: OriginId, seeds: SeedTable, now: Now): boolean {
     let heard = this.#isNew(self, now) ? 0 : 1
     let unheard = this.#missed.size
     for (const member of this.#members.values()) {
+      if (isScaledDown(member, seeds)) continue
       const isSilent = member.status === 'dead' || silenceOf(member, now.monoMs) >= this.#forgetAfterMs / 2
       if (isSilent) unheard++
       else if (isPresent(member.status) && !this.#isNew(member.heartbeat.origin, now)) heard++

@@ -10,7 +10,7 @@ import type { ReplicaOptions } from '../protocol/options.ts'
 import type { StatusReport } from '../protocol/report.ts'
 import type { DialFailure, DialOutcome } from '../protocol/step.ts'
 import type { OwnRun } from '../state/own-run.ts'
-import type { MemberTable } from './member-table.ts'
+import type { Member, MemberTable } from './member-table.ts'
 
 /** A server that has rejected this node is assumed to be running for this long. */
 const REJECTION_MS = 120_000
@@ -102,6 +102,16 @@ export class SeedTable {
   /** Whether this node may be the first of its cluster: it answers at its seeds, and no other cluster does. */
   isFirstNode(nowMs: number): boolean {
     return this.#seeds.some(({ hasLedToSelf }) => hasLedToSelf) && !this.hasForeign(nowMs)
+  }
+
+  /** Whether this member may be at one of the seeds. A silent seed that has never answered may be an alias of any. */
+  mayLeadTo({ name, heartbeat }: Member): boolean {
+    return this.#seeds.some((seed) => {
+      if (seed.address === heartbeat.address) return true
+      // A name that all nodes share belongs to none of them.
+      if (seed.hasLedToSelf) return false
+      return seed.name === undefined ? this.#isSilent(seed) : seed.name === name
+    })
   }
 
   /** The seeds that may lead to a node other than this one and its members. */

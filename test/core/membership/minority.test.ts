@@ -51,6 +51,39 @@ describe('after a partition that outlasts forgetAfterMs', () => {
   })
 })
 
+describe('after half of the members have shut down cleanly', () => {
+  /** `answering`: the node that the remaining one has reached at its seed. */
+  function scaledDown(seed: string, answering: readonly string[]): ReplicaBench {
+    const [a, b] = cluster(['a', 'b'] as const, { replica: { ...replica, seeds: [seed] } })
+    for (const name of answering)
+      a.step({
+        kind: 'seedDialled',
+        address: seed,
+        outcome: name === 'a' ? { kind: 'self' } : { kind: 'reached', name },
+      })
+    b.step({ kind: 'shutdown' })
+    deliverAll(a, b)
+    unlinkAll(a, b)
+    runHeartbeats(16, a)
+    return a
+  }
+
+  it.each([
+    ['its own address', 'ws://a', []],
+    ['a name that all nodes share', 'ws://all', ['a', 'b']],
+  ])('a node knows its staleness if its seed is %s', (_, seed, answering) => {
+    expect(stalenessOf(scaledDown(seed, answering))).toBeLessThan(3_000)
+  })
+
+  it.each([
+    ['the address of that member', 'ws://b', []],
+    ['an alias of that member', 'ws://alias', ['b']],
+    ['an address that has never answered', 'ws://alias', []],
+  ])('a node misses a member if its seed is %s', (_, seed, answering) => {
+    expect(missedBy(scaledDown(seed, answering))).toEqual(['b'])
+  })
+})
+
 describe('a minority still misses the others', () => {
   it('after a restart', () => {
     const { d } = cutOff()
