@@ -235,10 +235,10 @@ describe('new nodes that reach each other first', () => {
 
   it('pull from a further member beside the other cluster, if no digest compares them', () => {
     const [x, y] = newPair()
-    for (const node of [x, y]) node.step(FOREIGN_SEED)
+    for (const node of [x, y]) node.dialSeed('ws://foreign', 'foreign')
     runHeartbeats(5, x, y)
-    const z = ReplicaBench.ready('z', { wallMs: y.wallMs, replica: { hasSeeds: true } })
-    z.step(FOREIGN_SEED)
+    const z = ReplicaBench.ready('z', { wallMs: y.wallMs, replica: SEEDS })
+    z.dialSeed('ws://foreign', 'foreign')
     linkAll(y, z)
     runHeartbeats(3, x, y, z)
     linkAll(x, z)
