@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'rolldown'
+import { replaceOnce } from './patches.ts'
 
 /** `root` is the folder of the repository. */
 export async function bundlePages(root: string): Promise<void> {
@@ -16,9 +17,9 @@ export async function bundlePages(root: string): Promise<void> {
   const source = join(root, 'src/dashboard')
   const styles = ['page.css', 'picture/picture.css'].map((file) => readFileSync(join(source, file), 'utf8'))
   const style = styles.join('').replace(/\s*\n\s*/g, ' ')
-  const page = readFileSync(join(source, 'page.html'), 'utf8')
-    .replace('<style></style>', () => `<style>${style}</style>`)
-    .replace('<script type="module"></script>', () => `<script type="module">${script}</script>`)
+  const template = readFileSync(join(source, 'page.html'), 'utf8')
+  const styled = replaceOnce(template, '<style></style>', `<style>${style}</style>`)
+  const page = replaceOnce(styled, '<script type="module"></script>', `<script type="module">${script}</script>`)
   const folder = join(root, 'dist/src/dashboard')
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'page.html'), page)
@@ -40,7 +41,7 @@ async function textPage(root: string): Promise<string> {
   )
   const script = `/*\n${[...new Set(licences)].join('\n')}*/\n${output[0].code}`.replaceAll('</script', '<\\/script')
   const page = readFileSync(join(root, 'scripts/examples/text.html'), 'utf8')
-  return page.replace('<script type="module" src="text.js">', () => `<script type="module">${script}`)
+  return replaceOnce(page, '<script type="module" src="text.js">', `<script type="module">${script}`)
 }
 
 /** `hearsay.js` holds the client and the offline mirror. `msgpack.js` takes the class of errors from it. */

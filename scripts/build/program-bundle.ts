@@ -10,6 +10,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { basename, join, relative, sep } from 'node:path'
 import { build, type Plugin } from 'rolldown'
+import { patch, substitute } from './patches.ts'
 
 const CHECK = 'node-version'
 const YARGS_FALLBACK = 'mainFilename || process.cwd()'
@@ -23,39 +24,43 @@ const NODE_ENTRIES: ReadonlySet<string> = new Set(['hearsay', 'client', 'offline
  * `require` of built-in modules to an ES module, and Next.js replaces its optional native addons with empty objects.
  */
 const PACKAGES_BUT_WS = /^(?!ws$)[@\w][\w/-]*$/
-const WITHOUT_WS_ADDONS = {
-  define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
-}
 const BUILTIN_PREFIX = '\0builtin:'
+
 /** Turns each `require` of a built-in module into an import. */
-const IMPORT_BUILTINS: Plugin = {
-  name: 'import-builtins',
-  transform: (code) =>
-    code.replace(/require\('(\w+)'\)/g, (call, name) =>
-      isBuiltin(name) ? `require(${JSON.stringify(BUILTIN_PREFIX + name)}).default` : call,
-    ),
-  resolveId: (source) => (source.startsWith(BUILTIN_PREFIX) ? source : null),
-  load: (id) =>
-    id.startsWith(BUILTIN_PREFIX) ? `export { default } from 'node:${id.slice(BUILTIN_PREFIX.length)}'` : null,
+function importBuiltins(): Plugin {
+  return {
+    ...patch({
+      name: 'import-builtins',
+      find: /require\('(?:node:)?(\w+)'\)/g,
+      replace: (call, name) => (isBuiltin(name) ? `require(${JSON.stringify(BUILTIN_PREFIX + name)}).default` : call),
+    }),
+    resolveId: (source) => (source.startsWith(BUILTIN_PREFIX) ? source : null),
+    load: (id) =>
+      id.startsWith(BUILTIN_PREFIX) ? `export { default } from 'node:${id.slice(BUILTIN_PREFIX.length)}'` : null,
+  }
+}
+
+function withoutWsAddons(): Plugin[] {
+  return ['WS_NO_BUFFER_UTIL', 'WS_NO_UTF_8_VALIDATE'].map((name) =>
+    patch({ name, appliesTo: isOfWs, find: `process.env.${name}`, replace: () => 'true' }),
+  )
 }
 
 /** Makes the copy of ws use the `nextTick` of `realTimersFile`. Under Jest's fake one, no connection would ever close. */
 function realTicksInWs(realTimersFile: string): Plugin {
   const realNextTick = `require(${JSON.stringify(realTimersFile)}).nextTick(`
-  return {
-    name: 'real-ticks-in-ws',
-    transform: (code, id) => (isOfWs(id) ? code.replaceAll('process.nextTick(', () => realNextTick) : null),
-  }
+  return patch({ name: 'real-ticks-in-ws', appliesTo: isOfWs, find: 'process.nextTick(', replace: () => realNextTick })
 }
 
 /** Makes the copy of ws find the functions of `wordMaskFile` where it looks for those of `node:http`. */
 function wordMasksInWs(wordMaskFile: string): Plugin {
   const masks = `require(${JSON.stringify(wordMaskFile)})`
-  return {
+  return patch({
     name: 'word-masks-in-ws',
-    transform: (code, id) =>
-      isOfWs(id) && basename(id) === 'buffer-util.js' ? code.replace("require('http')", () => masks) : null,
-  }
+    appliesTo: (file) => isOfWs(file) && basename(file) === 'buffer-util.js',
+    find: "require('http')",
+    replace: () => masks,
+  })
 }
 
 function isOfWs(file: string): boolean {
@@ -84,27 +89,16 @@ async function bundleCommand(root: string): Promise<void> {
     platform: 'node',
     external: (id, importer) => id in shared || isLoadedAtRunTime(id, importer),
     plugins: [
-      {
-        // Node.js scans the text of each CommonJS file that a module imports. `require` spares the scan of all of ws.
-        name: 'require-ws',
-        resolveId: (source) => (source === 'ws' ? '\0ws' : null),
-        load: (id) => (id === '\0ws' ? requireWs(join(root, 'src/transport/word-mask.ts')) : null),
-      },
+      // Node.js scans the text of each CommonJS file that a module imports. `require` spares the scan of all of ws.
+      substitute('ws', requireWs(join(root, 'src/transport/word-mask.ts'))),
       {
         // `yargs/helpers` imports all that the help needs. Without this, each command would load that for the parser.
         name: 'lean-parser',
         transform: (_, id) => (packageFolderOf(id) === undefined ? null : { moduleSideEffects: false }),
       },
-      {
-        // Outside of node_modules, yargs asks for the working directory while it loads, which throws if that was deleted.
-        name: 'no-working-directory',
-        transform: (code) => (code.includes(YARGS_FALLBACK) ? code.replace(YARGS_FALLBACK, '__dirname') : null),
-      },
-      {
-        name: 'bundled-simulator',
-        transform: (code) =>
-          code.includes(SIMULATOR_PATH) ? code.replace(SIMULATOR_PATH, '`../../library/sim-') : null,
-      },
+      // Outside of node_modules, yargs asks for the working directory while it loads, which throws if that was deleted.
+      patch({ name: 'no-working-directory', find: YARGS_FALLBACK, replace: () => '__dirname' }),
+      patch({ name: 'bundled-simulator', find: SIMULATOR_PATH, replace: () => '`../../library/sim-' }),
       {
         // package.json says that no module has side effects, but the command consists of them.
         name: 'keep-command',
@@ -144,18 +138,16 @@ async function bundleLibrary(root: string): Promise<void> {
     },
     platform: 'node',
     external: [...Object.keys(shared), PACKAGES_BUT_WS],
-    transform: WITHOUT_WS_ADDONS,
     plugins: [
+      ...withoutWsAddons(),
       wordMasksInWs(join(root, 'src/transport/word-mask.ts')),
-      IMPORT_BUILTINS,
+      importBuiltins(),
       realTicksInWs(join(root, 'src/platform/real-timers.ts')),
-      {
-        // An old Node.js would refuse the import of a missing name before the check runs.
-        name: 'late-crc32',
-        resolveId: (source, importer) => (source === 'node:zlib' && !importer?.startsWith('\0') ? '\0zlib' : null),
-        load: (id) =>
-          id === '\0zlib' ? "import zlib from 'node:zlib'\nexport const { crc32, deflateRawSync } = zlib" : null,
-      },
+      // An old Node.js would refuse the import of `crc32` before the check runs.
+      substitute(
+        'node:zlib',
+        "import zlib from 'node:zlib'\nexport const { constants, crc32, deflateRawSync, inflateRawSync } = zlib",
+      ),
     ],
     output: {
       intro: ({ name, isEntry }) => (isEntry && NODE_ENTRIES.has(name) ? `import './${CHECK}.js';` : ''),
@@ -209,8 +201,8 @@ async function bundleCommonJs(root: string): Promise<void> {
     input: { ...entries, [CHECK]: join(root, CHECK_FILE) },
     platform: 'node',
     external: [PACKAGES_BUT_WS, 'socket.io-adapter'],
-    transform: WITHOUT_WS_ADDONS,
     plugins: [
+      ...withoutWsAddons(),
       wordMasksInWs(join(root, 'dist/src/transport/word-mask.js')),
       realTicksInWs(join(root, 'dist/src/platform/real-timers.js')),
       {
